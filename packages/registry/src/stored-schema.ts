@@ -19,8 +19,8 @@ export function storedSchemaOf(state: RegistryState, version: SchemaVersion | nu
   if (version === null) return null;
   const { id, subject, version: number, content } = readableVersion(state, version, caller);
   expectReadableReferences(state, { subject, references: content.references }, caller);
-  const references = Array.from(state.schemas.importsOf(subject, content.references), ([name, text]) => ({ name, text }));
-  return { id, type: content.type as SchemaType, text: content.text, references, subject, version: number };
+  const references = state.schemas.flatten(subject, content.references);
+  return { id, type: content.type as SchemaType, text: content.text, ...references, subject, version: number };
 }
 
 /** Looks up an id as `GET /schemas/ids/ID?subject=` does. A schema of an alias's target is reported under the alias. */

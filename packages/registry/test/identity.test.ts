@@ -24,13 +24,13 @@ message Order {
   repeated .shop.Order.LinesEntry lines = 2;
   optional int64 cents = 3;
 
+  message Line {
+    string sku = 1;
+  }
   message LinesEntry {
     option map_entry = true;
     string key = 1;
     .shop.Order.Line value = 2;
-  }
-  message Line {
-    string sku = 1;
   }
 }
 `;

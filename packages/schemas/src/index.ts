@@ -63,3 +63,4 @@ export {
 export { jsonSchemaFormat, storedJsonSchemaFormat } from './json-schema/json-schema-format.ts';
 export { protobufFormat, storedProtobufFormat, type ProtobufSchema } from './protobuf/protobuf-format.ts';
 export { shortened } from './shortened.ts';
+export { flattenReferences } from './registry/flatten-references.ts';

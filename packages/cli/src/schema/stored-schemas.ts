@@ -20,6 +20,11 @@ interface Described {
   readonly references?: readonly { readonly name: string; readonly subject: string; readonly version: number }[];
 }
 
+interface Fetched {
+  readonly text: string;
+  readonly references: { readonly name: string; readonly schema: Fetched }[];
+}
+
 const notFound: ReadonlySet<number> = new Set([40401, 40402, 40403]);
 
 export class StoredSchemas {
@@ -55,23 +60,30 @@ export class StoredSchemas {
       if (error instanceof RegistryError && notFound.has(error.registryCode)) return null;
       throw error;
     }
-    const texts = new Map<string, string>();
-    await this.#addReferences(found, texts);
-    const references = Array.from(texts, ([name, text]) => ({ name, text }));
-    return { id: found.id ?? knownId, type: typeOf(found), text: found.schema, references };
+    const { flattenReferences } = await import('@jackdaw/schemas');
+    const root = await this.#withReferences(found, new Map());
+    const references = flattenReferences(() => ({
+      root,
+      referencesOf: (schema: Fetched) => schema.references,
+      resolve: (_, reference) => reference.schema,
+    }));
+    return { id: found.id ?? knownId, type: typeOf(found), text: found.schema, ...references };
   }
 
-  /** Collects the referenced schemas recursively, dependencies first. */
-  async #addReferences({ references = [], subject: referrer = '' }: Described, texts: Map<string, string>): Promise<void> {
+  /** Fetches the referenced schemas recursively. `byPath` holds the versions that have been fetched already. */
+  async #withReferences(described: Described, byPath: Map<string, Fetched>, ownPath = ''): Promise<Fetched> {
     const { referredSubject } = await import('@jackdaw/schemas');
+    const { references = [], subject: referrer = '' } = described;
+    const fetched: Fetched = { text: described.schema, references: [] };
+    byPath.set(ownPath, fetched);
     for (const { name, subject, version } of references) {
-      if (texts.has(name)) continue;
       // Include soft-deleted versions, which other schemas may still reference.
       const path = `/subjects/${encodeURIComponent(referredSubject(referrer, subject))}/versions/${version}?deleted=true`;
-      const found = await this.#registry.request<Described>(path);
-      await this.#addReferences(found, texts);
-      texts.set(name, found.schema);
+      const schema =
+        byPath.get(path) ?? (await this.#withReferences(await this.#registry.request<Described>(path), byPath, path));
+      fetched.references.push({ name, schema });
     }
+    return fetched;
   }
 }
 

@@ -6,6 +6,7 @@ import { utf8Encode } from '@jackdaw/base';
 import { storedAvroType } from '../avro/avro-format.ts';
 import type { Imports, SchemaType } from '../format.ts';
 import { InvalidSchemaError } from '../invalid-schema-error.ts';
+import type { FlatReferences } from '../registry/flatten-references.ts';
 import { decodeAvro } from './avro-decode.ts';
 import { encodeAvro, labelOf } from './avro-encode.ts';
 import type { DataForm } from './data-form.ts';
@@ -16,12 +17,10 @@ import { InvalidDataError } from './invalid-data-error.ts';
 import { checkOf, type Check } from './json-schema-validator.ts';
 import { protobufData } from './protobuf-data.ts';
 
-export interface StoredSchema {
+export interface StoredSchema extends FlatReferences {
   readonly id: number;
   readonly type: SchemaType;
   readonly text: string;
-  /** All transitive references, in dependency order. */
-  readonly references: readonly { readonly name: string; readonly text: string }[];
   /** The subject and version under which the schema was found, if the source reports them. */
   readonly subject?: string;
   readonly version?: number;
@@ -62,12 +61,12 @@ const maxQuickSchemaLength = 4 * 1024;
 
 /** Creates a codec, or throws an InvalidSchemaError. Reuse the codec, because parsing a schema is slow. */
 export function dataCodecOf(schema: StoredSchema, effort: Effort = 'full'): DataCodec {
-  const { id, type, text, references, message } = schema;
+  const { id, type, message } = schema;
   if (effort === 'quick' && schemaLengthOf(schema) > maxQuickSchemaLength) throw new NotQuickError();
   if (message !== undefined && type !== 'PROTOBUF') {
     throw new InvalidSchemaError(`only a Protobuf schema has messages to choose from, and this one has type ${type}`);
   }
-  const form = forms[type](text, new Map(references.map((reference) => [reference.name, reference.text])), effort, message);
+  const form = formOf(schema, effort);
   return {
     recordName: () => form.recordName(),
     encode(json) {
@@ -93,6 +92,17 @@ export function dataCodecOf(schema: StoredSchema, effort: Effort = 'full'): Data
       limitedJsonText(form.decode(data), effort);
     },
   };
+}
+
+function formOf({ fallbackReferences, ...schema }: StoredSchema, effort: Effort): DataForm {
+  const { type, text, references, message } = schema;
+  try {
+    return forms[type](text, new Map(references.map((reference) => [reference.name, reference.text])), effort, message);
+  } catch (error) {
+    if (!(error instanceof InvalidSchemaError) || fallbackReferences === undefined) throw error;
+    if (effort === 'quick') throw new NotQuickError();
+    return formOf({ ...schema, references: fallbackReferences }, effort);
+  }
 }
 
 /** Returns the combined length of the schema and its references. */

@@ -7,8 +7,9 @@ import { errorMessageOf } from '@jackdaw/base';
 import type { Imports } from '../format.ts';
 import { InvalidSchemaError } from '../invalid-schema-error.ts';
 import { importedFiles } from '../protobuf/imported-files.ts';
+import { withPlainStrings } from '../protobuf/literals.ts';
 import { joined } from '../protobuf/names.ts';
-import type { ProtoMessage } from '../protobuf/proto-file.ts';
+import { isMapEntry, type ProtoFile, type ProtoMessage } from '../protobuf/proto-file.ts';
 import { storedProtobufFormat } from '../protobuf/protobuf-format.ts';
 import { readText } from '../protobuf/read-text.ts';
 import { ByteReader } from './byte-reader.ts';
@@ -19,6 +20,7 @@ import { InvalidDataError } from './invalid-data-error.ts';
 import { decodeProtobuf, defaultOf } from './protobuf-decode.ts';
 import { encodeProtobuf } from './protobuf-encode.ts';
 import { alwaysReadableBytesOf } from './protobuf-expansion.ts';
+import { messageNamesAt, onlyMatchingType } from './protobuf-message-index.ts';
 
 /** The maximum nesting depth of message types in an index path. */
 const maxNesting = 32;
@@ -34,22 +36,28 @@ export function protobufData(text: string, imports: Imports, effort: Effort, mes
     // A nested message takes at least two bytes.
     expectAffordable(1 + bytes.length / 2);
     const reader = new ByteReader(bytes);
-    const type = messages.at(readPath(reader));
-    return decodeProtobuf(type, reader.rest(), { types: messages.byName, hasDefaults });
+    const types = messages.at(readPath(reader));
+    const payload = reader.rest();
+    const type = types.length === 1 ? types[0] : onlyMatchingType(types, payload);
+    return decodeProtobuf(type, payload, { types: messages.byName, hasDefaults });
   };
   const writtenPath = message === undefined ? [0] : messages.pathOf(message);
   const prefix = pathBytes(writtenPath);
-  let writtenType: protobuf.Type | undefined;
+  let writtenTypes: MessageCandidates | undefined;
+  const written = (): MessageCandidates => (writtenTypes ??= messages.at(writtenPath));
   let alwaysReadableBytes: number | undefined;
   return {
-    recordName: () => messages.at(writtenPath).fullName.slice(1),
+    recordName: () => written()[0].fullName.slice(1),
     encode(json) {
       if (effort === 'quick') expectAffordable(objectsIn(json));
-      const type = (writtenType ??= messages.at(writtenPath));
-      return joinedBytes(prefix, encodeProtobuf(type, json, messages.byName));
+      const types = written();
+      const payload = encodeProtobuf(types[0], json, messages.byName);
+      // Reject a record that a reader could take for another message.
+      if (types.length > 1) onlyMatchingType(types, payload);
+      return joinedBytes(prefix, payload);
     },
     isSurelyReadable(bytes) {
-      alwaysReadableBytes ??= alwaysReadableBytesOf(messages.at(writtenPath), defaultsLengthOf);
+      alwaysReadableBytes ??= alwaysReadableBytesOf(written()[0], defaultsLengthOf);
       return bytes.length <= alwaysReadableBytes;
     },
     decode: (bytes) => decoded(bytes, true),
@@ -59,6 +67,9 @@ export function protobufData(text: string, imports: Imports, effort: Effort, mes
     },
   };
 }
+
+/** The types that an index path can denote. The first counts map entries if there is such a type, as `pathOf` does. */
+type MessageCandidates = readonly [protobuf.Type, ...protobuf.Type[]];
 
 /** Looks up a file's message types by index path. */
 class Messages {
@@ -70,16 +81,16 @@ class Messages {
   readonly byName: ReadonlyMap<string, protobuf.Type>;
   readonly #root = new protobuf.Root();
   readonly #space: string;
-  readonly #messages: readonly ProtoMessage[];
+  readonly #file: ProtoFile;
 
   constructor(given: string, imports: Imports) {
     const { text } = storedProtobufFormat.parse(given, imports);
     const file = readText(text);
     this.#space = file.package ?? '';
-    this.#messages = file.messageType;
+    this.#file = file;
     try {
       const texts = new Set([text, ...importedFiles(file.dependency, imports).map((one) => one.text)]);
-      for (const one of texts) protobuf.parse(one, this.#root, { keepCase: true });
+      for (const one of texts) protobuf.parse(withPlainStrings(one), this.#root, { keepCase: true });
       this.#root.resolveAll();
       const types = typesIn(this.#root);
       this.mostFields = types.reduce((most, { fieldsArray }) => Math.max(most, fieldsArray.length), 0);
@@ -97,11 +108,11 @@ class Messages {
       for (const [index, message] of messages.entries()) {
         const [fullName, path] = [joined(parent, message.name), [...parentPath, index]];
         // Map entries have an index, but are not types of their own.
-        if (this.byName.has(fullName)) paths.set(fullName, path);
+        if (!isMapEntry(message)) paths.set(fullName, path);
         addAll(message.nestedType, fullName, path);
       }
     };
-    addAll(this.#messages, this.#space, []);
+    addAll(this.#file.messageType, this.#space, []);
     const path = paths.get(name) ?? paths.get(joined(this.#space, name));
     if (path !== undefined) return path;
     throw new InvalidSchemaError(
@@ -109,19 +120,11 @@ class Messages {
     );
   }
 
-  /** Returns the message type at the index path. Throws an {@link InvalidDataError} if there is none. */
-  at(path: readonly number[]): protobuf.Type {
-    let name = this.#space;
-    let messages = this.#messages;
-    for (const index of path) {
-      const message = messages[index];
-      if (message === undefined) throw new InvalidDataError(`the schema has no message type with the index ${path.join('.')}`);
-      name = joined(name, message.name);
-      messages = message.nestedType;
-    }
-    const found = this.byName.get(name);
-    if (found !== undefined) return found;
-    throw new InvalidDataError(`the record's type ${name} is a map entry, not a message`);
+  /** Throws an {@link InvalidDataError} if no message type has the index path. */
+  at(path: readonly number[]): MessageCandidates {
+    const [first, ...others] = messageNamesAt(this.#file, path).flatMap((name) => this.byName.get(name) ?? []);
+    if (first === undefined) throw new InvalidDataError(`the schema has no message type with the index ${path.join('.')}`);
+    return [first, ...others];
   }
 }
 

@@ -2,6 +2,7 @@
  * Removes from a resolved .proto file what differs between its source text, its compiled descriptor and the text that another
  * registry prints for it. Unlike normalization, this keeps the order of imports, and of fields other than maps and groups.
  */
+import { lastPart, withSortedMapEntries } from './nested-order.ts';
 import { isMapEntry, type ProtoField, type ProtoFile, type ProtoMessage } from './proto-file.ts';
 
 export function identityForm(file: ProtoFile): ProtoFile {
@@ -14,17 +15,15 @@ export function identityForm(file: ProtoFile): ProtoFile {
 }
 
 function plainMessage(message: ProtoMessage): ProtoMessage {
-  const nested = message.nestedType.map(plainMessage);
+  const nested = withSortedMapEntries(message).map(plainMessage);
   const entries = new Set(nested.filter(isMapEntry).map(({ name }) => name));
-  const declaresType = ({ type, typeName = '' }: ProtoField): boolean =>
-    type === 'TYPE_GROUP' || entries.has(typeName.slice(typeName.lastIndexOf('.') + 1));
+  const declaresType = ({ type, typeName }: ProtoField): boolean => type === 'TYPE_GROUP' || entries.has(lastPart(typeName));
   const fields = message.field.map(plainField);
   return {
     ...message,
     // Printing a descriptor can move maps and groups behind the other fields.
-    field: [...fields.filter((one) => !declaresType(one)), ...fields.filter(declaresType)],
-    // Confluent's registry prints all map fields before the nested messages.
-    nestedType: [...nested.filter(isMapEntry), ...nested.filter((one) => !isMapEntry(one))],
+    field: [...fields.filter((one) => !declaresType(one)), ...fields.filter(declaresType).sort((a, b) => a.number - b.number)],
+    nestedType: nested,
     extension: message.extension.map(plainField),
   };
 }

@@ -4,6 +4,7 @@
  */
 import protobuf from 'protobufjs';
 import { knownFiles } from './known-files.ts';
+import { bytesOfText, exactInteger, textOfBytes, typedScalar } from './literals.ts';
 import type { Options, OptionValue, ProtoFile } from './proto-file.ts';
 
 export type OptionsOf = `${'File' | 'Message' | 'Field' | 'Oneof' | 'Enum' | 'EnumValue' | 'Service' | 'Method'}Options`;
@@ -22,12 +23,13 @@ export class OptionTypes {
 
   encode(file: ProtoFile): Uint8Array {
     const type = this.#type('FileDescriptorProto');
-    return type.encode(type.fromObject(file)).finish();
+    return type.encode(type.fromObject(mapScalars(type, file, toWire))).finish();
   }
 
   decode(bytes: Uint8Array): ProtoFile {
     const type = this.#type('FileDescriptorProto');
-    return type.toObject(type.decode(bytes), { enums: String, longs: Number, arrays: true }) as unknown as ProtoFile;
+    const file = type.toObject(type.decode(bytes), { enums: String, longs: String, bytes: Array, arrays: true });
+    return mapScalars(type, file, fromWire) as ProtoFile;
   }
 
   /**
@@ -54,6 +56,32 @@ export class OptionTypes {
   }
 }
 
+/** Returns a copy of a message in which `convert` has replaced each scalar, at any depth. */
+function mapScalars(type: protobuf.Type, message: object, convert: (type: string, value: unknown) => unknown): object {
+  const entries = Object.entries(message).map(([name, value]: [string, unknown]): [string, unknown] => {
+    const field = fieldOf(type, name);
+    if (field === undefined || value === undefined) return [name, value];
+    const { resolvedType } = field;
+    const element = (one: unknown): unknown => {
+      if (!(resolvedType instanceof protobuf.Type)) return convert(field.type, one);
+      return typeof one === 'object' && one !== null ? mapScalars(resolvedType, one, convert) : one;
+    };
+    if (field.map) return [name, Object.fromEntries(Object.entries(value as object).map(([key, one]) => [key, element(one)]))];
+    return [name, field.repeated && Array.isArray(value) ? value.map(element) : element(value)];
+  });
+  return Object.fromEntries(entries);
+}
+
+function toWire(type: string, value: unknown): unknown {
+  if (typeof value === 'bigint') return String(value);
+  return type === 'bytes' && typeof value === 'string' ? bytesOfText(value) : value;
+}
+
+function fromWire(type: string, value: unknown): unknown {
+  if (type === 'bytes') return textOfBytes(value as readonly number[]);
+  return /^(?:[su]?int|s?fixed)64$/.test(type) ? exactInteger(BigInt(value as string)) : typedScalar(type, value as OptionValue);
+}
+
 export function fieldOf(type: protobuf.Type, name: string): protobuf.Field | undefined {
   return Object.hasOwn(type.fields, name) ? type.fields[name] : undefined;
 }
@@ -65,7 +93,9 @@ export function fieldOf(type: protobuf.Type, name: string): protobuf.Field | und
 function typedValue(field: protobuf.Field, value: OptionValue): OptionValue {
   const list = Array.isArray(value) ? (value as readonly OptionValue[]) : [value];
   if (field instanceof protobuf.MapField) {
-    return Object.fromEntries(list.map((entry) => [String(inner(entry, 'key') as string), inner(entry, 'value') ?? '']));
+    return Object.fromEntries(
+      list.map((entry) => [String(inner(entry, 'key') as string), typedScalar(field.type, inner(entry, 'value') ?? '')]),
+    );
   }
   if (field.repeated) return list.map((element) => typedElement(field, element));
   return typedElement(field, value);
@@ -73,7 +103,7 @@ function typedValue(field: protobuf.Field, value: OptionValue): OptionValue {
 
 function typedElement(field: protobuf.Field, value: OptionValue): OptionValue {
   const { resolvedType } = field.resolve();
-  if (!(resolvedType instanceof protobuf.Type) || typeof value !== 'object') return value;
+  if (!(resolvedType instanceof protobuf.Type) || typeof value !== 'object') return typedScalar(field.type, value);
   const entries = Object.entries(value as Options).map(([name, element]): [string, OptionValue] => {
     const key = [name, protobuf.util.camelCase(name), name.replace(/^\[(.*)\]$/, '.$1')].find((one) =>
       fieldOf(resolvedType, one),

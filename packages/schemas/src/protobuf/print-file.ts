@@ -1,8 +1,9 @@
 /**
  * Prints a .proto file in the same format as Confluent's registry, so that normalized schemas in a migrated `_schemas` topic
- * still match on lookup.
+ * still match on lookup. Unlike that registry, it keeps the index of every nested message.
  */
 import { grouped } from '@jackdaw/base';
+import { declaredTypes, lateMembers } from './nested-order.ts';
 import type { OptionTypes } from './option-types.ts';
 import { indented, printFieldOptions, printOptions, type PrintedOption } from './print-options.ts';
 import {
@@ -21,7 +22,10 @@ export function printFile(file: ProtoFile, types: OptionTypes): string {
   const inOrder = [...imports.filter(({ kind }) => kind === ''), ...imports.filter(({ kind }) => kind !== '')];
   const version =
     file.edition === undefined ? `syntax = "${file.syntax}";` : `edition = "${file.edition.replace('EDITION_', '')}";`;
-  const print = { types, messages: byName(file.messageType) };
+  const scope = file.package ? `.${file.package}` : '';
+  const declared = declaredTypes(file.extension, file.messageType, scope);
+  const print = { types, scope, declared, isEdition: file.edition !== undefined };
+  const members = lateMembers([], file.messageType, declared);
   const sections = [
     [
       ...(file.syntax === undefined || file.syntax === '' ? [] : [version]),
@@ -29,8 +33,11 @@ export function printFile(file: ProtoFile, types: OptionTypes): string {
     ],
     inOrder.map(({ kind, name }) => `import ${kind}"${name}";`),
     optionLines(printOptions('FileOptions', file.options, types)),
-    [...file.messageType.map((one) => printMessage(one, print)), ...file.enumType.map((one) => printEnum(one, types))],
-    printExtensions(file.extension, print),
+    [...members.map((one) => printMember(one, print)), ...file.enumType.map((one) => printEnum(one, print))],
+    printExtensions(
+      file.extension.filter((one) => !declared.has(one)),
+      print,
+    ),
     file.service.map((one) => printService(one, types)),
   ];
   const [head = [], ...rest] = sections;
@@ -43,8 +50,11 @@ function kindOfImport({ publicDependency, weakDependency }: ProtoFile, index: nu
 
 interface Printing {
   readonly types: OptionTypes;
-  /** The messages declared alongside the fields being printed, including map entries and group bodies. */
-  readonly messages: ReadonlyMap<string, ProtoMessage>;
+  readonly isEdition: boolean;
+  /** The full name of the enclosing message or package, with a leading dot. */
+  readonly scope: string;
+  /** The types that the maps and groups of this scope declare. */
+  readonly declared: ReadonlyMap<ProtoField, ProtoMessage>;
 }
 
 function optionLines(options: readonly PrintedOption[]): readonly string[] {
@@ -57,20 +67,23 @@ function block(head: string, sections: readonly (readonly string[])[]): string {
   return body.length === 0 ? `${head} {}` : `${head} {\n${body.join('\n\n')}\n}`;
 }
 
-function printMessage(message: ProtoMessage, outer: Printing): string {
-  return block(`message ${message.name}`, sectionsOf(message, outer));
+function printMember(member: ProtoField | ProtoMessage, print: Printing): string {
+  if (!('number' in member)) return block(`message ${member.name}`, sectionsOf(member, print));
+  return member.extendee === undefined ? printField(member, print) : printExtensions([member], print).join('');
 }
 
 function sectionsOf(message: ProtoMessage, outer: Printing): readonly (readonly string[])[] {
-  const print = { ...outer, messages: byName(message.nestedType) };
+  const scope = `${outer.scope}.${message.name}`;
+  const declared = declaredTypes([...message.field, ...message.extension], message.nestedType, scope);
+  const print = { ...outer, scope, declared };
+  const late = new Set(lateMembers(message.field, message.nestedType, declared));
   const isInOneof = ({ oneofIndex, proto3Optional }: ProtoField): boolean => oneofIndex !== undefined && proto3Optional !== true;
-  const { early, nested } = orderMembers(message, print);
   const members = grouped(message.field.filter(isInOneof), ({ oneofIndex }) => oneofIndex);
   const oneofs = message.oneofDecl.map((oneof, i) => ({ ...oneof, fields: members.get(i) ?? [] }));
   return [
-    [...message.reservedRange.map((range) => `reserved ${printRange(range, 1)};`), ...reservedNames(message)],
+    [...message.reservedRange.map((range) => `reserved ${printRange(range, 1)};`), ...reservedNames(message, print)],
     optionLines(printOptions('MessageOptions', message.options, print.types)),
-    early.filter((one) => !isInOneof(one)).map((one) => printField(one, print)),
+    message.field.filter((one) => !late.has(one) && !isInOneof(one)).map((one) => printField(one, print)),
     oneofs
       .filter(({ fields }) => fields.length > 0)
       .map(({ name, options, fields }) =>
@@ -79,34 +92,17 @@ function sectionsOf(message: ProtoMessage, outer: Printing): readonly (readonly 
         ]),
       ),
     message.extensionRange.map((range) => `extensions ${printRange(range, 1)};`),
-    printExtensions(message.extension, print),
-    [
-      ...nested.map((one) => ('number' in one ? printField(one, print) : printMessage(one, print))),
-      ...message.enumType.map((one) => printEnum(one, print.types)),
-    ],
+    printExtensions(
+      message.extension.filter((one) => !late.has(one)),
+      print,
+    ),
+    [...Array.from(late, (one) => printMember(one, print)), ...message.enumType.map((one) => printEnum(one, print))],
   ];
 }
 
-/**
- * Splits a message's members into those printed first and those printed with the nested types. Maps and groups implicitly
- * declare a nested type, and the order of nested types must be preserved, so such a field is printed late if its type follows a
- * nested message.
- */
-function orderMembers(
-  { field, nestedType }: ProtoMessage,
-  { messages }: Printing,
-): { readonly early: readonly ProtoField[]; readonly nested: readonly (ProtoField | ProtoMessage)[] } {
-  const nestedOf = ({ typeName }: ProtoField): ProtoMessage | undefined => messages.get(lastPart(typeName));
-  const bringing = field.filter((one) => one.type === 'TYPE_GROUP' || isMapEntry(nestedOf(one)));
-  const fieldOf = new Map(bringing.map((one) => [nestedOf(one), one]));
-  const firstMessage = nestedType.findIndex((one) => !fieldOf.has(one));
-  const nested = firstMessage < 0 ? [] : nestedType.slice(firstMessage).map((one) => fieldOf.get(one) ?? one);
-  const late = new Set<ProtoField | ProtoMessage>(nested);
-  return { early: field.filter((one) => !late.has(one)), nested };
-}
-
-function reservedNames({ reservedName }: { readonly reservedName: readonly string[] }): readonly string[] {
-  return reservedName.map((name) => `reserved "${name}";`);
+/** Reserved names are identifiers in editions, and strings in proto2 and proto3. */
+function reservedNames({ reservedName }: ProtoMessage | ProtoEnum, { isEdition }: Printing): readonly string[] {
+  return reservedName.map((name) => (isEdition ? `reserved ${name};` : `reserved "${name}";`));
 }
 
 const maxFieldNumber = 2 ** 29 - 1;
@@ -120,7 +116,7 @@ function printRange({ start, end }: Range, after: 0 | 1): string {
 }
 
 function printField(field: ProtoField, print: Printing): string {
-  const nested = print.messages.get(lastPart(field.typeName));
+  const nested = print.declared.get(field);
   const entry = isMapEntry(nested) ? nested : undefined;
   const label = field.writtenLabel === undefined || entry !== undefined ? '' : `${field.writtenLabel} `;
   if (field.type === 'TYPE_GROUP') {
@@ -137,25 +133,18 @@ function typeOf({ type, typeName }: ProtoField): string {
   return typeName ?? type.slice('TYPE_'.length).toLowerCase();
 }
 
-function lastPart(name = ''): string {
-  return name.slice(name.lastIndexOf('.') + 1);
-}
-
-function byName(messages: readonly ProtoMessage[]): ReadonlyMap<string, ProtoMessage> {
-  return new Map(messages.map((message) => [message.name, message]));
-}
-
 function printExtensions(extensions: readonly ProtoField[], print: Printing): readonly string[] {
   const extended = [...grouped(extensions, ({ extendee }) => extendee)];
   return extended.map(([extendee, fields]) => block(`extend ${extendee}`, [fields.map((one) => printField(one, print))]));
 }
 
-function printEnum(one: ProtoEnum, types: OptionTypes): string {
+function printEnum(one: ProtoEnum, print: Printing): string {
+  const { types } = print;
   const values = one.value.map(({ name, number, options }) => {
     const list = printOptions('EnumValueOptions', options, types).map(({ text }) => text);
     return `${name} = ${number}${list.length === 0 ? '' : ` [${list.join(', ')}]`};`;
   });
-  const reserved = [...one.reservedRange.map((range) => `reserved ${printRange(range, 0)};`), ...reservedNames(one)];
+  const reserved = [...one.reservedRange.map((range) => `reserved ${printRange(range, 0)};`), ...reservedNames(one, print)];
   return block(`enum ${one.name}`, [[...reserved, ...optionLines(printOptions('EnumOptions', one.options, types)), ...values]]);
 }
 

@@ -2,6 +2,7 @@
  * Prints options in .proto syntax. An option's type determines whether a value is an enum name or a quoted string.
  */
 import protobuf from 'protobufjs';
+import { printNumber, quoted, unescapeBytes } from './literals.ts';
 import { fieldOf, type OptionsOf, type OptionTypes } from './option-types.ts';
 import type { Options, OptionValue, ProtoField } from './proto-file.ts';
 
@@ -30,13 +31,16 @@ function byName({ name: a }: PrintedOption, { name: b }: PrintedOption): number 
 /** Prints a field's options, including `default` and `json_name`, which descriptors store separately. */
 export function printFieldOptions(field: ProtoField, types: OptionTypes): readonly PrintedOption[] {
   const { defaultValue, jsonName } = field;
-  const isQuoted = field.type === 'TYPE_STRING' || field.type === 'TYPE_BYTES';
-  const written = isQuoted ? quoted(defaultValue ?? '') : (defaultValue ?? '');
   return [
     ...printOptions('FieldOptions', field.options, types),
-    ...(defaultValue === undefined ? [] : [{ name: 'default', text: `default = ${written}` }]),
+    ...(defaultValue === undefined ? [] : [{ name: 'default', text: `default = ${printDefault(field.type, defaultValue)}` }]),
     ...(jsonName === undefined ? [] : [{ name: 'json_name', text: `json_name = ${quoted(jsonName)}` }]),
   ].sort(byName);
+}
+
+function printDefault(type: string, text: string): string {
+  if (type === 'TYPE_BYTES') return quoted(unescapeBytes(text));
+  return type === 'TYPE_STRING' ? quoted(text) : text;
 }
 
 export function indented(text: string): string {
@@ -48,17 +52,22 @@ export function indented(text: string): string {
 
 function printValue(field: protobuf.Field | undefined, value: OptionValue): string {
   const isMap = field instanceof protobuf.MapField;
-  const entries = isMap ? Object.entries(value as Options).map(([key, inner]): OptionValue => ({ key, value: inner })) : value;
-  if (!Array.isArray(entries)) return printElement(field, value);
-  const list = (entries as readonly OptionValue[]).map((one) =>
-    isMap ? printMessage(undefined, one as Options) : printElement(field, one),
-  );
+  if (!isMap && !Array.isArray(value)) return printElement(field, value);
+  const list = isMap
+    ? Object.entries(value as Options).map(([key, inner]) => printMapEntry(field, key, inner))
+    : (value as readonly OptionValue[]).map((one) => printElement(field, one));
   return list.length === 1 ? (list[0] ?? '') : `[\n${indented(list.join(',\n'))}\n]`;
+}
+
+function printMapEntry(field: protobuf.MapField, key: string, value: OptionValue): string {
+  const printedValue = printElement(field as protobuf.FieldBase as protobuf.Field, value);
+  return `{\n${indented(`key: ${field.keyType === 'string' ? quoted(key) : key},\nvalue: ${printedValue}`)}\n}`;
 }
 
 function printElement(field: protobuf.Field | undefined, value: OptionValue): string {
   const type = field?.resolve().resolvedType;
   if (typeof value === 'object') return printMessage(type instanceof protobuf.Type ? type : undefined, value as Options);
+  if (typeof value === 'number') return printNumber(value);
   if (typeof value !== 'string' || type instanceof protobuf.Enum) return String(value);
   // Without type information, treat an upper-case identifier as an enum value.
   return field === undefined && /^[A-Z][A-Z\d_]*$/.test(value) ? value : quoted(value);
@@ -75,10 +84,4 @@ function printMessage(type: protobuf.Type | undefined, message: Options): string
     })
     .sort(([a], [b]) => (a < b ? -1 : 1));
   return `{\n${indented(lines.map(([, line]) => line).join(',\n'))}\n}`;
-}
-
-const escapes: Readonly<Record<string, string>> = { '\n': 'n', '\r': 'r', '\t': 't' };
-
-function quoted(text: string): string {
-  return `"${text.replace(/[\\"'\n\r\t]/g, (one) => `\\${escapes[one] ?? one}`)}"`;
 }

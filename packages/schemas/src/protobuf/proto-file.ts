@@ -2,7 +2,7 @@
  * The model of a .proto file: the JSON form of the messages in google/protobuf/descriptor.proto. The other modules in this
  * folder parse, compare, print and serialize it.
  */
-export type OptionValue = string | number | boolean | readonly OptionValue[] | { readonly [name: string]: OptionValue };
+export type OptionValue = string | number | bigint | boolean | readonly OptionValue[] | { readonly [name: string]: OptionValue };
 
 /**
  * Options keyed by their field name in descriptor.proto (`javaPackage`), or by an extension's full name with a leading dot

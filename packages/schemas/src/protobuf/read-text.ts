@@ -5,7 +5,8 @@
 import protobuf from 'protobufjs';
 import { errorMessageOf } from '@jackdaw/base';
 import { InvalidSchemaError } from '../invalid-schema-error.ts';
-import { readSourceOrder, type SourceOrder } from './source-order.ts';
+import { escapeBytes, MaskedSource, printNumber, typedScalar } from './literals.ts';
+import { entryName, readSourceOrder, type SourceOrder } from './source-order.ts';
 import type {
   Options,
   OptionValue,
@@ -24,12 +25,13 @@ const maxTextLength = 2 ** 20;
 export function readText(text: string): ProtoFile {
   if (text.length > maxTextLength) throw new InvalidSchemaError(`the schema has more than ${maxTextLength} characters`);
   try {
-    const { nested, ...head } = readSourceOrder(text);
+    const source = new MaskedSource(text);
+    const { nested, ...head } = readSourceOrder(source.text);
     const root = new protobuf.Root();
-    const { package: name } = protobuf.parse(text, root, { keepCase: true });
+    const { package: name } = protobuf.parse(source.text, root, { keepCase: true });
     const space = name === undefined ? root : root.lookup(name);
     if (!(space instanceof protobuf.Namespace)) throw new InvalidSchemaError(`the schema has an invalid package name ${name}`);
-    return { ...head, package: name, ...declarations(space, { nested, within: '' }), options: optionsOf(space) };
+    return { ...head, package: name, ...declarations(space, { nested, source, within: '' }), options: optionsOf(space, source) };
   } catch (error) {
     if (error instanceof InvalidSchemaError) throw error;
     throw new InvalidSchemaError(`the schema is not valid: ${errorMessageOf(error)}`);
@@ -41,53 +43,54 @@ type Declarations = Pick<ProtoFile, 'messageType' | 'enumType' | 'service' | 'ex
 interface ParseScope extends Pick<SourceOrder, 'nested'> {
   /** The name of the enclosing message, as a key into `nested`. */
   readonly within: string;
+  readonly source: MaskedSource;
 }
 
 function declarations({ nestedArray }: protobuf.NamespaceBase, scope: ParseScope): Declarations {
   return {
     messageType: nestedArray.filter((object) => object instanceof protobuf.Type).map((type) => message(type, scope)),
-    enumType: nestedArray.filter((object) => object instanceof protobuf.Enum).map(enumeration),
-    service: nestedArray.filter((object) => object instanceof protobuf.Service).map(service),
-    extension: nestedArray.flatMap(extension),
+    enumType: nestedArray.filter((object) => object instanceof protobuf.Enum).map((one) => enumeration(one, scope.source)),
+    service: nestedArray.filter((object) => object instanceof protobuf.Service).map((one) => service(one, scope.source)),
+    extension: nestedArray.flatMap((one) => extension(one, scope.source)),
   };
 }
 
-function extension(object: protobuf.ReflectionObject): ProtoField[] {
-  return object instanceof protobuf.Field && object.extend !== undefined ? [{ ...field(object), extendee: object.extend }] : [];
+function extension(object: protobuf.ReflectionObject, source: MaskedSource): ProtoField[] {
+  return object instanceof protobuf.Field && object.extend !== undefined
+    ? [{ ...field(object, source), extendee: object.extend }]
+    : [];
 }
 
-function message(type: protobuf.Type, { nested, within }: ParseScope): ProtoMessage {
-  const scope = { nested, within: `${within}.${type.name}` };
+function message(type: protobuf.Type, { nested, source, within }: ParseScope): ProtoMessage {
+  const scope = { nested, source, within: `${within}.${type.name}` };
   const { messageType, enumType, extension: extensions } = declarations(type, scope);
   // Each proto3 `optional` field has a synthetic oneof. As in protoc, those come after the real ones.
   const isReal = ({ fieldsArray }: protobuf.OneOf): boolean => fieldsArray.every((one) => !isProto3Optional(one));
   const oneofs = [...type.oneofsArray.filter(isReal), ...type.oneofsArray.filter((oneof) => !isReal(oneof))];
   // Skip fields added by an extension in the same file, which are listed with that extension.
   const fields = type.fieldsArray.filter((one) => one.declaringField === null);
-  const groups = new Set(type.nestedArray.filter((one) => (one as { group?: boolean }).group).map(({ name }) => name));
   const maps = fields.filter((one) => one instanceof protobuf.MapField);
   const reserved: readonly (string | number[])[] = type.reserved ?? [];
   return {
     name: type.name,
     field: fields.map((one) => ({
-      ...field(one),
-      ...(groups.has(one.type) ? { type: 'TYPE_GROUP' } : {}),
+      ...field(one, source),
       oneofIndex: one.partOf === null ? undefined : oneofs.indexOf(one.partOf),
     })),
-    oneofDecl: oneofs.map((oneof) => ({ name: oneof.name, options: optionsOf(oneof) })),
+    oneofDecl: oneofs.map((oneof) => ({ name: oneof.name, options: optionsOf(oneof, source) })),
     nestedType: inOrder([...messageType, ...maps.map(mapEntry)], nested.get(scope.within) ?? []),
     enumType,
     extension: extensions,
     extensionRange: ranges(type.extensions ?? [], 1),
     reservedRange: ranges(reserved, 1),
     reservedName: reserved.filter((one) => typeof one === 'string'),
-    options: optionsOf(type),
+    options: optionsOf(type, source),
   };
 }
 
-/** Sorts nested types into source order. `names` lists the nested messages and map fields in that order. */
+/** Sorts nested types into source order. `names` lists them in that order. */
 function inOrder(messages: readonly ProtoMessage[], names: readonly string[]): readonly ProtoMessage[] {
-  const indexes = new Map(names.flatMap((name, i) => [[name, i] as const, [entryName(name), i] as const]));
+  const indexes = new Map(names.map((name, i) => [name, i]));
   return [...messages].sort((a, b) => (indexes.get(a.name) ?? 0) - (indexes.get(b.name) ?? 0));
 }
 
@@ -100,8 +103,13 @@ function ranges(list: readonly (string | number[])[], more: number): readonly Ra
   return list.flatMap((range) => (typeof range === 'string' ? [] : [{ start: range[0] ?? 0, end: (range[1] ?? 0) + more }]));
 }
 
-function field(one: protobuf.FieldBase): ProtoField {
-  const { default: defaultValue, json_name: jsonName, ...options } = optionsOf(one) ?? {};
+/** Whether the field was declared as a group. Another field may use the group's type as an ordinary message. */
+function isGroup({ parent, name, type }: protobuf.FieldBase): boolean {
+  return name === protobuf.util.lcFirst(type) && (parent?.get(type) as { group?: boolean } | null)?.group === true;
+}
+
+function field(one: protobuf.FieldBase, source: MaskedSource): ProtoField {
+  const { default: defaultValue, json_name: jsonName, ...options } = optionsOf(one, source) ?? {};
   const isMap = one instanceof protobuf.MapField;
   const { rule } = one as { rule?: string };
   return {
@@ -109,26 +117,26 @@ function field(one: protobuf.FieldBase): ProtoField {
     number: one.id,
     label: isMap || rule === 'repeated' ? 'LABEL_REPEATED' : rule === 'required' ? 'LABEL_REQUIRED' : 'LABEL_OPTIONAL',
     ...typeNamed(isMap ? entryName(one.name) : one.type),
+    ...(isGroup(one) && { type: 'TYPE_GROUP', name: one.name.toLowerCase() }),
     proto3Optional: isProto3Optional(one) || undefined,
-    defaultValue: defaultValue === undefined ? undefined : defaultText(defaultValue as string | number | boolean),
+    defaultValue: defaultValue === undefined ? undefined : defaultText(one.type, defaultValue),
     jsonName: typeof jsonName === 'string' ? jsonName : undefined,
     options: Object.keys(options).length === 0 ? undefined : options,
   };
 }
 
-function defaultText(value: string | number | boolean): string {
-  return Number.isNaN(value) ? 'nan' : String(value).replace('Infinity', 'inf');
+/** Returns a default as descriptors store it. Equal values have the same text. */
+function defaultText(type: string, written: OptionValue): string {
+  const value = typedScalar(type, written);
+  if (typeof value === 'object') throw new InvalidSchemaError('the schema has a default that is not a single value');
+  if (typeof value === 'number') return printNumber(value);
+  return type === 'bytes' ? escapeBytes(String(value)) : String(value);
 }
 
 const scalars = new Set(Object.keys(protobuf.types.basic));
 
 function typeNamed(name: string): Pick<ProtoField, 'type' | 'typeName'> {
   return scalars.has(name) ? { type: `TYPE_${name.toUpperCase()}` } : { type: '', typeName: name };
-}
-
-/** Returns the name that protoc gives to a map field's entry message. */
-function entryName(name: string): string {
-  return `${name.replace(/(?:^|_)(.?)/g, (_, letter: string) => letter.toUpperCase())}Entry`;
 }
 
 function mapEntry(map: protobuf.MapField): ProtoMessage {
@@ -152,41 +160,41 @@ function mapEntry(map: protobuf.MapField): ProtoMessage {
   };
 }
 
-function enumeration(one: protobuf.Enum): ProtoEnum {
+function enumeration(one: protobuf.Enum, source: MaskedSource): ProtoEnum {
   const reserved: readonly (string | number[])[] = one.reserved ?? [];
   return {
     name: one.name,
     value: Object.entries(one.values).map(([name, number]) => ({
       name,
       number,
-      options: flatOptions(one.valuesOptions?.[name]),
+      options: flatOptions(one.valuesOptions?.[name], source),
     })),
     reservedRange: ranges(reserved, 0),
     reservedName: reserved.filter((range) => typeof range === 'string'),
-    options: optionsOf(one),
+    options: optionsOf(one, source),
   };
 }
 
-function service(one: protobuf.Service): ProtoService {
-  return { name: one.name, method: one.methodsArray.map(method), options: optionsOf(one) };
+function service(one: protobuf.Service, source: MaskedSource): ProtoService {
+  return { name: one.name, method: one.methodsArray.map((each) => method(each, source)), options: optionsOf(one, source) };
 }
 
-function method(one: protobuf.Method): ProtoMethod {
+function method(one: protobuf.Method, source: MaskedSource): ProtoMethod {
   return {
     name: one.name,
     inputType: one.requestType,
     outputType: one.responseType,
     clientStreaming: one.requestStream === true ? true : undefined,
     serverStreaming: one.responseStream === true ? true : undefined,
-    options: optionsOf(one),
+    options: optionsOf(one, source),
   };
 }
 
 /** Returns an object's options. A repeated option's values are collected into an array. */
-function optionsOf(object: protobuf.ReflectionObject): Options | undefined {
+function optionsOf(object: protobuf.ReflectionObject, source: MaskedSource): Options | undefined {
   const { parsedOptions } = object as unknown as { parsedOptions: readonly Options[] | null };
   const options = new Map<string, OptionValue>();
-  for (const [name, value] of (parsedOptions ?? []).flatMap((option) => Object.entries(option))) {
+  for (const [name, value] of (parsedOptions ?? []).flatMap((option) => Object.entries(source.restore(option) as Options))) {
     const before = options.get(name);
     options.set(name, before === undefined ? value : [before, value].flat());
   }
@@ -207,7 +215,7 @@ function wellNamed(options: ReadonlyMap<string, OptionValue>, pattern = optionNa
 }
 
 /** Nests an enum value's options, which protobufjs returns under flat paths such as `(a.b).c`. */
-function flatOptions(flat: Readonly<Record<string, unknown>> | undefined): Options | undefined {
+function flatOptions(flat: Readonly<Record<string, unknown>> | undefined, source: MaskedSource): Options | undefined {
   if (flat === undefined) return undefined;
   const options = new Map<string, OptionValue>();
   for (const [path, value] of Object.entries(flat)) {
@@ -215,5 +223,5 @@ function flatOptions(flat: Readonly<Record<string, unknown>> | undefined): Optio
     const whole = (options.get(name) ?? {}) as Record<string, unknown>;
     options.set(name, (rest === '' ? value : protobuf.util.setProperty(whole, rest, value as object)) as OptionValue);
   }
-  return wellNamed(options);
+  return source.restore(wellNamed(options)) as Options;
 }

@@ -3,7 +3,8 @@
  * their order, because records identify their message type by index.
  */
 import { grouped } from '@jackdaw/base';
-import { isMapEntry, type ProtoEnum, type ProtoField, type ProtoFile, type ProtoMessage, type Range } from './proto-file.ts';
+import { withSortedMapEntries } from './nested-order.ts';
+import type { ProtoEnum, ProtoField, ProtoFile, ProtoMessage, Range } from './proto-file.ts';
 
 export function sortFile(file: ProtoFile): ProtoFile {
   const dependency = [...new Set(file.dependency)].sort();
@@ -27,17 +28,11 @@ function sortMessage(message: ProtoMessage): ProtoMessage {
   // Order the oneofs by their first field.
   const old = [...new Set(field.flatMap(({ oneofIndex }) => oneofIndex ?? []))];
   const places = new Map(old.map((index, place) => [index, place]));
-  // Maps and groups are printed with the fields, so their nested types come first.
-  const groups = new Set(
-    field.filter(({ type }) => type === 'TYPE_GROUP').map(({ typeName = '' }) => typeName.slice(typeName.lastIndexOf('.') + 1)),
-  );
-  const isOfField = (one: ProtoMessage): boolean => isMapEntry(one) || groups.has(one.name);
-  const nestedType = [...message.nestedType.filter(isOfField), ...message.nestedType.filter((one) => !isOfField(one))];
   return {
     ...message,
     field: field.map((one) => (one.oneofIndex === undefined ? one : { ...one, oneofIndex: places.get(one.oneofIndex) })),
     oneofDecl: old.flatMap((i) => message.oneofDecl[i] ?? []),
-    nestedType: nestedType.map(sortMessage),
+    nestedType: withSortedMapEntries(message).map(sortMessage),
     enumType: message.enumType.map(sortEnum),
     extension: sortFields(message.extension),
     extensionRange: sortRanges(message.extensionRange),
@@ -57,7 +52,8 @@ function sortRanges(ranges: readonly Range[]): readonly Range[] {
 function sortEnum(one: ProtoEnum): ProtoEnum {
   return {
     ...one,
-    value: [...one.value].sort((a, b) => a.number - b.number || (a.name < b.name ? -1 : 1)),
+    // The first value is the default. Among aliases, the first is the name in JSON, so they keep their order too.
+    value: [...one.value.slice(0, 1), ...one.value.slice(1).sort((a, b) => a.number - b.number)],
     reservedRange: sortRanges(one.reservedRange),
     reservedName: [...one.reservedName].sort(),
   };

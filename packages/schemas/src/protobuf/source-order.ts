@@ -13,7 +13,7 @@ export interface SourceOrder {
   readonly dependency: readonly string[];
   readonly publicDependency: readonly number[];
   readonly weakDependency: readonly number[];
-  /** For each message name, its nested messages, groups and map fields in source order. */
+  /** For each message name, the names of its nested messages, groups and map entry types in source order. */
   readonly nested: ReadonlyMap<string, readonly string[]>;
 }
 
@@ -112,10 +112,16 @@ function comparisonsIn({ hasFields, statements, reserved, options }: Body): numb
   return hasFields ? (statements + reserved) ** 2 : statements * reserved + options ** 2;
 }
 
-/** Returns the name of the message, group or map field that a statement declares, if any. */
+/** Returns the name that protoc gives to a map field's entry message. */
+export function entryName(name: string): string {
+  return `${name.replace(/(?:^|_)_*(.?)/g, (_, letter: string) => letter.toUpperCase())}Entry`;
+}
+
+/** Returns the name of the message, group or map entry type that a statement declares, if any. */
 function nestedName(words: readonly string[]): string | undefined {
   if (words[0] === 'message') return words[1];
-  if (words[0] === 'map' && words[1] === '<') return words[words.indexOf('>') + 1];
+  if ((words[0] === 'export' || words[0] === 'local') && words[1] === 'message') return words[2];
+  if (words[0] === 'map' && words[1] === '<') return entryName(words[words.indexOf('>') + 1] ?? '');
   const group = words.indexOf('group');
   return group >= 0 && group <= 1 && words[group + 2] === '=' ? words[group + 1] : undefined;
 }

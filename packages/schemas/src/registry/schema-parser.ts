@@ -5,6 +5,7 @@
 import type { ParsedSchema, SchemaFormat } from '../format.ts';
 import { InvalidSchemaError } from '../invalid-schema-error.ts';
 import type { SchemaReference } from './content-fields.ts';
+import { flattenReferences, type FlatReferences, type ReferenceGraph } from './flatten-references.ts';
 import type { Md5 } from './guid.ts';
 import { RegistryError, registryErrors } from './registry-error.ts';
 import type { SchemaVersion, VersionLookup } from './schema-version.ts';
@@ -17,6 +18,8 @@ export interface SchemaSource {
   readonly text: string;
   readonly references: readonly SchemaReference[];
 }
+
+type Referrer = Omit<SchemaSource, 'type'>;
 
 export interface Formats {
   readonly formats: readonly SchemaFormat[];
@@ -65,13 +68,17 @@ export class SchemaParser {
   ): ParsedSchema {
     const format = (isStrict ? this.#formats : this.#storedFormats).get(type);
     if (format === undefined) throw registryErrors.invalidSchema(`Invalid schema type ${type}`);
-    const imports = this.importsOf(subject, references, { withDeleted: !isNew });
-    try {
-      return format.parse(text, imports);
-    } catch (error) {
-      if (!(error instanceof InvalidSchemaError)) throw error;
-      throw registryErrors.invalidSchema(`Invalid schema of type ${type}, details: ${error.message}`);
-    }
+    const flat = this.flatten(subject, references, { withDeleted: !isNew });
+    const parseWith = (list: FlatReferences['references'], fallback?: FlatReferences['references']): ParsedSchema => {
+      try {
+        return format.parse(text, new Map(list.map((one) => [one.name, one.text])));
+      } catch (error) {
+        if (!(error instanceof InvalidSchemaError)) throw error;
+        if (fallback !== undefined) return parseWith(fallback);
+        throw registryErrors.invalidSchema(`Invalid schema of type ${type}, details: ${error.message}`);
+      }
+    };
+    return parseWith(flat.references, isNew ? undefined : flat.fallbackReferences);
   }
 
   ofVersion(version: SchemaVersion): ParsedSchema {
@@ -125,35 +132,31 @@ export class SchemaParser {
     });
   }
 
-  /** Returns the texts of a schema's transitive references by name, in dependency order. */
-  importsOf(
+  /** Returns the texts of a schema's transitive references. */
+  flatten(
     subject: string,
     references: readonly SchemaReference[],
     deletion: { readonly withDeleted: boolean } = { withDeleted: true },
-  ): Map<string, string> {
-    const imports = new Map<string, string>();
-    const visited = new Set<string>();
+  ): FlatReferences {
+    return flattenReferences(() => this.#limitedGraph({ subject, references, text: '' }, deletion));
+  }
+
+  #limitedGraph(root: Referrer, deletion: { readonly withDeleted: boolean }): ReferenceGraph<Referrer, SchemaReference> {
+    let count = 0;
     let length = 0;
-    const add = (referrer: string, list: readonly SchemaReference[]): void => {
-      for (const reference of list) {
-        if (visited.has(reference.name)) continue;
-        visited.add(reference.name);
-        if (visited.size > maxImports) {
-          throw registryErrors.invalidSchema(`The schema has more than ${maxImports} direct or indirect references`);
-        }
-        const referred = this.#referred(referrer, reference, deletion);
-        length += referred.content.text.length;
-        if (length > maxImportedLength) {
-          const remedy = 'refer to fewer or smaller schemas';
-          throw registryErrors.invalidSchema(`The schema's references have more than ${maxImportedLength} characters; ${remedy}`);
-        }
-        // Add a schema's dependencies before the schema itself.
-        add(referred.subject, referred.content.references);
-        imports.set(reference.name, referred.content.text);
+    const resolve = (referrer: Referrer, reference: SchemaReference): Referrer => {
+      if (++count > maxImports) {
+        throw registryErrors.invalidSchema(`The schema has more than ${maxImports} direct or indirect references`);
       }
+      const { subject, content } = this.#referred(referrer.subject, reference, deletion);
+      length += content.text.length;
+      if (length > maxImportedLength) {
+        const remedy = 'refer to fewer or smaller schemas';
+        throw registryErrors.invalidSchema(`The schema's references have more than ${maxImportedLength} characters; ${remedy}`);
+      }
+      return { subject, text: content.text, references: content.references };
     };
-    add(subject, references);
-    return imports;
+    return { root, referencesOf: ({ references }) => references, resolve };
   }
 
   #referred(referrer: string, reference: SchemaReference, { withDeleted }: { readonly withDeleted: boolean }): SchemaVersion {

@@ -27,7 +27,7 @@ message Order {
   google.protobuf.Timestamp at = 5;
   message Other {}
 }
-enum Kind { B = 1 [deprecated = true]; A = 0; }
+enum Kind { A = 0; C = 2; B = 1 [deprecated = true]; }
 service Orders { rpc Get (Order) returns (stream Order.Line) { option idempotency_level = NO_SIDE_EFFECTS; } }
 `;
 
@@ -48,7 +48,6 @@ message Order {
     json_name = "ID"
   ];
   optional int32 count = 2;
-  map<string, .shop.Order.Line> by_name = 4;
   .google.protobuf.Timestamp at = 5;
 
   oneof pay {
@@ -60,11 +59,13 @@ message Order {
     string sku = 1;
     .shop.Order parent = 2;
   }
+  map<string, .shop.Order.Line> by_name = 4;
   message Other {}
 }
 enum Kind {
   A = 0;
   B = 1 [deprecated = true];
+  C = 2;
 }
 
 service Orders {
