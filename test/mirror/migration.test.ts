@@ -140,3 +140,18 @@ test('a copy of a compacted topic is compacted while it is mirrored', async (con
   await promote(to, 'prices', 'finishing');
   assert.equal((await recordsOf(to, 'prices')).at(-1), (await recordsOf(from, 'prices')).at(-1));
 });
+
+test('a group that was moved back here holds back the promotion', async (context) => {
+  const { from, to, start } = await withOrders(context);
+  await commitOffsets(from, 'billing', { offsets: at(4) });
+  await start();
+  await until('the offset', async () => (await positionOf(to, 'billing')) === 4);
+  await commitOffsets(to, 'billing', { offsets: at(1) });
+  await alterMirrorTopics(to, 'old', 'promote', ['orders']);
+  await until('the reason', async () =>
+    (await statusOf(to)).problems.some(
+      ({ kind, message }) => kind === 'promotion' && message.includes('has its own offset here'),
+    ),
+  );
+  assert.equal(await positionOf(to, 'billing'), 1);
+});

@@ -9,9 +9,12 @@ import {
   createAcls,
   createPartitions,
   createTopics,
+  deleteAcls,
+  deleteGroups,
   deleteRecords,
   deleteTopics,
   describeMirrorSource,
+  listAcls,
   setPassword,
   TransactionalProducer,
   type Cluster,
@@ -222,7 +225,8 @@ test('verify checks promoted topics, and delete fails only if the source has new
   );
   await expect('delete old', 1, /topic orders lacks 1 record/, /--force/);
   await deleteTopics(to, ['orders']);
-  await expect('delete old', 0, /^warning: topic committed/m, /deleted mirror old/);
+  await expect('delete old', 1, /^difference: topic committed/m, /^warning: excluded topics are not compared: orders/m);
+  await expect('delete old --force', 0, /deleted mirror old/);
 });
 
 test('the inventory of a large source is complete across pages', async (context) => {
@@ -238,4 +242,37 @@ test('the inventory of a large source is complete across pages', async (context)
   assert.notEqual(first.nextCursor, null);
   const { topics } = await describeMirrorSource(to, 'topics', query);
   assert.deepEqual(topics.map(({ name }) => name).sort(), names);
+});
+
+test('with a prefix, topic ACLs apply to the copies', async (context) => {
+  const { source, from, to, untilComplete } = await migration(context, openAuthorizer, openAuthorizer);
+  await source.createTopic('secret');
+  const denied = { ...allow('alice', 'READ', 'TOPIC:secret'), permission: 'DENY' } as const;
+  await createAcls(from, [
+    { ...denied, resourceName: '*', permission: 'ALLOW' },
+    denied,
+    allow('alice', 'READ', 'GROUP:readers'),
+  ]);
+  await mirror(to, { 'bootstrap.servers': source.bootstrapServers, 'acl.sync.enable': 'true', prefix: 'dc1.' });
+  await untilComplete();
+  assert.deepEqual((await listAcls(to)).map((acl) => `${acl.permission} ${acl.patternType} ${acl.resourceName}`).sort(), [
+    'ALLOW LITERAL readers',
+    'ALLOW PREFIXED dc1.',
+    'DENY LITERAL dc1.secret',
+  ]);
+});
+
+test('verify warns about a deleted group, a revoked ACL and a promoted topic that was deleted here', async (context) => {
+  const { source, from, to, findings, untilComplete } = await migration(context, openAuthorizer, openAuthorizer);
+  for (const topic of ['orders', 'gone']) await source.createTopic(topic, { partitions: 1 });
+  await source.produce('orders', ['one']);
+  await commit(from, 'billing', 1);
+  const acl = allow('alice', 'READ', 'TOPIC:orders');
+  await createAcls(from, [acl]);
+  await mirror(to, { 'bootstrap.servers': source.bootstrapServers, 'acl.sync.enable': 'true' });
+  await untilComplete();
+  await promote(to, 'gone', 'finishing');
+  await Promise.all([deleteTopics(to, ['gone']), deleteGroups(from, ['billing']), deleteAcls(from, [acl])]);
+  const warnings = (await findings()).filter(({ code }) => code === 'only-here').map(({ message }) => message);
+  assert.match(warnings.join('\n'), /not compared: gone\..*\ngroup billing has offsets here and none.*\n1 ACL\(s\) exist here/);
 });

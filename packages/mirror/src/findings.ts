@@ -27,6 +27,7 @@ export type FindingCode =
   | 'group-behind'
   | 'group-ahead'
   | 'group-config'
+  | 'only-here'
   | 'acl-missing'
   | 'quota-missing'
   | 'quota-differs';

@@ -5,7 +5,8 @@
  * over at any time.
  */
 import { errorMessageOf } from '@jackdaw/base';
-import { listAcls, listQuotas, sleepUnlessAborted, type Cluster, type MirrorProblem } from '@jackdaw/client';
+import { listQuotas, sleepUnlessAborted, type Cluster, type MirrorProblem } from '@jackdaw/client';
+import { aclsToCopy } from './acl-names.ts';
 import type { MirrorDefinition } from './definition.ts';
 import type { Connect, MirrorHost } from './host.ts';
 import { OffsetCopier } from './offset-copier.ts';
@@ -125,7 +126,9 @@ export class MetadataCopier {
       );
     }
     if (definition.copiesAcls) {
-      await problems.attempt('acl', '', 'cannot copy the ACLs', async () => target.addAcls(await listAcls(source)));
+      await problems.attempt('acl', '', 'cannot copy the ACLs', async () =>
+        target.addAcls(await aclsToCopy(source, definition.prefix)),
+      );
     }
     if (definition.copiesQuotas) {
       await problems.attempt('quota', '', 'cannot copy the quotas', async () => target.setQuotas(await listQuotas(source)));

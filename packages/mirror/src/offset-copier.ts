@@ -101,6 +101,7 @@ export class OffsetCopier {
     const mustRenew = !group.isShare && !isLast && nowMs - history.renewedMs >= repeatMs;
     const commits: LocalOffset[] = [];
     const copied = new Map<string, CopiedOffset>();
+    let movedBack: string | null = null;
     for (const one of wanted) {
       // A topic that was promoted in the meantime has its own consumers' offsets.
       if ((target.topic(one.topic)?.copy?.state ?? 'promoted') === 'promoted') continue;
@@ -112,9 +113,20 @@ export class OffsetCopier {
       const previous = history.copied.get(key) ?? null;
       const here = local === null ? (previous?.offset ?? null) : (localOffsets.get(key) ?? null);
       const offset = offsetToCommit({ source: one.offset, local: here, previous, copiedEndOffset, logEndOffset });
+      if (offset === null && here !== null && here < Math.min(one.offset, copiedEndOffset))
+        movedBack ??= `${one.topic}-${one.partition}`;
       if (offset === null) continue;
       copied.set(key, { offset, source: one.offset });
       if (offset !== here || mustRenew) commits.push({ ...one, offset });
+    }
+    if (movedBack !== null) {
+      const { groupId } = group;
+      const remedy = 'reset its offsets here, or exclude it from the mirror';
+      round.problems.add(
+        'group',
+        groupId,
+        `group ${groupId} has its own offset here for ${movedBack}, behind the source's; ${remedy}`,
+      );
     }
     if (signal.aborted || (commits.length > 0 && !(await target.commitOffsets(group, commits)))) return;
     for (const [key, offset] of copied) history.copied.set(key, offset);

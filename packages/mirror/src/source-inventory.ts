@@ -1,8 +1,9 @@
 /**
  * Answers DescribeMirrorSource: one page of the topics, groups, ACLs or quotas that a mirror selects in its source cluster.
  */
-import { KafkaError, listAcls, listQuotas, type Cluster } from '@jackdaw/client';
+import { KafkaError, listQuotas, type Cluster } from '@jackdaw/client';
 import { ErrorCode, type DescribeMirrorSourceResponse, type MirrorSourceSection } from '@jackdaw/protocol';
+import { aclsToCopy } from './acl-names.ts';
 import { describeSourceGroups } from './source-groups.ts';
 import type { InventoryContext, InventoryPage } from './source-page.ts';
 import { describeSourceTopics } from './source-topics.ts';
@@ -22,7 +23,7 @@ export async function describeSourcePage(context: InventoryContext, section: Mir
       return describeSourceGroups(context);
     case 'acls': {
       if (!definition.copiesAcls) return countOnly(aclEntries(source));
-      const { items, nextCursor } = pageAfter(await aclEntries(source), aclKey, cursor);
+      const { items, nextCursor } = pageAfter(await aclEntries(source, definition.prefix), aclKey, cursor);
       return { acls: items, nextCursor };
     }
     case 'quotas': {
@@ -34,9 +35,9 @@ export async function describeSourcePage(context: InventoryContext, section: Mir
 }
 
 /** A cluster without an authorizer has no ACLs. */
-export async function aclEntries(cluster: Cluster): Promise<AclEntry[]> {
+export async function aclEntries(cluster: Cluster, prefix = ''): Promise<AclEntry[]> {
   try {
-    return await listAcls(cluster);
+    return await aclsToCopy(cluster, prefix);
   } catch (error) {
     if (error instanceof KafkaError && error.code === ErrorCode.SECURITY_DISABLED) return [];
     throw error;

@@ -17,6 +17,7 @@ import { isClusterSpecific, settingChanges, settingsToCopy, skippedSettings } fr
  */
 const maxTopicsAtOnce = 100;
 const maxReportedConfigs = 100;
+const deleteRetentionKey = 'delete.retention.ms';
 
 export interface SyncContext {
   readonly source: Cluster;
@@ -144,10 +145,11 @@ async function createCopies(
 
 async function updateCopy(
   { target, problems, signal }: SyncContext,
-  { name, sourceTopicId }: TopicCopy,
+  copy: TopicCopy,
   topic: TopicMetadata,
   settings: ReadonlyMap<string, string>,
 ): Promise<void> {
+  const { name, sourceTopicId } = copy;
   const here = target.topic(name);
   if (here === null || here.copy === null || here.copy.state === 'promoted' || signal.aborted) return;
   // If the source topic was recreated, its partitions stop mirroring and report the error.
@@ -155,6 +157,31 @@ async function updateCopy(
   await problems.attempt('topic', topic.name, `cannot update topic ${name}`, async () => {
     if (topic.partitions.length > here.partitions) await target.addPartitions(name, topic.partitions.length);
     const changes = settingChanges(here.settings, settings);
+    if (changes.has(deleteRetentionKey) && !(await mayChangeDeleteRetention(target, copy, changes)))
+      changes.delete(deleteRetentionKey);
     if (changes.size > 0) await target.changeTopic(name, changes);
   });
+}
+
+/**
+ * A leader judges by the local `delete.retention.ms` whether it may have missed tombstones (G4). So a higher value is copied
+ * only while no partition is behind by the current one. Otherwise a new leader would resume a copy that must be made again.
+ */
+async function mayChangeDeleteRetention(
+  target: TargetCluster,
+  copy: TopicCopy,
+  changes: ReadonlyMap<string, string | null>,
+): Promise<boolean> {
+  const defaultValue = target.configs.defaultOf(deleteRetentionKey);
+  const currentMs = Number(target.topic(copy.name)?.settings.get(deleteRetentionKey) ?? defaultValue);
+  if (Number(changes.get(deleteRetentionKey) ?? defaultValue) <= currentMs) return true;
+  const status = (await target.progressOf([copy])).get(copy.name);
+  return (
+    status !== undefined &&
+    status.partitions.length === status.partitionCount &&
+    status.partitions.every(
+      ({ problem, lagMs, logEndOffset, sourceEndOffset }) =>
+        problem === null && sourceEndOffset >= 0 && (logEndOffset >= sourceEndOffset || (lagMs ?? Infinity) <= currentMs),
+    )
+  );
 }

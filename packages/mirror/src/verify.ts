@@ -14,6 +14,7 @@ import { compareInventories, copiesByName } from './compare-inventories.ts';
 import { isComplete, type Finding, type LocalInventory, type SourceInventory } from './findings.ts';
 import { readLocalGroups, readLocalTopics, unreadable } from './local-inventory.ts';
 import { aclEntries, quotaEntries } from './source-inventory.ts';
+import { findLeftovers } from './verify-leftovers.ts';
 import { verifyRecords } from './verify-records.ts';
 
 export interface VerifyOptions {
@@ -59,6 +60,7 @@ export async function verifyMirror(cluster: Cluster, mirror: string, options: Ve
   const findings = [
     ...checkRequested(names ?? [], source, mirror),
     ...compareInventories(source, local),
+    ...(await findLeftovers(cluster, source, local)),
     ...(isDeep ? await verifyRecords(cluster, sourceTopics, local, { timeoutMs, onTopic: options.onDeepTopic }) : []),
   ];
   const partitions = sourceTopics.reduce((sum, topic) => sum + topic.partitions.length, 0);

@@ -23,7 +23,8 @@ export async function waitUntilPromoted(promotion: Promotion, topics: readonly s
     const status = await mirrorStatus(cluster, mirror, topics);
     if (status.topics.length === 0) return;
     const cancelled = status.topics.filter(({ state }) => state === 'mirroring').map(({ topic }) => topic);
-    const reasons = cancelled.length > 0 ? [`the promotion of ${abridged(cancelled)} was cancelled`] : reasonsToWait(status);
+    if (cancelled.length > 0) throw new CommandError('CANCELLED', `the promotion of ${abridged(cancelled)} was cancelled`);
+    const reasons = reasonsToWait(status);
     const nowMs = performance.now();
     const remaining = status.topics.reduce((sum, topic) => sum + 1 + (mirrorLag(topic) ?? Infinity), 0);
     // A `promotion.idle.ms` that is longer than the timeout must not make an idle source look like a stall.

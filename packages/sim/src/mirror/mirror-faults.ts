@@ -57,6 +57,23 @@ export const mirrorFaults: Readonly<Record<string, (stage: Stage) => Promise<voi
     await configureMirror(stage, { 'mirror.state': 'running' });
   },
 
+  // Raising the config brings no tombstone back, so a new leader must not resume the copy either.
+  'pause for too long and raise delete.retention.ms': async (stage) => {
+    const { clusters, source } = stage;
+    const setRetention = (ms: number): Promise<unknown> =>
+      clusters.retrying('alter configs', () =>
+        alterConfigs(source, { type: 'topic', name: 'table' }, [
+          { key: 'delete.retention.ms', value: String(ms), operation: 'set' },
+        ]),
+      );
+    await configureMirror(stage, { 'mirror.state': 'paused' });
+    await clusters.sleep(5 * deleteRetentionMs);
+    await setRetention(100 * deleteRetentionMs);
+    await configureMirror(stage, { 'mirror.state': 'running' });
+    await clusters.sleep(5_000);
+    await Promise.all(clusters.nodes.target.map((node) => crash(stage, node)));
+  },
+
   // Kafka Streams purges its repartition topics like this.
   'pause and delete what was copied': async (stage) => {
     const { clusters, source, target } = stage;

@@ -21,6 +21,12 @@ test('G4: a compacted topic is copied again after long pauses', async () => {
   assert.ok(reached.has('copy again'));
 });
 
+test('G4: raising delete.retention.ms and restarting does not resume a copy that has missed tombstones', async () => {
+  const { failure, reached } = await run(1, ['pause for too long and raise delete.retention.ms']);
+  assert.equal(failure, null);
+  assert.ok(reached.has('copy again'));
+});
+
 test('a plan always gives the same run', async () => {
   const faults = ['crash a target broker'];
   assert.equal((await run(2, faults)).hash, (await run(2, faults)).hash);

@@ -3,7 +3,7 @@
  * forever. Unless it is forced, it also fails if the source has something that would be left behind.
  */
 import type { Cluster } from '@jackdaw/client';
-import { abridged, mirrorStatus, type FindingCode } from '@jackdaw/mirror';
+import { abridged, mirrorStatus, type Finding, type FindingCode } from '@jackdaw/mirror';
 import { defineCommand, type Context } from '../../command.ts';
 import { CommandError } from '../../failure.ts';
 import { flag } from '../../input/options.ts';
@@ -49,9 +49,12 @@ async function expectNothingLeft({ out, timeoutMs }: Context, cluster: Cluster, 
   const findings = await findingsOf(cluster, name, { timeoutMs: Math.min(timeoutMs, quickTimeoutMs) });
   if (findings === null) return out.warn(cannotVerify);
   await warnIfPromotionsAreForgotten(out, cluster);
-  const obstacles = findings.filter(({ code }) => leftBehind.has(code));
+  // A transaction is a difference only if the source committed what the promotion aborted.
+  const isLeftBehind = ({ code, severity }: Finding): boolean =>
+    leftBehind.has(code) || (code === 'transaction' && severity === 'difference');
+  const obstacles = findings.filter(isLeftBehind);
   const others = findings.filter(
-    ({ severity, code }) => severity !== 'warning' && code !== 'nothing-selected' && !leftBehind.has(code),
+    (one) => (one.severity !== 'warning' || one.code === 'only-here') && one.code !== 'nothing-selected' && !isLeftBehind(one),
   );
   reportFindings(out, [...obstacles, ...others.map((finding) => ({ ...finding, severity: 'warning' as const }))]);
   if (obstacles.length === 0) return;
