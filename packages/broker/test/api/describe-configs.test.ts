@@ -50,7 +50,11 @@ test('F3: error messages do not repeat a long resource name for every resource',
 
 test('topics without overrides share the defaults, and a topic with overrides gets its own values', async () => {
   const own = new Map([['retention.ms', '1000']]);
-  const image = { topicByName: () => ({}), overridesOf: (_type: number, name: string) => (name === 'own' ? own : new Map()) };
+  const image = {
+    mirrors: new MetadataImage().mirrors,
+    topicByName: () => ({}),
+    overridesOf: (_type: number, name: string) => (name === 'own' ? own : new Map()),
+  };
   const broker = brokerWith(image);
   const resourceOf = (resourceName: string, configurationKeys: string[] | null = null) => ({
     resourceType: configResourceTypes.topic,

@@ -35,7 +35,8 @@ interface Decimal {
 }
 
 function decimalOf(value: JsonNumber): Decimal {
-  const [, minus, whole = '', fraction = '', power = '0'] = /^([+-]?)(\d*)\.?(\d*)(?:e([+-]?\d+))?$/i.exec(String(value)) ?? [];
+  const [, minus, whole = '', fraction = '', power = '0'] =
+    /^([+-]?)(\d*)(?:\.(\d*))?(?:e([+-]?\d+))?$/i.exec(String(value)) ?? [];
   const all = whole + fraction;
   let end = all.length;
   while (all[end - 1] === '0') end--;

@@ -28,7 +28,7 @@ export class UnsupportedPatternError extends Error {
 const groupStart = /\((?:\?(?::|<?[=!]|<[^>]+>))?/y;
 const assertion = /[$^]|\\[bB]/y;
 const backreference = /\\[1-9k]/y;
-const quantifier = /(?:[*+?]|\{(\d+)(,?)(\d*)\})\??/y;
+const quantifier = /(?:[*+?]|\{(\d+)(?:(,)(\d*))?\})\??/y;
 const surrogatePair = String.raw`\\u[dD][89abAB]\w\w\\u[dD][c-fC-F]\w\w`;
 const character = new RegExp(String.raw`\[(?:\\.|[^\\\]])*\]|${surrogatePair}|\\(?:[pPu]\{[^}]*\}|u.{4}|x..|c.|.)|.`, 'suy');
 
@@ -91,7 +91,7 @@ class Parser {
     const [text, min, comma, max] = this.#take(quantifier) ?? [];
     if (text === undefined) return body;
     if (min === undefined) return { kind: 'repeat', body, min: text[0] === '+' ? 1 : 0, max: text[0] === '?' ? 1 : Infinity };
-    const upper = comma === '' ? min : max;
+    const upper = comma === undefined ? min : max;
     return { kind: 'repeat', body, min: Number(min), max: upper === '' ? Infinity : Number(upper) };
   }
 
