@@ -7,6 +7,7 @@
  */
 import { utf8Decode, utf8Encode } from '@jackdaw/base';
 import { floatJson } from '../data/json-number.ts';
+import { InvalidSchemaError } from '../invalid-schema-error.ts';
 import type { OptionValue } from './proto-file.ts';
 
 const comment = String.raw`//.*|/\*[^]*?(?:\*/|$)`;
@@ -16,7 +17,13 @@ const token = new RegExp(String.raw`${comment}|((?:(?:${stringLiteral})\s*)+)|["
 
 /** Rewrites the string literals with only those escapes that protobufjs reads correctly. */
 export function withPlainStrings(text: string): string {
-  return text.replace(token, (whole, strings?: string) => (strings === undefined ? whole : plainString(strings)));
+  return text.replace(token, (whole, strings: string | undefined, offset: number) => {
+    if (strings !== undefined) return plainString(strings);
+    if (!/^["']/.test(whole)) return whole;
+    // protobufjs would search for a string at every later quote, which takes quadratic time.
+    const line = text.slice(0, offset).split('\n').length;
+    throw new InvalidSchemaError(`the schema is not valid: a string has no closing quote (line ${line})`);
+  });
 }
 
 function plainString(strings: string): string {

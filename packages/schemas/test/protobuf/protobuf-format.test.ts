@@ -163,6 +163,7 @@ describe('a .proto file is rejected', () => {
   it('if it is malformed', () => {
     assertRejected('{"type": "string"}', /not valid/);
     assertRejected('message A {', /not valid/);
+    assertRejected(`\noption a = ${'"\\'.repeat(400_000)}`, /no closing quote \(line 2\)/);
     assertRejected('} message A {}', /unmatched }/);
     assertRejected('syntax = "proto3"; message A { int32 a = 1; int32 b = 1; }', /duplicate id 1/);
     assertRejected('c29tZXRoaW5nIGVsc2U=', /neither the text .* nor a FileDescriptorProto/);
