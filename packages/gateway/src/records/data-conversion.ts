@@ -99,8 +99,12 @@ export class DataConverter {
 }
 
 function hasSameTexts(a: StoredSchema, b: StoredSchema): boolean {
-  if (a.text !== b.text || a.references.length !== b.references.length) return false;
-  return a.references.every(({ name, text }, i) => name === b.references[i]?.name && text === b.references[i].text);
+  if (a.text !== b.text || !areSameReferences(a.references, b.references)) return false;
+  return areSameReferences(a.fallbackReferences ?? [], b.fallbackReferences ?? []);
+}
+
+function areSameReferences(a: StoredSchema['references'], b: StoredSchema['references']): boolean {
+  return a.length === b.length && a.every(({ name, text }, i) => name === b[i]?.name && text === b[i].text);
 }
 
 function recordNameOf(codec: DataCodec): string {

@@ -89,9 +89,14 @@ class ParsedFile implements ProtobufSchema {
 function descriptorIn(text: string): Uint8Array | undefined {
   const trimmed = text.trim();
   if (trimmed === '' || !/^[A-Za-z\d+/]+={0,2}$/.test(trimmed)) return undefined;
-  const bytes = new Uint8Array(protobuf.util.base64.length(trimmed));
-  protobuf.util.base64.decode(trimmed, bytes, 0);
-  return bytes;
+  try {
+    const bytes = new Uint8Array(protobuf.util.base64.length(trimmed));
+    protobuf.util.base64.decode(trimmed, bytes, 0);
+    return bytes;
+  } catch {
+    // The length or the padding is wrong for base64, so the text parser reports the error.
+    return undefined;
+  }
 }
 
 /** Throws if an option's value does not match its type, by trying to encode the descriptor. */

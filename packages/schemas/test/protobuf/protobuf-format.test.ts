@@ -164,6 +164,7 @@ describe('a .proto file is rejected', () => {
     assertRejected('{"type": "string"}', /not valid/);
     assertRejected('message A {', /not valid/);
     assertRejected(`\noption a = ${'"\\'.repeat(400_000)}`, /no closing quote \(line 2\)/);
+    for (const word of ['hello', 'A', 'A=', 'A==', 'AB', 'ABC==', 'ABCD==']) assertRejected(word, /not valid|neither/);
     assertRejected('} message A {}', /unmatched }/);
     assertRejected('syntax = "proto3"; message A { int32 a = 1; int32 b = 1; }', /duplicate id 1/);
     assertRejected('c29tZXRoaW5nIGVsc2U=', /neither the text .* nor a FileDescriptorProto/);
