@@ -51,6 +51,40 @@ test('a topic recreated at the source is not mixed with the mirror of the old on
   assert.deepEqual(await recordsOf(to, 'orders'), await recordsOf(from, 'orders'));
 });
 
+test('offsets in a recreated source topic are not applied to the copy of the old one', async (context) => {
+  const { source, from, to } = await twoClusters(context);
+  await createTopics(from, [
+    { name: 'orders', partitions: 1 },
+    { name: 'audit', partitions: 1 },
+  ]);
+  for (const topic of ['orders', 'audit']) await source.produce(topic, ['one', 'two', 'three']);
+  const commit = (offset: number) =>
+    commitOffsets(from, 'readers', { offsets: ['orders', 'audit'].map((topic) => ({ topic, partition: 0, offset })) });
+  const offsetOf = async (name: string) => (await fetchOffsets(to, 'readers')).find(({ topic }) => topic === name)?.offset;
+  await commit(1);
+  await mirror(to, { 'bootstrap.servers': source.bootstrapServers });
+  await until('the offset', async () => (await offsetOf('orders')) === 1);
+  await deleteTopics(from, ['orders']);
+  await createTopics(from, [{ name: 'orders', partitions: 1 }]);
+  await source.produce('orders', ['new one', 'new two', 'new three']);
+  await until('the reason', async () => (await mirroredPartitions(to)).some(({ problem }) => Boolean(problem)));
+  await commit(3);
+  await until('the offset in the other topic', async () => (await offsetOf('audit')) === 3);
+  assert.equal(await offsetOf('orders'), 1);
+});
+
+test('a commit that changes only the metadata is copied', async (context) => {
+  const { source, from, to } = await twoClusters(context);
+  await createTopics(from, [{ name: 'orders', partitions: 1 }]);
+  await source.produce('orders', ['one']);
+  await mirror(to, { 'bootstrap.servers': source.bootstrapServers });
+  const copied = async () => (await fetchOffsets(to, 'readers')).map(({ offset, metadata }) => `${offset} ${metadata}`).join();
+  for (const metadata of ['first', 'second']) {
+    await commitOffsets(from, 'readers', { offsets: [{ topic: 'orders', partition: 0, offset: 1, metadata }] });
+    await until(`the ${metadata} metadata`, async () => (await copied()) === `1 ${metadata}`);
+  }
+});
+
 test('records deleted at the source before they are mirrored do not disturb the offsets', async (context) => {
   const { source, from, to } = await twoClusters(context);
   await createTopics(from, [{ name: 'orders', partitions: 1 }]);

@@ -198,6 +198,8 @@ export interface TopicResolver {
   racksOf(topicId: string, partition: number): ReadonlySet<string>;
   /** Returns the names of all topics. */
   topicNames(): Iterable<string>;
+  /** Returns the earliest wall-clock time from which the retention of the topic's offsets counts. `Infinity` suspends it. */
+  retentionStartMs?(name: string): number;
   /** Increases whenever a topic, its partitions or its replicas' racks change. */
   readonly version: number;
 }

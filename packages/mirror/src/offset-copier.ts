@@ -14,16 +14,19 @@ import {
   type Cluster,
   type MirrorPartitionStatus,
 } from '@jackdaw/client';
+import { zeroUuid } from '@jackdaw/protocol';
 import { isSelected } from './names.ts';
 import { offsetToCommit, type CopiedOffset } from './offset-choice.ts';
 import type { GroupKey, LocalOffset, TopicCopy } from './target.ts';
 import type { SyncContext } from './topic-sync.ts';
 
-/** Unchanged offsets are recommitted at this interval, because the offsets of an empty group would otherwise expire. */
+/** Unchanged offsets are recommitted at this interval, because a coordinator of release 0.3.0 would let them expire. */
 const repeatMs = 3_600_000;
 
 /** A round is abandoned after this many groups fail with retriable errors, since the source is probably down. */
 const maxFailures = 3;
+
+const maxTopicsPerRequest = 100;
 
 interface Round extends SyncContext {
   /** The local copies of each source topic. */
@@ -67,7 +70,7 @@ export class OffsetCopier {
       groups.length === 0 ? [] : [...(await target.progressOf(copies)).values()].flatMap((one) => one.partitions);
     const round: Round = {
       ...context,
-      copies: grouped(copies, ({ sourceTopic }) => sourceTopic),
+      copies: grouped(groups.length === 0 ? [] : await withoutRecreated(source, copies), ({ sourceTopic }) => sourceTopic),
       progress: new Map(partitions.map((one) => [partitionKey(one.topic, one.partition), one])),
       isLast,
     };
@@ -96,7 +99,7 @@ export class OffsetCopier {
     const history = this.#groups.get(group.groupId) ?? { copied: new Map<string, CopiedOffset>(), renewedMs: -Infinity };
     this.#groups.set(group.groupId, history);
     const local = await target.groupOffsets(group, wanted);
-    const localOffsets = new Map(local?.map(({ topic, partition, offset }) => [partitionKey(topic, partition), offset]));
+    const localOffsets = new Map(local?.map((one) => [partitionKey(one.topic, one.partition), one]));
     // A share group's offsets do not expire, and setting them resets its delivery counts.
     const mustRenew = !group.isShare && !isLast && nowMs - history.renewedMs >= repeatMs;
     const commits: LocalOffset[] = [];
@@ -111,13 +114,15 @@ export class OffsetCopier {
         throw new TimeoutError(`the leader of ${one.topic}-${one.partition} did not respond`);
       if (copiedEndOffset === null) continue;
       const previous = history.copied.get(key) ?? null;
-      const here = local === null ? (previous?.offset ?? null) : (localOffsets.get(key) ?? null);
+      const stored = localOffsets.get(key);
+      const here = local === null ? (previous?.offset ?? null) : (stored?.offset ?? null);
       const offset = offsetToCommit({ source: one.offset, local: here, previous, copiedEndOffset, logEndOffset });
       if (offset === null && here !== null && here < Math.min(one.offset, copiedEndOffset))
         movedBack ??= `${one.topic}-${one.partition}`;
       if (offset === null) continue;
       copied.set(key, { offset, source: one.offset });
-      if (offset !== here || mustRenew) commits.push({ ...one, offset });
+      const hasNewMetadata = stored?.offset === one.offset && stored.metadata !== one.metadata;
+      if (offset !== here || hasNewMetadata || mustRenew) commits.push({ ...one, offset });
     }
     if (movedBack !== null) {
       const { groupId } = group;
@@ -132,6 +137,19 @@ export class OffsetCopier {
     for (const [key, offset] of copied) history.copied.set(key, offset);
     if (mustRenew) history.renewedMs = nowMs;
   }
+}
+
+/** Omits the copies whose source topic was deleted and recreated. Offsets in the new topic mean nothing in the old one. */
+async function withoutRecreated(source: Cluster, copies: readonly TopicCopy[]): Promise<TopicCopy[]> {
+  const names = [...new Set(copies.filter(({ sourceTopicId }) => sourceTopicId !== '').map(({ sourceTopic }) => sourceTopic))];
+  const ids = new Map<string, string>();
+  for (let start = 0; start < names.length; start += maxTopicsPerRequest) {
+    const { topics } = await source.fetchMetadata(names.slice(start, start + maxTopicsPerRequest));
+    for (const { name, topicId } of topics) if (topicId !== zeroUuid) ids.set(name, topicId);
+  }
+  return copies.filter(
+    ({ sourceTopic, sourceTopicId }) => sourceTopicId === '' || (ids.get(sourceTopic) ?? sourceTopicId) === sourceTopicId,
+  );
 }
 
 async function sourceOffsets(source: Cluster, { groupId, isShare }: GroupKey): Promise<LocalOffset[]> {

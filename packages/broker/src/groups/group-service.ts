@@ -45,7 +45,7 @@ export class GroupService implements Coordinator {
 
   constructor(options: GroupServiceOptions) {
     this.#options = options;
-    this.#topics = new GroupTopics(options.image);
+    this.#topics = new GroupTopics(options.image, options.clock);
     this.#runtime = new CoordinatorRuntime({
       ...options,
       topicName: offsetsTopic,

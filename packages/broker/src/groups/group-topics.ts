@@ -3,6 +3,7 @@
  *
  * The metadata changes with every ISR update, but groups depend only on topics, partitions and replica racks.
  */
+import type { Clock } from '@jackdaw/base';
 import type { TopicResolver } from '@jackdaw/coordinator';
 import type { MetadataDelta, MetadataImage } from '@jackdaw/metadata';
 
@@ -10,10 +11,14 @@ const noRacks: ReadonlySet<string> = new Set();
 
 export class GroupTopics implements TopicResolver {
   readonly #image: () => MetadataImage;
+  readonly #clock: Pick<Clock, 'wallMs'>;
+  /** When this broker last saw each topic's mirror state change. For a writable topic, that is no earlier than its promotion. */
+  readonly #mirrorChangedMs = new Map<string, number>();
   #version = 0;
 
-  constructor(image: () => MetadataImage) {
+  constructor(image: () => MetadataImage, clock: Pick<Clock, 'wallMs'>) {
     this.#image = image;
+    this.#clock = clock;
   }
 
   get version(): number {
@@ -23,6 +28,14 @@ export class GroupTopics implements TopicResolver {
   /** Called after the delta has been applied to the image. */
   onMetadata(delta: MetadataDelta): void {
     if (isSeenByGroups(delta)) this.#version = Math.max(this.#version + 1, this.#image().appliedIndex);
+    for (const name of delta.mirrors.topics) this.#mirrorChangedMs.set(name, this.#clock.wallMs());
+    for (const { name } of delta.deletedTopics.values()) this.#mirrorChangedMs.delete(name);
+  }
+
+  /** A mirrored topic's groups are active in another cluster, so their offsets start to age only when it is promoted. */
+  retentionStartMs(name: string): number {
+    if (this.#image().mirrors.copyOf(name) !== null) return Infinity;
+    return this.#mirrorChangedMs.get(name) ?? -Infinity;
   }
 
   topicIdOf(name: string): string | null {

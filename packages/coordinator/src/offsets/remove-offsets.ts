@@ -192,7 +192,7 @@ function expireOffsetsOf(state: ShardState, group: Group): number {
   const isExpired = expiryOf(state, group);
   const all = offsetsOf(state, group.groupId);
   const { transactions } = state;
-  const isStale = ({ key, value }: StoredOffset): boolean => !group.isSubscribedTo(key.topic) && isExpired(value);
+  const isStale = (stored: StoredOffset): boolean => !group.isSubscribedTo(stored.key.topic) && isExpired(stored);
   const expired = all.filter((stored) => isStale(stored) && !transactions.isOpen(stored.key));
   const isUnused = group.isUnused() && expired.length === all.length && !transactions.hasGroup(group.groupId);
   if (expired.length === 0 && !isUnused) return 0;
@@ -203,11 +203,12 @@ function expireOffsetsOf(state: ShardState, group: Group): number {
 }
 
 /** Returns a predicate that tests whether one of the group's offsets has exceeded its retention. */
-function expiryOf(state: ShardState, group: Group): (value: CommittedOffset) => boolean {
+function expiryOf(state: ShardState, group: Group): (stored: StoredOffset) => boolean {
   const baseOf = group.expiryBase();
   if (baseOf === null) return () => false;
-  return (value) => {
+  return ({ key, value }) => {
     if (value.expireTimestampMs !== -1) return state.trustedWallMs >= value.expireTimestampMs;
-    return state.trustedWallMs - baseOf(value) >= state.config.offsetsRetentionMs;
+    const startMs = Math.max(baseOf(value), state.topics.retentionStartMs?.(key.topic) ?? -Infinity);
+    return state.trustedWallMs - startMs >= state.config.offsetsRetentionMs;
   };
 }

@@ -42,6 +42,7 @@ export class World {
   config: GroupConfig = { ...defaultGroupConfig };
   readonly topicIds = new Map<string, string>();
   readonly partitionCounts = new Map<string, number>();
+  readonly retentionStartsMs = new Map<string, number>();
   readonly clients = new Map<string, Client>();
   /** The KIP-848 clients, by name. */
   readonly consumers = new Map<string, Consumer>();
@@ -188,6 +189,7 @@ export class World {
       partitionCountOf: (topicId) => this.partitionCounts.get(this.#nameOf(topicId) ?? '') ?? 0,
       racksOf: () => new Set(),
       topicNames: () => this.topicIds.keys(),
+      retentionStartMs: (name) => this.retentionStartsMs.get(name) ?? -Infinity,
     };
   }
 }

@@ -58,6 +58,19 @@ test('C12: a stable offset fetch fails while a transaction has a pending offset'
   assert.deepEqual(fetched(world, world.shard), [ErrorCode.NONE, 9]);
 });
 
+test("an offset expires only one retention period after its topic's retention start", () => {
+  const world = worldWithPending();
+  world.shard.endTransaction({ ...marker, isCommit: true }, world.now(), () => undefined);
+  const { offsetsRetentionMs, offsetsRetentionCheckIntervalMs } = world.config;
+  world.retentionStartsMs.set('orders', Infinity);
+  world.advance(2 * offsetsRetentionMs);
+  world.retentionStartsMs.set('orders', world.now().wallMs);
+  world.advance(offsetsRetentionMs - 1);
+  assert.deepEqual(fetched(world, world.shard), [ErrorCode.NONE, 9]);
+  world.advance(offsetsRetentionCheckIntervalMs + 1);
+  assert.deepEqual(fetched(world, world.shard), [ErrorCode.NONE, -1]);
+});
+
 for (const isCommit of [true, false]) {
   test(`C10, C12: a pending offset survives a snapshot, and its marker ${isCommit ? 'commits' : 'undoes'} it`, () => {
     const world = worldWithPending();
