@@ -40,7 +40,8 @@ test('a topic is mirrored with its offsets, transactions and groups, and clients
   assert.equal(configs?.entries[0]?.value, '777000');
 
   await assert.rejects(target.produce('orders', ['too early']), /read-only while mirror old copies it/);
-  await until('the offsets', async () => (await fetchOffsets(to, 'readers')).length > 0);
+  // A sync that runs before the records are copied stores a lower offset, which the next sync raises.
+  await until('the offsets', async () => (await fetchOffsets(to, 'readers')).some(({ offset }) => offset >= 2));
   assert.deepEqual(
     (await fetchOffsets(to, 'readers')).map(({ offset, metadata }) => [offset, metadata]),
     [[2, 'half way']],
