@@ -18,15 +18,13 @@ import { zeroUuid } from '@jackdaw/protocol';
 import { isSelected } from './names.ts';
 import { offsetToCommit, type CopiedOffset } from './offset-choice.ts';
 import type { GroupKey, LocalOffset, TopicCopy } from './target.ts';
-import type { SyncContext } from './topic-sync.ts';
+import { metadataPages, type SyncContext } from './topic-sync.ts';
 
 /** Unchanged offsets are recommitted at this interval, because a coordinator of release 0.3.0 would let them expire. */
 const repeatMs = 3_600_000;
 
 /** A round is abandoned after this many groups fail with retriable errors, since the source is probably down. */
 const maxFailures = 3;
-
-const maxTopicsPerRequest = 100;
 
 interface Round extends SyncContext {
   /** The local copies of each source topic. */
@@ -143,8 +141,7 @@ export class OffsetCopier {
 async function withoutRecreated(source: Cluster, copies: readonly TopicCopy[]): Promise<TopicCopy[]> {
   const names = [...new Set(copies.filter(({ sourceTopicId }) => sourceTopicId !== '').map(({ sourceTopic }) => sourceTopic))];
   const ids = new Map<string, string>();
-  for (let start = 0; start < names.length; start += maxTopicsPerRequest) {
-    const { topics } = await source.fetchMetadata(names.slice(start, start + maxTopicsPerRequest));
+  for await (const topics of metadataPages(source, names)) {
     for (const { name, topicId } of topics) if (topicId !== zeroUuid) ids.set(name, topicId);
   }
   return copies.filter(

@@ -53,9 +53,7 @@ export async function syncTopics(context: SyncContext): Promise<void> {
 /** Syncs only these copies, as the last step before they are promoted. */
 export async function syncCopies(context: SyncContext, copies: readonly TopicCopy[]): Promise<void> {
   const bySource = grouped(copies, ({ sourceTopic }) => sourceTopic);
-  const names = [...bySource.keys()];
-  for (let start = 0; start < names.length; start += maxTopicsAtOnce) {
-    const { topics } = await context.source.fetchMetadata(names.slice(start, start + maxTopicsAtOnce));
+  for await (const topics of metadataPages(context.source, [...bySource.keys()])) {
     for (const { topic, settings } of await describeSettings(context, topics)) {
       for (const copy of bySource.get(topic.name) ?? []) await updateCopy(context, copy, topic, settings);
     }
@@ -66,9 +64,15 @@ export async function syncCopies(context: SyncContext, copies: readonly TopicCop
 async function reportUnlisted({ source, definition, problems }: SyncContext, listed: ReadonlySet<string>): Promise<void> {
   const { topics: selection } = definition;
   const names = selection.included.filter((name) => !name.includes('*') && !listed.has(name) && isSelected(name, selection));
-  for (let start = 0; start < names.length; start += maxTopicsAtOnce) {
-    const { topics } = await source.fetchMetadata(names.slice(start, start + maxTopicsAtOnce));
+  for await (const topics of metadataPages(source, names)) {
     for (const topic of topics) if (topic.errorCode !== ErrorCode.NONE) problems.add('topic', topic.name, metadataProblem(topic));
+  }
+}
+
+/** Fetches the metadata of these topics, one page per request. */
+export async function* metadataPages(source: Cluster, names: readonly string[]): AsyncGenerator<readonly TopicMetadata[]> {
+  for (let start = 0; start < names.length; start += maxTopicsAtOnce) {
+    yield (await source.fetchMetadata(names.slice(start, start + maxTopicsAtOnce))).topics;
   }
 }
 
