@@ -89,21 +89,21 @@ export class OffsetCopier {
 
   async #copyGroup(round: Round, group: GroupKey): Promise<void> {
     const { source, target, progress, isLast, signal } = round;
-    const wanted = (await sourceOffsets(source, group)).flatMap((offset) =>
+    const offsets = (await sourceOffsets(source, group)).flatMap((offset) =>
       (round.copies.get(offset.topic) ?? []).map(({ name }) => ({ ...offset, topic: name })),
     );
-    if (wanted.length === 0) return;
+    if (offsets.length === 0) return;
     const nowMs = this.#clock.monotonicMs();
     const history = this.#groups.get(group.groupId) ?? { copied: new Map<string, CopiedOffset>(), renewedMs: -Infinity };
     this.#groups.set(group.groupId, history);
-    const local = await target.groupOffsets(group, wanted);
+    const local = await target.groupOffsets(group, offsets);
     const localOffsets = new Map(local?.map((one) => [partitionKey(one.topic, one.partition), one]));
     // A share group's offsets do not expire, and setting them resets its delivery counts.
     const mustRenew = !group.isShare && !isLast && nowMs - history.renewedMs >= repeatMs;
     const commits: LocalOffset[] = [];
     const copied = new Map<string, CopiedOffset>();
     let movedBack: string | null = null;
-    for (const one of wanted) {
+    for (const one of offsets) {
       // A topic that was promoted in the meantime has its own consumers' offsets.
       if ((target.topic(one.topic)?.copy?.state ?? 'promoted') === 'promoted') continue;
       const key = partitionKey(one.topic, one.partition);

@@ -1,5 +1,5 @@
 /**
- * Answers DescribeMirrorSource: one page of the topics, groups, ACLs or quotas that a mirror selects in its source cluster.
+ * Handles DescribeMirrorSource: returns one page of the topics, groups, ACLs or quotas that a mirror selects at its source.
  */
 import { KafkaError, listQuotas, type Cluster } from '@jackdaw/client';
 import { ErrorCode, type DescribeMirrorSourceResponse, type MirrorSourceSection } from '@jackdaw/protocol';

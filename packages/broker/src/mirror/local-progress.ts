@@ -17,7 +17,7 @@ interface TopicReport {
   readonly partitions: CopyProgress[];
 }
 
-interface LedPartition {
+interface LeaderPartition {
   readonly topic: string;
   readonly partition: number;
 }
@@ -35,7 +35,9 @@ export async function collectProgress(
     partitions.filter(({ leader }) => leader >= 0),
     ({ leader }) => leader,
   );
-  const results = await Promise.allSettled(Array.from(byLeader, ([leader, led]) => ask(broker, leader, led)));
+  const results = await Promise.allSettled(
+    Array.from(byLeader, ([leader, leaderPartitions]) => ask(broker, leader, leaderPartitions)),
+  );
   const reports = grouped(
     results.flatMap((result) => (result.status === 'fulfilled' ? result.value : [])),
     ({ name }) => name,
@@ -50,16 +52,24 @@ export async function collectProgress(
   return progress;
 }
 
-async function describeMirrors({ peers }: MirroringBroker, leader: number, led: readonly LedPartition[]): Promise<TopicReport[]> {
-  const request = { mirror: null, topics: [...new Set(led.map(({ topic }) => topic))] };
+async function describeMirrors(
+  { peers }: MirroringBroker,
+  leader: number,
+  leaderPartitions: readonly LeaderPartition[],
+): Promise<TopicReport[]> {
+  const request = { mirror: null, topics: [...new Set(leaderPartitions.map(({ topic }) => topic))] };
   const { mirrors } = await peers.call(leader, peerApis.describeMirrors, { request, timeoutMs });
   return mirrors.flatMap(({ topics }) => topics);
 }
 
 /** Below `jackdaw.version` 3, progress travels in tagged fields of DescribeLogDirs, which 0.3.0 brokers understand. */
-async function describeLogDirs({ peers }: MirroringBroker, leader: number, led: readonly LedPartition[]): Promise<TopicReport[]> {
+async function describeLogDirs(
+  { peers }: MirroringBroker,
+  leader: number,
+  leaderPartitions: readonly LeaderPartition[],
+): Promise<TopicReport[]> {
   const topics = Array.from(
-    grouped(led, ({ topic }) => topic),
+    grouped(leaderPartitions, ({ topic }) => topic),
     ([topic, ofTopic]) => ({ topic, partitions: ofTopic.map(({ partition }) => partition) }),
   );
   const { results } = await peers.call(leader, peerApis.describeLogDirs, { request: { topics, wantsMirrors: true }, timeoutMs });

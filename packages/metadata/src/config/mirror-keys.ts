@@ -18,7 +18,7 @@ groups list * - cluster medium
 groups.exclude list '' - cluster medium
   Groups to exclude, even if they match groups.
 mirror.state string running {paused,running} cluster medium
-  A paused mirror copies nothing, and its topics stay read-only.
+  A paused mirror starts no new fetches, and its topics stay read-only.
 prefix string '' - cluster medium
   Prefix for the names of the copied topics.
 promotion.idle.ms int 5000 0..3600000 cluster medium
