@@ -14,12 +14,14 @@ import {
   deleteRecords,
   deleteTopics,
   describeMirrorSource,
+  fetchOffsets,
   listAcls,
+  listGroups,
   setPassword,
   TransactionalProducer,
   type Cluster,
 } from '@jackdaw/client';
-import type { Verification } from '@jackdaw/mirror';
+import { mirrorStatus, type Verification } from '@jackdaw/mirror';
 import { allow } from '../security/tenants.ts';
 import { migration, pauseMirror, setConfigs, untilCaughtUp } from './commands.ts';
 import { asKafka11 } from './older-source.ts';
@@ -109,13 +111,17 @@ test('verify finds the topics and groups that the source hides, or says that it 
   await expect('verify old', 1, /^unknown: the source may have selected topics that it hides/m, /selected groups that it hides/);
 
   await createAcls(from, [allow('mirror', 'DESCRIBE', 'CLUSTER:kafka-cluster')]);
+  await until('the new ACL', async () => (await findings()).filter(({ code }) => code === 'hidden').length === 1);
+  await expect('verify old', 1, /selected groups that it hides.*\n.*on its topic __consumer_offsets/);
+
+  await createAcls(from, [allow('mirror', 'DESCRIBE', 'TOPIC:__consumer_offsets')]);
   await until('the new ACL', async () => (await findings()).every(({ code }) => code !== 'hidden'));
   await expect(
     'verify old',
     1,
     /^difference: topic secret is selected, but has no copy: the mirror's user may not describe it/m,
     /^unknown: cannot read the offsets of group billing at the source/m,
-    /^warning: the source has 3 ACL\(s\) that the mirror does not select/m,
+    /^warning: the source has 4 ACL\(s\) that the mirror does not select/m,
   );
   await expect('promote old', 1, /nothing was promoted/);
   await expect('alter old --exclude secret --exclude-group billing', 0);
@@ -165,13 +171,78 @@ test('verify --deep finds records that differ at the same offsets', async (conte
   await pauseMirror(to);
   await deleteTopics(from, ['orders', 'state']);
   await fill('two');
-  await expect('verify old', 0);
+  await expect(
+    'verify old',
+    1,
+    /^difference: topic orders, partition 0: the source's batch at offset 0 differs/m,
+    /^difference: topic state, partition 0: the source's batch at offset 0 differs/m,
+  );
   await expect(
     'verify old --deep',
     1,
     /^difference: topic orders, partition 0: the batch at offset 0 has a different checksum/m,
     /^difference: topic state, partition 0: the record at offset 0 has a different checksum/m,
   );
+});
+
+test('verify finds records that an unclean election replaced during a pause', async (context) => {
+  const { source, from, to, expect, untilComplete } = await migration(context, { brokers: 3 });
+  const configs = { 'unclean.leader.election.enable': 'true', 'min.insync.replicas': '1' };
+  await createTopics(from, [{ name: 'orders', assignments: [[1, 2]], configs }]);
+  await source.produce('orders', ['one']);
+  await source.broker(2).stop();
+  await source.waitForIsr('orders', 1);
+  await source.produce('orders', ['two', 'three']);
+  await mirror(to, { 'bootstrap.servers': source.bootstrapServers });
+  await untilComplete();
+  await pauseMirror(to);
+  await expect('verify old', 0);
+  await source.broker(1).kill();
+  await source.broker(2).start();
+  await source.waitForLeader('orders', 0, { not: 1 });
+  await source.produce('orders', ['other two', 'other three']);
+  const difference = /topic orders, partition 0: the source's batch at offset 2 differs from the one that was copied/;
+  await expect('verify old', 1, difference, /mirror recopy old orders/);
+  await expect('promote old --now', 2, difference);
+});
+
+test('groups without a coordinator at the source stop a promotion', async (context) => {
+  const config = { 'offsets.topic.replication.factor': '1', 'offsets.topic.num.partitions': '3' };
+  const { source, from, to, expect, untilComplete } = await migration(context, { brokers: 3, config });
+  await source.createTopic('orders', { partitions: 1, replicationFactor: 3 });
+  await source.produce('orders', ['one', 'two']);
+  await commit(from, 'billing', 1);
+  const coordinator = source.broker((await listGroups(from))[0]?.coordinatorId ?? -1);
+  await coordinator.stop();
+  await mirror(to, { 'bootstrap.servers': source.bootstrapServers });
+  const reason = /__consumer_offsets has no leader for partition\(s\) \d at the source/;
+  await until('the problem', async () => (await mirrorStatus(to, 'old')).problems.some(({ message }) => reason.test(message)));
+  await expect('verify old', 1, /^unknown: cannot read the groups of the source cluster/m, reason);
+  await expect('promote old --timeout 3s', 1, reason, /nothing was promoted/);
+
+  await coordinator.start();
+  await untilComplete();
+  assert.deepEqual(
+    (await fetchOffsets(to, 'billing')).map(({ offset }) => offset),
+    [1],
+  );
+});
+
+test('verify warns about a group that still has members at the source', async (context) => {
+  const { source, from, to, expect, untilComplete } = await migration(context);
+  await source.createTopic('orders', { partitions: 1 });
+  await commit(from, 'billing', 0);
+  await from.callNode(await from.coordinatorOf('group', 'billing'), apis.consumerGroupHeartbeat, {
+    groupId: 'billing',
+    memberId: 'member',
+    memberEpoch: 0,
+    rebalanceTimeoutMs: 60_000,
+    subscribedTopicNames: ['orders'],
+    topicPartitions: [],
+  });
+  await mirror(to, { 'bootstrap.servers': source.bootstrapServers });
+  await untilComplete();
+  await expect('verify old', 0, /^warning: group billing still has members at the source/m);
 });
 
 test('verify --deep accepts a compressed topic that only the source has compacted', async (context) => {

@@ -148,6 +148,7 @@ export {
   type AssignedMember,
   type GroupDescription,
   type GroupMember,
+  type GroupFilter,
   type ListedGroup,
   type OffsetToCommit,
 } from './admin/groups.ts';

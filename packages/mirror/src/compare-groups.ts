@@ -60,6 +60,10 @@ export function compareGroup(source: SourceGroup, local: LocalGroup | Unreadable
     const message = `${group} is ahead here, as it is after moving to this cluster: ${positionsText(ahead)}`;
     findings.push({ ...warning, code: 'group-ahead', message, remedy: 'if it has not moved, reset its offsets here' });
   }
+  if (source.hasMembers) {
+    const message = `${group} still has members at the source, and what they commit after a promotion is not copied`;
+    findings.push({ ...warning, code: 'group-active', message, remedy: 'stop its consumers before you promote its topics' });
+  }
   const configs = source.configs.filter(
     ({ name, value }) => !local.configs.some((one) => one.name === name && one.value === value),
   );

@@ -7,6 +7,7 @@
 import { utf8Encode } from '@jackdaw/base';
 import { eachFetchedBatch, maxDecompressedBytes, murmur2, type AbortedTransaction, type TopicPartition } from '@jackdaw/client';
 import { batchRecordsCount, crc32c, decodeRecords, type BatchHeader, type Codecs, type DecodedRecord } from '@jackdaw/protocol';
+import { firstThatReaches, isSameBatch } from './same-batch.ts';
 
 export interface FetchedChunk {
   readonly bytes: Uint8Array;
@@ -54,6 +55,25 @@ export async function compareBatches(range: ComparedRange): Promise<string | nul
     if (localOffset < sourceOffset) return `the batch at offset ${localOffset} does not exist at the source`;
     if (there?.crc !== here?.crc) return `the batch at offset ${sourceOffset} has a different checksum`;
   }
+}
+
+/**
+ * Like {@link compareBatches}, for the last batch only. An unclean election replaces the end of a log, so this is enough to
+ * detect one.
+ */
+export async function compareLastBatch(range: ComparedRange, options: { readonly isCompacted: boolean }): Promise<string | null> {
+  const offset = range.endOffset - 1;
+  if (offset < range.startOffset) return null;
+  const batchFrom = async (read: ReadChunk): Promise<Uint8Array> => {
+    const { bytes } = await read(offset, false);
+    const position = firstThatReaches(bytes, offset);
+    if (position < 0) throw notReadableYet(offset);
+    return bytes.subarray(position);
+  };
+  const [source, local] = await Promise.all([batchFrom(range.source), batchFrom(range.local)]);
+  // An empty batch fills a gap in the copy, and has no counterpart at the source.
+  if (batchRecordsCount(local, 0) === 0 || isSameBatch(source, local, options)) return null;
+  return `the source's batch at offset ${offset} differs from the one that was copied`;
 }
 
 /** Like {@link compareBatches}, for a compacted partition. It holds at most `maxKeys` keys per cluster at a time. */
@@ -132,8 +152,12 @@ async function* batchesOf(range: ComparedRange, read: ReadChunk, isReadCommitted
     }
     if (offset > fetchOffset) continue;
     if (offset >= range.endOffset) return;
-    throw new Error(`offset ${offset} cannot be read yet, because of a delivery delay, an open transaction or a quota`);
+    throw notReadableYet(offset);
   }
+}
+
+function notReadableYet(offset: number): Error {
+  return new Error(`offset ${offset} cannot be read yet, because of a delivery delay, an open transaction or a quota`);
 }
 
 function recordChecksum({ timestamp, headers }: DecodedRecord, value: Uint8Array): number {

@@ -26,6 +26,7 @@ export type FindingCode =
   | 'group-missing'
   | 'group-behind'
   | 'group-ahead'
+  | 'group-active'
   | 'group-config'
   | 'only-here'
   | 'acl-missing'

@@ -4,6 +4,7 @@
  */
 export { Copier, type CopierOptions } from './copier.ts';
 export { connectTo, definitionOf, sourceOptions, type MirrorDefinition } from './definition.ts';
+export { listSelectedGroups } from './group-listing.ts';
 export type { Connect, CopiedPartition, MirrorHost } from './host.ts';
 export { MetadataCopier, type MetadataCopierOptions, type SyncStatus } from './metadata-copier.ts';
 export { isSelected, type Selection } from './names.ts';

@@ -6,6 +6,7 @@ import { describeConfigs, KafkaError, listGroups, listOffsets, type Cluster } fr
 import { ErrorCode } from '@jackdaw/protocol';
 import { isPromoted, type Copy } from './compare-topics.ts';
 import type { LocalGroup, LocalTopic, Unreadable } from './findings.ts';
+import { hasMembers } from './group-listing.ts';
 import { groupOffsets, groupOverrides, type SourceGroup } from './source-groups.ts';
 
 const topicsAtOnce = 50;
@@ -52,7 +53,7 @@ export async function readLocalGroups(
   const groups = new Map<string, LocalGroup | Unreadable>();
   if (sources.length === 0) return groups;
   const listed = await listGroups(cluster, { onSilent: () => undefined });
-  const active = new Set(listed.filter(({ state }) => !/^(empty|dead)$/i.test(state)).map(({ groupId }) => groupId));
+  const active = new Set(listed.filter(({ state }) => hasMembers(state)).map(({ groupId }) => groupId));
   const read = async ({ groupId, type, configs: sourceConfigs }: SourceGroup): Promise<void> => {
     try {
       const offsets = await groupOffsets(cluster, groupId, type).catch((error: unknown) => {

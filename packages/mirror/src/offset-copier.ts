@@ -8,14 +8,14 @@ import {
   fetchOffsets,
   fetchShareOffsets,
   isRetriable,
-  listGroups,
+  KafkaError,
   partitionKey,
   TimeoutError,
   type Cluster,
   type MirrorPartitionStatus,
 } from '@jackdaw/client';
-import { zeroUuid } from '@jackdaw/protocol';
-import { isSelected } from './names.ts';
+import { ErrorCode, zeroUuid } from '@jackdaw/protocol';
+import { listSelectedGroups } from './group-listing.ts';
 import { offsetToCommit, type CopiedOffset } from './offset-choice.ts';
 import type { GroupKey, LocalOffset, TopicCopy } from './target.ts';
 import { metadataPages, type SyncContext } from './topic-sync.ts';
@@ -61,9 +61,11 @@ export class OffsetCopier {
     if (copies.length === 0) return;
     const { source, target, definition, problems, signal } = context;
     const onSilent = (id: number): void => problems.add('group', '', `source broker ${id} did not list its groups`);
-    const groups = (await listGroups(source, isLast ? {} : { onSilent })).filter(
-      ({ groupId, protocolType }) => protocolType !== 'connect' && isSelected(groupId, definition.groups),
-    );
+    const { groups, coverage } = await listSelectedGroups(source, definition.groups, isLast ? {} : { onSilent });
+    if (coverage.kind === 'incomplete') {
+      if (isLast) throw new KafkaError(ErrorCode.COORDINATOR_NOT_AVAILABLE, coverage.reason);
+      problems.add('group', '', coverage.reason);
+    }
     const partitions =
       groups.length === 0 ? [] : [...(await target.progressOf(copies)).values()].flatMap((one) => one.partitions);
     const round: Round = {
@@ -78,11 +80,15 @@ export class OffsetCopier {
       try {
         await this.#copyGroup(round, { groupId, isShare: type === 'share' });
       } catch (error) {
+        // A group that is selected by name need not exist.
+        if (error instanceof KafkaError && error.code === ErrorCode.GROUP_ID_NOT_FOUND && type === '') continue;
         const mayPass = isRetriable(error) || error instanceof TimeoutError;
         if (mayPass && (isLast || ++failures === maxFailures)) throw error;
         problems.add('group', groupId, `cannot copy the offsets of group ${groupId}: ${errorMessageOf(error)}`);
       }
     }
+    // A group that was not listed may still exist, and its history is what keeps its offsets from being moved back.
+    if (coverage.kind === 'incomplete') return;
     const known = new Set(groups.map(({ groupId }) => groupId));
     for (const groupId of this.#groups.keys()) if (!known.has(groupId)) this.#groups.delete(groupId);
   }

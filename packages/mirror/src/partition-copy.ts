@@ -8,14 +8,9 @@
  */
 import { assert, maxOf, minOf, type Clock } from '@jackdaw/base';
 import {
-  batchBaseOffset,
-  batchBaseSequence,
-  batchCrc,
   batchLastOffset,
   batchLeaderEpoch,
   batchMaxTimestamp,
-  batchProducerEpoch,
-  batchProducerId,
   batchRecordsCount,
   eachBatch,
   ErrorCode,
@@ -24,6 +19,7 @@ import {
 } from '@jackdaw/protocol';
 import { emptyBatches, fitBatches } from './fit-batches.ts';
 import type { CopiedPartition } from './host.ts';
+import { firstThatReaches, isSameBatch } from './same-batch.ts';
 import { SourceContact } from './source-contact.ts';
 
 export type FetchedPart = FetchResponse['responses'][number]['partitions'][number];
@@ -373,9 +369,7 @@ export class PartitionCopy {
       return false;
     }
     this.#emptyEnds = 0;
-    const isSame = this.partition.isCompacted
-      ? mayBeCompacted(bytes.subarray(position), local)
-      : batchCrc(bytes, position) === batchCrc(local, 0);
+    const isSame = isSameBatch(bytes.subarray(position), local, this.partition);
     if (isSame) this.#toCompare = null;
     else this.#problem = `the source's batch at offset ${lastOffset} differs from the one that was copied`;
     return isSame;
@@ -415,12 +409,6 @@ function lostFrom(offset: number): string {
   return `the source has lost records from offset ${offset} on, which were copied`;
 }
 
-/** Returns the position of the first batch whose last offset is at least `offset`, or −1. */
-function firstThatReaches(bytes: Uint8Array, offset: number): number {
-  for (const position of eachBatch(bytes)) if (batchLastOffset(bytes, position) >= offset) return position;
-  return -1;
-}
-
 /** Whether compaction has removed any of the batches' offsets from `from` on. */
 function hasMissingOffsets(bytes: Uint8Array, from: number): boolean {
   let expected = from;
@@ -431,14 +419,4 @@ function hasMissingOffsets(bytes: Uint8Array, from: number): boolean {
     expected = nextOffset;
   }
   return false;
-}
-
-/** Whether the source's batch could be the local batch after compaction, which removes records and whole batches. */
-function mayBeCompacted(source: Uint8Array, local: Uint8Array): boolean {
-  if (batchCrc(source, 0) === batchCrc(local, 0)) return true;
-  const records = batchRecordsCount(source, 0);
-  if (records === 0 || batchBaseOffset(source, 0) > batchLastOffset(local, 0)) return true;
-  const kept = [batchBaseOffset, batchLastOffset, batchProducerId, batchProducerEpoch, batchBaseSequence];
-  const isNewer = records === batchRecordsCount(local, 0) && batchMaxTimestamp(source, 0) > batchMaxTimestamp(local, 0);
-  return !isNewer && kept.every((fieldOf) => fieldOf(source, 0) === fieldOf(local, 0));
 }

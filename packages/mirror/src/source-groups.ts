@@ -1,19 +1,11 @@
 /**
  * Lists the source's groups that a mirror selects, with their offsets in the mirrored and promoted topics.
  */
-import { grouped } from '@jackdaw/base';
-import { describeConfigs, fetchOffsets, fetchShareOffsets, listGroups, type Cluster } from '@jackdaw/client';
+import { expectDefined, grouped } from '@jackdaw/base';
+import { describeConfigs, fetchOffsets, fetchShareOffsets, KafkaError, type Cluster } from '@jackdaw/client';
 import { ErrorCode, type DescribeMirrorSourceResponse } from '@jackdaw/protocol';
-import { isSelected } from './names.ts';
-import {
-  fillPage,
-  hasWildcard,
-  itemError,
-  literalNames,
-  storedTopics,
-  type InventoryContext,
-  type InventoryPage,
-} from './source-page.ts';
+import { listSelectedGroups } from './group-listing.ts';
+import { fillPage, hasWildcard, itemError, storedTopics, type InventoryContext, type InventoryPage } from './source-page.ts';
 
 export type SourceGroup = DescribeMirrorSourceResponse['groups'][number];
 
@@ -21,15 +13,17 @@ const groupsPerChunk = 16;
 
 export async function describeSourceGroups(context: InventoryContext): Promise<InventoryPage> {
   const { source, definition, requested } = context;
-  const isCopied = (groupId: string): boolean => definition.copiesOffsets && isSelected(groupId, definition.groups);
-  const listed = (await listGroups(source)).filter(({ protocolType }) => protocolType !== 'connect');
-  const types = new Map(listed.map(({ groupId, type }) => [groupId, type]));
+  const selection = definition.copiesOffsets ? definition.groups : { included: [], excluded: [] };
+  const { groups, unselectedCount, coverage } = await listSelectedGroups(source, selection);
+  if (coverage.kind === 'incomplete') throw new KafkaError(ErrorCode.COORDINATOR_NOT_AVAILABLE, coverage.reason);
+  const selected = new Map(groups.map((group) => [group.groupId, group]));
   const copies = grouped(
     context.copies.filter(({ name }) => requested?.has(name) ?? true),
     ({ sourceTopic }) => sourceTopic,
   );
   const describe = async (groupId: string): Promise<SourceGroup[]> => {
-    const type = types.get(groupId) ?? '';
+    const group = expectDefined(selected.get(groupId), 'only selected groups are described');
+    const { type } = group;
     try {
       const offsets = (await groupOffsets(source, groupId, type)).flatMap((one) =>
         (copies.get(one.topic) ?? []).map(({ name }) => ({ ...one, topic: name })),
@@ -37,21 +31,19 @@ export async function describeSourceGroups(context: InventoryContext): Promise<I
       if (offsets.length === 0) return [];
       // A source that does not report group types has no group configs either.
       const configs = type === '' ? [] : await groupOverrides(source, groupId);
-      return [{ groupId, type, errorCode: ErrorCode.NONE, errorMessage: null, configs, offsets }];
+      return [{ ...group, errorCode: ErrorCode.NONE, errorMessage: null, configs, offsets }];
     } catch (error) {
       const failure = itemError(error);
-      return failure.errorCode === ErrorCode.GROUP_ID_NOT_FOUND ? [] : [{ groupId, type, ...failure, configs: [], offsets: [] }];
+      return failure.errorCode === ErrorCode.GROUP_ID_NOT_FOUND ? [] : [{ ...group, ...failure, configs: [], offsets: [] }];
     }
   };
-  const selected = new Set([...types.keys(), ...literalNames(definition.groups)].filter(isCopied));
-  const { items, nextCursor } = await fillPage(context, selected, {
+  const { items, nextCursor } = await fillPage(context, selected.keys(), {
     chunkSize: groupsPerChunk,
     describe: async (chunk) => (await Promise.all(chunk.map(describe))).flat(),
     entriesOf: ({ offsets }) => offsets.length,
   });
   // ListGroups returns every group to a user who has DESCRIBE on the cluster.
-  const mayHide = definition.copiesOffsets && hasWildcard(definition.groups) && (await storedTopics(source, [])) === null;
-  const unselectedCount = listed.filter(({ groupId }) => !isCopied(groupId)).length;
+  const mayHide = hasWildcard(selection) && (coverage.kind === 'unchecked' || (await storedTopics(source, [])) === null);
   return { isExhaustive: !mayHide, unselectedCount, nextCursor, groups: items };
 }
 

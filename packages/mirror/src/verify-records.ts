@@ -1,68 +1,126 @@
 /**
- * The deep part of a verification: reads every copied partition from both clusters, and reports those whose records differ.
+ * The part of a verification that reads records from both clusters. A deep verification compares every copied partition.
+ *
+ * Otherwise, only the last batch is compared, and only where the mirror is not fetching, for example because it is paused. An unclean
+ * election can replace records without changing the end offset, and a mirror finds that out when it fetches.
  */
-import { errorMessageOf, expectDefined } from '@jackdaw/base';
-import { fetchBatches, fetchMirrorSource, type Cluster, type TopicPartition } from '@jackdaw/client';
-import { CorruptRecordError } from '@jackdaw/protocol';
+import { errorMessageOf, expectDefined, pushAll } from '@jackdaw/base';
+import {
+  fetchBatches,
+  fetchMirrorSource,
+  KafkaError,
+  type Cluster,
+  type MirrorStatus,
+  type TopicPartition,
+} from '@jackdaw/client';
+import { CorruptRecordError, ErrorCode } from '@jackdaw/protocol';
 import { copiesByName } from './compare-inventories.ts';
-import { compareBatches, compareKeyStates, type ComparedRange, type ReadChunk } from './compare-records.ts';
-import { copiedEnds, recopyRemedy } from './compare-topics.ts';
+import { compareBatches, compareKeyStates, compareLastBatch, type ComparedRange, type ReadChunk } from './compare-records.ts';
+import { copiedEnds, isPromoted, recopyRemedy, type Copy } from './compare-topics.ts';
 import type { Finding, LocalInventory } from './findings.ts';
 import type { SourceTopic } from './source-topics.ts';
 
-export interface DeepOptions {
+export interface RecordOptions {
+  readonly isDeep: boolean;
   readonly timeoutMs: number;
-  /** Called before each topic is read. */
+  /** Called before a deep verification reads a topic. */
   readonly onTopic?: ((topic: string) => void) | undefined;
 }
 
-const maxBytes = 4 * 1024 * 1024;
+interface Comparison extends TopicPartition {
+  readonly copy: Copy;
+  /** Describes the first difference, or returns null if there is none. */
+  readonly run: () => Promise<string | null>;
+}
+
+const deepFetchBytes = 4 * 1024 * 1024;
+/** A fetch returns at least one whole batch, whatever its limit. */
+const lastBatchFetchBytes = 1_024;
+const lastBatchesAtOnce = 16;
+/** A mirror that is fetching gets a response from its source at least this often. */
+const maxContactAgeMs = 2_000;
 
 /** Skips the topics and partitions that `compareInventories` reports as missing or unreadable. */
 export async function verifyRecords(
   cluster: Cluster,
   topics: readonly SourceTopic[],
-  { status, topics: localTopics }: LocalInventory,
-  { timeoutMs, onTopic }: DeepOptions,
+  local: LocalInventory,
+  options: RecordOptions,
 ): Promise<Finding[]> {
-  const copies = copiesByName(status);
+  const comparisons = [...comparisonsOf(cluster, topics, local, options)];
+  const step = options.isDeep ? 1 : lastBatchesAtOnce;
   const findings: Finding[] = [];
+  for (let start = 0; start < comparisons.length; start += step) {
+    const chunk = comparisons.slice(start, start + step);
+    const topic = chunk[0]?.topic;
+    if (options.isDeep && topic !== undefined && topic !== comparisons[start - 1]?.topic) options.onTopic?.(topic);
+    pushAll(findings, (await Promise.all(chunk.map((one) => findingsOf(one, local.status)))).flat());
+  }
+  return findings;
+}
+
+function* comparisonsOf(
+  cluster: Cluster,
+  topics: readonly SourceTopic[],
+  { status, topics: localTopics }: LocalInventory,
+  { isDeep, timeoutMs }: RecordOptions,
+): Generator<Comparison> {
+  const copies = copiesByName(status);
+  const maxBytes = isDeep ? deepFetchBytes : lastBatchFetchBytes;
   for (const { localName: topic, isRecreated, configs, partitions } of topics) {
     const [copy, local] = [copies.get(topic), localTopics.get(topic)];
     if (copy === undefined || local === undefined || 'error' in local || isRecreated) continue;
-    onTopic?.(topic);
     const policies = [configs.find(({ name }) => name === 'cleanup.policy')?.value, local.configs.get('cleanup.policy')];
     const isCompacted = policies.some((policy) => policy?.includes('compact'));
     const ends = copiedEnds(copy);
+    const unattended = unattendedPartitions(copy, status);
     for (const { partition, startOffset, endOffset, lastStableOffset } of partitions) {
+      if (!isDeep && !unattended.has(partition)) continue;
       const range: ComparedRange = {
         topic,
         partition,
         startOffset: Math.max(startOffset, local.startOffsets[partition] ?? 0),
-        endOffset: Math.min(endOffset, isCompacted ? lastStableOffset : Infinity, ends.get(partition) ?? 0),
-        source: sourceReader(cluster, status.name, { topic, partition }, timeoutMs),
-        local: localReader(cluster, { topic, partition }),
+        endOffset: Math.min(endOffset, isDeep && isCompacted ? lastStableOffset : Infinity, ends.get(partition) ?? 0),
+        source: sourceReader(cluster, { mirror: status.name, topic, partition, maxBytes, timeoutMs }),
+        local: (offset, isReadCommitted) => fetchChunk(cluster, { topic, partition, offset, isReadCommitted, maxBytes }),
       };
-      const where = `topic ${topic}, partition ${partition}`;
-      const common = { code: 'records-differ', resource: topic, resolvedBy: 'operator' } as const;
-      try {
-        const difference = await (isCompacted ? compareKeyStates(range, codecsOf(cluster)) : compareBatches(range));
-        if (difference === null) continue;
-        findings.push({
-          ...common,
-          severity: 'difference',
-          message: `${where}: ${difference}`,
-          remedy: recopyRemedy(status, copy),
-        });
-      } catch (error) {
-        const message = `${where}: cannot compare the records: ${errorMessageOf(error)}`;
-        const remedy =
-          error instanceof CorruptRecordError ? 'find the corrupt replica with `jackdaw log dump`' : 'verify this topic again';
-        findings.push({ ...common, severity: 'unknown', message, remedy });
-      }
+      const run = async (): Promise<string | null> => {
+        if (!isDeep) return compareLastBatch(range, { isCompacted });
+        return isCompacted ? compareKeyStates(range, codecsOf(cluster)) : compareBatches(range);
+      };
+      yield { topic, partition, copy, run };
     }
   }
-  return findings;
+}
+
+/** Returns the partitions that the mirror is not fetching, except those that it already reports a problem for. */
+function unattendedPartitions(copy: Copy, { isPaused }: MirrorStatus): Set<number> {
+  if (isPromoted(copy) || copy.state !== 'mirroring') return new Set();
+  const unattended = copy.partitions.filter(
+    ({ problem, lastContactAgeMs }) => problem === null && (isPaused || (lastContactAgeMs ?? Infinity) > maxContactAgeMs),
+  );
+  return new Set(unattended.map(({ partition }) => partition));
+}
+
+async function findingsOf({ topic, partition, copy, run }: Comparison, status: MirrorStatus): Promise<Finding[]> {
+  const where = `topic ${topic}, partition ${partition}`;
+  const common = { code: 'records-differ', resource: topic } as const;
+  try {
+    const difference = await run();
+    if (difference === null) return [];
+    const remedy = recopyRemedy(status, copy);
+    return [{ ...common, severity: 'difference', message: `${where}: ${difference}`, remedy, resolvedBy: 'operator' }];
+  } catch (error) {
+    const message = `${where}: cannot compare the records: ${errorMessageOf(error)}`;
+    // A promotion fetches from the source, so the mirror then compares the last batch itself.
+    return [{ ...common, severity: 'unknown', message, remedy: readRemedy(error), resolvedBy: 'promotion' }];
+  }
+}
+
+function readRemedy(error: unknown): string {
+  if (error instanceof CorruptRecordError) return 'find the corrupt replica with `jackdaw log dump`';
+  const isDenied = error instanceof KafkaError && error.code === ErrorCode.TOPIC_AUTHORIZATION_FAILED;
+  return isDenied ? 'verify as a user who has READ on the topic' : 'verify this topic again';
 }
 
 function codecsOf({ options: { codecs } }: Cluster): NonNullable<Cluster['options']['codecs']> {
@@ -70,23 +128,15 @@ function codecsOf({ options: { codecs } }: Cluster): NonNullable<Cluster['option
   return codecs;
 }
 
-function sourceReader(cluster: Cluster, mirror: string, topicPartition: TopicPartition, timeoutMs: number): ReadChunk {
+function sourceReader(
+  cluster: Cluster,
+  params: TopicPartition & { readonly mirror: string; readonly maxBytes: number; readonly timeoutMs: number },
+): ReadChunk {
   return async (offset, isReadCommitted) => {
-    const response = await fetchMirrorSource(cluster, {
-      mirror,
-      ...topicPartition,
-      offset,
-      isReadCommitted,
-      maxBytes,
-      timeoutMs,
-    });
+    const response = await fetchMirrorSource(cluster, { ...params, offset, isReadCommitted });
     if (response.sourceError !== null) throw new Error(response.sourceError);
     return { bytes: response.batches, aborted: response.abortedTransactions, endOffset: response.endOffset };
   };
-}
-
-function localReader(cluster: Cluster, topicPartition: TopicPartition): ReadChunk {
-  return (offset, isReadCommitted) => fetchChunk(cluster, { ...topicPartition, offset, isReadCommitted, maxBytes });
 }
 
 /** Fetches from one partition, and waits out a quota's throttle time. Rejects if the offset is out of range. */

@@ -61,7 +61,7 @@ export async function verifyMirror(cluster: Cluster, mirror: string, options: Ve
     ...checkRequested(names ?? [], source, mirror),
     ...compareInventories(source, local),
     ...(await findLeftovers(cluster, source, local)),
-    ...(isDeep ? await verifyRecords(cluster, sourceTopics, local, { timeoutMs, onTopic: options.onDeepTopic }) : []),
+    ...(await verifyRecords(cluster, sourceTopics, local, { isDeep, timeoutMs, onTopic: options.onDeepTopic })),
   ];
   const partitions = sourceTopics.reduce((sum, topic) => sum + topic.partitions.length, 0);
   const compared = { topics: sourceTopics.length, partitions, groups: groups.length, acls: acls.length, quotas: quotas.length };

@@ -8,7 +8,6 @@ import {
   describeLogDirs,
   fetchBatches,
   fetchGroupPositions,
-  listGroups,
   listOffsets,
   listTopics,
   partitionKey,
@@ -17,7 +16,7 @@ import {
   type TopicMetadata,
 } from '@jackdaw/client';
 import { topicConfigKeys, validateTopicConfig } from '@jackdaw/metadata';
-import { isSelected, skippedSettings, type LocalConfigs, type Selection } from '@jackdaw/mirror';
+import { isSelected, listSelectedGroups, skippedSettings, type LocalConfigs, type Selection } from '@jackdaw/mirror';
 import { batchMagic, ErrorCode, errorName } from '@jackdaw/protocol';
 
 export interface PreviewedTopic {
@@ -140,11 +139,12 @@ async function previewGroups(
   const byTopic = new Map<string, string[]>();
   const problems: string[] = [];
   const onSilent = (id: number): void => void problems.push(`source broker ${id} did not list its groups`);
-  const listed = await listGroups(source, { onSilent }).catch((error: unknown) => {
+  const listing = await listSelectedGroups(source, selection, { onSilent }).catch((error: unknown) => {
     problems.push(`cannot list the source's groups: ${errorMessageOf(error)}`);
-    return [];
+    return null;
   });
-  const groups = listed.filter(({ groupId, protocolType }) => protocolType !== 'connect' && isSelected(groupId, selection));
+  if (listing?.coverage.kind === 'incomplete') problems.push(listing.coverage.reason);
+  const groups = listing?.groups ?? [];
   const read = async ({ groupId }: { readonly groupId: string }): Promise<void> => {
     try {
       const topics = new Set((await fetchGroupPositions(source, groupId)).map(({ topic }) => topic));

@@ -77,6 +77,7 @@ export const describeMirrorSourceResponse = message(
       groupId: string,
       /** As in ListGroups. Empty if the source is too old to report it. */
       type: string,
+      hasMembers: boolean,
       errorCode: int16,
       errorMessage: nullable(string),
       /** The group's config overrides. */

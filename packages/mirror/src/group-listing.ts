@@ -1,0 +1,82 @@
+/**
+ * Lists the source's groups that a mirror selects, and checks that the list is complete.
+ *
+ * ListGroups succeeds on every live broker even if a partition of `__consumer_offsets` has no leader, and silently omits that
+ * partition's groups. The same happens to a partition whose leader changes between two brokers' responses. The topic's metadata is
+ * therefore read before and after the listing.
+ */
+import { listGroups, type Cluster, type GroupFilter, type PartitionMetadata } from '@jackdaw/client';
+import { ErrorCode } from '@jackdaw/protocol';
+import { abridged } from './findings.ts';
+import { isSelected, type Selection } from './names.ts';
+import { hasWildcard, literalNames } from './source-page.ts';
+
+export interface SelectedGroup {
+  readonly groupId: string;
+  /** Empty if the source does not report group types, or did not list the group. */
+  readonly type: string;
+  readonly hasMembers: boolean;
+}
+
+/** `unchecked` means that the mirror's user may not describe `__consumer_offsets`. */
+export type Coverage = { readonly kind: 'complete' | 'unchecked' } | { readonly kind: 'incomplete'; readonly reason: string };
+
+export interface GroupListing {
+  /** Includes every group that is selected by its full name, even if the source did not list it. */
+  readonly groups: readonly SelectedGroup[];
+  readonly unselectedCount: number;
+  readonly coverage: Coverage;
+}
+
+const offsetsTopic = '__consumer_offsets';
+const maxAttempts = 3;
+
+export async function listSelectedGroups(source: Cluster, selection: Selection, filter: GroupFilter = {}): Promise<GroupListing> {
+  for (let attempt = 1; ; attempt++) {
+    // A group that is selected by name is read from its coordinator, which fails if there is none.
+    const before = hasWildcard(selection) ? await offsetsPartitions(source) : [];
+    const listed = (await listGroups(source, filter)).filter(({ protocolType }) => protocolType !== 'connect');
+    const after = hasWildcard(selection) ? await offsetsPartitions(source) : [];
+    const hasMoved = leadersOf(before) !== leadersOf(after);
+    if (hasMoved && attempt < maxAttempts) continue;
+    const groups = new Map<string, SelectedGroup>();
+    for (const groupId of literalNames(selection)) groups.set(groupId, { groupId, type: '', hasMembers: false });
+    for (const { groupId, type, state } of listed) groups.set(groupId, { groupId, type, hasMembers: hasMembers(state) });
+    return {
+      groups: [...groups.values()].filter(({ groupId }) => isSelected(groupId, selection)),
+      unselectedCount: listed.filter(({ groupId }) => !isSelected(groupId, selection)).length,
+      coverage: coverageOf(after, hasMoved),
+    };
+  }
+}
+
+/** The state is empty if the broker is too old to report it. */
+export function hasMembers(state: string): boolean {
+  return !/^(empty|dead|)$/i.test(state);
+}
+
+/** Returns null if the user may not describe the topic. The topic does not exist before the first group does. */
+async function offsetsPartitions(source: Cluster): Promise<readonly PartitionMetadata[] | null> {
+  const [topic] = (await source.fetchMetadata([offsetsTopic])).topics;
+  if (topic?.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) return [];
+  if (topic?.errorCode !== ErrorCode.NONE) return null;
+  // Metadata can still name a leader that it no longer lists among the live brokers, which are the only ones asked.
+  return topic.partitions
+    .map((one) => (source.brokers.has(one.leaderId) ? one : { ...one, leaderId: -1 }))
+    .sort((a, b) => a.partition - b.partition);
+}
+
+function leadersOf(partitions: readonly PartitionMetadata[] | null): string {
+  return (partitions ?? []).map(({ leaderId, leaderEpoch }) => `${leaderId}/${leaderEpoch}`).join();
+}
+
+function coverageOf(partitions: readonly PartitionMetadata[] | null, hasMoved: boolean): Coverage {
+  if (partitions === null) return { kind: 'unchecked' };
+  const offline = partitions.filter(({ leaderId }) => leaderId < 0).map(({ partition }) => String(partition));
+  if (offline.length > 0) {
+    const reason = `${offsetsTopic} has no leader for partition(s) ${abridged(offline)} at the source, so some groups cannot be listed`;
+    return { kind: 'incomplete', reason };
+  }
+  if (!hasMoved) return { kind: 'complete' };
+  return { kind: 'incomplete', reason: `the leaders of ${offsetsTopic} keep changing at the source, so groups may be missed` };
+}
