@@ -17,9 +17,9 @@ suite gate 'must pass before a change lands'
 step "lint and format" 5 npm run --silent lint
 step "tests" 15 npm test
 step "simulator: a few seeds" 5 program $sim --seeds 30 --first-seed 1 --jobs 2 --check-determinism 15
-step "clients in Python" 8 bash test/clients/python/run.sh
 step "faults: a killed leader and controller" 4 program $faults --only kill-leader,kill-controller --cycles 1 --seed 1 --slack 3
-step "upgrade from 0.3.0" 10 bash test/upgrade/run.sh 488844ea
+background_step "upgrade from 0.3.0" 10 bash test/upgrade/run.sh 488844ea
+step "clients in Python" 8 bash test/clients/python/run.sh
 
 suite slow 'test files that are too slow for npm test'
 step "tests: the slow ones" 30 node scripts/run-tests.mjs --slow

@@ -39,7 +39,8 @@ git -C "$root" archive "$release" | tar -x -C "$work/old"
   { tail -n 5 "$work/install.log" && echo "FAIL  $release cannot be installed" && exit 1; } >&2
 old=$work/old/packages/cli/bin/jackdaw.js
 new=$root/packages/cli/bin/jackdaw.js
-port=$((20000 + RANDOM % 500 * 20))
+# The gate runs the Python clients at the same time, on ports from 20,000.
+port=$((10000 + RANDOM % 500 * 20))
 bootstrap=127.0.0.1:$port,127.0.0.1:$((port + 1)),127.0.0.1:$((port + 2))
 export JACKDAW_BOOTSTRAP_SERVER=$bootstrap
 voters=1@127.0.0.1:$((port + 4)),2@127.0.0.1:$((port + 5)),3@127.0.0.1:$((port + 6))
