@@ -2,8 +2,8 @@
  * Lists the source's groups that a mirror selects, and checks that the list is complete.
  *
  * ListGroups succeeds on every live broker even if a partition of `__consumer_offsets` has no leader, and silently omits that
- * partition's groups. The same happens to a partition whose leader changes between two brokers' responses. The topic's metadata is
- * therefore read before and after the listing.
+ * partition's groups. The same happens to a partition whose leader changes between two brokers' responses. The topic's metadata
+ * is therefore read before and after the listing.
  */
 import { listGroups, type Cluster, type GroupFilter, type PartitionMetadata } from '@jackdaw/client';
 import { ErrorCode } from '@jackdaw/protocol';
@@ -74,8 +74,8 @@ function coverageOf(partitions: readonly PartitionMetadata[] | null, hasMoved: b
   if (partitions === null) return { kind: 'unchecked' };
   const offline = partitions.filter(({ leaderId }) => leaderId < 0).map(({ partition }) => String(partition));
   if (offline.length > 0) {
-    const reason = `${offsetsTopic} has no leader for partition(s) ${abridged(offline)} at the source, so some groups cannot be listed`;
-    return { kind: 'incomplete', reason };
+    const cause = `${offsetsTopic} has no leader for partition(s) ${abridged(offline)} at the source`;
+    return { kind: 'incomplete', reason: `${cause}, so some groups cannot be listed` };
   }
   if (!hasMoved) return { kind: 'complete' };
   return { kind: 'incomplete', reason: `the leaders of ${offsetsTopic} keep changing at the source, so groups may be missed` };

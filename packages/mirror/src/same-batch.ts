@@ -1,5 +1,5 @@
 /**
- * Decides whether a batch of the source is the one that was copied. A mirror copies batches unchanged, but compaction rewrites them.
+ * Decides whether a batch of the source is the one that was copied. Only compaction changes a batch.
  */
 import {
   batchBaseOffset,

@@ -1,8 +1,8 @@
 /**
  * The part of a verification that reads records from both clusters. A deep verification compares every copied partition.
  *
- * Otherwise, only the last batch is compared, and only where the mirror is not fetching, for example because it is paused. An unclean
- * election can replace records without changing the end offset, and a mirror finds that out when it fetches.
+ * Otherwise, only the last batch is compared, and only where the mirror is not fetching, for example because it is paused.
+ * An unclean election can replace records without changing the end offset, and a mirror finds that out when it fetches.
  */
 import { errorMessageOf, expectDefined, pushAll } from '@jackdaw/base';
 import {
