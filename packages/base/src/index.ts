@@ -5,6 +5,7 @@
 export { maxOf, minOf, pushAll } from './arrays.ts';
 export { assert, expectDefined, InvariantError, unreachable } from './assert.ts';
 export { ManualClock, setRepeating, type Clock, type Scheduler, type Timer, type Timers } from './clock.ts';
+export { canonicalDecimal, parseDecimal, type Decimal } from './decimal.ts';
 export { durationMs, parseDuration } from './duration.ts';
 export { errorMessageOf } from './error-message.ts';
 export {

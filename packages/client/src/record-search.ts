@@ -5,6 +5,7 @@
  * Most of the millions of records in a search do not match. A filter can therefore also scan raw batch bytes for candidate
  * positions, which is about a hundred times as fast as decoding each record.
  */
+import { canonicalDecimal } from '@jackdaw/base';
 import type { RecordHeader } from './records.ts';
 
 export interface SearchTerms {
@@ -30,6 +31,7 @@ export interface RecordSearch {
 }
 
 const maxLength = 1_000;
+const stringOrNumber = /"[^"\\]*(?:\\.[^"\\]*)*"?|-?\d[\d.eE+-]*/g;
 
 /** Builds a filter, or returns null if there are no terms. Throws RangeError for an invalid term. */
 export function recordSearch({ contains, where }: SearchTerms): RecordSearch | null {
@@ -99,15 +101,16 @@ function having(condition: string): RecordSearch {
   const needle = condition.slice(at + 1).trim();
   // Numbers and arrays have several JSON spellings, so only strings can be found by a byte scan, and only without escapes.
   const literal = needle === '' || parsed(needle) !== undefined ? null : Buffer.from(needle);
-  const isLongInteger = /^-?\d+$/.test(needle) && !Number.isSafeInteger(Number(needle));
+  const rounded = JSON.stringify(parsed(needle)) ?? null;
+  const exact = rounded === null ? null : JSON.stringify(parsedExactly(needle));
   return {
     matches: ({ value }) => {
       if (value === null || !mayBeJson(value)) return false;
       const text = textOf(value);
       const found = valueAt(parsed(text), path);
-      // Parsing has rounded such an integer, so its digits are looked up in the text.
-      if (isLongInteger && typeof found === 'number') return found === Number(needle) && text.includes(needle);
-      return (typeof found === 'string' ? found : JSON.stringify(found)) === needle;
+      if (typeof found === 'string') return found === needle;
+      // Parsing has rounded the numbers, so a match is confirmed with their digits.
+      return JSON.stringify(found) === rounded && JSON.stringify(valueAt(parsedExactly(text), path)) === exact;
     },
     candidatesIn: (bytes) => (literal === null || bytes.includes('\\') ? null : (from) => bytes.indexOf(literal, from)),
   };
@@ -128,6 +131,11 @@ function parsed(text: string): unknown {
   } catch {
     return undefined;
   }
+}
+
+/** Parses valid JSON, and replaces each number with a string that is the same for equal numbers, such as 19.9 and 19.90. */
+function parsedExactly(text: string): unknown {
+  return parsed(text.replaceAll(stringOrNumber, (token) => (token.startsWith('"') ? token : `"${canonicalDecimal(token)}"`)));
 }
 
 /** Returns true if the value starts like a JSON object or array. */

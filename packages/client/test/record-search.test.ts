@@ -45,6 +45,14 @@ test('a path filter compares 64-bit integers exactly', () => {
   assert.deepEqual([matches('9007199254740993'), matches('9007199254740992')], [true, false]);
 });
 
+test('a path filter compares decimals by their exact value', () => {
+  const row = record('{"p":19.90,"q":12345678901234.5678,"r":1e+16,"s":"19.90","t":[100.0],"u":1e400,"v":9007199254740993}');
+  for (const where of ['p=19.90', 'p=19.9', 'q=12345678901234.5678', 'r=1e+16', 'r=10000000000000000', 's=19.90', 't=[100]'])
+    assert.equal(finds({ where }, row), true, where);
+  for (const where of ['q=12345678901234.568', 'q=12345678901234.5679', 's=19.9', 'u=null', 'v=9007199254740992', 'w=1', 'w=x'])
+    assert.equal(finds({ where }, row), false, where);
+});
+
 test('the prefilter reports every matching record for arbitrary characters', () => {
   const letters = fc.string({
     unit: fc.constantFrom('a', 'B', 'k', 'K', '\u212a', 'İ', 'i', '=', '.', '"', '\\', 'ä', 'Ä', 'σ', 'Σ', '\u0000'),

@@ -2,6 +2,7 @@
  * JSON numbers with their exact decimal value. A double cannot hold 12345678901234.5678, and in binary arithmetic 19.99 is not a
  * multiple of 0.01.
  */
+import { canonicalDecimal, parseDecimal, type Decimal } from '@jackdaw/base';
 
 /** A number literal that a double would not reproduce, such as 1.50, 1e400 or one with 18 digits. */
 export class NumberLiteral {
@@ -27,31 +28,13 @@ export function isJsonObject(value: unknown): value is Readonly<Record<string, u
   return typeof value === 'object' && value !== null && !Array.isArray(value) && !(value instanceof NumberLiteral);
 }
 
-/** The value is `sign × digits × 10^exponent`. `digits` has no leading or trailing zeros, and is empty for zero. */
-interface Decimal {
-  readonly sign: number;
-  readonly digits: string;
-  readonly exponent: number;
-}
-
 function decimalOf(value: JsonNumber): Decimal {
-  const [, minus, whole = '', fraction = '', power = '0'] =
-    /^([+-]?)(\d*)(?:\.(\d*))?(?:e([+-]?\d+))?$/i.exec(String(value)) ?? [];
-  const all = whole + fraction;
-  let end = all.length;
-  while (all[end - 1] === '0') end--;
-  if (end === 0) return { sign: 0, digits: '', exponent: 0 };
-  return {
-    sign: minus === '-' ? -1 : 1,
-    digits: all.slice(0, end).replace(/^0+/, ''),
-    exponent: Number(power) + whole.length - end,
-  };
+  return parseDecimal(String(value));
 }
 
 /** Returns a text that is the same for equal numbers, however they are written. */
 export function canonicalNumber(value: JsonNumber): string {
-  const { sign, digits, exponent } = decimalOf(value);
-  return `${sign < 0 ? '-' : ''}${digits}e${exponent}`;
+  return canonicalDecimal(String(value));
 }
 
 /** Returns a negative number, zero or a positive number if `a` is less than, equal to or greater than `b`. */

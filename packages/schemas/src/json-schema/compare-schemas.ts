@@ -9,6 +9,7 @@ import { compareObjects } from './compare-objects.ts';
 import { compareEnums, compareNumbers, compareStrings } from './compare-values.ts';
 import type { Compare } from './comparison.ts';
 import { isAllowed, underPolicy, type Difference } from './differences.ts';
+import { textOf, type Json } from './json-value.ts';
 import type { CombinedSchema, Schema } from './model.ts';
 
 /** The maximum number of schema pairs examined in one comparison. */
@@ -166,8 +167,9 @@ function referred(schema: Schema): Schema {
 }
 
 function compareAnnotations({ annotations: old }: Schema, { annotations: now }: Schema): readonly Difference[] {
+  const optionalText = (value: Json | undefined): string => (value === undefined ? '' : textOf(value));
   const changed = (name: 'id' | 'title' | 'description' | 'default'): boolean =>
-    JSON.stringify(old[name]) !== JSON.stringify(now[name]);
+    optionalText(old[name]) !== optionalText(now[name]);
   return [
     ...(changed('id') ? [{ kind: 'ID_CHANGED', path: '' } as const] : []),
     ...(changed('title') ? [{ kind: 'TITLE_CHANGED', path: '' } as const] : []),

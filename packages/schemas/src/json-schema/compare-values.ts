@@ -1,6 +1,7 @@
 /**
  * Finds the differences between two string, number or enum schemas, which have no subschemas.
  */
+import { compareNumbers as compareExactly, isMultipleOf, type JsonNumber } from '../data/json-number.ts';
 import type { Pair } from './comparison.ts';
 import type { Difference } from './differences.ts';
 import type { NumberSchema, StringSchema } from './model.ts';
@@ -11,13 +12,13 @@ type Count = 'MAX_PROPERTIES' | 'MIN_PROPERTIES' | 'MAX_ITEMS' | 'MIN_ITEMS' | '
 export function compareBound<K extends string>(
   kind: Limit | Count,
   keyword: K,
-  { original, update }: Pair<Readonly<Record<K, number | undefined>>>,
+  { original, update }: Pair<Readonly<Record<K, JsonNumber | undefined>>>,
 ): readonly Difference[] {
   const [old, now] = [original[keyword], update[keyword]];
-  if (old === now) return [];
+  if (isEqual(old, now)) return [];
   if (old === undefined) return [{ kind: `${kind}_ADDED`, path: keyword }];
   if (now === undefined) return [{ kind: `${kind}_REMOVED`, path: keyword }];
-  return [{ kind: `${kind}_${old < now ? 'INCREASED' : 'DECREASED'}`, path: keyword }];
+  return [{ kind: `${kind}_${compareExactly(old, now) < 0 ? 'INCREASED' : 'DECREASED'}`, path: keyword }];
 }
 
 export function compareStrings(pair: Pair<StringSchema>): readonly Difference[] {
@@ -44,27 +45,22 @@ export function compareNumbers(pair: Pair<NumberSchema>): readonly Difference[] 
   ];
 }
 
-function compareMultipleOf(old: number | undefined, now: number | undefined): readonly Difference[] {
+function compareMultipleOf(old: JsonNumber | undefined, now: JsonNumber | undefined): readonly Difference[] {
   const path = 'multipleOf';
-  if (old === now) return [];
+  if (isEqual(old, now)) return [];
   if (old === undefined) return [{ kind: 'MULTIPLE_OF_ADDED', path }];
   if (now === undefined) return [{ kind: 'MULTIPLE_OF_REMOVED', path }];
   if (isMultiple(now, old)) return [{ kind: 'MULTIPLE_OF_EXPANDED', path }];
   return [{ kind: isMultiple(old, now) ? 'MULTIPLE_OF_REDUCED' : 'MULTIPLE_OF_CHANGED', path }];
 }
 
-/** Tests divisibility in decimal arithmetic, so that 0.3 is a multiple of 0.1 despite binary rounding. */
-function isMultiple(number: number, of: number): boolean {
-  const [a, b] = [decimal(number), decimal(of)];
-  const exponent = Math.min(a.exponent, b.exponent);
-  const divisor = b.digits * 10n ** BigInt(b.exponent - exponent);
-  return divisor !== 0n && (a.digits * 10n ** BigInt(a.exponent - exponent)) % divisor === 0n;
+/** A stored schema may be invalid, and have a divisor of zero. */
+function isMultiple(number: JsonNumber, divisor: JsonNumber): boolean {
+  return !isEqual(divisor, 0) && isMultipleOf(number, divisor);
 }
 
-function decimal(number: number): { digits: bigint; exponent: number } {
-  const [mantissa = '0', exponent = '0'] = String(number).split('e');
-  const [whole = '0', fraction = ''] = mantissa.split('.');
-  return { digits: BigInt(whole + fraction), exponent: Number(exponent) - fraction.length };
+function isEqual(a: JsonNumber | undefined, b: JsonNumber | undefined): boolean {
+  return a === undefined || b === undefined ? a === b : compareExactly(a, b) === 0;
 }
 
 export function compareEnums(old: ReadonlySet<string>, now: ReadonlySet<string>): readonly Difference[] {

@@ -3,9 +3,12 @@
  * ignores property order.
  */
 import { errorMessageOf } from '@jackdaw/base';
+import { parseExactJson } from '../data/exact-json.ts';
+import { InvalidDataError } from '../data/invalid-data-error.ts';
+import { canonicalNumber, doubleOf, isJsonNumber, isJsonObject, type JsonNumber } from '../data/json-number.ts';
 import { InvalidSchemaError } from '../invalid-schema-error.ts';
 
-export type Json = null | boolean | number | string | readonly Json[] | JsonObject;
+export type Json = null | boolean | JsonNumber | string | readonly Json[] | JsonObject;
 export interface JsonObject {
   readonly [name: string]: Json;
 }
@@ -22,9 +25,20 @@ export function parseJson(name: string, text: string): Json {
   let level: readonly Json[] = [value];
   for (let depth = 0; level.length > 0; depth += 1) {
     if (depth > maxNesting) throw new InvalidSchemaError(`${name} is nested more than ${maxNesting} levels deep`);
-    level = level.flatMap((inner) => (typeof inner === 'object' && inner !== null ? Object.values<Json>(inner) : []));
+    level = level.flatMap((inner) => (isArray(inner) || isObject(inner) ? Object.values<Json>(inner) : []));
   }
   return value;
+}
+
+/** Like `parseJson`, but keeps the digits of numbers that a double would round, unless one is too long to compute with. */
+export function parseJsonExactly(name: string, text: string): Json {
+  const rounded = parseJson(name, text);
+  try {
+    return parseExactJson(text) as Json;
+  } catch (error) {
+    if (error instanceof InvalidDataError) return rounded;
+    throw error;
+  }
 }
 
 function parsed(name: string, text: string): Json {
@@ -36,7 +50,7 @@ function parsed(name: string, text: string): Json {
 }
 
 export function isObject(value: Json | undefined): value is JsonObject {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
+  return isJsonObject(value);
 }
 
 export function isArray(value: Json | undefined): value is readonly Json[] {
@@ -48,8 +62,13 @@ export function property(object: JsonObject, name: string): Json | undefined {
 }
 
 export function numberAt(object: JsonObject, name: string): number | undefined {
+  const value = exactNumberAt(object, name);
+  return value === undefined ? undefined : doubleOf(value);
+}
+
+export function exactNumberAt(object: JsonObject, name: string): JsonNumber | undefined {
   const value = property(object, name);
-  return typeof value === 'number' ? value : undefined;
+  return isJsonNumber(value) ? value : undefined;
 }
 
 export function stringAt(object: JsonObject, name: string): string | undefined {
@@ -72,7 +91,7 @@ export class EqualValues {
 
   #textOf(value: Json): string {
     if (isArray(value)) return `[${value.map((item) => this.numberOf(item)).join(',')}]`;
-    if (!isObject(value)) return JSON.stringify(value);
+    if (!isObject(value)) return scalarText(value);
     const names = Object.keys(value).sort();
     return `{${names.map((name) => `${JSON.stringify(name)}:${this.numberOf(value[name] ?? null)}`).join(',')}}`;
   }
@@ -86,7 +105,11 @@ export class EqualValues {
 
 export function textOf(value: Json): string {
   if (isArray(value)) return `[${value.map(textOf).join(',')}]`;
-  if (!isObject(value)) return JSON.stringify(value);
+  if (!isObject(value)) return scalarText(value);
   const names = Object.keys(value).sort();
   return `{${names.map((name) => `${JSON.stringify(name)}:${textOf(value[name] ?? null)}`).join(',')}}`;
+}
+
+function scalarText(value: Json): string {
+  return isJsonNumber(value) ? canonicalNumber(value) : JSON.stringify(value);
 }

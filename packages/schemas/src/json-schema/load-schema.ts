@@ -7,9 +7,11 @@ import type { Imports } from '../format.ts';
 import { InvalidSchemaError } from '../invalid-schema-error.ts';
 import {
   EqualValues,
+  exactNumberAt,
   isArray,
   isObject,
   numberAt,
+  parseJsonExactly,
   property,
   stringAt,
   textOf,
@@ -42,7 +44,7 @@ interface Loading {
  */
 export function loadSchema(root: Json, imports: Imports, { isStored = false } = {}): Schema {
   const loading = {
-    references: new References(root, imports),
+    references: new References(root, imports, parseJsonExactly),
     loaded: new Map(),
     referredTo: [],
     equal: new EqualValues(),
@@ -187,11 +189,11 @@ function numberSchema({ json }: Source): NumberSchema | undefined {
   return {
     kind: 'number',
     isInteger: false,
-    maximum: numberAt(json, 'maximum'),
-    minimum: numberAt(json, 'minimum'),
-    exclusiveMaximum: numberAt(json, 'exclusiveMaximum'),
-    exclusiveMinimum: numberAt(json, 'exclusiveMinimum'),
-    multipleOf: numberAt(json, 'multipleOf'),
+    maximum: exactNumberAt(json, 'maximum'),
+    minimum: exactNumberAt(json, 'minimum'),
+    exclusiveMaximum: exactNumberAt(json, 'exclusiveMaximum'),
+    exclusiveMinimum: exactNumberAt(json, 'exclusiveMinimum'),
+    multipleOf: exactNumberAt(json, 'multipleOf'),
   };
 }
 

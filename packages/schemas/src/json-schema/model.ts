@@ -3,6 +3,7 @@
  * of different kinds become an `allOf`. This mirrors the libraries underlying Confluent's registry, on which its results
  * depend.
  */
+import type { JsonNumber } from '../data/json-number.ts';
 import type { Json } from './json-value.ts';
 
 export interface Annotations {
@@ -24,11 +25,11 @@ export interface StringSchema {
 export interface NumberSchema {
   readonly kind: 'number';
   readonly isInteger: boolean;
-  readonly maximum: number | undefined;
-  readonly minimum: number | undefined;
-  readonly exclusiveMaximum: number | undefined;
-  readonly exclusiveMinimum: number | undefined;
-  readonly multipleOf: number | undefined;
+  readonly maximum: JsonNumber | undefined;
+  readonly minimum: JsonNumber | undefined;
+  readonly exclusiveMaximum: JsonNumber | undefined;
+  readonly exclusiveMinimum: JsonNumber | undefined;
+  readonly multipleOf: JsonNumber | undefined;
 }
 
 /** The schema for undeclared properties or items, or undefined if they are unconstrained. */

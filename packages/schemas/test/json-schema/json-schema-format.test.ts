@@ -11,6 +11,34 @@ const parse = (schema: unknown, imports: Record<string, unknown> = {}): ParsedSc
 const problems = (older: ParsedSchema, newer: ParsedSchema): readonly string[] => newer.problemsReading(older);
 const draft = (name: string): string => `http${name.startsWith('draft-') ? '' : 's'}://json-schema.org/${name}/schema`;
 
+describe('numbers in a compatibility check', () => {
+  const templates = [
+    '{"enum":[N]}',
+    '{"const":[{"a":N}]}',
+    '{"maximum":N}',
+    '{"exclusiveMaximum":N,"default":N}',
+    '{"multipleOf":N}',
+  ];
+  const isCompatible = (template: string, older: string, newer: string): boolean =>
+    problems(parse(template.replaceAll('N', older)), parse(template.replaceAll('N', newer))).length === 0;
+
+  it('differ even if a double cannot tell them apart', () => {
+    for (const template of templates) {
+      assert.equal(isCompatible(template, '9007199254740993', '9007199254740992'), false, template);
+      assert.equal(isCompatible(template, '0.30000000000000000001', '0.3'), false, template);
+    }
+  });
+
+  it('are equal in any spelling', () => {
+    for (const template of templates) assert.equal(isCompatible(template, '10', '1.00e1'), true, template);
+  });
+
+  it('are exact in a referenced schema too', () => {
+    const withMaximum = (maximum: string) => jsonSchemaFormat.parse('{"$ref":"id"}', new Map([['id', `{"maximum":${maximum}}`]]));
+    assert.equal(problems(withMaximum('9007199254740993'), withMaximum('9007199254740992')).length, 1);
+  });
+});
+
 describe('the text of a JSON schema', () => {
   it('is stored without whitespace but otherwise unchanged', () => {
     const text = '{\n "type" : "number", "maximum": 1.0, "description": "a \\u0041\\/ \\" b" , "enum":[ ] }'.replace(
