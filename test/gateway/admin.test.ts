@@ -146,3 +146,26 @@ test('groups are described with their members and lag, within the caller’s ACL
   assert.deepEqual(await columns(`${group}/lags`, ['topic_name'], anna), [['orders']]);
   assert.equal((await send('GET', '/consumer-groups/payroll/lags', undefined, anna)).status, 403);
 });
+
+test('a deletion with a body or a dry-run parameter is rejected, not widened', async () => {
+  const filter = 'resource_type=ANY&pattern_type=ANY&operation=ANY&permission=ANY';
+  await send('POST', '/acls', { ...acl, operation: 'READ', resource_type: 'TOPIC', resource_name: 'kept' });
+  const replies = [
+    await send('DELETE', `/acls?${filter}`, { principal: 'User:carol' }),
+    await send('DELETE', '/topics/orders', { validate_only: true }),
+    await send('DELETE', '/topics/orders?validate_only=true'),
+    await send('PATCH', '/topics/orders?dry_run=1', { partitions_count: 9 }),
+    await admin.request('PUT', '/mode/orders', { body: '{"mode":"READONLY","recursive":true}', type: plainJson }),
+  ];
+  for (const { status, text } of replies)
+    assert.deepEqual([status, /principal|validate_only|recursive/.test(text)], [400, true], text);
+  assert.equal((await get('/topics/orders'))['partitions_count'], 2);
+  await cluster.waitFor('the ACL is listed', async () => (await columns('/acls?resource_name=kept', ['principal'])).length === 1);
+});
+
+test('a batch of ACLs that fails in part says which were created', async () => {
+  const valid = { ...acl, operation: 'READ', resource_type: 'TOPIC', resource_name: 'batch' };
+  const { status, text } = await send('POST', '/acls:batch', { data: [valid, { ...valid, principal: 'anna' }] });
+  assert.equal(status, 400);
+  assert.match(text, /1 of 2 ACLs were created, but not those at index 1: /);
+});

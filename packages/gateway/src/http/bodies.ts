@@ -23,6 +23,11 @@ export async function readObject({ request, scope }: Call): Promise<Fields> {
   return body === undefined ? {} : fieldsOf(body);
 }
 
+/** Accepts a missing body or an empty object, whatever the content type. */
+export async function expectNoFields({ scope }: Call): Promise<void> {
+  knownFields((await readJson(scope, maxFieldBytes)) ?? {}, []);
+}
+
 /** Returns an object's fields, and rejects unknown ones. As in the REST Proxy, a null field counts as missing. */
 export function knownFields(value: unknown, names: readonly string[], what?: string): Fields {
   const fields = fieldsOf(value, what);

@@ -1,7 +1,7 @@
 /**
  * The v3 routes that search, create and delete ACLs. The broker authorizes each request.
  */
-import { createAcls, deleteAcls, listAcls, type Acl, type AclFilter } from '@jackdaw/client';
+import { createAcls, deleteAcls, KafkaError, listAcls, type Acl, type AclFilter } from '@jackdaw/client';
 import { expectOnly, optionalText, textOf, type Fields } from '@jackdaw/http';
 import { AclOperation, AclPattern, AclPermission, AclResource } from '@jackdaw/protocol';
 import { knownFields, readFields } from '../http/bodies.ts';
@@ -45,7 +45,14 @@ async function createBatch(call: Call): Promise<RouteResponse> {
 }
 
 async function create({ withClient }: Call, acls: readonly Acl[]): Promise<void> {
-  for (const { error } of await withClient((cluster) => createAcls(cluster, acls))) if (error !== undefined) throw error;
+  const errors = (await withClient((cluster) => createAcls(cluster, acls))).map(({ error }) => error);
+  const failed = errors.flatMap((error, index) => (error === undefined ? [] : [index]));
+  const first = errors.find((error) => error !== undefined);
+  if (first === undefined) return;
+  if (failed.length === acls.length) throw first;
+  const positions = `${failed.slice(0, 20).join(', ')}${failed.length > 20 ? ' and more' : ''}`;
+  const summary = `${acls.length - failed.length} of ${acls.length} ACLs were created, but not those at index ${positions}`;
+  throw new KafkaError(first.code, `${summary}: ${first.message}`);
 }
 
 /** The four enum parameters have no default here, so that a request without parameters cannot delete every ACL. */

@@ -51,9 +51,6 @@ function routesFor(path: string, ownerOf: (call: Call) => ConfigOwner | Promise<
   const altering =
     (changeOf: (call: Call) => Alteration | Promise<Alteration>): Route['handle'] =>
     async (call) => {
-      if (call.query.has('validate_only')) {
-        throw new RestError(restCodes.badRequest, 'validate_only is not a query parameter; send it in the body of configs:alter');
-      }
       const { changes, validateOnly = false } = await changeOf(call);
       const owner = await ownerOf(call);
       const { error } = await call.withClient((cluster) => alterConfigs(cluster, owner.resource, changes, { validateOnly }));

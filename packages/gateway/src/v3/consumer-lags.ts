@@ -3,6 +3,7 @@
  * describe.
  */
 import { fetchOffsets, listOffsets, partitionKey, type GroupMember, type TopicPartition } from '@jackdaw/client';
+import { unavailable } from '@jackdaw/http';
 import { ok, type Call, type Route, type RouteResponse } from '../http/call.ts';
 import { RestError } from '../http/rest-error.ts';
 import { groupIn, groupPath, isPartitionInPath, partitionPath } from './consumer-groups.ts';
@@ -39,6 +40,13 @@ async function lagsOf(call: Call, isRequested: (partition: TopicPartition) => bo
     (one) => isRequested(one) && call.host.cluster().topicByName(one.topic)?.partitions.has(one.partition) === true,
   );
   expectListable(committed.length, 'committed offsets');
+  const offline = committed.find(
+    (one) => call.host.cluster().topicByName(one.topic)?.partitions.get(one.partition)?.leader === -1,
+  );
+  if (offline !== undefined) {
+    const remedy = 'request the other partitions one by one, under /lags/TOPIC/partitions/N';
+    throw unavailable(`the lag of ${offline.topic}-${offline.partition} is unknown, because it has no leader; ${remedy}`);
+  }
   const queries = committed.map(({ topic, partition }) => ({ topic, partition, at: 'latest' as const }));
   const ends = await call.withClient((cluster) => listOffsets(cluster, queries));
   const owners = new Map<string, GroupMember>();

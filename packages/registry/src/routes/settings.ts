@@ -1,7 +1,7 @@
 /**
  * The `/config` and `/mode` routes, at global, subject and context scope.
  */
-import { fieldsOf } from '@jackdaw/http';
+import { expectOnly, fieldsOf } from '@jackdaw/http';
 import {
   configFor,
   deleteConfig,
@@ -88,7 +88,9 @@ function readMode(state: RegistryState, call: Call): object {
 }
 
 function changeMode(state: RegistryState, call: Call): Decision<object> {
-  const { mode } = fieldsOf(call.body);
+  const fields = fieldsOf(call.body);
+  expectOnly(fields, ['mode']);
+  const { mode } = fields;
   const change = { mode: typeof mode === 'string' ? mode : '', isForced: isTrue(call, 'force') };
   const scope = scopeIn(call, 'configure');
   if (change.mode.toUpperCase() === 'IMPORT') expectImportAuthorized(call);
