@@ -67,6 +67,21 @@ test('an id is resolved in the context of the topic’s subject', async () => {
   assert.deepEqual(await consoleValues('refunds'), [{ cents: 42 }, { cents: 43 }]);
 });
 
+test('the console and the gateway write with a topic’s schema that is only in a context', async () => {
+  await api.send('POST', '/topics/refunds/messages', { value: { text: '{"cents":44}' } });
+  assert.match(await api.errorOf('POST', '/topics/refunds/messages', { value: { text: 'plain' } }), /^400 /);
+  assert.equal((await produce('refunds', { data: { cents: 45 } })).value?.schema_id, 1);
+  const values = await cluster.messages('refunds', { count: 4 });
+  assert.deepEqual([...Buffer.from(values[2]?.value ?? '')], [0, 0, 0, 0, 1, 88]);
+});
+
+test('a record that is serialized with a schema cannot have a schema header', async () => {
+  const headers = [{ name: '__value_schema_id', value: base64(0, 0, 0, 0, 1) }];
+  assert.match((await produce('refunds', { data: { cents: 1 } }, { headers })).message ?? '', /remove the header/);
+  const body = { value: { text: '{"cents":1}' }, headers: [{ key: '__value_schema_id', value: '\0\0\0\0\x01' }] };
+  assert.match(await api.errorOf('POST', '/topics/refunds/messages', body), /^400 /);
+});
+
 test('a record is rejected if its readers would find another schema under its id', async () => {
   assert.equal((await register(':.returns:any', record('Return', 'quantity'))).id, 1);
   const { error_code, message } = await produce('guids', { subject: ':.returns:any', data: { quantity: 5 } });

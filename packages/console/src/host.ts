@@ -3,7 +3,7 @@
  */
 import type { Buffer } from 'node:buffer';
 import type { Clock, Randomness, Scheduler } from '@jackdaw/base';
-import type { BrokerSocket, SchemaFrame } from '@jackdaw/client';
+import type { BrokerSocket, RecordPart, SchemaFrame } from '@jackdaw/client';
 import type { BrokerState, ClusterState, LargeBatches, PartitionState, TopicState } from '@jackdaw/http';
 import type { Codecs } from '@jackdaw/protocol';
 import type { BrokerStats, HistoryStats, SharePartitionStats } from './stats/stats.ts';
@@ -151,16 +151,29 @@ export interface SchemaAccess {
   ): Promise<{ readonly status: number; readonly text: string }>;
   /** Returns null if the schema is not registered, or the user may not read it. */
   schemaOf(name: SchemaName, user: ConsoleUser): Promise<RegisteredSchema | null>;
-  /** Decodes a key or value to JSON. Returns null if it has no schema that the user may read, or does not match its schema. */
-  decode(frame: SchemaFrame, user: ConsoleUser): Promise<{ readonly schemaId: number; readonly json: string } | null>;
   /**
-   * Serializes JSON with the subject's latest schema. Returns null if the subject has no schema that the user may read, and
-   * rejects with status 400 if the JSON does not match it. `message` selects a Protobuf message.
+   * Decodes a key or value to JSON. Returns null if it has no schema that the user may read, or does not match its schema.
+   * `readAtMs` is a monotonic time after the record was fetched.
    */
-  encode(
-    data: { readonly subject: string; readonly json: Uint8Array; readonly message: string | undefined },
+  decode(
+    frame: SchemaFrame,
     user: ConsoleUser,
-  ): Promise<{ readonly schemaId: number; readonly bytes: Uint8Array } | null>;
+    readAtMs: number,
+  ): Promise<{ readonly schemaId: number; readonly json: string } | null>;
+  /**
+   * Serializes JSON with the topic's latest schema. Returns null if the topic has no schema that the user may read. Rejects with
+   * status 400 if the JSON does not match it, or if readers would pick another schema.
+   */
+  encode(data: JsonToEncode, user: ConsoleUser): Promise<{ readonly schemaId: number; readonly bytes: Uint8Array } | null>;
+}
+
+export interface JsonToEncode {
+  readonly topic: string;
+  readonly part: RecordPart;
+  readonly json: Uint8Array;
+  /** Selects a Protobuf message. */
+  readonly message: string | undefined;
+  readonly headers: readonly { readonly key: string }[];
 }
 
 export interface StatsSource {

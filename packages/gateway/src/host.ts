@@ -19,8 +19,11 @@ export interface Action {
 
 /** The schema registry of this cluster. A lookup rejects with an `ApiError` of status 403 if the user may not read the schema. */
 export interface SchemaSource {
-  /** Returns null if the id or GUID is not registered. `subject` selects the context of an id. */
-  schemaOf(id: number | string, subject: string, user: HttpUser): Promise<StoredSchema | null>;
+  /**
+   * Returns null if the id or GUID is not registered. `subject` selects the context. The result reflects every registration
+   * before the monotonic time `asOfMs`.
+   */
+  schemaOf(id: number | string, subject: string, user: HttpUser, asOfMs: number): Promise<StoredSchema | null>;
   /** Returns null if the subject has no such version. */
   versionOf(subject: string, version: number | 'latest', user: HttpUser): Promise<StoredSchema | null>;
   /** Returns a counter that increases whenever an ACL changes. */

@@ -15,7 +15,7 @@ export function withAliasResolved(state: RegistryState, route: Route, call: Call
     const subject = resolveAlias(state, subjectOf(call), { caller: call.caller, right });
     return subject === subjectOf(call) ? call : { ...call, parameters: { ...call.parameters, subject } };
   }
-  const hint = route.path.startsWith('/schemas/ids/') ? call.query.get('subject') : null;
+  const hint = /^\/schemas\/(ids|guids)\//.test(route.path) ? call.query.get('subject') : null;
   const alias = hint === null ? null : nameIn(call.context, hint);
   // Here the subject only selects a context, and the route authorizes the schema that it finds.
   const target = alias === null || !call.caller.may('read', alias) ? null : aliasTarget(state, alias);

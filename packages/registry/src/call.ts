@@ -23,8 +23,11 @@ export interface ReadRoute {
   readonly path: string;
   /** Returns the response body. */
   readonly read: (state: RegistryState, call: Call) => unknown;
-  /** Set if only a permanent deletion changes the response. A recent cached state then suffices, if it has a result. */
-  readonly isImmutable?: true;
+  /**
+   * Whether a recent cached state can serve this call, because only a permanent deletion would change the response. By default
+   * the registry first catches up with the topic.
+   */
+  readonly canUseCache?: (state: RegistryState, call: Call) => boolean;
 }
 
 export interface WriteRoute {

@@ -4,7 +4,8 @@
 import { referredSubject, registryErrors, shortened } from '@jackdaw/schemas';
 import type { Registered, RegistryState, SchemaContent, SchemaVersion } from '@jackdaw/schemas';
 import { expectReadableReferences } from './authorization.ts';
-import { rejectParameters, type Call } from './call.ts';
+import { isTrue, rejectParameters, type Call } from './call.ts';
+import { storedSchemaOf, type Match } from './stored-schema.ts';
 
 export function describeVersion(described: Registered | SchemaVersion): object {
   const { subject, version, id, content } = described;
@@ -34,6 +35,14 @@ export function formattedFields(state: RegistryState, call: Call, version: Schem
     }),
     schema: textOf(state, call, version),
   };
+}
+
+/**
+ * With `withReferences=true`, returns the schema as the broker converts records with it. A client that fetched the references
+ * itself could get other schemas, because requests for a subject follow aliases and references do not.
+ */
+export function resolvedField(state: RegistryState, call: Call, match: Match): object {
+  return isTrue(call, 'withReferences') ? { resolved: storedSchemaOf(state, match, call.caller) } : {};
 }
 
 /** Returns the schema as stored, or in the form that the query parameter `format` selects. */

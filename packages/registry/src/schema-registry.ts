@@ -42,7 +42,7 @@ import { subjectRoutes } from './routes/subjects.ts';
 import { NotLeaderError, SchemaLog } from './schema-log.ts';
 import { withinSizeLimit } from './size-limit.ts';
 import { StateRefresher } from './state-refresher.ts';
-import { schemaWithId, storedSchemaOf, undeletedVersion, versionWithGuid } from './stored-schema.ts';
+import { matchVersion, schemaWithId, storedSchemaOf } from './stored-schema.ts';
 
 /** A schema to register. */
 export interface NewSchema {
@@ -153,17 +153,20 @@ export class SchemaRegistry {
   }
 
   /**
-   * Looks up a schema by id or GUID, and returns null if it is not registered. `subject` selects the context of an id. Rejects
-   * with status 403 if the caller may not read the schema.
+   * Looks up a schema by id or GUID, and returns null if it is not registered. `subject` selects the context. Rejects with status
+   * 403 if the caller may not read the schema.
+   *
+   * The result reflects every registration before the monotonic time `asOfMs`, which is when the caller received the record.
+   * Only a fallback or a miss needs a read of the topic for that, and lookups with the same time share it.
    */
-  schemaOf(id: number | string, caller: Caller, subject = ''): Promise<StoredSchema | null> {
-    const find = (state: RegistryState): StoredSchema | null =>
-      typeof id === 'number'
-        ? schemaWithId(state, id, subject, caller)
-        : storedSchemaOf(state, versionWithGuid(state, id, caller), caller);
+  schemaOf(id: number | string, caller: Caller, subject = '', asOfMs = Infinity): Promise<StoredSchema | null> {
+    const find = (state: RegistryState): StoredSchema | null => schemaWithId(state, id, subject, caller);
     return audited(caller, async () => {
       await this.#refresher.whenFresh();
-      return this.#fromKnownState(find) ?? this.#log.read(find);
+      const { known, syncedAtMs } = this.#log;
+      if (known !== null && syncedAtMs !== null && syncedAtMs > asOfMs) return find(known);
+      const cached = this.#fromKnownState(find);
+      return cached === null || cached.isFallback === true ? this.#log.read(find) : cached;
     });
   }
 
@@ -176,7 +179,13 @@ export class SchemaRegistry {
       expectAuthorized({ caller }, 'read', subject);
       return this.#log.read((state) => {
         const target = resolveAlias(state, subject, { caller, right: 'read' });
-        return storedSchemaOf(state, undeletedVersion(state, target, version), caller);
+        const match = matchVersion(state, target, version);
+        if (match === null) return null;
+        // The subject may have been found in another context. The error must not reveal its name.
+        if (!caller.may('read', match.version.subject)) {
+          throw new ForbiddenError('read', match.version.subject, `The user is not authorized to read subject ${subject}`);
+        }
+        return storedSchemaOf(state, match, caller);
       });
     });
   }
@@ -260,10 +269,13 @@ export class SchemaRegistry {
   async #read(route: ReadRoute, call: Call, scope: RequestScope | undefined): Promise<unknown> {
     const readState = (state: RegistryState): unknown =>
       during(workOf(route), () => route.read(state, withAliasResolved(state, route, call)));
-    if (route.isImmutable === true) {
+    const { canUseCache } = route;
+    if (canUseCache !== undefined) {
       const refreshed = this.#refresher.whenFresh();
       if (refreshed !== null) await (scope?.resumeAfter(refreshed) ?? refreshed);
-      const known = this.#fromKnownState(readState);
+      const known = this.#fromKnownState((state) =>
+        canUseCache(state, withAliasResolved(state, route, call)) ? readState(state) : null,
+      );
       if (known !== null) return known;
     }
     const body = await (scope === undefined ? this.#log.read(readState) : this.#readInTurn(scope, readState));

@@ -1,10 +1,13 @@
 /**
- * Resolves a schema and its references, for serializing and deserializing records.
+ * Resolves a schema and its references, for serializing and deserializing records. The gateway and the console call these
+ * functions in-process, and the CLI through `withReferences=true`, so all three get the same result.
  */
 import {
   aliasTarget,
   idsOfGuid,
+  inAnyContext,
   normalSubject,
+  parseSubject,
   versionWithId,
   type RegistryState,
   type SchemaType,
@@ -14,30 +17,63 @@ import {
 import { expectReadableReferences, readableVersion } from './authorization.ts';
 import type { Caller } from './host.ts';
 
-/** Returns null if `version` is null. Throws a `ForbiddenError` unless the caller may read the schema and all its references. */
-export function storedSchemaOf(state: RegistryState, version: SchemaVersion | null, caller: Caller): StoredSchema | null {
-  if (version === null) return null;
+export interface Match {
+  readonly version: SchemaVersion;
+  /** Whether the version belongs to another subject than the requested one, so that a new registration could take its place. */
+  readonly isFallback: boolean;
+}
+
+/** Throws a `ForbiddenError` unless the caller may read the schema and all its references. */
+export function storedSchemaOf(state: RegistryState, { version, isFallback }: Match, caller: Caller): StoredSchema {
   const { id, subject, version: number, content } = readableVersion(state, version, caller);
   expectReadableReferences(state, { subject, references: content.references }, caller);
   const references = state.schemas.flatten(subject, content.references);
-  return { id, type: content.type as SchemaType, text: content.text, ...references, subject, version: number };
+  const type = content.type as SchemaType;
+  return { id, type, text: content.text, ...references, subject, version: number, ...(isFallback && { isFallback }) };
 }
 
-/** Looks up an id as `GET /schemas/ids/ID?subject=` does. A schema of an alias's target is reported under the alias. */
-export function schemaWithId(state: RegistryState, id: number, subject: string, caller: Caller): StoredSchema | null {
+/** Looks up an id or a GUID as the REST API does with `?subject=`. A schema of an alias's target is reported under the alias. */
+export function schemaWithId(state: RegistryState, id: number | string, subject: string, caller: Caller): StoredSchema | null {
   const target = subject !== '' && caller.may('read', subject) ? aliasTarget(state, subject) : null;
-  const schema = storedSchemaOf(state, versionWithId(state, id, target ?? subject), caller);
+  const scope = target ?? subject;
+  const match = typeof id === 'number' ? matchId(state, id, scope) : matchGuid(state, id, scope, caller);
+  const schema = match === null ? null : storedSchemaOf(state, match, caller);
   return schema?.subject === target ? { ...schema, subject } : schema;
 }
 
-/** A GUID can be registered in several contexts. Prefers a version that the caller may read. */
-export function versionWithGuid(state: RegistryState, guid: string, caller: Caller): SchemaVersion | null {
-  const versions = idsOfGuid(state, guid).ids.flatMap(({ context, id }) => state.withId(context, id));
-  return versions.find(({ subject }) => caller.may('read', subject)) ?? versions[0] ?? null;
+/** `scope` is a subject, a context prefix, or empty for the default context. */
+export function matchId(state: RegistryState, id: number, scope: string): Match | null {
+  const version = versionWithId(state, id, scope);
+  return version === null ? null : { version, isFallback: isOtherSubject(version, scope) };
 }
 
-export function undeletedVersion(state: RegistryState, subject: string, version: number | 'latest'): SchemaVersion | null {
-  const name = normalSubject(subject);
-  const found = version === 'latest' ? state.latest(name) : state.version(name, version);
-  return found === null || found.isDeleted ? null : found;
+/**
+ * A GUID covers the names of a schema's references but not their contents, so it can denote a different schema in each context.
+ * The subject in `scope` then selects the context. Otherwise a version that the caller may read is preferred.
+ */
+export function matchGuid(state: RegistryState, guid: string, scope: string, caller: Caller): Match | null {
+  const { content, ids } = idsOfGuid(state, guid);
+  if (content === null) return null;
+  const hasReferences = content.references.length > 0;
+  const ofSubject = (subject: string): SchemaVersion | null =>
+    state.versions(subject).findLast((version) => version.content === content) ?? null;
+  const ofAnySubject = (): SchemaVersion | null => {
+    const inScope = hasReferences ? ids.filter(({ context }) => context === parseSubject(scope).context) : [];
+    const versions = (inScope.length > 0 ? inScope : ids).flatMap(({ context, id }) => state.withId(context, id));
+    return versions.find(({ subject }) => caller.may('read', subject)) ?? versions[0] ?? null;
+  };
+  const version = (hasReferences ? inAnyContext(state, scope, ofSubject) : null) ?? ofAnySubject();
+  return version === null ? null : { version, isFallback: hasReferences && isOtherSubject(version, scope) };
+}
+
+/** Finds an undeleted version. As in the REST API, a subject that the default context lacks is searched in the others. */
+export function matchVersion(state: RegistryState, subject: string, number: number | 'latest'): Match | null {
+  const name = inAnyContext(state, normalSubject(subject), (one) => (state.latest(one) === null ? null : one));
+  if (name === null) return null;
+  const version = number === 'latest' ? state.latest(name) : state.version(name, number);
+  return version === null || version.isDeleted ? null : { version, isFallback: isOtherSubject(version, subject) };
+}
+
+function isOtherSubject(version: SchemaVersion, scope: string): boolean {
+  return parseSubject(scope).name !== '' && version.subject !== normalSubject(scope);
 }

@@ -16,14 +16,14 @@ export function consoleSchemas(broker: Broker, conversions: ConversionThread): S
   const { registry } = broker.features;
   let loading: Promise<SchemaCodecs> | undefined;
   // Loaded lazily, for the first record that may have a schema.
-  const codecsFor = async (user: ConsoleUser): Promise<SchemaCodecs> =>
-    (await (loading ??= loadCodecs(broker, conversions))).forUser(user);
+  const codecsFor = async (user: ConsoleUser, asOfMs?: number): Promise<SchemaCodecs> =>
+    (await (loading ??= loadCodecs(broker, conversions))).forUser(user, asOfMs);
   return {
     ask: async (request, user) => (await registry.get()).execute(request, registry.callerOf(user)),
     schemaOf: async ({ schema, subject }, user) => (await codecsFor(user)).withId(schema, subject).catch(nullIfForbidden),
-    async decode(frame, user) {
+    async decode(frame, user, readAtMs) {
       try {
-        const codecs = await codecsFor(user);
+        const codecs = await codecsFor(user, readAtMs);
         const schema = await codecs.withId(frame.schema, frame.subject);
         if (schema === null) return null;
         const json = await codecs.convert({ schema, to: 'read', bytes: withIdPrefix(frame, schema) }, badRequest);
@@ -33,11 +33,15 @@ export function consoleSchemas(broker: Broker, conversions: ConversionThread): S
         return null;
       }
     },
-    async encode({ subject, json, message }, user) {
+    async encode({ topic, part, json, message, headers }, user) {
+      const subject = `${topic}-${part}`;
       const codecs = await codecsFor(user);
       const latest = await codecs.versionOf(subject, 'latest').catch(nullIfForbidden);
       if (latest === null) return null;
-      const toError = (problem: string): Error => badRequest(`the data does not match the schema of ${subject}: ${problem}`);
+      const problem = (await import('@jackdaw/schemas')).checkNoSchemaHeader(headers, part);
+      if (problem !== null) throw badRequest(problem);
+      await codecs.expectFoundByReaders(latest, { topic, part }, badRequest);
+      const toError = (reason: string): Error => badRequest(`the data does not match the schema of ${subject}: ${reason}`);
       const schema = message === undefined ? latest : { ...latest, message };
       return { schemaId: schema.id, bytes: await codecs.convert({ schema, to: 'write', bytes: json }, toError, toError) };
     },

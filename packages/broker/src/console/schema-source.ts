@@ -16,7 +16,7 @@ export function schemaSourceOf(
     return isAudited ? caller : { may: (right, subject) => caller.may(right, subject) };
   };
   return {
-    schemaOf: async (id, subject, user) => (await registry.get()).schemaOf(id, readerOf(user), subject),
+    schemaOf: async (id, subject, user, asOfMs) => (await registry.get()).schemaOf(id, readerOf(user), subject, asOfMs),
     versionOf: async (subject, version, user) => (await registry.get()).versionOf(subject, version, readerOf(user)),
     aclVersion: () => access.aclVersion,
     idFor: async (subject, schema, user) => (await registry.get()).idFor(subject, schema, registry.callerOf(user)),

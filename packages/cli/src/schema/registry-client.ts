@@ -15,6 +15,8 @@ import { connectionSettings } from '../settings.ts';
 export interface RegistryRequest {
   readonly method?: 'GET' | 'POST' | 'PUT' | 'DELETE';
   readonly body?: unknown;
+  /** Ignores a `/contexts/NAME` at the end of the registry's URL. */
+  readonly isWithoutContext?: boolean;
 }
 
 export interface RegistryClient {
@@ -52,9 +54,15 @@ export async function registryOf(context: Context, given: string | undefined): P
     sasl: isOwn && isSafe ? client.sasl : undefined,
   });
   const baseUrl = `${url.protocol}//${url.host}${url.pathname.replace(/\/$/, '')}`;
+  const rootUrl = baseUrl.replace(/(?<!\/)\/contexts\/[^/]+$/, '');
   return {
     url: baseUrl,
-    request: (path, request = {}) => ask(`${baseUrl}${path}`, request, { login, tls: client.tls, timeoutMs: context.timeoutMs }),
+    request: (path, request = {}) =>
+      ask(`${request.isWithoutContext === true ? rootUrl : baseUrl}${path}`, request, {
+        login,
+        tls: client.tls,
+        timeoutMs: context.timeoutMs,
+      }),
   };
 }
 

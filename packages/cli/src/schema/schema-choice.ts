@@ -2,6 +2,7 @@
  * Resolves `--value-schema` and `--key-schema`, which accept `latest`, a schema id, a file name or the schema text.
  */
 import { existsSync } from 'node:fs';
+import type { RecordPart } from '@jackdaw/client';
 import type { DataCodec, SchemaType, StoredSchema } from '@jackdaw/schemas';
 import { CommandError, UsageError } from '../failure.ts';
 import { readTextFile } from '../input/encoding.ts';
@@ -28,9 +29,18 @@ const avroPrimitives = ['null', 'boolean', 'int', 'long', 'float', 'double', 'by
 const avroTypes: readonly unknown[] = [...avroPrimitives, 'record', 'enum', 'array', 'map', 'fixed', 'error'];
 
 /** Returns the codec for the chosen schema, registering the schema first if it is new. */
-export async function codecFor(schemas: StoredSchemas, subject: string, choice: SchemaChoice): Promise<DataCodec> {
-  const { dataCodecOf } = await import('@jackdaw/schemas');
+export async function codecFor(
+  schemas: StoredSchemas,
+  { topic, part }: { readonly topic: string; readonly part: RecordPart },
+  choice: SchemaChoice,
+): Promise<DataCodec> {
+  const { checkReadersFind, dataCodecOf } = await import('@jackdaw/schemas');
+  const subject = `${topic}-${part}`;
   const schema = await schemaFor(schemas, subject, choice);
+  // The gateway, the console and other readers know only the topic, not the context in this command's registry URL.
+  const found = await schemas.withId(schema.id, subject, { isWithoutContext: true });
+  const problem = checkReadersFind(schema, found, { topic, part });
+  if (problem !== null) throw new CommandError('SCHEMA', `${choice.option}: ${problem}`);
   try {
     return dataCodecOf(choice.message === undefined ? schema : { ...schema, message: choice.message });
   } catch (error) {

@@ -23,17 +23,23 @@ type Lookup =
   | { readonly kind: 'unknown' }
   | { readonly kind: 'failed'; readonly reason: string; readonly isUnreachable: boolean };
 
+type Found = Extract<Lookup, { kind: 'found' }>;
+
 /** The lookup cache size. Unknown ids are cached too. */
 const maxLookups = 10_000;
 /** Lookups are repeated after this time, because a schema can be deleted and its id reused. */
 const recheckMs = 10_000;
+/** JSON repeats the schema's names, so a small record can expand beyond what fits in memory. */
+const maxJsonLength = 64 * 1024 * 1024;
 
 export class SchemaDecoder {
   readonly #context: Context;
   readonly #given: string | undefined;
   #schemas: Promise<StoredSchemas> | undefined;
   /** Keyed by `schemaKeyOf`. */
-  readonly #lookups = new Map<string, { readonly lookup: Lookup; readonly expiresMs: number }>();
+  readonly #lookups = new Map<string, { readonly lookup: Lookup; readonly expiresMs: number; readonly poll: number }>();
+  /** The number of polls so far. A fallback is looked up again after each, because new records can have new schemas. */
+  #polls = 0;
   #isIncomplete = false;
   /** Maps a key's or value's original bytes to its decoded JSON. */
   readonly #decoded = new WeakMap<Uint8Array, Uint8Array>();
@@ -57,6 +63,7 @@ export class SchemaDecoder {
     if (this.#given === 'off') return source;
     const poll = async (timeoutMs: number): Promise<ConsumedRecord[]> => {
       const records = await source.poll(timeoutMs);
+      this.#polls++;
       for (const record of records) {
         await this.#decode(record, 'key');
         await this.#decode(record, 'value');
@@ -90,7 +97,7 @@ export class SchemaDecoder {
   }
 
   /** Returns the reason why the data cannot be decoded, or null on success. */
-  #convert(frame: SchemaFrame, { schema, codec }: Extract<Lookup, { kind: 'found' }>): string | null {
+  #convert(frame: SchemaFrame, { schema, codec }: Found): string | null {
     try {
       const text = Buffer.from(this.#text(codec.decode(withIdPrefix(frame, schema))));
       this.#decoded.set(frame.data, text);
@@ -105,26 +112,38 @@ export class SchemaDecoder {
   async #cachedLookup(frame: SchemaFrame): Promise<Lookup> {
     const key = schemaKeyOf(frame);
     const cached = this.#lookups.get(key);
-    if (cached !== undefined && cached.expiresMs > performance.now()) return cached.lookup;
     const previous = cached?.lookup.kind === 'found' ? cached.lookup : null;
-    const lookup = await this.#lookUp(frame).catch((error: unknown) => previous ?? this.#failure(error));
+    const isOutdated = previous?.schema.isFallback === true && cached?.poll !== this.#polls;
+    if (cached !== undefined && cached.expiresMs > performance.now() && !isOutdated) return cached.lookup;
+    const lookup = await this.#lookUp(frame, previous).catch((error: unknown) =>
+      previous === null || isOutdated ? this.#failure(error) : previous,
+    );
     if (this.#lookups.size >= maxLookups) this.#lookups.clear();
-    this.#lookups.set(key, { lookup, expiresMs: performance.now() + recheckMs });
+    this.#lookups.set(key, { lookup, expiresMs: performance.now() + recheckMs, poll: this.#polls });
     return lookup;
   }
 
-  async #lookUp({ schema: id, subject }: SchemaFrame): Promise<Lookup> {
+  async #lookUp(frame: SchemaFrame, previous: Found | null): Promise<Lookup> {
+    const schema = await this.#fetchSchema(frame).catch((error: unknown) => {
+      // The broker that served the previous lookup may be gone while others are up.
+      if (previous !== null && codeOf(error) === 'CANNOT_CONNECT') return this.#fetchSchema(frame);
+      throw error;
+    });
+    if (schema === null) return { kind: 'unknown' };
+    const { dataCodecOf, isSameSchema, limitedJsonText } = await import('@jackdaw/schemas');
+    this.#text = (value) => limitedJsonText(value, 'full', maxJsonLength);
+    const isUnchanged = previous?.schema.id === schema.id && isSameSchema(previous.schema, schema);
+    return { kind: 'found', schema, codec: isUnchanged ? previous.codec : dataCodecOf(schema) };
+  }
+
+  async #fetchSchema({ schema: id, subject }: SchemaFrame): Promise<StoredSchema | null> {
     this.#schemas ??= registryOf(this.#context, this.#given).then((registry) => new StoredSchemas(registry));
     const schemas = await this.#schemas;
-    const schema = await schemas.withId(id, subject).catch((error: unknown) => {
+    return schemas.withId(id, subject).catch((error: unknown) => {
       // Locate the registry again for the next lookup, because its broker may be gone.
       if (codeOf(error) === 'CANNOT_CONNECT') this.#schemas = undefined;
       throw error;
     });
-    if (schema === null) return { kind: 'unknown' };
-    const { dataCodecOf, exactJsonText } = await import('@jackdaw/schemas');
-    this.#text = exactJsonText;
-    return { kind: 'found', schema, codec: dataCodecOf(schema) };
   }
 
   /** Throws if `--schema-registry` was given. Otherwise the record may not have a schema at all. */

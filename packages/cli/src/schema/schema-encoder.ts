@@ -2,6 +2,7 @@
  * Encodes the JSON input of `produce` with a registry schema.
  */
 import { isUtf8 } from 'node:buffer';
+import type { RecordPart } from '@jackdaw/client';
 import type { DataCodec } from '@jackdaw/schemas';
 import type { Context } from '../command.ts';
 import { UsageError } from '../failure.ts';
@@ -41,8 +42,14 @@ export const schemaProperties = [
 
 type Data = string | Uint8Array | null | undefined;
 
+interface InputRecord {
+  readonly key: Data;
+  readonly value: Data;
+  readonly headers: readonly { readonly key: string }[];
+}
+
 /** Encodes a record's key and value. Throws a UsageError that names the field that does not match the schema. */
-export type Encode = <T extends { readonly key: Data; readonly value: Data }>(record: T) => T;
+export type Encode = <T extends InputRecord>(record: T) => T;
 
 /** Returns the record encoder, or null if no schema was specified. */
 export async function schemaEncoder(context: Context, topic: string, args: SchemaArguments): Promise<Encode | null> {
@@ -57,11 +64,14 @@ export async function schemaEncoder(context: Context, topic: string, args: Schem
   const schemas = new StoredSchemas(await registryOf(context, args['schema-registry']));
   const codecs: (DataCodec | null)[] = [];
   for (const [i, choice] of choices.entries()) {
-    codecs.push(choice === null ? null : await codecFor(schemas, `${topic}-${i === 0 ? 'key' : 'value'}`, choice));
+    codecs.push(choice === null ? null : await codecFor(schemas, { topic, part: i === 0 ? 'key' : 'value' }, choice));
   }
-  const { parseExactJson } = await import('@jackdaw/schemas');
-  const encode = (codec: DataCodec | null | undefined, part: string, data: Data): Data => {
+  const { checkNoSchemaHeader, parseExactJson } = await import('@jackdaw/schemas');
+  const encode = (codec: DataCodec | null | undefined, part: RecordPart, record: InputRecord): Data => {
+    const data = record[part];
     if (codec === null || codec === undefined || data === null || data === undefined) return data;
+    const problem = checkNoSchemaHeader(record.headers, part);
+    if (problem !== null) throw new UsageError(problem);
     if (typeof data !== 'string' && !isUtf8(data)) {
       throw new UsageError(`the ${part} is not valid UTF-8`, 'convert the input to UTF-8, for example with iconv');
     }
@@ -75,7 +85,7 @@ export async function schemaEncoder(context: Context, topic: string, args: Schem
   const [ofKeys, ofValues] = codecs;
   return (record) => ({
     ...record,
-    key: encode(ofKeys, 'key', record.key),
-    value: encode(ofValues, 'value', record.value),
+    key: encode(ofKeys, 'key', record),
+    value: encode(ofValues, 'value', record),
   });
 }

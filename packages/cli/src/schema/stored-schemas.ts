@@ -1,9 +1,12 @@
 /**
  * Fetches schemas from the registry, including their transitive references.
+ *
+ * With `withReferences=true`, a broker returns the schema exactly as its gateway and console resolve it. Other registries and
+ * 0.3.0 ignore that parameter, and the references are then fetched one by one.
  */
 import type { SchemaType, StoredSchema } from '@jackdaw/schemas';
 import { CommandError } from '../failure.ts';
-import { RegistryError, type RegistryClient } from './registry-client.ts';
+import { RegistryError, type RegistryClient, type RegistryRequest } from './registry-client.ts';
 
 export interface NewSchema {
   readonly type: SchemaType;
@@ -18,6 +21,7 @@ interface Described {
   readonly schema: string;
   readonly schemaType?: string;
   readonly references?: readonly { readonly name: string; readonly subject: string; readonly version: number }[];
+  readonly resolved?: StoredSchema;
 }
 
 interface Fetched {
@@ -34,15 +38,21 @@ export class StoredSchemas {
     this.#registry = registry;
   }
 
-  /** Returns the schema with this id or GUID, or null if there is none. `subject` selects the context of an id. */
-  withId(id: number | string, subject: string): Promise<StoredSchema | null> {
-    if (typeof id === 'string') return this.#schemaAt(`/schemas/guids/${id}`);
-    return this.#schemaAt(`/schemas/ids/${id}?subject=${encodeURIComponent(subject)}`, id);
+  /** Returns the schema with this id or GUID, or null if there is none. `subject` selects the context. */
+  async withId(id: number | string, subject: string, request: RegistryRequest = {}): Promise<StoredSchema | null> {
+    const path = `/schemas/${typeof id === 'string' ? 'guids' : 'ids'}/${id}`;
+    const found = await this.#find(`${path}?subject=${encodeURIComponent(subject)}&withReferences=true`, request);
+    if (found === null) return null;
+    if (found.resolved !== undefined) return found.resolved;
+    if (typeof id === 'number') return this.#resolve({ id, subject, ...found }, request);
+    const hasReferences = (found.references ?? []).length > 0;
+    return this.#resolve(hasReferences ? { ...found, subject: await this.#subjectOfGuid(id, subject) } : found, request);
   }
 
   /** Returns the subject's latest schema, or null if the subject does not exist. */
-  latestOf(subject: string): Promise<StoredSchema | null> {
-    return this.#schemaAt(`/subjects/${encodeURIComponent(subject)}/versions/latest`);
+  async latestOf(subject: string): Promise<StoredSchema | null> {
+    const found = await this.#find(`/subjects/${encodeURIComponent(subject)}/versions/latest?withReferences=true`);
+    return found === null ? null : (found.resolved ?? this.#resolve(found, {}));
   }
 
   /** Registers the schema and returns its id. An already registered schema keeps its id. */
@@ -52,26 +62,47 @@ export class StoredSchemas {
     return (await this.#registry.request<{ readonly id: number }>(path, request)).id;
   }
 
-  async #schemaAt(path: string, knownId = 0): Promise<StoredSchema | null> {
-    let found: Described;
+  async #find<Result = Described>(path: string, request: RegistryRequest = {}): Promise<Result | null> {
     try {
-      found = await this.#registry.request<Described>(path);
+      return await this.#registry.request<Result>(path, request);
     } catch (error) {
       if (error instanceof RegistryError && notFound.has(error.registryCode)) return null;
       throw error;
     }
+  }
+
+  /** Qualifies the subject with the context in which it has this GUID, or else with the first context that has the GUID. */
+  async #subjectOfGuid(guid: string, subject: string): Promise<string> {
+    const { parseSubject, subjectIn } = await import('@jackdaw/schemas');
+    const ids =
+      (await this.#find<readonly { readonly context: string; readonly id: number }[]>(`/schemas/guids/${guid}/ids`)) ?? [];
+    for (const { context, id } of ids) {
+      const qualified = subjectIn(context, subject);
+      const found = await this.#find(`/schemas/ids/${id}?subject=${encodeURIComponent(qualified)}`);
+      const { context: foundContext, name } = parseSubject(found?.subject ?? '');
+      if (foundContext === context && name === subject) return qualified;
+    }
+    return ids[0] === undefined ? subject : subjectIn(ids[0].context, subject);
+  }
+
+  async #resolve(found: Described, request: RegistryRequest): Promise<StoredSchema> {
     const { flattenReferences } = await import('@jackdaw/schemas');
-    const root = await this.#withReferences(found, new Map());
+    const root = await this.#withReferences(found, new Map(), request);
     const references = flattenReferences(() => ({
       root,
       referencesOf: (schema: Fetched) => schema.references,
       resolve: (_, reference) => reference.schema,
     }));
-    return { id: found.id ?? knownId, type: typeOf(found), text: found.schema, ...references };
+    return { id: found.id ?? 0, type: typeOf(found), text: found.schema, ...references };
   }
 
   /** Fetches the referenced schemas recursively. `byPath` holds the versions that have been fetched already. */
-  async #withReferences(described: Described, byPath: Map<string, Fetched>, ownPath = ''): Promise<Fetched> {
+  async #withReferences(
+    described: Described,
+    byPath: Map<string, Fetched>,
+    request: RegistryRequest,
+    ownPath = '',
+  ): Promise<Fetched> {
     const { referredSubject } = await import('@jackdaw/schemas');
     const { references = [], subject: referrer = '' } = described;
     const fetched: Fetched = { text: described.schema, references: [] };
@@ -80,7 +111,8 @@ export class StoredSchemas {
       // Include soft-deleted versions, which other schemas may still reference.
       const path = `/subjects/${encodeURIComponent(referredSubject(referrer, subject))}/versions/${version}?deleted=true`;
       const schema =
-        byPath.get(path) ?? (await this.#withReferences(await this.#registry.request<Described>(path), byPath, path));
+        byPath.get(path) ??
+        (await this.#withReferences(await this.#registry.request<Described>(path, request), byPath, request, path));
       fetched.references.push({ name, schema });
     }
     return fetched;

@@ -17,8 +17,8 @@ export interface TailRequest {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly scope: RequestScope;
-  /** Transforms a serialized message before it is sent. */
-  readonly shown: (json: string) => Promise<string>;
+  /** Transforms a serialized message before it is sent. `readAtMs` is the monotonic time after its fetch. */
+  readonly shown: (json: string, readAtMs: number) => Promise<string>;
 }
 
 const maxPerSecond = 100;
@@ -43,12 +43,13 @@ export async function tail(cluster: Cluster, logs: LogReader, request: TailReque
   while (!signal.aborted) {
     const requested = positions.map(({ partition, from }) => ({ partition, from, offset: from, to: Number.POSITIVE_INFINITY }));
     const parts = await logs.take(cluster, { ...step, owner, schemaOf, wanted: requested, limit: maxPerSecond - second.sent });
+    const readAtMs = clock.monotonicMs();
     const foundLength = foundLengthOf(parts);
     scope.reserve(foundLength);
     for (const { found, matched, scanned } of parts) {
       let sent = 0;
       for (const { json } of found) {
-        if (signal.aborted || second.sent >= maxPerSecond || !stream.sendText('message', await shown(json))) continue;
+        if (signal.aborted || second.sent >= maxPerSecond || !stream.sendText('message', await shown(json, readAtMs))) continue;
         second.sent++;
         sent++;
       }

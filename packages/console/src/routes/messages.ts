@@ -77,12 +77,13 @@ async function pageOfMessages(call: Call): Promise<JsonText> {
   });
   const shown: string[] = [];
   const slices = new Slices('messages with schemas', host, { owner: scope.owner });
-  const deadlineMs = host.clock.monotonicMs() + maxDecodeMs;
+  const readAtMs = host.clock.monotonicMs();
+  const deadlineMs = readAtMs + maxDecodeMs;
   let decodedLength = 0;
   for (const message of messages) {
     if (slices.isOver) await new Promise<void>(slices.next);
     const mayDecode = decodedLength < maxDecodedPageLength && host.clock.monotonicMs() < deadlineMs;
-    const json = mayDecode ? await withSchemas(host.schemas, message, { topic, user: call.user }) : message;
+    const json = mayDecode ? await withSchemas(host.schemas, message, { topic, user: call.user, readAtMs }) : message;
     const growth = Math.max(0, json.length - message.length);
     scope.reserve(growth);
     decodedLength += growth;
@@ -107,7 +108,7 @@ function follow(call: Call): typeof responseSent {
       timers,
       scope,
       schemaOf: schemaLookupOf(call),
-      shown: (json) => withSchemas(host.schemas, json, { topic, user }),
+      shown: (json, readAtMs) => withSchemas(host.schemas, json, { topic, user, readAtMs }),
     }),
   );
   // On an error, end the stream. The page reconnects automatically and gets the error then.
@@ -127,13 +128,14 @@ async function produce(call: Call): Promise<ProducedMessage> {
   if (fields['value'] === undefined) throw badRequest('value is required; use null for a tombstone');
   const { isRaw = false } = fields;
   if (typeof isRaw !== 'boolean') throw badRequest('isRaw must be true or false');
-  const key = await dataOf(call, fields, 'key', { isRaw });
-  const value = await dataOf(call, fields, 'value', { isRaw });
+  const headers = headersOf(fields['headers']);
+  const key = await dataOf(call, fields, 'key', { isRaw, headers });
+  const value = await dataOf(call, fields, 'value', { isRaw, headers });
   const record: ProducerRecord = {
     topic,
     key: key.bytes,
     value: value.bytes,
-    headers: headersOf(fields['headers']),
+    headers,
     ...(partition !== undefined && { partition }),
   };
   const mayWrite = rights.on('TOPIC', topic, 'WRITE');
@@ -151,7 +153,7 @@ async function dataOf(
   { host, user, name: topic }: Call,
   body: Fields,
   part: RecordPart,
-  { isRaw }: { readonly isRaw: boolean },
+  { isRaw, headers }: { readonly isRaw: boolean; readonly headers: readonly { readonly key: string }[] },
 ): Promise<{ readonly bytes: Uint8Array | null; readonly schemaId?: number }> {
   const given = body[part] ?? null;
   if (given === null) return { bytes: null };
@@ -160,9 +162,7 @@ async function dataOf(
   const bytes = bytesOf(fields, part);
   const message = optionalText(fields, 'message');
   const isJson = !isRaw && fields['text'] !== undefined;
-  const encoded = isJson
-    ? ((await host.schemas?.encode({ subject: `${topic}-${part}`, json: bytes, message }, user)) ?? null)
-    : null;
+  const encoded = isJson ? ((await host.schemas?.encode({ topic, part, json: bytes, message, headers }, user)) ?? null) : null;
   if (encoded !== null) return encoded;
   if (message !== undefined) throw badRequest(`${part}.message needs text that is serialized with a Protobuf schema; remove it`);
   return { bytes };

@@ -12,7 +12,7 @@ const mayHaveSchema = /"(?:key|value)":\{(?:"text":"\\u0000|"base64":"AA)|"key":
 export async function withSchemas(
   schemas: SchemaAccess | null,
   json: string,
-  { topic, user }: { readonly topic: string; readonly user: ConsoleUser },
+  { topic, user, readAtMs }: { readonly topic: string; readonly user: ConsoleUser; readonly readAtMs: number },
 ): Promise<string> {
   if (schemas === null || !mayHaveSchema.test(json)) return json;
   const message = JSON.parse(json) as Message;
@@ -21,7 +21,7 @@ export async function withSchemas(
   const withData = async (part: RecordPart): Promise<Bytes | null> => {
     const bytes = message[part];
     const frame = schemaFrameOf(record, part);
-    const data = frame === null ? null : await schemas.decode(frame, user);
+    const data = frame === null ? null : await schemas.decode(frame, user, readAtMs);
     return bytes === null || data === null ? bytes : { ...bytes, data };
   };
   return JSON.stringify({ ...message, key: await withData('key'), value: await withData('value') });

@@ -252,6 +252,7 @@ class Following {
 
   async #nextEvents(slices: Slices): Promise<string> {
     const { schemas, signal } = this.#call;
+    schemas.onRecordsReceived();
     const formats = { key: this.#query.key, value: this.#query.value, schemas, slices };
     let text = '';
     while (text.length < maxWriteLength) {

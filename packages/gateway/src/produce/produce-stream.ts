@@ -54,6 +54,7 @@ async function produceStream(call: Call): Promise<typeof responseSent> {
     let isEmpty = true;
     try {
       for await (const chunk of chunksOf(scope)) {
+        call.schemas.onRecordsReceived();
         for (const bytes of stream.push(chunk)) {
           if (slices.isOver) await new Promise<void>(slices.next);
           // Records are sent one after another, so that they keep their order.

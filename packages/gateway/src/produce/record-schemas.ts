@@ -16,6 +16,7 @@ export interface RecordWriters {
 }
 
 export async function writersFor(call: Call, format: DataFormat, request: RecordRequest): Promise<RecordWriters> {
+  call.schemas.onRecordsReceived();
   return { key: await writerFor(call, 'key', { format, request }), value: await writerFor(call, 'value', { format, request }) };
 }
 

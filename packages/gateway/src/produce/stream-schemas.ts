@@ -3,7 +3,7 @@
  */
 import type { Slices } from '@jackdaw/base';
 import type { RecordPart } from '@jackdaw/client';
-import { isSameSchema, parseSubject, type SchemaType, type StoredSchema } from '@jackdaw/schemas';
+import { parseSubject, type SchemaType, type StoredSchema } from '@jackdaw/schemas';
 import { restCodes, RestError } from '../http/rest-error.ts';
 import { textIn } from '../json/json-cursor.ts';
 import type { PlainFormat } from '../records/data-formats.ts';
@@ -67,24 +67,12 @@ export async function streamWriter(fields: DataFields, part: RecordPart, context
   expectAtMostOne(fields, ['schema_id', 'schema_version', 'schema']);
   expectAtMostOne(fields, ['subject', 'subject_name_strategy']);
   const { schema, subject } = await findSchema({ ...context, fields, part }, schemaType);
-  if (subject !== null && subject !== `${context.topic}-${part}`) await expectFoundByReaders(schema, part, context);
+  await context.schemas.expectFoundByReaders(schema, { topic: context.topic, part });
   const [type = schema.type] = [...withSchema].find(([, one]) => one === schema.type) ?? [];
   if (requestedType !== null && requestedType !== type) {
     throw new RestError(restCodes.invalidSchema, `Invalid schema: schema ${schema.id} has type ${type}, not ${requestedType}`);
   }
   return { type, subject, writer: schemaWriter(withMessage(schema, fields), context.schemas) };
-}
-
-/** A record has only the schema's id, and another context can have a different schema with the same id. */
-async function expectFoundByReaders(schema: StoredSchema, part: RecordPart, { schemas, topic }: StreamContext): Promise<void> {
-  const subject = `${topic}-${part}`;
-  const found = await schemas.withId(schema.id, subject);
-  if (found !== null && isSameSchema(found, schema)) return;
-  throw new RestError(
-    restCodes.invalidSchema,
-    `Invalid schema: readers of topic ${topic} would find ${found === null ? 'no' : 'another'} schema under id ${schema.id}, ` +
-      `because ids are unique only within a context. Register the schema under the subject ${subject}`,
-  );
 }
 
 interface SchemaQuery extends StreamContext {

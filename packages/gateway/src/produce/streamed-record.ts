@@ -2,6 +2,7 @@
  * Parses a v3 record: `{"key": {"type": "STRING", "data": "a"}, "value": {"type": "JSON", "data": …}}`.
  */
 import type { Slices } from '@jackdaw/base';
+import { checkNoSchemaHeader } from '@jackdaw/schemas';
 import { JsonCursor, textIn } from '../json/json-cursor.ts';
 import { bytesOfBase64 } from '../json/json-text.ts';
 import { timeOf } from '../http/times.ts';
@@ -42,6 +43,12 @@ export async function streamedRecordOf(bytes: Buffer, context: StreamContext): P
     else if (name === 'headers') record = { ...record, headers: await headersAt(cursor, context.slices) };
     else if (name === 'timestamp') record = { ...record, timestamp: timeIn(cursor.value()) };
     else throw new RestError(restCodes.badRequest, `Unrecognized field: ${shownName(name)}`);
+  }
+  for (const part of ['key', 'value'] as const) {
+    const data = record[part];
+    const problem =
+      data === null || data.schemaId === null || data.bytes === null ? null : checkNoSchemaHeader(record.headers, part);
+    if (problem !== null) throw new RestError(restCodes.badRequest, problem);
   }
   expectReadableSize({ key: record.key?.bytes ?? null, value: record.value?.bytes ?? null, headers: record.headers });
   return record;

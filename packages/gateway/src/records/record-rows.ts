@@ -19,6 +19,7 @@ export interface Rows {
 
 /** Builds the response. It ends before a record that cannot be converted, and throws if that is the first one. */
 export async function rowsOf(call: Call, records: readonly ConsumedRecord[], format: DataFormat): Promise<Rows> {
+  call.schemas.onRecordsReceived();
   for (;;) {
     const rowsOrSize = await fittingRows(call, records, format);
     if (typeof rowsOrSize !== 'number') return rowsOrSize;

@@ -1,11 +1,15 @@
 /**
  * Finds the schemas that requests and records name, and converts data with them, for the gateway and the console. Every lookup
  * runs as the user of the request. Results are cached for each user, until an ACL changes or `recheckMs` has passed.
+ *
+ * A fallback or a miss is valid only for records that had been received when it was looked up. A later record may use a schema
+ * that was registered in between, so its lookup is repeated.
  */
 import { createHash } from 'node:crypto';
 import { expectDefined } from '@jackdaw/base';
+import type { RecordPart } from '@jackdaw/client';
 import { ApiError, ownerOf, type HttpUser } from '@jackdaw/http';
-import type { SchemaType, StoredSchema } from '@jackdaw/schemas';
+import { checkReadersFind, type SchemaType, type StoredSchema } from '@jackdaw/schemas';
 import { restCodes, RestError } from '../http/rest-error.ts';
 import type { GatewayHost } from '../host.ts';
 import { DataConverter, textOf, type ConversionTask } from './data-conversion.ts';
@@ -21,6 +25,8 @@ type Host = Pick<GatewayHost, 'schemas' | 'clock' | 'convertLarge'>;
 
 interface CacheEntry {
   readonly schema: Promise<StoredSchema | null>;
+  /** The result reflects every registration before this time. */
+  readonly asOfMs: number;
   readonly expiresMs: number;
   readonly aclVersion: number;
 }
@@ -46,6 +52,8 @@ export class SchemaCodecs {
   readonly #shared: Shared;
   /** The lookups that were denied for this request. Caching them avoids a registry query for every record of a stream. */
   readonly #denied = new Map<string, CacheEntry>();
+  /** The monotonic time by which the records that are being converted had been received. */
+  #asOfMs = 0;
 
   constructor(
     host: Host,
@@ -58,35 +66,50 @@ export class SchemaCodecs {
     this.#shared = shared;
   }
 
-  /** Creates the instance for one request. */
-  forUser(user: HttpUser): SchemaCodecs {
-    return new SchemaCodecs(this.#host, user, this.#shared);
+  /** Creates the instance for one request, whose records were received by the monotonic time `asOfMs`. */
+  forUser(user: HttpUser, asOfMs = this.#host.clock.monotonicMs()): SchemaCodecs {
+    const codecs = new SchemaCodecs(this.#host, user, this.#shared);
+    codecs.#asOfMs = asOfMs;
+    return codecs;
+  }
+
+  /** Must be called whenever the request has received or fetched more records, before they are converted. */
+  onRecordsReceived(): void {
+    this.#asOfMs = this.#host.clock.monotonicMs();
   }
 
   /**
-   * Returns null if the id or GUID is not registered. `subject` selects the context of an id. Rejects with 40301 if the user may
-   * not read the schema.
+   * Returns null if the id or GUID is not registered. `subject` selects the context. Rejects with 40301 if the user may not read
+   * the schema.
    */
   withId(id: number | string, subject: string): Promise<StoredSchema | null> {
-    return this.#cached(`id ${id} ${keyOf(subject)}`, (user) => this.#host.schemas.schemaOf(id, subject, user));
+    return this.#lookUp(`id ${id} ${keyOf(subject)}`, (user) => this.#host.schemas.schemaOf(id, subject, user, this.#asOfMs));
   }
 
   async withText({ subject, type, text }: SchemaText): Promise<StoredSchema> {
-    const { schemas } = this.#host;
-    const schema = await this.#cached(`text ${type} ${keyOf(text)} ${keyOf(subject)}`, async (user) => {
+    const { schemas, clock } = this.#host;
+    const schema = await this.#lookUp(`text ${type} ${keyOf(text)} ${keyOf(subject)}`, async (user) => {
       const id = await schemas.idFor(subject, { type, text, references: [] }, user);
-      return (await schemas.schemaOf(id, subject, user)) ?? unknownSchema(id);
+      // The request's further lookups must see this registration.
+      this.#asOfMs = clock.monotonicMs();
+      return (await schemas.schemaOf(id, subject, user, this.#asOfMs)) ?? unknownSchema(id);
     });
     return schema ?? unknownSchema(null);
   }
 
   /** Returns null if the subject has no such version. */
-  async versionOf(subject: string, version: number | 'latest'): Promise<StoredSchema | null> {
-    const lookup = `version ${version} ${keyOf(subject)}`;
-    const schema = await this.#cached(lookup, (user) => this.#host.schemas.versionOf(subject, version, user));
-    // Do not cache a missing schema, because the client may register it and retry.
-    if (schema === null) this.#shared.cache.delete(this.#userKey + lookup);
-    return schema;
+  versionOf(subject: string, version: number | 'latest'): Promise<StoredSchema | null> {
+    return this.#lookUp(`version ${version} ${keyOf(subject)}`, (user) => this.#host.schemas.versionOf(subject, version, user));
+  }
+
+  /** Throws the error that `toError` builds unless the topic's readers would find this schema under its id. */
+  async expectFoundByReaders(
+    schema: StoredSchema,
+    { topic, part }: { readonly topic: string; readonly part: RecordPart },
+    toError: (problem: string) => Error = invalidSchema,
+  ): Promise<void> {
+    const problem = checkReadersFind(schema, await this.withId(schema.id, `${topic}-${part}`), { topic, part });
+    if (problem !== null) throw toError(problem);
   }
 
   /** Returns the name that RecordNameStrategy uses as the subject. */
@@ -110,23 +133,35 @@ export class SchemaCodecs {
     throw isOfSchema ? toSchemaError(problem) : toError(problem);
   }
 
-  /** Runs a lookup through the cache. Failures are not kept in the shared cache. */
-  #cached(lookup: string, find: (user: HttpUser) => Promise<StoredSchema | null>): Promise<StoredSchema | null> {
+  /** Runs a lookup through the cache. */
+  async #lookUp(lookup: string, find: (user: HttpUser) => Promise<StoredSchema | null>): Promise<StoredSchema | null> {
     const { cache } = this.#shared;
     const key = this.#userKey + lookup;
+    const asOfMs = this.#asOfMs;
+    for (;;) {
+      const entry = this.#entryFor(key, find);
+      const schema = await entry.schema;
+      if (entry.asOfMs >= asOfMs || (schema !== null && schema.isFallback !== true)) return schema;
+      if (cache.get(key) === entry) cache.delete(key);
+    }
+  }
+
+  /** Returns the cached lookup, or starts a new one. Failures are not kept in the shared cache. */
+  #entryFor(key: string, find: (user: HttpUser) => Promise<StoredSchema | null>): CacheEntry {
+    const { cache } = this.#shared;
     const nowMs = this.#host.clock.monotonicMs();
     const aclVersion = this.#host.schemas.aclVersion();
     const known = cache.get(key) ?? this.#denied.get(key);
-    if (known !== undefined && known.expiresMs > nowMs && known.aclVersion === aclVersion) return known.schema;
+    if (known !== undefined && known.expiresMs > nowMs && known.aclVersion === aclVersion) return known;
     const schema = find(expectDefined(this.#user, 'schemas are looked up through forUser')).catch((error: unknown) => {
       if (cache.get(key) === entry) cache.delete(key);
       if (!(error instanceof ApiError) || error.status !== 403) throw error;
       put(this.#denied, key, { ...entry, expiresMs: nowMs + deniedRecheckMs });
       throw new RestError(restCodes.forbidden, error.message);
     });
-    const entry: CacheEntry = { schema, expiresMs: nowMs + recheckMs, aclVersion };
+    const entry: CacheEntry = { schema, asOfMs: this.#asOfMs, expiresMs: nowMs + recheckMs, aclVersion };
     put(cache, key, entry);
-    return schema;
+    return entry;
   }
 }
 

@@ -11,15 +11,15 @@ import {
   subjectsWith,
   usesOf,
   versionsOf,
-  versionWithId,
   type RegistryState,
   type SchemaVersion,
 } from '@jackdaw/schemas';
 import { aliasesIn } from '../aliases.ts';
 import { ForbiddenError, readableVersion } from '../authorization.ts';
 import { isTrue, pageOf, PlainText, rejectParameters, type Call, type Route } from '../call.ts';
-import { describeContent, describeVersion, formattedFields, textOf } from '../described.ts';
+import { describeContent, describeVersion, formattedFields, resolvedField, textOf } from '../described.ts';
 import { nameIn } from '../paths.ts';
+import { matchGuid, matchId, type Match } from '../stored-schema.ts';
 
 /** The maximum number of schemas per response. */
 const maxListed = 1000;
@@ -27,12 +27,12 @@ const maxListed = 1000;
 export const schemaRoutes: readonly Route[] = [
   { method: 'GET', path: '/schemas', read: listSchemas },
   { method: 'GET', path: '/schemas/types', read: (state) => state.schemas.types },
-  { method: 'GET', path: '/schemas/ids/:id', read: readById, isImmutable: true },
+  { method: 'GET', path: '/schemas/ids/:id', read: readById, canUseCache: hasExactId },
   {
     method: 'GET',
     path: '/schemas/ids/:id/schema',
-    read: (state, call) => new PlainText(textOf(state, call, withId(state, call))),
-    isImmutable: true,
+    read: (state, call) => new PlainText(textOf(state, call, withId(state, call).version)),
+    canUseCache: hasExactId,
   },
   {
     method: 'GET',
@@ -44,7 +44,12 @@ export const schemaRoutes: readonly Route[] = [
     path: '/schemas/ids/:id/versions',
     read: (...args) => listUses(...args).map(({ subject, version }) => ({ subject, version })),
   },
-  { method: 'GET', path: '/schemas/guids/:guid', read: readByGuid, isImmutable: true },
+  {
+    method: 'GET',
+    path: '/schemas/guids/:guid',
+    read: readByGuid,
+    canUseCache: (state, call) => findGuid(state, call)?.isFallback === false,
+  },
   { method: 'GET', path: '/schemas/guids/:guid/ids', read: listIdsOfGuid },
   { method: 'GET', path: '/contexts', read: listContexts },
 ];
@@ -87,28 +92,44 @@ function* listedVersions(state: RegistryState, call: Call, subjects: readonly st
 }
 
 function readById(state: RegistryState, call: Call): object {
-  const found = withId(state, call);
-  const { subject, version, content } = found;
+  const match = withId(state, call);
+  const { subject, version, content } = match.version;
   return {
     // A schema can belong to many subjects, so return one only if the request names it.
     ...(call.query.has('subject') && { subject, version }),
     ...describeContent(content),
-    ...formattedFields(state, call, found),
+    ...formattedFields(state, call, match.version),
+    ...resolvedField(state, call, match),
     ...(isTrue(call, 'fetchMaxId') && { maxId: state.maxId(call.context) }),
   };
 }
 
 /** Looks up the schema id in the path. The caller must be allowed to read at least one of its subjects. */
-function withId(state: RegistryState, call: Call): SchemaVersion {
+function withId(state: RegistryState, call: Call): Match {
+  const match = findId(state, call);
+  if (match === null) throw registryErrors.schemaNotFound((call.parameters['id'] ?? '').slice(0, 100));
+  return { ...match, version: readableVersion(state, match.version, call.caller) };
+}
+
+function hasExactId(state: RegistryState, call: Call): boolean {
+  return findId(state, call)?.isFallback === false;
+}
+
+function findId(state: RegistryState, call: Call): Match | null {
   const text = call.parameters['id'] ?? '';
-  const id = /^\d+$/.test(text) ? Number(text) : -1;
-  const found = versionWithId(state, id, nameIn(call.context, call.query.get('subject') ?? ''));
-  if (found === null) throw registryErrors.schemaNotFound(text.slice(0, 100));
-  return readableVersion(state, found, call.caller);
+  return matchId(state, /^\d+$/.test(text) ? Number(text) : -1, scopeIn(call));
+}
+
+function findGuid(state: RegistryState, call: Call): Match | null {
+  return matchGuid(state, call.parameters['guid'] ?? '', scopeIn(call), call.caller);
+}
+
+function scopeIn({ context, query }: Call): string {
+  return nameIn(context, query.get('subject') ?? '');
 }
 
 function listUses(state: RegistryState, call: Call): readonly SchemaVersion[] {
-  const uses = usesOf(state, withId(state, call), isTrue(call, 'deleted') ? 'with' : 'without');
+  const uses = usesOf(state, withId(state, call).version, isTrue(call, 'deleted') ? 'with' : 'without');
   return pageOf(
     call,
     uses.filter(({ subject }) => call.caller.may('read', subject)),
@@ -117,13 +138,17 @@ function listUses(state: RegistryState, call: Call): readonly SchemaVersion[] {
 
 function readByGuid(state: RegistryState, call: Call): object {
   const guid = call.parameters['guid'] ?? '';
-  const { content, ids } = idsOfGuid(state, guid);
-  if (content === null) throw registryErrors.schemaNotFound(guid.slice(0, 100));
-  const versions = ids.flatMap(({ context, id }) => state.withId(context, id));
-  const readable = versions.find(({ subject }) => call.caller.may('read', subject));
-  if (readable === undefined)
-    throw new ForbiddenError('read', versions[0]?.subject ?? null, `The user is not authorized to read schema ${guid}`);
-  return { ...describeContent(content), ...formattedFields(state, call, readable) };
+  const match = findGuid(state, call);
+  if (match === null) throw registryErrors.schemaNotFound(guid.slice(0, 100));
+  const version = usesOf(state, match.version, 'with').find(({ subject }) => call.caller.may('read', subject));
+  if (version === undefined) {
+    throw new ForbiddenError('read', match.version.subject, `The user is not authorized to read schema ${guid}`);
+  }
+  return {
+    ...describeContent(match.version.content),
+    ...formattedFields(state, call, version),
+    ...resolvedField(state, call, match),
+  };
 }
 
 function listIdsOfGuid(state: RegistryState, { parameters, caller }: Call): readonly object[] {

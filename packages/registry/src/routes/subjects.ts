@@ -25,7 +25,7 @@ import {
 } from '@jackdaw/schemas';
 import { expectAuthorized, expectImportAuthorized, unreadableReference } from '../authorization.ts';
 import { isTrue, pageOf, PlainText, subjectOf, type Call, type Route } from '../call.ts';
-import { describeVersion, formattedFields, textOf } from '../described.ts';
+import { describeVersion, formattedFields, resolvedField, textOf } from '../described.ts';
 import { nameIn } from '../paths.ts';
 import { expectGuid, schemaRequestOf, versionIn } from './schema-request.ts';
 
@@ -155,7 +155,9 @@ function readVersion(state: RegistryState, call: Call): SchemaVersion {
 }
 
 function describeOne(state: RegistryState, call: Call): object {
-  return describeFormatted(state, call, readVersion(state, call));
+  const version = readVersion(state, call);
+  const isFallback = version.subject !== subjectOf(call);
+  return { ...describeFormatted(state, call, version), ...resolvedField(state, call, { version, isFallback }) };
 }
 
 function describeFormatted(state: RegistryState, call: Call, version: SchemaVersion): object {

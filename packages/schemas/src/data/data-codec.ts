@@ -24,6 +24,11 @@ export interface StoredSchema extends FlatReferences {
   /** The subject and version under which the schema was found, if the source reports them. */
   readonly subject?: string;
   readonly version?: number;
+  /**
+   * Set if the lookup fell back to another subject or context. A later registration can change that result, so it applies only
+   * to records that existed before the lookup.
+   */
+  readonly isFallback?: true;
   /** The Protobuf message type to encode, with or without its package. Defaults to the file's first message. */
   readonly message?: string;
 }

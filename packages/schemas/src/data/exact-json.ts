@@ -40,13 +40,13 @@ export function exactJsonText(value: unknown): string {
  * Serializes decoded data with a length limit. The JSON repeats the schema's field names, so it can be far larger than the
  * record.
  */
-export function limitedJsonText(value: unknown, effort: Effort): string {
-  let left = effort === 'quick' ? maxQuickDecodedLength : maxDecodedLength;
+export function limitedJsonText(value: unknown, effort: Effort, maxLength = maxDecodedLength): string {
+  let left = effort === 'quick' ? maxQuickDecodedLength : maxLength;
   return jsonText(value, (length) => {
     left -= length;
     if (left >= 0) return;
     if (effort === 'quick') throw new NotQuickError();
-    throw new InvalidDataError(`the data has more than ${maxDecodedLength} characters as JSON`);
+    throw new InvalidDataError(`the data has more than ${maxLength} characters as JSON`);
   });
 }
 

@@ -1,6 +1,7 @@
 /**
  * Converts a message from Protobuf's binary encoding to the standard JSON mapping, the reverse of `protobuf-encode.ts`. As the
- * mapping requires, fields that the schema does not declare are left out.
+ * mapping requires, fields that the schema does not declare are left out. A declared field with the wrong wire type is an error:
+ * Protobuf's libraries skip it, but the JSON would then show a default value that was never written.
  *
  * A message is read in two passes, because a later occurrence of a field replaces or extends an earlier one. The first pass
  * collects the values of each field, and the second converts the nested messages.
@@ -125,7 +126,8 @@ class Decoder {
     let url = '';
     let value: Ranges = [];
     this.#scan(ranges, depth, (number, wireType) => {
-      if (number > 2 || wireType !== WireType.lengthDelimited) return false;
+      if (number > 2) return false;
+      if (wireType !== WireType.lengthDelimited) throw wrongWireType(type, wireType);
       if (number === 1) url = exactText(this.#in.bytes());
       else value = this.#range();
       return true;
@@ -169,7 +171,8 @@ class Decoder {
       const info = message.byNumber.get(number);
       if (info === undefined) return false;
       if (info.isPackable && wireType === WireType.lengthDelimited) this.#packed(() => add(info, this.#scalar(info)));
-      else if (wireType !== (info.key === null ? info.wireType : WireType.lengthDelimited)) return false;
+      else if (wireType !== (info.key === null ? info.wireType : WireType.lengthDelimited))
+        throw wrongWireType(info.field, wireType);
       else if (info.key === null && info.kind !== 'message') add(info, this.#scalar(info));
       else
         for (const position of wireType === WireType.startGroup ? this.#group(number, depth) : this.#range()) add(info, position);
@@ -231,8 +234,9 @@ class Decoder {
     let value = type instanceof protobuf.Enum ? enumJson(type, firstNumberOf(type)) : zeroOf(info.kind);
     const parts: Ranges = [];
     this.#scan(range, depth, (number, wireType) => {
-      if (number === 1 && wireType === keyType.wireType) key = this.#scalar(keyType);
-      else if (number !== 2 || wireType !== info.wireType) return false;
+      if (number > 2) return false;
+      if (wireType !== (number === 1 ? keyType : info).wireType) throw wrongWireType(info.field, wireType);
+      if (number === 1) key = this.#scalar(keyType);
       else if (type instanceof protobuf.Type) pushAll(parts, this.#range());
       else value = this.#scalar(info);
       return true;
@@ -275,6 +279,10 @@ class Decoder {
 
 function eachRange<T>(ranges: Ranges, convert: (range: Ranges) => T): T[] {
   return Array.from({ length: ranges.length / 2 }, (_, index) => convert(ranges.slice(2 * index, 2 * index + 2)));
+}
+
+function wrongWireType({ fullName }: protobuf.ReflectionObject, wireType: number): InvalidDataError {
+  return new InvalidDataError(`${fullName.slice(1)}: wire type ${wireType} does not match the declared type`);
 }
 
 function truncated(): InvalidDataError {

@@ -67,6 +67,12 @@ describe('the Protobuf data codec', () => {
     });
   });
 
+  it('rejects a declared field with the wrong wire type instead of showing its default', () => {
+    const decode = (...bytes: number[]): unknown => order.decode(Uint8Array.of(...header, 0, ...bytes));
+    assert.throws(() => decode(10, 2, 104, 105), /shop\.Order\.id: wire type 2 does not match/);
+    assert.throws(() => decode(34, 3, 18, 1, 104), /shop\.Order\.counts: wire type 2 does not match/);
+  });
+
   it('names the invalid field', () => {
     assert.throws(() => order.encode({ id: 1.5 }), { name: 'InvalidDataError', message: 'shop.Order.id: not an integer: 1.5' });
     assert.throws(() => order.encode({ items: [{ price: 'x' }] }), /^InvalidDataError: shop\.Item\.price: invalid integer: "x"$/);

@@ -58,6 +58,7 @@ const known: readonly KnownDifference[] = [
       return kind === 'decode corrupt' && /proto2.*, E>/s.test(schema) && withoutZeros(ours) === withoutZeros(theirs);
     },
   ],
+  ['Python skips a declared field that has the wrong wire type', onlyWeReject(/wire type \d does not match/)],
   ['Python accepts a tag with more than 32 bits', onlyWeReject(/invalid tag encoding/)],
   ['Python rejects the shortest decimal of the largest float, which it prints itself', onlyTheyReject(/^float 3\.4028235e38$/)],
   [

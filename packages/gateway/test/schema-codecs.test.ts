@@ -1,0 +1,27 @@
+/** Tests how long the gateway's cache keeps the result of a schema lookup. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { StoredSchema } from '@jackdaw/schemas';
+import { SchemaCodecs } from '../src/records/schema-codecs.ts';
+
+const user = { principal: { type: 'User', name: 'anna', isTokenAuthenticated: false }, address: '127.0.0.1' };
+const exact: StoredSchema = { id: 1, type: 'AVRO', text: '"string"', references: [] };
+const fallback: StoredSchema = { ...exact, text: '"int"', isFallback: true };
+
+test('a fallback or a miss is cached only until more records arrive, and an exact match for longer', async () => {
+  const results = [null, fallback, exact];
+  const unused = (): never => assert.fail('not part of this test');
+  let [nowMs, lookups] = [0, 0];
+  const schemaOf = (): Promise<StoredSchema | null> => Promise.resolve(results[lookups++] ?? null);
+  const codecs = new SchemaCodecs({
+    schemas: { schemaOf, aclVersion: () => 0, versionOf: unused, idFor: unused },
+    clock: { monotonicMs: () => nowMs++, wallMs: () => 0 },
+    convertLarge: unused,
+  }).forUser(user);
+  for (const expected of [null, fallback, exact, exact]) {
+    assert.equal(await codecs.withId(1, 't-value'), expected);
+    assert.equal(await codecs.withId(1, 't-value'), expected);
+    codecs.onRecordsReceived();
+  }
+  assert.equal(lookups, 3);
+});

@@ -1,0 +1,28 @@
+/**
+ * Checks that readers would decode a record with the schema that it is written with. The gateway, the console and the CLI apply
+ * both checks before they produce. Each returns an error message, or null if the record would read back as written.
+ */
+import { isSameSchema, type StoredSchema } from './data-codec.ts';
+
+/**
+ * A record has only its schema's id, and another context can have a different schema with that id. `found` is the result of
+ * looking up the id as readers do, under the topic's subject.
+ */
+export function checkReadersFind(
+  schema: StoredSchema,
+  found: StoredSchema | null,
+  { topic, part }: { readonly topic: string; readonly part: 'key' | 'value' },
+): string | null {
+  if (found !== null && isSameSchema(found, schema)) return null;
+  return (
+    `readers of topic ${topic} would find ${found === null ? 'no' : 'another'} schema under id ${schema.id}, ` +
+    `because ids are unique only within a context. Register the schema under the subject ${topic}-${part} in the default context`
+  );
+}
+
+/** Readers prefer a schema header to the id that precedes the data, and would then decode that id as data. */
+export function checkNoSchemaHeader(headers: readonly { readonly key: string }[], part: 'key' | 'value'): string | null {
+  const name = `__${part}_schema_id`;
+  if (!headers.some(({ key }) => key === name)) return null;
+  return `the header ${name} would override the schema that the ${part} is serialized with; remove the header`;
+}
