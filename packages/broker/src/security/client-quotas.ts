@@ -9,6 +9,8 @@ import type { Clock } from '@jackdaw/base';
 import {
   connectionRates,
   limitsOf,
+  maxQuotaClientIdLength,
+  quotaScope,
   RateMeter,
   TokenBucket,
   type AccessDelta,
@@ -89,8 +91,9 @@ export class ClientQuotaManager {
   of(user: string, clientId: string): ClientQuota | null {
     const { quotas } = this.#options.image().access;
     if (quotas.size === 0) return null;
-    const key = JSON.stringify([user, clientId]);
-    const limits = getOrCreateCached(this.#limits, key, () => limitsOf(quotas, { user, clientId }));
+    const lookUp = (): ClientLimits => limitsOf(quotas, { user, clientId });
+    const isCached = clientId.length <= maxQuotaClientIdLength;
+    const limits = isCached ? getOrCreateCached(this.#limits, quotaScope(user, clientId), lookUp) : lookUp();
     return this.#quotaWith(limits);
   }
 

@@ -1,6 +1,8 @@
 /** Tests client quotas: what is measured, and that throttle times match Kafka 4.4's. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
 import { ManualClock } from '@jackdaw/base';
 import { MetadataImage } from '@jackdaw/metadata';
 import { chargeMutationQuota } from '../../src/api/mutation-quota.ts';
@@ -78,4 +80,20 @@ test('a mutation that exceeds the quota succeeds, and the next is rejected until
   assert.deepEqual([old.refused, old.pauseMs()], [[], 3_000]);
   clock.advance(3_000);
   assert.deepEqual(create(6, 1).refused, []);
+});
+
+test('a client that changes its long client id with every request takes little memory', () => {
+  const image = new MetadataImage();
+  const entity = [{ entityType: 'client-id', entityName: null }];
+  image.replay({ type: 'clientQuota', entity, key: 'request_percentage', value: 50, remove: false });
+  const quotas = new ClientQuotaManager({ clock: new ManualClock(0), image: () => image, windows, controllerWindows: windows });
+  setFlagsFromString('--expose-gc');
+  const collectGarbage = runInNewContext('gc') as () => void;
+  collectGarbage();
+  const before = process.memoryUsage().heapUsed;
+  for (let i = 0; i < 1_000; i++) quotas.of('eve', Buffer.alloc(32_000, `${i}-`).toString())?.recordRequestTime(1);
+  collectGarbage();
+  const grownBytes = process.memoryUsage().heapUsed - before;
+  assert.ok(grownBytes < 8_000_000, `1,000 client ids take ${grownBytes} bytes`);
+  assert.equal(quotas.of('eve', '7-'.repeat(16_000))?.recordRequestTime(5_000), 2);
 });

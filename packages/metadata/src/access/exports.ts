@@ -23,7 +23,14 @@ export {
 export { Authorizer, superUsersOf, type Action, type AuthorizerSettings, type Decision, type Subject } from './authorizer.ts';
 export { canImportUsers } from './first-users.ts';
 export { clientHost, invalidHostPattern, type ClientHost } from './host-pattern.ts';
-export { connectionRates, limitsOf, type ClientLimit, type ClientLimits } from './quota-index.ts';
+export {
+  connectionRates,
+  limitsOf,
+  maxQuotaClientIdLength,
+  quotaScope,
+  type ClientLimit,
+  type ClientLimits,
+} from './quota-index.ts';
 export {
   connectionRateQuota,
   ipQuotaKeys,

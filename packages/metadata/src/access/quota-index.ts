@@ -40,6 +40,14 @@ const levels: readonly Level[] = [
   (_user, clientId) => ({ entity: [clientPart(null)], scope: ['', clientId] }),
 ];
 
+/** Usage is kept in memory by client id, which a client can change with every request. Only this much of the id is used. */
+export const maxQuotaClientIdLength = 256;
+
+export function quotaScope(user: string, clientId: string): string {
+  // Unlike concatenation, `join` copies, so that the result does not keep a long client id in memory.
+  return [user.length, user, clientId.slice(0, maxQuotaClientIdLength)].join(':');
+}
+
 export function limitsOf(
   quotas: ReadonlyMap<string, EntityQuotas>,
   { user, clientId }: { readonly user: string; readonly clientId: string },
@@ -56,7 +64,7 @@ export function limitsOf(
     if (values === undefined) continue;
     for (const [kind, key] of kinds) {
       const limit = values.get(key);
-      if (limit !== undefined) found[kind] ??= { limit, scope: JSON.stringify(scope) };
+      if (limit !== undefined) found[kind] ??= { limit, scope: quotaScope(...scope) };
     }
   }
   return found;
