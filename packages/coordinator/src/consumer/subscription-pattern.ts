@@ -19,7 +19,8 @@ export interface SubscriptionPattern {
 /** Compiles a pattern. An error is a sentence fragment with no final period. */
 export function compilePattern(text: string): SubscriptionPattern | { readonly error: string } {
   if (text.length > maxPatternSize) return { error: `it has ${text.length} characters, but the limit is ${maxPatternSize}` };
-  const size = expandedSize(text);
+  // The second estimate does not depend on telling where each character class ends.
+  const size = Math.max(expandedSize(text), sizeOfClasses(text, ignoresCase(text)));
   if (size > maxPatternSize) {
     return { error: `it expands to more than ${maxPatternSize} steps; use smaller repetition counts, or * and +` };
   }
@@ -34,37 +35,58 @@ export function compilePattern(text: string): SubscriptionPattern | { readonly e
 }
 
 /** Closing brackets are optional, so that the rest of the text is not scanned again for each unclosed one. */
-const token = /\\Q(?:[^\\]|\\(?!E))*|\\[pP](?:\{[^}]*\}?|.)|\\.|\[\^?\]?(?:\\[\s\S]|[^\]\\])*\]?|\{(\d+)(?:(,)(\d*))?\}|[\s\S]/gu;
+const token = new RegExp(
+  [
+    String.raw`\\Q(?:[^\\]|\\(?!E))*(?:\\E)?`,
+    String.raw`\\[pP](?:\{[^}]*\}?|.)`,
+    String.raw`\\.`,
+    // A character class, whose POSIX classes have brackets of their own.
+    String.raw`\[\^?\]?(?:\[:\^?[a-z]{1,6}:\]|\\[\s\S]|[^\]\\])*\]?`,
+    String.raw`\(\?[a-zA-Z-]*\)`,
+    String.raw`\{(\d+)(?:(,)(\d*))?\}`,
+    String.raw`[\s\S]`,
+  ].join('|'),
+  'gu',
+);
+/** Quantifiers, flags and empty quotes. A repetition after one of them applies to the element before it. */
+const nonElement = /^(?:[*+?]|\(\?[a-zA-Z-]*\)|\\Q\\E)$/;
 
 /** Estimates the compiled pattern's size. The result for an invalid pattern is arbitrary, but the compiler rejects it anyway. */
 function expandedSize(text: string): number {
   /** The sizes of the open groups, innermost last, each excluding its last element. */
   const groups = [0];
   const popGroup = (): number => expectDefined(groups.pop(), 'the outermost group is never closed');
-  const ignoresCase = /\(\?[a-zA-Z]*i/.test(text);
+  const isFolded = ignoresCase(text);
   let element = 0;
   for (const [part, least, , most] of text.matchAll(token)) {
     if (least !== undefined) element *= Math.max(1, Number(least), Number(most ?? 0));
+    else if (nonElement.test(part)) element += 1;
     else if (part === '(') {
       groups.push(popGroup() + element, 0);
       element = 1;
     } else if (part === ')') element += groups.length > 1 ? popGroup() : 0;
     else {
       groups.push(popGroup() + element);
-      element = sizeOfToken(part, ignoresCase);
+      element = sizeOfToken(part, isFolded);
     }
     if (element > maxPatternSize) return element;
   }
   return groups.reduce((sum, size) => sum + size, element);
 }
 
+function ignoresCase(text: string): boolean {
+  return /\(\?[a-zA-Z]*i/.test(text);
+}
+
+function sizeOfToken(part: string, isFolded: boolean): number {
+  return part.startsWith('\\Q') ? part.length : Math.max(1, sizeOfClasses(part, isFolded));
+}
+
 /**
  * Unicode classes cost extra because each has its own table, and non-ASCII ranges because they are case-folded per code point.
  */
-function sizeOfToken(part: string, ignoresCase: boolean): number {
-  if (part.length === 1) return 1;
-  if (part.startsWith('\\Q')) return part.length;
-  const unicodeClasses = part.match(/\\p/giu)?.length ?? 0;
-  const wideRanges = ignoresCase ? (part.match(/-(?:\\x\{|\P{ASCII})/gu)?.length ?? 0) : 0;
-  return Math.max(1, 10 * unicodeClasses + 1_000 * wideRanges);
+function sizeOfClasses(text: string, isFolded: boolean): number {
+  const unicodeClasses = text.match(/\\p/giu)?.length ?? 0;
+  const wideRanges = isFolded ? (text.match(/-(?:\\x\{|\\?\P{ASCII})/gu)?.length ?? 0) : 0;
+  return 10 * unicodeClasses + 1_000 * wideRanges;
 }

@@ -3,6 +3,8 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import fc from 'fast-check';
+import { RE2JS } from 're2js';
 import { compilePattern, maxPatternSize } from '../../src/consumer/subscription-pattern.ts';
 
 function matching(text: string, topics: readonly string[]): string[] {
@@ -45,4 +47,30 @@ test('an expression that would be slow to compile is rejected', () => {
 
 test('an expression prone to catastrophic backtracking completes', () => {
   assert.deepEqual(matching('(a|aa)*b', ['a'.repeat(249)]), []);
+});
+
+test('no syntax hides a part of the pattern from the size limit', () => {
+  const large = `(${'ab'.repeat(100)})`;
+  for (const text of [
+    `(?i)[[:alpha:]${'b-\u{1E900}'.repeat(50)}]`,
+    `(?i)[${'b-\\\u{1E900}'.repeat(50)}]`,
+    `(${'ab'.repeat(100)}[[:alpha:])(]){1000}`,
+    `${large}(?i){1000}`,
+    `${large}?(?s){1000}`,
+    `${large}\\Q\\E{1000}`,
+  ])
+    assert.match(errorOf(text), /expands to more than/, text);
+});
+
+test('the estimated size bounds the compiled size of any pattern', () => {
+  const structure = String.raw`( ( ) ) ) (?: (?i) (?P<n> [ [^ ] [:alpha:] [: :] \Q \E`;
+  const parts = String.raw`${structure} \] \x{41} \pL | * ? - {30} {30} {0,30} {30,} abcdefgh`;
+  const patterns = fc.array(fc.constantFrom(...parts.split(' ')), { maxLength: 9, size: 'max' }).map((all) => all.join(''));
+  fc.assert(
+    fc.property(patterns, (text) => {
+      const pattern = compilePattern(text);
+      return 'error' in pattern || RE2JS.compile(text).programSize() <= 4 * (pattern.size + 1);
+    }),
+    { seed: 1, numRuns: 10_000 },
+  );
 });
