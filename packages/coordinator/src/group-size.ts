@@ -5,7 +5,7 @@
  */
 import { ClassicGroup } from './classic/group.ts';
 import { isConsumerGroup } from './consumer/group.ts';
-import { offsetBytes } from './offsets/offset-store.ts';
+import { offsetBytes, offsetWeight } from './offsets/offset-store.ts';
 import type { ShardState } from './shard-state.ts';
 import { isShareGroup } from './share/group.ts';
 import type * as messages from './messages.ts';
@@ -139,7 +139,7 @@ function growthOfCommit(state: ShardState, { kind, request }: GrowthOf<'commit' 
       const known = ofTopic?.get(partitionIndex)?.latest?.metadata;
       const { length } = committedMetadata ?? '';
       if (known !== undefined) bytes += Math.max(0, length - Math.max(known.length, entryBytes));
-      else if (state.topics.hasPartition(topic, partitionIndex)) bytes += offsetBytes + length;
+      else if (state.topics.hasPartition(topic, partitionIndex)) bytes += offsetBytes * offsetWeight(request.groupId) + length;
     }
   }
   return bytes;

@@ -12,6 +12,8 @@ export const maxMembersPerGroup = 10_000;
 export const maxPendingMembersPerGroup = 10_000;
 /** The limit on a group's committed offsets. Further partitions get INVALID_COMMIT_OFFSET_SIZE. */
 export const maxOffsetsPerGroup = 200_000;
+/** Every offset's record repeats the group id. Beyond this length, the id makes each offset count as several. */
+export const plainGroupIdLength = 256;
 /** The limit on in-flight appends. Further requests get COORDINATOR_LOAD_IN_PROGRESS, which all clients retry. */
 export const maxPendingAppends = 20_000;
 /** The maximum number of tombstones per round of offset expiry. The rest wait for the next round. */

@@ -7,7 +7,7 @@
 import { sometimes } from '@jackdaw/base';
 import { ErrorCode, zeroUuid } from '@jackdaw/protocol';
 import { coordinatorErrorOf } from '../append-error.ts';
-import { maxOffsetsPerGroup, maxPendingAppends } from '../limits.ts';
+import { maxPendingAppends } from '../limits.ts';
 import type { OffsetCommitRequest, OffsetCommitRequestTopic, OffsetCommitResponse } from '../messages.ts';
 import { offsetCommitRecord } from '../records.ts';
 import { type Call, createGroup, hasRoomForGroup, type ShardState } from '../shard-state.ts';
@@ -116,7 +116,7 @@ function writesOf(state: ShardState, accepted: readonly Accepted[], request: Off
   const { groupId } = request;
   const writes: OffsetWrite[] = [];
   const expireTimestampMs = request.retentionTimeMs === -1 ? -1 : state.wallMs + request.retentionTimeMs;
-  let room = maxOffsetsPerGroup - state.offsets.entryCount(groupId);
+  let room = state.offsets.roomOf(groupId);
   for (const { topic, topicId, partition, result } of accepted) {
     const metadata = partition.committedMetadata ?? '';
     const key: OffsetKey = { groupId, topic, partition: partition.partitionIndex };

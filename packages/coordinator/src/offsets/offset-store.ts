@@ -6,6 +6,7 @@
  * newer one, so each write carries its position in log order.
  */
 import { sometimes } from '@jackdaw/base';
+import { maxOffsetsPerGroup, plainGroupIdLength } from '../limits.ts';
 
 export interface CommittedOffset {
   readonly offset: number;
@@ -55,6 +56,11 @@ interface GroupOffsets {
 export const offsetBytes = 250;
 const topicBytes = 300;
 
+/** Returns how many offsets each of the group's offsets counts as, in the limits on their number, memory and batches. */
+export function offsetWeight(groupId: string): number {
+  return Math.max(1, Math.ceil(groupId.length / plainGroupIdLength));
+}
+
 export class OffsetStore {
   readonly #groups = new Map<string, GroupOffsets>();
   #committed = 0;
@@ -93,7 +99,13 @@ export class OffsetStore {
   /** Estimated bytes of the group's offsets. */
   sizeOf(groupId: string): number {
     const group = this.#groups.get(groupId);
-    return group === undefined ? 0 : topicBytes * group.topics.size + offsetBytes * group.entries + group.metadataLength;
+    if (group === undefined) return 0;
+    return topicBytes * group.topics.size + offsetBytes * offsetWeight(groupId) * group.entries + group.metadataLength;
+  }
+
+  /** Returns for how many more partitions the group may commit offsets. */
+  roomOf(groupId: string): number {
+    return Math.floor(maxOffsetsPerGroup / offsetWeight(groupId)) - this.entryCount(groupId);
   }
 
   topicsOf(groupId: string): ReadonlyMap<string, PartitionOffsets> | null {

@@ -13,7 +13,7 @@ import type { DeletableGroupResult, OffsetDeleteRequest, OffsetDeleteResponse } 
 import { offsetCommitRecord } from '../records.ts';
 import { type Call, createGroup, dropGroup, type ShardState } from '../shard-state.ts';
 import type { DeletedTopic } from '../types.ts';
-import type { CommittedOffset, OffsetKey } from './offset-store.ts';
+import { offsetWeight, type CommittedOffset, type OffsetKey } from './offset-store.ts';
 
 interface Removal {
   readonly offsets: readonly OffsetKey[];
@@ -25,10 +25,14 @@ function submitRemoval(state: ShardState, { offsets, groups }: Removal, onDone: 
   for (const group of groups) group.close(ErrorCode.COORDINATOR_NOT_AVAILABLE, state.wallMs);
   let error: ErrorCode = ErrorCode.NONE;
   let from = 0;
-  for (; offsets.length - from > maxRecordsPerAppend; from += maxRecordsPerAppend) {
-    submitBatch(state, { offsets: offsets.slice(from, from + maxRecordsPerAppend), groups: [] }, (appendError) => {
+  let weight = 0;
+  for (const [index, { groupId }] of offsets.entries()) {
+    weight += offsetWeight(groupId);
+    if (weight <= maxRecordsPerAppend) continue;
+    submitBatch(state, { offsets: offsets.slice(from, index), groups: [] }, (appendError) => {
       if (error === ErrorCode.NONE) error = appendError;
     });
+    [from, weight] = [index, offsetWeight(groupId)];
   }
   submitBatch(state, { offsets: offsets.slice(from), groups }, (appendError) => {
     onDone(coordinatorErrorOf(error === ErrorCode.NONE ? appendError : error));
@@ -199,7 +203,7 @@ function expireOffsetsOf(state: ShardState, group: Group): number {
   const offsets = expired.map(({ key }) => key);
   submitRemoval(state, { offsets, groups: isUnused ? [group] : [] }, () => {});
   if (expired.length > 0) state.onEvent({ kind: 'offsets-expired', count: expired.length });
-  return expired.length + 1;
+  return (expired.length + 1) * offsetWeight(group.groupId);
 }
 
 /** Returns a predicate that tests whether one of the group's offsets has exceeded its retention. */

@@ -6,7 +6,7 @@
  */
 import { ErrorCode, zeroUuid } from '@jackdaw/protocol';
 import { coordinatorErrorOf } from '../append-error.ts';
-import { maxOffsetsPerGroup, maxPendingAppends } from '../limits.ts';
+import { maxPendingAppends } from '../limits.ts';
 import type { TxnOffsetCommitRequest, TxnOffsetCommitResponse } from '../messages.ts';
 import { offsetCommitRecord } from '../records.ts';
 import type { Reply } from '../shard-api.ts';
@@ -108,7 +108,7 @@ function validate(state: ShardState, { request, context }: TransactionalCommitCa
 /** Rejects the new partitions that the group has no room for, and returns the others. */
 function rejectAboveLimit(state: ShardState, groupId: string, accepted: readonly Accepted[]): Accepted[] {
   const writes: Accepted[] = [];
-  let room = maxOffsetsPerGroup - state.offsets.entryCount(groupId);
+  let room = state.offsets.roomOf(groupId);
   for (const write of accepted) {
     if (state.offsets.entry(write.key) !== null || room-- > 0) writes.push(write);
     else write.result.errorCode = ErrorCode.INVALID_COMMIT_OFFSET_SIZE;

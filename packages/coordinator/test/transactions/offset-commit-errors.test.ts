@@ -181,3 +181,15 @@ test('OffsetDelete removes an offset of an open transaction, and a failed append
   writeCommitMarker(world);
   assert.equal(stableOffset(world), -1);
 });
+
+test('a long group id limits the offsets of its group, and their tombstones are written in small batches', () => {
+  const world = newWorld(2_000);
+  const groupId = 'g'.repeat(32_000);
+  const errors = commit(world, 1, { groupId, partitions: Array.from({ length: 1_601 }, (_, partition) => partition) });
+  assert.deepEqual([errors.filter((error) => error === 'NONE').length, errors.at(-1)], [1_600, 'INVALID_COMMIT_OFFSET_SIZE']);
+  writeCommitMarker(world);
+  assert.ok(world.shard.sizeOf(groupId) > 1_600 * 31_000);
+  world.isHolding = true;
+  world.shard.deleteGroups([groupId], world.context('admin', 2), () => undefined);
+  assert.deepEqual([world.held.length, world.held[0]?.records.length], [400, 4]);
+});
