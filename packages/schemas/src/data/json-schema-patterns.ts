@@ -4,6 +4,7 @@
  */
 import { RE2JS, RE2JSSyntaxException } from 're2js';
 import { toRe2Syntax } from '../json-schema/re2-syntax.ts';
+import { NotQuickError, type Effort } from './data-limits.ts';
 import { PatternMatcher } from './pattern-matcher.ts';
 import { parsePattern, UnsupportedPatternError } from './pattern-syntax.ts';
 
@@ -12,9 +13,14 @@ const maxPatternLength = 1_000;
 const maxCachedStates = 200_000;
 /** What each character of a pattern adds to its size, for the character classes that it may need. */
 const statesPerCharacter = 10;
-const visitsPerStep = 200;
+const visitsPerStep = 100;
 const compiledStatesPerStep = 20;
 const re2CharactersPerStep = 50;
+/** Only patterns within these limits are matched on the event loop. */
+const maxQuickLength = 200;
+const maxQuickStates = 1_000;
+/** On the event loop, work on patterns costs this many times the usual steps, which limits it to about a millisecond. */
+const quickStepFactor = 10;
 
 type Spend = (steps: number) => void;
 
@@ -27,10 +33,10 @@ const cache = new Map<string, Compiled>();
 let cachedStates = 0;
 
 /** Throws an {@link UnsupportedPatternError} if the pattern cannot be checked. `spend` is called with validation steps. */
-export function matchesPattern(pattern: string, text: string, spend: Spend): boolean {
+export function matchesPattern(pattern: string, text: string, spend: Spend, effort: Effort = 'full'): boolean {
   let compiled = cache.get(pattern);
   if (compiled === undefined) {
-    compiled = compile(pattern);
+    compiled = effort === 'quick' ? compileQuickly(pattern, spend) : compile(pattern);
     const size = compiled.size + statesPerCharacter * pattern.length;
     if (cachedStates + size > maxCachedStates) {
       cache.clear();
@@ -40,14 +46,29 @@ export function matchesPattern(pattern: string, text: string, spend: Spend): boo
     cachedStates += size;
     spend(size / compiledStatesPerStep);
   }
-  return compiled.test(text, spend);
+  return compiled.test(text, effort === 'quick' ? (steps) => spend(quickStepFactor * steps) : spend);
+}
+
+/** Leaves RE2, Unicode classes and large patterns to a full codec, because even a short pattern can be slow to compile. */
+function compileQuickly(pattern: string, spend: Spend): Compiled {
+  if (pattern.length > maxQuickLength || /\\p/i.test(pattern)) throw new NotQuickError();
+  spend(quickStepFactor * pattern.length);
+  try {
+    const tree = parsePattern(pattern);
+    if (tree !== null) return compiledOf(new PatternMatcher(tree, maxQuickStates));
+  } catch (error) {
+    if (!(error instanceof UnsupportedPatternError)) throw error;
+  }
+  throw new NotQuickError();
 }
 
 function compile(pattern: string): Compiled {
   if (pattern.length > maxPatternLength) throw new UnsupportedPatternError(`has more than ${maxPatternLength} characters`);
   const tree = parsePattern(pattern);
-  if (tree === null) return compileWithRe2(pattern);
-  const matcher = new PatternMatcher(tree);
+  return tree === null ? compileWithRe2(pattern) : compiledOf(new PatternMatcher(tree));
+}
+
+function compiledOf(matcher: PatternMatcher): Compiled {
   return { size: matcher.size, test: (text, spend) => matcher.test(text, (visits) => spend(visits / visitsPerStep)) };
 }
 

@@ -284,11 +284,9 @@ class Validation {
   }
 
   #matches(pattern: string, text: string, path: Path): boolean {
-    // Compiling even a short pattern can be slow.
-    if (this.#effort === 'quick') throw new NotQuickError();
     try {
       this.#spend(1 / membersPerStep);
-      return matchesPattern(pattern, text, (steps) => this.#spend(steps));
+      return matchesPattern(pattern, text, (steps) => this.#spend(steps), this.#effort);
     } catch (error) {
       if (!(error instanceof UnsupportedPatternError)) throw error;
       const remedy = 'change the pattern, or use a Kafka client';

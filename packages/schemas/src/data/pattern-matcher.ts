@@ -44,12 +44,14 @@ export class PatternMatcher {
   readonly #sets = new Map<string, CharacterSet>();
   readonly #lookarounds = new Map<Lookaround, Automaton>();
   readonly #main: Automaton;
+  readonly #maxStates: number;
   #size = 0;
   /** Increases for each position of each pass. A state that has the current mark was already visited at this position. */
   #mark = 0;
 
   /** Throws an {@link UnsupportedPatternError} if the pattern is too large. */
-  constructor(pattern: PatternNode) {
+  constructor(pattern: PatternNode, maxStates = maxPatternStates) {
+    this.#maxStates = maxStates;
     this.#main = this.#automaton(pattern, false);
   }
 
@@ -69,8 +71,8 @@ export class PatternMatcher {
 
   /** Returns the state that matches `node` and then continues with `next`. */
   #compile(node: PatternNode, next: State, isBackward: boolean): State {
-    if (++this.#size > maxPatternStates) {
-      throw new UnsupportedPatternError(`has more than ${maxPatternStates} states when its repetitions are written out`);
+    if (++this.#size > this.#maxStates) {
+      throw new UnsupportedPatternError(`has more than ${this.#maxStates} states when its repetitions are written out`);
     }
     switch (node.kind) {
       case 'character': {

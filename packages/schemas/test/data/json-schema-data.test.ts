@@ -166,9 +166,13 @@ describe('the JSON Schema data codec', () => {
     assert.throws(() => number.encode('a'), invalidData(/must be number/));
   });
 
-  it('leaves patterns and long validations to a full codec', () => {
+  it('leaves expensive patterns and long validations to a full codec', () => {
     const quick = (schema: object) => dataCodecOf({ id: 3, type: 'JSON', text: JSON.stringify(schema), references: [] }, 'quick');
-    assert.throws(() => quick({ pattern: 'a' }).encode('a'), NotQuickError);
+    quick({ pattern: '^x+$' }).encode('xxxxx');
+    assert.throws(() => quick({ pattern: '^x+$' }).encode('xy'), invalidData(/pattern/));
+    for (const pattern of ['(.{0,250}){0,250}z', '(?i)quick', '^\\p{Lu}quick', 'q'.repeat(201)])
+      assert.throws(() => quick({ pattern }).encode('a'), NotQuickError, pattern);
+    assert.throws(() => quick({ pattern: '.{0,300}y' }).encode('x'.repeat(4_000)), NotQuickError);
     assert.throws(
       () => quick({ allOf: [{ $ref: '#/definitions/a' }], definitions: { a: { items: {} } } }).encode(Array(4_000).fill(0)),
       NotQuickError,
