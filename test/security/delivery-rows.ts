@@ -134,6 +134,10 @@ export const deliveryRows: Rows = {
       await red.alter({ type: 'group', name: 'blue.workers' }, { [topicKey]: 'dlq.red.x' }),
       'GROUP_AUTHORIZATION_FAILED',
     );
+    for (const topic of ['dlq.blue.open', ' dlq.blue.open'])
+      assert.equal(await red.alter(group, { [topicKey]: topic }), 'TOPIC_AUTHORIZATION_FAILED');
+    await tenants.grant(allow('red', 'WRITE', 'TOPIC:dlq.blue.open'));
+    await tenants.grant(allow('red', 'WRITE', 'TOPIC:dlq.blue.closed'));
     assert.equal(await red.alter(group, { 'share.auto.offset.reset': 'earliest', [topicKey]: 'dlq.blue.closed' }), 'NONE');
     await tenants.settle();
     await red.produce('red.queue', 'job', { '__dlq.errors.group': 'blue.workers' });
@@ -145,7 +149,6 @@ export const deliveryRows: Rows = {
     });
     await worker.close();
     await logged(tenants, 'does not have errors.deadletterqueue.group.enable=true');
-    // Kafka's rule: a topic that accepts dead letters accepts those of any group.
     assert.equal(await red.alter(group, { [topicKey]: 'dlq.blue.open' }), 'NONE');
     const [letter] = await cluster.messages('dlq.blue.open', { count: 1 });
     const groups = letter?.headers.filter(({ key }) => key === '__dlq.errors.group');

@@ -8,6 +8,7 @@ import { apis } from '@jackdaw/protocol';
 import { controllerApis } from '../quorum/controller-apis.ts';
 import { alterResources, checkResource, rejectAlterations } from './config-alterations.ts';
 import { configAccess } from './config-alterations.ts';
+import { checkDeadLetterChange, writeTopic } from './dead-letter-access.ts';
 import { defineHandler } from './handler.ts';
 import { controllerTimeoutMs } from './image-waits.ts';
 import { checkListenerChanges } from './listener-changes.ts';
@@ -17,12 +18,13 @@ import { forwardUnlessRecordsPending } from './schedule-disabling.ts';
 export const alterConfigsHandler = defineHandler({
   api: apis.alterConfigs,
   access: ({ checkedByHandler, allOf, requiresOfEach }) =>
-    allOf(requiresOfEach('resources', 'responses', configAccess('ALTER_CONFIGS')), checkedByHandler(alterCluster)),
+    allOf(requiresOfEach('resources', 'responses', configAccess('ALTER_CONFIGS')), checkedByHandler(alterCluster, writeTopic)),
   handle: async (broker, request, { access }) => ({
     throttleTimeMs: 0,
     responses: await alterResources(request.resources, {
       handleLocally: (resource) =>
         checkResource(broker.nodeId, resource) ??
+        checkDeadLetterChange(broker, resource, access) ??
         checkMirrorChange(broker, resource, { access, replacesAll: true }) ??
         checkListenerChanges(broker, resource),
       forward: (left) =>

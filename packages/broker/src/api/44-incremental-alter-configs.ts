@@ -18,6 +18,7 @@ import {
   configAccess,
   rejectAlterations,
 } from './config-alterations.ts';
+import { checkDeadLetterChange, writeTopic } from './dead-letter-access.ts';
 import { defineHandler } from './handler.ts';
 import { controllerTimeoutMs } from './image-waits.ts';
 import { checkListenerChanges } from './listener-changes.ts';
@@ -29,12 +30,14 @@ const operations = { set: 0, delete: 1 } as const;
 export const incrementalAlterConfigsHandler = defineHandler({
   api: apis.incrementalAlterConfigs,
   access: ({ checkedByHandler, allOf, requiresOfEach }) =>
-    allOf(requiresOfEach('resources', 'responses', configAccess('ALTER_CONFIGS')), checkedByHandler(alterCluster)),
+    allOf(requiresOfEach('resources', 'responses', configAccess('ALTER_CONFIGS')), checkedByHandler(alterCluster, writeTopic)),
   handle: async (broker, request, { access }) => ({
     throttleTimeMs: 0,
     responses: await alterResources(request.resources, {
       handleLocally: (resource) =>
-        handleLocally(broker, resource, request) ?? checkMirrorChange(broker, resource, { access, replacesAll: false }),
+        handleLocally(broker, resource, request) ??
+        checkDeadLetterChange(broker, resource, access) ??
+        checkMirrorChange(broker, resource, { access, replacesAll: false }),
       forward: (left) =>
         forwardUnlessRecordsPending(broker, left, {
           overridesAfter,
