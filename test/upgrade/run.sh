@@ -76,6 +76,9 @@ in_sync() {
 # level FEATURE: prints the finalized level of the feature, or 0 if it has none.
 level() { node "$new" cluster features -o json | grep -A 1 "\"$1\"" | grep -o '"level": [0-9]*' | grep -o '[0-9]*' || echo 0; }
 
+# machines: prints how many brokers have registered their machine.
+machines() { node "$new" broker list -o json | grep -c '"machine": "' || true; }
+
 # new_member GROUP TOPIC: starts a KIP-848 consumer that prints its assigned partitions.
 new_member() { node "$root/dist/test/upgrade/new-member.js" "$@"; }
 
@@ -155,10 +158,17 @@ if ! $has_features; then
 else
   check_feature_data
 fi
+[ "$(machines)" = 0 ] || fail 'a machine was recorded before the feature level was raised'
 node "$new" cluster features upgrade > "$work/features" 2>&1 || fail "the feature level cannot be raised: $(cat "$work/features")"
 [ "$(level jackdaw.version)" = "$latest_level" ] || fail "the feature level was not raised to $latest_level"
 in_sync 'after the feature level was raised'
 echo "ok    the feature level stayed at $level_before while releases were mixed, and is now $latest_level"
+for _ in $(seq 100); do
+  if [ "$(machines)" = 3 ]; then break; fi
+  sleep 0.2
+done
+[ "$(machines)" = 3 ] || fail "only $(machines) of 3 brokers have registered their machine"
+echo 'ok    the brokers registered their machines without a restart'
 if $has_features; then check_migrated_mirror; fi
 [ "$(level transaction.version)" = 2 ] || fail "transaction.version was not raised: $(level transaction.version)"
 echo within | node "$new" produce many --transactional-id early > "$work/within" 2>&1 ||

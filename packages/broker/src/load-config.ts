@@ -4,7 +4,7 @@
  * print.
  */
 
-import { hostname } from 'node:os';
+import { hostname as systemHostname } from 'node:os';
 import { resolve } from 'node:path';
 import { brokerConfigKeys, ConfigView } from '@jackdaw/metadata';
 import { brokerConfigOf, type BrokerConfig } from './config/broker-config.ts';
@@ -55,12 +55,13 @@ export function loadConfig(options: LoadOptions): LoadedConfig {
   const logDirs = logDirsOf(view, diagnostics);
   const cordon = validateCordon(view.list(cordonedKey), logDirs);
   if (cordon !== null) diagnostics.error(cordonedKey, cordon);
-  const network = networkConfig({ view, nodeId, roles, hostname: options.hostname ?? hostname(), diagnostics });
+  const hostname = options.hostname ?? systemHostname();
+  const network = networkConfig({ view, nodeId, roles, hostname, diagnostics });
   if (network !== null) checkSecurity(view, network, diagnostics);
   if (network === null || diagnostics.errors.length > 0) return failed(diagnostics.errors);
   warnAboutRiskySettings(view, network, diagnostics);
   const metadataLogDir = resolve(view.string('metadata.log.dir') ?? logDirs[0] ?? '.');
-  const config = brokerConfigOf({ view, nodeId, roles, network, logDirs, metadataLogDir });
+  const config = brokerConfigOf({ view, nodeId, roles, hostname, network, logDirs, metadataLogDir });
   const warnings = [...settings.warnings, ...diagnostics.warnings].map((warning) => printable(providers.hide(warning)));
   return { ok: true, config, sources: settings.origins, warnings };
 }

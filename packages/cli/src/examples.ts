@@ -230,7 +230,10 @@ export const examples: ReadonlyMap<string, readonly Example[]> = new Map<string,
   ['cluster health', [['cluster health --exit-code', 'exit with 1 unless the cluster is healthy']]],
   [
     'cluster restart-safe',
-    [['cluster restart-safe 2 --wait 5m', 'wait until broker 2 can be stopped; exit code 1 if it cannot']],
+    [
+      ['cluster restart-safe 2 --wait 5m', 'wait until broker 2 can be stopped; exit code 1 if it cannot'],
+      ['cluster restart-safe --machine kafka-2', 'check all brokers of a machine together'],
+    ],
   ],
   ['quorum status', [['quorum status', "show the leader and each voter's lag"]]],
   [

@@ -244,7 +244,7 @@ export const groups: readonly CommandGroup[] = [
       },
       {
         usage: 'restart-safe [id]',
-        describe: 'Check whether a broker can be stopped without downtime',
+        describe: 'Check whether a broker or machine can be stopped without downtime',
         load: () => import('./commands/cluster/restart-safe.ts'),
       },
       {

@@ -4,7 +4,6 @@
  * A broker uses one core, so a larger machine can host several. Each additional instance joins the cluster through the first.
  */
 import type { BrokerConfig } from '@jackdaw/broker';
-import { hostname } from 'node:os';
 
 /** The port offset between instances, which leaves room for one broker's listeners. */
 const portStep = 10;
@@ -16,9 +15,10 @@ const votersOfOneMachine = 3;
 /** Returns the config overrides for an instance. Instances are numbered from 1. */
 export function instanceSettings(config: BrokerConfig, instance: number): Map<string, string> {
   const settings = new Map<string, string>();
-  // Use the host name as the rack, so that a partition's replicas are placed on different machines.
-  if (config.rack === null) settings.set('broker.rack', hostname());
+  // Below `jackdaw.version` 3, only the rack keeps a partition's replicas on different machines.
+  if (config.rack === null) settings.set('broker.rack', config.machine);
   if (instance === 1) return settings;
+  settings.set('jackdaw.instance', String(instance));
   const { view, controllerListener, logDirs, metadataLogDir, admin } = config;
   const shift = (instance - 1) * portStep;
   const listeners = [...config.listeners, controllerListener];

@@ -20,10 +20,22 @@ test('the first instance keeps its config and defaults its rack to the host name
   assert.deepEqual(settingsOf(1, 'log.dirs=/data', 'broker.rack=a').settings, {});
 });
 
+test('the machine is the host name unless it is configured, whatever the rack is', () => {
+  const { machine, instance } = settingsOf(2, 'log.dirs=/data', 'broker.rack=a').config;
+  assert.deepEqual([machine, instance], [hostname(), 2]);
+  const named = settingsOf(1, 'log.dirs=/data', 'jackdaw.machine=node-7').config;
+  assert.deepEqual([named.machine, named.instance, named.rack], ['node-7', 1, 'node-7']);
+  for (const name of ['two words', 'x'.repeat(254)]) {
+    const loaded = loadConfig({ env: { JACKDAW_MACHINE: name }, sets: [] });
+    assert.match(loaded.ok ? '' : loaded.errors.join(), /1 to 253 printable ASCII characters/);
+  }
+});
+
 test('an additional instance gets its own ports and directories and joins the first', () => {
   const sets = ['log.dirs=/disk1/data,/disk2/data', 'listeners=PLAINTEXT://:9092,CONTROLLER://:9192', 'broker.rack=a'];
   const { settings, config } = settingsOf(3, ...sets);
   assert.deepEqual(settings, {
+    'jackdaw.instance': '3',
     listeners: 'PLAINTEXT://:9112,CONTROLLER://:9212',
     'admin.port': '9664',
     'log.dirs': '/disk1/data-3,/disk2/data-3',

@@ -51,6 +51,11 @@ export function jackdawLevel(image: Pick<ImageContents, 'features'>): number {
   return image.features.get(jackdawVersionFeature) ?? jackdawLevels.none;
 }
 
+/** Whether broker registrations record the machine. */
+export function supportsMachines(image: Pick<ImageContents, 'features'>): boolean {
+  return jackdawLevel(image) >= jackdawLevels.since040;
+}
+
 /** Returns why a node does not support a feature level, or null if it does. An unknown feature is supported at level 0. */
 export function reasonNotSupported(
   node: string,

@@ -7,6 +7,7 @@ import type { AccessImage } from './access/access-image.ts';
 import type { MirrorImage } from './mirrors/mirror-image.ts';
 import type { PartitionRegistration } from './partition-registration.ts';
 import type { BrokerEndpoint, BrokerFeature } from './records.ts';
+import type { BrokerLocation } from './topology.ts';
 
 export interface TopicImage {
   readonly id: string;
@@ -15,14 +16,13 @@ export interface TopicImage {
   readonly partitions: ReadonlyMap<number, PartitionRegistration>;
 }
 
-export interface BrokerRegistration {
+export interface BrokerRegistration extends BrokerLocation {
   readonly brokerId: NodeId;
   readonly incarnationId: string;
   /** Raft index of the entry that registered this incarnation; a broker is caught up once it has applied it. */
   readonly brokerEpoch: number;
   readonly endPoints: readonly BrokerEndpoint[];
   readonly features: readonly BrokerFeature[];
-  readonly rack: string | null;
   /** A fenced broker leads no partitions, is in no ISR and is hidden from clients. */
   readonly fenced: boolean;
   readonly inControlledShutdown: boolean;

@@ -300,6 +300,7 @@ export class MetadataImage {
       inControlledShutdown: before.inControlledShutdown || record.inControlledShutdown > 0,
       logDirs: record.logDirs.length === 0 ? before.logDirs : record.logDirs,
       cordonedLogDirs: record.cordonedLogDirs ?? before.cordonedLogDirs,
+      ...(record.machine !== null && { machine: record.machine, instance: record.instance }),
     };
     this.#setBroker(record.brokerId, after, delta);
   }

@@ -29,6 +29,7 @@ export {
   groupVersionFeature,
   shareVersionFeature,
   supportedFeatures,
+  supportsMachines,
   transactionVersionFeature,
 } from './features.ts';
 export { failedUpdateFeatures, invalidUpdate } from './controller/update-features.ts';
@@ -51,6 +52,7 @@ export {
 } from './describe/partition-status.ts';
 export {
   hasVoterToSpare,
+  machineRestartVerdict,
   namedPartitions,
   restartVerdict,
   someNames,
@@ -58,6 +60,7 @@ export {
   type RestartVerdict,
   type SyncedPartition,
 } from './describe/restart-safety.ts';
+export { canSeparateMachines, hasSharedMachines, sitesOf, unknownMachine, type MachineInstance } from './topology.ts';
 export {
   decodeRecord,
   decodeRecordBatch,

@@ -153,6 +153,8 @@ export function brokerRegistrationChange(
     inControlledShutdown: 0,
     logDirs: [],
     cordonedLogDirs: null,
+    machine: null,
+    instance: 1,
     ...changes,
   };
 }

@@ -27,6 +27,8 @@ export function registrationBody(brokerId: number, fields: Partial<BrokerRegistr
     listeners: [{ name: 'PLAINTEXT', host: `host${brokerId}`, port: 9092, securityProtocol: 0 }],
     features: [...supportedFeatures],
     rack: null,
+    machine: null,
+    instance: 1,
     isMigratingZkBroker: false,
     logDirs: [testUuid('D', brokerId)],
     previousBrokerEpoch: -1,
@@ -54,6 +56,8 @@ export function heartbeatBody(
     partitionSizes: null,
     recoveryFlags: 0,
     logPositions: [],
+    machine: null,
+    instance: 1,
     ...fields,
   };
 }

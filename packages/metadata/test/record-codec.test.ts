@@ -28,6 +28,8 @@ const everyType: readonly MetadataRecord[] = [
     inControlledShutdown: false,
     logDirs: [testUuid('D', 1)],
     cordonedLogDirs: [],
+    machine: 'kafka-1',
+    instance: 2,
   },
   { type: 'unregisterBroker', brokerId: 1, brokerEpoch: 5 },
   { type: 'topic', name: 'foo', topicId: testUuid('T', 1) },
@@ -56,6 +58,7 @@ const everyType: readonly MetadataRecord[] = [
   { type: 'featureLevel', name: 'group.version', featureLevel: 1 },
   { type: 'producerIds', brokerId: 1, brokerEpoch: 2, nextProducerId: 3000 },
   brokerRegistrationChange(1, 2, { fenced: -1, cordonedLogDirs: [testUuid('D', 1)] }),
+  brokerRegistrationChange(1, 2, { machine: 'kafka-1', instance: 3 }),
   { type: 'noOp' },
   { type: 'clearElr', topicName: '' },
   {

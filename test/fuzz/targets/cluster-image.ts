@@ -93,6 +93,8 @@ export function heartbeatBody(brokerId: number, brokerEpoch: number): object {
     logPositions: [],
     offlineLogDirs: [],
     cordonedLogDirs: null,
+    machine: null,
+    instance: 1,
   };
 }
 
@@ -130,6 +132,8 @@ export function sampleChanges(image: MetadataImage): MetadataRecord[][] {
         inControlledShutdown: 1,
         logDirs: [],
         cordonedLogDirs: null,
+        machine: null,
+        instance: 1,
       },
     ],
     [{ type: 'producerIds', brokerId: 1, brokerEpoch: 1, nextProducerId: image.nextProducerId + 1_000 }],

@@ -80,6 +80,9 @@ spec:
           env:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
+            # Replicas of a partition avoid brokers that run on the same node.
+            - name: JACKDAW_MACHINE
+              valueFrom: { fieldRef: { fieldPath: spec.nodeName } }
             # The CLI in this pod finds the cluster through /etc/jackdaw/cluster.properties.
             - { name: XDG_CONFIG_HOME, value: /etc }
             - { name: JACKDAW_PROFILE, value: cluster }

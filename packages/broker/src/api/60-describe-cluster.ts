@@ -2,9 +2,10 @@
  * DescribeCluster v0–2: returns the cluster id, the controller and the brokers on the client's listener.
  *
  * Only the broker endpoint type is supported (KIP-919). Fenced brokers are included on request (v2, KIP-1073).
+ * Jackdaw's CLI also asks for the brokers' machines, which only a client that may describe the cluster gets.
  */
 import { addressOf } from '@jackdaw/metadata';
-import { apis, ErrorCode } from '@jackdaw/protocol';
+import { apis, clusterResourceName, ErrorCode } from '@jackdaw/protocol';
 import type { DescribeClusterResponseDraft } from '@jackdaw/protocol';
 import { controllerFor } from './03-metadata.ts';
 import { clusterOperations, describeCluster, noOperations } from './authorized-operations.ts';
@@ -24,10 +25,12 @@ export const describeClusterHandler = defineHandler({
     if (endpointType !== endpointTypes.broker) {
       return failed(ErrorCode.UNSUPPORTED_ENDPOINT_TYPE, `Unsupported endpoint type ${endpointType}`);
     }
+    const showsMachines = request.wantsMachines && access.wouldAllow(describeCluster, clusterResourceName);
     const brokers = [...broker.image().brokers.values()].flatMap((registration) => {
       const address = addressOf(registration, connection.listenerName);
       if (address === null || (registration.fenced && !request.includeFencedBrokers)) return [];
-      return [{ ...address, isFenced: registration.fenced }];
+      const { fenced: isFenced, machine, instance } = registration;
+      return [{ ...address, isFenced, ...(showsMachines && { machine, instance }) }];
     });
     const aliveIds = brokers.filter(({ isFenced }) => !isFenced).map(({ brokerId }) => brokerId);
     return {

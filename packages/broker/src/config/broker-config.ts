@@ -16,6 +16,10 @@ export interface BrokerConfig {
   /** If null, the quorum's first leader generates the cluster id. */
   readonly clusterId: string | null;
   readonly rack: string | null;
+  /** `jackdaw.machine`, or else the host name. */
+  readonly machine: string;
+  /** This broker's number on its machine, from 1. */
+  readonly instance: number;
   /** The Kafka protocol listeners. Empty on a controller-only node. */
   readonly listeners: readonly ListenerConfig[];
   /** The gRPC listener; every node has one. */
@@ -47,13 +51,22 @@ export interface BrokerConfigParts {
   readonly view: ConfigView;
   readonly nodeId: number;
   readonly roles: { readonly broker: boolean; readonly controller: boolean };
+  readonly hostname: string;
   readonly network: NetworkConfig;
   /** Absolute paths. */
   readonly logDirs: readonly string[];
   readonly metadataLogDir: string;
 }
 
-export function brokerConfigOf({ view, nodeId, roles, network, logDirs, metadataLogDir }: BrokerConfigParts): BrokerConfig {
+export function brokerConfigOf({
+  view,
+  nodeId,
+  roles,
+  hostname,
+  network,
+  logDirs,
+  metadataLogDir,
+}: BrokerConfigParts): BrokerConfig {
   const adminPort = view.number('admin.port');
   const apiPort = view.number('schema.registry.port');
   return {
@@ -61,6 +74,8 @@ export function brokerConfigOf({ view, nodeId, roles, network, logDirs, metadata
     roles,
     clusterId: view.string('cluster.id'),
     rack: view.string('broker.rack'),
+    machine: view.string('jackdaw.machine') ?? hostname,
+    instance: view.number('jackdaw.instance'),
     ...network,
     logDirs,
     metadataLogDir,

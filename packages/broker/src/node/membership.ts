@@ -2,6 +2,7 @@
  * This process's cluster membership: its registration, the check that no other process has its node id, and how both affect
  * /health/ready.
  */
+import { supportsMachines } from '@jackdaw/metadata';
 import type { BrokerRegistrationRequestDraft } from '@jackdaw/protocol';
 import type { BrokerConfig } from '../config/broker-config.ts';
 import { addressText } from '../config/endpoints.ts';
@@ -70,6 +71,11 @@ export class Membership {
       directories,
       onRegistered,
       onUnfenced,
+      unregisteredMachine: () => {
+        const { image } = core.metadata;
+        const isMissing = supportsMachines(image) && image.brokers.get(config.nodeId)?.machine === null;
+        return isMissing ? { machine: config.machine, instance: config.instance } : null;
+      },
       recovery: this.#options.recovery,
       logPosition: this.#options.logPosition,
       nodeId: config.nodeId,

@@ -11,6 +11,7 @@
  */
 import { buggify, sometimes } from '@jackdaw/base';
 import type { Clock, NodeId, Timer, Timers } from '@jackdaw/base';
+import type { MachineInstance } from '@jackdaw/metadata';
 import {
   ErrorCode,
   errorName,
@@ -51,6 +52,8 @@ export interface BrokerLifecycleOptions {
   /** Returns the load for the next heartbeat. `withSizes` is set if the controller has asked for partition sizes. */
   readonly load: (withSizes: boolean) => LoadReport;
   readonly directories: () => DirectoryStates;
+  /** Returns the broker's machine if the controller could record it but has not, and otherwise null. */
+  readonly unregisteredMachine: () => MachineInstance | null;
   readonly recovery: { readonly recoveryFlags: number; readonly hasJustRestarted: boolean };
   /** Returns null if the position cannot be reported yet; the controller then asks again. */
   readonly logPosition: (partition: PartitionId) => BrokerHeartbeatRequest['logPositions'][number] | null;
@@ -329,6 +332,7 @@ export class BrokerLifecycle {
           recoveryFlags: this.#options.recovery.recoveryFlags,
           logPositions: this.#requestedPositions.flatMap((partition) => this.#options.logPosition(partition) ?? []),
           ...this.#options.load(this.#wantsSizes),
+          ...this.#options.unregisteredMachine(),
         },
         Math.max(this.#options.sessionTimeoutMs / 2, this.#options.heartbeatIntervalMs),
       );

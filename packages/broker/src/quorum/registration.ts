@@ -31,6 +31,8 @@ export function registrationOf(config: BrokerConfig, info: RegistrationInfo): Br
     ),
     features: [...supportedFeatures],
     rack: config.rack,
+    machine: config.machine,
+    instance: config.instance,
     logDirs: [...info.logDirs],
     previousBrokerEpoch: info.previous.brokerEpoch,
     wholeSinceIncarnationIds: [...info.previous.incarnationIds],

@@ -27,6 +27,8 @@ async function partitionFor(version: number) {
     inControlledShutdown: false,
     logDirs: [],
     cordonedLogDirs: null,
+    machine: null,
+    instance: 1,
   });
   const config = { view: { boolean: () => false } };
   const parts = {

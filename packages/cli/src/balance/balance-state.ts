@@ -26,6 +26,7 @@ import {
   layoutPartition,
   repairsAutomatically,
   replicaFactorKeys,
+  unknownMachine,
   type BalanceGoals,
   type Layout,
   type LayoutBroker,
@@ -85,7 +86,7 @@ export async function readBalance(
     const directories = storage.get(broker.nodeId)?.directories ?? [];
     recordSizes(sizes, directories);
     const online = directories.filter(({ error }) => error === undefined);
-    return { ...broker, isCordoned: online.length > 0 && online.every((one) => one.isCordoned), disk: diskOf(online) };
+    return { ...broker, isCordoned: isFullyCordoned(directories), disk: diskOf(online) };
   });
   // Prefer the controller's configs, because the settings may also come from its config file.
   const asked = up.includes(controllerId) ? controllerId : up.find((id) => !silent.has(id));
@@ -122,13 +123,7 @@ async function readBalanceConfig(
   const [config] = await describeConfigs(cluster, [{ type: 'broker', name: String(nodeId) }], { keys });
   if (config?.error !== undefined) throw config.error;
   const valueOf = (key: string): string => config?.entries.find(({ name }) => name === key)?.value ?? '';
-  const idsIn = (key: string): Set<number> =>
-    new Set(
-      valueOf(key)
-        .split(',')
-        .filter((id) => id.trim() !== '')
-        .map(Number),
-    );
+  const idsIn = (key: string): Set<number> => new Set(parseIds(valueOf(key)));
   return {
     mode: Object.values(balanceModes).find((mode) => mode === valueOf(balanceKeys.mode)) ?? 'off',
     isPaused: valueOf(balanceKeys.paused) === 'true',
@@ -136,6 +131,20 @@ async function readBalanceConfig(
     drain: idsIn(balanceKeys.drain),
     replicaFactors: new Map([...replicaFactorKeys].map(([topic, key]) => [topic, Number(valueOf(key))])),
   };
+}
+
+/** Parses the value of the fill list or the drain list. */
+export function parseIds(text: string): number[] {
+  return text
+    .split(',')
+    .filter((id) => id.trim() !== '')
+    .map(Number);
+}
+
+/** Whether all of a broker's online log directories are cordoned. */
+export function isFullyCordoned(directories: readonly LogDirDescription[]): boolean {
+  const online = directories.filter(({ error }) => error === undefined);
+  return online.length > 0 && online.every((one) => one.isCordoned);
 }
 
 function recordSizes(sizes: Map<string, number>, directories: readonly LogDirDescription[]): void {
@@ -160,14 +169,15 @@ function diskOf(directories: readonly LogDirDescription[]): LayoutBroker['disk']
 export function layoutOf(situation: BalanceState): Layout {
   const { brokers, topics } = situation;
   const isMending = repairsAutomatically(situation);
-  const registered = brokers.map(({ nodeId, rack, isFenced, isCordoned, disk }): LayoutBroker => {
-    return { id: nodeId, rack, part: brokerBalanceRole(nodeId, { isOpen: !isFenced && !isCordoned }, situation), disk };
+  const registered = brokers.map(({ nodeId, rack, machine, instance, isFenced, isCordoned, disk }): LayoutBroker => {
+    const part = brokerBalanceRole(nodeId, { isOpen: !isFenced && !isCordoned }, situation);
+    return { id: nodeId, rack, machine, instance, part, disk };
   });
   const known = new Set(registered.map(({ id }) => id));
   const lost = new Set(
     topics.flatMap((topic) => topic.partitions.flatMap(({ replicas }) => replicas)).filter((id) => !known.has(id)),
   );
-  const closed = [...lost].map((id): LayoutBroker => ({ id, rack: null, part: 'closed', disk: null }));
+  const closed = [...lost].map((id): LayoutBroker => ({ id, rack: null, ...unknownMachine, part: 'closed', disk: null }));
   return {
     brokers: isMending ? registered : [...registered, ...closed],
     topics: topics.map((topic) => layoutTopic(topic, situation, { isMending })),

@@ -5,7 +5,7 @@
  * it before anything changes, with an error that names the partition, the constraint and a remedy.
  */
 import type { DescribedBroker } from '@jackdaw/client';
-import { planMoves, type Layout, type LayoutPartition, type PlannedMove } from '@jackdaw/metadata';
+import { hasSharedMachines, planMoves, type Layout, type LayoutPartition, type PlannedMove } from '@jackdaw/metadata';
 import { shellQuote } from '../invocation.ts';
 import { CommandError } from '../failure.ts';
 import { formatBytes } from '../input/quantities.ts';
@@ -18,6 +18,8 @@ export interface DrainPlan {
   readonly moves: readonly Move[];
   /** Racks that lose their last eligible broker, so that some partitions may get two replicas in another rack. */
   readonly lostRacks: readonly string[];
+  /** The partitions that end up on fewer machines than before. */
+  readonly onFewerMachines: readonly string[];
 }
 
 export interface DrainOptions {
@@ -35,7 +37,11 @@ export function planDrain(situation: BalanceState, ids: readonly number[], optio
   const moves = planMoves(layout).filter(({ before }) => before.some((id) => ids.includes(id)));
   const [first] = stuckReplicas(layout, moves, ids);
   if (first !== undefined) throw stuckReplicaError(drained, first, options);
-  return { moves: moves.map(moveOf), lostRacks: lostRacks(situation, drained) };
+  return {
+    moves: moves.map(moveOf),
+    lostRacks: lostRacks(situation, drained),
+    onFewerMachines: onFewerMachines(situation, moves),
+  };
 }
 
 /** Returns the replicas that would remain on the given brokers after all planned moves. */
@@ -106,4 +112,13 @@ function lostRacks(before: BalanceState, after: BalanceState): string[] {
     new Set(eligibleBrokers(situation).flatMap(({ rack }) => (rack === null ? [] : [rack])));
   const left = racksIn(after);
   return [...racksIn(before)].filter((rack) => !left.has(rack));
+}
+
+function onFewerMachines({ brokers }: BalanceState, moves: readonly PlannedMove[]): string[] {
+  if (!hasSharedMachines(brokers)) return [];
+  const machines = new Map(brokers.map(({ nodeId, machine }) => [nodeId, machine]));
+  const machineCount = (ids: readonly number[]): number => new Set(ids.map((id) => machines.get(id) ?? id)).size;
+  return moves
+    .filter(({ before, replicas }) => machineCount(replicas) < machineCount(before))
+    .map(({ topicName, partitionId }) => `${topicName}-${partitionId}`);
 }

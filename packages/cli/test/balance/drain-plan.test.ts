@@ -108,6 +108,15 @@ test('the last broker of a rack can be drained, and the lost rack is reported', 
   assert.deepEqual(planDrain(cluster, [3], { minIsr: new Map() }), {
     moves: [{ topic: 'orders', partition: 0, from: [1, 3], to: [1, 2] }],
     lostRacks: ['b'],
+    onFewerMachines: [],
   });
   assert.deepEqual(planDrain(cluster, [1], { minIsr: new Map() }).lostRacks, []);
+});
+
+test('a drain keeps replicas on different machines, and reports the partitions for which it cannot', () => {
+  const brokers = ['a', 'a', 'b', 'b', 'c'].map((machine, index) => brokerWith(index + 1, { machine }));
+  const cluster = balanceStateWith({ brokers, topics: [topicWith('orders', [[1, 3, 5]])] });
+  const spread = planDrain(cluster, [3], { minIsr: new Map() });
+  assert.deepEqual([spread.moves[0]?.to, spread.onFewerMachines], [[1, 4, 5], []]);
+  assert.deepEqual(planDrain(cluster, [5], { minIsr: new Map() }).onFewerMachines, ['orders-0']);
 });

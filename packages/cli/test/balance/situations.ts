@@ -9,7 +9,18 @@ export function topicWith(name: string, replicas: readonly (readonly number[])[]
 }
 
 export function brokerWith(nodeId: number, changes: Partial<BalanceBroker> = {}): BalanceBroker {
-  return { nodeId, host: 'h', port: 9092, rack: null, isFenced: false, isCordoned: false, disk: null, ...changes };
+  return {
+    nodeId,
+    host: 'h',
+    port: 9092,
+    rack: null,
+    machine: null,
+    instance: 1,
+    isFenced: false,
+    isCordoned: false,
+    disk: null,
+    ...changes,
+  };
 }
 
 export function balanceStateWith(changes: Partial<BalanceState>): BalanceState {

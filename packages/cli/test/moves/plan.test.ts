@@ -33,7 +33,15 @@ const situation: ClusterState = {
     ],
     ['payments', topic('payments', [[4, 2, 1]])],
   ]),
-  brokers: [1, 2, 3, 4, 5, 6].map((nodeId) => ({ nodeId, host: 'h', port: 1, rack: null, isFenced: nodeId === 6 })),
+  brokers: [1, 2, 3, 4, 5, 6].map((nodeId) => ({
+    nodeId,
+    host: 'h',
+    port: 1,
+    rack: null,
+    machine: null,
+    instance: 1,
+    isFenced: nodeId === 6,
+  })),
   ongoing: [{ topic: 'payments', partition: 0, replicas: [4, 2, 1], adding: [4], removing: [1] }],
   minIsr: new Map([['orders', 2]]),
 };

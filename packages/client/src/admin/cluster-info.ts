@@ -20,6 +20,10 @@ export interface DescribedBroker {
   readonly host: string;
   readonly port: number;
   readonly rack: string | null;
+  /** Null for Apache Kafka, below `jackdaw.version` 3, and if the user may not describe the cluster. */
+  readonly machine: string | null;
+  /** The broker's number on its machine, or 1 if the machine is unknown. */
+  readonly instance: number;
   readonly isFenced: boolean;
 }
 
@@ -27,14 +31,21 @@ export interface DescribedBroker {
 export async function describeCluster(cluster: Cluster): Promise<ClusterDescription> {
   return cluster.retrying(
     async () => {
-      const draft = { includeClusterAuthorizedOperations: false, endpointType: 1, includeFencedBrokers: true };
+      const draft = {
+        includeClusterAuthorizedOperations: false,
+        endpointType: 1,
+        includeFencedBrokers: true,
+        wantsMachines: true,
+      };
       const body = await cluster.callAny(apis.describeCluster, draft);
       expectSuccess(body.errorCode, body.errorMessage);
-      const brokers = body.brokers.map(({ brokerId: nodeId, host, port, rack, isFenced }) => ({
+      const brokers = body.brokers.map(({ brokerId: nodeId, host, port, rack, machine, instance, isFenced }) => ({
         nodeId,
         host,
         port,
         rack,
+        machine,
+        instance,
         isFenced,
       }));
       return { clusterId: body.clusterId, controllerId: body.controllerId, brokers: brokers.sort((a, b) => a.nodeId - b.nodeId) };

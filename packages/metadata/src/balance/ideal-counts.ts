@@ -4,9 +4,15 @@
  * minimizes the number of moves.
  */
 
-import { leastGain, type WorkingLayout } from './working-layout.ts';
+import { leastGain, type WorkingBroker } from './working-layout.ts';
 
-export function idealCounts({ brokers, filling }: Pick<WorkingLayout, 'brokers' | 'filling'>): Int32Array {
+export function idealCounts({
+  brokers,
+  filling,
+}: {
+  readonly brokers: readonly WorkingBroker[];
+  readonly filling: readonly number[];
+}): Int32Array {
   const counts = Int32Array.from(brokers, ({ replicaCount }) => replicaCount);
   const weightOf = (number: number): number => brokers[number]?.weight ?? 1;
   const countOf = (number: number): number => counts[number] ?? 0;

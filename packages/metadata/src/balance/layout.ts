@@ -6,6 +6,7 @@
  */
 
 import type { NodeId } from '@jackdaw/base';
+import type { BrokerLocation } from '../topology.ts';
 
 /**
  * A broker's role in the plan. `filling`: receives its full share. `open`: accepts replicas from leaving brokers. `closed`:
@@ -14,9 +15,8 @@ import type { NodeId } from '@jackdaw/base';
  */
 export type BrokerBalanceRole = 'filling' | 'open' | 'closed' | 'leaving';
 
-export interface LayoutBroker {
+export interface LayoutBroker extends BrokerLocation {
   readonly id: NodeId;
-  readonly rack: string | null;
   readonly part: BrokerBalanceRole;
   /** The totals over all of the broker's disks, or null if unknown. */
   readonly disk: { readonly totalBytes: number; readonly freeBytes: number } | null;

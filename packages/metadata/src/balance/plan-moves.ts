@@ -1,14 +1,16 @@
 /**
  * The reassignment planner: a pure function from the current replica placement to a list of moves.
  *
- * Required moves come first (leaving brokers, missing replicas, rack diversity). Then `filling` brokers get their share of
- * replicas, bytes and leaders. Each step runs until no move improves it, so replanning after a completed plan yields no moves.
- * No step undoes an earlier step's progress, so planning terminates.
+ * Required moves come first (leaving brokers, missing replicas, the spread over racks and then machines). Then `filling` brokers
+ * get their share of replicas, bytes and leaders. Each step runs until no move improves it, so replanning after a completed plan
+ * yields no moves. No step undoes an earlier step's progress, so planning terminates.
+ *
+ * Lanes (`topology.ts`) influence which replicas move and where to, but nothing is copied only to put it in its lane.
  */
 
 import type { NodeId } from '@jackdaw/base';
 import type { Layout, PlannedMove } from './layout.ts';
-import { separateRacks, replaceReplicas } from './replace-replicas.ts';
+import { replaceReplicas, separateMachines, separateRacks } from './replace-replicas.ts';
 import { spreadBytes } from './spread-bytes.ts';
 import { spreadLeaders } from './spread-leaders.ts';
 import { spreadReplicas } from './spread-replicas.ts';
@@ -26,7 +28,7 @@ export function* planInSteps(layout: Layout): Steps<PlannedMove[]> {
   for (let isChanged = true; isChanged;) {
     isChanged = false;
     // Repeat, because one step's moves may make room for another's.
-    for (const step of [replaceReplicas, separateRacks, spreadReplicas, spreadBytes]) {
+    for (const step of [replaceReplicas, separateRacks, separateMachines, spreadReplicas, spreadBytes]) {
       isChanged = (yield* step(working)) || isChanged;
     }
   }

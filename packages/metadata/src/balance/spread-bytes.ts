@@ -124,7 +124,7 @@ function swapBetween(
       const gained = large.origin.sizeBytes - small.origin.sizeBytes;
       const distance = Math.abs(gained - targetBytes);
       if (gained < targetBytes / 4 || gained > 1.5 * targetBytes || (best !== null && distance >= best.distance)) continue;
-      if (!layout.canTake(large, to) || !layout.keepsRacks(large, { from, to })) continue;
+      if (!layout.canTake(large, to) || !layout.keepsSpread(large, { from, to })) continue;
       best = { swap: { from, to, large, small }, distance };
     }
   }
@@ -135,7 +135,7 @@ function swapBetween(
 function smallest(layout: WorkingLayout, sorted: Sorted, { from, to }: { from: number; to: number }): WorkingPartition[] {
   const found: WorkingPartition[] = [];
   for (const partition of sorted[from] ?? []) {
-    if (partition.replicas.includes(to) || !layout.keepsRacks(partition, { from, to })) continue;
+    if (partition.replicas.includes(to) || !layout.keepsSpread(partition, { from, to })) continue;
     if (found.push(partition) === candidateCount) break;
   }
   return found;

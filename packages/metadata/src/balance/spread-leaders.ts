@@ -7,7 +7,7 @@
 import type { Steps } from '../steps.ts';
 import { gainOf, leastGain, takesReplicas, type WorkingLayout, type WorkingPartition } from './working-layout.ts';
 
-/** Only `filling` brokers gain leaders, except in partitions that the plan already moves. */
+/** Only the brokers that `mayGainLeaders` accepts gain leaders, except in partitions that the plan already moves. */
 export function* spreadLeaders(layout: WorkingLayout): Steps<void> {
   do {
     while (yield* sweep(layout));
@@ -44,7 +44,16 @@ function betterLeader(layout: WorkingLayout, partition: WorkingPartition): numbe
 
 function mayPrefer(layout: WorkingLayout, { origin, isMoved }: WorkingPartition, to: number): boolean {
   const broker = layout.broker(to);
-  return (broker.part === 'filling' && origin.freedom === 'free') || (isMoved && takesReplicas(broker));
+  return (mayGainLeaders(layout, to) && origin.freedom === 'free') || (isMoved && takesReplicas(broker));
+}
+
+/**
+ * `filling` brokers may gain leaders. With lanes, so may the others while some broker is filling: a new broker shares few
+ * partitions with them, so it cannot even out their leaderships by taking some.
+ */
+function mayGainLeaders(layout: WorkingLayout, number: number): boolean {
+  const { part } = layout.broker(number);
+  return part === 'filling' || (part === 'open' && layout.hasSharedMachines && layout.filling.length > 0);
 }
 
 function leaderGain(layout: WorkingLayout, from: number, to: number): number {
@@ -54,7 +63,8 @@ function leaderGain(layout: WorkingLayout, from: number, to: number): number {
 
 /** Finds the shortest chain from any broker to a less loaded one, and moves one leadership along each link. */
 function* shiftAlongChain(layout: WorkingLayout): Steps<boolean> {
-  if (!layout.filling.some((to) => layout.brokers.some((_, from) => leaderGain(layout, from, to) > leastGain))) return false;
+  const takers = [...layout.brokers.keys()].filter((number) => mayGainLeaders(layout, number));
+  if (!takers.some((to) => layout.brokers.some((_, from) => leaderGain(layout, from, to) > leastGain))) return false;
   const links = yield* linksOf(layout);
   const loadOf = (number: number): number => layout.broker(number).leaderCount / layout.broker(number).weight;
   const starts = [...layout.brokers.keys()].toSorted((a, b) => loadOf(b) - loadOf(a));
@@ -96,7 +106,7 @@ function chainFrom(
 ): readonly Link[] | null {
   const reachedBy = new Map<number, Link | null>([[start, null]]);
   for (const number of reachedBy.keys()) {
-    const isEnd = layout.broker(number).part === 'filling' && leaderGain(layout, start, number) > leastGain;
+    const isEnd = mayGainLeaders(layout, number) && leaderGain(layout, start, number) > leastGain;
     if (isEnd) return chainTo(reachedBy, number);
     for (const [to, link] of links.get(number) ?? []) {
       if (!reachedBy.has(to) && takesReplicas(layout.broker(to))) reachedBy.set(to, link);

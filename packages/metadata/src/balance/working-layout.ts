@@ -2,20 +2,19 @@
  * The planner's mutable layout. Brokers and partitions are addressed by index, and per-broker totals are kept up to date.
  *
  * Planning steps modify it through `place` and `prefer`, and the plan is its difference from the original layout. It also holds
- * the placement rules that all steps share: broker eligibility and rack diversity.
+ * the placement rules that all steps share: broker eligibility, the spread over racks and machines, and lanes.
  */
 
 import { expectDefined, maxOf, type NodeId } from '@jackdaw/base';
 import type { BrokerBalanceRole, Layout, LayoutPartition, LayoutTopic } from './layout.ts';
 import { StepMeter, type Steps } from '../steps.ts';
+import { canSeparateMachines, hasSharedMachines, laneOverlap, separatesMachines, sitesOf, type Site } from '../topology.ts';
 
 /** The fraction of a disk that must remain free after replicas are moved to it. */
 export const reservedDiskShare = 0.1;
 
-export interface WorkingBroker {
+export interface WorkingBroker extends Site {
   readonly id: NodeId;
-  /** A rack index, shared by all brokers in the same rack. */
-  readonly rack: number;
   readonly part: BrokerBalanceRole;
   /** The broker's disk capacity relative to the largest, rounded to eighths so that similar disks get equal weights. */
   readonly weight: number;
@@ -42,32 +41,44 @@ export interface WorkingTopic {
   readonly partitions: readonly WorkingPartition[];
 }
 
+/** The indexes of the broker that gives up a replica and of the broker that receives it. */
+export interface ReplicaMove {
+  readonly from: number;
+  readonly to: number;
+}
+
 export class WorkingLayout {
   readonly brokers: WorkingBroker[];
   readonly topics: WorkingTopic[] = [];
   /** The indexes of the brokers that should receive their full share. */
   readonly filling: readonly number[];
   readonly meter = new StepMeter();
+  /** If false, every broker counts as a machine by itself, and all lanes coincide. */
+  readonly hasSharedMachines: boolean;
+  /** The brokers that accept replicas. */
+  readonly #openBrokers: readonly WorkingBroker[];
   /** The racks with at least one broker that accepts replicas. */
   readonly #openRacks: readonly number[];
-  readonly #racks = new Map<string | null, number>();
   readonly #numbers: Map<NodeId, number>;
   #partitionCount = 0;
 
   private constructor(brokers: Layout['brokers']) {
     const weights = weightsOf(brokers);
     const sorted = brokers.toSorted((a, b) => a.id - b.id);
-    this.brokers = sorted.map(({ id, rack, part, disk }) => ({
+    const sites = sitesOf(sorted.map((broker) => ({ ...broker, isSetAside: broker.part === 'leaving' })));
+    this.hasSharedMachines = hasSharedMachines(brokers);
+    this.brokers = sorted.map(({ id, part, disk }, number) => ({
       ...emptyBroker,
+      ...expectDefined(sites[number], 'every broker has a site'),
       id,
       part,
-      rack: this.#rackOf(rack),
       weight: weights.get(id) ?? 1,
       roomBytes: disk === null ? Number.POSITIVE_INFINITY : disk.freeBytes - disk.totalBytes * reservedDiskShare,
     }));
     this.#numbers = new Map(this.brokers.map(({ id }, number) => [id, number]));
     this.filling = [...this.brokers.keys()].filter((number) => this.broker(number).part === 'filling');
-    this.#openRacks = [...new Set(this.brokers.filter(takesReplicas).map(({ rack }) => rack))];
+    this.#openBrokers = this.brokers.filter(takesReplicas);
+    this.#openRacks = [...new Set(this.#openBrokers.map(({ rack }) => rack))];
   }
 
   static *of({ brokers, topics }: Layout): Steps<WorkingLayout> {
@@ -93,18 +104,16 @@ export class WorkingLayout {
     this.topics.push({ origin, partitions });
   }
 
-  #rackOf(rack: string | null): number {
-    const known = this.#racks.get(rack) ?? this.#racks.size;
-    this.#racks.set(rack, known);
-    return known;
-  }
-
   /** Returns a broker's index. An unregistered broker is added as `leaving`, so that its replicas are replaced. */
   #numberOf(id: NodeId): number {
     const known = this.#numbers.get(id);
     if (known !== undefined) return known;
-    this.#numbers.set(id, this.brokers.length);
-    return this.brokers.push({ ...emptyBroker, id, rack: this.#rackOf(`unregistered ${id}`), part: 'leaving', weight: 1 }) - 1;
+    const number = this.brokers.length;
+    this.#numbers.set(id, number);
+    // No other broker has this rack or machine number, because there are at most as many of those as brokers.
+    const site = { rack: number, machine: number, lane: 0, laneCount: 1 };
+    this.brokers.push({ ...emptyBroker, ...site, id, part: 'leaving', weight: 1 });
+    return number;
   }
 
   broker(number: number): WorkingBroker {
@@ -148,25 +157,65 @@ export class WorkingLayout {
     return takesReplicas(broker) && hasRoom && !replicas.includes(to);
   }
 
-  /** Counts the partition's other replicas in the rack of `broker`, ignoring the one on `except`. */
-  neighbours({ replicas }: WorkingPartition, broker: number, except: number | null): number {
-    const { rack } = this.broker(broker);
+  /** Counts the partition's other replicas in the rack or on the machine of `broker`, ignoring the one on `except`. */
+  neighbours(level: 'rack' | 'machine', { replicas }: WorkingPartition, broker: number, except: number | null): number {
+    const shared = this.broker(broker)[level];
     let count = 0;
-    for (const other of replicas) if (other !== except && other !== broker && this.broker(other).rack === rack) count++;
+    for (const other of replicas) if (other !== except && other !== broker && this.broker(other)[level] === shared) count++;
     return count;
   }
 
+  /**
+   * Scores how badly `broker` fits the lanes of the partition's other replicas, ignoring the one on `except` and those that must
+   * move. Each adds 0 for the same lane, 1 for an overlapping lane, and otherwise 2. The same lane is better than an overlap
+   * because machines differ in size mostly while brokers are being added, and end up equal.
+   */
+  laneMismatch({ replicas }: WorkingPartition, broker: number, except: number | null): number {
+    if (!this.hasSharedMachines) return 0;
+    const site = this.broker(broker);
+    let score = 0;
+    for (const number of replicas) {
+      if (number === except) continue;
+      const other = this.broker(number);
+      if (other.lane !== site.lane && other.part !== 'leaving') score += laneOverlap(site, other) > 0 ? 1 : 2;
+    }
+    return score;
+  }
+
   /** Whether two replicas share a rack although an unused rack is available. */
-  isCrowded({ replicas }: WorkingPartition): boolean {
+  canSeparateRacks({ replicas }: WorkingPartition): boolean {
     if (this.#openRacks.length === 1 || replicas.length === 1) return false;
     const racks = new Set(replicas.map((number) => this.broker(number).rack));
     return racks.size < replicas.length && this.#openRacks.some((rack) => !racks.has(rack));
   }
 
-  /** Whether a move preserves the partition's rack count and uses an unused rack if one is available. */
-  keepsRacks(partition: WorkingPartition, { from, to }: { from: number; to: number }): boolean {
-    if (this.neighbours(partition, to, from) === 0) return true;
-    return this.neighbours(partition, from, null) > 0 && !this.isCrowded(partition);
+  /** Whether two replicas share a machine although a broker on a less used machine is available. */
+  canSeparateMachines(partition: WorkingPartition): boolean {
+    return this.hasSharedMachines && canSeparateMachines(this.#sitesOf(partition), this.#openBrokers);
+  }
+
+  separatesMachines(partition: WorkingPartition, { from, to }: ReplicaMove): boolean {
+    return separatesMachines(this.#sitesOf(partition), this.broker(from), this.broker(to));
+  }
+
+  /** Whether a move keeps the partition spread over racks and machines, and uses an unused one if it is available. */
+  keepsSpread(partition: WorkingPartition, move: ReplicaMove): boolean {
+    return this.#keepsRacks(partition, move) && this.#keepsMachines(partition, move);
+  }
+
+  #keepsRacks(partition: WorkingPartition, { from, to }: ReplicaMove): boolean {
+    if (this.neighbours('rack', partition, to, from) === 0) return true;
+    return this.neighbours('rack', partition, from, null) > 0 && !this.canSeparateRacks(partition);
+  }
+
+  #keepsMachines(partition: WorkingPartition, { from, to }: ReplicaMove): boolean {
+    const neighbours = this.hasSharedMachines ? this.neighbours('machine', partition, to, from) : 0;
+    if (neighbours === 0) return true;
+    return neighbours <= this.neighbours('machine', partition, from, null) && !this.canSeparateMachines(partition);
+  }
+
+  #sitesOf({ replicas }: WorkingPartition): Site[] {
+    return replicas.map((number) => this.broker(number));
   }
 }
 

@@ -251,6 +251,12 @@ jackdaw.console.url string null @url ro low
 jackdaw.durability string fsync {fsync,page-cache} ro high
   When a replica acknowledges a record. fsync: after it is flushed to disk. page-cache: after it is written to the page cache, as
   in Kafka, so a simultaneous power failure on all replicas can lose acknowledged records.
+jackdaw.instance int 1 >=1 ro low
+  Number of this broker on its machine, set by --instance. Replicas of a partition prefer brokers with the same number, which
+  keeps the number of replication streams low. Brokers with equal numbers on one machine are ordered by node.id.
+jackdaw.machine string null @machine ro medium
+  Name of the machine that this broker runs on. Defaults to the host name, so set it if a machine runs several containers.
+  Replicas are spread over racks and then over machines. Takes effect at jackdaw.version 3.
 jackdaw.ready.settled.timeout.ms int 0 >=0 ro medium
   How long /health/ready waits after startup for /health/settled to succeed. This keeps an orchestrator from restarting the next
   broker too early. 0 disables the wait.
@@ -273,7 +279,18 @@ const url: CustomRule = {
       ? null
       : 'must be a URL such as https://ops.example.com/jackdaw/',
 };
-const rules: ReadonlyMap<string, CustomRule> = new Map([['url', url]]);
+/** The limit fits any DNS name, and so any host or Kubernetes node. */
+const machine: CustomRule = {
+  text: '1 to 253 printable ASCII characters without spaces',
+  check: (value) =>
+    value === null || /^[!-~]{1,253}$/.test(String(value))
+      ? null
+      : 'must be 1 to 253 printable ASCII characters without spaces, such as a host name',
+};
+const rules: ReadonlyMap<string, CustomRule> = new Map([
+  ['url', url],
+  ['machine', machine],
+]);
 
 export const serverBrokerKeys: readonly ConfigKey[] = [
   identity,

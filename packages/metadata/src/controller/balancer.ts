@@ -195,8 +195,8 @@ function resultOf<Result>(steps: Steps<Result>): Result | null {
 /** Returns a fingerprint of the broker state and settings that affect a plan. */
 function fingerprintOf(image: MetadataImage, settings: BalanceSettings): string {
   const brokers = [...image.brokers.values()].map(
-    ({ brokerId, brokerEpoch, fenced, inControlledShutdown, cordonedLogDirs }) =>
-      `${brokerId}:${brokerEpoch}:${fenced}:${inControlledShutdown}:${cordonedLogDirs?.length ?? 0}`,
+    ({ brokerId, brokerEpoch, machine, fenced, inControlledShutdown, cordonedLogDirs }) =>
+      `${brokerId}:${brokerEpoch}:${machine}:${fenced}:${inControlledShutdown}:${cordonedLogDirs?.length ?? 0}`,
   );
   const { mode, isPaused, fill, drain } = settings;
   return [mode, isPaused, [...fill].join(), [...drain].join(), ...brokers].join(' ');

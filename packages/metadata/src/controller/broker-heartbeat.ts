@@ -8,6 +8,7 @@
 
 import { expectDefined, sometimes } from '@jackdaw/base';
 import type { BrokerHeartbeatRequest, BrokerHeartbeatResponseDraft } from '@jackdaw/protocol';
+import { supportsMachines } from '../features.ts';
 import type { MetadataImage } from '../image.ts';
 import type { BrokerRegistration } from '../image-parts.ts';
 import { brokerRegistrationChange } from '../records.ts';
@@ -56,6 +57,7 @@ export function brokerHeartbeat(
   }
   handleOfflineDirectories(image, decision, { broker, offline: request.offlineLogDirs });
   updateCordonedDirectories(decision, { broker, cordoned: request.cordonedLogDirs });
+  if (supportsMachines(image)) recordMissingMachine(decision, broker, request);
   const wantsLogPositions = context.crashElections.positionsNeededFrom(brokerId);
   return decision.result({
     throttleTimeMs: 0,
@@ -151,6 +153,16 @@ function lowestActiveIndex(image: MetadataImage, context: ControllerContext): nu
     if (image.isActiveBroker(brokerId)) lowest = Math.min(lowest, context.heartbeats.metadataIndexOf(brokerId));
   }
   return lowest;
+}
+
+/** Completes a registration from before `jackdaw.version` 3, so that raising the level needs no restart. */
+function recordMissingMachine(
+  decision: Decision,
+  broker: BrokerRegistration,
+  { machine, instance }: BrokerHeartbeatRequest,
+): void {
+  if (broker.machine !== null || machine === null) return;
+  decision.push(brokerRegistrationChange(broker.brokerId, broker.brokerEpoch, { machine, instance }));
 }
 
 function updateCordonedDirectories(

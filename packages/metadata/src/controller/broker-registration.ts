@@ -9,11 +9,12 @@
 
 import { sometimes } from '@jackdaw/base';
 import type { BrokerRegistrationRequest, BrokerRegistrationResponseDraft } from '@jackdaw/protocol';
-import { jackdawLevel, jackdawLevels, metadataVersionFeature } from '../features.ts';
+import { jackdawLevel, jackdawLevels, metadataVersionFeature, supportsMachines } from '../features.ts';
 import type { MetadataImage } from '../image.ts';
 import type { BrokerRegistration } from '../image-parts.ts';
 import { isReservedDirectory } from '../partition-registration.ts';
 import type { BrokerFeature } from '../records.ts';
+import { unknownMachine } from '../topology.ts';
 import { apiError, type ApiError } from './api-error.ts';
 import { balanceSettings, fillKey, listedRecord } from './balance-settings.ts';
 import { changesAfterShutdown, cleanUpAfterShutdown } from './broker-changes.ts';
@@ -46,6 +47,7 @@ export function brokerRegistration(
     decision.events.push({ type: 'broker-registered', brokerId: request.brokerId, brokerEpoch, cleanShutdown: isClean });
     context.heartbeats.remove(request.brokerId);
   }
+  const { machine, instance } = supportsMachines(image) ? request : unknownMachine;
   decision.push({
     type: 'registerBroker',
     brokerId: request.brokerId,
@@ -55,6 +57,8 @@ export function brokerRegistration(
     endPoints: request.listeners,
     features: request.features,
     rack: request.rack,
+    machine,
+    instance,
     fenced: isAmendment ? existing.fenced : true,
     inControlledShutdown: isAmendment && existing.inControlledShutdown,
     logDirs: request.logDirs,

@@ -8,6 +8,7 @@ import { brokerBalanceRole, layoutPartition, repairsAutomatically, replicaFactor
 import type { ConfigView } from '../config/config-view.ts';
 import type { MetadataImage } from '../image.ts';
 import type { TopicImage } from '../image-parts.ts';
+import { unknownMachine } from '../topology.ts';
 import type { BalanceSettings } from './balance-settings.ts';
 import { takesNewReplicas } from './new-partitions.ts';
 import type { ControllerContext } from './operation.ts';
@@ -24,6 +25,8 @@ export function layoutOf(
   const brokers = [...image.brokers.values()].map((broker) => ({
     id: broker.brokerId,
     rack: broker.rack,
+    machine: broker.machine,
+    instance: broker.instance,
     part: brokerBalanceRole(
       broker.brokerId,
       { isOpen: image.isActiveBroker(broker.brokerId) && takesNewReplicas(broker, context) },
@@ -37,7 +40,7 @@ export function layoutOf(
   });
   if (isRepairing) return { brokers, topics };
   // As in Kafka, leave replicas on unregistered brokers where they are.
-  const lost = [...lostBrokers(image)].map((id) => ({ id, rack: null, part: 'closed' as const, disk: null }));
+  const lost = [...lostBrokers(image)].map((id) => ({ id, rack: null, ...unknownMachine, part: 'closed' as const, disk: null }));
   return { brokers: [...brokers, ...lost], topics };
 }
 

@@ -14,8 +14,9 @@ import { leaderRecovered, type PartitionRecord } from '../records.ts';
 import { apiError, type ApiError } from './api-error.ts';
 import { drainKey, idsIn } from './balance-settings.ts';
 import { defaultDirectory } from './decision.ts';
+import type { UsableBroker } from './machine-placer.ts';
 import type { ControllerContext } from './operation.ts';
-import { placeReplicas, type PlacementSpec, type UsableBroker } from './placement.ts';
+import { placeReplicas, type PlacementSpec } from './placement.ts';
 
 /** Partitions that one request may create; Kafka has the same limit. */
 export const maxPartitionsPerRequest = 10_000;

@@ -4,15 +4,13 @@
  * Racks, and the brokers within each rack, are used round-robin from a random offset that advances with each partition. A
  * fenced broker is used only if its rack has no other left, and never as the first replica. The order is reshuffled after as
  * many partitions as there are unfenced brokers, so that the same replica sets do not repeat.
+ *
+ * If machines run several brokers, `machine-placer.ts` is used instead.
  */
 
 import type { NodeId, Prng } from '@jackdaw/base';
-
-export interface UsableBroker {
-  readonly brokerId: NodeId;
-  readonly rack: string | null;
-  readonly fenced: boolean;
-}
+import { hasSharedMachines } from '../topology.ts';
+import { MachinePlacer, type UsableBroker } from './machine-placer.ts';
 
 export interface PlacementSpec {
   readonly partitionCount: number;
@@ -24,23 +22,23 @@ export type Placement =
   /** `reason` is Kafka's message for INVALID_REPLICATION_FACTOR. */
   | { readonly ok: false; readonly reason: string };
 
-export function placeReplicas(spec: PlacementSpec, brokers: Iterable<UsableBroker>, prng: Prng): Placement {
-  const racks = new RackList(brokers, prng);
+export function placeReplicas(spec: PlacementSpec, brokers: readonly UsableBroker[], prng: Prng): Placement {
+  const placer = hasSharedMachines(brokers) ? new MachinePlacer(brokers, prng) : new RackList(brokers, prng);
   const { replicationFactor } = spec;
   if (replicationFactor <= 0) {
     return { ok: false, reason: `Invalid replication factor ${replicationFactor}: the replication factor must be positive.` };
   }
-  if (racks.unfencedCount === 0) {
+  if (brokers.every(({ fenced }) => fenced)) {
     return { ok: false, reason: 'All brokers are currently fenced, or have all their log directories cordoned.' };
   }
-  if (replicationFactor > racks.totalCount) {
+  if (replicationFactor > brokers.length) {
     const reason =
       `The target replication factor of ${replicationFactor} cannot be reached because only ` +
-      `${racks.totalCount} broker(s) are registered or some brokers have all their log directories cordoned.`;
+      `${brokers.length} broker(s) are registered or some brokers have all their log directories cordoned.`;
     return { ok: false, reason };
   }
   const assignments: (readonly NodeId[])[] = [];
-  for (let i = 0; i < spec.partitionCount; i++) assignments.push(racks.place(replicationFactor));
+  for (let i = 0; i < spec.partitionCount; i++) assignments.push(placer.place(replicationFactor));
   return { ok: true, assignments };
 }
 
@@ -85,8 +83,7 @@ interface Rack {
 }
 
 class RackList {
-  totalCount = 0;
-  unfencedCount = 0;
+  #unfencedCount = 0;
   readonly #prng: Prng;
   #racks: Rack[];
   #round = 0;
@@ -99,8 +96,7 @@ class RackList {
       const rack = byName.get(name) ?? { fenced: new BrokerRing(), unfenced: new BrokerRing() };
       byName.set(name, rack);
       (fenced ? rack.fenced : rack.unfenced).add(brokerId);
-      this.totalCount++;
-      if (!fenced) this.unfencedCount++;
+      if (!fenced) this.#unfencedCount++;
     }
     // Sort by rack name, with null first, so that placement does not depend on registration order and a seed is reproducible.
     const sorted = [...byName].toSorted(([a], [b]) => (a === b ? 0 : a === null || (b !== null && a < b) ? -1 : 1));
@@ -115,7 +111,7 @@ class RackList {
   /** The replicas of the next partition; the caller has checked that there are enough brokers. */
   place(replicationFactor: number): NodeId[] {
     // Do not shuffle with a single unfenced broker: resetting the round would leave it marked as taken forever.
-    if (this.#round === this.unfencedCount && this.unfencedCount > 1) this.#shuffle();
+    if (this.#round === this.#unfencedCount && this.#unfencedCount > 1) this.#shuffle();
     if (this.#start >= this.#racks.length) this.#start = 0;
     const first = this.#placeFirst();
     const replicas = [first.brokerId];

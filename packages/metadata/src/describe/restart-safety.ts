@@ -1,5 +1,5 @@
 /**
- * Determines whether a broker can be stopped without affecting clients, which a rolling restart must wait for.
+ * Determines whether a broker or a whole machine can be stopped without affecting clients, which a rolling restart must wait for.
  *
  * A broker may stop if each of its partitions would keep `min.insync.replicas` in sync. Partitions with no more replicas than
  * that minimum are interrupted by any restart, so they are reported but do not block it.
@@ -23,9 +23,22 @@ export function restartVerdict({ replicaCount, isr, minIsr }: SyncedPartition, m
   return isr.length <= minIsr && isr.some(mayStop) ? 'atRisk' : 'spared';
 }
 
-/** Whether a majority remains if one running voter stops. This is never true with one or two voters. */
-export function hasVoterToSpare({ voters, running }: { readonly voters: number; readonly running: number }): boolean {
-  return 2 * (running - 1) > voters;
+/** Classifies how a partition is affected if all of the `stopping` brokers are stopped at once. */
+export function machineRestartVerdict(
+  { replicaCount, isr, minIsr }: SyncedPartition,
+  stopping: ReadonlySet<NodeId>,
+): RestartVerdict {
+  const remaining = isr.filter((id) => !stopping.has(id)).length;
+  if (remaining === isr.length || remaining >= minIsr) return 'spared';
+  return replicaCount <= minIsr ? 'interrupted' : 'atRisk';
+}
+
+/** Whether a majority remains if `stopping` of the running voters stop. This is never true with one or two voters. */
+export function hasVoterToSpare(
+  { voters, running }: { readonly voters: number; readonly running: number },
+  stopping = 1,
+): boolean {
+  return 2 * (running - stopping) > voters;
 }
 
 /** The smallest quorum size that tolerates the loss of one voter. */

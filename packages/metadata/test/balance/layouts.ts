@@ -10,6 +10,7 @@ export const gib = 1024 ** 3;
 export interface DrawnShape {
   readonly parts: readonly BrokerBalanceRole[];
   readonly racks?: readonly (string | null)[];
+  readonly machines?: readonly (string | null)[];
   readonly diskSizes?: readonly number[];
   readonly sizes?: readonly number[];
   readonly freedoms?: readonly LayoutPartition['freedom'][];
@@ -21,15 +22,16 @@ export interface DrawnLayout extends Layout {
 
 /** Generates a random layout of topics on up to eight brokers. */
 export function anyLayout(shape: DrawnShape): fc.Arbitrary<DrawnLayout> {
-  const { parts, racks = [null], diskSizes = [1000 * gib], sizes = [gib], freedoms = ['free'] } = shape;
+  const { parts, racks = [null], machines = [null], diskSizes = [1000 * gib], sizes = [gib], freedoms = ['free'] } = shape;
   const anyBroker = fc.record({
     rack: fc.constantFrom(...racks),
+    machine: fc.constantFrom(...machines),
     part: fc.constantFrom(...parts),
     totalBytes: fc.constantFrom(...diskSizes),
   });
   return fc.array(anyBroker, { minLength: 1, maxLength: 8 }).chain((drawn) => {
-    const brokers: LayoutBroker[] = drawn.map(({ rack, part, totalBytes }, id) => {
-      return { id, rack, part, disk: { totalBytes, freeBytes: totalBytes } };
+    const brokers: LayoutBroker[] = drawn.map(({ rack, machine, part, totalBytes }, id) => {
+      return { id, rack, machine, instance: 1, part, disk: { totalBytes, freeBytes: totalBytes } };
     });
     const ids = brokers.map(({ id }) => id);
     const anyPartition = (factor: number): fc.Arbitrary<Omit<LayoutPartition, 'partitionId'>> =>

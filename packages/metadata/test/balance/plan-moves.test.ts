@@ -5,12 +5,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { planMoves, type LayoutBroker, type LayoutPartition, type PlannedMove } from '../../src/index.ts';
+import { planMoves, unknownMachine, type LayoutBroker, type LayoutPartition, type PlannedMove } from '../../src/index.ts';
 import { anyLayout, carriedOut, gap, gib, partitionsOf, totals, type DrawnLayout } from './layouts.ts';
 
 const anything = anyLayout({
   parts: ['filling', 'filling', 'open', 'closed', 'leaving'],
   racks: [null, 'a', 'b', 'c'],
+  machines: [null, null, 'x', 'y', 'z'],
   diskSizes: [100 * gib, 100 * gib, 400 * gib],
   sizes: [0, gib, 2 * gib, 30 * gib],
   freedoms: ['free', 'free', 'free', 'repair', 'fixed'],
@@ -90,6 +91,29 @@ test('when all brokers are filling, no partition has two replicas in one rack wh
   );
 });
 
+test('when all brokers are filling, every partition ends up on as many machines as possible', () => {
+  fc.assert(
+    fc.property(anyLayout({ parts: ['filling'], machines: ['x', 'y', 'z'] }), (layout) => {
+      const machineOf = new Map(layout.brokers.map(({ id, machine }) => [id, machine]));
+      const machineCount = new Set(machineOf.values()).size;
+      for (const { replicas } of partitionsOf(carriedOut(layout, planMoves(layout)))) {
+        assert.equal(new Set(replicas.map((id) => machineOf.get(id))).size, Math.min(replicas.length, machineCount));
+      }
+    }),
+    { numRuns: 200 },
+  );
+});
+
+test('a cluster on one machine gets the same plan as if its machine were unknown', () => {
+  fc.assert(
+    fc.property(anything, (layout) => {
+      const on = (machine: string | null) => ({ ...layout, brokers: layout.brokers.map((broker) => ({ ...broker, machine })) });
+      assert.deepEqual(planMoves(on('laptop')), planMoves(on(null)));
+    }),
+    { numRuns: 100 },
+  );
+});
+
 test('replica counts are balanced to within one, with the fewest copies', () => {
   fc.assert(
     fc.property(anyLayout({ parts: ['filling'] }), (layout) => {
@@ -163,7 +187,7 @@ test('large and small partitions are swapped to balance disk usage', () => {
   // Each broker has four partitions; those of the first are ten times larger.
   const partitions = Array.from({ length: 12 }, (_, id) => partition(id, id % 3, id % 3 === 0 ? 60 * gib : 6 * gib));
   const disk = { totalBytes: 1000 * gib, freeBytes: 500 * gib };
-  const brokers = [0, 1, 2].map((id) => ({ id, rack: null, part: 'filling' as const, disk }));
+  const brokers = [0, 1, 2].map((id) => ({ id, rack: null, ...unknownMachine, part: 'filling' as const, disk }));
   const layout = { brokers, topics: [{ id: 'T', name: 't', partitions }] };
   const moves = planMoves(layout);
   const after = carriedOut(layout, moves);
@@ -180,7 +204,13 @@ test('a broker with twice the disk capacity gets twice as many replicas', () => 
     return { partitionId, replicas: [partitionId % 2], targetReplicaCount: 1, sizeBytes: gib, freedom: 'free' };
   });
   const brokers = [100, 100, 200].map((size, id) => {
-    return { id, rack: null, part: 'filling' as const, disk: { totalBytes: size * gib, freeBytes: size * gib } };
+    return {
+      id,
+      rack: null,
+      ...unknownMachine,
+      part: 'filling' as const,
+      disk: { totalBytes: size * gib, freeBytes: size * gib },
+    };
   });
   const layout = { brokers, topics: [{ id: 'T', name: 't', partitions }] };
   const counts = totals(carriedOut(layout, planMoves(layout)), () => 1);
@@ -192,7 +222,13 @@ test('a replica is not moved to a disk without enough free space', () => {
     return { partitionId, replicas: [0], targetReplicaCount: 1, sizeBytes: 20 * gib, freedom: 'free' };
   });
   const disks = [50, 100].map((freeBytes) => ({ totalBytes: 200 * gib, freeBytes: freeBytes * gib }));
-  const brokers = (['leaving', 'open'] as const).map((part, id) => ({ id, rack: null, part, disk: disks[id] ?? null }));
+  const brokers = (['leaving', 'open'] as const).map((part, id) => ({
+    id,
+    rack: null,
+    ...unknownMachine,
+    part,
+    disk: disks[id] ?? null,
+  }));
   // With 10% of the disk reserved, 80 GiB are available: exactly enough for four partitions.
   assert.equal(planMoves({ brokers, topics: [{ id: 'T', name: 't', partitions }] }).length, 4);
   const fuller = brokers.map((broker) => ({ ...broker, disk: { totalBytes: 200 * gib, freeBytes: 90 * gib } }));

@@ -3,7 +3,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Prng } from '@jackdaw/base';
 import fc from 'fast-check';
-import { placeReplicas, type UsableBroker } from '../../src/controller/placement.ts';
+import type { UsableBroker } from '../../src/controller/machine-placer.ts';
+import { placeReplicas } from '../../src/controller/placement.ts';
+import { unknownMachine } from '../../src/index.ts';
 
 function place(
   brokers: readonly UsableBroker[],
@@ -15,7 +17,7 @@ function place(
 }
 
 function brokers(count: number, rackOf: (id: number) => string | null = () => null): UsableBroker[] {
-  return Array.from({ length: count }, (_, brokerId) => ({ brokerId, rack: rackOf(brokerId), fenced: false }));
+  return Array.from({ length: count }, (_, brokerId) => ({ brokerId, rack: rackOf(brokerId), ...unknownMachine, fenced: false }));
 }
 
 test('leaders and replicas are spread evenly over brokers', () => {
@@ -56,7 +58,12 @@ test("placement fails with Kafka's messages if there are too few brokers or all 
 });
 
 test('in any cluster, replicas are distinct, the first is unfenced, and a seed is reproducible', () => {
-  const broker = fc.record({ fenced: fc.boolean(), rack: fc.constantFrom(null, 'a', 'b', 'c') });
+  const broker = fc.record({
+    fenced: fc.boolean(),
+    rack: fc.constantFrom(null, 'a', 'b', 'c'),
+    machine: fc.constantFrom(null, 'x', 'y', 'z'),
+    instance: fc.integer({ min: 1, max: 3 }),
+  });
   const cluster = fc.array(broker, { minLength: 1, maxLength: 12 }).filter((all) => all.some(({ fenced }) => !fenced));
   fc.assert(
     fc.property(cluster, fc.nat(20), fc.nat(), fc.nat(), (all, partitionCount, choice, seed) => {

@@ -296,7 +296,7 @@ function recordText({ type, ...fields }: MetadataRecord): string {
 /** Whether a record field has its default value and can be omitted from the output. */
 function isUsual(type: MetadataRecord['type'], name: string, value: unknown): boolean {
   const isEmpty = Array.isArray(value) && value.length === 0;
-  if (value === null) return true;
+  if (value === null || (name === 'instance' && value === 1)) return true;
   if (type === 'partition') return isEmpty || name === 'leaderRecoveryState';
   if (type === 'brokerRegistrationChange') return isEmpty || value === 0;
   return type === 'partitionChange' && ((name === 'leader' && value === -2) || (name === 'leaderRecoveryState' && value === -1));

@@ -1,7 +1,7 @@
 /** Tests when a broker or voter can be stopped safely. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { hasVoterToSpare, restartVerdict, someNames } from '../../src/index.ts';
+import { hasVoterToSpare, machineRestartVerdict, restartVerdict, someNames } from '../../src/index.ts';
 
 const anyone = () => true;
 
@@ -26,9 +26,23 @@ test('the last in-sync replica is at risk even with a min ISR of 1', () => {
   assert.equal(restartVerdict(partition([1, 2], { minIsr: 1 }), anyone), 'spared');
 });
 
+test('a machine may stop when its partitions keep enough replicas in sync on other machines', () => {
+  const machine = new Set([1, 1001]);
+  assert.equal(machineRestartVerdict(partition([1, 2, 3]), machine), 'spared');
+  assert.equal(machineRestartVerdict(partition([1, 1001, 2]), machine), 'atRisk', 'either broker alone could stop');
+  assert.equal(machineRestartVerdict(partition([1001, 2]), machine), 'atRisk');
+  assert.equal(machineRestartVerdict(partition([2]), machine), 'spared', 'the machine has no in-sync replica to lose');
+  assert.equal(machineRestartVerdict(partition([1], { replicaCount: 1, minIsr: 1 }), machine), 'interrupted');
+  assert.equal(machineRestartVerdict(partition([2], { replicaCount: 1, minIsr: 1 }), machine), 'spared');
+});
+
 test('a voter may stop if the remaining voters are a majority', () => {
   const spares = (voters: number, running: number) => hasVoterToSpare({ voters, running });
   assert.deepEqual([spares(3, 3), spares(3, 2), spares(5, 4), spares(5, 3)], [true, false, true, false]);
+  assert.deepEqual(
+    [3, 5].map((voters) => hasVoterToSpare({ voters, running: voters }, 2)),
+    [false, true],
+  );
 });
 
 test('a long list of names is truncated with a count of the rest', () => {

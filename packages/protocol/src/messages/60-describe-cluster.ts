@@ -1,11 +1,12 @@
 /**
  * DescribeCluster (api key 60): returns the cluster id, controller and brokers. Versions 0-2, flexible from 0.
  *
- * v1 adds the endpoint type (1 for brokers, 2 for controllers; KIP-919). v2 can include fenced brokers (KIP-1073).
+ * v1 adds the endpoint type (1 for brokers, 2 for controllers; KIP-919). v2 can include fenced brokers (KIP-1073). Custom
+ * tagged fields (`ownTag`) report each broker's machine to Jackdaw's CLI.
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';
-import { array, boolean, int16, int32, int8, message, nullable, since, string, withDefault } from '../schema.ts';
+import { array, boolean, int16, int32, int8, message, nullable, ownTag, since, string, tagged, withDefault } from '../schema.ts';
 
 export const describeClusterRequest = message(
   { name: 'DescribeClusterRequest', key: 60, versions: [0, 2], flexibleFrom: 0 },
@@ -13,6 +14,7 @@ export const describeClusterRequest = message(
     includeClusterAuthorizedOperations: boolean,
     endpointType: since(1, int8, 1),
     includeFencedBrokers: since(2, boolean),
+    wantsMachines: tagged(ownTag, withDefault(boolean, false)),
   },
 );
 export type DescribeClusterRequest = Body<typeof describeClusterRequest>;
@@ -32,6 +34,9 @@ export const describeClusterResponse = message(
       port: int32,
       rack: withDefault(nullable(string), null),
       isFenced: since(2, boolean),
+      /** Null unless it was requested, the broker has registered it, and the client may describe the cluster. */
+      machine: tagged(ownTag, withDefault(nullable(string), null)),
+      instance: tagged(ownTag + 1, withDefault(int32, 1)),
     }),
     clusterAuthorizedOperations: withDefault(int32, -2147483648),
   },

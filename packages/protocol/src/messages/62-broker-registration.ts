@@ -2,8 +2,8 @@
  * BrokerRegistration (api key 62): registers a broker with the controller. Versions 0-4, flexible from 0.
  *
  * Not served on the Kafka port: brokers send it to the controller over gRPC, in this encoding. v2 adds log directories
- * (KIP-858), and v3 the previous broker epoch, which reveals an unclean shutdown (KIP-966). Jackdaw adds one tagged field
- * (`ownTag`), because a broker epoch cannot identify an earlier registration whose response was lost.
+ * (KIP-858), and v3 the previous broker epoch, which reveals an unclean shutdown (KIP-966). Jackdaw adds tagged fields
+ * (`ownTag`) for the broker's machine, and for earlier registrations whose response, and so whose epoch, was lost.
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';
@@ -47,6 +47,9 @@ export const brokerRegistrationRequest = message(
     previousBrokerEpoch: since(3, int64, -1),
     /** The broker's earlier incarnations since which it has lost no acknowledged data. */
     wholeSinceIncarnationIds: tagged(ownTag, since(4, array(uuid))),
+    /** The controller ignores the machine and the instance number below `jackdaw.version` 3. */
+    machine: tagged(ownTag + 1, since(4, nullable(string), null)),
+    instance: tagged(ownTag + 2, since(4, int32, 1)),
   },
 );
 export type BrokerRegistrationRequest = Body<typeof brokerRegistrationRequest>;

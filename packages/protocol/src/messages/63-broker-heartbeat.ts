@@ -18,6 +18,7 @@ import {
   message,
   nullable,
   ownTag,
+  string,
   since,
   tagged,
   uuid,
@@ -72,6 +73,9 @@ export const brokerHeartbeatRequest = message(
         epochs: array({ epoch: int32, endOffset: int64 }),
       }),
     ),
+    /** Sent only by a broker that registered below `jackdaw.version` 3, until its registration has the machine. */
+    machine: tagged(ownTag + 6, withDefault(nullable(string), null)),
+    instance: tagged(ownTag + 7, withDefault(int32, 1)),
   },
 );
 export type BrokerHeartbeatRequest = Body<typeof brokerHeartbeatRequest>;

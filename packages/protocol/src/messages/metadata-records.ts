@@ -51,6 +51,9 @@ export const registerBrokerRecord = message(
     logDirs: tagged(0, since(3, array(uuid))),
     /** Null until the broker has reported them in a heartbeat. */
     cordonedLogDirs: tagged(1, since(4, nullable(array(uuid)), null)),
+    /** The broker's machine and its number there. Written from `jackdaw.version` 3. */
+    machine: tagged(ownTag, since(4, nullable(string), null)),
+    instance: tagged(ownTag + 1, since(4, int32, 1)),
   },
 );
 export type RegisterBrokerRecord = Body<typeof registerBrokerRecord>;
@@ -194,6 +197,9 @@ export const brokerRegistrationChangeRecord = message(
     /** An empty list means unchanged. */
     logDirs: tagged(2, since(2, array(uuid))),
     cordonedLogDirs: tagged(3, since(3, nullable(array(uuid)), null)),
+    /** Null means that the machine and the instance number are unchanged. Written from `jackdaw.version` 3. */
+    machine: tagged(ownTag, since(3, nullable(string), null)),
+    instance: tagged(ownTag + 1, since(3, int32, 1)),
   },
 );
 export type BrokerRegistrationChangeRecord = Body<typeof brokerRegistrationChangeRecord>;

@@ -12,7 +12,7 @@ import { assertCheckFails, fakeCluster, FakeNode } from './fakes.ts';
 const topicId = 'AAAAAAAAAAAAAAAAAAAAbA';
 
 function broker(brokerId: number, brokerEpoch = brokerId): MetadataRecord {
-  const rest = { incarnationId: topicId, endPoints: [], features: [], rack: null, fenced: false };
+  const rest = { incarnationId: topicId, endPoints: [], features: [], rack: null, machine: null, instance: 1, fenced: false };
   const flags = { inControlledShutdown: false, logDirs: [], cordonedLogDirs: null, isMigratingZkBroker: false };
   return { type: 'registerBroker', brokerId, brokerEpoch, ...rest, ...flags };
 }

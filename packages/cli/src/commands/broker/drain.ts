@@ -2,6 +2,7 @@
  * `jackdaw broker drain ID…`: moves all replicas and leaderships off the given brokers and assigns them no new ones.
  */
 import { alterReassignments, listReassignments, type Cluster } from '@jackdaw/client';
+import { someNames } from '@jackdaw/metadata';
 import { beginDrain, changeBalance, followDrain, isLeaving } from '../../balance/drain.ts';
 import { expectKnown, planDrain, type DrainPlan } from '../../balance/drain-plan.ts';
 import { balanceKeys, expectBalancer, readBalance, type BalanceState } from '../../balance/balance-state.ts';
@@ -50,10 +51,13 @@ export const command = defineCommand({
   },
 });
 
-async function show({ out }: Context, { moves, lostRacks }: DrainPlan, status: string): Promise<void> {
+async function show({ out }: Context, { moves, lostRacks, onFewerMachines }: DrainPlan, status: string): Promise<void> {
   if (moves.length > 0 || !out.isHumanReadable) await out.listing(planListing(moves, () => status));
   for (const rack of lostRacks) {
     out.warn(`rack ${rack} has no other broker that accepts replicas, so some partitions may get two replicas in one rack`);
+  }
+  if (onFewerMachines.length > 0) {
+    out.warn(`${onFewerMachines.length} partition(s) will have several replicas on one machine: ${someNames(onFewerMachines)}`);
   }
 }
 

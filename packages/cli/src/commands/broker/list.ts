@@ -1,7 +1,10 @@
 /**
  * `jackdaw broker list`: lists the registered brokers with their leader and replica counts.
+ *
+ * The table has a column for the machine only if machines affect placement.
  */
 import { describeCluster, listTopics } from '@jackdaw/client';
+import { hasSharedMachines } from '@jackdaw/metadata';
 import { defineCommand } from '../../command.ts';
 
 export const command = defineCommand({
@@ -15,6 +18,8 @@ export const command = defineCommand({
       host: broker.host,
       port: broker.port,
       rack: broker.rack,
+      machine: broker.machine,
+      instance: broker.instance,
       state: broker.isFenced ? 'fenced' : 'up',
       isController: broker.nodeId === described.controllerId,
       leaders: partitions.filter((one) => one.leaderId === broker.nodeId).length,
@@ -27,6 +32,7 @@ export const command = defineCommand({
         { header: 'ID', align: 'right', value: (row) => row.id },
         { header: 'ADDRESS', value: (row) => `${row.host}:${row.port}` },
         { header: 'RACK', value: (row) => row.rack },
+        ...(hasSharedMachines(rows) ? [{ header: 'MACHINE', value: (row: (typeof rows)[number]) => row.machine }] : []),
         { header: 'STATE', value: (row) => row.state, tone: (row) => (row.state === 'up' ? 'good' : 'bad') },
         { header: 'LEADERS', align: 'right', value: (row) => row.leaders },
         { header: 'REPLICAS', align: 'right', value: (row) => row.replicas },

@@ -3,7 +3,8 @@
  *
  * A cluster is healthy if every broker is up with no failed disk, there is a controller, and every partition has a leader, a
  * full ISR and at least min.insync.replicas in sync. Replicas still being added by a reassignment are ignored. A quorum that
- * cannot lose a voter is healthy, but causes a warning. With `--exit-code`, an unhealthy cluster makes the command fail.
+ * cannot lose a voter is healthy, but causes a warning, and so do replicas or voters that needlessly share a machine. With
+ * `--exit-code`, an unhealthy cluster makes the command fail.
  *
  * Stuck schedules and the problems of mirrors are reported but do not make the cluster unhealthy, so that neither one client's
  * record nor another cluster can stop a rolling restart.
@@ -14,6 +15,7 @@ import {
   describeQuorum,
   KafkaError,
   listStuckSchedules,
+  partitionKey,
   problemOf,
   quorumRisk,
   storageFanOut,
@@ -22,10 +24,12 @@ import {
   type Cluster,
   type StuckSchedule,
 } from '@jackdaw/client';
+import { balanceKeys, isFullyCordoned, parseIds } from '../../balance/balance-state.ts';
 import { settingsOfBrokers } from '../../broker-settings.ts';
 import { defineCommand } from '../../command.ts';
 import { exitCodes } from '../../failure.ts';
 import { duration, flag } from '../../input/options.ts';
+import { partitionsSharingMachines, sharedMachineWarnings, votersSharingMachines, type VotersOnMachine } from '../../machines.ts';
 import { addingReplicasOf, missingReplicas } from '../../moves/adding-replicas.ts';
 import { readMovingTopics } from '../../moves/moving-topics.ts';
 import { sheetLines, type Sheet } from '../../output/output.ts';
@@ -54,6 +58,10 @@ interface Health {
   readonly openDoors: readonly PermissiveSetting[];
   /** The metadata quorum's voters. Empty if the user is not authorized to describe the quorum. */
   readonly voters: readonly number[];
+  /** The partitions that have several replicas on one machine although another machine could take one. */
+  readonly replicasSharingMachine: readonly string[];
+  /** The machines with several voters, if another machine has none. */
+  readonly votersSharingMachine: readonly VotersOnMachine[];
   /** Risks that cause no harm now but would after the next failure. */
   readonly warnings: readonly string[];
 }
@@ -68,6 +76,9 @@ interface PermissiveSetting {
   /** The brokers on which the setting is enabled. */
   readonly brokers: readonly number[];
 }
+
+type StorageByBroker = ReadonlyMap<number, BrokerStorage>;
+type SettingsByBroker = ReadonlyMap<number, ReadonlyMap<string, string>>;
 
 export const command = defineCommand({
   build: (yargs) =>
@@ -96,12 +107,14 @@ async function readHealth(cluster: Cluster): Promise<Health> {
     topics.map((topic) => topic.name),
   );
   const arriving = addingReplicasOf(ongoing);
+  const removing = new Map(ongoing.map((one) => [partitionKey(one.topic, one.partition), one.removing]));
   const partitions = topics.flatMap((topic) =>
     topic.partitions.map((one) => ({
       ...one,
       name: `${topic.name}-${one.partition}`,
       minIsr: minima.get(topic.name) ?? 1,
       missing: missingReplicas(topic.name, one, arriving),
+      targetReplicas: one.replicas.filter((id) => removing.get(partitionKey(topic.name, one.partition))?.includes(id) !== true),
     })),
   );
   const leaderless = partitions.filter((one) => one.leaderId < 0).map((one) => one.name);
@@ -111,8 +124,17 @@ async function readHealth(cluster: Cluster): Promise<Health> {
   const brokers = described.brokers.filter((broker) => !broker.isFenced).map((broker) => broker.nodeId);
   const leaderlessReplicas = new Set(partitions.flatMap((one) => (one.leaderId < 0 ? one.replicas : [])));
   const brokersToStart = [...leaderlessReplicas].filter((id) => !brokers.includes(id)).sort((a, b) => a - b);
-  const failedDisks = await failedDisksOn(cluster, brokers);
-  const voters = await votersOf(cluster);
+  const storage = await readStorage(cluster, brokers);
+  const failedDisks = failedDisksIn(storage);
+  const settings = await readSettings(cluster);
+  const quorum = await describeQuorum(cluster).catch(() => null);
+  const voters = quorum?.voters.map(({ replicaId }) => replicaId) ?? [];
+  const replicasSharingMachine = partitionsSharingMachines(
+    partitions.map(({ name, targetReplicas }) => ({ name, replicas: targetReplicas })),
+    described.brokers,
+    closedBrokers(storage, settings),
+  );
+  const votersSharingMachine = quorum === null ? [] : votersSharingMachines(quorum, described.brokers);
   const risk = quorumRisk(voters, new Set([...voters, ...described.brokers.map(({ nodeId }) => nodeId)]).size);
   const isWell = [leaderless, underReplicated, underMinIsr, fencedBrokers, failedDisks].every((found) => found.length === 0);
   return {
@@ -128,15 +150,19 @@ async function readHealth(cluster: Cluster): Promise<Health> {
     underMinIsr,
     stuckSchedules: await findStuckSchedules(cluster),
     mirrorProblems: await findMirrorProblems(cluster),
-    openDoors: await findPermissiveSettings(cluster),
+    openDoors: findPermissiveSettings(settings),
     voters,
-    warnings: risk === null ? [] : [risk],
+    replicasSharingMachine,
+    votersSharingMachine,
+    warnings: [...(risk === null ? [] : [risk]), ...sharedMachineWarnings(replicasSharingMachine, votersSharingMachine)],
   };
 }
 
-async function votersOf(cluster: Cluster): Promise<number[]> {
-  const quorum = await describeQuorum(cluster).catch(() => null);
-  return quorum?.voters.map(({ replicaId }) => replicaId) ?? [];
+/** Returns the brokers that accept no new replicas, because they are cordoned or being drained. */
+function closedBrokers(storage: StorageByBroker, settings: SettingsByBroker): ReadonlySet<number> {
+  const cordoned = [...storage].filter(([, { directories }]) => isFullyCordoned(directories)).map(([id]) => id);
+  const drained = [...settings.values()].flatMap((values) => parseIds(values.get(balanceKeys.drain) ?? ''));
+  return new Set([...cordoned, ...drained]);
 }
 
 async function findStuckSchedules(cluster: Cluster): Promise<StuckSchedule[] | null> {
@@ -180,22 +206,27 @@ function isOn(value = ''): boolean {
   return value !== '' && value !== 'false';
 }
 
-/** Finds the enabled settings that relax security. Returns none if the user is not authorized to describe configs. */
-async function findPermissiveSettings(cluster: Cluster): Promise<PermissiveSetting[]> {
-  const byBroker = await settingsOfBrokers(cluster, [...permissiveSettings.keys()]).catch(
-    () => new Map<number, ReadonlyMap<string, string>>(),
-  );
+/** Reads the settings that the checks need. Returns none if the user is not authorized to describe configs. */
+function readSettings(cluster: Cluster): Promise<SettingsByBroker> {
+  return settingsOfBrokers(cluster, [...permissiveSettings.keys(), balanceKeys.drain]).catch(() => new Map());
+}
+
+/** Finds the enabled settings that relax security. */
+function findPermissiveSettings(byBroker: SettingsByBroker): PermissiveSetting[] {
   return [...permissiveSettings.keys()].flatMap((setting) => {
     const brokers = [...byBroker].filter(([, values]) => isOn(values.get(setting))).map(([id]) => id);
     return brokers.length === 0 ? [] : [{ setting, brokers }];
   });
 }
 
-/** Returns the failed log directories. Skips unresponsive brokers, and returns none if the request fails. */
-async function failedDisksOn(cluster: Cluster, brokers: readonly number[]): Promise<string[]> {
-  const byBroker = await storageFanOut(cluster)
+/** Reads the log directories. Skips unresponsive brokers, and returns none if the request fails. */
+function readStorage(cluster: Cluster, brokers: readonly number[]): Promise<StorageByBroker> {
+  return storageFanOut(cluster)
     .ask(brokers, () => undefined)
-    .catch(() => new Map<number, BrokerStorage>());
+    .catch(() => new Map());
+}
+
+function failedDisksIn(byBroker: StorageByBroker): string[] {
   return [...byBroker].flatMap(([id, { directories }]) =>
     directories.filter(({ error }) => error !== undefined).map(({ path }) => `${id}:${path}`),
   );

@@ -1,31 +1,57 @@
 /**
- * `jackdaw cluster restart-safe [ID]`: checks whether a broker can be stopped now, for rolling-restart scripts.
+ * `jackdaw cluster restart-safe [ID | --machine NAME]`: checks whether a broker, or all brokers of a machine, can be stopped
+ * now, for rolling-restart scripts.
  *
- * Exits with code 0 if, without the broker, every partition keeps `min.insync.replicas` and the quorum keeps a majority.
+ * Exits with code 0 if, without them, every partition keeps `min.insync.replicas` and the quorum keeps a majority.
  * Partitions that any restart would interrupt are listed but do not affect the result.
  */
 import { maxOf } from '@jackdaw/base';
-import { describeCluster, describeQuorum, type Cluster, type QuorumDescription } from '@jackdaw/client';
-import { hasVoterToSpare, restartVerdict, someNames, votersThatSpareOne, type SyncedPartition } from '@jackdaw/metadata';
+import { describeCluster, describeQuorum, type Cluster, type DescribedBroker, type QuorumDescription } from '@jackdaw/client';
+import {
+  hasVoterToSpare,
+  machineRestartVerdict,
+  restartVerdict,
+  someNames,
+  votersThatSpareOne,
+  type RestartVerdict,
+  type SyncedPartition,
+} from '@jackdaw/metadata';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { defineCommand } from '../../command.ts';
-import { exitCodes, UsageError } from '../../failure.ts';
-import { duration } from '../../input/options.ts';
+import { CommandError, exitCodes, UsageError } from '../../failure.ts';
+import { duration, text } from '../../input/options.ts';
 import { parseInteger } from '../../input/quantities.ts';
+import { votersByMachine } from '../../machines.ts';
 import { addingReplicasOf, missingReplicas } from '../../moves/adding-replicas.ts';
 import { readMovingTopics } from '../../moves/moving-topics.ts';
+import { brokersText } from '../../moves/obstacles.ts';
 import { minIsrByTopic } from '../topic/list.ts';
 
 interface Verdict {
   readonly safe: boolean;
-  /** The broker that was checked. Null if the check covers any single broker. */
+  /** The broker that was checked. Null if the check covers a machine or any single broker. */
   readonly broker: number | null;
+  /** Present only with `--machine`. */
+  readonly machine?: CheckedMachine;
   /** Partitions that would fall below `min.insync.replicas`. */
   readonly atRisk: readonly string[];
   /** Partitions with too few replicas to stay available during any restart of their broker. */
   readonly interrupted: readonly string[];
   /** The reason why the quorum cannot lose a voter, or null if it can. */
   readonly quorum: string | null;
+}
+
+interface CheckedMachine {
+  readonly name: string;
+  readonly brokers: readonly number[];
+  /** Partitions with so many replicas on the machine that they would be at risk even with all replicas in sync. */
+  readonly concentrated: readonly string[];
+}
+
+interface NamedPartition extends SyncedPartition {
+  readonly name: string;
+  /** The replicas, excluding those that a reassignment is still adding. */
+  readonly replicas: readonly number[];
 }
 
 const pollIntervalMs = 500;
@@ -37,15 +63,19 @@ export const command = defineCommand({
         type: 'string',
         describe: "The broker's node.id; by default, checks whether any one broker can be stopped",
       })
+      .option('machine', text('machine', 'Check all brokers on this machine, as if they stopped together'))
       .option('wait', { ...duration('wait', 'Wait up to this long until it is safe') }),
   run: async (args, context) => {
     const broker = args.id === undefined ? null : parseInteger(args.id, 'id', { min: 0 });
+    const { machine } = args;
+    if (broker !== null && machine !== undefined) throw new UsageError('a broker id cannot be combined with --machine');
     const cluster = await context.connect();
+    const check = (): Promise<Verdict> => (machine === undefined ? checkBroker(cluster, broker) : checkMachine(cluster, machine));
     const endMs = Date.now() + Number(args.wait ?? 0);
-    let verdict = await checkRestart(cluster, broker);
+    let verdict = await check();
     while (!verdict.safe && Date.now() < endMs) {
       await sleep(Math.min(pollIntervalMs, endMs - Date.now()));
-      verdict = await checkRestart(cluster, broker);
+      verdict = await check();
     }
     await context.out.sheet({
       data: verdict,
@@ -56,22 +86,56 @@ export const command = defineCommand({
   },
 });
 
-async function checkRestart(cluster: Cluster, broker: number | null): Promise<Verdict> {
+async function checkBroker(cluster: Cluster, broker: number | null): Promise<Verdict> {
   const { brokers } = await describeCluster(cluster);
   if (broker !== null && !brokers.some(({ nodeId }) => nodeId === broker)) {
     throw new UsageError(`broker ${broker} does not exist; the brokers are ${brokers.map(({ nodeId }) => nodeId).join(', ')}`);
   }
-  const found = { spared: [] as string[], atRisk: [] as string[], interrupted: [] as string[] };
-  for (const partition of await syncedPartitions(cluster)) {
-    found[restartVerdict(partition, (id) => broker === null || id === broker)].push(partition.name);
-  }
-  const fenced = new Set(brokers.filter(({ isFenced }) => isFenced).map(({ nodeId }) => nodeId));
-  const quorum = await quorumObstacle(cluster, broker, fenced);
-  const { atRisk, interrupted } = found;
+  const mayStop = (id: number): boolean => broker === null || id === broker;
+  const { atRisk, interrupted } = classify(await syncedPartitions(cluster), (partition) => restartVerdict(partition, mayStop));
+  const quorum = quorumObstacle(await describeQuorum(cluster), brokers, broker === null ? null : [broker]);
   return { safe: atRisk.length === 0 && quorum === null, broker, atRisk, interrupted, quorum };
 }
 
-async function syncedPartitions(cluster: Cluster): Promise<(SyncedPartition & { readonly name: string })[]> {
+async function checkMachine(cluster: Cluster, machine: string): Promise<Verdict> {
+  const { brokers } = await describeCluster(cluster);
+  const described = await describeQuorum(cluster);
+  expectMachines(brokers);
+  const voters = votersByMachine(described, brokers);
+  const known = new Set([...brokers.flatMap((broker) => broker.machine ?? []), ...voters.keys()]);
+  if (!known.has(machine)) {
+    throw new UsageError(`machine ${machine} does not exist; the machines are ${[...known].toSorted().join(', ')}`);
+  }
+  const stopping = new Set(brokers.filter((broker) => broker.machine === machine).map(({ nodeId }) => nodeId));
+  const partitions = await syncedPartitions(cluster);
+  const { atRisk, interrupted } = classify(partitions, (partition) => machineRestartVerdict(partition, stopping));
+  const { atRisk: concentrated } = classify(partitions, (partition) =>
+    machineRestartVerdict({ ...partition, isr: partition.replicas }, stopping),
+  );
+  const quorum = quorumObstacle(described, brokers, voters.get(machine) ?? []);
+  const safe = atRisk.length === 0 && quorum === null;
+  return { safe, broker: null, machine: { name: machine, brokers: [...stopping], concentrated }, atRisk, interrupted, quorum };
+}
+
+/** Throws if a running broker's machine is unknown, because that broker might be on the machine that is about to stop. */
+function expectMachines(brokers: readonly DescribedBroker[]): void {
+  const unknown = brokers.filter(({ machine, isFenced }) => machine === null && !isFenced).map(({ nodeId }) => nodeId);
+  if (unknown.length === 0) return;
+  throw new CommandError('UNSUPPORTED', `the machine of ${brokersText(unknown)} is unknown`, {
+    hint: '--machine needs jackdaw.version 3; see `jackdaw cluster features`, or check one broker at a time',
+  });
+}
+
+function classify(
+  partitions: readonly NamedPartition[],
+  verdictOf: (partition: NamedPartition) => RestartVerdict,
+): Record<RestartVerdict, string[]> {
+  const found: Record<RestartVerdict, string[]> = { spared: [], atRisk: [], interrupted: [] };
+  for (const partition of partitions) found[verdictOf(partition)].push(partition.name);
+  return found;
+}
+
+async function syncedPartitions(cluster: Cluster): Promise<NamedPartition[]> {
   const { topics, ongoing } = await readMovingTopics(cluster);
   const names = topics.map(({ name }) => name);
   const minima = await minIsrByTopic(cluster, names);
@@ -79,21 +143,32 @@ async function syncedPartitions(cluster: Cluster): Promise<(SyncedPartition & { 
   return topics.flatMap(({ name, partitions }) =>
     partitions.map((one) => {
       // Count all replicas except those that a reassignment is still adding.
-      const replicaCount = one.isr.length + missingReplicas(name, one, arriving).length;
+      const replicas = [...one.isr, ...missingReplicas(name, one, arriving)];
+      const replicaCount = replicas.length;
       const minIsr = Math.max(1, Math.min(minima.get(name) ?? 1, replicaCount));
-      return { name: `${name}-${one.partition}`, replicaCount, isr: one.isr, minIsr };
+      return { name: `${name}-${one.partition}`, replicas, replicaCount, isr: one.isr, minIsr };
     }),
   );
 }
 
-async function quorumObstacle(cluster: Cluster, broker: number | null, fenced: ReadonlySet<number>): Promise<string | null> {
-  const quorum = await describeQuorum(cluster);
+/** Returns why the quorum cannot lose the `stopping` nodes, or null if it can. If `stopping` is null, any one node may stop. */
+function quorumObstacle(
+  quorum: QuorumDescription,
+  brokers: readonly DescribedBroker[],
+  stopping: readonly number[] | null,
+): string | null {
   const voters = quorum.voters.map(({ replicaId }) => replicaId);
-  const away = new Set([...silentVoters(quorum), ...voters.filter((id) => fenced.has(id))]);
-  const isAsked = broker === null || (voters.includes(broker) && !away.has(broker));
-  if (!isAsked || voters.length < votersThatSpareOne) return null;
-  if (hasVoterToSpare({ voters: voters.length, running: voters.length - away.size })) return null;
-  return `${away.size} of ${voters.length} voters down: ${[...away].join(', ')}`;
+  const isFenced = (id: number): boolean => brokers.some((broker) => broker.nodeId === id && broker.isFenced);
+  const away = new Set([...silentVoters(quorum), ...voters.filter(isFenced)]);
+  const lost = stopping?.filter((id) => voters.includes(id) && !away.has(id)) ?? null;
+  if (lost?.length === 0 || voters.length < votersThatSpareOne) return null;
+  if (hasVoterToSpare({ voters: voters.length, running: voters.length - away.size }, lost?.length ?? 1)) return null;
+  return [
+    ...(away.size === 0 ? [] : [`${away.size} of ${voters.length} voters down: ${[...away].join(', ')}`]),
+    ...(lost === null || lost.length === 1
+      ? []
+      : [`${lost.length} of ${voters.length} voters on this machine: ${lost.join(', ')}`]),
+  ].join(', and ');
 }
 
 /**
@@ -107,12 +182,20 @@ export function silentVoters({ voters }: Pick<QuorumDescription, 'voters'>): num
   return voters.filter(({ lastFetchTimestamp }) => newest - lastFetchTimestamp > silentMs).map(({ replicaId }) => replicaId);
 }
 
-function linesOf({ safe, broker, atRisk, interrupted, quorum }: Verdict): string[] {
-  const who = broker === null ? 'Any one broker' : `Broker ${broker}`;
+function linesOf(verdict: Verdict): string[] {
+  const { safe, machine, atRisk, interrupted, quorum } = verdict;
+  const concentrated = machine?.concentrated ?? [];
+  const remedy = 'restart its brokers one at a time, or see `jackdaw cluster health`';
   return [
-    `${who} ${safe ? 'can' : 'cannot'} be stopped now${safe ? '' : ' without an interruption'}.`,
+    `${subjectOf(verdict)} ${safe ? 'can' : 'cannot'} be stopped now${safe ? '' : ' without an interruption'}.`,
     ...(atRisk.length === 0 ? [] : [`Would fall below min.insync.replicas: ${someNames(atRisk)}`]),
+    ...(concentrated.length === 0 ? [] : [`Too many replicas on this machine: ${someNames(concentrated)}; ${remedy}`]),
     ...(quorum === null ? [] : [`The quorum would lose its majority, with ${quorum}`]),
     ...(interrupted.length === 0 ? [] : [`Unavailable during any restart of their broker: ${someNames(interrupted)}`]),
   ];
+}
+
+function subjectOf({ broker, machine }: Verdict): string {
+  if (machine === undefined) return broker === null ? 'Any one broker' : `Broker ${broker}`;
+  return machine.brokers.length === 0 ? `Machine ${machine.name}` : `Machine ${machine.name} (${brokersText(machine.brokers)})`;
 }
