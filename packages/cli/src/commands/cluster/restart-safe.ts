@@ -122,7 +122,7 @@ function expectMachines(brokers: readonly DescribedBroker[]): void {
   const unknown = brokers.filter(({ machine, isFenced }) => machine === null && !isFenced).map(({ nodeId }) => nodeId);
   if (unknown.length === 0) return;
   throw new CommandError('UNSUPPORTED', `the machine of ${brokersText(unknown)} is unknown`, {
-    hint: '--machine needs jackdaw.version 3; see `jackdaw cluster features`, or check one broker at a time',
+    hint: '--machine needs jackdaw.version 3 and DESCRIBE on the cluster; without them, check one broker at a time',
   });
 }
 
