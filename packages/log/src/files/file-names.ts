@@ -15,7 +15,7 @@ export const transactionIndexSuffix = '.txnindex';
 export const transactionChecksumSuffix = '.txnindex.crc';
 /** Jackdaw-specific: an empty marker file that indicates that the segment has a transaction index. */
 export const hasAbortsSuffix = '.hasaborts';
-/** Jackdaw-specific: holds the size of a closed segment. */
+/** Jackdaw-specific: holds the size of a closed segment, and the base offset of the next one. */
 export const sizeSuffix = '.size';
 /** Jackdaw-specific: holds the bytes of corrupt batches, for an operator to inspect. */
 export const damagedSuffix = '.damaged';
@@ -36,6 +36,8 @@ export const partitionMetadataFile = 'partition.metadata';
 export const topicIdCopyPrefix = '.jackdaw-topic-id.';
 /** Jackdaw-specific: an empty file whose name holds the base offset of the first segment. */
 export const firstSegmentPrefix = '.jackdaw-first-segment.';
+/** Jackdaw-specific: an empty file that marks a log which was started in place of a missing one. */
+export const recreatedFile = '.jackdaw-recreated';
 export const journalSalvageFile = `journal${salvageSuffix}`;
 export const leaderEpochFile = 'leader-epoch-checkpoint';
 export const recoveryPointFile = 'recovery-point-offset-checkpoint';

@@ -33,7 +33,7 @@ export async function syncFiles({ segments, epochs, producers }: StoredLog, sync
   if (unsynced.length > 1) await writeEpochsIfRoom(epochs, segments);
   if (producers.snapshots.hasUnsynced) await producers.snapshots.syncNew();
   for (const segment of unsynced) await syncSegment(segment);
-  for (const segment of sealed) if (segment.hasUnsavedSize) await saveSize(segment);
+  for (const segment of sealed) if (segment.hasUnsavedSize) await saveSize(segment, segments);
   if (directory.hasUnsyncedNames) await directory.syncNames();
 }
 
@@ -70,9 +70,11 @@ async function saveIndexes(segment: Segment): Promise<void> {
 }
 
 /** Recovery can do without a size file, so a full disk must not fail the sync. */
-async function saveSize(segment: Segment): Promise<void> {
+async function saveSize(segment: Segment, segments: SegmentList): Promise<void> {
+  const next = segments.at(segments.indexFor(segment.baseOffset) + 1);
+  if (next === undefined) return;
   try {
-    await segment.saveSize();
+    await segment.saveSize(next.baseOffset);
   } catch (error) {
     if (!isTransientError(error) && !segment.isDeleted) throw error;
   }
@@ -88,7 +90,7 @@ export async function saveForClose({ segments, epochs, producers }: StoredLog): 
   for (const segment of [...segments.all]) {
     // After a clean shutdown, a torn tail that a power loss brought back would be reported as damage.
     if (segment.hasUnsyncedTruncation) await syncSegment(segment);
-    if (segment.hasUnsavedSize) await saveSize(segment);
+    if (segment.hasUnsavedSize) await saveSize(segment, segments);
   }
   if (segments.endOffset > 0) producers.takeSnapshot();
   await fs.syncDirectory(directory.path);

@@ -8,6 +8,7 @@ import { restoreLogs } from '../directories/restore-logs.ts';
 import { StorageError } from '../disk/fs.ts';
 import { logSuffix, parsePartitionDirectory, partitionDirectoryName } from '../files/file-names.ts';
 import { loadTopicId } from '../files/partition-metadata.ts';
+import { markRecreated } from '../files/recreated-marker.ts';
 import { saveSyncedOffset } from '../files/salvage-files.ts';
 import { visitAll } from '../parallel.ts';
 import type { LogManagerOptions, UnreadablePartition } from './log-manager-options.ts';
@@ -53,6 +54,7 @@ export class FoundLogs {
         this.#parts.moves.onFound(directory, path, partitionDirectoryName(parsed.topicName, parsed.partition));
       if (parsed.kind !== 'live') return;
       const topicId = loadTopicId(this.#options.fs, path, this.#options.onDamagedFile) ?? '';
+      if (!this.#options.fs.list(path).some((file) => file.includes(logSuffix))) markRecreated(this.#options.fs, path);
       const config = this.#options.configOf(parsed.topicName);
       directory.add(await this.#parts.opener.open(directory, { name, topicId, config, isNew: false, path }));
     } catch (error) {

@@ -15,6 +15,8 @@ export interface PartitionKey {
   topicName: string;
   topicId: string;
   partition: number;
+  /** True if an earlier run may have had this log. If it has to be created, it is marked (`files/recreated-marker.ts`). */
+  readonly mayHaveExisted?: boolean;
 }
 
 export interface LogManagerOptions {

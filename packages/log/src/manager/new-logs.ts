@@ -8,6 +8,7 @@ import { uniqueSuffix } from '../directories/removed-logs.ts';
 import { StorageError } from '../disk/fs.ts';
 import { partitionDirectoryName, strayDirectoryName } from '../files/file-names.ts';
 import { writeTopicId } from '../files/partition-metadata.ts';
+import { markRecreated } from '../files/recreated-marker.ts';
 import type { LogConfig } from '../log-config.ts';
 import type { LogToOpen } from '../moves/log-moves.ts';
 import type { PartitionLog } from '../partition/partition-log.ts';
@@ -114,6 +115,7 @@ export class NewLogs {
       if (fs.stat(path) !== null) await this.#renameAsStray(path, key);
       fs.makeDirectory(path);
       isCreated = true;
+      if (key.mayHaveExisted === true) markRecreated(fs, path);
       await writeTopicId(fs, path, key.topicId);
       const log = await this.#parts.opener.open(directory, { name, topicId: key.topicId, config, isNew: true, path });
       directory.add(log);

@@ -30,6 +30,7 @@ import { readSavedTransactions } from '../segment/saved-transactions.ts';
 import type { AbortedTransaction } from '../segment/transaction-index.ts';
 import { abortedWithin, abortMarkerFor, openTransactions, reportUnknownOutcomes, type OffsetRange } from './lost-markers.ts';
 import type { MaintainedLog } from './maintained-log.ts';
+import { withoutMisplacedBatches } from './misplaced-batches.ts';
 import { appendReplicated } from './replicated-append.ts';
 import { keepDamagedBytes, type RepairResult } from './segment-repair.ts';
 
@@ -84,8 +85,9 @@ function syncedOffsetOf({ current }: MaintainedLog): Offset {
 /** The offset after the damaged batches that start at `logEndOffset`. They may be newer than the checkpoints. */
 function endOfDamagedTail(logEndOffset: Offset, unusable: readonly FilePart[]): Offset {
   let endOffset = logEndOffset;
-  for (const { kind, bytes } of unusable) {
-    if (kind === 'damaged' && batchBaseOffset(bytes, 0) === endOffset) endOffset += offsetCountOf(bytes);
+  for (const { kind, bytes, correction } of unusable) {
+    if (kind === 'damaged' && (correction?.baseOffset ?? batchBaseOffset(bytes, 0)) === endOffset)
+      endOffset += offsetCountOf(bytes);
   }
   return endOffset;
 }
@@ -100,9 +102,11 @@ async function* recoverableBatches(log: MaintainedLog, unusable: FilePart[]): As
   let nextOffset = log.logEndOffset;
   let nextJournaled = 0;
   let followsDamage = false;
-  for await (const { kind, bytes } of salvagedParts(fs, directory.path, syncedOffset)) {
+  const read = (): AsyncIterable<FilePart> => salvagedParts(fs, directory.path, syncedOffset);
+  for await (const part of withoutMisplacedBatches(log.current, log.current.producers.activeProducers(), read)) {
+    const { kind, bytes } = part;
     if (kind !== 'batch') {
-      unusable.push({ kind, bytes });
+      unusable.push(part);
       followsDamage = kind === 'damaged';
       continue;
     }

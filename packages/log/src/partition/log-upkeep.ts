@@ -6,6 +6,7 @@ import { compactionRange, type CompactionRange } from '../compaction/compaction-
 import { compactLog, type CompactionOptions, type CompactionResult } from '../compaction/compaction.ts';
 import { writeLeaderEpochs } from '../epochs/leader-epoch-file.ts';
 import { findGap, removeGapMarkers, type Gap } from '../files/gap-markers.ts';
+import { unmarkRecreated } from '../files/recreated-marker.ts';
 import { removeSalvage } from '../files/salvage-files.ts';
 import { rewriteUnsynced } from '../flush/rewrite-unsynced.ts';
 import { retainLog } from './log-retention.ts';
@@ -119,6 +120,22 @@ export class LogUpkeep {
     try {
       removeGapMarkers(current.segments.context.directory);
       current.gap = null;
+    } catch (error) {
+      throw current.status.expectStorageError(error);
+    }
+  }
+
+  /** Whether the log was started in place of a missing one, and may lack records that this broker acknowledged. */
+  get isRecreated(): boolean {
+    return this.#log.current.isRecreated;
+  }
+
+  /** Call this once no election relies on what the missing log had. Throws StorageError. */
+  forgetRecreation(): void {
+    const { current } = this.#log;
+    try {
+      unmarkRecreated(current.segments.context.directory);
+      current.isRecreated = false;
     } catch (error) {
       throw current.status.expectStorageError(error);
     }

@@ -59,6 +59,8 @@ export class OpenLog {
   readonly recoveryPointAtOpen: Offset;
   /** See `LoadedLog`. */
   readonly unconfirmedEpoch: LeaderEpoch | null;
+  /** True while the log has the marker of `files/recreated-marker.ts`. */
+  isRecreated: boolean;
   /** True if recovery left salvage files in the log's directory. */
   hasSalvage: boolean;
   /** The offsets that a salvage skipped and that have not been refetched yet, or null. */
@@ -82,6 +84,7 @@ export class OpenLog {
     this.config = options.config;
     this.recoveryPointAtOpen = options.recoveryPoint;
     this.unconfirmedEpoch = loaded.unconfirmedEpoch;
+    this.isRecreated = loaded.isRecreated;
     this.hasSalvage = loaded.hasSalvage;
     this.gap = loaded.gap;
     this.segments = segments;

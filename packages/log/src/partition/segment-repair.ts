@@ -16,6 +16,7 @@ import { readIntactBatches } from '../segment/intact-batches.ts';
 import { OffsetIndex } from '../segment/offset-index.ts';
 import type { Segment } from '../segment/segment.ts';
 import { abortedWithin, abortMarkerFor, openTransactions, reportUnknownOutcomes, type OffsetRange } from './lost-markers.ts';
+import { withoutMisplacedBatches } from './misplaced-batches.ts';
 import type { OpenLog } from './open-log.ts';
 
 export interface RepairResult {
@@ -64,12 +65,8 @@ interface CopyResult extends RepairResult {
   readonly undecided: { readonly range: OffsetRange; readonly open: readonly ActiveProducer[] }[];
 }
 
-async function copyIntactBatches(
-  { clock, epochs, producers }: OpenLog,
-  segment: Segment,
-  file: CompactedFile,
-  endOffset: Offset,
-): Promise<CopyResult> {
+async function copyIntactBatches(log: OpenLog, segment: Segment, file: CompactedFile, endOffset: Offset): Promise<CopyResult> {
+  const { clock, epochs, producers } = log;
   const lost: OffsetRange[] = [];
   const unusable: Uint8Array[] = [];
   const undecided: CopyResult['undecided'] = [];
@@ -96,7 +93,10 @@ async function copyIntactBatches(
     // The index in memory may have been rebuilt, and then ends at the damage.
     const saved = readSmallFile(segment.context.fs, segment.path(offsetIndexSuffix));
     const offsetIndex = saved === null ? null : new OffsetIndex(segment.baseOffset, saved);
-    for await (const { kind, bytes } of readIntactBatches({ ...segment.indexedLog(), offsetIndex })) {
+    const parts = withoutMisplacedBatches(log, replayed.activeProducers(), () =>
+      readIntactBatches({ ...segment.indexedLog(), offsetIndex }),
+    );
+    for await (const { kind, bytes } of parts) {
       if (kind !== 'batch' || batchLastOffset(bytes, 0) >= endOffset) {
         unusable.push(bytes);
         continue;

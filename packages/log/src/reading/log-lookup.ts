@@ -2,13 +2,14 @@
  * Finds offsets by timestamp for ListOffsets (Kafka's UnifiedLog.fetchOffsetByTimestamp).
  *
  * The time index gives the start position. From there, batches are decoded one at a time, subject to a size limit, until a
- * record has a high enough timestamp.
+ * record has a high enough timestamp. A batch is skipped for its max timestamp only if its CRC confirms that field (B3).
  */
 
-import type { LeaderEpoch, Offset } from '@jackdaw/base';
+import type { BytePosition, LeaderEpoch, Offset } from '@jackdaw/base';
 import {
   batchBaseOffset,
   batchBaseTimestamp,
+  batchLastOffset,
   batchLeaderEpoch,
   batchMaxTimestamp,
   batchTimestampType,
@@ -21,8 +22,8 @@ import {
   type Codecs,
 } from '@jackdaw/protocol';
 import { readFully, StorageError } from '../disk/fs.ts';
-import { findBatchFrom, viewOf, type FoundBatch, type WalkedLog } from './header-walk.ts';
-
+import { findBatchFrom, viewOf, type FoundBatch, type SegmentView, type WalkedLog } from './header-walk.ts';
+import { scanBatches } from '../segment/batch-scanner.ts';
 import { isConfirmedByBatch } from '../segment/segment-indexes.ts';
 import type { Segment } from '../segment/segment.ts';
 
@@ -99,8 +100,7 @@ async function searchSegment(log: SearchedLog, segment: Segment, query: Timestam
     const from = Math.max(before === null ? segment.baseOffset : before.offset + 1, log.segments.startOffset);
     let position = indexes.positionBefore(from);
     for (;;) {
-      const isCandidate = (batch: FoundBatch): boolean => batch.lastOffset >= from && batch.maxTimestamp >= query.timestampMs;
-      const batch = await findBatchFrom(view, position, isCandidate);
+      const batch = await findBatchReaching(view, { position, offset: from }, query.timestampMs);
       if (batch === null) return null;
       const found = recordIn(log, await readBatch(segment, batch), query.maxDecompressedBytes, (timestamp, offset) => {
         return timestamp >= query.timestampMs && offset >= log.segments.startOffset;
@@ -111,6 +111,33 @@ async function searchSegment(log: SearchedLog, segment: Segment, query: Timestam
   } finally {
     segment.release();
   }
+}
+
+/**
+ * Returns the first batch from `start` on whose max timestamp is at least `timestampMs`, or null. Rejects with CorruptBatchError
+ * if a skipped batch fails its CRC check, because its real timestamp may match.
+ */
+async function findBatchReaching(
+  view: SegmentView,
+  start: { readonly position: BytePosition; readonly offset: Offset },
+  timestampMs: number,
+): Promise<FoundBatch | null> {
+  const { segment } = view;
+  let first: FoundBatch | undefined;
+  const found = await findBatchFrom(view, start.position, (batch) => {
+    if (batch.lastOffset < start.offset) return false;
+    first ??= batch;
+    return batch.maxTimestamp >= timestampMs;
+  });
+  if (first === undefined) return found;
+  const skipped = { start: first.position, end: found?.position ?? view.endPosition, verifyCrc: true };
+  let nextOffset = first.baseOffset;
+  const end = await scanBatches(segment.context.fs, segment.file(), skipped, (bytes, position) => {
+    nextOffset = batchLastOffset(bytes, position) + 1;
+    return true;
+  });
+  if (end < skipped.end) throw new CorruptBatchError(segment.path('.log'), nextOffset);
+  return found;
 }
 
 /** Returns the first record with the log's largest timestamp, or null if no record has a timestamp. */
@@ -125,7 +152,7 @@ export async function findMaxTimestamp(log: SearchedLog, maxDecompressedBytes: n
   const indexes = await best.acquire();
   try {
     const { timestamp, offset } = best.maxTimestamp;
-    const batch = await findBatchFrom(view, indexes.positionBefore(offset), (found) => found.maxTimestamp === timestamp);
+    const batch = await findBatchReaching(view, { position: indexes.positionBefore(offset), offset: best.baseOffset }, timestamp);
     if (batch === null) return null;
     const bytes = await readBatch(best, batch);
     const found = recordIn(log, bytes, maxDecompressedBytes, (time) => time === timestamp);

@@ -16,7 +16,7 @@
 import { sometimes } from '@jackdaw/base';
 import type { BytePosition, Clock, LeaderEpoch, Offset } from '@jackdaw/base';
 import { batchBaseOffset, batchLastOffset, batchLeaderEpoch } from '@jackdaw/protocol';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { BatchChain, type BatchLocation } from './batch-chain.ts';
 import { scanBatches } from '../segment/batch-scanner.ts';
 import { examineDamage } from '../segment/damage-search.ts';
@@ -36,6 +36,7 @@ import { saveTransactionIndex } from '../segment/saved-transactions.ts';
 import { readSyncedOffset, salvagePath, saveSegmentEnd, saveSyncedOffset } from '../files/salvage-files.ts';
 import {
   deletedSuffix,
+  logStartOffsetFile,
   logSuffix,
   leaderEpochFile,
   offsetOfFileName,
@@ -45,7 +46,9 @@ import {
   timeIndexSuffix,
   transactionIndexSuffix,
 } from '../files/file-names.ts';
+import type { DamagedFile } from '../files/damaged-file.ts';
 import { findGap, type Gap } from '../files/gap-markers.ts';
+import { isMarkedRecreated } from '../files/recreated-marker.ts';
 import { isTransientError } from '../disk/fs.ts';
 import type { JournaledRange } from '../journal/found-journal.ts';
 import { LeaderEpochCache, type EpochEntry } from '../epochs/leader-epoch-cache.ts';
@@ -95,6 +98,7 @@ export interface LoadedLog {
   unconfirmedEpoch: LeaderEpoch | null;
   hasSalvage: boolean;
   gap: Gap | null;
+  isRecreated: boolean;
 }
 
 export async function loadLog(options: LoadOptions): Promise<LoadedLog> {
@@ -116,7 +120,7 @@ class Loader {
   readonly #aborted = new AbortedTransactionLoader();
   /** The positions at which recovery has decided to truncate segments. */
   readonly #ends = new Map<Segment, BytePosition>();
-  /** The sealed segments that have lost their records or changed size. The log is truncated at the first of them. */
+  /** The sealed segments that have lost their records or contradict their size files. The log is truncated at the first. */
   #emptied: readonly Segment[] = [];
   /** The base offset of the first segment in which a rebuild has met a damaged batch. */
   #firstDamaged: Offset = Infinity;
@@ -165,9 +169,8 @@ class Loader {
       const path = join(directory.path, leaderEpochFile);
       // After a crash the file may simply be older than a truncation.
       const isDamaged = epochsInFile === null ? fs.stat(path) !== null : !isEpochFileValid || (hasEpochs && hadCleanShutdown);
-      const consequence = 'the leader epochs are read from the batches';
       if (isDamaged) {
-        context.onDamagedFile?.({ path, problem: "it does not match the log's batches", consequence });
+        context.onDamagedFile?.(await this.#describeEpochMismatch(path, isEpochFileValid, firstWalked));
         // The file is rewritten only by a later sync. After another crash, it would be reported again.
         fs.unlink(path);
       }
@@ -203,6 +206,24 @@ class Loader {
       unconfirmedEpoch: this.#unconfirmedEpoch,
       hasSalvage: this.#hasSalvage,
       gap: this.#gap,
+      isRecreated: isMarkedRecreated(fs, directory.path),
+    };
+  }
+
+  /** Deleting records moves the epoch file's first entry. If nothing else is wrong, the log start offset may be outdated. */
+  async #describeEpochMismatch(path: string, isValid: boolean, segmentCount: number): Promise<DamagedFile> {
+    const { context, logStartOffset } = this.#options;
+    const firstOffset = this.#epochsInFile[0]?.startOffset ?? 0;
+    const consequence = 'the leader epochs are read from the batches';
+    const fitsLaterStart =
+      isValid &&
+      firstOffset > logStartOffset &&
+      (await epochsFit(this.#epochs, this.#segments, { segmentCount, logStartOffset: firstOffset }));
+    if (!fitsLaterStart) return { path, problem: "it does not match the log's batches", consequence };
+    return {
+      path: join(dirname(context.directory.path), logStartOffsetFile),
+      problem: `it gives log start offset ${logStartOffset}, but ${path} starts at ${firstOffset}, so one of the two is wrong`,
+      consequence: `the records between stay readable unless other replicas have deleted them, and ${consequence}`,
     };
   }
 

@@ -1,5 +1,5 @@
 /**
- * Finds closed segments whose `.log` file is missing or empty although they had records, or no longer has its recorded size.
+ * Finds closed segments whose `.log` file is missing or empty although they had records, or no longer matches its size file.
  *
  * A missing first segment would otherwise pass for retention: the log start offset would rise, and the followers would delete
  * their intact copies. A missing later one may have held the marker that aborts earlier records.
@@ -101,17 +101,21 @@ export function findEmptiedSegments(segments: readonly Segment[], synced: Synced
   });
 }
 
-/** Reports and returns the closed segments within `synced` that are not empty and differ from their recorded size. */
+/** Reports and returns the closed segments within `synced` that are not empty and differ from their size files. */
 export function findResizedSegments(segments: readonly Segment[], synced: SyncedRange): Segment[] {
   return segments.filter((segment, index) => {
     const { context, sizeBytes } = segment;
     const endOffset = segments[index + 1]?.baseOffset ?? Infinity;
     if (sizeBytes === 0 || endOffset <= synced.startOffset || endOffset > synced.endOffset) return false;
     const recorded = readSizeFile(context.fs, segment.path(sizeSuffix));
-    if (recorded === null || recorded === sizeBytes) return false;
+    if (recorded === null || (recorded.sizeBytes === sizeBytes && recorded.endOffset === endOffset)) return false;
+    const problem =
+      recorded.sizeBytes === sizeBytes
+        ? `the next segment starts at offset ${endOffset} instead of ${recorded.endOffset}, so a segment is missing or outdated`
+        : `it has ${sizeBytes} bytes, but had ${recorded.sizeBytes} when it was closed`;
     context.onDamagedFile?.({
       path: segment.path(logSuffix),
-      problem: `it has ${sizeBytes} bytes, but had ${recorded} when it was closed`,
+      problem,
       consequence: 'the log is fetched again; if there is no other replica, the remaining records are kept',
     });
     return true;

@@ -2,7 +2,8 @@
  * Reads everything that is still usable from a damaged segment file: unlike `scanBatches`, it continues after a bad batch.
  *
  * Every batch that it yields has a valid CRC, and offsets only rise. The CRC does not cover the base offset, so that field is
- * checked against the neighboring batches, and corrected if they agree with each other.
+ * checked against the neighboring batches, and corrected if they agree with each other. A batch that the disk wrote to the wrong
+ * place looks the same, so a caller that keeps the records must confirm the correction (`partition/misplaced-batches.ts`).
  */
 import type { BytePosition, Offset } from '@jackdaw/base';
 import { batchBaseOffset, batchLastOffsetDelta, batchSizeInBytes } from '@jackdaw/protocol';
@@ -16,6 +17,8 @@ export interface FilePart {
   /** `damaged` and `torn` bytes hold no usable batch. The caller may change the bytes of a `batch`. */
   readonly kind: 'batch' | 'damaged' | 'torn';
   readonly bytes: Uint8Array;
+  /** Set if the base offset on disk contradicts the neighboring batches. */
+  readonly correction?: { readonly stored: bigint; readonly baseOffset: Offset };
 }
 
 const readBytes = 1 << 20;
@@ -31,9 +34,10 @@ export async function* readIntactBatches(source: BatchFile): AsyncGenerator<File
       yield part.kind === 'batch' ? { kind: 'damaged', bytes: part.bytes } : part;
       continue;
     }
+    const stored = viewOf(part.bytes).getBigUint64(0);
     viewOf(part.bytes).setBigInt64(0, BigInt(baseOffset));
     expectedOffset = baseOffset + batchLastOffsetDelta(part.bytes, 0) + 1;
-    yield part;
+    yield stored === BigInt(baseOffset) ? part : { ...part, correction: { stored, baseOffset } };
   }
 }
 

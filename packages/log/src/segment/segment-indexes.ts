@@ -131,7 +131,7 @@ async function firstTimestampOf(log: IndexedLog): Promise<number | null> {
   return count === headerBytes && isPlausible(header, 0) ? batchMaxTimestamp(header, 0) : null;
 }
 
-/** Builds both indexes from the headers of the whole segment. */
+/** Builds both indexes from the batches of the whole segment. */
 export async function rebuildIndexes(log: IndexedLog): Promise<SegmentIndexes> {
   sometimes('log: index rebuilt');
   let end = log.sizeBytes;
@@ -152,7 +152,8 @@ async function indexUpTo(
 ): Promise<{ indexes: SegmentIndexes; unconfirmed: BytePosition | null }> {
   const indexes = new SegmentIndexes(log.baseOffset);
   let gap: BytePosition | null = null;
-  const range = { start: 0, end, verifyCrc: false };
+  // A corrupt max timestamp would become part of the time index, and hide its batch from lookups.
+  const range = { start: 0, end, verifyCrc: true };
   const scanned = await scanBatches(log.fs, log.file, range, (bytes, position, filePosition) => {
     if (!indexes.canAdd(bytes, position)) return false;
     gap = batchBaseOffset(bytes, position) > indexes.nextOffset ? filePosition : null;

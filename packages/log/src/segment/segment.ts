@@ -391,11 +391,14 @@ export class Segment {
     return this.#hasUnsavedSize && !this.#isDeleted;
   }
 
-  /** Writes the size file. This segment and all earlier ones must have been synced. Rejects with StorageError. */
-  async saveSize(): Promise<void> {
+  /**
+   * Writes the size file. `endOffset` is the next segment's base offset. This segment and all earlier ones must have been synced.
+   * Rejects with StorageError.
+   */
+  async saveSize(endOffset: Offset): Promise<void> {
     this.#hasUnsavedSize = false;
     this.context.directory.onNamesChanged();
-    await writeSizeFile(this.context.fs, this.path(sizeSuffix), this.#sizeBytes);
+    await writeSizeFile(this.context.fs, this.path(sizeSuffix), { sizeBytes: this.#sizeBytes, endOffset });
   }
 
   /** Removes the size file, because the segment is about to change. Throws StorageError. */

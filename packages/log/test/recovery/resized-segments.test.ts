@@ -63,3 +63,15 @@ test('a closed segment that is cut inside a batch is truncated before that batch
   assert.equal(log.sizeBytes, 800);
   assert.deepEqual(await log.upkeep.salvage(1), { lost: [{ firstOffset: 2, lastOffset: 3 }] });
 });
+
+test('an old copy of a segment and its size file is reported if compaction has since merged later segments into it', async () => {
+  const disk = await withFirstSegmentOf(4, 400);
+  // The old copy ends at offset 4, and the merged segment's successor starts at offset 8.
+  for (const name of disk.list('/data/t-0')) if (name.startsWith('00000000000000000004.')) disk.unlink(`/data/t-0/${name}`);
+  const { manager, reported } = await open(disk);
+  assert.deepEqual([reported, manager.damagedLogs > 0], [[basename(segment)], true]);
+  assert.deepEqual(await logOf(manager, 't').upkeep.salvage(1), { lost: [{ firstOffset: 4, lastOffset: 7 }] });
+  assert.equal(logOf(manager, 't').logEndOffset, 12);
+  await manager.shutdown({ brokerEpoch: 2 });
+  assert.deepEqual((await open(disk)).reported, []);
+});

@@ -96,3 +96,9 @@ test('a log start offset without a topic id does not delete a log that was close
   const log = logOf(manager, 't');
   assert.deepEqual([log.logStartOffset, log.logEndOffset, reported], [0, 8, ['log-start-offset-checkpoint']]);
 });
+
+test('a log start offset below the first leader epoch is blamed on its own checkpoint', async () => {
+  const disk = await diskWith(8, 5);
+  putFile(disk, '/data/log-start-offset-checkpoint', encodeCheckpoint(['t 0 2']));
+  assert.deepEqual((await open(disk)).reported, ['log-start-offset-checkpoint']);
+});

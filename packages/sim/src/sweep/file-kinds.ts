@@ -30,6 +30,7 @@ export const fileKinds: ReadonlyMap<string, FileKind> = new Map([
   ['.salvage', optional(/^(\d{20}\.(\d+|synced|index|txnindex)|journal)\.salvage$/)],
   ['.gap', optional(/^\d{20}\.\d+\.gap$/)],
   ['.jackdaw-first-segment', optional(/^\.jackdaw-first-segment\./)],
+  ['.jackdaw-recreated', optional(/^\.jackdaw-recreated$/)],
   ['.damaged', optional(/^\d{20}\.damaged$/)],
   ['.tmp', optional(/\.tmp$/)],
   ['leader-epoch-checkpoint', required(/^leader-epoch-checkpoint$/)],
