@@ -73,7 +73,7 @@ function checkCurrent(directory: string, names: readonly string[], current: stri
   const remedy =
     manifest === undefined
       ? 'No usable manifest is left. If no other voter has the metadata, restore a backup'
-      : `Write the single line ${manifest}, including the line break, to that file. Do not remove any files`;
+      : `Write the single line ${manifest}, including the line break, to that file. That repairs it without removing anything`;
   throw new StorageError('corrupt', directory, `the quorum's database is corrupt: ${problem}. ${remedy}`);
 }
 

@@ -116,7 +116,9 @@ function explainStart(error: unknown, config: BrokerConfig): unknown {
   }
   const kind = error.name === 'StorageError' && 'kind' in error ? String(error.kind) : kindOfSystemError(code);
   const isDamagedIdentity = error.cause instanceof SyntaxError && basename(path) === 'meta.properties';
-  const damaged = isDamagedIdentity ? damagedIdentity : basename(path) === 'raft' ? damagedQuorum : undefined;
+  const isOnlyVoter = config.roles.controller && config.voters.length <= 1 && config.bootstrapServers.length === 0;
+  const ofQuorum = isOnlyVoter ? damagedOnlyVoter : damagedQuorum;
+  const damaged = isDamagedIdentity ? damagedIdentity : basename(path) === 'raft' ? ofQuorum : undefined;
   const known = (kind === 'corrupt' ? damaged : undefined) ?? storageFailures.get(kind);
   return known === undefined ? error : new CommandError(known.code, message, { hint: known.hint, cause: error });
 }
@@ -162,6 +164,14 @@ const damagedIdentity = {
 const damagedQuorum = {
   code: 'DAMAGED',
   hint: 'if a majority of the voters is healthy, remove this directory; the node will restore it from them',
+};
+
+/** No other node can restore the `raft` directory of a single voter, and without it every topic is forgotten. */
+const damagedOnlyVoter = {
+  code: 'DAMAGED',
+  hint:
+    'no other voter is configured, so keep this directory. Apply the repair that the error describes, if any; otherwise ' +
+    'restore all data directories from one backup, and remove raft/sync-mark',
 };
 
 function kindOfSystemError(code: string): string {
