@@ -48,9 +48,12 @@ export class LocalRegistration {
   }
 
   /** Tells the controller whether to compare this broker's logs with other replicas before electing it (A30). */
-  get recoveryFlags(): number {
-    const { reportsLogs, justRestarted, mayLackRecords } = brokerRecoveryFlags;
-    return reportsLogs | (this.hasJustRestarted ? justRestarted : 0) | (this.#mayLackRecords ? mayLackRecords : 0);
+  recoveryFlags(hasRecreatedLogs: boolean): number {
+    let flags: number = brokerRecoveryFlags.reportsLogs;
+    if (this.hasJustRestarted) flags |= brokerRecoveryFlags.justRestarted;
+    if (this.#mayLackRecords) flags |= brokerRecoveryFlags.mayLackRecords;
+    if (hasRecreatedLogs) flags |= brokerRecoveryFlags.hasRecreatedLogs;
+    return flags;
   }
 
   request(listeners: readonly BoundListener[]): BrokerRegistrationRequestDraft {

@@ -210,7 +210,10 @@ export class NodeParts {
       registration: () => registration.request(ports.bound),
       load: (withSizes) => loadReport({ broker: this.services, fs: platform.fs, produceLatency: requests.produce }, withSizes),
       directories: () => directoryStates(config, logManager),
-      recovery: registration,
+      recovery: {
+        flags: () => registration.recoveryFlags(replica.replicas.hasRecreatedLogs),
+        hasJustRestarted: () => registration.hasJustRestarted,
+      },
       logPosition: ({ topicId, partition }) => replica.replicas.logPosition(topicId, partition),
       onRegistered: (brokerEpoch) => {
         registration.onRegistered(brokerEpoch);

@@ -167,7 +167,7 @@ export class ReplicaCore {
           counts.replicationBytesIn += batches.length;
           if (partition.desired.state.adding?.includes(config.nodeId) === true) counts.reassignmentBytesIn += batches.length;
         },
-        onTruncated: (partition, plan) => log.onTruncated(partition, plan),
+        onTruncated: (partition, plan, formerEndOffset) => log.onTruncated(partition, plan, formerEndOffset),
         mayTruncate: (partition, plan) => this.#mayTruncate(partition, plan),
         onWrongStart: (partition, leaderStartOffset) => this.replicas.onWrongStart(partition, leaderStartOffset),
         onFailure: (partition, error) => log.onFollowFailure(partition, error),

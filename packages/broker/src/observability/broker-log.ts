@@ -168,10 +168,17 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
       .debug({ ...idsOf(partition), leader: state.leader, leaderEpoch: state.leaderEpoch }, 'became follower');
   }
 
-  onTruncated(partition: Partition, plan: Truncation): void {
-    const fields = { ...idsOf(partition), offset: plan.offset, belowHighWatermark: plan.isBelowHighWatermark, full: plan.isFull };
-    if (plan.isBelowHighWatermark) this.#loggers.of('replicas').error(fields, 'log truncated below the high watermark');
-    else this.#loggers.of('replicas').info(fields, 'log truncated');
+  onTruncated(partition: Partition, { offset, isBelowHighWatermark, isFull }: Truncation, formerEndOffset: number): void {
+    const logger = this.#loggers.of('replicas');
+    const fields = { ...idsOf(partition), offset, formerEndOffset, belowHighWatermark: isBelowHighWatermark, full: isFull };
+    if (isBelowHighWatermark) logger.error(fields, 'log truncated below the high watermark');
+    else if (offset < formerEndOffset && !partition.hasReplicated) {
+      logger.warn(
+        fields,
+        'log truncated after a restart: the leader lacks these records. They are above the saved high watermark, but that ' +
+          'can be a few seconds old',
+      );
+    } else logger.info(fields, 'log truncated');
   }
 
   onTruncationRejected(partition: Partition, plan: Truncation): void {
@@ -216,6 +223,35 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
       );
   }
 
+  onStartAdopted(partition: Partition, formerStartOffset: number): void {
+    this.#loggers
+      .of('replicas')
+      .warn(
+        { ...idsOf(partition), logStartOffset: partition.bounds.logStartOffset, formerStartOffset },
+        "log-start-offset-checkpoint was behind the followers' log start offsets: the leader has deleted those records too",
+      );
+  }
+
+  onEpochAhead(partition: Partition, offset: number, logEpoch: number): void {
+    this.#loggers
+      .of('replicas')
+      .warn(
+        { ...idsOf(partition), offset, logEpoch, leaderEpoch: partition.leaderEpoch },
+        'the log has a leader epoch that the metadata has not assigned: either the metadata has lost changes, or the epoch ' +
+          'is corrupt. Another replica will take over if it can; otherwise the records are kept',
+      );
+  }
+
+  onLogMissing(partition: Partition): void {
+    this.#loggers
+      .of('replicas')
+      .warn(
+        idsOf(partition),
+        'the log of a replica that was in sync is missing: it was lost, or a crash interrupted its creation. It starts ' +
+          'empty, and leads only if no other replica has more records',
+      );
+  }
+
   onLastCopy(partition: Partition): void {
     const what =
       partition.role.kind === 'leader'
@@ -250,9 +286,9 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
   onEpochsRepaired(partition: Partition, offset: number): void {
     this.#loggers
       .of('replicas')
-      .error(
+      .warn(
         { ...idsOf(partition), offset, leaderEpoch: partition.leaderEpoch },
-        'the leader epochs of the last batches were corrupted on disk, and no other replica can lead: their records ' +
+        'the leader epochs of the last batches were ahead of the metadata, and no other replica can lead: their records ' +
           'are intact, and have been assigned to the current leader epoch',
       );
   }

@@ -54,7 +54,7 @@ export interface BrokerLifecycleOptions {
   readonly directories: () => DirectoryStates;
   /** Returns the broker's machine if the controller could record it but has not, and otherwise null. */
   readonly unregisteredMachine: () => MachineInstance | null;
-  readonly recovery: { readonly recoveryFlags: number; readonly hasJustRestarted: boolean };
+  readonly recovery: { readonly flags: () => number; readonly hasJustRestarted: () => boolean };
   /** Returns null if the position cannot be reported yet; the controller then asks again. */
   readonly logPosition: (partition: PartitionId) => BrokerHeartbeatRequest['logPositions'][number] | null;
   /** `broker.heartbeat.interval.ms` */
@@ -329,7 +329,7 @@ export class BrokerLifecycle {
           wantShutDown: this.#phase === 'shuttingDown',
           offlineLogDirs: [...states.offline],
           cordonedLogDirs: this.#isCaughtUp() ? [...states.cordoned] : null,
-          recoveryFlags: this.#options.recovery.recoveryFlags,
+          recoveryFlags: this.#options.recovery.flags(),
           logPositions: this.#requestedPositions.flatMap((partition) => this.#options.logPosition(partition) ?? []),
           ...this.#options.load(this.#wantsSizes),
           ...this.#options.unregisteredMachine(),
@@ -396,7 +396,7 @@ export class BrokerLifecycle {
     const { heartbeatIntervalMs, recovery } = this.#options;
     if (this.#hasChanges()) return 0;
     if (this.#phase !== 'active' || this.#wantsSizes || this.#requestedPositions.length > 0) return fastHeartbeatMs;
-    return recovery.hasJustRestarted ? Math.min(heartbeatIntervalMs, recoveryIntervalMs) : heartbeatIntervalMs;
+    return recovery.hasJustRestarted() ? Math.min(heartbeatIntervalMs, recoveryIntervalMs) : heartbeatIntervalMs;
   }
 
   #isStopped(): boolean {

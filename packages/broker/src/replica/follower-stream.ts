@@ -273,6 +273,7 @@ export class FollowerStream {
       },
       this.#options.clock.monotonicMs(),
     );
+    fetch.partition.startCheck?.onPosition(fetch.leader, this.#brokerId, logStartOffset);
     if (!fetch.leader.committedIsr.has(this.#brokerId)) this.#options.onPosition(fetch.partition, fetch.leader);
   }
 

@@ -49,7 +49,7 @@ export interface LeaderLinkOptions {
   readonly connect: (events: TransportEvents) => FollowerTransport;
   /** Appends to the log. Throws StorageError or a corruption error. */
   readonly append: (partition: Partition, batches: Uint8Array) => void;
-  readonly onTruncated: (partition: Partition, plan: Truncation) => void;
+  readonly onTruncated: (partition: Partition, plan: Truncation, formerEndOffset: number) => void;
   /** Whether the truncation is allowed. If not, the replica keeps its log and stops following (A6). */
   readonly mayTruncate: (partition: Partition, plan: Truncation) => boolean;
   /** The replica's unconfirmed log start offset is above the leader's, so it hides records that were never deleted. */
@@ -284,9 +284,10 @@ export class LeaderLink {
   #truncate(fetch: Fetch, plan: Truncation | null, producers: Uint8Array | null = null): void {
     if (plan === null) return this.#reopenLater(fetch);
     if (!this.#options.mayTruncate(fetch.partition, plan)) return;
+    const formerEndOffset = fetch.follower.position().fetchOffset;
     fetch.follower.truncate(plan, producers);
     fetch.partition.visibility.onTruncated();
-    this.#options.onTruncated(fetch.partition, plan);
+    this.#options.onTruncated(fetch.partition, plan, formerEndOffset);
     if (fetch.truncations > 0) sometimes('broker: logs match only after several truncations');
     if (++fetch.truncations > maxTruncationsInARow) this.#reopenLater(fetch);
     else this.#open(fetch);

@@ -22,7 +22,7 @@ const maxEpochs = 8;
 export function logPositionOf(
   replica: Pick<Partition, 'topicId' | 'partition' | 'leaderEpoch'>,
   log: PartitionLog | null,
-  saved: { readonly salvageEndOffset: Offset; readonly dueOffset: Offset },
+  saved: { readonly salvageEndOffset: Offset; readonly dueOffset: Offset; readonly isRecreated: boolean },
 ): LogPosition | null {
   const { topicId, partition, leaderEpoch } = replica;
   const id = { topicId, partition, leaderEpoch };

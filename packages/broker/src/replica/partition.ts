@@ -8,6 +8,7 @@ import { assert, type Clock, type LeaderEpoch, type NodeId, type Offset } from '
 import { StorageError, type AppendResult, type LeaderAppendOptions, type PartitionLog } from '@jackdaw/log';
 import { ErrorCode } from '@jackdaw/protocol';
 import type { GapGuard } from './gap-guard.ts';
+import type { LogStartCheck } from './log-start-check.ts';
 import type { PartitionFollower, PartitionLeader, PartitionState } from '@jackdaw/replication';
 import { PartitionBounds } from './partition-bounds.ts';
 import { PartitionReader } from './partition-reader.ts';
@@ -28,6 +29,8 @@ export interface DesiredPartition {
   readonly isLost: boolean;
   /** True if this replica is alone in the ISR and the ELR is empty, so electing any other would lose committed records. */
   readonly isOnlyCandidate: boolean;
+  /** True if the controller counts on this replica to have every committed record, although it is not in the ISR. */
+  readonly isInElr?: boolean;
   /** The log directory that the controller has recorded for this replica. */
   readonly directoryId: string | null;
 }
@@ -61,6 +64,8 @@ export class Partition {
   readonly partition: number;
   /** Set while the log has a gap from a salvage that another replica may be able to fill. */
   gapGuard: GapGuard | null = null;
+  /** Set while this replica leads with a log start offset that only its own disk has supplied. */
+  startCheck: LogStartCheck | null = null;
   readonly bounds = new PartitionBounds(this);
   readonly reader = new PartitionReader(this);
   readonly visibility: Visibility;
@@ -75,6 +80,7 @@ export class Partition {
   #damagedFrom: Offset | null = null;
   #isRefetching = false;
   #lastKnownHighWatermark: Offset = 0;
+  #hasReplicated = false;
 
   constructor(key: { topicName: string; topicId: string; partition: number }, desired: DesiredPartition, host: PartitionHost) {
     this.topicName = key.topicName;
@@ -126,6 +132,11 @@ export class Partition {
     if (this.#role.kind === 'leader') return this.#role.leader.highWatermark;
     if (this.#role.kind === 'follower') return this.#role.follower.highWatermark;
     return this.#lastKnownHighWatermark;
+  }
+
+  /** False until a leader has sent data or the high watermark has advanced. Until then, the offsets come from checkpoints. */
+  get hasReplicated(): boolean {
+    return this.#hasReplicated;
   }
 
   /** Null until the log is open. */
@@ -284,6 +295,8 @@ export class Partition {
 
   onLeaderEnd(logEndOffset: Offset): void {
     this.#leaderEndOffset = logEndOffset;
+    this.#hasReplicated = true;
+    this.startCheck = null;
   }
 
   listen(listener: PartitionListener): void {
@@ -295,6 +308,7 @@ export class Partition {
   }
 
   notifyHighWatermark(): void {
+    this.#hasReplicated = true;
     this.visibility.onHighWatermark();
     for (const listener of this.#listeners) listener.onHighWatermark?.(this);
   }

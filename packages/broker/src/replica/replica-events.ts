@@ -9,12 +9,18 @@ export type PartitionName = Pick<Partition, 'topicName' | 'partition'>;
 export interface ReplicaEvents {
   onBecameLeader(partition: Partition, state: PartitionState): void;
   onBecameFollower(partition: Partition, state: PartitionState): void;
-  onTruncated(partition: Partition, plan: Truncation): void;
+  onTruncated(partition: Partition, plan: Truncation, formerEndOffset: Offset): void;
   onFailure(partition: PartitionName, error: unknown): void;
   /** A batch on disk failed its CRC check. Reported only if its offset is lower than any reported before (B3). */
   onCorrupt(partition: Partition, offset: Offset): void;
   /** The checkpointed log start offset is above the leader's, and nothing confirms it. */
   onWrongStart(partition: Partition, leaderStartOffset: Offset): void;
+  /** The followers have deleted the records from `formerStartOffset` to the new log start offset, and the leader now has too. */
+  onStartAdopted(partition: Partition, formerStartOffset: Offset): void;
+  /** From `offset` on, the log has leader epochs up to `logEpoch` that the metadata has not assigned. */
+  onEpochAhead(partition: Partition, offset: Offset, logEpoch: number): void;
+  /** The replica is in the ELR, but its log was missing at startup. */
+  onLogMissing(partition: Partition): void;
   /** Recovery truncated the log at corruption, and the partition has no leader to fetch from yet. */
   onAwaitingElection(partition: Partition): void;
   /** The log is corrupt, and no other replica can lead. */

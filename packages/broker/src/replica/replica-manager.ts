@@ -15,7 +15,9 @@ import { IncomingReplicaLimiter } from './incoming-replicas.ts';
 import { DeliveryDelay, type DeliveryDelayOptions } from './delivery-delay.ts';
 import { DueOffsets } from './due-offsets.ts';
 import { logPositionOf, type LogPosition } from './log-position.ts';
+import { LogStartCheck } from './log-start-check.ts';
 import { canSettleSalvage, guardGap, repairOnlyCopy, settleSalvage } from './only-copy.ts';
+import { RecreatedReplicas } from './recreated-replicas.ts';
 import { truncateCorruptLog, failureOfDisk } from './replica-directories.ts';
 import type { PartitionName, ReplicaEvents } from './replica-events.ts';
 import { Partition, type DesiredPartition, type PartitionHost } from './partition.ts';
@@ -84,6 +86,7 @@ export class ReplicaManager implements PartitionHost {
   readonly #unopened = new Map<Partition, number>();
   readonly #formerLeaders = new WeakSet<Partition>();
   readonly #incoming: IncomingReplicaLimiter;
+  readonly #recreated: RecreatedReplicas;
   readonly #dueOffsets: DueOffsets;
   readonly #delayOptions: DeliveryDelayOptions;
   #isClosed = false;
@@ -94,6 +97,7 @@ export class ReplicaManager implements PartitionHost {
     this.#options = options;
     this.#slices = new Slices('directories of partitions', options);
     this.#incoming = new IncomingReplicaLimiter(options);
+    this.#recreated = new RecreatedReplicas(options.events);
     this.#dueOffsets = new DueOffsets(options);
     const { clock, timers, deliveryDelayMs: delayMsOf, isMirrored, followerDurable: onStored } = options;
     this.#delayOptions = { clock, timers, dueOffsets: this.#dueOffsets, delayMsOf, isMirrored, onStored };
@@ -101,6 +105,11 @@ export class ReplicaManager implements PartitionHost {
 
   get clock(): Clock {
     return this.#options.clock;
+  }
+
+  /** Whether a replica that may be in an ELR started without its log. */
+  get hasRecreatedLogs(): boolean {
+    return !this.#recreated.isEmpty;
   }
 
   get(topicName: string, partition: number): Partition | undefined {
@@ -130,6 +139,7 @@ export class ReplicaManager implements PartitionHost {
       localReplica = new Partition(key, desired, this);
       addToIndex(this.#byId, key.topicId, localReplica);
       addToIndex(this.#byName, key.topicName, localReplica);
+      if (!this.#isMetadataCurrent) this.#recreated.add(localReplica);
       const opening = localReplica;
       this.#enqueue(localReplica.name, () => this.#open(opening));
       return;
@@ -143,6 +153,7 @@ export class ReplicaManager implements PartitionHost {
     );
     if (!desired.isLost && localReplica.isRefetching) sometimes('broker: replica that was damaged counts again');
     localReplica.setDesired(desired);
+    if (this.#isMetadataCurrent) this.#recreated.check(localReplica);
     this.#awaitingElection.get(localReplica)?.wake();
     this.#incoming.onUpdate(localReplica);
     // The controller may not know yet that the disk has failed, or may have recorded the wrong directory, such as that of
@@ -163,6 +174,7 @@ export class ReplicaManager implements PartitionHost {
     if (localReplica === undefined) return;
     if (localReplica.log === null) sometimes('broker: partition removed while its log was opened');
     localReplica.remove();
+    this.#recreated.delete(localReplica);
     this.#incoming.onUpdate(localReplica);
     if (reason === 'moved') sometimes('broker: partition moved away');
     if (reason === 'moved' && localReplica.role.kind === 'leader') sometimes('broker: partition moved away from its leader');
@@ -328,7 +340,8 @@ export class ReplicaManager implements PartitionHost {
   }
 
   async #open(localReplica: Partition): Promise<void> {
-    const key = { topicName: localReplica.topicName, topicId: localReplica.topicId, partition: localReplica.partition };
+    const { topicName, topicId, partition } = localReplica;
+    const key = { topicName, topicId, partition, mayHaveExisted: this.#recreated.has(localReplica) };
     try {
       const turn = this.#incoming.turnOf(localReplica);
       if (turn !== null) await turn;
@@ -352,6 +365,7 @@ export class ReplicaManager implements PartitionHost {
       this.#byLog.set(localReplica.log, localReplica);
       this.reportDamageOf(localReplica.log);
     }
+    if (this.#isMetadataCurrent) this.#recreated.check(localReplica);
     this.#options.directoryMayDiffer(localReplica);
     this.#reconcile(localReplica);
   }
@@ -376,7 +390,8 @@ export class ReplicaManager implements PartitionHost {
     const log = replica.storageFailure === null ? (replica.log ?? this.#awaitingElection.get(replica)?.log) : null;
     if (log === undefined) return null;
     const salvageEndOffset = this.#awaitingElection.get(replica)?.salvageEndOffset ?? 0;
-    return logPositionOf(replica, log, { salvageEndOffset, dueOffset: this.#dueOffsets.get(replica) ?? 0 });
+    const isRecreated = log?.upkeep.isRecreated === true;
+    return logPositionOf(replica, log, { salvageEndOffset, dueOffset: this.#dueOffsets.get(replica) ?? 0, isRecreated });
   }
 
   /**
@@ -427,8 +442,10 @@ export class ReplicaManager implements PartitionHost {
     this.#isMetadataCurrent = true;
     this.#dueOffsets.keepOnly(this.partitions());
     this.#wakeWaiting();
-    for (const localReplica of this.partitions())
+    for (const localReplica of this.partitions()) {
+      this.#recreated.check(localReplica);
       if (localReplica.log !== null && this.#hasCorruptEpoch(localReplica, localReplica.log)) this.#reconcile(localReplica);
+    }
     for (const log of [...logManager.logs()]) {
       const { topicName, partition } = partitionOfName(log.name);
       const localReplica = this.get(topicName, partition);
@@ -489,18 +506,25 @@ export class ReplicaManager implements PartitionHost {
   #checkCorruptEpoch(localReplica: Partition, log: PartitionLog, { leaderEpoch }: PartitionState): boolean {
     if (!this.#hasCorruptEpoch(localReplica, log)) return false;
     this.#leaveRole(localReplica, ErrorCode.NOT_LEADER_OR_FOLLOWER);
-    this.onCorrupt(localReplica, startOfDamagedEpoch(log, leaderEpoch));
+    const offset = startOfDamagedEpoch(log, leaderEpoch);
+    if (localReplica.markCorrupt(offset)) {
+      this.corruptBatches++;
+      this.#options.events.onEpochAhead(localReplica, offset, log.latestEpoch() ?? -1);
+    }
+    this.#options.directoryMayDiffer(localReplica);
     return true;
   }
 
   #hasCorruptEpoch(localReplica: Partition, log: PartitionLog): boolean {
     if (!this.#isMetadataCurrent || localReplica.desired.isLost) return false;
     // Only this process can have written in an epoch that it was given after it registered.
-    const isFirstTerm =
-      localReplica.desired.state.leader === this.#options.nodeId &&
-      localReplica.leaderEpoch > 0 &&
-      !this.#formerLeaders.has(localReplica);
-    return (log.latestEpoch() ?? -1) > localReplica.leaderEpoch - (isFirstTerm ? 1 : 0);
+    return (log.latestEpoch() ?? -1) > localReplica.leaderEpoch - (this.#isFirstTerm(localReplica) ? 1 : 0);
+  }
+
+  #isFirstTerm(localReplica: Partition): boolean {
+    return (
+      localReplica.leaderId === this.#options.nodeId && localReplica.leaderEpoch > 0 && !this.#formerLeaders.has(localReplica)
+    );
   }
 
   #lead(localReplica: Partition, log: PartitionLog, state: PartitionState): void {
@@ -513,6 +537,8 @@ export class ReplicaManager implements PartitionHost {
       sometimes('broker: elected in an epoch that its log has reached');
       // The log already has records from this epoch or a later one, so leading in it again could write different ones (A9).
       this.#leaveRole(localReplica, ErrorCode.NOT_LEADER_OR_FOLLOWER);
+      // `#checkCorruptEpoch` handles a first term as soon as the metadata is current.
+      if (!this.#isMetadataCurrent && this.#isFirstTerm(localReplica)) return;
       const text = `elected leader in epoch ${state.leaderEpoch}, but its log has already reached epoch ${log.latestEpoch()}`;
       this.#options.events.onFailure(localReplica, new Error(text));
       return;
@@ -524,6 +550,10 @@ export class ReplicaManager implements PartitionHost {
     if (localReplica.damagedFrom === null) log.confirmStart();
     this.#options.unfollow(localReplica);
     this.#formerLeaders.add(localReplica);
+    if (!localReplica.hasReplicated && log.logEndOffset > 0 && state.replicas.length > 2) {
+      const onAdopted = (formerStartOffset: Offset): void => this.#options.events.onStartAdopted(localReplica, formerStartOffset);
+      localReplica.startCheck ??= new LogStartCheck(localReplica, log.logEndOffset, onAdopted);
+    }
     const leader = new PartitionLeader({
       nodeId: this.#options.nodeId,
       state,

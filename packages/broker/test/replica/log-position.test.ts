@@ -11,7 +11,8 @@ test('A30: a log with unsynced records is not reported until it has been synced'
   const logs = await openTestLogs({ fs: new MemoryFs(), clock: new ManualClock(0, 0) });
   const key = { topicName: 'events', topicId: uuidOf(new Uint8Array(16).fill(1)), partition: 0 };
   const log = await logs.getOrCreate(key, { ...defaultLogConfig, flushMode: 'durable' });
-  const position = () => logPositionOf({ ...key, leaderEpoch: 1 }, log, { salvageEndOffset: 0, dueOffset: 0 });
+  const position = () =>
+    logPositionOf({ ...key, leaderEpoch: 1 }, log, { salvageEndOffset: 0, dueOffset: 0, isRecreated: false });
   log.appendAsFollower(encodeBatch({ records: [{ key: null, value: Buffer.from('a'), timestamp: 0 }], leaderEpoch: 0 }));
   assert.equal(position(), null);
   await log.flush();

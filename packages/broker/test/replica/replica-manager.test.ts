@@ -31,7 +31,7 @@ interface Broker {
   readonly replicas: ReplicaManager;
   readonly quarantined: string[];
   readonly failures: unknown[];
-  /** The offsets at which logs were found to be corrupt. */
+  /** The offsets from which logs were found to have unassigned epochs. */
   readonly damage: number[];
   /** The offsets from which batch epochs were rewritten to the leader's epoch. */
   readonly mended: number[];
@@ -70,12 +70,15 @@ async function start({ fs, clock }: Disk, servedEpoch: number | null = null): Pr
     directoryMayDiffer: () => undefined,
     events: {
       onWrongStart: () => undefined,
+      onStartAdopted: () => undefined,
+      onLogMissing: () => undefined,
+      onEpochAhead: (_, offset) => void damage.push(offset),
       onAwaitingElection: () => undefined,
       onBecameLeader: () => undefined,
       onBecameFollower: () => undefined,
       onTruncated: () => undefined,
       onFailure: (_, error) => void failures.push(error),
-      onCorrupt: (_, offset) => void damage.push(offset),
+      onCorrupt: () => assert.fail('no batch is corrupt'),
       onLastCopy: ({ damagedFrom }) => void unmended.push(damagedFrom),
       onEpochsRepaired: (_, offset) => void mended.push(offset),
       onGapBlocked: () => undefined,
@@ -244,7 +247,6 @@ test('B3: if no other replica can lead, corrupt epochs are rewritten to the new 
   const log = replicaUnderTest?.log;
   assert.ok(replicaUnderTest && log);
   assert.deepEqual([replicaUnderTest.role.kind, damage], ['none', [2]]);
-  failures.length = 0;
   // The controller cannot elect another replica, because the only candidate is offline.
   replicas.onLastCopy(replicaUnderTest, true);
   replicas.onLastCopy(replicaUnderTest, false);

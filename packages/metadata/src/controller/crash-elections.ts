@@ -10,6 +10,9 @@
  * is a candidate that may have lost records: any replica that is down could hold the only copy of them, so the election waits for
  * all replicas. Unclean elections limit both waits to one session timeout. A running replica outside the ELR is also given only
  * that long if the candidate is eligible.
+ *
+ * A member of the ELR whose log was missing at startup proves nothing. Another member takes its place as the candidate, and
+ * without one the election waits for all replicas.
  */
 import { sometimes, type NodeId } from '@jackdaw/base';
 import { brokerRecoveryFlags, type BrokerHeartbeatRequest } from '@jackdaw/protocol';
@@ -118,15 +121,19 @@ export class CrashElections {
 
   /** Returns the replica to elect, or `noLeader` if the election has to wait. */
   chooseLeader(election: CrashElection): NodeId {
-    const { candidate, isEligible, registration, mayLead, nowMs } = election;
+    const { candidate, registration, mayLead, nowMs } = election;
     if (this.#has(candidate, 'reportsLogs') === false) return candidate;
     const hasJustRestarted = this.#has(candidate, 'justRestarted') ?? true;
-    if (isEligible && !hasJustRestarted && !this.#isComparing(election)) return candidate;
-    const needsAllReplicas = !isEligible && election.wait === 'unlimited' && (this.#has(candidate, 'mayLackRecords') ?? true);
+    const isTrusted = election.isEligible && !hasJustRestarted && this.#has(candidate, 'hasRecreatedLogs') !== true;
+    if (isTrusted && !this.#isComparing(election)) return candidate;
+    const mayLackRecords = !election.isEligible && (this.#has(candidate, 'mayLackRecords') ?? true);
     const pending = this.#pendingFor(election);
-    const canWait = needsAllReplicas || (election.wait !== 'never' && nowMs < pending.deadlineMs);
+    const isBeforeDeadline = election.wait !== 'never' && nowMs < pending.deadlineMs;
     const position = this.#positionOf(pending, candidate);
-    if (position === null) return canWait || this.#awaitsSlowReplicas(election, [candidate]) ? noLeader : candidate;
+    if (position === null) {
+      const canWait = isBeforeDeadline || (mayLackRecords && election.wait === 'unlimited');
+      return canWait || this.#awaitsSlowReplicas(election, [candidate]) ? noLeader : candidate;
+    }
 
     const reported: ReplicaLog[] = [];
     const missing: NodeId[] = [];
@@ -134,9 +141,14 @@ export class CrashElections {
       if (brokerId === candidate || !this.#canReport(brokerId, mayLead)) continue;
       const other = mayLead(brokerId) ? this.#positionOf(pending, brokerId) : null;
       if (other === null) missing.push(brokerId);
-      else reported.push({ brokerId, position: other, isEligible: registration.elr.includes(brokerId) });
+      else reported.push({ brokerId, position: other, isEligible: registration.elr.includes(brokerId) && !other.isRecreated });
     }
-    if (missing.length > 0 && canWait) {
+    const wasMissing = election.isEligible && position.isRecreated;
+    const substitute = wasMissing ? reported.find((other) => other.isEligible) : undefined;
+    const first = substitute ?? { brokerId: candidate, position, isEligible: election.isEligible && !wasMissing };
+    const { isEligible } = first;
+    const needsAllReplicas = !isEligible && election.wait === 'unlimited' && (mayLackRecords || wasMissing);
+    if (missing.length > 0 && (needsAllReplicas || isBeforeDeadline)) {
       const isRunning = (id: NodeId): boolean => this.#isRunning(id);
       if (needsAllReplicas)
         this.#reportBlocked(
@@ -150,7 +162,7 @@ export class CrashElections {
     }
     const witnesses = isEligible ? missing.filter((id) => registration.elr.includes(id)) : missing;
     if (this.#awaitsSlowReplicas(election, witnesses)) return noLeader;
-    const best = mostCompleteLog({ brokerId: candidate, position, isEligible }, reported);
+    const best = mostCompleteLog(first, reported);
     if (best.brokerId !== candidate) sometimes('controller: replica with a longer log elected after a crash');
     return best.brokerId;
   }

@@ -7,7 +7,7 @@ import { mostCompleteLog, type LogPosition, type ReplicaLog } from '../../src/co
 function replica(brokerId: number, ends: Record<number, number>, more: Partial<LogPosition & ReplicaLog> = {}): ReplicaLog {
   const epochs = Object.entries(ends).map(([epoch, endOffset]) => ({ epoch: Number(epoch), endOffset }));
   const offsets = { startOffset: 0, endOffset: epochs.at(-1)?.endOffset ?? 0, salvageEndOffset: 0, dueOffset: 0 };
-  const position = { topicId: '', partition: 0, leaderEpoch: 9, ...offsets, epochs, ...more };
+  const position = { topicId: '', partition: 0, leaderEpoch: 9, isRecreated: false, ...offsets, epochs, ...more };
   return { brokerId, position, isEligible: more.isEligible ?? false };
 }
 

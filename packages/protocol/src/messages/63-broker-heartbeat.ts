@@ -33,6 +33,8 @@ export const brokerRecoveryFlags = {
   justRestarted: 2,
   /** The broker started with a corrupt, missing or empty log or directory. */
   mayLackRecords: 4,
+  /** The log of a replica that may be in an ELR was missing at startup. Its position has `isRecreated` set. */
+  hasRecreatedLogs: 8,
 } as const;
 
 export const brokerHeartbeatRequest = message(
@@ -69,6 +71,8 @@ export const brokerHeartbeatRequest = message(
         /** If the log was cut at damage: the end of the committed records that the broker could salvage. */
         salvageEndOffset: int64,
         dueOffset: int64,
+        /** The log was missing at startup, so it may lack records that this replica acknowledged. */
+        isRecreated: boolean,
         /** The log's last leader epochs, oldest first. */
         epochs: array({ epoch: int32, endOffset: int64 }),
       }),

@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Consumer, createTopics, electLeaders, Producer } from '@jackdaw/client';
+import { Consumer, createTopics, deleteRecords, electLeaders, Producer } from '@jackdaw/client';
 import { writeFully, type MemoryFs } from '@jackdaw/log';
 import { batchesIn } from '../../src/faults/damage-faults.ts';
 import { inOwnTurn, SweepCluster } from '../../src/sweep/sweep-cluster.ts';
@@ -13,9 +13,9 @@ const target = { topic: 'events', partition: 0 };
 const segment = `/data/events-0/${'0'.repeat(20)}.log`;
 const values = (count: number, from = 0) => Array.from({ length: count }, (_, i) => `${from + i} `.padEnd(600, 'x'));
 
-function rewrite(disk: MemoryFs, change: (bytes: Uint8Array) => Uint8Array): void {
-  const bytes = change(Uint8Array.from(disk.contentOf(segment) ?? []));
-  const file = disk.open(segment, 'write');
+function rewrite(disk: MemoryFs, change: (bytes: Uint8Array) => Uint8Array, path = segment): void {
+  const bytes = change(Uint8Array.from(disk.contentOf(path) ?? []));
+  const file = disk.open(path, 'write');
   disk.truncate(file, 0);
   writeFully(disk, file, [bytes], 0);
   disk.dataSyncNow(file);
@@ -105,6 +105,63 @@ for (const [name, damage] of Object.entries(damages)) {
     }
   });
 }
+
+/** Broker 3 misses ten records. Brokers 1 and 2 then crash, and broker 1 loses files and the checkpoints that list them. */
+function loseLogWithoutTrace(sweep: SweepCluster, lose: (disk: MemoryFs) => void): void {
+  sweep.cluster.node(3).kill('killed', 'processOnly');
+  sweep.until('the ISR shrinks', () => partitionOf(sweep)?.isr.length === 2);
+  produce(sweep, values(10, 10));
+  crashAll(sweep);
+  const { disk } = sweep.victim;
+  lose(disk);
+  for (const { path } of disk.files()) if (/-offset-checkpoint$|journal/.test(path)) disk.unlink(path);
+  startInOrder(sweep, [4, 1, 3]);
+  sweep.run(60_000);
+  assert.equal(partitionOf(sweep)?.leader, -1);
+}
+
+for (const [name, lose] of Object.entries({ directory: removePartition, segment: (disk: MemoryFs) => disk.unlink(segment) })) {
+  test(`A30: an eligible replica whose ${name} is missing waits for an intact one, also across its own restart`, () =>
+    withCluster(2, (sweep) => {
+      loseLogWithoutTrace(sweep, lose);
+      assert.ok(sweep.lines.some((line) => line.includes('the log of a replica that was in sync is missing')));
+      crashAll(sweep);
+      startInOrder(sweep, [4, 1, 3]);
+      sweep.run(60_000);
+      assert.equal(partitionOf(sweep)?.leader, -1);
+      startInOrder(sweep, [2]);
+      assert.deepEqual(readAll(sweep), values(20));
+      sweep.until('broker 1 has caught up and leads again', () => sweep.isLedByVictim);
+      assert.equal(sweep.victim.disk.stat('/data/events-0/.jackdaw-recreated'), null);
+    }));
+}
+
+test('A30: an intact eligible replica replaces one whose log is missing, without waiting for the third', () =>
+  withCluster(2, (sweep) => {
+    loseLogWithoutTrace(sweep, removePartition);
+    sweep.cluster.node(3).kill('killed', 'processOnly');
+    startInOrder(sweep, [2]);
+    assert.deepEqual(readAll(sweep), values(20));
+  }));
+
+test("B14: a leader with an old log start offset checkpoint adopts its followers' offset", () =>
+  withCluster(2, (sweep) => {
+    const checkpoint = '/data/log-start-offset-checkpoint';
+    const deleteBefore = (beforeOffset: number) =>
+      sweep.withClient('delete', (connection) => deleteRecords(connection, [{ ...target, beforeOffset }]));
+    deleteBefore(2);
+    const old = Uint8Array.from(sweep.victim.disk.contentOf(checkpoint) ?? assert.fail());
+    deleteBefore(7);
+    for (const id of [3, 2, 1]) {
+      sweep.cluster.node(id).stop();
+      sweep.until('a broker stops', () => !sweep.cluster.node(id).isRunning);
+    }
+    rewrite(sweep.victim.disk, () => old, checkpoint);
+    startInOrder(sweep, [1, 2, 3]);
+    sweep.until('broker 1 leads', () => sweep.isLedByVictim);
+    assert.deepEqual(readAll(sweep), values(3, 7));
+    assert.ok(sweep.lines.some((line) => line.includes('log-start-offset-checkpoint was behind')));
+  }));
 
 /** Sets up a cluster in which broker 1 is the last known leader, has a corrupt log, and is the only running broker. */
 function leaveCorruptBrokerAlone(sweep: SweepCluster): void {
