@@ -96,7 +96,9 @@ function escaped(character: string): string {
 /** Builds the filter for a condition such as `order.country=DE` or `items.0.id=7`. */
 function having(condition: string): RecordSearch {
   const at = condition.indexOf('=');
-  if (at <= 0) throw new RangeError(`where=${condition.slice(0, 60)}: expected a path and a value, such as order.country=DE`);
+  if (at <= 0 || '!<>'.includes(condition.charAt(at - 1))) {
+    throw new RangeError(`where=${condition.slice(0, 60)}: expected a path, = and a value, such as order.country=DE`);
+  }
   const path = condition.slice(0, at).trim().split('.');
   const needle = condition.slice(at + 1).trim();
   // Numbers and arrays have several JSON spellings, so only strings can be found by a byte scan, and only without escapes.

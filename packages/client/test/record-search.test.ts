@@ -35,7 +35,8 @@ test('a JSON path filter matches only at that path', () => {
     assert.equal(finds({ where }, order), true, where);
   for (const where of ['order.country=FR', 'order.toString=x']) assert.equal(finds({ where }, order), false, where);
   assert.equal(finds({ where: 'a=b', contains: 'x' }, record('{"a":"b"}')), false);
-  assert.throws(() => recordSearch({ contains: '', where: 'country' }), /order\.country=DE/);
+  for (const where of ['country', 'id!=7', 'id>=7'])
+    assert.throws(() => recordSearch({ contains: '', where }), /order\.country=DE/);
   assert.throws(() => recordSearch({ contains: 'x'.repeat(1_001), where: '' }), /1001 characters, but the limit is 1000/);
 });
 

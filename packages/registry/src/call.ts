@@ -1,6 +1,7 @@
 /**
  * The types for registry routes and their requests, and helpers for reading request parameters.
  */
+import { badRequest } from '@jackdaw/http';
 import { registryErrors, type Decision, type RegistryState, type Steps } from '@jackdaw/schemas';
 import type { Caller, RegistryHost, RegistryPermission } from './host.ts';
 import { nameIn, type Parameters } from './paths.ts';
@@ -62,7 +63,10 @@ export function subjectOf({ parameters, context }: Call): string {
 
 /** Reads a boolean query parameter. It ignores case, because some clients send `True`. */
 export function isTrue({ query }: Call, name: string): boolean {
-  return query.get(name)?.toLowerCase() === 'true';
+  const value = query.get(name)?.toLowerCase() ?? '';
+  // Confluent's registry reads these as false, which is not what the client means.
+  if (['1', 'yes', 'on'].includes(value)) throw badRequest(`${name} is ${value}; it must be true or false`);
+  return value === 'true';
 }
 
 /** Throws if the request sets one of these query parameters, which Confluent's registry has and this one lacks. */

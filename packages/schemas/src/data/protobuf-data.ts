@@ -7,11 +7,11 @@ import { errorMessageOf } from '@jackdaw/base';
 import type { Imports } from '../format.ts';
 import { InvalidSchemaError } from '../invalid-schema-error.ts';
 import { importedFiles } from '../protobuf/imported-files.ts';
-import { withPlainStrings } from '../protobuf/literals.ts';
 import { joined } from '../protobuf/names.ts';
 import { isMapEntry, type ProtoFile, type ProtoMessage } from '../protobuf/proto-file.ts';
 import { storedProtobufFormat } from '../protobuf/protobuf-format.ts';
 import { readText } from '../protobuf/read-text.ts';
+import { loadFiles } from '../protobuf/reflection.ts';
 import { ByteReader } from './byte-reader.ts';
 import { ByteWriter } from './byte-writer.ts';
 import type { DataForm } from './data-form.ts';
@@ -89,9 +89,10 @@ class Messages {
     this.#space = file.package ?? '';
     this.#file = file;
     try {
-      const texts = new Set([text, ...importedFiles(file.dependency, imports).map((one) => one.text)]);
-      for (const one of texts) protobuf.parse(withPlainStrings(one), this.#root, { keepCase: true });
-      this.#root.resolveAll();
+      const files = [{ text, file }, ...importedFiles(file.dependency, imports).filter((one) => one.text !== text)];
+      // protobufjs would silently drop it.
+      if (files.some((one) => /\b__proto__\s{0,9}[={]/.test(one.text))) throw new Error('the name __proto__ is not supported');
+      loadFiles(this.#root, files);
       const types = typesIn(this.#root);
       this.mostFields = types.reduce((most, { fieldsArray }) => Math.max(most, fieldsArray.length), 0);
       this.mostDefaultsLength = types.reduce((most, type) => Math.max(most, defaultsLengthOf(type)), 0);

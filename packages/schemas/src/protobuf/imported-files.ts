@@ -11,6 +11,8 @@ import { readText } from './read-text.ts';
 export interface ImportedFile {
   readonly text: string;
   readonly file: ProtoFile;
+  /** The names under which other files import it. */
+  readonly names?: readonly string[];
 }
 
 /**
@@ -34,7 +36,26 @@ export function importedFiles(names: readonly string[], imports: Imports): reado
     for (const further of file.file.dependency) pending.add(further);
   }
   // One file may be referenced under two names.
-  return [...new Map(Array.from(found.values(), (one) => [one.text, one])).values()];
+  const byText = new Map<string, ImportedFile>();
+  for (const [name, one] of found) byText.set(one.text, { ...one, names: [...(byText.get(one.text)?.names ?? []), name] });
+  return [...byText.values()];
+}
+
+/** Returns a function that gives the files whose types a file can use: itself, its imports, and their public imports. */
+export function visibilityIn(files: readonly ImportedFile[]): (file: ProtoFile) => ReadonlySet<ProtoFile> {
+  const byName = new Map(files.flatMap(({ file, names = [] }) => names.map((name) => [name, file] as const)));
+  const known = new Map<ProtoFile, ReadonlySet<ProtoFile>>();
+  return (file) => {
+    const cached = known.get(file);
+    if (cached !== undefined) return cached;
+    const visible = new Set([file, ...file.dependency.flatMap((name) => byName.get(name) ?? [])]);
+    // The set grows during this loop.
+    for (const { dependency, publicDependency } of visible) {
+      for (const one of publicDependency.flatMap((index) => byName.get(dependency[index] ?? '') ?? [])) visible.add(one);
+    }
+    known.set(file, visible);
+    return visible;
+  };
 }
 
 function readImport(name: string, text: string): ProtoFile {

@@ -94,9 +94,15 @@ export function exactInteger(value: bigint): number | bigint {
   return Number.isSafeInteger(Number(value)) ? Number(value) : value;
 }
 
+/** The other ways to write a boolean in a message-valued option. */
+const booleanSpellings = new Map<OptionValue, boolean>([
+  ...['TRUE', 'True', 't', 1].map((spelling) => [spelling, true] as const),
+  ...['FALSE', 'False', 'f', 0].map((spelling) => [spelling, false] as const),
+]);
+
 /** Converts a scalar to the one representation that its value has in a field of this type. */
 export function typedScalar(type: string, value: OptionValue): OptionValue {
-  if (type === 'bool' && (value === 'TRUE' || value === 'FALSE')) return value === 'TRUE';
+  if (type === 'bool') return booleanSpellings.get(value) ?? value;
   if (type !== 'float' && type !== 'double') return value === 0 ? 0 : value;
   const number = value === 'INF' ? Infinity : value === 'NAN' ? NaN : typeof value === 'bigint' ? Number(value) : value;
   return type === 'float' && typeof number === 'number' ? Number(floatJson(Math.fround(number))) : number;

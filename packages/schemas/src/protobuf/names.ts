@@ -12,7 +12,8 @@ export interface DeclaredMessage {
   readonly isImported: boolean;
 }
 
-export type Declared = DeclaredMessage | { readonly kind: 'enum' } | { readonly kind: 'extension' };
+type Declaration = DeclaredMessage | { readonly kind: 'enum' } | { readonly kind: 'extension' };
+export type Declared = Declaration & { readonly file: ProtoFile };
 
 /** Declarations by full name, without a leading dot. */
 export type Names = ReadonlyMap<string, Declared>;
@@ -26,7 +27,7 @@ const maxNameParts = 64;
 export function namesIn(file: ProtoFile, imported: readonly ProtoFile[]): Names {
   const names = new Map<string, Declared>();
   for (const one of [file, ...imported]) {
-    const scope = { names, package: one.package ?? '', isImported: one !== file };
+    const scope = { names, file: one, package: one.package ?? '', isImported: one !== file };
     expectShort(scope.package);
     addAll(scope, '', one);
   }
@@ -35,6 +36,7 @@ export function namesIn(file: ProtoFile, imported: readonly ProtoFile[]): Names 
 
 interface Scope {
   readonly names: Map<string, Declared>;
+  readonly file: ProtoFile;
   readonly package: string;
   readonly isImported: boolean;
 }
@@ -48,10 +50,10 @@ interface Declaring {
 
 function addAll(scope: Scope, within: string, declaring: Declaring): void {
   const local = (name: string): string => joined(within, name);
-  const add = (name: string, declared: Declared): void => {
+  const add = (name: string, declaration: Declaration): void => {
     const full = joined(scope.package, name);
     expectShort(full);
-    if (!scope.names.has(full)) scope.names.set(full, declared);
+    if (!scope.names.has(full)) scope.names.set(full, { ...declaration, file: scope.file });
   };
   for (const message of declaring.messageType ?? declaring.nestedType ?? []) {
     const localName = local(message.name);
@@ -69,13 +71,35 @@ function expectShort(name: string): void {
 }
 
 /** Resolves `name` in `scope` to a full name without a leading dot, or undefined if it is not declared. */
-export function findName(names: Names, scope: string, name: string): string | undefined {
-  if (name.startsWith('.')) return names.has(name.slice(1)) ? name.slice(1) : undefined;
+export function findName(
+  names: Names,
+  scope: string,
+  name: string,
+  accepts: (declared: Declared) => boolean = () => true,
+): string | undefined {
+  const has = (full: string): boolean => {
+    const declared = names.get(full);
+    return declared !== undefined && accepts(declared);
+  };
+  if (name.startsWith('.')) return has(name.slice(1)) ? name.slice(1) : undefined;
   for (let around = scope; ; around = around.slice(0, Math.max(0, around.lastIndexOf('.')))) {
     const full = joined(around, name);
-    if (names.has(full)) return full;
+    if (has(full)) return full;
     if (around === '') return undefined;
   }
+}
+
+/**
+ * Resolves a type name. Like protoc, it skips the types of files that are imported only indirectly. Unlike protoc, it falls
+ * back to them, as Confluent's registry does.
+ */
+export function findType(
+  names: Names,
+  scope: { readonly name: string; readonly visible: ReadonlySet<ProtoFile> },
+  name: string,
+): string | undefined {
+  const isVisibleType = ({ kind, file }: Declared): boolean => kind !== 'extension' && scope.visible.has(file);
+  return findName(names, scope.name, name, isVisibleType) ?? findName(names, scope.name, name);
 }
 
 export function joined(scope: string, name: string): string {

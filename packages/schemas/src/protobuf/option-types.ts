@@ -3,9 +3,11 @@
  * such as `(confluent.field_meta)`. The types are needed to encode and decode the file as a FileDescriptorProto.
  */
 import protobuf from 'protobufjs';
+import type { ImportedFile } from './imported-files.ts';
 import { knownFiles } from './known-files.ts';
 import { bytesOfText, exactInteger, textOfBytes, typedScalar } from './literals.ts';
 import type { Options, OptionValue, ProtoFile } from './proto-file.ts';
+import { loadFiles } from './reflection.ts';
 
 export type OptionsOf = `${'File' | 'Message' | 'Field' | 'Oneof' | 'Enum' | 'EnumValue' | 'Service' | 'Method'}Options`;
 
@@ -14,11 +16,10 @@ const descriptorFile = knownFiles.get('google/protobuf/descriptor.proto') ?? '';
 export class OptionTypes {
   readonly #root = new protobuf.Root();
 
-  /** `texts` are the .proto files that may declare custom options. */
-  constructor(texts: readonly string[]) {
+  /** `files` may declare custom options. */
+  constructor(files: readonly ImportedFile[]) {
     protobuf.parse(descriptorFile, this.#root);
-    for (const text of texts) if (text !== descriptorFile) protobuf.parse(text, this.#root, { keepCase: true });
-    this.#root.resolveAll();
+    loadFiles(this.#root, files, ({ text }) => text === descriptorFile);
   }
 
   encode(file: ProtoFile): Uint8Array {
@@ -93,16 +94,20 @@ export function fieldOf(type: protobuf.Type, name: string): protobuf.Field | und
 function typedValue(field: protobuf.Field, value: OptionValue): OptionValue {
   const list = Array.isArray(value) ? (value as readonly OptionValue[]) : [value];
   if (field instanceof protobuf.MapField) {
-    return Object.fromEntries(
-      list.map((entry) => [String(inner(entry, 'key') as string), typedScalar(field.type, inner(entry, 'value') ?? '')]),
-    );
+    const entries = list.map((entry): [string, OptionValue] => {
+      const key = inner(entry, 'key') ?? scalarZero(field.keyType);
+      return [String(typedScalar(field.keyType, key) as string), typedElement(field, inner(entry, 'value') ?? zeroOf(field))];
+    });
+    return Object.fromEntries(entries);
   }
   if (field.repeated) return list.map((element) => typedElement(field, element));
   return typedElement(field, value);
 }
 
-function typedElement(field: protobuf.Field, value: OptionValue): OptionValue {
-  const { resolvedType } = field.resolve();
+function typedElement(field: protobuf.FieldBase, value: OptionValue): OptionValue {
+  field.resolve();
+  const { resolvedType } = field;
+  if (resolvedType instanceof protobuf.Enum && typeof value === 'number') return resolvedType.valuesById[value] ?? value;
   if (!(resolvedType instanceof protobuf.Type) || typeof value !== 'object') return typedScalar(field.type, value);
   const entries = Object.entries(value as Options).map(([name, element]): [string, OptionValue] => {
     const key = [name, protobuf.util.camelCase(name), name.replace(/^\[(.*)\]$/, '.$1')].find((one) =>
@@ -111,7 +116,22 @@ function typedElement(field: protobuf.Field, value: OptionValue): OptionValue {
     const found = key === undefined ? undefined : fieldOf(resolvedType, key);
     return key === undefined || found === undefined ? [name, element] : [key, typedValue(found, element)];
   });
-  return Object.fromEntries(entries);
+  return Object.fromEntries(entries.filter(([key, one]) => !isImplicitZero(fieldOf(resolvedType, key), one)));
+}
+
+/** A field without presence, as in proto3, is not serialized with its zero value, so a compiled descriptor lacks it. */
+function isImplicitZero(field: protobuf.Field | undefined, value: OptionValue): boolean {
+  return field !== undefined && !field.hasPresence && !field.repeated && !field.map && Object.is(value, zeroOf(field));
+}
+
+function zeroOf({ type, resolvedType }: protobuf.FieldBase): OptionValue {
+  if (resolvedType instanceof protobuf.Enum) return Object.keys(resolvedType.values)[0] ?? 0;
+  return resolvedType === null ? scalarZero(type) : {};
+}
+
+function scalarZero(type: string): OptionValue {
+  if (type === 'string' || type === 'bytes') return '';
+  return type === 'bool' ? false : 0;
 }
 
 function inner(value: OptionValue, name: string): OptionValue | undefined {

@@ -54,7 +54,9 @@ function printValue(field: protobuf.Field | undefined, value: OptionValue): stri
   const isMap = field instanceof protobuf.MapField;
   if (!isMap && !Array.isArray(value)) return printElement(field, value);
   const list = isMap
-    ? Object.entries(value as Options).map(([key, inner]) => printMapEntry(field, key, inner))
+    ? Object.entries(value as Options)
+        .sort(([a], [b]) => (a < b ? -1 : 1))
+        .map(([key, inner]) => printMapEntry(field, key, inner))
     : (value as readonly OptionValue[]).map((one) => printElement(field, one));
   return list.length === 1 ? (list[0] ?? '') : `[\n${indented(list.join(',\n'))}\n]`;
 }

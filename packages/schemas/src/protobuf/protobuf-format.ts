@@ -10,7 +10,7 @@ import { compareFiles } from './compare-files.ts';
 import type { NamedFile } from './comparison.ts';
 import { describeDifference, isAllowed } from './differences.ts';
 import { identityForm } from './identity-form.ts';
-import { importedFiles, type ImportedFile } from './imported-files.ts';
+import { importedFiles, visibilityIn, type ImportedFile } from './imported-files.ts';
 import { namesIn } from './names.ts';
 import { OptionTypes } from './option-types.ts';
 import { printFile } from './print-file.ts';
@@ -117,7 +117,8 @@ function textOf(descriptor: Uint8Array, imports: Imports): string {
   const imported = importedFiles(plain.dependency, imports);
   const text = printFile(nameAll(plain, imported, {}).file, builtInOptions());
   const optionTypes = optionTypesOf({ file: readText(text), text }, imported, {});
-  return printFile(nameAll(decode(optionTypes, descriptor), imported, { optionTypes }).file, optionTypes);
+  // Decoded options are already typed.
+  return printFile(nameAll(decode(optionTypes, descriptor), imported, {}).file, optionTypes);
 }
 
 function decode(types: OptionTypes, bytes: Uint8Array): ProtoFile {
@@ -131,12 +132,13 @@ function decode(types: OptionTypes, bytes: Uint8Array): ProtoFile {
 function nameAll(file: ProtoFile, imported: readonly ImportedFile[], resolving: Resolving): NamedFile {
   const others = imported.map((one) => one.file);
   const names = namesIn(file, others);
-  const resolved = resolveFile(file, names, resolving);
+  const visibleFrom = visibilityIn(imported);
+  const resolved = resolveFile(file, { names, visible: visibleFrom(file) }, resolving);
   return {
     file: resolved,
     names: namesIn(
       resolved,
-      others.map((one) => resolveFile(one, names, { isStored: resolving.isStored })),
+      others.map((one) => resolveFile(one, { names, visible: visibleFrom(one) }, { isStored: resolving.isStored })),
     ),
   };
 }
@@ -146,7 +148,7 @@ function optionTypesOf(own: ImportedFile, imported: readonly ImportedFile[], { i
   const all = [own, ...imported];
   if (!all.some(({ file }) => file.extension.length > 0 || file.messageType.some(hasExtensions))) return builtInOptions();
   try {
-    return new OptionTypes(all.map(({ text }) => text));
+    return new OptionTypes(all);
   } catch (error) {
     if (isStored === true) return builtInOptions();
     throw new InvalidSchemaError(`the schema is not valid: ${errorMessageOf(error)}`);

@@ -3,7 +3,7 @@
  * the file nor in its imports makes the schema invalid.
  */
 import { InvalidSchemaError } from '../invalid-schema-error.ts';
-import { findName, joined, type Names } from './names.ts';
+import { findName, findType, joined, type Names } from './names.ts';
 import type { OptionTypes, OptionsOf } from './option-types.ts';
 import type { Options, ProtoEnum, ProtoField, ProtoFile, ProtoMessage, ProtoMethod } from './proto-file.ts';
 
@@ -16,6 +16,8 @@ export interface Resolving {
 
 interface Scope extends Resolving {
   readonly names: Names;
+  /** The files whose types this file can use. */
+  readonly visible: ReadonlySet<ProtoFile>;
   readonly isProto2: boolean;
   /** The full name of the current scope. */
   readonly name: string;
@@ -26,9 +28,9 @@ interface Scope extends Resolving {
 /** The limit on the total length of resolved names, all of which end up in one string when the file is printed or serialized. */
 const maxResolvedLength = 4 * 1024 * 1024;
 
-export function resolveFile(file: ProtoFile, names: Names, resolving: Resolving): ProtoFile {
+export function resolveFile(file: ProtoFile, declared: Pick<Scope, 'names' | 'visible'>, resolving: Resolving): ProtoFile {
   const isProto2 = (file.syntax ?? 'proto2') === 'proto2';
-  const scope = { ...resolving, names, isProto2, name: file.package ?? '', resolved: { length: 0 } };
+  const scope = { ...resolving, ...declared, isProto2, name: file.package ?? '', resolved: { length: 0 } };
   return {
     ...file,
     messageType: file.messageType.map((one) => resolveMessage(one, scope)),
@@ -90,7 +92,7 @@ function resolveEnum(one: ProtoEnum, scope: Scope): ProtoEnum {
 }
 
 function typeNamed(name: string, user: string, scope: Scope): string {
-  const found = findName(scope.names, scope.name, name);
+  const found = findType(scope.names, scope, name);
   scope.resolved.length += found?.length ?? 0;
   if (scope.resolved.length > maxResolvedLength) {
     throw new InvalidSchemaError(

@@ -58,7 +58,7 @@ const incompatible: Readonly<Record<string, Example>> = {
 function kindsIn(example: Example): readonly string[] {
   const [older, newer] = example.map((text) => {
     const file = readText(text);
-    const resolved = resolveFile(file, namesIn(file, []), {});
+    const resolved = resolveFile(file, { names: namesIn(file, []), visible: new Set([file]) }, {});
     return { file: resolved, names: namesIn(resolved, []) };
   });
   assert.ok(older !== undefined && newer !== undefined);

@@ -5,11 +5,12 @@ import { InvalidSchemaError, protobufFormat, storedProtobufFormat, type Protobuf
 import { knownFiles } from '../../src/protobuf/known-files.ts';
 import { OptionTypes } from '../../src/protobuf/option-types.ts';
 import type { ProtoFile } from '../../src/protobuf/proto-file.ts';
+import { readText } from '../../src/protobuf/read-text.ts';
 
 const parse = (text: string, imports: Readonly<Record<string, string>> = {}): ProtobufSchema =>
   protobufFormat.parse(text, new Map(Object.entries(imports)));
 const descriptorOf = (schema: ProtobufSchema, texts: readonly string[] = []): ProtoFile =>
-  new OptionTypes(texts).decode(Buffer.from(schema.serialized(), 'base64'));
+  new OptionTypes(texts.map((text) => ({ text, file: readText(text) }))).decode(Buffer.from(schema.serialized(), 'base64'));
 
 const order = `syntax = "proto3";
 package shop;
