@@ -245,6 +245,51 @@ test('verify warns about a group that still has members at the source', async (c
   await expect('verify old', 0, /^warning: group billing still has members at the source/m);
 });
 
+test('a copy that was compacted is not complete once the source turns compaction off', async (context) => {
+  const { source, from, to, expect, findings, untilComplete } = await migration(context);
+  await source.createTopic('state', { partitions: 1, configs: { 'cleanup.policy': 'compact' } });
+  await source.produce('state', [{ key: 'a', value: 'one' }]);
+  await mirror(to, { 'bootstrap.servers': source.bootstrapServers });
+  await untilComplete();
+  await setConfigs(from, 'topic', 'state', { 'cleanup.policy': 'delete' });
+  await until('the problem', async () => (await findings()).some(({ code }) => code === 'copy-stopped'));
+  const problem = /the source has turned compaction off/;
+  await expect('verify old', 1, problem);
+  await expect('promote old --timeout 2s', 1, problem, /nothing was promoted/);
+  await expect('recopy old state --yes', 0);
+  await untilComplete();
+});
+
+test('verify reports scheduled records, unenforced ACLs and a quota that only this cluster has', async (context) => {
+  const { source, from, to, expect } = await migration(context, openAuthorizer);
+  await source.createTopic('orders', { partitions: 1 });
+  await source.createTopic('later', { partitions: 1, configs: { 'jackdaw.schedule.enable': 'true' } });
+  await source.produce('later', [
+    {
+      value: 'pending',
+      headers: [
+        { key: 'deliver-to', value: 'orders' },
+        { key: 'deliver-after', value: '1h' },
+      ],
+    },
+  ]);
+  await createAcls(from, [allow('alice', 'READ', 'TOPIC:orders')]);
+  await alterQuotas(to, { user: 'bob' }, { producer_byte_rate: 1_000 });
+  const copied = { 'acl.sync.enable': 'true', 'quota.sync.enable': 'true', prefix: 'east.' };
+  await mirror(to, { 'bootstrap.servers': source.bootstrapServers, ...copied });
+  await untilCaughtUp(to, 2);
+  const misdirected =
+    /^difference: topic east\.later may have pending records, which would go to their targets' unprefixed names/m;
+  await expect(
+    'verify old',
+    1,
+    misdirected,
+    /^unknown: cannot read the ACLs in this cluster: it has no authorizer/m,
+    /^warning: 1 quota\(s\) exist here and not at the source: producer_byte_rate of user bob/m,
+  );
+  await expect('promote old', 1, misdirected, /nothing was promoted/);
+});
+
 test('verify --deep accepts a compressed topic that only the source has compacted', async (context) => {
   const { source, from, to, expect, untilComplete } = await migration(
     context,

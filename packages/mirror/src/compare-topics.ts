@@ -37,6 +37,7 @@ export function compareTopic(
   if (source.errorCode !== ErrorCode.NONE) return withResource([unreadable(source)]);
   if (source.isRecreated) return withResource([recreated(source, copy, status)]);
   const findings = withResource(isPromoted(copy) ? comparePromoted(source, copy) : compareMirrored(source, copy, status));
+  pushAll(findings, withResource(checkSchedules(source, copy)));
   if ('error' in local) return [...findings, localUnreadable(resource, `topic ${resource}`, local)];
   return [...findings, ...withResource([...compareStarts(source, copy, local, status), ...compareConfigs(source, copy, local)])];
 }
@@ -177,6 +178,27 @@ function comparePromoted(source: SourceTopic, copy: PromotedTopic): TopicFinding
     add('warning', 'partitions', message, 'add partitions here if your producers expect them');
   }
   return findings;
+}
+
+/** The records of a schedule or retry topic are copied like any others, and both clusters deliver those that are pending. */
+function checkSchedules({ name, localName, configs, partitions }: SourceTopic, copy: Copy): TopicFinding[] {
+  const valueOf = (key: string): string =>
+    configs
+      .find((one) => one.name === key)
+      ?.value.trim()
+      .toLowerCase() ?? '';
+  const delivers = valueOf('jackdaw.schedule.enable') === 'true' || valueOf('jackdaw.retry.to') !== '';
+  if (!delivers || isPromoted(copy) || partitions.every(({ startOffset, endOffset }) => startOffset >= endOffset)) return [];
+  const common = { code: 'scheduled-records', resolvedBy: 'operator' } as const;
+  if (name === localName) {
+    const message = `topic ${name} may have pending records, which both clusters deliver after the promotion`;
+    return [
+      { ...common, severity: 'warning', message, remedy: 'ignore what the source delivers then, or delete the topic there' },
+    ];
+  }
+  const message = `topic ${localName} may have pending records, which would go to their targets' unprefixed names`;
+  const remedy = 'mirror it and its targets without a prefix, or exclude it and let the source deliver its records first';
+  return [{ ...common, severity: 'difference', message, remedy }];
 }
 
 /** This cluster is read first, so a copy is ahead only if the source has lost records. */

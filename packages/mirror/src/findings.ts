@@ -23,6 +23,7 @@ export type FindingCode =
   | 'source-grew'
   | 'transaction'
   | 'config'
+  | 'scheduled-records'
   | 'group-missing'
   | 'group-behind'
   | 'group-ahead'

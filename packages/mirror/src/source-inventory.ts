@@ -34,6 +34,16 @@ export async function describeSourcePage(context: InventoryContext, section: Mir
   }
 }
 
+/** Like `aclEntries`, but rejects if there is no authorizer, which would enforce none of the copied ACLs. */
+export async function enforcedAclEntries(cluster: Cluster): Promise<AclEntry[]> {
+  try {
+    return await aclsToCopy(cluster, '');
+  } catch (error) {
+    if (!(error instanceof KafkaError && error.code === ErrorCode.SECURITY_DISABLED)) throw error;
+    throw new Error('it has no authorizer, so they are not enforced; set authorizer.class.name', { cause: error });
+  }
+}
+
 /** A cluster without an authorizer has no ACLs. */
 export async function aclEntries(cluster: Cluster, prefix = ''): Promise<AclEntry[]> {
   try {

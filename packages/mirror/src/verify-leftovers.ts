@@ -1,14 +1,14 @@
 /**
  * Warns about what a mirror may have copied or promoted earlier, but can no longer account for. It does not copy the deletion of
- * a group's offsets or of an ACL, and it forgets a promoted topic that is deleted here. Each can also be intended.
+ * a group's offsets, an ACL or a quota, and it forgets a promoted topic that is deleted here. Each can also be intended.
  */
-import { aclText, describeConfigs, listGroups, partitionKey, type Acl, type Cluster } from '@jackdaw/client';
+import { aclText, describeConfigs, listGroups, partitionKey, quotaEntityText, type Acl, type Cluster } from '@jackdaw/client';
 import { ErrorCode } from '@jackdaw/protocol';
 import { definitionOf, type MirrorDefinition } from './definition.ts';
 import { abridged, type Finding, type LocalInventory, type SourceInventory } from './findings.ts';
 import { isSelected } from './names.ts';
 import { groupOffsets } from './source-groups.ts';
-import { aclEntries, aclKey } from './source-inventory.ts';
+import { aclEntries, aclKey, quotaEntries, quotaKey } from './source-inventory.ts';
 
 const warning = { severity: 'warning', code: 'only-here', resolvedBy: 'operator' } as const;
 
@@ -23,6 +23,7 @@ export async function findLeftovers(cluster: Cluster, source: SourceInventory, l
     ...(isWholeMirror ? excludedTopics(definition, local) : []),
     ...(await localOffsets(cluster, definition, source, local)),
     ...(await localAcls(cluster, definition, source)),
+    ...(await localQuotas(cluster, definition, source)),
   ];
 }
 
@@ -73,4 +74,19 @@ async function localAcls(
   return [
     { ...warning, resource: '', message, remedy: 'a mirror never deletes ACLs; delete those that were revoked at the source' },
   ];
+}
+
+async function localQuotas(
+  cluster: Cluster,
+  { copiesQuotas }: MirrorDefinition,
+  { quotas: listing }: SourceInventory,
+): Promise<Finding[]> {
+  if (!copiesQuotas || listing?.sourceError !== null) return [];
+  const atSource = new Set(listing.quotas.map(quotaKey));
+  const extra = (await quotaEntries(cluster).catch(() => []))
+    .filter((quota) => !atSource.has(quotaKey(quota)))
+    .map(({ entity, key }) => `${key} of ${quotaEntityText(Object.fromEntries(entity.map(({ type, name }) => [type, name])))}`);
+  if (extra.length === 0) return [];
+  const message = `${extra.length} quota(s) exist here and not at the source: ${abridged(extra)}`;
+  return [{ ...warning, resource: '', message, remedy: 'a mirror never deletes quotas; delete those that no longer apply' }];
 }

@@ -13,7 +13,7 @@ import { ErrorCode } from '@jackdaw/protocol';
 import { compareInventories, copiesByName } from './compare-inventories.ts';
 import { isComplete, type Finding, type LocalInventory, type SourceInventory } from './findings.ts';
 import { readLocalGroups, readLocalTopics, unreadable } from './local-inventory.ts';
-import { aclEntries, quotaEntries } from './source-inventory.ts';
+import { enforcedAclEntries, quotaEntries } from './source-inventory.ts';
 import { findLeftovers } from './verify-leftovers.ts';
 import { verifyRecords } from './verify-records.ts';
 
@@ -53,7 +53,7 @@ export async function verifyMirror(cluster: Cluster, mirror: string, options: Ve
     status,
     topics,
     groups: await readLocalGroups(cluster, groups),
-    acls: acls.length === 0 ? [] : await aclEntries(cluster).catch(unreadable),
+    acls: acls.length === 0 ? [] : await enforcedAclEntries(cluster).catch(unreadable),
     quotas: quotas.length === 0 ? [] : await quotaEntries(cluster).catch(unreadable),
   };
   const sourceTopics = source.topics.topics;

@@ -84,6 +84,16 @@ export class MirrorPartition implements CopiedPartition {
     return this.#options.config().isCompacting;
   }
 
+  /** Says why the copy may lack records, if it was compacted under a policy that the source has dropped. */
+  get compactionProblem(): string | null {
+    const { mirrored, isCompacting } = this.#options.config();
+    if (mirrored?.wasCompacted !== true || isCompacting || this.logStartOffset === this.logEndOffset) return null;
+    return (
+      'the source has turned compaction off, and may keep records that compaction has already removed from the copy; ' +
+      `copy topic ${this.topic} again with jackdaw mirror recopy`
+    );
+  }
+
   get deleteRetentionMs(): number {
     return this.#options.config().deleteRetentionMs;
   }

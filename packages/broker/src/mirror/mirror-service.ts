@@ -94,7 +94,7 @@ export class MirrorService implements BrokerFeature {
     const task = this.leaderTasks.get(replica);
     if (task === null) return null;
     const progress = task.mirror.copier.progressOf(task.partition);
-    const problem = task.mirror.connectionProblem;
+    const problem = task.mirror.connectionProblem ?? task.partition.compactionProblem;
     return progress === null || problem === null ? progress : { ...progress, problem };
   }
 

@@ -2,6 +2,7 @@
  * Translates config changes that define a mirror, or a topic's mirror state, into mirror records. Below `jackdaw.version` 3 they
  * stay config records.
  */
+import { effectiveTopicConfigText } from '../config/topic-config.ts';
 import type { MetadataImage } from '../image.ts';
 import { hasMirrorRecords, mirrorStateKey, mirrorTopicFromConfigs, mirrorTopicKeys } from '../mirrors/mirror-configs.ts';
 import { mirrorRecordOf, mirrorTopicRecordOf } from '../mirrors/mirror-image.ts';
@@ -10,6 +11,7 @@ import { configResourceTypes, type ConfigRecord, type MetadataRecord } from '../
 import type { ConfigChangeSet } from './alter-config-rules.ts';
 import { transitionRecords } from './alter-mirror-topics.ts';
 import type { ApiError } from './api-error.ts';
+import { controllerConfigView } from './effective-config.ts';
 import type { ControllerContext } from './operation.ts';
 
 /** Returns the records that store a validated change. `records` are the config records of the values that differ. */
@@ -32,8 +34,23 @@ export function recordsOfConfigChange(
   if (topic === undefined || !hasMirrorRecords(image)) return records;
   const stateChange = records.find(({ name }) => name === mirrorStateKey);
   const action = stateChange === undefined || topic.state === 'promoted' ? null : actionOfStateConfig(stateChange.value);
-  const transition = action === null ? [] : transitionRecords(topic, action, context);
-  return Array.isArray(transition) ? [...withoutMirrorKeys(records), ...transition] : transition;
+  const isMarked = topic.state !== 'promoted' && endsCompaction(image, resourceName, overrides, context);
+  const changed = isMarked ? { ...topic, wasCompacted: true } : topic;
+  const transition = action === null ? [] : transitionRecords(changed, action, context);
+  if (!Array.isArray(transition)) return transition;
+  return [...withoutMirrorKeys(records), ...(isMarked ? [mirrorTopicRecordOf(changed)] : []), ...transition];
+}
+
+function endsCompaction(
+  image: MetadataImage,
+  topic: string,
+  overrides: ReadonlyMap<string, string>,
+  context: ControllerContext,
+): boolean {
+  const view = controllerConfigView(image, context);
+  const compacts = (configs: ReadonlyMap<string, string>): boolean =>
+    effectiveTopicConfigText('cleanup.policy', configs, view)?.includes('compact') === true;
+  return compacts(image.overridesOf(configResourceTypes.topic, topic)) && !compacts(overrides);
 }
 
 /** Returns the records that store a new topic's configs. */

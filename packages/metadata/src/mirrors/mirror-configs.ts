@@ -39,6 +39,7 @@ export function mirrorTopicFromConfigs(
     state: state === 'finishing' || state === 'promoting' ? state : 'mirroring',
     promotionId: -1,
     createdAtMs: -1,
+    wasCompacted: false,
     copiedEndOffsets: [],
   };
 }

@@ -21,6 +21,11 @@ export interface MirrorTopic {
   readonly promotionId: number;
   /** The wall-clock time at which the copy was created, or −1 if that is unknown. */
   readonly createdAtMs: number;
+  /**
+   * True once the source has turned compaction off. The clusters compact at different times, so the copy may lack records that
+   * the source now keeps.
+   */
+  readonly wasCompacted: boolean;
   /** For a promoted topic, the offset at which each partition's copied records end. Otherwise empty. */
   readonly copiedEndOffsets: readonly number[];
 }

@@ -1,7 +1,7 @@
 /**
  * The metadata records of mirrors. They are Jackdaw-specific, with keys far above Kafka's, and require `jackdaw.version` 3.
  */
-import { array, int64, int8, message, string, uuid } from '../schema.ts';
+import { array, boolean, int64, int8, message, string, uuid } from '../schema.ts';
 
 /** Creates a mirror or replaces its configs. */
 export const mirrorRecord = message(
@@ -27,6 +27,7 @@ export const mirrorTopicRecord = message(
     state: int8,
     promotionId: int64,
     createdAtMs: int64,
+    wasCompacted: boolean,
     copiedEndOffsets: array(int64),
   },
 );
