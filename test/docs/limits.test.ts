@@ -94,6 +94,7 @@ const constants: readonly (readonly [limit: RegExp, constant: string])[] = [
   [/^produce requests in progress/, 'broker/maxOpenRequestsPerConnection'],
   [/^ranges of records that are stored/, 'coordinator/maxShareStateBatches'],
   [/^partitions in all fetch sessions/, 'broker/maxSessionPartitions'],
+  [/^clients whose quota usage/, 'broker/maxCacheEntries/client-quotas.ts'],
   [/^topics with per-topic metrics/, 'broker/maxTopics'],
   [/^connections to the console, shared$/, 'broker/maxConnections/console-core.ts'],
   [/^other connections to the admin port, shared$/, 'broker/maxProbeConnections'],

@@ -1,7 +1,15 @@
 /** Tests quota precedence, quota sharing and throttle times. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { connectionRates, limitsOf, MetadataImage, RateMeter, TokenBucket, type QuotaEntityPart } from '../../src/index.ts';
+import {
+  connectionRates,
+  limitsOf,
+  quotaScope,
+  MetadataImage,
+  RateMeter,
+  TokenBucket,
+  type QuotaEntityPart,
+} from '../../src/index.ts';
 
 /** Parses an entity such as `user/alice client-id/app`. A type without a name means its default. */
 function entityOf(text: string): QuotaEntityPart[] {
@@ -35,7 +43,8 @@ test("only the most specific quota applies, in Kafka's order", () => {
     const image = imageWith(Object.fromEntries(levels.slice(i).map((text, j) => [text, i + j + 1])));
     const { produce, fetch } = limitsOf(image.access.quotas, { user: 'alice', clientId: 'app' });
     assert.equal(produce?.limit, i + 1, level);
-    assert.equal((JSON.parse(produce.scope) as string[]).join(), scopes[i], level);
+    const [user = '', clientId = ''] = scopes[i]?.split(',') ?? [];
+    assert.equal(produce.scope, quotaScope(user, clientId), level);
     assert.equal(fetch, null);
   }
   const others = imageWith({ 'user/bob': 1, 'client-id/other': 2, 'user/alice client-id/other': 3 });
