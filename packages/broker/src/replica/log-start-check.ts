@@ -5,7 +5,7 @@
  * Followers normally take their log start offset from the leader. Here the leader takes it from them, but only as far as two of
  * them agree: one follower's disk must not be able to delete records on every replica.
  */
-import { sometimes, type NodeId, type Offset } from '@jackdaw/base';
+import type { NodeId, Offset } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
 import type { PartitionLeader, PartitionState } from '@jackdaw/replication';
 
@@ -40,7 +40,6 @@ export class LogStartCheck {
     if (agreed > formerStartOffset && agreed <= this.#loadedEndOffset) {
       // The high watermark may not have reached the offset yet. The next position retries.
       if (replica.deleteBefore(leader, agreed) !== ErrorCode.NONE) return;
-      sometimes('broker: leader adopts the log start offset of its followers');
       this.#onAdopted(formerStartOffset);
     }
     if (this.#startOffsets.size >= replica.desired.state.replicas.length - 1) replica.startCheck = null;

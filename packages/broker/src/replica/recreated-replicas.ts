@@ -5,7 +5,6 @@
  * controller must not take it for complete. That ends once the partition has a leader and the replica has left the ELR, because
  * it can return there only by way of the ISR.
  */
-import { sometimes } from '@jackdaw/base';
 import { StorageError } from '@jackdaw/log';
 import type { Partition } from './partition.ts';
 import type { ReplicaEvents } from './replica-events.ts';
@@ -42,7 +41,6 @@ export class RecreatedReplicas {
     const { log, desired } = replica;
     if (log === null || !this.#replicas.has(replica)) return;
     if (log.upkeep.isRecreated && desired.isInElr === true && !this.#reported.has(replica)) {
-      sometimes('broker: log of an eligible replica is missing');
       this.#reported.add(replica);
       this.#events.onLogMissing(replica);
     }
