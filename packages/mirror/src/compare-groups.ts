@@ -3,15 +3,8 @@
  */
 import { partitionKey, type MirrorStatus } from '@jackdaw/client';
 import { ErrorCode } from '@jackdaw/protocol';
-import {
-  abridged,
-  localUnreadable,
-  reportedProblem,
-  retryRemedy,
-  type Finding,
-  type LocalGroup,
-  type Unreadable,
-} from './findings.ts';
+import { abridged } from './abridged.ts';
+import { localUnreadable, reportedProblem, retryRemedy, type Finding, type LocalGroup, type Unreadable } from './findings.ts';
 import type { SourceGroup } from './source-groups.ts';
 
 export interface GroupContext {

@@ -5,15 +5,8 @@
 import { pushAll } from '@jackdaw/base';
 import { mirrorLag, problemOf, type MirrorStatus, type MirrorTopicStatus, type PromotedTopic } from '@jackdaw/client';
 import { ErrorCode, mirrorSourceTails } from '@jackdaw/protocol';
-import {
-  abridged,
-  localUnreadable,
-  reportedProblem,
-  retryRemedy,
-  type Finding,
-  type LocalTopic,
-  type Unreadable,
-} from './findings.ts';
+import { abridged } from './abridged.ts';
+import { localUnreadable, reportedProblem, retryRemedy, type Finding, type LocalTopic, type Unreadable } from './findings.ts';
 import type { SourcePartition, SourceTopic } from './source-topics.ts';
 import { isClusterSpecific } from './topic-settings.ts';
 

@@ -7,7 +7,7 @@
  */
 import { listGroups, type Cluster, type GroupFilter, type PartitionMetadata } from '@jackdaw/client';
 import { ErrorCode } from '@jackdaw/protocol';
-import { abridged } from './findings.ts';
+import { abridged } from './abridged.ts';
 import { isSelected, type Selection } from './names.ts';
 import { hasWildcard, literalNames } from './source-page.ts';
 

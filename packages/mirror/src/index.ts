@@ -2,6 +2,7 @@
  * Mirrors topics from another cluster, preserving offsets. `Copier` copies records into the partitions that this broker leads
  * (see `host.ts`). `MetadataCopier` copies everything else and runs on one broker per mirror (see `target.ts`).
  */
+export { abridged } from './abridged.ts';
 export { Copier, type CopierOptions } from './copier.ts';
 export { connectTo, definitionOf, sourceOptions, type MirrorDefinition } from './definition.ts';
 export { listSelectedGroups } from './group-listing.ts';
@@ -12,7 +13,7 @@ export type { CopyProgress } from './partition-copy.ts';
 export type { FinishedCopy, GroupKey, LocalOffset, NewMirroredTopic, TargetCluster, TargetTopic, TopicCopy } from './target.ts';
 export { isClusterSpecific, settingsToCopy, skippedSettings, type LocalConfigs } from './topic-settings.ts';
 export { compareInventories, lastKnownLag } from './compare-inventories.ts';
-export { abridged, type Finding, type FindingCode, type LocalInventory, type SourceInventory } from './findings.ts';
+export type { Finding, FindingCode, LocalInventory, SourceInventory } from './findings.ts';
 export { describeSourcePage } from './source-inventory.ts';
 export { maxSourceSessions, SourceSessions, type MirrorSource } from './source-sessions.ts';
 export { fetchChunk } from './verify-records.ts';

@@ -4,8 +4,9 @@
  */
 import { aclText, describeConfigs, listGroups, partitionKey, quotaEntityText, type Acl, type Cluster } from '@jackdaw/client';
 import { ErrorCode } from '@jackdaw/protocol';
+import { abridged } from './abridged.ts';
 import { definitionOf, type MirrorDefinition } from './definition.ts';
-import { abridged, type Finding, type LocalInventory, type SourceInventory } from './findings.ts';
+import { type Finding, type LocalInventory, type SourceInventory } from './findings.ts';
 import { isSelected } from './names.ts';
 import { groupOffsets } from './source-groups.ts';
 import { aclEntries, aclKey, quotaEntries, quotaKey } from './source-inventory.ts';

@@ -95,8 +95,12 @@ function typedValue(field: protobuf.Field, value: OptionValue): OptionValue {
   const list = Array.isArray(value) ? (value as readonly OptionValue[]) : [value];
   if (field instanceof protobuf.MapField) {
     const entries = list.map((entry): [string, OptionValue] => {
-      const key = inner(entry, 'key') ?? scalarZero(field.keyType);
-      return [String(typedScalar(field.keyType, key) as string), typedElement(field, inner(entry, 'value') ?? zeroOf(field))];
+      const key = typedScalar(field.keyType, inner(entry, 'key') ?? scalarZero(field.keyType)) as
+        | string
+        | number
+        | bigint
+        | boolean;
+      return [String(key), typedElement(field, inner(entry, 'value') ?? zeroOf(field))];
     });
     return Object.fromEntries(entries);
   }
