@@ -268,6 +268,7 @@ export class Consumer {
       const { draft, names, hasTopicIds } = this.#toRequest(states);
       const timeoutMs = this.#options.maxWaitMs + this.#cluster.options.requestTimeoutMs;
       const limit = hasTopicIds ? {} : { maxVersion: 12 };
+      const asked = { leader, states: new Set(states) };
       const hasMoved = (): boolean => states.every((state) => (this.#leaderOf(state) ?? leader) !== leader);
       const watch = { maxWaitMs: this.#options.maxWaitMs, topics: [...new Set(states.map(({ topic }) => topic))], hasMoved };
       const callOptions = { lane: this.#lane, timeoutMs, watch, ...limit };
@@ -277,7 +278,7 @@ export class Consumer {
       for (const topic of response.responses) {
         const name = topic.topic === '' ? names.get(topic.topicId) : topic.topic;
         for (const part of topic.partitions) {
-          const decoding = name === undefined ? null : this.#onFetched(name, part, { leader, states });
+          const decoding = name === undefined ? null : this.#onFetched(name, part, asked);
           if (decoding !== null) await decoding;
         }
       }
@@ -313,10 +314,14 @@ export class Consumer {
   }
 
   /** Handles one partition of a fetch response. Returns a promise only if a custom decoder is in use. */
-  #onFetched(topic: string, part: FetchPart, asked: { leader: number; states: readonly PartitionState[] }): Promise<void> | null {
+  #onFetched(
+    topic: string,
+    part: FetchPart,
+    asked: { leader: number; states: ReadonlySet<PartitionState> },
+  ): Promise<void> | null {
     const state = this.#partitions.get(partitionKey(topic, part.partitionIndex));
     // A seek or a new assignment replaced the state while the fetch was in flight, so the response is stale.
-    if (state === undefined || !asked.states.includes(state)) return null;
+    if (state === undefined || !asked.states.has(state)) return null;
     if (part.errorCode !== 0 && this.#returnToLeader(state)) return null;
     if (part.errorCode !== 0) {
       this.#cluster.learnLeader(topic, part.partitionIndex, part.currentLeader);

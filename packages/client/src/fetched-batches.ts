@@ -5,6 +5,7 @@
  * the first offset of its aborted transaction up to the abort marker (KIP-98). Control batches and batches emptied by
  * compaction yield no records, but still advance the position.
  */
+import { NumberSet } from '@jackdaw/base';
 import {
   CorruptRecordError,
   decodeRecords,
@@ -91,7 +92,7 @@ function appendRecords(records: ConsumedRecord[], fetched: FetchedBytes, batch: 
 /** Returns a stateful predicate for aborted batches. It must be called for every batch, in offset order. */
 function abortedFilter(aborted: readonly AbortedTransaction[]): (header: BatchHeader, bytes: Uint8Array) => boolean {
   const coming = [...aborted].sort((a, b) => a.firstOffset - b.firstOffset);
-  const active = new Set<number>();
+  const active = new NumberSet();
   return (header, bytes) => {
     while (coming[0] !== undefined && coming[0].firstOffset <= header.lastOffset)
       active.add((coming.shift() as AbortedTransaction).producerId);

@@ -22,7 +22,7 @@ import {
   readAssignment,
 } from './group-protocol.ts';
 import type { ClientPlatform } from './platform.ts';
-import type { ConsumedRecord, TopicPartition } from './records.ts';
+import { type ConsumedRecord, partitionKey, type TopicPartition } from './records.ts';
 import { sleepUnlessAborted } from './sleep.ts';
 
 let nextLane = 1;
@@ -199,9 +199,10 @@ export class GroupConsumer {
     const { groupInstanceId = null } = this.#options;
     this.#assignedMember = { memberId: this.#memberId, generationId: this.#generationId, groupInstanceId };
     const committed = await fetchStableOffsets(this.#cluster, this.#options.groupId, partitions);
+    const byPartition = new Map(committed.map((one) => [partitionKey(one.topic, one.partition), one]));
     this.#consumer.assign(
       partitions.map(({ topic, partition }) => {
-        const found = committed.find((one) => one.topic === topic && one.partition === partition);
+        const found = byPartition.get(partitionKey(topic, partition));
         const reset = this.#options.autoOffsetReset ?? 'latest';
         if (found === undefined && reset === 'none') {
           throw new KafkaError(

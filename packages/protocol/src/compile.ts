@@ -6,7 +6,7 @@
  * from our schemas, never from a peer. `interpret.ts` is the slow reference implementation that tests compare it with.
  */
 import type { PlannedField, WireVersion } from './plan.ts';
-import { defaultOf, fixedBytes, minimalBytes, planStruct, wireVersion } from './plan.ts';
+import { defaultOf, fixedBytes, isIdentifier, minimalBytes, planStruct, wireVersion } from './plan.ts';
 import type { MessageSchema, ScalarKind, Shape, StructShape } from './schema.ts';
 
 /** The generated functions of one codec, with callees before their callers. */
@@ -68,6 +68,11 @@ const readScalar: Readonly<Record<ScalarKind, (at: string) => string>> = {
   uuid: (at) => `uuidFromBytes(r.bytes, ${at})`,
 };
 
+function scalarExpression(field: PlannedField, at: string): string {
+  const value = readScalar[field.shape.kind as ScalarKind](at);
+  return isIdentifier(field) ? `r.identifier(${value})` : value;
+}
+
 function emitStructReader(unit: Unit, shape: StructShape, path: string): string {
   const { all, inPlace, tagged } = planStruct(shape, unit.wire);
   const lines = ['const v = r.view;'];
@@ -103,9 +108,9 @@ function runBytes(run: readonly PlannedField[]): number {
 function readRun(run: readonly PlannedField[], position: string): string[] {
   const lines = [`const ${position} = r.take(${runBytes(run)});`];
   let offset = 0;
-  for (const { name, shape } of run) {
-    lines.push(`const $${name} = ${readScalar[shape.kind as ScalarKind](`${position} + ${offset}`)};`);
-    offset += fixedBytes(shape) ?? 0;
+  for (const field of run) {
+    lines.push(`const $${field.name} = ${scalarExpression(field, `${position} + ${offset}`)};`);
+    offset += fixedBytes(field.shape) ?? 0;
   }
   return lines;
 }
@@ -145,7 +150,7 @@ function readExpression(unit: Unit, field: PlannedField, path: string): string {
       return `${field.tag === null ? 'r.isPresent()' : 'r.unsignedVarint() !== 0'} ? ${call} : null`;
     }
     default:
-      return `r.${shape.kind}()`;
+      return isIdentifier(field) ? 'r.identifier(r.int32())' : `r.${shape.kind}()`;
   }
 }
 
@@ -165,7 +170,7 @@ function emitArrayReader(unit: Unit, field: PlannedField, path: string): string 
     lines.push(`for (let i = 0; i < n; i++) elements[i] = ${readExpression(unit, element, `${path}_element`)};`);
   } else {
     lines.push('const v = r.view;', `let p = r.take(n * ${size});`);
-    lines.push(`for (let i = 0; i < n; i++, p += ${size}) elements[i] = ${readScalar[element.shape.kind as ScalarKind]('p')};`);
+    lines.push(`for (let i = 0; i < n; i++, p += ${size}) elements[i] = ${scalarExpression(element, 'p')};`);
   }
   lines.push('return elements;');
   return emit(unit, `${path}_list`, 'r', lines);

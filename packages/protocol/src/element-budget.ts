@@ -5,6 +5,7 @@ import { MessageLimitError } from './request-limits.ts';
 export class ElementBudget {
   readonly maxElements: number;
   #usedElements = 0;
+  #largeNumbers: Set<number> | null = null;
 
   constructor(maxElements: number) {
     this.maxElements = maxElements;
@@ -14,10 +15,12 @@ export class ElementBudget {
   decode<Value>(bytes: Uint8Array, read: (reader: Reader) => Value): Value {
     const reader = new Reader(bytes, 0, this.maxElements);
     reader.addElements(this.#usedElements);
+    reader.largeNumbers = this.#largeNumbers;
     try {
       return read(reader);
     } finally {
       this.#usedElements = reader.elements;
+      this.#largeNumbers = reader.largeNumbers;
     }
   }
 

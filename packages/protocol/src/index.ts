@@ -39,7 +39,13 @@ export {
 export { ElementBudget } from './element-budget.ts';
 export { ProtocolError } from './protocol-error.ts';
 export { maxElementsPerMessage, maxStringBytes, Reader } from './reader.ts';
-export { errorOnlyResponse, longNameBytes, MessageLimitError, repeatedNameElements } from './request-limits.ts';
+export {
+  errorOnlyResponse,
+  LargeNumbersError,
+  longNameBytes,
+  MessageLimitError,
+  repeatedNameElements,
+} from './request-limits.ts';
 export { referenceBytes, Writer } from './writer.ts';
 export { int32Max, int64Max, type Body, type Draft, type MessageInfo, type MessageSchema } from './schema.ts';
 export { isUuid, metadataTopicUuid, uuidBytes, uuidFromBytes, uuidOf, uuidToBytes, zeroUuid } from './uuid.ts';

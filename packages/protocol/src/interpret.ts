@@ -5,7 +5,7 @@
  * generation (`node --disallow-code-generation-from-strings`). It is three to ten times slower than compiled code.
  */
 import type { PlannedField, WireVersion } from './plan.ts';
-import { defaultOf, fixedBytes, minimalBytes, planStruct, wireVersion } from './plan.ts';
+import { defaultOf, fixedBytes, isIdentifier, minimalBytes, planStruct, wireVersion } from './plan.ts';
 import type { Reader } from './reader.ts';
 import type { MessageSchema, ScalarKind, Shape, StructShape } from './schema.ts';
 import type { Writer } from './writer.ts';
@@ -62,7 +62,7 @@ function readValue(field: PlannedField, wire: WireVersion, reader: Reader): unkn
       return present ? readStruct(shape, wire, reader) : null;
     }
     default:
-      return reader[shape.kind]();
+      return isIdentifier(field) ? reader.identifier(reader.int32()) : reader[shape.kind]();
   }
 }
 

@@ -62,6 +62,11 @@ function planField(name: string, field: Field, version: number): PlannedField {
   return { name, shape: field.shape, nullable, tag: field.tag, defaultValue: field.defaultValue, optional };
 }
 
+/** Whether a handler might use the field as a key. That is assumed of every int32 except sizes and durations. */
+export function isIdentifier({ name, shape }: Pick<PlannedField, 'name' | 'shape'>): boolean {
+  return shape.kind === 'int32' && !/(Bytes|Ms)$/.test(name);
+}
+
 function isWithin([first, last]: VersionRange, version: number): boolean {
   return version >= first && version <= last;
 }

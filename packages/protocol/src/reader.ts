@@ -5,9 +5,9 @@
  * a 20-byte request cannot claim two billion elements. Compiled codecs call `take` once for a run of fixed-size fields and read
  * them through `view`. All variable-size values go through this class's methods.
  */
-import { utf8Decode, utf8Encode } from '@jackdaw/base';
+import { smallNumberBound, utf8Decode, utf8Encode } from '@jackdaw/base';
 import { ProtocolError } from './protocol-error.ts';
-import { longNameBytes, MessageLimitError, stringBytesPerElement } from './request-limits.ts';
+import { LargeNumbersError, longNameBytes, maxLargeNumbers, MessageLimitError, stringBytesPerElement } from './request-limits.ts';
 import { uuidBytes, uuidFromBytes } from './uuid.ts';
 
 /**
@@ -21,6 +21,8 @@ export const maxStringBytes = 0x7fff;
 /** Up to this length, building a string from character codes is faster than calling the UTF-8 decoder. */
 const shortStringBytes = 40;
 
+const noRequestLimit = 0x3fff_ffff;
+
 export class Reader {
   readonly bytes: Uint8Array;
   readonly view: DataView;
@@ -29,11 +31,13 @@ export class Reader {
   /** Array elements, tagged fields and string bytes read so far, in elements. It estimates the size of the decoded message. */
   elements = 0;
   hasLongName = false;
+  /** The different large numbers that {@link identifier} has seen. Null until the first one. */
+  largeNumbers: Set<number> | null = null;
   readonly #maxRequestElements: number;
   #elementsLeft = maxElementsPerMessage;
 
   /** Reads beyond `maxRequestElements` throw {@link MessageLimitError} before they allocate anything. */
-  constructor(bytes: Uint8Array, position = 0, maxRequestElements = 0x3fff_ffff) {
+  constructor(bytes: Uint8Array, position = 0, maxRequestElements = noRequestLimit) {
     this.#maxRequestElements = maxRequestElements;
     this.bytes = bytes;
     this.view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
@@ -51,6 +55,19 @@ export class Reader {
     throw new MessageLimitError(
       `the request has at least ${this.elements} elements, but the limit is ${this.#maxRequestElements}`,
     );
+  }
+
+  /** Returns a number that may become a key. A reader with a request limit throws beyond {@link maxLargeNumbers}. */
+  identifier(value: number): number {
+    if (value < -1 || value >= smallNumberBound) this.#addLargeNumber(value);
+    return value;
+  }
+
+  #addLargeNumber(value: number): void {
+    if (this.#maxRequestElements === noRequestLimit) return;
+    this.largeNumbers ??= new Set();
+    if (this.largeNumbers.size < maxLargeNumbers) this.largeNumbers.add(value);
+    else if (!this.largeNumbers.has(value)) throw new LargeNumbersError(value);
   }
 
   /** Advances by `size` bytes and returns the previous position. Throws if too few bytes remain. */

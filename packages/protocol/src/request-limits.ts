@@ -1,13 +1,32 @@
 /**
  * Errors for messages that are well formed but too large to handle, and the response that reports one.
  */
+import { smallNumberBound } from '@jackdaw/base';
 import type { ErrorCode } from './error-codes.ts';
 import { defaultOf } from './plan.ts';
 import type { MessageSchema } from './schema.ts';
 
 /** A request has more elements than the reader's limit, or a response has more bytes than the writer's. */
 export class MessageLimitError extends Error {
-  override readonly name = 'MessageLimitError';
+  override readonly name: string = 'MessageLimitError';
+}
+
+/**
+ * The most different partition numbers, broker ids and epochs outside `smallNumberBound` that a request may have. Handlers use
+ * such numbers as keys of a Set or Map, where a client could otherwise make them collide (see `NumberMap`).
+ */
+export const maxLargeNumbers = 1_000;
+
+/** A request exceeds {@link maxLargeNumbers}, which no config raises. */
+export class LargeNumbersError extends MessageLimitError {
+  override readonly name = 'LargeNumbersError';
+
+  constructor(last: number) {
+    super(
+      `the request has more than ${maxLargeNumbers} different partition numbers, ids or epochs below -1 or above ` +
+        `${smallNumberBound - 1}, such as ${last}: name only partitions and brokers that exist`,
+    );
+  }
 }
 
 /** The number of string bytes that count as one additional element toward the request limit. */

@@ -76,6 +76,11 @@ export class PendingHeap {
     }
   }
 
+  /** Returns the offsets of all records, in no particular order. */
+  offsets(): Offset[] {
+    return Array.from({ length: this.#size }, (_, index) => this.#offsets[index] as number);
+  }
+
   /** Returns the subset of `offsets` that is in the heap. */
   among(offsets: ReadonlySet<Offset>): Offset[] {
     return Array.from(this.#indexesOf(offsets), (index) => this.#offsets[index] as number);

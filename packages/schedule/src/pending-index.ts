@@ -85,6 +85,10 @@ export class PendingIndex {
 
   /** Returns the subset of `offsets` that is in the index. */
   among(offsets: ReadonlySet<Offset>): Offset[] {
+    // The same offsets are looked up in the index of every target, so a small index must not iterate over them.
+    if (this.#size < offsets.size) {
+      return [...this.#ranges.values()].flatMap((heap) => heap.offsets().filter((offset) => offsets.has(offset)));
+    }
     return [...byRange(offsets)].flatMap(([range, some]) => this.#ranges.get(range)?.among(some) ?? []);
   }
 

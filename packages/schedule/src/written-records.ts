@@ -6,7 +6,7 @@
  * them. The records are then not acknowledged, and the producer may send them again. So notes have no effect until their batch
  * follows, and a batch that needs n notes uses only those at the n offsets before it. Any others are orphans.
  */
-import { type Offset, expectDefined } from '@jackdaw/base';
+import { expectDefined, NumberMap, type Offset } from '@jackdaw/base';
 import {
   batchBaseOffset,
   batchCrc,
@@ -50,7 +50,7 @@ export class WrittenRecords {
   /** The lowest offset at which the next batch's notes can start. Any offset since then without a note is damaged or deleted. */
   #notesFrom: Offset = 0;
   /** The open transactions, by producer ID. */
-  readonly #transactions = new Map<number, OpenTransaction>();
+  readonly #transactions = new NumberMap<OpenTransaction>();
 
   constructor(events: WrittenRecordsEvents) {
     this.#events = events;

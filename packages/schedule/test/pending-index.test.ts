@@ -50,3 +50,11 @@ test('a split map supports set, get and delete, and spreads sequential IDs acros
   assert.ok(ids.every((id, number) => map.get(id) === (number % 100 > 0 ? undefined : number)));
   assert.ok(new Set(ids.map(partOfText)).size > 400);
 });
+
+test('a small index finds its records among many offsets without iterating over them', () => {
+  const index = new PendingIndex();
+  for (const offset of [1, 7, offsetsPerRange]) index.push({ dueMs: 0, offset });
+  const offsets = new Set([0, 1, 2, offsetsPerRange]);
+  offsets[Symbol.iterator] = () => assert.fail('the offsets were iterated');
+  assert.deepEqual(ascending(index.among(offsets)), [1, offsetsPerRange]);
+});

@@ -4,7 +4,7 @@
  * Control batches are always hidden. With read_committed, so are a producer's batches from the first offset of an aborted
  * transaction to its abort marker (KIP-98). Ordinary consumers do this filtering themselves.
  */
-import type { Offset } from '@jackdaw/base';
+import { NumberSet, type Offset } from '@jackdaw/base';
 import { eachBatch, readBatchHeader, readEndTxnMarker, type BatchHeader } from '@jackdaw/protocol';
 
 export interface LogBatch {
@@ -38,7 +38,7 @@ export function logBatches(chunks: readonly Uint8Array[], aborted: readonly Abor
 function abortedFilter(aborted: readonly Aborted[]): (header: BatchHeader, bytes: Uint8Array) => boolean {
   if (aborted.length === 0) return () => false;
   const coming = aborted.toSorted((a, b) => a.firstOffset - b.firstOffset);
-  const open = new Set<number>();
+  const open = new NumberSet();
   let next = 0;
   return (header, bytes) => {
     for (; (coming[next]?.firstOffset ?? Infinity) <= header.lastOffset; next++) open.add((coming[next] as Aborted).producerId);

@@ -41,13 +41,14 @@ function visibleTokens(
   { owners }: DescribeDelegationTokenRequest,
   { access, connection }: RequestContext,
 ): DelegationToken[] {
-  const requester = principalText(connection.principal);
-  const requested = owners?.map(({ principalType, principalName }) => `${principalType}:${principalName}`) ?? null;
-  const isOf = ({ owner, renewers }: DelegationToken, principal: string): boolean => {
-    return owner === principal || renewers.includes(principal);
+  const requester = new Set([principalText(connection.principal)]);
+  const requested =
+    owners === null ? null : new Set(owners.map(({ principalType, principalName }) => `${principalType}:${principalName}`));
+  const isOf = ({ owner, renewers }: DelegationToken, principals: ReadonlySet<string>): boolean => {
+    return principals.has(owner) || renewers.some((renewer) => principals.has(renewer));
   };
   return [...broker.image().access.tokens.values()].filter((token) => {
-    if (requested !== null && !requested.some((principal) => isOf(token, principal))) return false;
+    if (requested !== null && !isOf(token, requested)) return false;
     if (isOf(token, requester)) return true;
     return access.wouldAllow(describeToken, token.tokenId) || access.wouldAllow(describeTokensOf, token.owner);
   });

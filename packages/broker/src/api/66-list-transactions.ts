@@ -2,6 +2,7 @@
  * ListTransactions v0–2: lists the transactional ids that this broker coordinates (KIP-664). v1 can filter by duration, and v2
  * by an id pattern.
  */
+import { NumberSet } from '@jackdaw/base';
 import { transactionStatuses } from '@jackdaw/coordinator';
 import { apis, ErrorCode } from '@jackdaw/protocol';
 import type { ListTransactionsResponseDraft } from '@jackdaw/protocol';
@@ -23,7 +24,7 @@ export const listTransactionsHandler = defineHandler({
     if (matchesId === null) return emptyResponse(ErrorCode.INVALID_REGULAR_EXPRESSION);
     const filter = {
       statuses: new Set(stateFilters),
-      producerIds: new Set(producerIdFilters),
+      producerIds: new NumberSet(producerIdFilters),
       olderThanMs: durationFilter,
       matchesId: (id: string): boolean => access.wouldAllow(describeTransaction, id),
     };

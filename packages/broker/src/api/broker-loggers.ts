@@ -16,7 +16,8 @@ const operationNames: ReadonlyMap<number, string> = new Map<number, string>([
 ]);
 
 export function describeLoggers(loggers: Loggers, names: readonly string[] | null): ConfigEntry[] {
-  const requested = names === null || names.length === 0 ? loggers.names : loggers.names.filter((name) => names.includes(name));
+  const named = new Set(names);
+  const requested = loggers.names.filter((name) => named.size === 0 || named.has(name));
   return requested.map((name) => {
     const level = loggers.levelOf(name);
     return {

@@ -14,6 +14,7 @@ import {
   ErrorCode,
   errorName,
   errorOnlyResponse,
+  LargeNumbersError,
   MessageLimitError,
   ProtocolError,
   Reader,
@@ -233,7 +234,8 @@ export class Dispatcher implements ConnectionHandler {
   /** The request was not decoded, so only a response with a top-level error code can report the error. */
   #rejectTooLarge(connection: Connection, request: { header: RequestHeader | null; slot: ResponseSlot }, error: Error): void {
     const { header, slot } = request;
-    const errorMessage = `${error.message}: split the request, or raise jackdaw.max.request.elements`;
+    const remedy = error instanceof LargeNumbersError ? '' : ': split the request, or raise jackdaw.max.request.elements';
+    const errorMessage = error.message + remedy;
     const schema = this.#handlers.get(header?.apiKey ?? -1)?.response;
     const rejection = { errorCode: ErrorCode.INVALID_REQUEST, errorMessage };
     const body = header === null || schema === undefined ? null : errorOnlyResponse(schema, header.apiVersion, rejection);

@@ -3,6 +3,7 @@
  * topic, and deliver or drop some of them immediately. The partition leader serves both. A record's target is still checked at
  * delivery time.
  */
+import { grouped } from '@jackdaw/base';
 import { jackdawLevels } from '@jackdaw/metadata';
 import {
   apis,
@@ -39,6 +40,10 @@ const describeCluster = to('DESCRIBE', 'CLUSTER');
 const hiddenReason = 'delivery has failed; the reason requires WRITE on the topic or DESCRIBE on the cluster';
 /** The maximum number of records listed per partition. */
 const maxListed = 10_000;
+const repeatedPartition: RequestError = {
+  errorCode: ErrorCode.INVALID_REQUEST,
+  errorMessage: 'the request names this partition more than once; list all its offsets in one entry',
+};
 
 export const listScheduledRecordsHandler = defineHandler({
   api: apis.listScheduledRecords,
@@ -49,12 +54,13 @@ export const listScheduledRecordsHandler = defineHandler({
     const deadlineMs = broker.clock.monotonicMs() + boundedTimeoutMs(request.timeoutMs);
     const limit = Math.min(Math.max(request.limit, 0), maxListed);
     const topics: ListedTopic[] = [];
-    for (const { name, partitions } of request.topics ?? localSchedulePartitions(broker, access)) {
+    // Merge repeated topics, because each partition can list thousands of records.
+    for (const [name, entries] of grouped(request.topics ?? localSchedulePartitions(broker, access), (topic) => topic.name)) {
       const isAllowed = access.allows(describeTopic, name);
       // A reason can name a producer's principal and describe its target topic.
       const canSeeReasons = access.wouldAllow(writeTopic, name) || access.wouldAllow(describeCluster, clusterResourceName);
       const listed: ListedPartition[] = [];
-      for (const index of new Set(partitions)) {
+      for (const index of new Set(entries.flatMap(({ partitions }) => partitions))) {
         const found = isAllowed ? find(broker, name, index) : authorizationErrorFor(describeTopic.resourceType);
         listed.push(
           'errorCode' in found ? failedList(index, found) : await list(index, found, { limit, deadlineMs, canSeeReasons }),
@@ -84,11 +90,15 @@ export const alterScheduledRecordsHandler = defineHandler({
       return alterError(request, { errorCode: ErrorCode.INVALID_REQUEST, errorMessage });
     }
     const change = { kind, connection, timeoutMs: boundedTimeoutMs(request.timeoutMs) };
+    // Each entry costs a search of the partition's pending records, so a partition may be named only once.
+    const named = new Set<string>();
     const topics = request.topics.map(async ({ name, partitions }) => ({
       name,
       partitions: await Promise.all(
         partitions.map(async ({ partitionIndex, offsets }) => {
-          const found = find(broker, name, partitionIndex);
+          const key = `${name}-${partitionIndex}`;
+          const found = named.has(key) ? repeatedPartition : find(broker, name, partitionIndex);
+          named.add(key);
           return 'errorCode' in found
             ? failedChange(partitionIndex, found)
             : decide(broker, found, { ...change, partitionIndex, offsets });

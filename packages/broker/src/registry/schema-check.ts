@@ -37,7 +37,7 @@ export async function checkSchemas(
   try {
     const registry = await loadRegistry();
     const slices = new Slices('schema ids of produced records', loop);
-    const parts = partsChecked(topic, config).map((part) => ({ ...part, isKnown: new Map<number | string, boolean>() }));
+    const parts = partsChecked(topic, config).map((part) => ({ ...part, isKnown: new Map<string, boolean>() }));
     const errors: RecordError[] = [];
     let unknownSchemas = 0;
     let batchIndex = -1;
@@ -52,13 +52,15 @@ export async function checkSchemas(
           errors.push({ batchIndex, message: schema.problem });
           continue;
         }
-        if (!isKnown.has(schema)) {
-          isKnown.set(schema, await registry.isRegistered(schema, matchesSubject, batch.deferredAtMs));
-          if (isKnown.get(schema) === false) unknownSchemas++;
+        // A text key, because a client can choose numbers that collide in a Map.
+        const key = `#${schema}`;
+        if (!isKnown.has(key)) {
+          isKnown.set(key, await registry.isRegistered(schema, matchesSubject, batch.deferredAtMs));
+          if (isKnown.get(key) === false) unknownSchemas++;
           // A lookup scans the subjects that share the schema, which can be many.
           if (slices.isOver) await new Promise<void>(slices.next);
         }
-        if (isKnown.get(schema) === true) continue;
+        if (isKnown.get(key) === true) continue;
         errors.push({
           batchIndex,
           message: `the ${name} uses schema ${schema}, which is not registered for ${topic}-${name}`,

@@ -3,7 +3,7 @@
  *
  * Like every delivery step, such a decision is a control record in the log, so it survives a leader change.
  */
-import type { Offset } from '@jackdaw/base';
+import { NumberSet, type Offset } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
 import { attemptOf, encodeDecision, type SchedulePartition, type StoredRecord, type WaitingRecord } from '@jackdaw/schedule';
 import { sleep } from '../time/sleep.ts';
@@ -90,10 +90,10 @@ export class WaitingRecords {
     if (error !== ErrorCode.NONE) return error;
     // No awaits from here on, so that no record is delivered between the check and the append.
     const { state, replica, leader, broker } = this.#options;
-    const requested = new Set(offsets);
-    const found = state().find(requested);
-    const waiting = [...requested].filter((offset) => found.get(offset) === 'waiting');
-    const rejected = [...requested].flatMap((offset) => {
+    const requested = [...new NumberSet(offsets)];
+    const found = state().find(new Set(requested.filter((offset) => offset >= 0 && offset < replica.bounds.logEndOffset)));
+    const waiting = requested.filter((offset) => found.get(offset) === 'waiting');
+    const rejected = requested.flatMap((offset) => {
       return found.get(offset) === 'waiting' ? [] : [this.#rejectionOf(offset, found.has(offset))];
     });
     if (waiting.length === 0) return { rejected, endOffset: 0 };

@@ -1,6 +1,7 @@
 /**
  * ListOffsets: finds the earliest or latest offset of partitions, or the offset for a timestamp.
  */
+import { grouped } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
 import { apis } from '@jackdaw/protocol';
 import type { Cluster } from '../cluster.ts';
@@ -63,12 +64,13 @@ async function queryLeaders(cluster: Cluster, search: Search): Promise<void> {
 async function queryLeader(cluster: Cluster, leader: number, { queries, found, options }: Search): Promise<void> {
   // A partition may be queried twice (earliest and latest), but may appear only once in a request.
   for (const batch of withoutRepeats(queries)) {
-    const topics = [...new Set(batch.map((query) => query.topic))].map((name) => ({
-      name,
-      partitions: batch
-        .filter((query) => query.topic === name)
-        .map((query) => ({ partitionIndex: query.partition, timestamp: wireTimestamp(query.at) })),
-    }));
+    const topics = Array.from(
+      grouped(batch, ({ topic }) => topic),
+      ([name, ofTopic]) => ({
+        name,
+        partitions: ofTopic.map((query) => ({ partitionIndex: query.partition, timestamp: wireTimestamp(query.at) })),
+      }),
+    );
     const isolationLevel = options.isolationLevel === 'read_committed' ? 1 : 0;
     const body = await cluster.callNode(leader, apis.listOffsets, {
       replicaId: -1,

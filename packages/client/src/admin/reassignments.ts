@@ -5,7 +5,7 @@ import { ErrorCode } from '@jackdaw/protocol';
 import { apis } from '@jackdaw/protocol';
 import type { Cluster } from '../cluster.ts';
 import { expectSuccess } from '../errors.ts';
-import type { TopicPartition } from '../records.ts';
+import { partitionKey, type TopicPartition } from '../records.ts';
 import { expectNoRetriable, outcomeOf, type Outcome } from './outcome.ts';
 
 export interface Reassignment extends TopicPartition {
@@ -46,9 +46,11 @@ export async function alterReassignments(
     },
     { what: 'reassign partitions' },
   );
-  const responses = new Map(body.responses.map(({ name, partitions }) => [name, partitions]));
+  const responses = new Map(
+    body.responses.flatMap(({ name, partitions }) => partitions.map((one) => [partitionKey(name, one.partitionIndex), one])),
+  );
   return reassignments.map(({ topic, partition }) => {
-    const response = responses.get(topic)?.find(({ partitionIndex }) => partitionIndex === partition);
+    const response = responses.get(partitionKey(topic, partition));
     const errorCode = response?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR;
     return { topic, partition, ...outcomeOf(`${topic}-${partition}`, errorCode, response?.errorMessage) };
   });

@@ -69,8 +69,10 @@ function targetOf(to: string): Target {
 
 async function partitionsOf(cluster: Cluster, name: string, chosen: readonly number[] | null): Promise<TopicPartition[]> {
   const { partitions } = await cluster.topic(name, { isFresh: true });
-  const wrong = chosen?.find((one) => !partitions.some(({ partition }) => partition === one));
+  const existing = new Set(partitions.map(({ partition }) => partition));
+  const wrong = chosen?.find((one) => !existing.has(one));
   if (wrong !== undefined) throw notFound(`${name} has no partition ${wrong}; its partition count is ${partitions.length}`);
-  const requested = partitions.filter(({ partition }) => chosen === null || chosen.includes(partition));
+  const selected = chosen === null ? existing : new Set(chosen);
+  const requested = partitions.filter(({ partition }) => selected.has(partition));
   return requested.map(({ partition }) => ({ topic: name, partition }));
 }

@@ -146,7 +146,8 @@ async function promote(call: Call): Promise<{ topics: readonly string[] }> {
     const problem = `not authorized to describe ${all.length - copied.length} of the topics of mirror ${mirror}`;
     throw new ApiError(403, 'TOPIC_AUTHORIZATION_FAILED', `${problem}; grant DESCRIBE on them, or list the topics to promote`);
   }
-  const other = named?.find((name) => !copied.includes(name));
+  const copiedNames = new Set(copied);
+  const other = named?.find((name) => !copiedNames.has(name));
   if (other !== undefined) throw notFound(`mirror ${mirror} is not mirroring topic ${other}`);
   if (copied.length === 0) throw notFound(`mirror ${mirror} is not mirroring any topics`);
   if (isPaused && !isNow) {

@@ -1,6 +1,7 @@
 /**
  * Routes that list, start and cancel partition reassignments, drain brokers, and pause the balancer.
  */
+import { NumberSet } from '@jackdaw/base';
 import {
   alterConfigs,
   alterReassignments,
@@ -155,10 +156,13 @@ function requestedReassignments(call: Call): Reassignment[] {
   const chosen = fields['partitions'] === undefined ? [...partitions.keys()] : wholesOf(fields, 'partitions', anyNumber);
   const wrong = chosen.find((partition) => !partitions.has(partition));
   if (wrong !== undefined) throw notFound(`${topic} has no partition ${wrong}; its partition count is ${partitions.size}`);
-  if (to.length === 0 || new Set(to).size < to.length)
+  if (to.length === 0 || new NumberSet(to).size < to.length)
     throw badRequest('"to" must be a list of distinct broker ids, such as [1,2,3]');
-  return chosen.map((partition) => {
-    const first = chosen.length === 1 ? 0 : partition % to.length;
+  const brokerCount = call.host.cluster().brokers.size;
+  if (to.length > brokerCount) throw badRequest(`"to" lists ${to.length} brokers, but the cluster has only ${brokerCount}`);
+  const distinct = new Set(chosen);
+  return Array.from(distinct, (partition) => {
+    const first = distinct.size === 1 ? 0 : partition % to.length;
     return { topic, partition, replicas: [...to.slice(first), ...to.slice(0, first)] };
   });
 }

@@ -32,7 +32,8 @@ export function isDowngrade(state: ShardState, group: ConsumerGroup, leaving: re
   const staying = group.members.size - leaving.length;
   const classic = group.extension.classicMemberCount - leaving.filter((member) => isClassic(member)).length;
   if (staying === 0 || staying !== classic || staying > Math.min(state.config.maxSize, maxMembersPerGroup)) return false;
-  return isOneClassicGroup([...group.members.values()].filter((member) => !leaving.includes(member)));
+  const leavers = new Set(leaving);
+  return isOneClassicGroup([...group.members.values()].filter((member) => !leavers.has(member)));
 }
 
 /** Checks a classic group's invariants: unique instance ids and a common protocol. Only a corrupt log can violate them. */
@@ -77,8 +78,9 @@ export function downgrade(
 
 function classicGroupOf(state: ShardState, group: ConsumerGroup, leaving: readonly ConsumerMember[]): ClassicGroup {
   const classic = new ClassicGroup({ groupId: group.groupId, wallMs: state.wallMs, deadlines: state.deadlines });
+  const leavingIds = new Set(leaving.map(({ memberId }) => memberId));
   for (const { memberId, profile, progress } of group.members.values()) {
-    if (profile.classic === null || leaving.some((member) => member.memberId === memberId)) continue;
+    if (profile.classic === null || leavingIds.has(memberId)) continue;
     const { instanceId: groupInstanceId, clientId, clientHost, rebalanceTimeoutMs } = profile;
     const { sessionTimeoutMs, protocols } = profile.classic;
     const identity = { memberId, groupInstanceId, clientId, clientHost };

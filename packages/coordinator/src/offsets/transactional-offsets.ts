@@ -4,6 +4,7 @@
  * Offsets and markers are tracked from the moment they are submitted, so the log's eventual state is always known and can be
  * written as a snapshot (`openTransactions`).
  */
+import { expectDefined, NumberMap } from '@jackdaw/base';
 import type { ProducerIdentity } from '../transactions/types.ts';
 import { offsetBytes, type CommittedOffset, type OffsetKey, type OffsetWrite } from './offset-store.ts';
 
@@ -23,10 +24,12 @@ export interface OpenTransaction {
 }
 
 export class TransactionalOffsets {
-  readonly #open = new Map<number, OpenTransaction>();
+  readonly #open = new NumberMap<OpenTransaction>();
   /** Transactions whose markers are in flight. */
   readonly #ending = new Set<OpenTransaction>();
 
+  /** The open and ending transactions that have an offset, by group id and then by the offset's name. */
+  readonly #holders = new Map<string, Map<string, OpenTransaction[]>>();
   /** The estimated memory per group, in bytes. */
   readonly #sizes = new Map<string, number>();
 
@@ -53,13 +56,44 @@ export class TransactionalOffsets {
   }
 
   /** Replaces or deletes one offset of a transaction. */
-  #put({ offsets }: OpenTransaction, name: string, offset: TransactionalOffset | null): void {
+  #put(transaction: OpenTransaction, name: string, offset: TransactionalOffset | null): void {
+    const { offsets } = transaction;
     const replaced = offsets.get(name);
+    if (replaced === undefined && offset !== null) this.#addHolder(transaction, name, offset.key);
+    if (replaced !== undefined && offset === null) this.#removeHolder(transaction, name, replaced.key);
     if (replaced !== undefined) this.#count(replaced, -1);
     if (offset === null) offsets.delete(name);
     else {
       offsets.set(name, offset);
       this.#count(offset, 1);
+    }
+  }
+
+  #holdersOf(name: string, { groupId }: OffsetKey): readonly OpenTransaction[] {
+    return this.#holders.get(groupId)?.get(name) ?? [];
+  }
+
+  #addHolder(transaction: OpenTransaction, name: string, { groupId }: OffsetKey): void {
+    let ofGroup = this.#holders.get(groupId);
+    if (ofGroup === undefined) this.#holders.set(groupId, (ofGroup = new Map<string, OpenTransaction[]>()));
+    const holders = ofGroup.get(name);
+    if (holders === undefined) ofGroup.set(name, [transaction]);
+    else holders.push(transaction);
+  }
+
+  #removeHolder(transaction: OpenTransaction, name: string, { groupId }: OffsetKey): void {
+    const ofGroup = expectDefined(this.#holders.get(groupId), 'the group of a transactional offset is indexed');
+    const holders = expectDefined(ofGroup.get(name), 'a transactional offset is indexed');
+    holders.splice(holders.lastIndexOf(transaction), 1);
+    if (holders.length === 0) ofGroup.delete(name);
+    if (ofGroup.size === 0) this.#holders.delete(groupId);
+  }
+
+  /** Stops counting and indexing the offsets of a transaction that has ended or is merged into another. */
+  #release(transaction: OpenTransaction): void {
+    for (const [name, offset] of transaction.offsets) {
+      this.#count(offset, -1);
+      this.#removeHolder(transaction, name, offset.key);
     }
   }
 
@@ -73,7 +107,7 @@ export class TransactionalOffsets {
   remove(producerId: number, offset: TransactionalOffset): void {
     const name = nameOf(offset.key);
     const open = this.#open.get(producerId);
-    const transaction = [open, ...this.#ending].find((candidate) => candidate?.offsets.get(name) === offset);
+    const transaction = this.#holdersOf(name, offset.key).findLast((candidate) => candidate.offsets.get(name) === offset);
     if (transaction === undefined) return;
     this.#put(transaction, name, lastInLog(offset));
     if (open?.offsets.size === 0) this.#open.delete(producerId);
@@ -92,12 +126,12 @@ export class TransactionalOffsets {
   finishEnd(transaction: OpenTransaction, { isInLog }: { readonly isInLog: boolean }): void {
     this.#ending.delete(transaction);
     if (isInLog) {
-      for (const offset of transaction.offsets.values()) this.#count(offset, -1);
+      this.#release(transaction);
       return;
     }
     const next = this.#open.get(transaction.producerId);
+    if (next !== undefined) this.#release(next);
     for (const [name, offset] of next?.offsets ?? []) {
-      this.#count(offset, -1);
       let first = offset;
       while (first.replaced !== null) first = first.replaced;
       if (!first.isInLog) first.replaced = transaction.offsets.get(name) ?? null;
@@ -109,7 +143,8 @@ export class TransactionalOffsets {
   /** Discards transactional offsets that a later tombstone has superseded. */
   forget({ key, order }: OffsetWrite): void {
     const name = nameOf(key);
-    for (const transaction of this.#all()) {
+    // Iterate over a copy, because removing the offset changes the list.
+    for (const transaction of this.#holdersOf(name, key).toReversed()) {
       const offset = transaction.offsets.get(name);
       if (offset !== undefined && offset.order < order) this.#put(transaction, name, null);
       // The failure of a later append must not restore a deleted offset.
@@ -121,10 +156,7 @@ export class TransactionalOffsets {
 
   /** Whether an open transaction has an offset for this key. */
   isOpen(key: OffsetKey): boolean {
-    if (this.size === 0) return false;
-    const name = nameOf(key);
-    for (const { offsets } of this.#all()) if (offsets.has(name)) return true;
-    return false;
+    return this.#holders.get(key.groupId)?.has(nameOf(key)) === true;
   }
 
   hasGroup(groupId: string): boolean {
@@ -132,7 +164,9 @@ export class TransactionalOffsets {
   }
 
   keysOf(groupId: string): OffsetKey[] {
-    return [...this.keys()].filter((key) => key.groupId === groupId);
+    return Array.from(this.#holders.get(groupId) ?? [], ([name, [holder]]) => {
+      return expectDefined(holder?.offsets.get(name), 'an indexed transaction has the offset').key;
+    });
   }
 
   *keys(): Generator<OffsetKey> {

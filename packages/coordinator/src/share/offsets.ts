@@ -125,7 +125,8 @@ export function deleteShareGroupOffsets(state: ShardState, { request, reply }: D
     const topicId = state.topics.topicIdOf(topicName);
     const known = topicId === null ? undefined : initialized.get(topicId);
     if (topicId !== null && known !== undefined) topics.set(topicId, known);
-    else if (topicId !== null && deleting.has(topicId)) topics.set(topicId, wholeTopic(state, topicId, topicName));
+    else if (topicId !== null && deleting.has(topicId))
+      topics.set(topicId, topics.get(topicId) ?? wholeTopic(state, topicId, topicName));
     else return topicResult({ topicName, topicId: zeroUuid, errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION });
     return topicResult({ topicName, topicId, errorCode: ErrorCode.NONE });
   });

@@ -10,7 +10,7 @@ export type ListedTransaction = ListTransactionsResponse['transactionStates'][nu
 export interface TransactionFilter {
   /** The states to match. An empty set matches all. */
   readonly statuses: ReadonlySet<string>;
-  readonly producerIds: ReadonlySet<number>;
+  readonly producerIds: Pick<ReadonlySet<number>, 'has' | 'size'>;
   /** Matches only transactions that started more than this long ago. −1 disables the filter. */
   readonly olderThanMs: number;
   readonly matchesId: (transactionalId: string) => boolean;

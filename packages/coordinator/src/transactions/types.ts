@@ -39,7 +39,7 @@ export interface TopicPartition {
 export type PartitionSet = ReadonlyMap<string, ReadonlySet<number>>;
 
 /** The partitions in which each producer id has an open transaction. */
-export type OpenPartitions = ReadonlyMap<number, readonly TopicPartition[]>;
+export type OpenPartitions = Pick<ReadonlyMap<number, readonly TopicPartition[]>, 'get'>;
 
 export interface ProducerIdentity {
   readonly producerId: number;

@@ -2,14 +2,15 @@
  * The record source of an HTTP consumer: either a group subscription or manually assigned partitions.
  */
 import {
-  commitOffsets,
-  Consumer,
-  fetchOffsets,
-  GroupConsumer,
   type Cluster,
   type CommitMember,
+  commitOffsets,
   type ConsumedRecord,
+  Consumer,
   type ConsumerOptions,
+  fetchOffsets,
+  GroupConsumer,
+  partitionKey,
   type TopicPartition,
 } from '@jackdaw/client';
 
@@ -47,10 +48,11 @@ export async function readerOf(
 ): Promise<RecordSource> {
   const { groupId, autoOffsetReset = 'latest' } = options;
   const committed = await fetchOffsets(cluster, groupId, partitions);
+  const byPartition = new Map(committed.map((one) => [partitionKey(one.topic, one.partition), one]));
   const consumer = new Consumer(cluster, options);
   consumer.assign(
     partitions.map(({ topic, partition }) => {
-      const found = committed.find((one) => one.topic === topic && one.partition === partition);
+      const found = byPartition.get(partitionKey(topic, partition));
       return { topic, partition, start: found?.offset ?? (autoOffsetReset === 'earliest' ? 'earliest' : 'latest') };
     }),
   );

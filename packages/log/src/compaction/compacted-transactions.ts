@@ -5,7 +5,7 @@
  * committed records are treated like any others. A marker is kept while its transaction has a batch in the log, and then for
  * `delete.retention.ms`. Otherwise a follower that has the batches could miss the marker and keep the transaction open forever.
  */
-import type { Offset } from '@jackdaw/base';
+import { NumberMap, NumberSet, type Offset } from '@jackdaw/base';
 import { batchBaseOffset, batchProducerId, isControlBatch, isTransactionalBatch } from '@jackdaw/protocol';
 import type { AbortedTransaction } from '../segment/transaction-index.ts';
 
@@ -14,9 +14,9 @@ export class CompactedTransactions {
   readonly #byMarker: ReadonlyMap<Offset, AbortedTransaction>;
   #next = 0;
   /** For each producer id, the latest aborted transaction that starts at or before the scan position. */
-  readonly #begun = new Map<number, AbortedTransaction>();
+  readonly #begun = new NumberMap<AbortedTransaction>();
   /** The producers whose current transaction has a batch in the compacted output. */
-  readonly #kept = new Set<number>();
+  readonly #kept = new NumberSet();
 
   /** `aborted` must list the aborted transactions of the whole range to be scanned. */
   constructor(aborted: readonly AbortedTransaction[]) {

@@ -5,7 +5,7 @@
  * ones. A correction is therefore rejected if the log has the same batch at the stored offset, or if the producer's sequence
  * numbers go backward. It is accepted if they continue, if one bit explains the damage, or if no log reaches the stored offset.
  */
-import type { Offset } from '@jackdaw/base';
+import { NumberMap, type Offset } from '@jackdaw/base';
 import {
   batchBaseOffset,
   batchBaseSequence,
@@ -39,7 +39,7 @@ export async function* withoutMisplacedBatches(
   producers: readonly ActiveProducer[],
   read: PartReader,
 ): AsyncGenerator<FilePart, void> {
-  const lastBatches = new Map<number, LastBatch>(producers.map((producer) => [producer.producerId, producer]));
+  const lastBatches = new NumberMap<LastBatch>(producers.map((producer) => [producer.producerId, producer]));
   for await (const part of read()) {
     const { bytes, correction } = part;
     const last = part.kind === 'batch' ? lastBatches.get(batchProducerId(bytes, 0)) : undefined;

@@ -9,7 +9,7 @@
  * sequences known to be in the log, and not to a batch that precedes the producer's first appended one.
  */
 
-import { sometimes } from '@jackdaw/base';
+import { NumberMap, sometimes } from '@jackdaw/base';
 import type { Offset } from '@jackdaw/base';
 import {
   batchBaseOffset,
@@ -85,7 +85,7 @@ export class ProducerUpdates {
   first: ProducerUpdate | null = null;
   #last: ProducerUpdate | null = null;
   /** An index of the updates, created when a second producer is added. */
-  #byId: Map<number, ProducerUpdate> | null = null;
+  #byId: NumberMap<ProducerUpdate> | null = null;
 
   get(producerId: number): ProducerUpdate | undefined {
     if (this.#byId !== null) return this.#byId.get(producerId);
@@ -95,7 +95,7 @@ export class ProducerUpdates {
   add(update: ProducerUpdate): void {
     if (this.first === null) this.first = update;
     else {
-      this.#byId ??= new Map([[this.first.after.producerId, this.first]]);
+      this.#byId ??= new NumberMap([[this.first.after.producerId, this.first]]);
       this.#byId.set(update.after.producerId, update);
     }
     if (this.#last !== null) this.#last.next = update;

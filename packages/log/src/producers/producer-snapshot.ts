@@ -6,6 +6,7 @@
  * batches, or of an older one, after a restart (C1, C2).
  */
 
+import { NumberMap } from '@jackdaw/base';
 import { crc32c, decodeBody, producerSnapshot, ProtocolError, Reader, writeBody, Writer } from '@jackdaw/protocol';
 import { batchesPerProducer, firstSequenceOf, type ProducerBatch, type ProducerEntry } from './producer-entry.ts';
 
@@ -69,7 +70,7 @@ export function decodeProducerSnapshot(bytes: Uint8Array): ProducerEntry[] | nul
   try {
     if (reader.int16() !== version || reader.uint32() !== crc32c(bytes, bodyStart)) return null;
     const body = decodeBody(producerSnapshot, version, new Reader(bytes, crcPosition));
-    const entries = new Map(body.producerEntries.map((entry) => [entry.producerId, entryOf(entry)]));
+    const entries = new NumberMap(body.producerEntries.map((entry) => [entry.producerId, entryOf(entry)]));
     return readExtension(bytes, entries) ? [...entries.values()] : null;
   } catch (error) {
     if (error instanceof ProtocolError) return null;
@@ -95,7 +96,7 @@ function entryOf(body: EntryBody): ProducerEntry {
 const kafkaEntryBytes = 46;
 
 /** Reads the optional extension with the older batches. Returns false if it is inconsistent with the entries. */
-function readExtension(bytes: Uint8Array, entries: Map<number, ProducerEntry>): boolean {
+function readExtension(bytes: Uint8Array, entries: NumberMap<ProducerEntry>): boolean {
   const reader = new Reader(bytes, bodyStart + 4 + entries.size * kafkaEntryBytes);
   if (reader.remaining < 4 || reader.int32() !== extensionMagic) return true;
   while (reader.remaining >= olderHeaderBytes) {

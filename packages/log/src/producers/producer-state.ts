@@ -5,7 +5,7 @@
  * Its CRC detects a torn write, and it can always be rebuilt from the log (B5).
  */
 
-import { assert, type Offset, sometimes } from '@jackdaw/base';
+import { assert, NumberMap, type Offset, sometimes } from '@jackdaw/base';
 import {
   batchBaseSequence,
   batchLastOffset,
@@ -79,7 +79,7 @@ export class ProducerState {
   verifications = new Verifications();
   readonly snapshots: SnapshotFiles;
   readonly #options: ProducerStateOptions;
-  readonly #producers = new Map<number, ProducerEntry>();
+  readonly #producers = new NumberMap<ProducerEntry>();
   /** The open transactions, keyed by first offset, in ascending order. */
   readonly #openTransactions = new Map<Offset, Transaction>();
   /** The completed transactions whose marker is not yet below the high watermark. */
@@ -224,8 +224,8 @@ export class ProducerState {
 
   /** Removes the producers that have been idle for the expiration time and have no open transaction. */
   removeExpired(nowMs: number): void {
-    for (const [producerId, entry] of this.#producers) {
-      if (isExpired(entry, nowMs, this.#options.expirationMs())) this.#producers.delete(producerId);
+    for (const entry of this.#producers.values()) {
+      if (isExpired(entry, nowMs, this.#options.expirationMs())) this.#producers.delete(entry.producerId);
     }
   }
 

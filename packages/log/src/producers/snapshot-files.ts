@@ -5,7 +5,7 @@
  * deleted, the snapshot that covers them must be made durable (C1).
  */
 
-import { sometimes, type Offset } from '@jackdaw/base';
+import { type NumberMap, type Offset, sometimes } from '@jackdaw/base';
 import { join } from 'node:path';
 import { readSmallFile, writeFully } from '../disk/fs.ts';
 import { offsetOfFileName, segmentFileName, snapshotSuffix } from '../files/file-names.ts';
@@ -45,7 +45,7 @@ export class SnapshotFiles {
   }
 
   /** Writes a snapshot without syncing. On failure, removes the file and throws StorageError. */
-  write(offset: Offset, producers: ReadonlyMap<number, ProducerEntry>): void {
+  write(offset: Offset, producers: NumberMap<ProducerEntry>): void {
     const { fs } = this.#directory;
     const path = this.#pathOf(offset);
     const file = fs.open(path, 'write');

@@ -7,6 +7,8 @@
  * it to be rejected.
  */
 
+import { NumberMap } from '@jackdaw/base';
+
 /** The maximum number of pending verifications. Beyond it the oldest is dropped, and its producer must retry. */
 const maxVerifications = 10_000;
 
@@ -27,7 +29,7 @@ export interface Verification {
 }
 
 export class Verifications {
-  readonly #open = new Map<number, Verification>();
+  readonly #open = new NumberMap<Verification>();
 
   get size(): number {
     return this.#open.size;

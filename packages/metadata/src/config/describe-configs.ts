@@ -134,9 +134,10 @@ function describeBroker(options: DescribeOptions): ConfigEntry[] {
 
 /** Describes the per-listener configs that were set dynamically. */
 function describeListenerKeys(options: DescribeOptions): ConfigEntry[] {
+  const isRequested = nameFilterOf(options);
   return [...options.view.layers.dynamicBroker].flatMap(([name, value]) => {
     const key = listenerKeyOf(name)?.key;
-    if (key === undefined || !isRequested(name, options)) return [];
+    if (key === undefined || !isRequested(name)) return [];
     const all = [{ name, value, source: configSources.dynamicBroker }];
     return [entry({ ...key, name }, { value, all, readOnly: false, options })];
   });
@@ -144,8 +145,9 @@ function describeListenerKeys(options: DescribeOptions): ConfigEntry[] {
 
 /** Describes static configs that are not in the table. As in Kafka, their type is unknown, so they are treated as sensitive. */
 function describeOpenKeys(options: DescribeOptions): ConfigEntry[] {
+  const isRequested = nameFilterOf(options);
   return [...options.view.layers.staticBroker.keys()]
-    .filter((name) => !brokerConfigKeys.has(name) && isRequested(name, options))
+    .filter((name) => !brokerConfigKeys.has(name) && isRequested(name))
     .map((name) => ({
       name,
       value: null,
@@ -224,10 +226,11 @@ function inLayer(
 }
 
 function keysOf(table: ConfigTable, options: DescribeOptions): ConfigKey[] {
-  return [...table.values()].filter((key) => isRequested(key.name, options));
+  const isRequested = nameFilterOf(options);
+  return [...table.values()].filter((key) => isRequested(key.name));
 }
 
-function isRequested(name: string, options: DescribeOptions): boolean {
-  const { names } = options;
-  return names === undefined || names === null || names.length === 0 || names.includes(name);
+function nameFilterOf({ names }: DescribeOptions): (name: string) => boolean {
+  const requested = new Set(names);
+  return (name) => requested.size === 0 || requested.has(name);
 }

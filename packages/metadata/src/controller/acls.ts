@@ -4,12 +4,41 @@
  * Creating an ACL that already exists succeeds without a change, so retries are safe (`AclControlManager`).
  */
 
-import type { CreateAclsRequest, CreateAclsResponseDraft, DeleteAclsRequest, DeleteAclsResponseDraft } from '@jackdaw/protocol';
-import { aclKey, invalidAcl, invalidAclFilter, matchesFilter, type AclBinding, type AclEntry } from '../access/acl.ts';
+import { grouped } from '@jackdaw/base';
+import {
+  AclPattern,
+  type CreateAclsRequest,
+  type CreateAclsResponseDraft,
+  type DeleteAclsRequest,
+  type DeleteAclsResponseDraft,
+} from '@jackdaw/protocol';
+import {
+  aclKey,
+  invalidAcl,
+  invalidAclFilter,
+  matchesFilter,
+  type AclBinding,
+  type AclEntry,
+  type AclFilter,
+} from '../access/acl.ts';
 import type { AccessRecord } from '../access/access-records.ts';
 import type { MetadataImage } from '../image.ts';
 import { apiError, noError, type ApiError } from './api-error.ts';
 import type { ControllerContext, OperationResult } from './operation.ts';
+
+/** A DeleteAcls request applies no further filters after this many comparisons of a filter with an ACL. */
+const maxAclComparisons = 5_000_000;
+/** The same for matches of ACLs that an earlier filter has matched, because the response lists each of them again. */
+const maxRepeatedAclMatches = 100_000;
+
+const tooManyComparisons = apiError(
+  'INVALID_REQUEST',
+  `Earlier filters took more than ${maxAclComparisons} comparisons; send this one in another request.`,
+);
+const tooManyMatches = apiError(
+  'INVALID_REQUEST',
+  `Earlier filters overlap in more than ${maxRepeatedAclMatches} ACLs; send this one in another request.`,
+);
 
 export function createAcls(
   image: MetadataImage,
@@ -37,15 +66,36 @@ export function failedCreateAcls(error: ApiError, { creations }: CreateAclsReque
 
 export function deleteAcls(image: MetadataImage, { filters }: DeleteAclsRequest): OperationResult<DeleteAclsResponseDraft> {
   const removed = new Set<string>();
+  const candidatesOf = aclIndex([...image.access.acls.values()]);
+  let comparisons = 0;
+  let matches = 0;
   const filterResults = filters.map((filter) => {
     const invalid = invalidAclFilter(filter);
     if (invalid !== null) return { ...apiError('INVALID_REQUEST', invalid), matchingAcls: [] };
-    const matching = [...image.access.acls.values()].filter((acl) => matchesFilter(acl, filter));
+    if (comparisons > maxAclComparisons) return { ...tooManyComparisons, matchingAcls: [] };
+    if (matches - removed.size > maxRepeatedAclMatches) return { ...tooManyMatches, matchingAcls: [] };
+    const candidates = candidatesOf(filter);
+    const matching = candidates.filter((acl) => matchesFilter(acl, filter));
+    comparisons += candidates.length;
+    matches += matching.length;
     for (const { id } of matching) removed.add(id);
     return { ...noError, matchingAcls: matching.map(matchingAcl) };
   });
   const records = Array.from(removed, (id): AccessRecord => ({ type: 'removeAccessControlEntry', id }));
   return { records, response: { throttleTimeMs: 0, filterResults }, events: [] };
+}
+
+/** Returns a function that narrows the ACLs to those with a filter's principal or resource name, whichever are fewer. */
+function aclIndex(all: readonly AclEntry[]): (filter: AclFilter) => readonly AclEntry[] {
+  const byPrincipal = grouped(all, ({ principal }) => principal);
+  const byName = grouped(all, ({ resourceName }) => resourceName);
+  return ({ principalFilter, resourceNameFilter, patternTypeFilter }) => {
+    const ofPrincipal = principalFilter === null ? all : (byPrincipal.get(principalFilter) ?? []);
+    // MATCH also selects prefixes and the wildcard, which have other names.
+    if (resourceNameFilter === null || patternTypeFilter === AclPattern.MATCH) return ofPrincipal;
+    const ofName = byName.get(resourceNameFilter) ?? [];
+    return ofName.length < ofPrincipal.length ? ofName : ofPrincipal;
+  };
 }
 
 export function failedDeleteAcls(error: ApiError, { filters }: DeleteAclsRequest): DeleteAclsResponseDraft {

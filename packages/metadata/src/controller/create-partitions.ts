@@ -30,6 +30,7 @@ export function createPartitions(
 ): OperationResult<Response> {
   const decision = new Decision(image, context);
   const limits = new MetadataLimits(image, decision.view, context.settings);
+  const placement = { ...context, view: decision.view, limits };
   const counts = new Map<string, number>();
   for (const { name } of request.topics) counts.set(name, (counts.get(name) ?? 0) + 1);
   const results: Response['results'][number][] = [];
@@ -38,7 +39,7 @@ export function createPartitions(
   }
   for (const topic of request.topics) {
     if (counts.get(topic.name) !== 1) continue;
-    const added = extendTopic(image, topic, { ...context, view: decision.view, limits });
+    const added = extendTopic(image, topic, placement);
     if ('errorCode' in added) {
       results.push({ name: topic.name, ...added });
     } else {

@@ -62,7 +62,14 @@ import {
 import { deleteTopics, failedDeleteTopics } from './delete-topics.ts';
 import { electLeaders, failedElectLeaders } from './elect-leaders.ts';
 import { failedImportUsers, importUsers } from './import-users.ts';
-import { alterationInParts, creationInParts, deletionInParts, electionInParts, type RequestSplitter } from './large-requests.ts';
+import {
+  alterationInParts,
+  creationInParts,
+  deletionInParts,
+  electionInParts,
+  extensionInParts,
+  type RequestSplitter,
+} from './large-requests.ts';
 import type { ControllerContext, OperationResult } from './operation.ts';
 import { failedRegisterFirstUsers, registerFirstUsers } from './register-first-users.ts';
 import { failedUnregisterBroker, prepareUnregistration, unregisterBroker } from './unregister-broker.ts';
@@ -83,7 +90,7 @@ export const operationByKey: ReadonlyMap<number, Operation> = new Map<number, Op
   [ApiKey.CreateTopics, divided(atomic<CreateTopicsRequest>(createTopics, failedCreateTopics), creationInParts)],
   [ApiKey.DeleteTopics, divided(atomic<DeleteTopicsRequest>(deleteTopics, failedDeleteTopics), deletionInParts)],
   [ApiKey.AlterConfigs, divided(atomic<AlterConfigsRequest>(alterConfigs, failedAlterConfigs), alterationInParts)],
-  [ApiKey.CreatePartitions, atomic<CreatePartitionsRequest>(createPartitions, failedCreatePartitions)],
+  [ApiKey.CreatePartitions, divided(atomic<CreatePartitionsRequest>(createPartitions, failedCreatePartitions), extensionInParts)],
   [ApiKey.ElectLeaders, divided(divisible<ElectLeadersRequest>(electLeaders, failedElectLeaders), electionInParts)],
   [
     ApiKey.IncrementalAlterConfigs,

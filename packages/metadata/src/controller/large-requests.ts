@@ -9,6 +9,8 @@ import {
   ErrorCode,
   type AlterConfigsRequest,
   type AlterConfigsResponseDraft,
+  type CreatePartitionsRequest,
+  type CreatePartitionsResponseDraft,
   type CreateTopicsRequest,
   type CreateTopicsResponseDraft,
   type DeleteTopicsRequest,
@@ -35,6 +37,8 @@ export interface RequestSplitter<Request, Response> {
 
 /** The maximum number of small topics that are created or deleted in one step. */
 const maxTopicsAtOnce = 50;
+/** The maximum number of topics that get new partitions in one step. */
+const maxExtensionsAtOnce = 10_000;
 /** The maximum number of resources with short configs that are altered in one step. */
 const maxResourcesAtOnce = 200;
 /** Configs of this length weigh as much as one more topic or resource, because a step must validate them. */
@@ -64,6 +68,14 @@ export const creationInParts: RequestSplitter<CreateTopicsRequest, CreateTopicsR
     }));
   },
   join: (responses) => ({ throttleTimeMs: 0, topics: responses.flatMap(({ topics }) => topics) }),
+};
+
+export const extensionInParts: RequestSplitter<CreatePartitionsRequest, CreatePartitionsResponseDraft> = {
+  divide: (_image, request) => {
+    const parts = inParts(request.topics, { keyOf: ({ name }) => name, weightOf: () => 1, maxWeight: maxExtensionsAtOnce });
+    return parts.map((topics) => ({ ...request, topics }));
+  },
+  join: (responses) => ({ throttleTimeMs: 0, results: responses.flatMap(({ results }) => results) }),
 };
 
 const resourceKeyOf = ({ resourceType, resourceName }: ConfigResource): string => configKey(resourceType, resourceName);

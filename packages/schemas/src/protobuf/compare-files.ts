@@ -2,7 +2,7 @@
  * Finds the differences between two .proto files, like Confluent's registry. Fields are matched by number. Imported messages
  * are compared only where a field uses them, and each pair only once, so the work is bounded by the size of the files.
  */
-import { grouped } from '@jackdaw/base';
+import { grouped, NumberMap, NumberSet } from '@jackdaw/base';
 import { compareFields } from './compare-fields.ts';
 import type { NamedFile, MessagePair, Comparison } from './comparison.ts';
 import type { Difference } from './differences.ts';
@@ -51,9 +51,9 @@ function compareTypes(comparison: Comparison, within: string, { original, update
 }
 
 function compareEnums(path: string, original: ProtoEnum, update: ProtoEnum): readonly Difference[] {
-  const namesOf = ({ value }: ProtoEnum): Map<number, string> => new Map(value.map(({ name, number }) => [number, name]));
+  const namesOf = ({ value }: ProtoEnum): NumberMap<string> => new NumberMap(value.map(({ name, number }) => [number, name]));
   const [old, now] = [namesOf(original), namesOf(update)];
-  const numbers = new Set([...old.keys(), ...now.keys()]);
+  const numbers = new NumberSet([...old.keys(), ...now.keys()]);
   return [...numbers].flatMap((number): Difference[] => {
     const [before, after] = [old.get(number), now.get(number)];
     if (before === after) return [];

@@ -1,6 +1,7 @@
 /**
  * Interns the registry's distinct schemas, so that a text shared by many subjects and versions is held in memory once.
  */
+import { NumberMap } from '@jackdaw/base';
 import type { JsonObject, SchemaReference, ContentFields } from './content-fields.ts';
 import { fingerprintOf } from './fingerprint.ts';
 import { guidOf, type Md5 } from './guid.ts';
@@ -31,7 +32,7 @@ export class Contents {
   /** Schemas by text. One text has several entries if their references or rules differ. */
   readonly #byText = new Map<string, Counted[]>();
   readonly #byGuid = new Map<string, Counted>();
-  readonly #byFingerprint = new Map<number, Counted[]>();
+  readonly #byFingerprint = new NumberMap<Counted[]>();
 
   constructor(md5: Md5) {
     this.#md5 = md5;

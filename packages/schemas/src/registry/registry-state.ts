@@ -5,6 +5,7 @@
  * It is designed for a million versions of 100,000 schemas: each version is one small object, and each schema text is stored
  * once.
  */
+import { NumberMap } from '@jackdaw/base';
 import { Contents, type SchemaContent } from './contents.ts';
 import type { Md5 } from './guid.ts';
 import { parseRecord, type ParsedRecord } from './parsed-record.ts';
@@ -23,7 +24,7 @@ interface StoredVersion extends SchemaVersion {
 }
 
 interface ContextState {
-  readonly versionsById: Map<number, StoredVersion[]>;
+  readonly versionsById: NumberMap<StoredVersion[]>;
   readonly ids: Map<SchemaContent, number>;
   /** The highest id ever seen, so that ids are never reused. */
   maxId: number;
@@ -274,7 +275,7 @@ export class RegistryState {
     if (state === undefined) {
       this.#byContext.set(
         context,
-        (state = { versionsById: new Map(), ids: new Map(), maxId: 0, maxLowId: 0, missingAtMaxId: 0 }),
+        (state = { versionsById: new NumberMap(), ids: new Map(), maxId: 0, maxLowId: 0, missingAtMaxId: 0 }),
       );
       // Topics from old registries can have subjects in contexts that have no CONTEXT record.
       if (contextPrefix(context) !== '') this.contexts.add(context);
