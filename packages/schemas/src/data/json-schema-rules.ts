@@ -80,7 +80,7 @@ function parseExactSchema(name: string, text: string): Json {
 }
 
 function readRules(schema: JsonObject, references: References) {
-  const { dialect, base } = references.scopeOf(schema);
+  const { dialect, resource } = references.scopeOf(schema);
   const isDraft4 = dialect.name === '4';
   // Before draft 2019-09, keywords next to `$ref` are ignored.
   const isOnlyReference = !dialect.isModern && typeof schema['$ref'] === 'string';
@@ -116,8 +116,8 @@ function readRules(schema: JsonObject, references: References) {
   const constant = read('const', (value): value is unknown => value !== undefined);
   const choices = [read('enum', Array.isArray), constant === undefined ? undefined : [constant]];
   return {
-    /** The URI of the schema resource that contains the subschema. */
-    resource: splitFragment(base)[0],
+    /** The schema resource that contains the subschema. */
+    resource,
     dialect,
     references: (dialect.isModern ? ['$ref', '$dynamicRef', '$recursiveRef'] : ['$ref']).flatMap(reference),
     types: mapDefined(read('type', either(isTypeName, listOf(isTypeName))), (type) => [type].flat()),

@@ -6,7 +6,7 @@
  */
 import type { Imports } from '../format.ts';
 import { InvalidSchemaError } from '../invalid-schema-error.ts';
-import type { JsonObject } from '../json-schema/json-value.ts';
+import type { Json, JsonObject } from '../json-schema/json-value.ts';
 import { NotQuickError, type Effort } from './data-limits.ts';
 import { excerptOf, InvalidDataError, pathText } from './invalid-data-error.ts';
 import {
@@ -69,7 +69,7 @@ class Validation {
   readonly #rules: SchemaRules;
   readonly #effort: Effort;
   /** The schema resources that are being applied, outermost first, each with one of its subschemas. */
-  readonly #dynamicScope = new Map<string, JsonObject>();
+  readonly #dynamicScope = new Map<Json, JsonObject>();
   #stepsLeft: number;
 
   constructor(rules: SchemaRules, effort: Effort, steps: number) {

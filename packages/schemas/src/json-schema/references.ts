@@ -1,6 +1,9 @@
 /**
  * Resolves a `$ref` to a JSON pointer target, a subschema with an `$id` or anchor, or a registered reference by its name. URIs
  * are only identifiers, and nothing is ever fetched.
+ *
+ * Ids are not unique in practice, because schemas are copied from templates. So each document has its own index, and the document
+ * that contains a reference is always searched first.
  */
 import type { Imports } from '../format.ts';
 import { dialectOf, metaSchema, type Dialect } from './dialects.ts';
@@ -11,6 +14,8 @@ import { resolveUri, splitFragment } from './uris.ts';
 export interface SchemaScope {
   readonly base: string;
   readonly document: Json;
+  /** The schema resource: the nearest enclosing schema with an id of its own, or else the document. */
+  readonly resource: Json;
   readonly dialect: Dialect;
 }
 
@@ -47,21 +52,24 @@ type Position = 'schema' | 'schemaMap' | 'other';
 
 export class References {
   readonly #scopes = new Map<Json, SchemaScope>();
-  readonly #byUri = new Map<string, Json>();
-  /** Ids and anchors outside subschemas. The standard ignores them, but some schemas keep definitions in such places. */
-  readonly #byStrayUri = new Map<string, Json>();
+  readonly #indexes = new Map<Json, UriIndex>();
+  /** The first document that declares each URI. */
+  readonly #documents = new UriIndex();
   /** Before draft 2019-09, an id next to a `$ref` does not change the base URI of that reference. */
   readonly #outerBases = new Map<Json, string>();
   readonly #byName = new Map<string, Json>();
+  /** The registered references, by their names resolved against the root's id. */
+  readonly #byAddress = new Map<string, Json>();
 
   constructor(root: Json, imports: Imports, parse = parseJson) {
-    const dialect = dialectOf(root);
-    const base = isObject(root) ? (stringAt(root, dialect.idKeyword) ?? '') : '';
-    this.#add(root, { base, document: root, dialect });
+    this.#addDocument(root, '');
+    const base = isObject(root) ? this.scopeOf(root).base : '';
     for (const [name, text] of imports) {
       const document = parse(`the reference ${name}`, text);
-      this.#add(document, { base: resolveUri(base, name), document, dialect: dialectOf(document) });
+      const address = resolveUri(base, name);
+      this.#addDocument(document, address);
       this.#byName.set(name, document);
+      if (!this.#byAddress.has(address)) this.#byAddress.set(address, document);
     }
   }
 
@@ -73,59 +81,104 @@ export class References {
 
   /** Resolves `reference` as it appears in the subschema `from`. Returns undefined if there is no target. */
   find(from: JsonObject, reference: string): Json | undefined {
-    const { base, document } = this.scopeOf(from);
-    const outerBase = reference.startsWith('#') ? undefined : this.#outerBases.get(from);
+    const { base, document, resource } = this.scopeOf(from);
+    const [name, fragment] = splitFragment(reference);
+    if (name === '') return this.#atFragment(resource, fragment) ?? at(document, fragment);
+    const outerBase = this.#outerBases.get(from);
     const found = outerBase === undefined ? undefined : this.#resolve(outerBase, document, reference);
     return found ?? this.#resolve(base, document, reference);
   }
 
-  #named(uri: string): Json | undefined {
-    return this.#byUri.get(uri) ?? this.#byStrayUri.get(uri);
-  }
-
   #resolve(base: string, document: Json, reference: string): Json | undefined {
     const uri = resolveUri(base, reference);
-    const named = this.#named(uri.endsWith('#') ? uri.slice(0, -1) : uri);
-    if (named !== undefined) return named;
     const [address, fragment] = splitFragment(uri);
-    const [name] = splitFragment(reference);
-    const candidates = [this.#named(address), this.#byName.get(name), name === '' ? document : this.#metaSchema(address)];
-    for (const candidate of candidates) {
-      const found = candidate === undefined ? undefined : at(candidate, fragment);
-      if (found !== undefined) return found;
-    }
-    return undefined;
+    const named = this.#byName.get(splitFragment(reference)[0]);
+    const local = this.#declaredIn(document, uri);
+    if (local !== undefined) return local;
+    // A registered name is unique, so it takes precedence over an id that some other document declares.
+    const isNamedAtAddress = named !== undefined && this.#indexes.get(named)?.get(address) === named;
+    const registered = isNamedAtAddress ? named : (this.#byAddress.get(address) ?? this.#byName.get(address));
+    const found =
+      registered === undefined
+        ? this.#declaredIn(this.#documents.get(uri) ?? this.#documents.get(address), uri)
+        : this.#atFragment(registered, fragment);
+    return found ?? this.#atFragment(named, fragment) ?? this.#atFragment(this.#metaSchema(address), fragment);
+  }
+
+  /** Looks up a URI among the ids and anchors of one document. */
+  #declaredIn(document: Json | undefined, uri: string): Json | undefined {
+    const index = document === undefined ? undefined : this.#indexes.get(document);
+    const [address, fragment] = splitFragment(uri);
+    return index?.get(uri) ?? this.#atFragment(index?.get(address), fragment);
+  }
+
+  /** Looks up an anchor or a JSON pointer in a schema resource. */
+  #atFragment(resource: Json | undefined, fragment: string): Json | undefined {
+    if (resource === undefined || fragment === '') return resource;
+    const scope = this.#scopes.get(resource);
+    const anchored = scope && this.#indexes.get(scope.document)?.get(resolveUri(scope.base, `#${fragment}`));
+    return anchored ?? at(resource, fragment);
   }
 
   #metaSchema(address: string): Json | undefined {
     const document = metaSchema(address);
-    if (document !== undefined) this.#add(document, { base: address, document, dialect: dialectOf(document) });
+    if (document !== undefined) this.#addDocument(document, address);
     return document;
   }
 
-  /** Recursively indexes each object's base URI, `$id` and anchors. */
-  #add(value: Json, scope: SchemaScope, position: Position = 'schema'): void {
-    if (isArray(value)) for (const item of value) this.#add(item, scope, position);
-    if (!isObject(value) || this.#scopes.has(value)) return;
-    const id = stringAt(value, scope.dialect.idKeyword);
-    const base = id === undefined ? scope.base : resolveUri(scope.base, id);
-    const here = base === scope.base ? scope : { ...scope, base };
-    this.#scopes.set(value, here);
-    if (value === scope.document) this.#name(scope.base, value, position);
-    else if (here !== scope && !scope.dialect.isModern) this.#outerBases.set(value, scope.base);
-    if (id !== undefined) this.#name(base, value, position);
-    for (const keyword of ['$anchor', '$dynamicAnchor']) {
-      const anchor = stringAt(value, keyword);
-      if (anchor !== undefined) this.#name(`${splitFragment(base)[0]}#${anchor}`, value, position);
-    }
-    for (const [key, inner] of Object.entries(value)) this.#add(inner, here, positionUnder(position, key));
+  #addDocument(document: Json, address: string): void {
+    this.#add(document, { base: address, document, resource: document, dialect: dialectOf(document) }, 'schema');
   }
 
-  #name(uri: string, value: Json, position: Position): void {
-    const names = position === 'schema' ? this.#byUri : this.#byStrayUri;
-    const name = uri.endsWith('#') ? uri.slice(0, -1) : uri;
-    if (!names.has(name)) names.set(name, value);
+  /** Recursively indexes each object's base URI, `$id` and anchors. */
+  #add(value: Json, outer: SchemaScope, position: Position): void {
+    if (isArray(value)) for (const item of value) this.#add(item, outer, position);
+    if (!isObject(value) || this.#scopes.has(value)) return;
+    const { document, dialect } = outer;
+    const id = stringAt(value, dialect.idKeyword);
+    const scope = id === undefined ? outer : scopeWithId(outer, value, id);
+    this.#scopes.set(value, scope);
+    const uris = id === undefined ? [] : [scope.base];
+    if (value === document) uris.push(outer.base);
+    else if (scope.base !== outer.base && !dialect.isModern) this.#outerBases.set(value, outer.base);
+    for (const keyword of ['$anchor', '$dynamicAnchor']) {
+      const anchor = stringAt(value, keyword);
+      if (anchor !== undefined) uris.push(resolveUri(scope.base, `#${anchor}`));
+    }
+    for (const uri of uris) {
+      const index = this.#indexes.get(document) ?? new UriIndex();
+      this.#indexes.set(document, index);
+      index.add(uri, value, position);
+      this.#documents.add(uri, document, position);
+    }
+    for (const [key, inner] of Object.entries(value)) this.#add(inner, scope, positionUnder(position, key));
   }
+}
+
+/** Keeps the first value for each URI. An empty fragment is ignored. */
+class UriIndex {
+  readonly #inSchemas = new Map<string, Json>();
+  /** Ids and anchors outside subschemas. The standard ignores them, but some schemas keep definitions in such places. */
+  readonly #stray = new Map<string, Json>();
+
+  add(uri: string, value: Json, position: Position): void {
+    const values = position === 'schema' ? this.#inSchemas : this.#stray;
+    const key = uri.replace(/#$/, '');
+    if (!values.has(key)) values.set(key, value);
+  }
+
+  get(uri: string): Json | undefined {
+    const key = uri.replace(/#$/, '');
+    return this.#inSchemas.get(key) ?? this.#stray.get(key);
+  }
+}
+
+function scopeWithId(outer: SchemaScope, schema: JsonObject, id: string): SchemaScope {
+  const base = resolveUri(outer.base, id);
+  const [name, fragment] = splitFragment(id);
+  // Before draft 2019-09, an id that only adds a fragment to the base URI is an anchor.
+  const isAnchor = name === '' || (fragment !== '' && splitFragment(base)[0] === splitFragment(outer.base)[0]);
+  return { ...outer, base, resource: isAnchor ? outer.resource : schema };
 }
 
 function positionUnder(position: Position, key: string): Position {
