@@ -3,7 +3,7 @@
  * JSON that it would have as an ordinary message. `Any` holds encoded bytes, so the encoder and the decoder handle it themselves.
  */
 import type protobuf from 'protobufjs';
-import { isJsonNumber, isJsonObject } from './json-number.ts';
+import { compareNumbers, doubleOf, isInteger, isJsonNumber, isJsonObject, type JsonNumber } from './json-number.ts';
 import { invalidValue } from './protobuf-fields.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -111,7 +111,7 @@ const value: WellKnownType = {
     if (typeof json === 'boolean') return { boolValue: json };
     if (!isJsonNumber(json)) return isJsonObject(json) ? { structValue: json } : { listValue: json };
     // A long integer is usually an id, and nothing in the schema warns its sender that it would be rounded.
-    if (typeof json === 'bigint' && !isKeptByDouble(json)) {
+    if (isInteger(json) && !isKeptByDouble(json)) {
       throw invalidValue(type, 'a double cannot hold this integer; send it as a string', json);
     }
     return { numberValue: json };
@@ -123,9 +123,9 @@ const value: WellKnownType = {
 };
 
 /** True if the nearest double equals the integer, or is printed as it. */
-function isKeptByDouble(integer: bigint): boolean {
-  const double = Number(integer);
-  return Number.isFinite(double) && (BigInt(double) === integer || String(double) === String(integer));
+function isKeptByDouble(integer: JsonNumber): boolean {
+  const double = doubleOf(integer);
+  return Number.isFinite(double) && (compareNumbers(integer, double) === 0 || compareNumbers(integer, BigInt(double)) === 0);
 }
 
 /** A type whose JSON is that of its only field. */

@@ -146,6 +146,22 @@ describe('exact Protobuf conversion', () => {
     assert.equal(roundTrip('uint64', '"1.8446744073709551615e19"'), '18446744073709551615');
   });
 
+  it('judges an integer by its value, not its spelling', () => {
+    for (const json of ['9007199254740993', '9007199254740993.0', '9.007199254740993e15', '90071992547409930E-1']) {
+      assert.throws(() => roundTrip('Value', json), /send it as a string/, json);
+      assert.throws(() => roundTrip('Struct', `{"a":[-${json}]}`), /send it as a string/, json);
+      for (const given of [json, `"${json}"`]) {
+        assert.equal(roundTrip('sfixed64', given), '9007199254740993');
+        assert.equal(roundTrip('double', given), 2 ** 53);
+        assert.throws(() => roundTrip('int32', given), /out of range/);
+      }
+      assert.deepEqual(roundTrip('map<int64, bool>', `{"${json}":true}`), { '9007199254740993': true });
+    }
+    for (const json of ['1e23', '1e+23', '100000000000000000000000', '99999999999999991611392.0']) {
+      assert.equal(roundTrip('Value', json), 1e23, json);
+    }
+  });
+
   it('rejects a value that its field cannot hold', () => {
     const cases = [
       ['int32', '1.0000000000000000001', /not an integer/],
