@@ -113,6 +113,21 @@ async function schemaSteps(context: TestContext, page: Page, cluster: TestCluste
     await page.goto(page.url().replace(/#.*/, '#/schemas'));
     await page.getByRole('link', { name: 'refunds-value', exact: true }).click();
     await page.getByLabel('Schema', { exact: true }).getByText('"name": "cents"').waitFor();
+  });
+
+  await context.test('schemas and records are shown exactly as they are stored', async () => {
+    const url = `http://127.0.0.1:${cluster.broker(1).broker?.registryPort}/subjects/exact/versions`;
+    const body = JSON.stringify({ schemaType: 'JSON', schema: '{"pattern":"a[ ]b"}' });
+    assert.equal((await fetch(url, { method: 'POST', headers: { 'content-type': 'application/json' }, body })).status, 200);
+    await page.goto(page.url().replace(/#.*/, '#/schemas/exact'));
+    await page.getByLabel('Schema', { exact: true }).getByText('"pattern": "a[ ]b"').waitFor();
+    const value = '{"price":19.90,"404":12345678901234.5678,"200":[1e400,"]"]}';
+    await cluster.produce('refunds', [{ value }]);
+    await page.goto(page.url().replace(/#.*/, '#/topics/refunds'));
+    await page.locator('.message-line').getByText(value).click();
+    const leaves = page.locator('.json-leaf');
+    await leaves.first().waitFor();
+    assert.deepEqual(await leaves.allTextContents(), ['price: 19.90', '404: 12345678901234.5678', '0: 1e400', '1: "]"']);
     await page.goto(page.url().replace(/#.*/, '#/topics/orders'));
   });
 }

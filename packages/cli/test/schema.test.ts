@@ -35,7 +35,7 @@ after(async () => {
   rmSync(directory, { recursive: true, force: true });
 });
 
-function run(command: string, input?: string): Promise<Finished> {
+function run(command: string, input?: string | Buffer): Promise<Finished> {
   const args = [...command.replaceAll('DIR', directory).split(' '), '-b', cluster.bootstrapServers];
   return jackdaw(args, input === undefined ? {} : { input });
 }
@@ -86,6 +86,32 @@ test('schema commands support JSON output and reading a schema from standard inp
     (JSON.parse((await run('schema get notes-value -o json')).stdout) as { schema: string }).schema,
     '{"type":"string"}',
   );
+});
+
+test('schema get changes only whitespace', async () => {
+  const schema = '{"maximum":9223372036854775807,"minimum":0.0,"properties":{"b":{"pattern":"[ ]"},"404":{}}}';
+  await run('schema register exact-value - --type json', schema);
+  const lines = [
+    '{',
+    '  "maximum": 9223372036854775807,',
+    '  "minimum": 0.0,',
+    '  "properties": {',
+    '    "b": {',
+    '      "pattern": "[ ]"',
+    '    },',
+    '    "404": {}',
+    '  }',
+    '}',
+  ];
+  assert.equal((await run('schema get exact-value')).stdout, `${lines.join('\n')}\n`);
+});
+
+test('a schema on standard input is decoded like a file', async () => {
+  const schema = '{"const":"café"}';
+  for (const input of [Buffer.from(schema, 'latin1'), Buffer.from(`\ufeff${schema}`, 'utf16le')]) {
+    assert.equal((await run('schema register accents-value - --type json', input)).code, 0);
+    assert.equal((await run('schema get accents-value -o kafka')).stdout, `${schema}\n`);
+  }
 });
 
 test('--schema-registry selects the registry, and an unreachable one gives exit code 3', async () => {

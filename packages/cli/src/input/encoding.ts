@@ -39,7 +39,11 @@ export async function* stripBom(input: AsyncIterable<Buffer>): AsyncGenerator<Bu
  * files.
  */
 export function readTextFile(file: string): string {
-  const bytes = readFileSync(file);
+  return decodeText(readFileSync(file));
+}
+
+/** Decodes the contents of a file, as {@link readTextFile} does. */
+export function decodeText(bytes: Buffer): string {
   const { name, markBytes } = encodingOf(bytes);
   const text = bytes.subarray(markBytes);
   try {

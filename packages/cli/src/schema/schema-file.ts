@@ -5,7 +5,7 @@ import { extname } from 'node:path';
 import type { Argv } from 'yargs';
 import type { Context } from '../command.ts';
 import { UsageError } from '../failure.ts';
-import { readTextFile, stripBom } from '../input/encoding.ts';
+import { decodeText, readTextFile } from '../input/encoding.ts';
 import { flag, repeated, text } from '../input/options.ts';
 import { registryOption } from './registry-client.ts';
 
@@ -84,6 +84,6 @@ function readFile(file: string): string {
 
 async function readAll(input: AsyncIterable<Buffer>): Promise<string> {
   const chunks: Buffer[] = [];
-  for await (const chunk of stripBom(input)) chunks.push(chunk);
-  return Buffer.concat(chunks).toString();
+  for await (const chunk of input) chunks.push(chunk);
+  return decodeText(Buffer.concat(chunks));
 }

@@ -3,47 +3,15 @@
  */
 import type { Bytes, Message, MessageQuery } from '../../src/contract.ts';
 import { visibleLine } from '../format.ts';
+import { parseJsonTree, type Json } from '../json-text.ts';
 import { quoted } from '../state/command.ts';
-
-/** An integer outside JavaScript's safe range, kept as its original digits so that ids are displayed exactly. */
-export interface LongNumber {
-  readonly digits: string;
-}
-
-export type Json = string | number | boolean | null | LongNumber | readonly Json[] | ReadonlyMap<string, Json>;
 
 /** Parses the value as JSON, or returns undefined if it is not JSON. A bare scalar without a schema is treated as text. */
 export function jsonOf(value: Bytes | null): Json | undefined {
   const text = value?.data?.json ?? value?.text;
   const isData = value?.data !== undefined;
   if (text === undefined || value?.isCut === true || (!isData && !/^\s*[[{]/.test(text))) return undefined;
-  try {
-    return treeOf(JSON.parse(text, exactNumber));
-  } catch {
-    return undefined;
-  }
-}
-
-const longNumbers = new WeakSet<object>();
-
-/** A JSON reviver that preserves large integers in browsers that expose the source text (since 2023). */
-function exactNumber(_key: string, value: unknown, context?: { readonly source?: string }): unknown {
-  const source = context?.source;
-  if (typeof value !== 'number' || source === undefined || Number.isSafeInteger(value) || !/^-?\d+$/.test(source)) return value;
-  const long: LongNumber = { digits: source };
-  longNumbers.add(long);
-  return long;
-}
-
-/** Converts objects to maps, because a record may contain the key `__proto__`. */
-function treeOf(value: unknown): Json {
-  if (Array.isArray(value)) return value.map(treeOf);
-  if (typeof value === 'object' && value !== null) {
-    return longNumbers.has(value)
-      ? (value as LongNumber)
-      : new Map(Object.entries(value).map(([key, inner]) => [key, treeOf(inner)]));
-  }
-  return typeof value === 'string' || typeof value === 'number' || typeof value === 'boolean' ? value : null;
+  return parseJsonTree(text);
 }
 
 const previewLength = 300;

@@ -1,7 +1,7 @@
 // A collapsible JSON tree. Long lists are rendered incrementally, so that a 1 MB record does not freeze the page.
 import { useState } from 'preact/hooks';
 import { plural, visible } from '../format.ts';
-import type { Json, LongNumber } from './content.ts';
+import type { Json, NumberText } from '../json-text.ts';
 
 const firstChildren = 100;
 const openDepth = 2;
@@ -55,7 +55,7 @@ function Branch({ value, label, depth }: { value: BranchValue; label: preact.Com
   );
 }
 
-function Leaf({ value }: { value: string | number | boolean | null | LongNumber }) {
+function Leaf({ value }: { value: string | boolean | null | NumberText }) {
   if (typeof value === 'string') return <span class="json-text">"{visible(value)}"</span>;
   return <span class="json-word">{typeof value === 'object' && value !== null ? value.digits : String(value)}</span>;
 }

@@ -52,25 +52,3 @@ function changed(old: readonly string[], now: readonly string[]): DiffLine[] {
   }
   return lines;
 }
-
-/** Pretty-prints a JSON schema, which the registry returns on a single line. */
-export function readable(schema: string): string {
-  // Change only whitespace, because `JSON.parse` would round large numbers.
-  if (!/^\s*[[{]/.test(schema)) return schema;
-  let level = 0;
-  const line = (): string => `\n${'  '.repeat(level)}`;
-  return schema
-    .replaceAll(/"(?:[^"\\]|\\.)*"|[^\s"]|\s+/g, (token) => {
-      if (token.trim() === '') return '';
-      if (token === '{' || token === '[') {
-        level++;
-        return token + line();
-      }
-      if (token === '}' || token === ']') {
-        level--;
-        return line() + token;
-      }
-      return token === ',' ? token + line() : token === ':' ? ': ' : token;
-    })
-    .replaceAll(/([[{])\s+([\]}])/g, '$1$2');
-}

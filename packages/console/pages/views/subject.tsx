@@ -6,7 +6,8 @@ import { plural, visible } from '../format.ts';
 import { useAction } from '../parts/dialog.tsx';
 import { Select } from '../parts/fields.tsx';
 import { Badge, Copy, Name, Problem } from '../parts/texts.tsx';
-import { lineDiff, readable } from '../schemas/line-diff.ts';
+import { indentedJson } from '../json-text.ts';
+import { lineDiff } from '../schemas/line-diff.ts';
 import { call } from '../state/api.ts';
 import { useApi } from '../state/query.ts';
 import { changeQuery, linkTo, route } from '../state/route.ts';
@@ -113,8 +114,8 @@ const marks = { same: ' ', added: '+', removed: '-' } as const;
 
 /** Shows a schema, marking the lines added and removed since the compared version. */
 function Text({ before, after }: { before: string | undefined; after: string }) {
-  const text = readable(after);
-  const lines = lineDiff(before === undefined ? text : readable(before), text);
+  const text = indentedJson(after);
+  const lines = lineDiff(before === undefined ? text : indentedJson(before), text);
   return (
     <pre class="content schema" aria-label="Schema">
       {lines.map(({ kind, text: line }, index) => (
@@ -135,7 +136,7 @@ interface NewVersionProps {
 }
 
 function NewVersion({ name, latest, onClose, onDone }: NewVersionProps) {
-  const [text, setText] = useState(readable(latest.text));
+  const [text, setText] = useState(indentedJson(latest.text));
   const [checked, setChecked] = useState<{ readonly text: string; readonly result: SchemaCheck } | null>(null);
   const { run, isBusy, error } = useAction();
   const body: NewSchema = { text, type: latest.type, references: latest.references };

@@ -1,6 +1,8 @@
 /**
  * Parses and serializes JSON without changing its numbers. `JSON.parse` rounds integers above 2^53, such as 64-bit ids, and long
  * decimals. This module returns them as bigints and as {@link NumberLiteral}s, and otherwise behaves like `JSON.parse`.
+ *
+ * It also keeps the order of properties, although JavaScript objects list keys such as "404" first.
  */
 import { endOfJsonToken, jsonSyntaxBytes, skipJsonSpace } from '@jackdaw/base';
 import { maxDecodedLength, maxQuickDecodedLength, NotQuickError, type Effort } from './data-limits.ts';
@@ -16,6 +18,10 @@ const maxExponentDigits = 15;
 
 /** Finds every number that a double might not reproduce: a long one, an exponent, a trailing zero or a tiny fraction. */
 const fragileNumber = /[\d.]{16}|\d[eE][+-]?\d+(?:[\s,\]}]|$)|\.\d*0(?:[\s,\]}]|$)|\.0{6}/;
+/** Finds the keys that an object would move to the front. Their digits may be escaped. */
+const numericKey = /"\d+"\s*:|\\u003\d/;
+/** A hidden property of a parsed object with numeric keys, which lists all its keys in their original order. */
+const keyOrder = Symbol('keyOrder');
 const manyBrackets = new RegExp(`^(?:[^[{]*[[{]){${maxLevels + 1}}`);
 
 /** Parses JSON and keeps the digits of its numbers. Throws an {@link InvalidDataError} for invalid JSON. */
@@ -23,7 +29,7 @@ export function parseExactJson(text: string): unknown {
   try {
     const value: unknown = JSON.parse(text);
     if (manyBrackets.test(text)) checkLevels(value);
-    if (!fragileNumber.test(text)) return value;
+    if (!fragileNumber.test(text) && !numericKey.test(text)) return value;
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error;
     throw new InvalidDataError(`not JSON: ${error.message}`);
@@ -61,9 +67,20 @@ function jsonText(value: unknown, count: (length: number) => void): string {
     count(1 + Math.max(1, value.length));
     return `[${value.map((item) => jsonText(item, count)).join(',')}]`;
   }
-  const properties = Object.entries(value).filter(([, property]) => property !== undefined);
+  const properties = orderedEntries(value).filter(([, property]) => property !== undefined);
   count(1 + Math.max(1, 2 * properties.length));
   return `{${properties.map(([name, property]) => `${jsonText(name, count)}:${jsonText(property, count)}`).join(',')}}`;
+}
+
+function orderedEntries(object: object): (readonly [string, unknown])[] {
+  const keys = (object as { readonly [keyOrder]?: readonly string[] })[keyOrder];
+  return keys?.map((key) => [key, (object as Record<string, unknown>)[key]]) ?? Object.entries(object);
+}
+
+function orderedObject(entries: readonly (readonly [string, unknown])[]): object {
+  const object = Object.fromEntries(entries);
+  if (!entries.some(([key]) => /^\d+$/.test(key))) return object;
+  return Object.defineProperty(object, keyOrder, { value: [...new Set(entries.map(([key]) => key))] });
 }
 
 function scalarText(value: unknown): string {
@@ -107,7 +124,7 @@ class ExactReader {
       this.#token();
       return [JSON.parse(name) as string, this.value(level + 1)] as const;
     });
-    return Object.fromEntries(entries);
+    return orderedObject(entries);
   }
 
   #items<T>(end: string, read: (firstToken: string) => T): T[] {

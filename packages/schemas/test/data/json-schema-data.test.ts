@@ -26,6 +26,14 @@ describe('the JSON Schema data codec', () => {
     assert.deepEqual(order.decode(bytes), { id: 2n ** 60n + 1n, kind: { deep: [1] } });
   });
 
+  it('keeps numeric keys in their place', () => {
+    const text = '{"b":1,"404":[{"2":0,"1":0}],"200":3}';
+    const any = codec({});
+    const bytes = any.encode(parseExactJson(text));
+    assert.equal(Buffer.from(bytes.subarray(5)).toString(), text);
+    assert.equal(exactJsonText(any.decode(bytes)), text);
+  });
+
   it('names the invalid field', () => {
     assert.throws(() => order.encode({ id: 1, items: [{}, { price: -1 }] }), invalidData(/^items\[1\]\.price: must be >= 0$/));
     assert.throws(() => order.encode({}), invalidData(/^the value: must have required property 'id'$/));

@@ -4,6 +4,7 @@
 import { defineCommand } from '../../command.ts';
 import { UsageError } from '../../failure.ts';
 import { integer } from '../../input/options.ts';
+import { indentedJson } from '../../schema/indented-json.ts';
 import { registryOf, registryOption, type RegistryClient } from '../../schema/registry-client.ts';
 import { pathOf, type DescribedSchema } from '../../schema/schema-version.ts';
 
@@ -41,10 +42,5 @@ async function withId(registry: RegistryClient, id: number): Promise<FoundSchema
 
 /** Pretty-prints Avro and JSON schemas, which registries store on a single line. */
 function readable({ schema, schemaType = 'AVRO' }: FoundSchema): string {
-  if (schemaType === 'PROTOBUF') return schema.trimEnd();
-  try {
-    return JSON.stringify(JSON.parse(schema), null, 2);
-  } catch {
-    return schema;
-  }
+  return schemaType === 'PROTOBUF' ? schema.trimEnd() : indentedJson(schema);
 }

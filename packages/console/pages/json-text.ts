@@ -1,0 +1,63 @@
+/**
+ * Reads and formats JSON token by token. The result of `JSON.parse` would not show what is stored: it rounds long numbers, turns
+ * 19.90 into 19.9 and moves numeric keys to the front.
+ */
+
+/** A number as it was written. */
+export interface NumberText {
+  readonly digits: string;
+}
+
+/** Objects are maps, which keep their order and can have the key `__proto__`. */
+export type Json = string | boolean | null | NumberText | readonly Json[] | ReadonlyMap<string, Json>;
+
+const jsonToken = /"[^"\\]*(?:\\.[^"\\]*)*"|[\w.+-]+|\S/g;
+
+/** Returns undefined if the text is not JSON, or is nested too deeply to show. */
+export function parseJsonTree(text: string): Json | undefined {
+  try {
+    const tokens = tokensOf(text).filter((token) => token !== ',' && token !== ':');
+    return readValue(tokens.reverse());
+  } catch {
+    return undefined;
+  }
+}
+
+/** Pretty-prints JSON by changing only its whitespace. Any other text is returned unchanged. */
+export function indentedJson(text: string): string {
+  let level = 0;
+  const indent = (token: string, previous: string | undefined): string => {
+    const isFirst = previous === '{' || previous === '[';
+    const isClosing = token === '}' || token === ']';
+    level += Number(isFirst) - Number(isClosing);
+    if (previous === ',' || isFirst !== isClosing) return `\n${'  '.repeat(level)}`;
+    return previous === ':' ? ' ' : '';
+  };
+  try {
+    return tokensOf(text)
+      .map((token, i, tokens) => indent(token, tokens[i - 1]) + token)
+      .join('');
+  } catch {
+    return text;
+  }
+}
+
+/** Throws if the text is not JSON. */
+function tokensOf(text: string): string[] {
+  JSON.parse(text);
+  return text.match(jsonToken) ?? [];
+}
+
+/** Takes one value from `stack`, which has the next token last. */
+function readValue(stack: string[]): Json {
+  const token = stack.pop() ?? '';
+  if (/^[-\d]/.test(token)) return { digits: token };
+  if (token !== '[' && token !== '{') return JSON.parse(token) as string | boolean | null;
+  const value: Json[] | Map<string, Json> = token === '[' ? [] : new Map();
+  while (stack.at(-1) !== ']' && stack.at(-1) !== '}') {
+    if (Array.isArray(value)) value.push(readValue(stack));
+    else value.set(readValue(stack) as string, readValue(stack));
+  }
+  stack.pop();
+  return value;
+}
