@@ -65,6 +65,7 @@ for (const [path, name, source] of [
     assert.equal((await send('DELETE', `${path}/${name}`)).status, 204);
     await cluster.waitFor('the value is reset', async () => (await current())['source'] !== source);
     assert.equal((await send('GET', `${path}/no.such.key`)).status, 404);
+    if (path !== '/broker-configs') assert.equal((await send('DELETE', `${path}/${name}s`)).status, 404);
     assert.equal((await send('GET', path, undefined, anna)).status, 403);
     assert.equal((await send('PUT', `${path}/${name}`, { value: '1' }, anna)).status, 403);
   });
@@ -93,6 +94,7 @@ test('ACLs are created, searched and deleted, and an incomplete filter deletes n
   assert.equal((await send('DELETE', '/acls')).status, 400);
   assert.equal((await send('DELETE', `/acls${query.replace(/principal=[^&]*/, 'principal=')}`)).status, 400);
   assert.equal((await send('DELETE', `/acls${query.replace('principal', 'principle')}`)).status, 400);
+  assert.equal((await send('DELETE', `/acls${query}&principal=User:anna`)).status, 400);
   const { data } = (await send('DELETE', `/acls${query}`)).json as { data: Row[] };
   assert.deepEqual(
     data.map((row) => row['principal']),

@@ -7,6 +7,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { during, settleWork } from '@jackdaw/base';
 import {
+  expectSingleValues,
   RequestScopes,
   setErrorHeaders,
   StreamSlots,
@@ -150,6 +151,8 @@ export class Gateway {
     const { request, response, signal } = scope;
     const url = `http://gateway${request.url ?? '/'}`;
     if (!URL.canParse(url)) throw new RestError(restCodes.badRequest, 'the request path is invalid');
+    const query = new URL(url).searchParams;
+    expectSingleValues(query);
     return {
       ...this.#parts,
       user,
@@ -160,7 +163,7 @@ export class Gateway {
       signal,
       may: this.#host.mayDo(user),
       schemas: this.#parts.schemas.forUser(user),
-      query: new URL(url).searchParams,
+      query,
       withClient: (action) => scope.resumeAfter(this.#parts.clients.with(user, action)),
     };
   }

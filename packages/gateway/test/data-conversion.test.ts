@@ -65,3 +65,8 @@ test('a small Protobuf record is not written if its enum names make it too large
   assert.equal(problemOf(6_000), '');
   assert.match(problemOf(6_300) ?? '', /could not be read over HTTP/);
 });
+
+test('data in another encoding is reported as invalid UTF-8', () => {
+  const bytes = Buffer.from('{"image":"café"}', 'latin1');
+  assert.match(converter.convert({ schema, to: 'write', bytes })?.problem ?? '', /not valid UTF-8/);
+});

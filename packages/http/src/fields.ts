@@ -61,6 +61,17 @@ function wrongText(name: string, value: unknown): never {
   throw badRequest(`${name} is ${shown(value)}; it must be a string`);
 }
 
+/** Rejects a query parameter with several values, because only one of them would apply. `lists` may have several. */
+export function expectSingleValues(query: URLSearchParams, lists: readonly string[] = []): void {
+  const values = new Map<string, string>();
+  for (const [name, value] of query) {
+    const first = values.get(name) ?? value;
+    values.set(name, first);
+    if (first === value || lists.includes(name)) continue;
+    throw badRequest(`the query parameter ${shown(name)} is both ${shown(first)} and ${shown(value)}; it takes one value`);
+  }
+}
+
 export function isOn(query: URLSearchParams, name: string): boolean {
   const value = query.get(name);
   return value !== null && value !== '0' && value !== 'false';

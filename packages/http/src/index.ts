@@ -6,6 +6,7 @@ export type { BrokerState, ClusterState, PartitionState, TopicState } from './cl
 export { openEventStream, writeAndDrain, writeCostOf, type EventStream } from './event-stream.ts';
 export {
   expectOnly,
+  expectSingleValues,
   fieldsOf,
   isOn,
   optionalText,

@@ -8,6 +8,7 @@ import { during } from '@jackdaw/base';
 import {
   ApiError,
   badRequest,
+  expectSingleValues,
   methodNotAllowed,
   notFound,
   parametersIn,
@@ -233,6 +234,7 @@ export class SchemaRegistry {
     const url = `http://registry${request.url}`;
     if (!URL.canParse(url)) throw badRequest('the request path is invalid');
     const { pathname, searchParams: query } = new URL(url);
+    expectSingleValues(query, ['key', 'value']);
     const { parts, context } = parsePath(pathname);
     const { route, parameters } = findRoute(request.method, parts);
     const call: Call = { parameters, query, context, caller, host: this.#host, body: request.body };

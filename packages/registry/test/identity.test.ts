@@ -150,3 +150,32 @@ test('format applies to lookups and registrations, and resolved needs access to 
   brokers.caller = { may: (_, subject) => subject === ':.c:s' };
   assert.equal(await brokers.get(path), 403);
 });
+
+test('a normalizing lookup finds a version that was registered without normalization', async (context) => {
+  const brokers = await startRegistry(context);
+  const bodies = [{ schemaType: 'JSON', schema: '{"type": "object", "properties": {"b": {}, "a": {}}}' }, proto(source)];
+  for (const [subject, body] of bodies.entries()) {
+    const first = await register(brokers, `s${subject}`, body);
+    assert.deepEqual(await post(brokers, `/subjects/s${subject}?normalize=true`, body), first);
+  }
+});
+
+test('a field named __proto__ is rejected, and is not taken for the schema without it', async (context) => {
+  const brokers = await startRegistry(context);
+  const file = (field: string): object => proto(`syntax = "proto3"; message M { int32 a = 1; ${field} } // __proto__ = 2`);
+  await register(brokers, 's', file(''));
+  const body = file('string __proto__ = 2;');
+  for (const query of ['', '?normalize=true']) {
+    assert.equal((await brokers.request('POST', `/subjects/s${query}`, { body })).status, 404);
+    assert.equal((await brokers.request('POST', `/subjects/s/versions${query}`, { body })).status, 422);
+  }
+});
+
+test('a registration cannot choose its GUID, or give a parameter two values', async (context) => {
+  const brokers = await startRegistry(context);
+  const body = { schema: '"int"', guid: '00000000-0000-0000-0000-000000000001' };
+  assert.equal((await brokers.request('POST', '/subjects/s/versions', { body })).status, 422);
+  const path = '/subjects/s/versions?normalize=false&normalize=true';
+  assert.equal((await brokers.request('POST', path, { body: { schema: '"int"' } })).status, 400);
+  assert.deepEqual(await brokers.get('/subjects'), []);
+});

@@ -68,7 +68,7 @@ export class DataConverter {
       if (to === 'name') return { bytes: Buffer.from(recordNameOf(codec)), problem: '', isOfSchema: false };
       const converted =
         to === 'write'
-          ? codec.encode(parseExactJson(utf8Text(bytes) ?? ''))
+          ? codec.encode(parseExactJson(jsonTextOf(bytes)))
           : Buffer.from(limitedJsonText(codec.decode(bytes), effort));
       if (to === 'write') expectReadable(codec, converted, effort);
       return { bytes: converted, problem: '', isOfSchema: false };
@@ -96,6 +96,12 @@ export class DataConverter {
     }
     return entry.codec;
   }
+}
+
+function jsonTextOf(bytes: Uint8Array): string {
+  const text = utf8Text(bytes);
+  if (text === null) throw new InvalidDataError('the data is not valid UTF-8; convert it from its encoding, such as Latin-1');
+  return text;
 }
 
 function hasSameTexts(a: StoredSchema, b: StoredSchema): boolean {

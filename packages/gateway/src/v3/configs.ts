@@ -53,6 +53,7 @@ function routesFor(path: string, ownerOf: (call: Call) => ConfigOwner | Promise<
     async (call) => {
       const { changes, validateOnly = false } = await changeOf(call);
       const owner = await ownerOf(call);
+      await expectKnownDeletions(call, owner, changes);
       const { error } = await call.withClient((cluster) => alterConfigs(cluster, owner.resource, changes, { validateOnly }));
       if (error !== undefined) throw error;
       return noContent;
@@ -97,8 +98,22 @@ async function list(call: Call, owner: ConfigOwner): Promise<RouteResponse> {
 async function describe(call: Call, owner: ConfigOwner): Promise<RouteResponse> {
   const { config = '' } = call.parameters;
   const entry = (await entriesOf(call, owner)).find(({ name }) => name === config);
-  if (entry === undefined) throw new RestError(404, `Config ${config.slice(0, 200)} cannot be found.`);
+  if (entry === undefined) throw configNotFound(config);
   return ok(configOf(call, owner, entry));
+}
+
+/** The broker accepts the deletion of any name, so a misspelled one would leave the intended config in place. */
+async function expectKnownDeletions(call: Call, owner: ConfigOwner, changes: readonly ConfigChange[]): Promise<void> {
+  const deleted = changes.filter(({ operation }) => operation === 'delete');
+  // The cluster-wide defaults list only the configs that are set.
+  if (deleted.length === 0 || owner === clusterDefaults) return;
+  const known = new Set((await entriesOf(call, owner)).map(({ name }) => name));
+  const unknown = deleted.find(({ key }) => !known.has(key));
+  if (unknown !== undefined) throw configNotFound(unknown.key);
+}
+
+function configNotFound(name: string): RestError {
+  return new RestError(404, `Config ${name.slice(0, 200)} cannot be found.`);
 }
 
 async function entriesOf({ withClient }: Call, owner: ConfigOwner): Promise<readonly ConfigEntry[]> {

@@ -72,7 +72,7 @@ function expectSupportedFields(fields: Readonly<Record<string, unknown>>): void 
   }
 }
 
-/** Rejects an import that names another GUID than the schema gets here, because records with that GUID would not resolve. */
+/** Rejects a registration that names another GUID than the schema gets here, because records with that GUID would not resolve. */
 export function expectGuid(call: Call, computed: string): void {
   const guid = stringOf('guid', fieldsOf(call.body)['guid']).toLowerCase();
   if (guid === '' || guid === computed) return;

@@ -117,7 +117,7 @@ function* registerSchema(state: RegistryState, call: Call): Steps<Decision<objec
   if (request.isForced) expectAuthorized(call, 'configure', request.subject);
   try {
     const { records, result } = yield* register(state, request);
-    if (request.id !== null) expectGuid(call, result.content.guid);
+    expectGuid(call, result.content.guid);
     return { records, result: describeFormatted(state, call, { isDeleted: false, ...result }) };
   } catch (error) {
     const isIncompatible = error instanceof RegistryError && error.code === errorCodes.incompatible;

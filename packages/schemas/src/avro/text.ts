@@ -13,15 +13,20 @@ import type { AvroSchema, Described, Field, NamedType } from './schema.ts';
 
 const charactersInStep = 20;
 
-export interface Writing {
+export interface TextOptions {
   /** The full names of the types already defined, in this schema or in referenced ones. */
   readonly written: Set<string>;
   readonly isNormal: boolean;
   readonly budget: Budget;
 }
 
-export function schemaText(schema: AvroSchema, writing: Writing): string {
-  return writeJson(toJson(schema, null, writing));
+interface Writing extends TextOptions {
+  /** The full names of the records whose fields are being written. */
+  readonly enclosing: Set<string>;
+}
+
+export function schemaText(schema: AvroSchema, options: TextOptions): string {
+  return writeJson(toJson(schema, null, { ...options, enclosing: new Set() }));
 }
 
 function toJson(schema: AvroSchema, space: string | null, writing: Writing): Json {
@@ -45,7 +50,10 @@ function describe(schema: AvroSchema, space: string | null, writing: Writing): J
 
 function describeNamed(type: NamedType, space: string | null, writing: Writing): Json {
   const { name, doc } = type;
-  const { written, isNormal, budget } = writing;
+  const { written, enclosing, isNormal, budget } = writing;
+  // Inside its own definition, a record's short name denotes a type without a namespace if there is one. Java writes the short
+  // name anyway, and then reads another schema back.
+  if (enclosing.has(name.full) && written.has(name.simple)) return nameWithin(name, { space: null, budget });
   if (written.has(name.full)) return nameWithin(name, { space, budget });
   written.add(name.full);
   const json = new Map<string, Json>();
@@ -53,7 +61,11 @@ function describeNamed(type: NamedType, space: string | null, writing: Writing):
   json.set('name', name.simple);
   if (name.space !== space) json.set('namespace', name.space ?? '');
   if (doc !== null && !(isNormal && doc === '')) json.set('doc', doc);
-  if (type.type === 'record') json.set('fields', fieldsToJson(type.fields, name.space, writing));
+  if (type.type === 'record') {
+    enclosing.add(name.full);
+    json.set('fields', fieldsToJson(type.fields, name.space, writing));
+    enclosing.delete(name.full);
+  }
   if (type.type === 'fixed') json.set('size', BigInt(type.size));
   if (type.type === 'enum') {
     json.set('symbols', type.symbols);

@@ -7,6 +7,7 @@ import { errorMessageOf } from '@jackdaw/base';
 import type { Imports } from '../format.ts';
 import { InvalidSchemaError } from '../invalid-schema-error.ts';
 import { importedFiles } from '../protobuf/imported-files.ts';
+import { hasProtoName } from '../protobuf/literals.ts';
 import { joined } from '../protobuf/names.ts';
 import { isMapEntry, type ProtoFile, type ProtoMessage } from '../protobuf/proto-file.ts';
 import { storedProtobufFormat } from '../protobuf/protobuf-format.ts';
@@ -90,8 +91,7 @@ class Messages {
     this.#file = file;
     try {
       const files = [{ text, file }, ...importedFiles(file.dependency, imports).filter((one) => one.text !== text)];
-      // protobufjs would silently drop it.
-      if (files.some((one) => /\b__proto__\s{0,9}[={]/.test(one.text))) throw new Error('the name __proto__ is not supported');
+      if (files.some((one) => hasProtoName(one.text))) throw new Error('the name __proto__ is not supported');
       loadFiles(this.#root, files);
       const types = typesIn(this.#root);
       this.mostFields = types.reduce((most, { fieldsArray }) => Math.max(most, fieldsArray.length), 0);

@@ -15,8 +15,34 @@ const stringLiteral = String.raw`"[^"\\]*(?:\\.[^"\\]*)*"|'[^'\\]*(?:\\.[^'\\]*)
 /** Matches a comment, adjacent string literals, the rest of the text after an unmatched quote, a word or a symbol. */
 const token = new RegExp(String.raw`${comment}|((?:(?:${stringLiteral})\s*)+)|["'][^]*|[\w.+-]+|\S`, 'g');
 
+/** Rewrites the source with only the syntax that protobufjs reads correctly. */
+export function plainSource(text: string): string {
+  return withBraces(withPlainStrings(text));
+}
+
+/** Whether the source uses the name `__proto__`. protobufjs silently drops whatever has that name. */
+export function hasProtoName(text: string): boolean {
+  return text.includes('__proto__') && (text.match(token) ?? []).some((word) => word === '__proto__');
+}
+
+/** Replaces the angle brackets that may enclose a message inside an option's value. */
+function withBraces(text: string): string {
+  if (!text.includes('<')) return text;
+  let previous = '';
+  let depth = 0;
+  return text.replace(token, (word) => {
+    if (word.startsWith('/')) return word;
+    const isInValue = depth > 0 || (previous === '=' && word === '{');
+    previous = word;
+    if (!isInValue || !/^[{}<>]$/.test(word)) return word;
+    const isOpening = word === '{' || word === '<';
+    depth += isOpening ? 1 : -1;
+    return isOpening ? '{' : '}';
+  });
+}
+
 /** Rewrites the string literals with only those escapes that protobufjs reads correctly. */
-export function withPlainStrings(text: string): string {
+function withPlainStrings(text: string): string {
   return text.replace(token, (whole, strings: string | undefined, offset: number) => {
     if (strings !== undefined) return plainString(strings);
     if (!/^["']/.test(whole)) return whole;
@@ -45,7 +71,7 @@ export class MaskedSource {
   constructor(source: string) {
     let previous = '';
     let isInList = false;
-    this.text = withPlainStrings(source).replace(token, (word) => {
+    this.text = plainSource(source).replace(token, (word) => {
       if (word.startsWith('/')) return word;
       if (word === '[' || word === ']') isInList = word === '[' && previous === ':';
       // Treat each item of a list as the value of a field.

@@ -11,6 +11,7 @@ import type { NamedFile } from './comparison.ts';
 import { describeDifference, isAllowed } from './differences.ts';
 import { identityForm } from './identity-form.ts';
 import { importedFiles, visibilityIn, type ImportedFile } from './imported-files.ts';
+import { hasProtoName } from './literals.ts';
 import { namesIn } from './names.ts';
 import { OptionTypes } from './option-types.ts';
 import { printFile } from './print-file.ts';
@@ -51,11 +52,15 @@ class ParsedFile implements ProtobufSchema {
   readonly text: string;
   readonly #named: NamedFile;
   readonly #optionTypes: OptionTypes;
+  /** True if the parsed form lacks a declaration, so that only the text identifies the schema. */
+  readonly #isIncomplete: boolean;
 
   constructor(text: string, imports: Imports, { isStored }: { readonly isStored: boolean }) {
     const bytes = descriptorIn(text);
     this.text = bytes === undefined ? text : textOf(bytes, imports);
     const file = readText(this.text);
+    this.#isIncomplete = hasProtoName(this.text);
+    if (this.#isIncomplete && !isStored) throw new InvalidSchemaError('the name __proto__ is not supported; choose another name');
     const imported = importedFiles(file.dependency, imports);
     this.#optionTypes = optionTypesOf({ file, text: this.text }, imported, { isStored });
     this.#named = nameAll(file, imported, { optionTypes: this.#optionTypes, isStored });
@@ -63,11 +68,11 @@ class ParsedFile implements ProtobufSchema {
   }
 
   identity(): string {
-    return printFile(identityForm(this.#named.file), this.#optionTypes);
+    return this.#isIncomplete ? this.text : printFile(identityForm(this.#named.file), this.#optionTypes);
   }
 
   normalized(): string {
-    return printFile(sortFile(this.#named.file), this.#optionTypes);
+    return this.#isIncomplete ? this.text : printFile(sortFile(this.#named.file), this.#optionTypes);
   }
 
   serialized(): string {

@@ -35,7 +35,8 @@ export function registeredAs(state: RegistryState, request: SchemaRequest): Sche
   // A version without the config's rules does not count, so that re-registering its schema adds them.
   const matchesAsSent = isImporting(state, subject) || (hasText(request) && !addsToContracts(configFor(state, subject)));
   const filters = [...(matchesAsSent ? [hasContract(request)] : []), hasMergedContract(state, request)];
-  const same = findVersion(state, withLatestSchema(state, request), { versions, filters });
+  const completed = withLatestSchema(state, request);
+  const same = findVersion(state, completed, { prepared: prepare(state, completed, { isNew: false }), versions, filters });
   return id === null || id === same?.id ? same : null;
 }
 
@@ -52,10 +53,13 @@ export function lookUp(
     const { metadata, ruleSet } = version.content;
     return hasContract({ metadata: request.metadata ?? metadata, ruleSet: request.ruleSet ?? ruleSet })(version);
   };
-  return findVersion(state, request, {
-    versions,
-    filters: [hasContract(request), hasMergedContract(state, request), hasGivenParts],
-  });
+  const filters = [hasContract(request), hasMergedContract(state, request), hasGivenParts];
+  const prepared = prepare(state, request, { isNew: false });
+  const found = findVersion(state, request, { prepared, versions, filters });
+  if (found !== null || !prepared.isNormalized) return found;
+  // The version may have been registered without normalization.
+  const asSent = { ...prepared, text: prepared.schema.text, isNormalized: false };
+  return findVersion(state, request, { prepared: asSent, versions, filters });
 }
 
 /**
@@ -105,14 +109,18 @@ function hasMergedContract(state: RegistryState, request: SchemaRequest): Versio
 }
 
 interface Search {
+  readonly prepared: Prepared;
   readonly versions: readonly SchemaVersion[];
   /** Conditions on the metadata and rules, in order of preference. */
   readonly filters: readonly VersionFilter[];
 }
 
 /** Returns the latest version that has the requested schema and passes the first filter that any such version passes. */
-function findVersion(state: RegistryState, request: SchemaRequest, { versions, filters }: Search): SchemaVersion | null {
-  const prepared = prepare(state, request, { isNew: false });
+function findVersion(
+  state: RegistryState,
+  request: SchemaRequest,
+  { prepared, versions, filters }: Search,
+): SchemaVersion | null {
   const { type, references } = prepared;
   const comparable = versions.filter(
     ({ content }) => content.type === type && (references.length === 0 || areSameReferences(references, content.references)),

@@ -24,6 +24,12 @@ describe('Avro schema serialization', () => {
     assert.equal(textOf(text), expected);
   });
 
+  it('keeps a recursive record apart from a type with the same name and no namespace', () => {
+    const union = `[${record('', ',"namespace":""')},"a.R"]`;
+    const text = record(`{"name":"x","type":${union}}`, ',"namespace":"a"');
+    assert.equal(textOf(text), text);
+  });
+
   it('preserves numbers and key order in defaults', () => {
     const field = '{"name":"f","type":{"type":"map","values":"long"},"default":{"2":9007199254740993,"1":0}}';
     assert.equal(textOf(record(field)), record(field));

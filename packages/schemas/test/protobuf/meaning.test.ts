@@ -181,3 +181,15 @@ it('generated files keep their meaning when they are normalized, printed and par
     assert.equal(identityOf(schema.serialized()), identityOf(text), label);
   }
 });
+
+describe('a message in an option', () => {
+  it('can be enclosed in angle brackets', () => {
+    const file = (value: string): string => `syntax = "proto3"; import "google/protobuf/descriptor.proto";
+      message O { string a = 1; O s = 2; repeated O map = 3; }
+      extend google.protobuf.MessageOptions { O o = 50001; }
+      message M { option (o) = ${value}; map<string, O> m = 1; }`;
+    const angled = file('{ s<a: "<y>" s: <>> map<a: "z"> }');
+    assert.equal(identityOf(angled), identityOf(file('{ s { a: "<y>" s {} } map { a: "z" } }')));
+    assert.deepEqual(codecOf(angled, 'M').decode(codecOf(angled, 'M').encode({})), { m: {} });
+  });
+});
