@@ -186,7 +186,10 @@ test('the dry run shows sizes, groups and unreadable topics, and alter replaces 
     /^to copy: unknown; disk space needed with replication: unknown; free: \d/m,
     /^groups to copy: billing$/m,
   );
-  await createAcls(from, [allow('mirror', 'DESCRIBE', 'CLUSTER:kafka-cluster')]);
+  await createAcls(from, [
+    allow('mirror', 'DESCRIBE', 'CLUSTER:kafka-cluster'),
+    allow('mirror', 'DESCRIBE', 'TOPIC:__consumer_offsets'),
+  ]);
   await expect(
     `create old --source ${file} --exclude unreadable`,
     0,

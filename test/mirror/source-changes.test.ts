@@ -189,14 +189,13 @@ test('a client cannot add partitions to a mirrored topic until it is promoted', 
 });
 
 test('a promotion completes although the source lacks some partitions', async (context) => {
-  const { source, from, to } = await twoClusters(context);
+  const { source, target, from, to } = await twoClusters(context);
   await createTopics(from, [{ name: 'orders', partitions: 1 }]);
   await source.produce('orders', ['one']);
   await mirror(to, { 'bootstrap.servers': source.bootstrapServers, topics: 'nothing' });
   // A 0.3.0 broker lets clients add such partitions.
   const configs = { 'mirror.name': 'old', 'mirror.source.topic': 'orders' };
-  const [created] = await createTopics(to, [{ name: 'orders', partitions: 6, configs }]);
-  assert.equal(created?.error, undefined);
+  await target.createTopic('orders', { partitions: 6, configs });
   await promote(to, 'orders', 'finishing');
   assert.deepEqual(await recordsOf(to, 'orders'), await recordsOf(from, 'orders'));
 });

@@ -60,7 +60,8 @@ export async function recordsOf(
 }
 
 export async function promote(to: Cluster, topic: string, state: 'finishing' | 'promoting'): Promise<void> {
-  await alterConfigs(to, { type: 'topic', name: topic }, [{ key: 'mirror.topic.state', value: state, operation: 'set' }]);
+  const change = { key: 'mirror.topic.state', value: state, operation: 'set' } as const;
+  assert.ifError((await alterConfigs(to, { type: 'topic', name: topic }, [change])).error);
   await until('an open topic', async () => {
     const [configs] = await describeConfigs(to, [{ type: 'topic', name: topic }], { keys: ['mirror.name'] });
     return configs?.entries.length === 0;
