@@ -1,7 +1,7 @@
 /** Tests mirrors in the console API: replication progress, pause, resume and promotion. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { alterConfigs } from '@jackdaw/client';
+import { alterConfigs, apis, commitOffsets, fetchOffsets } from '@jackdaw/client';
 import type { Mirrors } from '@jackdaw/console';
 import { startCluster, type TestCluster } from '@jackdaw/testing';
 import { ApiClient } from './api-client.ts';
@@ -85,4 +85,42 @@ test('a mirror shows its topics and their lag, and can be paused, resumed and pr
   assert.equal(await api.errorOf('PUT', '/mirrors/none', { isPaused: true }), '404 NOT_FOUND');
   assert.equal(await api.errorOf('PUT', '/mirrors/old', {}), '400 BAD_REQUEST');
   assert.equal(await api.errorOf('POST', '/mirrors/old/promote', { topics: 'orders' }), '400 BAD_REQUEST');
+});
+
+test('a group that has members here is reported, and prevents the promotion until its offsets are copied', async () => {
+  const [from, to] = [await source.client(), await target.client()];
+  await alterConfigs(to, { type: 'mirror', name: 'old' }, [{ key: 'mirror.state', value: 'paused', operation: 'set' }]);
+  await source.createTopic('invoices', { partitions: 1 });
+  await source.produce('invoices', ['one', 'two']);
+  await commitOffsets(from, 'billing', { offsets: [{ topic: 'invoices', partition: 0, offset: 1 }] });
+  const heartbeat = async (memberEpoch: number) =>
+    to.callNode(await to.coordinatorOf('group', 'billing'), apis.consumerGroupHeartbeat, {
+      groupId: 'billing',
+      memberId: 'member',
+      memberEpoch,
+      rebalanceTimeoutMs: 60_000,
+      subscribedTopicNames: ['unrelated'],
+      topicPartitions: [],
+    });
+  await target.waitFor('a member', async () => (await heartbeat(0)).errorCode === 0);
+  const settings = { 'bootstrap.servers': source.bootstrapServers, topics: 'invoices', groups: 'billing' };
+  const changes = Object.entries({ ...settings, 'refresh.interval.ms': '200', 'promotion.idle.ms': '0' }).map(([key, value]) => ({
+    key,
+    value,
+    operation: 'set' as const,
+  }));
+  assert.equal((await alterConfigs(to, { type: 'mirror', name: 'second' }, changes)).error, undefined);
+  const problems = async () => (await api.get<Mirrors>('/mirrors')).mirrors.find(({ name }) => name === 'second')?.problems;
+  await target.waitFor('the problem', async () => /group billing .* has members here/.test(String(await problems())));
+  assert.equal(await api.errorOf('POST', '/mirrors/second/promote', {}), '409 MIRROR_INCOMPLETE');
+  assert.equal(await api.errorOf('POST', '/mirrors/second/promote', { topics: ['invoices'] }), '409 MIRROR_INCOMPLETE');
+  assert.equal((await topicOf('invoices'))?.state, 'mirroring');
+
+  await heartbeat(-1);
+  assert.deepEqual(await api.send('POST', '/mirrors/second/promote', {}), { topics: ['invoices'] });
+  await target.waitFor('the promotion', async () => (await topicOf('invoices')) === undefined);
+  assert.deepEqual(
+    (await fetchOffsets(to, 'billing')).map(({ offset }) => offset),
+    [1],
+  );
 });

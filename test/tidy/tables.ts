@@ -36,7 +36,7 @@ export const packageEdges: ReadonlyMap<string, readonly string[]> = new Map([
   ['mirror', ['client', 'protocol', 'base']],
   ['registry', ['http', 'schemas', 'base']],
   ['gateway', ['http', 'client', 'schemas', 'protocol', 'base']],
-  ['console', ['http', 'client', 'protocol', 'base']],
+  ['console', ['http', 'mirror', 'client', 'protocol', 'base']],
   [
     'broker',
     [

@@ -109,6 +109,7 @@ export class OffsetCopier {
     const commits: LocalOffset[] = [];
     const copied = new Map<string, CopiedOffset>();
     let movedBack: string | null = null;
+    let isBehind = false;
     for (const one of offsets) {
       // A topic that was promoted in the meantime has its own consumers' offsets.
       if ((target.topic(one.topic)?.copy?.state ?? 'promoted') === 'promoted') continue;
@@ -125,6 +126,8 @@ export class OffsetCopier {
         movedBack ??= `${one.topic}-${one.partition}`;
       if (offset === null) continue;
       copied.set(key, { offset, source: one.offset });
+      // Below `jackdaw.version` 3 the local offset is unknown, and the group may well have moved here.
+      isBehind ||= local !== null && (here === null || here < offset);
       const hasNewMetadata = stored?.offset === one.offset && stored.metadata !== one.metadata;
       if (offset !== here || hasNewMetadata || mustRenew) commits.push({ ...one, offset });
     }
@@ -137,10 +140,19 @@ export class OffsetCopier {
         `group ${groupId} has its own offset here for ${movedBack}, behind the source's; ${remedy}`,
       );
     }
-    if (signal.aborted || (commits.length > 0 && !(await target.commitOffsets(group, commits)))) return;
+    if (signal.aborted) return;
+    if (commits.length > 0 && !(await target.commitOffsets(group, commits))) {
+      if (isBehind) round.problems.add('group', group.groupId, hasMembersMessage(group.groupId));
+      return;
+    }
     for (const [key, offset] of copied) history.copied.set(key, offset);
     if (mustRenew) history.renewedMs = nowMs;
   }
+}
+
+function hasMembersMessage(groupId: string): string {
+  const remedy = 'stop its consumers here until the offsets are copied, or exclude it from the mirror';
+  return `the offsets of group ${groupId} are not copied, because it has members here; ${remedy}`;
 }
 
 /** Omits the copies whose source topic was deleted and recreated. Offsets in the new topic mean nothing in the old one. */

@@ -3,7 +3,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Cluster, MirrorStatus } from '@jackdaw/client';
-import { abridged, lastKnownLag, mirrorStatus, type Finding } from '@jackdaw/mirror';
+import { abridged, isBlocking, lastKnownLag, mirrorStatus, promotionObstacles } from '@jackdaw/mirror';
 import type { Context } from '../command.ts';
 import { CommandError, exitCodes } from '../failure.ts';
 import { confirm } from '../input/confirm.ts';
@@ -33,11 +33,12 @@ export async function verifyBefore({ context, cluster, mirror, named }: Promotio
   for (let isFirst = true; ; isFirst = false) {
     const findings = await findingsOf(cluster, mirror, { topics: named, timeoutMs });
     if (findings === null) return out.warn(cannotVerify);
-    const open = findings.filter(({ severity, resolvedBy }) => severity !== 'warning' && resolvedBy !== 'promotion');
-    // What went wrong in an earlier promotion is reported, but cannot be repaired by delaying this one.
-    const obstacles = open.filter((finding) => isObstacle(finding) && finding.isPromoted !== true);
+    const obstacles = promotionObstacles(findings);
     const [first] = obstacles;
-    if (first === undefined) return reportFindings(out, [...open, ...findings.filter(({ severity }) => severity === 'warning')]);
+    if (first === undefined) {
+      const remarks = findings.filter(({ severity, resolvedBy }) => severity === 'warning' || resolvedBy !== 'promotion');
+      return reportFindings(out, remarks);
+    }
     if (obstacles.some(({ resolvedBy }) => resolvedBy === 'operator') || performance.now() >= deadlineMs) {
       reportFindings(out, obstacles);
       throw new CommandError('MIRROR_INCOMPLETE', `mirror ${mirror} is not complete, so nothing was promoted`, {
@@ -47,14 +48,6 @@ export async function verifyBefore({ context, cluster, mirror, named }: Promotio
     if (isFirst) out.note(`waiting for the mirror: ${escapeControls(first.message)}`);
     await pause(context, retryMs);
   }
-}
-
-/**
- * Two kinds of unknowns do not stop a promotion, because they result from ACLs that are enough for mirroring: items that the
- * source may hide, and local groups that the operator may not describe. The broker copies the groups' offsets in any case.
- */
-function isObstacle({ code }: Finding): boolean {
-  return code !== 'hidden' && code !== 'local-unreadable';
 }
 
 /** Throws if the source grows within a few seconds. Below `jackdaw.version` 3, the brokers do not check that. */
@@ -90,7 +83,7 @@ export async function confirmLoss({ context, cluster, mirror, named }: Promotion
 /** Throws if the promoted topics differ from the source, which happens if a client used the source at the last moment. */
 export async function verifyAfter({ context, cluster, mirror }: Promotion, topics: readonly string[]): Promise<void> {
   const findings = (await findingsOf(cluster, mirror, { topics, timeoutMs: context.timeoutMs })) ?? [];
-  const open = findings.filter((finding) => finding.severity !== 'warning' && isObstacle(finding));
+  const open = findings.filter(isBlocking);
   reportFindings(context.out, open);
   if (!open.some(({ severity }) => severity === 'difference')) return;
   throw new CommandError('MIRROR_INCOMPLETE', 'the topics are promoted, but differ from the source', {

@@ -230,7 +230,8 @@ function PromoteDialog({ mirror, topic, onClose, reload }: Promotion & { onClose
     >
       <p>
         Mirroring of <Name text={topic ?? mirror} /> stops once the source's last record is copied. Clients can then produce to
-        this cluster. Stop the producers on the source cluster first, and run <code>jackdaw mirror verify</code>.
+        this cluster. Stop the producers and consumers on the source cluster first. Nothing is promoted if the copy differs from
+        the source; <code>jackdaw mirror verify</code> also shows warnings.
       </p>
       <label class="check">
         <input type="checkbox" checked={isNow} onChange={(event) => setIsNow(event.currentTarget.checked)} /> Promote immediately:

@@ -16,6 +16,7 @@ import { ApiError, badRequest, fieldsOf, notFound, pageOf } from '@jackdaw/http'
 import { grouped } from '@jackdaw/base';
 import type { MirroredTopicRow, MirrorRow, Mirrors } from '../contract.ts';
 import type { Call, Route } from '../http/call.ts';
+import { expectPromotable } from './promotion-check.ts';
 import { expectSuccess } from './topics.ts';
 
 export const mirrorRoutes: readonly Route[] = [
@@ -138,9 +139,7 @@ async function promote(call: Call): Promise<{ topics: readonly string[] }> {
     throw badRequest("topics must be a list of names; omit it to promote all of the mirror's topics");
   }
   const { name: mirror, isPaused } = mirrorOf(call);
-  const all = copiedTopics(call)
-    .filter((one) => one.mirror === mirror)
-    .map(({ topic }) => topic);
+  const all = topicsOf(call, mirror);
   const copied = all.filter((topic) => call.rights.on('TOPIC', topic, 'DESCRIBE'));
   if (named === null && copied.length < all.length) {
     const problem = `not authorized to describe ${all.length - copied.length} of the topics of mirror ${mirror}`;
@@ -158,8 +157,9 @@ async function promote(call: Call): Promise<{ topics: readonly string[] }> {
       `mirror ${mirror} is paused, so the remaining records would never be copied: ${remedy}`,
     );
   }
-  if (named === null && !isNow) await expectEveryTopicCopied(call, mirror);
-  const topics = [...new Set(named ?? copied)];
+  if (!isNow) await call.withClient((cluster) => expectPromotable(cluster, mirror, named ?? undefined));
+  // The mirror may have created more topics during the verification.
+  const topics = [...new Set(named ?? topicsOf(call, mirror))];
   const outcomes = await call.withClient((cluster) =>
     alterMirrorTopics(cluster, mirror, isNow ? 'promoteNow' : 'promote', topics),
   );
@@ -167,12 +167,10 @@ async function promote(call: Call): Promise<{ topics: readonly string[] }> {
   return { topics };
 }
 
-/** Promoting all topics must not look like a complete migration while a selected topic has no copy. */
-async function expectEveryTopicCopied(call: Call, mirror: string): Promise<void> {
-  const status = (await statusesOf(call)).find(({ name }) => name === mirror);
-  const problem = status?.problems.find(({ kind }) => kind === 'topic');
-  if (problem === undefined) return;
-  throw new ApiError(409, 'MIRROR_INCOMPLETE', `${problem.message}. To promote the other topics anyway, list them`);
+function topicsOf(call: Call, mirror: string): string[] {
+  return copiedTopics(call)
+    .filter((one) => one.mirror === mirror)
+    .map(({ topic }) => topic);
 }
 
 async function cancel(call: Call): Promise<{ topics: readonly string[] }> {
