@@ -245,6 +245,26 @@ test('verify warns about a group that still has members at the source', async (c
   await expect('verify old', 0, /^warning: group billing still has members at the source/m);
 });
 
+test('offsets in an open transaction at the source fail verify and delay the promotion', async (context) => {
+  const { source, from, to, expect, untilComplete } = await migration(context);
+  await source.createTopic('orders', { partitions: 1 });
+  await source.produce('orders', ['one', 'two']);
+  await commit(from, 'billing', 1);
+  await mirror(to, { 'bootstrap.servers': source.bootstrapServers });
+  await untilComplete();
+  const producer = await TransactionalProducer.open(from, { transactionalId: 'billing' });
+  producer.begin();
+  await producer.sendOffsets('billing', [{ topic: 'orders', partition: 0, offset: 2 }]);
+  await expect('verify old', 1, /^unknown: group billing has offsets in an open transaction at the source/m);
+  await expect('promote old --timeout 3s', 1, /group billing has offsets for orders-0 in an open transaction/);
+  await producer.commit();
+  await expect('promote old', 0);
+  assert.deepEqual(
+    (await fetchOffsets(to, 'billing')).map(({ offset }) => offset),
+    [2],
+  );
+});
+
 test('a copy that was compacted is not complete once the source turns compaction off', async (context) => {
   const { source, from, to, expect, findings, untilComplete } = await migration(context);
   await source.createTopic('state', { partitions: 1, configs: { 'cleanup.policy': 'compact' } });

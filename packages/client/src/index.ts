@@ -141,6 +141,7 @@ export {
   describeGroup,
   fetchOffsets,
   fetchStableOffsets,
+  partitionsWithPendingOffsets,
   listGroups,
   type CommitMember,
   type CommittedOffset,

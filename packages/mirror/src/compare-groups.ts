@@ -19,6 +19,7 @@ type Position = SourceGroup['offsets'][number] & { readonly here: number | undef
 export function compareGroup(source: SourceGroup, local: LocalGroup | Unreadable, context: GroupContext): Finding[] {
   const { groupId: resource, type } = source;
   const group = `${type === 'share' || type === 'streams' ? `${type} ` : ''}group ${resource}`;
+  if (source.errorCode === ErrorCode.UNSTABLE_OFFSET_COMMIT) return [pendingOffsets(source, group)];
   if (source.errorCode !== ErrorCode.NONE) return [unreadable(source, group, context.status)];
   if ('error' in local) return [localUnreadable(resource, group, local)];
   const localOffsets = new Map(local.offsets.map(({ topic, partition, offset }) => [partitionKey(topic, partition), offset]));
@@ -85,6 +86,17 @@ function remedyOf(
   }
   const problem = reportedProblem(status, 'group', groupId);
   return problem === undefined ? { remedy: retryRemedy, resolvedBy: 'promotion' } : { remedy: problem, resolvedBy: 'mirror' };
+}
+
+function pendingOffsets({ groupId }: SourceGroup, group: string): Finding {
+  return {
+    severity: 'unknown',
+    code: 'transaction',
+    resource: groupId,
+    message: `${group} has offsets in an open transaction at the source`,
+    remedy: 'let the transaction end; a promotion waits for it',
+    resolvedBy: 'promotion',
+  };
 }
 
 function unreadable({ groupId, errorCode, errorMessage }: SourceGroup, group: string, status: MirrorStatus): Finding {

@@ -17,6 +17,7 @@ import {
 import { ErrorCode, zeroUuid } from '@jackdaw/protocol';
 import { listSelectedGroups } from './group-listing.ts';
 import { offsetToCommit, type CopiedOffset } from './offset-choice.ts';
+import { expectStableOffsets } from './source-groups.ts';
 import type { GroupKey, LocalOffset, TopicCopy } from './target.ts';
 import { metadataPages, type SyncContext } from './topic-sync.ts';
 
@@ -95,6 +96,7 @@ export class OffsetCopier {
 
   async #copyGroup(round: Round, group: GroupKey): Promise<void> {
     const { source, target, progress, isLast, signal } = round;
+    if (isLast && !group.isShare) await expectStableOffsets(source, group.groupId, round.copies);
     const offsets = (await sourceOffsets(source, group)).flatMap((offset) =>
       (round.copies.get(offset.topic) ?? []).map(({ name }) => ({ ...offset, topic: name })),
     );

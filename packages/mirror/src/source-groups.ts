@@ -2,8 +2,16 @@
  * Lists the source's groups that a mirror selects, with their offsets in the mirrored and promoted topics.
  */
 import { expectDefined, grouped } from '@jackdaw/base';
-import { describeConfigs, fetchOffsets, fetchShareOffsets, KafkaError, type Cluster } from '@jackdaw/client';
+import {
+  describeConfigs,
+  fetchOffsets,
+  fetchShareOffsets,
+  KafkaError,
+  partitionsWithPendingOffsets,
+  type Cluster,
+} from '@jackdaw/client';
 import { ErrorCode, type DescribeMirrorSourceResponse } from '@jackdaw/protocol';
+import { abridged } from './abridged.ts';
 import { listSelectedGroups } from './group-listing.ts';
 import { fillPage, hasWildcard, itemError, storedTopics, type InventoryContext, type InventoryPage } from './source-page.ts';
 
@@ -29,6 +37,7 @@ export async function describeSourceGroups(context: InventoryContext): Promise<I
         (copies.get(one.topic) ?? []).map(({ name }) => ({ ...one, topic: name })),
       );
       if (offsets.length === 0) return [];
+      if (type !== 'share') await expectStableOffsets(source, groupId, copies);
       // A source that does not report group types has no group configs either.
       const configs = type === '' ? [] : await groupOverrides(source, groupId);
       return [{ ...group, errorCode: ErrorCode.NONE, errorMessage: null, configs, offsets }];
@@ -45,6 +54,17 @@ export async function describeSourceGroups(context: InventoryContext): Promise<I
   // ListGroups returns every group to a user who has DESCRIBE on the cluster.
   const mayHide = hasWildcard(selection) && (coverage.kind === 'unchecked' || (await storedTopics(source, [])) === null);
   return { isExhaustive: !mayHide, unselectedCount, nextCursor, groups: items };
+}
+
+/** Throws UNSTABLE_OFFSET_COMMIT if an open transaction may change the group's offsets in one of these source topics. */
+export async function expectStableOffsets(source: Cluster, groupId: string, topics: ReadonlyMap<string, unknown>): Promise<void> {
+  const pending = (await partitionsWithPendingOffsets(source, groupId)).filter(({ topic }) => topics.has(topic));
+  if (pending.length === 0) return;
+  const names = abridged(pending.map(({ topic, partition }) => `${topic}-${partition}`));
+  throw new KafkaError(
+    ErrorCode.UNSTABLE_OFFSET_COMMIT,
+    `group ${groupId} has offsets for ${names} in an open transaction at the source`,
+  );
 }
 
 /** Returns a group's committed offsets, or a share group's start offsets. */

@@ -219,6 +219,21 @@ export function fetchStableOffsets(
   return fetchCommitted(cluster, { groupId, partitions, requireStable: true });
 }
 
+/** Returns the partitions whose committed offset an open transaction may still change. Brokers before Kafka 2.5 report none. */
+export function partitionsWithPendingOffsets(cluster: Cluster, groupId: string): Promise<TopicPartition[]> {
+  return atCoordinator(cluster, groupId, async (nodeId) => {
+    const draft = { groupId, topics: null, groups: [{ groupId, topics: null }], requireStable: true };
+    const body = await cluster.callNode(nodeId, apis.offsetFetch, draft, { maxVersion: 9 });
+    const group = body.groups[0] ?? body;
+    expectSuccess(group.errorCode);
+    return group.topics.flatMap(({ name: topic, partitions }) =>
+      partitions
+        .filter(({ errorCode }) => errorCode === ErrorCode.UNSTABLE_OFFSET_COMMIT)
+        .map(({ partitionIndex: partition }) => ({ topic, partition })),
+    );
+  });
+}
+
 interface OffsetsQuery {
   readonly groupId: string;
   readonly partitions: readonly TopicPartition[] | undefined;
