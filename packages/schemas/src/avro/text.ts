@@ -51,9 +51,10 @@ function describe(schema: AvroSchema, space: string | null, writing: Writing): J
 function describeNamed(type: NamedType, space: string | null, writing: Writing): Json {
   const { name, doc } = type;
   const { written, enclosing, isNormal, budget } = writing;
-  // Inside its own definition, a record's short name denotes a type without a namespace if there is one. Java writes the short
-  // name anyway, and then reads another schema back.
-  if (enclosing.has(name.full) && written.has(name.simple)) return nameWithin(name, { space: null, budget });
+  // Inside its own definition, a record's short name denotes a complete type without a namespace if there is one. Java writes
+  // the short name anyway, and then reads another schema back.
+  const isShadowed = enclosing.has(name.full) && written.has(name.simple) && !enclosing.has(name.simple);
+  if (isShadowed) return nameWithin(name, { space: null, budget });
   if (written.has(name.full)) return nameWithin(name, { space, budget });
   written.add(name.full);
   const json = new Map<string, Json>();

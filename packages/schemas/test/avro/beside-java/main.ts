@@ -38,7 +38,8 @@ function compare(): void {
       if (java === 'COMPATIBLE') counts.compatible++;
       if (java === 'INCOMPATIBLE') counts.incompatible++;
       if (isSame(result, java)) continue;
-      if (which === javaFault.question && java.endsWith(javaFault.answer)) {
+      const imports = new Map(which === javaFault.question ? [['first', first]] : []);
+      if ((which === javaFault.question && java.endsWith(javaFault.answer)) || hasShadowedName(java, result, imports)) {
         counts.faults++;
         continue;
       }
@@ -57,6 +58,16 @@ function compare(): void {
 /** Whether two results agree. Any two errors count as equal, because their wording differs. */
 function isSame(result: string, java: string): boolean {
   return result === java || (result.startsWith('!') && java.startsWith('!'));
+}
+
+/**
+ * Another known Java failure. It abbreviates a recursive record's name even if a type without a namespace has that name, so its
+ * text reads back as another schema. Jackdaw's text must differ only in namespaces, and must read back unchanged.
+ */
+function hasShadowedName(java: string, result: string, imports: ReadonlyMap<string, string>): boolean {
+  const unqualified = (text: string): string => text.replaceAll(/"(?:\w+\.)+(\w+)"/g, '"$1"');
+  if (unqualified(java) !== unqualified(result)) return false;
+  return textOf(parse(result, imports)) === result && textOf(parse(java, imports)) !== result;
 }
 
 function resultsOf(first: string, second: string): string[] {
