@@ -179,3 +179,12 @@ test('a registration cannot choose its GUID, or give a parameter two values', as
   assert.equal((await brokers.request('POST', path, { body: { schema: '"int"' } })).status, 400);
   assert.deepEqual(await brokers.get('/subjects'), []);
 });
+
+test('a JSON Schema is found with any spelling of its decimals', async (context) => {
+  const brokers = await startRegistry(context);
+  const withStep = (step: string): object => ({ schemaType: 'JSON', schema: `{"multipleOf":${step}}` });
+  const first = await register(brokers, 's', withStep('1E-8'));
+  for (const step of ['0.00000001', '1e-08', '1.0E-8'])
+    assert.deepEqual(await post(brokers, '/subjects/s', withStep(step)), first);
+  assert.equal((await brokers.request('POST', '/subjects/s', { body: withStep('1.00000000000000000001e-8') })).status, 404);
+});

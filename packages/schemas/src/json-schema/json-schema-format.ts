@@ -9,7 +9,7 @@ import { InvalidSchemaError } from '../invalid-schema-error.ts';
 import { compareSchemas, TooComplexError } from './compare-schemas.ts';
 import { describeDifference, isAllowed } from './differences.ts';
 import { invalidity } from './dialects.ts';
-import { compactJson, sortedJson } from './json-text.ts';
+import { compactJson, jsonWithCanonicalDecimals, sortedJson } from './json-text.ts';
 import { parseJson, parseJsonExactly } from './json-value.ts';
 import { loadSchema } from './load-schema.ts';
 import type { Schema } from './model.ts';
@@ -39,6 +39,11 @@ class JsonSchema implements ParsedSchema {
     this.imports = imports;
     this.text = compactJson(text);
     this.#schema = loadSchema(document, imports, { isStored });
+  }
+
+  /** A client that parses a schema prints its decimals in its own way, such as 1e-08 for 0.00000001. */
+  identity(): string {
+    return jsonWithCanonicalDecimals(this.text);
   }
 
   normalized(): string {

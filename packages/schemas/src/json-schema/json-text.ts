@@ -2,11 +2,18 @@
  * Produces the compact JSON text that Confluent's registry stores, and the sorted text that `normalize=true` stores. It works
  * on the text to preserve number literals and property order, because `JSON.parse` would turn 1.0 into 1.
  */
-import { assert, endOfJsonToken, jsonSyntaxBytes, skipJsonSpace } from '@jackdaw/base';
+import { assert, canonicalDecimal, endOfJsonToken, jsonSyntaxBytes, skipJsonSpace } from '@jackdaw/base';
 
 /** Removes insignificant whitespace from valid JSON. */
 export function compactJson(text: string): string {
   return tokenize(text).join('');
+}
+
+/** Compacts valid JSON, and gives equal decimals one spelling. Integer literals stay distinct from them, as in Java. */
+export function jsonWithCanonicalDecimals(text: string): string {
+  return tokenize(text)
+    .map((token) => (/^-?\d+(?:\.\d+|(?:\.\d+)?e[+-]?\d{1,9})$/i.test(token) ? canonicalDecimal(token) : token))
+    .join('');
 }
 
 /** Compacts valid JSON and sorts every object's properties by name. */
