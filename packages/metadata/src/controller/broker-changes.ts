@@ -132,11 +132,14 @@ export function leavingIsrs(image: MetadataImage, brokerId: NodeId): ManyChanges
   const isAlive = (id: NodeId): boolean => id !== brokerId && image.isActiveBroker(id);
   // Without ELR, the last ISR member stays in the ISR so that it can lead again. Such a partition needs no further change.
   const isLastKept = !image.isElrEnabled();
+  // The other brokers of the machine are likely to stop or fail next, and the leadership would have to move again.
+  const machine = image.brokers.get(brokerId)?.machine ?? null;
+  const isGoodSuccessor = (id: NodeId): boolean => machine === null || image.brokers.get(id)?.machine !== machine;
   return {
     matches: ({ isr, leader }) => isr.includes(brokerId) && !(isLastKept && isr.length === 1 && leader === noLeader),
     change: (decision, [topic, partitionId, before]) => {
       const isr = before.isr.filter((id) => id !== brokerId);
-      decision.changePartition(topic, partitionId, { isr, isAlive });
+      decision.changePartition(topic, partitionId, { isr, isAlive, isGoodSuccessor });
     },
   };
 }

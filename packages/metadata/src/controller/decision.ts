@@ -37,6 +37,7 @@ export type PartitionUpdate = Partial<
     | 'uncleanShutdownReplicas'
     | 'emptyReplicas'
     | 'directories'
+    | 'isGoodSuccessor'
   >
 > & {
   /** Defaults to `unclean` if the topic allows unclean elections, otherwise `online` (A23). */

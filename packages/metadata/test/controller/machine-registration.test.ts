@@ -45,3 +45,17 @@ test('new topics and added partitions are spread over the machines of one zone',
   assert.equal(partitions.length, 24);
   assert.deepEqual(new Set(partitions.map(({ replicas }) => replicas.toSorted((a, b) => a - b).join())), new Set(['1,3', '2,4']));
 });
+
+test("a stopping broker's leaderships go to another machine, and to its own only if there is no other replica", () => {
+  const cluster = TestController.withBrokers([]);
+  for (const id of [1, 2, 3, 4]) cluster.startBroker(id, { machine: id === 3 ? 'b' : 'a' });
+  const assignments = [
+    { partitionIndex: 0, brokerIds: [1, 2, 3] },
+    { partitionIndex: 1, brokerIds: [1, 2, 4] },
+  ];
+  const topics = [creatableTopic('orders', { numPartitions: -1, replicationFactor: -1, assignments })];
+  cluster.handle(ApiKey.CreateTopics, { topics, timeoutMs: 0, validateOnly: false });
+  cluster.heartbeat(1, { wantShutDown: true });
+  const leaders = [...(cluster.image.topicByName('orders')?.partitions.values() ?? [])].map(({ leader }) => leader);
+  assert.deepEqual(leaders, [3, 2]);
+});
