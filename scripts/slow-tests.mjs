@@ -34,6 +34,7 @@ export const slowTests = [
   'packages/cli/dist/test/against-cluster',
   'packages/cli/dist/test/against-groups',
   'packages/cli/dist/test/against-machines',
+  'packages/cli/dist/test/server/unit-processes',
   'packages/cli/dist/test/cluster-balance',
   'packages/cli/dist/test/first-voters',
   'packages/cli/dist/test/three-visitors',

@@ -27,7 +27,7 @@ cat >"$root/usr/bin/jackdaw" <<'TEXT'
 exec /usr/lib/jackdaw/node /usr/lib/jackdaw/node_modules/jackdaw/packages/cli/bin/jackdaw.js "$@"
 TEXT
 chmod 0755 "$root/usr/bin/jackdaw"
-install -m 0644 deploy/debian/jackdaw@.service "$root/usr/lib/systemd/system"
+install -m 0644 deploy/debian/jackdaw{,@}.service "$root/usr/lib/systemd/system"
 install -m 0640 deploy/debian/server.properties "$root/etc/jackdaw"
 install -m 0644 README.md CHANGELOG.md "$root/usr/share/doc/jackdaw"
 install -m 0644 LICENSE "$root/usr/share/doc/jackdaw/copyright"

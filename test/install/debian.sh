@@ -32,10 +32,11 @@ cp "$work"/*.deb "$work/debian/packages"
 
 inside() { env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin HOME=/root chroot "$work/debian" "$@"; }
 
-# A chroot has no systemd, so run the unit's command directly as its user.
+# A chroot has no systemd, so run the command of the unit in $1 directly as its user.
 start() {
   local words
-  words=$(sed -n 's/^ExecStart=//p' "$work/debian/usr/lib/systemd/system/jackdaw@.service")
+  words=$(sed -n 's/^ExecStart=//p' "$work/debian/usr/lib/systemd/system/$1")
+  words=${words//'${BROKERS}'/2}
   read -ra words <<<"${words//%i/1}"
   env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin chroot --userspec=jackdaw:jackdaw "$work/debian" "${words[@]}" \
     >"$work/broker.log" 2>&1 &
@@ -64,7 +65,7 @@ configure() {
 inside dpkg -i /packages/jackdaw_1.0.0_"$(dpkg --print-architecture)".deb
 [[ $(stat -c %a "$work/debian/etc/jackdaw/server.properties") == 640 ]]
 configure
-start
+start jackdaw@.service
 inside jackdaw -b "$address" topic create orders >/dev/null
 echo 'before the upgrade' | inside jackdaw -b "$address" produce orders
 stop
@@ -72,10 +73,11 @@ echo 'ok    the package installs, and the configured broker starts and accepts a
 
 inside dpkg -i /packages/jackdaw_1.1.0_"$(dpkg --print-architecture)".deb
 grep -q "$address" "$work/debian/etc/jackdaw/server.properties"
-start
+start jackdaw.service
 [[ $(inside jackdaw -b "$address" consume orders --from-beginning -n 1 2>/dev/null) == 'before the upgrade' ]]
+[[ $(inside jackdaw -b "$address" broker list -o name | wc -l) == 2 ]]
 stop
-echo 'ok    an upgrade preserves the configuration and the data'
+echo 'ok    an upgrade preserves the configuration and the data, and jackdaw.service adds a broker to them'
 
 inside dpkg --remove jackdaw
 [[ ! -e $work/debian/usr/bin/jackdaw && -f $work/debian/etc/jackdaw/server.properties ]]
@@ -85,7 +87,10 @@ echo 'ok    purging the package leaves only the data'
 
 if command -v systemd-analyze >/dev/null; then
   install -D -m 0644 deploy/debian/jackdaw@.service "$work/units/jackdaw@1.service"
-  sed -i 's#/usr/bin/jackdaw#/bin/true#' "$work/units/jackdaw@1.service"
-  systemd-analyze verify "$work/units/jackdaw@1.service"
-  systemd-analyze security --offline=true --threshold=30 "$work/units/jackdaw@1.service" | tail -n 1
+  install -m 0644 deploy/debian/jackdaw.service "$work/units"
+  for unit in "$work"/units/*.service; do
+    sed -i 's#/usr/bin/jackdaw#/bin/true#' "$unit"
+    systemd-analyze verify "$unit"
+    systemd-analyze security --offline=true --threshold=30 "$unit" | tail -n 1
+  done
 fi

@@ -2,13 +2,16 @@
  * A Jackdaw node: networking, request handlers, replication, the quorum driver, configuration and observability.
  */
 export { startBroker, type Broker, type StartOptions } from './node/broker.ts';
+export { startStandbyAdminServer } from './node/standby-admin.ts';
+export type { Supervision } from './node/started-broker.ts';
 export * from './codecs/exports.ts';
 export * from './config/exports.ts';
 export { effectiveSettings, loadConfig, type EffectiveSetting, type LoadedConfig, type LoadOptions } from './load-config.ts';
 export * from './observability/exports.ts';
 export type { BoundServer, ClientSocket, ListenOptions, SocketNetwork } from './platform/socket-network.ts';
 export type { Platform } from './platform/platform.ts';
-export { whileBusy } from './platform/system-platform.ts';
+export { machineMemoryBytes } from './platform/memory-limit.ts';
+export { platformForOneOf, whileBusy } from './platform/system-platform.ts';
 export type { Database, DatabaseOperation } from './database/database.ts';
 export type { BrokerServices } from './api/broker-services.ts';
 export type { CredentialStore, ScramCredential, ScramMechanism, TokenCredential } from './security/credentials.ts';

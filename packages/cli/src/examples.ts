@@ -16,6 +16,7 @@ export const examples: ReadonlyMap<string, readonly Example[]> = new Map<string,
     'server start',
     [
       ['server start -c server.properties', 'start a broker from a configuration file'],
+      ['server start -c server.properties --brokers auto', 'run one broker for every two cores'],
       ['server start --join host-1:9192,host-2:9192', 'add a broker to a running cluster'],
     ],
   ],

@@ -8,7 +8,7 @@ import type { Context } from './command.ts';
 import { CommandError, exitCodes, UsageError } from './failure.ts';
 import type { GlobalArgs } from './global-args.ts';
 import { integer, repeated, text } from './input/options.ts';
-import { instanceSettings } from './server-instance.ts';
+import { instanceSettings, unitSettings } from './server-instance.ts';
 
 export interface ServerArgs extends GlobalArgs {
   readonly config: string | undefined;
@@ -38,10 +38,13 @@ export function serverOptions(yargs: Argv<GlobalArgs>): Argv<ServerArgs> {
     .option('set', { ...repeated('Set any config, as key=value'), alias: 'override' });
 }
 
-type GoodConfig = Extract<LoadedConfig, { ok: true }>;
+export type GoodConfig = Extract<LoadedConfig, { ok: true }>;
 
-/** Loads the broker config and its warnings. If it is invalid, reports all errors and throws. */
-export async function loadServerConfig(args: ServerArgs, context: Context): Promise<GoodConfig> {
+/**
+ * Loads the broker config and its warnings. If it is invalid, reports all errors and throws. `unitInstance` selects one of the
+ * brokers of `--brokers`.
+ */
+export async function loadServerConfig(args: ServerArgs, context: Context, unitInstance?: number): Promise<GoodConfig> {
   const loadConfig = await fromBroker('loadConfig');
   const flags = new Map<string, string>();
   const put = (key: string, value: string | undefined): void => {
@@ -55,9 +58,11 @@ export async function loadServerConfig(args: ServerArgs, context: Context): Prom
   const sets = [...(args.set ?? [])];
   const load = (): LoadedConfig => loadConfig({ file: args.config, env: context.env, sets, flags });
   let loaded = load();
-  if (loaded.ok && args.instance !== undefined) {
+  const instance = unitInstance ?? args.instance;
+  if (loaded.ok && instance !== undefined) {
+    const derive = unitInstance === undefined ? instanceSettings : unitSettings;
     // Append these settings so that they override earlier ones.
-    for (const [key, value] of instanceSettings(loaded.config, args.instance)) sets.push(`${key}=${value}`);
+    for (const [key, value] of derive(loaded.config, instance)) sets.push(`${key}=${value}`);
     loaded = load();
   }
   if (!loaded.ok) {

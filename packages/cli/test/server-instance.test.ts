@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { hostname } from 'node:os';
 import { test } from 'node:test';
 import { loadConfig } from '@jackdaw/broker';
-import { instanceSettings } from '../src/server-instance.ts';
+import { instanceSettings, unitSettings } from '../src/server-instance.ts';
 
 function settingsOf(instance: number, ...sets: string[]) {
   const load = (more: string[]) => loadConfig({ env: {}, sets: [...sets, ...more] });
@@ -66,4 +66,49 @@ test('in a multi-machine cluster, an additional instance gets an offset node id 
     'kafka2.example:9192',
     'kafka3.example:9192',
   ]);
+});
+
+function unitConfigOf(instance: number, ...sets: string[]) {
+  const first = loadConfig({ env: {}, sets });
+  assert.ok(first.ok, first.ok ? '' : first.errors.join('\n'));
+  const overrides = [...unitSettings(first.config, instance)].map(([key, value]) => `${key}=${value}`);
+  const loaded = loadConfig({ env: {}, sets: [...sets, ...overrides] });
+  assert.ok(loaded.ok, loaded.ok ? '' : loaded.errors.join('\n'));
+  return loaded.config;
+}
+
+test('an instance also shifts the registry port, broker.id and cordoned directories, and keeps port 0', () => {
+  const listeners = 'listeners=PLAINTEXT://localhost:0,CONTROLLER://0.0.0.0:9192';
+  const sets = [listeners, 'broker.id=4', 'schema.registry.port=8081', 'admin.port=0', 'log.dirs=/a,/b', 'cordoned.log.dirs=/b'];
+  const { config } = settingsOf(2, ...sets);
+  assert.deepEqual([config.nodeId, config.api?.port, config.admin?.port, config.listeners[0]?.port], [1004, 8091, 0, 0]);
+  assert.deepEqual([config.view.list('cordoned.log.dirs'), config.bootstrapServers], [['/b-2'], ['localhost:9192']]);
+});
+
+test('the brokers of a unit never share a port, even when there are more than ten', () => {
+  const ports = Array.from({ length: 24 }, (_unused, index) => {
+    const { listeners, controllerListener, admin } = unitConfigOf(index + 1, 'admin.port=9302');
+    assert.equal(admin?.port, 9302);
+    return [listeners[0]?.port, controllerListener.port];
+  });
+  assert.deepEqual(ports.slice(9, 12).flat(), [9182, 9282, 9292, 9392, 9312, 9412]);
+  assert.equal(new Set([...ports.flat(), 9302]).size, 49);
+});
+
+test("a unit's additional brokers advertise the hosts of the first, and do not become voters", () => {
+  const config = unitConfigOf(
+    2,
+    'node.id=2',
+    'listeners=PLAINTEXT://:9092,CONTROLLER://:9192',
+    'advertised.listeners=PLAINTEXT://public.example:19092',
+    'controller.quorum.voters=1@kafka1.example:9192,2@kafka2.example:9192,3@kafka3.example:9192',
+  );
+  assert.deepEqual([config.nodeId, config.instance, config.voters], [1002, 2, []]);
+  assert.deepEqual(config.listeners[0]?.advertised, { host: 'public.example', port: 19102 });
+  assert.deepEqual(config.controllerListener.advertised, { host: 'kafka2.example', port: 9202 });
+  const autoJoin = 'controller.quorum.auto.join.enable';
+  assert.deepEqual(
+    [1, 2].map((instance) => unitConfigOf(instance, `${autoJoin}=true`).view.boolean(autoJoin)),
+    [true, false],
+  );
 });

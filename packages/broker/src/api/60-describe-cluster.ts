@@ -2,7 +2,7 @@
  * DescribeCluster v0–2: returns the cluster id, the controller and the brokers on the client's listener.
  *
  * Only the broker endpoint type is supported (KIP-919). Fenced brokers are included on request (v2, KIP-1073).
- * Jackdaw's CLI also asks for the brokers' machines, which only a client that may describe the cluster gets.
+ * Jackdaw's CLI also asks for the brokers' machines and this broker's load, which need permission to describe the cluster.
  */
 import { addressOf } from '@jackdaw/metadata';
 import { apis, clusterResourceName, ErrorCode } from '@jackdaw/protocol';
@@ -26,6 +26,7 @@ export const describeClusterHandler = defineHandler({
       return failed(ErrorCode.UNSUPPORTED_ENDPOINT_TYPE, `Unsupported endpoint type ${endpointType}`);
     }
     const showsMachines = request.wantsMachines && access.wouldAllow(describeCluster, clusterResourceName);
+    const showsLoad = request.wantsLoad && access.wouldAllow(describeCluster, clusterResourceName);
     const brokers = [...broker.image().brokers.values()].flatMap((registration) => {
       const address = addressOf(registration, connection.listenerName);
       if (address === null || (registration.fenced && !request.includeFencedBrokers)) return [];
@@ -41,6 +42,7 @@ export const describeClusterHandler = defineHandler({
       controllerId: controllerFor(broker, aliveIds),
       brokers,
       clusterAuthorizedOperations: request.includeClusterAuthorizedOperations ? clusterOperations(access) : noOperations,
+      ...(showsLoad && broker.loopLoad()),
     };
   },
   errorResponse: (_request, { errorCode, errorMessage }) => failed(errorCode, errorMessage),

@@ -5,6 +5,7 @@ import type { Clock, EventLoop, NodeId, Timers } from '@jackdaw/base';
 import type { Fs, LogManager } from '@jackdaw/log';
 import type { MetadataImage } from '@jackdaw/metadata';
 import type { Codecs } from '@jackdaw/protocol';
+import type { LoopLoad } from '../platform/loop-watch.ts';
 import type { Appender } from '../append/appender.ts';
 import type { BrokerConfig } from '../config/broker-config.ts';
 import type { TopicRestrictions } from '../features/feature-host.ts';
@@ -66,6 +67,8 @@ export interface BrokerServices extends EventLoop {
   readonly config: BrokerConfig;
   readonly clock: Clock;
   readonly timers: Timers;
+  /** Returns null in the simulator. */
+  readonly loopLoad: () => LoopLoad | null;
   /** Returns the latest committed metadata image. Call it again after every await. */
   readonly image: () => MetadataImage;
   /** Resolves when the metadata image includes the given log index. */

@@ -42,7 +42,7 @@ export interface BrokerConfig {
   readonly admin: { readonly host: string; readonly port: number } | null;
   /** The schema registry's address, or null if it is disabled. */
   readonly api: { readonly host: string; readonly port: number } | null;
-  readonly log: { readonly level: LogLevel; readonly format: LogFormat };
+  readonly log: { readonly level: LogLevel; readonly format: LogFormat; readonly instance?: number };
   readonly metricsPerPartition: 'auto' | 'on' | 'off';
   readonly view: ConfigView;
 }

@@ -21,7 +21,10 @@ const maxWaitingLogBytes = 1 << 20;
 const maxStackLength = 8192;
 
 export interface LoggerOptions {
-  readonly nodeId: number;
+  /** Null for the supervisor of `server start --brokers`, which is not a node. */
+  readonly nodeId: number | null;
+  /** Set for a supervised broker, which shares its output with others and may not know its node id yet. */
+  readonly instance?: number;
   readonly level: LogLevel;
   readonly format: LogFormat;
   /** Receives complete lines. Defaults to standard output. */
@@ -40,7 +43,7 @@ export function createLogger(options: LoggerOptions): Logger {
   return pino(
     {
       level: options.level,
-      base: { nodeId: options.nodeId },
+      base: options.nodeId === null ? { process: 'supervisor' } : { nodeId: options.nodeId, instance: options.instance },
       timestamp: pino.stdTimeFunctions.isoTime,
       redact: { paths: secretFields.flatMap((field) => [field, `*.${field}`]), censor: '[hidden]' },
       formatters: { level: (label) => ({ level: label }), log: cutFields },

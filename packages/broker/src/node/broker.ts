@@ -84,6 +84,10 @@ class RunningNode implements Broker {
     return this.#parts.web?.port ?? 0;
   }
 
+  get isVoter(): boolean {
+    return this.#parts.core.members.voterIds.includes(this.nodeId);
+  }
+
   get isController(): boolean {
     return this.#parts.core.controllerDriver.isActive;
   }

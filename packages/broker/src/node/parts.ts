@@ -270,6 +270,7 @@ export class NodeParts {
       lifecycle,
       traffic,
       codecs: nodeCodecs,
+      loopLoad: () => platform.loop?.load() ?? null,
     };
     const checks = new TopicChecks((topicName, topicConfig, origin) =>
       this.features.appendChecks(topicName, topicConfig, origin),
@@ -420,12 +421,15 @@ export class NodeParts {
   }
 
   #onUnfenced(): void {
-    const { log } = this.environment;
+    const { log, options } = this.environment;
     // The metadata is now current, so any partition directory that it does not list is a stray.
     this.replica.replicas
       .onMetadataCurrent()
       .catch((error: unknown) => log.error(error, 'failed to quarantine stray partition directories'));
-    this.services.configuredUsers.whenSettled(() => this.#serve());
+    this.services.configuredUsers.whenSettled(() => {
+      if (options.supervision === undefined) this.#serve();
+      else options.supervision.onJoined(() => this.#serve());
+    });
   }
 
   #serve(): void {

@@ -6,6 +6,7 @@ import { boundListener } from '../config/bound-listener.ts';
 import { ClientListeners, type ClientListenersOptions } from '../net/client-listeners.ts';
 import { startAdminServerNearby } from '../observability/admin-port.ts';
 import { startAdminServer, type AdminServer, type AdminServerOptions } from '../observability/admin-server.ts';
+import { endpointsOf, startSharedAdminServer } from '../observability/shared-admin-server.ts';
 import type { RpcHandlers, RpcServer } from '../rpc/rpc-network.ts';
 import type { NodeEnvironment } from './environment.ts';
 
@@ -80,14 +81,22 @@ export class Ports {
     const { config, log, security } = this.#environment;
     const { admin, view } = config;
     if (admin === null) return;
-    const start = view.isSet('admin.port') ? startAdminServer : startAdminServerNearby;
-    this.#admin = await start({
+    const serverOptions: AdminServerOptions = {
       ...options,
       host: admin.host,
       port: admin.port,
       tls: security.adminTls,
       onError: (error) => log.error(error, 'admin request failed'),
-    });
+    };
+    const { supervision } = this.#environment.options;
+    if (supervision !== undefined) {
+      const server = startSharedAdminServer({ ...serverOptions, port: supervision.adminPort }, supervision.unit);
+      this.#admin = server;
+      supervision.onAdminServer(server, endpointsOf(serverOptions));
+      return;
+    }
+    const start = view.isSet('admin.port') ? startAdminServer : startAdminServerNearby;
+    this.#admin = await start(serverOptions);
     const { port } = this.#admin;
     if (admin.port !== 0 && port !== admin.port) {
       log.warn({ taken: admin.port, port }, 'the default admin.port is in use, so another port was chosen');

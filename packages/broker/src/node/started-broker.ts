@@ -3,6 +3,7 @@
  */
 import type { BrokerServices } from '../api/broker-services.ts';
 import type { Logger } from '../logging/logger.ts';
+import type { AdminEndpoints, SharedAdminServer } from '../observability/shared-admin-server.ts';
 import type { Platform } from '../platform/platform.ts';
 
 export interface StartOptions {
@@ -20,6 +21,20 @@ export interface StartOptions {
   readonly signal?: AbortSignal;
   /** Receives the node's components after they are constructed and before they start, so that tests can inspect them. */
   readonly onAssembled?: (services: BrokerServices) => void;
+  /** Set if this node is one of the brokers of `server start --brokers`. */
+  readonly supervision?: Supervision;
+}
+
+/** A broker's link to the supervisor of its unit. */
+export interface Supervision {
+  /** The admin port, which the supervisor has bound. */
+  readonly adminPort: number;
+  /** The metrics and health of the whole unit, which this broker serves instead of its own. */
+  readonly unit: AdminEndpoints;
+  /** Receives the server for the connections that the supervisor passes on, and this broker's own metrics and health. */
+  onAdminServer(server: SharedAdminServer, local: AdminEndpoints): void;
+  /** Called whenever the broker could start serving clients. It waits until `serve` is called. */
+  onJoined(serve: () => void): void;
 }
 
 /** A running node. */
@@ -33,6 +48,8 @@ export interface Broker {
   readonly adminPort: number;
   /** Port of the schema registry, 0 without one. */
   readonly registryPort: number;
+  /** Whether this node is a voter of the metadata quorum, as far as it knows. */
+  readonly isVoter: boolean;
   /** Whether the active controller is on this node now. */
   readonly isController: boolean;
   /** The term in which this node is the active controller, or null if it is not. */

@@ -8,15 +8,20 @@ import { startAdminServer, type AdminServer, type AdminServerOptions } from './a
 const neighbours = 10;
 
 /** Binds `options.port`, or the next free port if it is in use. */
-export async function startAdminServerNearby(options: AdminServerOptions): Promise<AdminServer> {
-  for (let port = options.port; port < options.port + neighbours; port++) {
+export function startAdminServerNearby(options: AdminServerOptions): Promise<AdminServer> {
+  return bindNearby(options.port, (port) => startAdminServer({ ...options, port }));
+}
+
+/** Calls `bind` with `first` and the ports after it until one is free, and finally with 0. */
+export async function bindNearby<Bound>(first: number, bind: (port: number) => Promise<Bound>): Promise<Bound> {
+  for (let port = first; port < first + neighbours; port++) {
     try {
-      return await startAdminServer({ ...options, port });
+      return await bind(port);
     } catch (error) {
       if (!isTaken(error)) throw error;
     }
   }
-  return await startAdminServer({ ...options, port: 0 });
+  return await bind(0);
 }
 
 function isTaken(error: unknown): boolean {

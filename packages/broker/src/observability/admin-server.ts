@@ -10,7 +10,7 @@
  */
 
 import { during, settleWork } from '@jackdaw/base';
-import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
@@ -33,9 +33,9 @@ export interface AdminServerOptions {
   /** 0 picks a free port. */
   readonly port: number;
   readonly metrics: { readonly contentType: string; page(): Promise<PagePiece> };
-  readonly isReady: () => HealthReport;
-  readonly isStarted: () => HealthReport;
-  readonly isSettled: () => HealthReport;
+  readonly isReady: () => HealthReport | Promise<HealthReport>;
+  readonly isStarted: () => HealthReport | Promise<HealthReport>;
+  readonly isSettled: () => HealthReport | Promise<HealthReport>;
   /** The timeout for receiving a whole request. Defaults to 10 s. */
   readonly requestTimeoutMs?: number;
   /** The certificates for HTTPS, or null for plain HTTP. */
@@ -89,13 +89,22 @@ type Route = (options: AdminServerOptions) => Promise<Reply> | Reply;
 const routes: ReadonlyMap<string, Route> = new Map<string, Route>([
   ['/metrics', async ({ metrics }) => ({ status: 200, contentType: metrics.contentType, body: await metrics.page() })],
   ['/health/live', () => json(200, { status: 'ok' })],
-  ['/health/ready', ({ isReady }) => healthReply(isReady())],
-  ['/health/started', ({ isStarted }) => healthReply(isStarted())],
-  ['/health/settled', ({ isSettled }) => healthReply(isSettled())],
+  ['/health/ready', async ({ isReady }) => healthReply(await isReady())],
+  ['/health/started', async ({ isStarted }) => healthReply(await isStarted())],
+  ['/health/settled', async ({ isSettled }) => healthReply(await isSettled())],
 ]);
 
 /** Starts the server. Rejects with the system error if the address is in use. */
 export async function startAdminServer(options: AdminServerOptions): Promise<AdminServer> {
+  const server = newAdminServer(options);
+  await listening(server, options);
+  const { port } = server.address() as AddressInfo;
+  for (const application of options.applications ?? []) application.onListening(port);
+  return { host: options.host, port, close: () => closed(server) };
+}
+
+/** Creates the server without binding a port. */
+export function newAdminServer(options: AdminServerOptions): Server {
   const { requestTimeoutMs = defaultRequestTimeoutMs } = options;
   const { applications = [] } = options;
   // A connection counts as a probe's until its first request for an application.
@@ -129,10 +138,7 @@ export async function startAdminServer(options: AdminServerOptions): Promise<Adm
   server.on('connection', (socket) => {
     if (!probes.tryAdd(socket)) socket.destroy();
   });
-  await listening(server, options);
-  const { port } = server.address() as AddressInfo;
-  for (const application of applications) application.onListening(port);
-  return { host: options.host, port, close: () => closed(server) };
+  return server;
 }
 
 async function handOver(

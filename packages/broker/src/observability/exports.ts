@@ -1,6 +1,8 @@
 /** The public exports of the broker's logging, metrics and admin server, re-exported by `src/index.ts`. */
 
 export { startAdminServer, type AdminServer, type AdminServerOptions, type HealthReport } from './admin-server.ts';
+export { bindNearby } from './admin-port.ts';
+export type { AdminEndpoints, HealthCheck, SharedAdminServer } from './shared-admin-server.ts';
 export { latencyBucketsSeconds, LatencyHistogram } from '../metrics/latency-histogram.ts';
 export { clientText, createLogger, maxLoggedLength, type Logger, type LoggerOptions } from '../logging/logger.ts';
 export {

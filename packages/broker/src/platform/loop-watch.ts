@@ -6,6 +6,7 @@
  *
  * There is one monitor per process. Brokers that share a process get the same reports, but only one of them logs them.
  */
+import { availableParallelism } from 'node:os';
 import { performance, PerformanceObserver } from 'node:perf_hooks';
 import { setTurnWatch, type TurnWatch } from '@jackdaw/base';
 import { StallDetector, stallMs, type LoopTimes, type Stall } from './stall-detector.ts';
@@ -17,6 +18,13 @@ export interface LoopFollower {
   /** Called with how late the timer was, or how long the loop was blocked. */
   readonly onLag?: (lagMs: number) => void;
   readonly onStall?: (stall: Stall) => void;
+}
+
+/** The event loop's busy and idle time since startup, and the number of cores that the process may use. */
+export interface LoopLoad {
+  readonly loopBusyMs: number;
+  readonly loopIdleMs: number;
+  readonly cores: number;
 }
 
 /** A wake-up costs about 0.1 ms of CPU time, so this interval uses half a percent of a core. */
@@ -51,6 +59,11 @@ export class LoopWatch {
     return () => {
       if (this.#followers.delete(follower) && this.#followers.size === 0) this.#stop();
     };
+  }
+
+  load(): LoopLoad {
+    const { active, idle } = performance.eventLoopUtilization();
+    return { loopBusyMs: Math.round(active), loopIdleMs: Math.round(idle), cores: availableParallelism() };
   }
 
   /** Records the duration of a synchronous disk call. */

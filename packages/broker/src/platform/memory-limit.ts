@@ -7,10 +7,17 @@ import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 
 const smallMemoryBytes = 2 * 1024 ** 3;
 
-/** Returns the smallest of the machine's memory, the container's limit, `ulimit -d` and twice V8's heap limit. */
-export function memoryLimitBytes(): number {
-  const containerBytes = process.constrainedMemory() || Infinity;
-  return Math.min(totalmem(), containerBytes, dataLimitBytes(), 2 * getHeapStatistics().heap_size_limit);
+/**
+ * Returns the smallest of this broker's share of the machine's memory, `ulimit -d` and twice V8's heap limit. The last two apply
+ * to each process, so they are not divided among the `brokers`.
+ */
+export function memoryLimitBytes(brokers = 1): number {
+  return Math.min(Math.floor(machineMemoryBytes() / brokers), dataLimitBytes(), 2 * getHeapStatistics().heap_size_limit);
+}
+
+/** Returns the machine's memory, or the container's limit if that is lower. */
+export function machineMemoryBytes(): number {
+  return Math.min(totalmem(), process.constrainedMemory() || Infinity);
 }
 
 /**

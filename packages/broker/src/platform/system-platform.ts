@@ -64,3 +64,10 @@ export const systemPlatform: Platform = {
   sockets: createTcpNetwork(maxDescriptors),
   connect: (address, options) => systemClientPlatform.connect(address, options),
 };
+
+/** Returns the platform for one of several broker processes, which divide the machine's memory equally. */
+export function platformForOneOf(brokers: number): Platform {
+  const shareBytes = memoryLimitBytes(brokers);
+  fitGarbageCollectorTo(shareBytes);
+  return { ...systemPlatform, memoryLimitBytes: shareBytes };
+}

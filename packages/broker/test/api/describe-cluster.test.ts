@@ -1,4 +1,4 @@
-/** Tests which clients get the brokers' machines from DescribeCluster. */
+/** Tests which clients get the brokers' machines and load from DescribeCluster. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { DescribeClusterResponseDraft } from '@jackdaw/protocol';
@@ -7,7 +7,7 @@ import type { BrokerServices } from '../../src/api/broker-services.ts';
 import { imageOfTopics } from '../test-images.ts';
 import { contextOf } from './test-context.ts';
 
-async function machineFor({ wantsMachines, isAuthorized }: { wantsMachines: boolean; isAuthorized: boolean }) {
+async function describeFor({ wantsMachines, isAuthorized }: { wantsMachines: boolean; isAuthorized: boolean }) {
   const image = imageOfTopics([]);
   image.replay({
     type: 'registerBroker',
@@ -25,20 +25,31 @@ async function machineFor({ wantsMachines, isAuthorized }: { wantsMachines: bool
     machine: 'node-7',
     instance: 2,
   });
-  const broker = { image: () => image, clusterId: () => 'c', controllerId: () => 1 } as unknown as BrokerServices;
+  const broker = {
+    image: () => image,
+    clusterId: () => 'c',
+    controllerId: () => 1,
+    loopLoad: () => ({ cores: 8 }),
+  } as unknown as BrokerServices;
   const context = contextOf(2);
   const access = { ...context.access, wouldAllow: () => isAuthorized };
-  const request = { endpointType: 1, includeClusterAuthorizedOperations: false, includeFencedBrokers: true, wantsMachines };
-  const { brokers } = (await describeClusterHandler.handle(broker, request, {
+  const request = {
+    endpointType: 1,
+    includeClusterAuthorizedOperations: false,
+    includeFencedBrokers: true,
+    wantsMachines,
+    wantsLoad: wantsMachines,
+  };
+  const { brokers, cores } = (await describeClusterHandler.handle(broker, request, {
     ...context,
     access,
   })) as DescribeClusterResponseDraft;
   assert.equal(brokers.length, 1);
-  return brokers[0]?.machine;
+  return [brokers[0]?.machine, cores];
 }
 
-test('a machine is sent only to a client that asks for it and may describe the cluster', async () => {
-  assert.equal(await machineFor({ wantsMachines: true, isAuthorized: true }), 'node-7');
-  assert.equal(await machineFor({ wantsMachines: true, isAuthorized: false }), undefined);
-  assert.equal(await machineFor({ wantsMachines: false, isAuthorized: true }), undefined);
+test('machines and load are sent only to a client that asks for it and may describe the cluster', async () => {
+  assert.deepEqual(await describeFor({ wantsMachines: true, isAuthorized: true }), ['node-7', 8]);
+  assert.deepEqual(await describeFor({ wantsMachines: true, isAuthorized: false }), [undefined, undefined]);
+  assert.deepEqual(await describeFor({ wantsMachines: false, isAuthorized: true }), [undefined, undefined]);
 });

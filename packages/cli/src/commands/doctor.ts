@@ -2,7 +2,7 @@
  * `jackdaw doctor`: repeats the steps that a client takes to connect, and reports which step fails and how to fix it.
  *
  * The most common problem is an advertised address that works only on the broker's own host, so the command resolves and
- * connects to every advertised address.
+ * connects to every advertised address. It also reports brokers that are limited by their one core.
  */
 import { lookup } from 'node:dns/promises';
 import { pushAll } from '@jackdaw/base';
@@ -22,6 +22,7 @@ import {
 import { unreadyBrokers } from '../broker-health.ts';
 import { defineCommand, type Context } from '../command.ts';
 import { exitCodes } from '../failure.ts';
+import { saturatedBrokers } from '../loop-saturation.ts';
 import { connectionSettings } from '../settings.ts';
 import type { Tone } from '../output/style.ts';
 
@@ -171,7 +172,14 @@ async function checkBrokers(context: Context, findings: Finding[]): Promise<void
         text: 'no active controller',
         remedy: 'a majority of the controllers must be up: see `jackdaw quorum status`',
       });
-    for (const broker of metadata.brokers) await checkBroker(context, broker, findings);
+    const reached: number[] = [];
+    for (const broker of metadata.brokers) {
+      await checkBroker(context, broker, findings);
+      if (findings.at(-1)?.verdict !== 'bad') reached.push(broker.nodeId);
+    }
+    for (const { nodeId, text, remedy } of await saturatedBrokers(cluster, reached)) {
+      findings.push({ verdict: 'warn', step: `broker ${nodeId}`, text, remedy });
+    }
     const leaderless = metadata.topics.flatMap((topic) => topic.partitions.filter((one) => one.leaderId < 0));
     if (leaderless.length > 0) {
       findings.push({

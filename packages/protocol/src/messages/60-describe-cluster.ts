@@ -2,11 +2,25 @@
  * DescribeCluster (api key 60): returns the cluster id, controller and brokers. Versions 0-2, flexible from 0.
  *
  * v1 adds the endpoint type (1 for brokers, 2 for controllers; KIP-919). v2 can include fenced brokers (KIP-1073). Custom
- * tagged fields (`ownTag`) report each broker's machine to Jackdaw's CLI.
+ * tagged fields (`ownTag`) report each broker's machine, and the responding broker's load, to Jackdaw's CLI.
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';
-import { array, boolean, int16, int32, int8, message, nullable, ownTag, since, string, tagged, withDefault } from '../schema.ts';
+import {
+  array,
+  boolean,
+  int16,
+  int32,
+  int64,
+  int8,
+  message,
+  nullable,
+  ownTag,
+  since,
+  string,
+  tagged,
+  withDefault,
+} from '../schema.ts';
 
 export const describeClusterRequest = message(
   { name: 'DescribeClusterRequest', key: 60, versions: [0, 2], flexibleFrom: 0 },
@@ -15,6 +29,7 @@ export const describeClusterRequest = message(
     endpointType: since(1, int8, 1),
     includeFencedBrokers: since(2, boolean),
     wantsMachines: tagged(ownTag, withDefault(boolean, false)),
+    wantsLoad: tagged(ownTag + 1, withDefault(boolean, false)),
   },
 );
 export type DescribeClusterRequest = Body<typeof describeClusterRequest>;
@@ -39,6 +54,10 @@ export const describeClusterResponse = message(
       instance: tagged(ownTag + 1, withDefault(int32, 1)),
     }),
     clusterAuthorizedOperations: withDefault(int32, -2147483648),
+    /** The event loop's busy and idle time since startup. −1 unless requested by a client that may describe the cluster. */
+    loopBusyMs: tagged(ownTag, withDefault(int64, -1)),
+    loopIdleMs: tagged(ownTag + 1, withDefault(int64, -1)),
+    cores: tagged(ownTag + 2, withDefault(int32, -1)),
   },
 );
 export type DescribeClusterResponse = Body<typeof describeClusterResponse>;

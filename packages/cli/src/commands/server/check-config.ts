@@ -3,19 +3,37 @@
  */
 import { defineCommand, type Command } from '../../command.ts';
 import { loadServerConfig, serverOptions } from '../../server-config.ts';
+import { brokersOption } from '../../server/broker-count.ts';
+import { planUnit, type PlannedBroker } from '../../server/unit-plan.ts';
 
 export const command: Command = defineCommand({
-  build: serverOptions,
+  build: (yargs) =>
+    serverOptions(yargs).option('brokers', { ...brokersOption, describe: 'Check and list this many brokers, or auto' }),
   run: async (args, context) => {
     const loaded = await loadServerConfig(args, context);
+    const plan = args.brokers === undefined ? null : await planUnit(args, context, loaded);
     const { nodeId, logDirs, clusterId } = loaded.config;
+    const warnings = [...loaded.warnings, ...(plan?.warnings ?? []).map((warning) => context.out.expandCommands(warning))];
+    const brokers = plan?.brokers.map(summaryOf);
+    const subject = brokers === undefined ? `broker ${nodeId}` : `${brokers.length} broker(s)`;
     await context.out.sheet({
-      data: { ok: true, nodeId, clusterId, logDirs, warnings: loaded.warnings },
+      data: { ok: true, nodeId, clusterId, logDirs, warnings, ...(brokers !== undefined && { brokers }) },
       name: String(nodeId),
       lines: (paint) => [
-        ...loaded.warnings.map((warning) => `${paint('warn', 'warning:')} ${warning}`),
-        `${paint('good', 'ok:')} broker ${nodeId} can start with this configuration`,
+        ...warnings.map((warning) => `${paint('warn', 'warning:')} ${warning}`),
+        ...(brokers ?? []).map(
+          (one) =>
+            `instance ${one.instance}: node.id ${one.nodeId ?? 'assigned at startup'}, ports ${one.ports.join(', ')}, ` +
+            `data in ${one.logDirs.join(', ')}`,
+        ),
+        `${paint('good', 'ok:')} ${subject} can start with this configuration`,
       ],
     });
   },
 });
+
+function summaryOf({ instance, nodeId, config }: PlannedBroker) {
+  const { listeners, controllerListener, api, logDirs } = config;
+  const ports = [...listeners, controllerListener, ...(api === null ? [] : [api])].map(({ port }) => port);
+  return { instance, nodeId, ports, logDirs };
+}

@@ -1,0 +1,87 @@
+/**
+ * The supervisor's handle to one broker process, from its start to its exit.
+ */
+import { spawn, type ChildProcess } from 'node:child_process';
+import type { Socket } from 'node:net';
+import { createInterface } from 'node:readline';
+import type { AdminEndpoints } from '@jackdaw/broker';
+import type { Failure } from '../failure.ts';
+import { UnitChannel, type BrokerMessage, type SupervisorMessage } from './unit-channel.ts';
+
+export interface BrokerChild {
+  readonly pid: number | undefined;
+  readonly endpoints: AdminEndpoints;
+  send(message: SupervisorMessage): void;
+  /** Resolves to whether the broker responds and can take a connection of the admin port. */
+  canAccept(): Promise<boolean>;
+  passConnection(socket: Socket): void;
+  kill(): void;
+}
+
+export interface ChildExit {
+  /** Such as "exited with code 1". */
+  readonly description: string;
+  readonly isClean: boolean;
+  /** The error that the broker reported, if it did. */
+  readonly failure: Failure | null;
+}
+
+export interface ChildEvents {
+  readonly onMessage: (message: BrokerMessage) => void;
+  /** Receives what the process writes to standard error, such as a stack trace. */
+  readonly onErrorLine: (line: string) => void;
+  readonly onExit: (exit: ChildExit) => void;
+}
+
+/** A hung broker delays a probe by at most `canAcceptTimeoutMs` plus the health timeout, and a scrape by the metrics timeout. */
+const timeoutsMs = { metrics: 4_000, health: 1_000 };
+const canAcceptTimeoutMs = 500;
+
+/** Runs this process's command line again, as the given instance. `unit` answers the broker's requests for the whole unit. */
+export function spawnBroker(instance: number, unit: AdminEndpoints, events: ChildEvents): BrokerChild {
+  const child: ChildProcess = spawn(
+    process.execPath,
+    [...process.execArgv, ...process.argv.slice(1), `--supervised=${instance}`],
+    {
+      stdio: ['ignore', 'inherit', 'pipe', 'ipc'],
+      serialization: 'advanced',
+      // In a process group of its own, the broker does not get the terminal's Ctrl-C, and the supervisor decides when it stops.
+      detached: process.platform !== 'win32',
+      windowsHide: true,
+    },
+  );
+  let failure: Failure | null = null;
+  let spawnError: Error | null = null;
+  const channel = new UnitChannel<SupervisorMessage, BrokerMessage>({
+    send: (message, onSent) => (child.connected ? child.send(message, onSent) : onSent(new Error('not connected'))),
+    onMessage: (message) => {
+      if (message.type === 'failed') failure = message.failure;
+      else events.onMessage(message);
+    },
+    onRequest: (request) => (request === 'metrics' || request === 'canAccept' ? unit.metrics() : unit.health(request)),
+  });
+  child.on('message', (message, handle) => channel.receive(message, handle));
+  if (child.stderr) createInterface({ input: child.stderr }).on('line', events.onErrorLine);
+  child.on('error', (error) => {
+    if (child.pid === undefined) spawnError = error;
+  });
+  // Unlike `exit`, this event comes after the last message and the last line of output.
+  child.on('close', (code, signal) => {
+    channel.close();
+    const ended = signal === null ? `exited with code ${code}` : `was killed by ${signal}`;
+    const description = spawnError === null ? ended : `could not be started (${spawnError.message})`;
+    events.onExit({ description, isClean: code === 0, failure });
+  });
+  return {
+    pid: child.pid,
+    endpoints: channel.endpoints(timeoutsMs),
+    send: (message) => void channel.send(message),
+    canAccept: async () => (await channel.request('canAccept', canAcceptTimeoutMs).catch(() => false)) === true,
+    passConnection: (socket) => {
+      child.send({ type: 'connection' } satisfies SupervisorMessage, socket, (error) => {
+        if (error !== null) socket.destroy();
+      });
+    },
+    kill: () => void child.kill('SIGKILL'),
+  };
+}

@@ -1,0 +1,106 @@
+/**
+ * Turns the errors with which a broker fails to start, or stops itself, into messages with a remedy.
+ */
+import { basename } from 'node:path';
+import type { BrokerConfig } from '@jackdaw/broker';
+import { CommandError } from '../failure.ts';
+
+export const idTaken = 'NODE_ID_TAKEN';
+
+/** Converts disk failures and node id conflicts into a CommandError, so that they are not reported as bugs. */
+export function explainFatal(error: unknown, config: BrokerConfig): unknown {
+  if (error instanceof Error && error.name === 'StorageError') return explainStart(error, config);
+  if (error instanceof Error && error.name === 'NodeIdTakenError') {
+    return new CommandError(idTaken, error.message, { hint: 'remedy' in error ? String(error.remedy) : '', cause: error });
+  }
+  if (!(error instanceof Error) || !(error.cause instanceof Error) || error.cause.name !== 'StorageError') return error;
+  const isOutOfDescriptors = 'kind' in error.cause && error.cause.kind === 'noDescriptors';
+  const hint = isOutOfDescriptors
+    ? descriptorsHint
+    : 'make sure that the disk is healthy and writable before you restart the broker';
+  return new CommandError('STORAGE', `${error.message}: ${error.cause.message}`, { hint, cause: error });
+}
+
+/** Converts common startup failures, such as a port in use or an unusable directory, into a CommandError with a hint. */
+export function explainStart(error: unknown, config: BrokerConfig): unknown {
+  if (!(error instanceof Error)) return error;
+  const code = 'code' in error ? String(error.code) : '';
+  if (code === 'EADDRINUSE') {
+    const port = 'port' in error ? Number(error.port) : 0;
+    const { what, key } = ownerOfPort(config, port);
+    return new CommandError('PORT_IN_USE', `port ${port} (${what}) is already in use`, {
+      hint: `stop the process that is using it, or choose another port with ${key}`,
+      cause: error,
+    });
+  }
+  const path = 'path' in error ? String(error.path) : '';
+  const message = error.message.includes(path) ? error.message : `${error.message}: ${path}`;
+  if (code === 'EACCES') {
+    const hint = 'check the owner of the data directory, or use a port above 1023';
+    return new CommandError('NO_PERMISSION', message, { hint, cause: error });
+  }
+  const kind = error.name === 'StorageError' && 'kind' in error ? String(error.kind) : kindOfSystemError(code);
+  const isDamagedIdentity = error.cause instanceof SyntaxError && basename(path) === 'meta.properties';
+  const isOnlyVoter = config.roles.controller && config.voters.length <= 1 && config.bootstrapServers.length === 0;
+  const ofQuorum = isOnlyVoter ? damagedOnlyVoter : damagedQuorum;
+  const damaged = isDamagedIdentity ? damagedIdentity : basename(path) === 'raft' ? ofQuorum : undefined;
+  const known = (kind === 'corrupt' ? damaged : undefined) ?? storageFailures.get(kind);
+  return known === undefined ? error : new CommandError(known.code, message, { hint: known.hint, cause: error });
+}
+
+/** Returns the purpose of a port and the config key that sets it. The key helps because the port may be a default. */
+function ownerOfPort({ admin, api, controllerListener, listeners }: BrokerConfig, port: number): { what: string; key: string } {
+  const listener = listeners.find((candidate) => candidate.port === port);
+  if (listener !== undefined) return { what: `listener ${listener.name}`, key: 'listeners' };
+  if (controllerListener.port === port) {
+    const { name } = controllerListener;
+    return { what: `inter-broker listener ${name}`, key: `listeners, as ${name}://host:port` };
+  }
+  if (api?.port === port) return { what: 'schema registry', key: 'schema.registry.port' };
+  return admin?.port === port ? { what: 'metrics and health checks', key: 'admin.port' } : { what: 'unknown', key: '--set' };
+}
+
+const descriptorsHint = 'raise the limit on open files (ulimit -n, or LimitNOFILE for systemd); the disk is not at fault';
+
+/** The error code and hint for each kind of StorageError. */
+const storageFailures: ReadonlyMap<string, { code: string; hint: string }> = new Map([
+  ['exists', { code: 'DIRECTORY_IN_USE', hint: 'stop the other process, or give this node its own directory in log.dirs' }],
+  [
+    'corrupt',
+    { code: 'FOREIGN_DIRECTORY', hint: 'correct node.id, cluster.id or log.dirs, or use an empty directory for a new node' },
+  ],
+  ['noSpace', { code: 'NO_SPACE', hint: 'free some space on that disk, or choose another with log.dirs' }],
+  [
+    'held',
+    { code: 'STORAGE', hint: 'close the program that has the file open, grant this user write access, or change log.dirs' },
+  ],
+  ['noDescriptors', { code: 'STORAGE', hint: descriptorsHint }],
+  ['io', { code: 'STORAGE', hint: 'make sure that the disk is healthy and writable, or change log.dirs' }],
+  ['notFound', { code: 'STORAGE', hint: 'make sure that the disk is healthy and writable, or change log.dirs' }],
+]);
+
+/** An unreadable `meta.properties` keeps the error code of earlier releases, but has its own remedy. */
+const damagedIdentity = {
+  code: 'FOREIGN_DIRECTORY',
+  hint: "if this directory is this node's, delete only that file and start again: the file is recreated and the data is kept",
+};
+
+/** The error code and hint for a corrupt `raft` directory, whose contents can be recovered from the other voters. */
+const damagedQuorum = {
+  code: 'DAMAGED',
+  hint: 'if a majority of the voters is healthy, remove this directory; the node will restore it from them',
+};
+
+/** No other node can restore the `raft` directory of a single voter, and without it every topic is forgotten. */
+const damagedOnlyVoter = {
+  code: 'DAMAGED',
+  hint:
+    'no other voter is configured, so keep this directory. Apply the repair that the error describes, if any; otherwise ' +
+    'restore all data directories from one backup, and remove raft/sync-mark',
+};
+
+function kindOfSystemError(code: string): string {
+  if (code === 'ENOSPC' || code === 'EDQUOT') return 'noSpace';
+  if (code === 'EMFILE' || code === 'ENFILE') return 'noDescriptors';
+  return ['EROFS', 'EIO', 'ENOTDIR', 'EEXIST', 'ELOOP', 'ENAMETOOLONG', 'EPERM'].includes(code) ? 'io' : '';
+}

@@ -1,0 +1,60 @@
+/**
+ * Runs one broker in this process until it is asked to stop or fails.
+ */
+import { once } from 'node:events';
+import type { Broker, StartOptions } from '@jackdaw/broker';
+import { fromBroker } from '../broker-package.ts';
+import { CrashLoop } from '../commands/server/crash-loop.ts';
+import { CommandError } from '../failure.ts';
+import { tuneHeap } from '../heap/tune-heap.ts';
+import type { GoodConfig } from '../server-config.ts';
+import { explainFatal, explainStart, idTaken } from './explain-failure.ts';
+
+export interface RunOptions {
+  /** Stops the broker, even while it is starting. */
+  readonly signal: AbortSignal;
+  /** Called once the broker has started, for another signal that stops it. */
+  readonly stopSignal?: () => AbortSignal;
+  readonly onStarted: (broker: Broker) => void;
+  readonly start?: Pick<StartOptions, 'platform' | 'supervision' | 'onAssembled'>;
+}
+
+/** The maximum time that the process stays alive after the broker has closed. */
+const lingerMs = 1_000;
+
+export async function runBroker({ config, warnings }: GoodConfig, options: RunOptions): Promise<void> {
+  const { signal } = options;
+  await tuneHeap();
+  const crashLoop = new CrashLoop(config.logDirs[0] ?? config.metadataLogDir, () => performance.now());
+  crashLoop.expectBelowLimit();
+  crashLoop.resetWhenStable();
+  process.on('uncaughtExceptionMonitor', (error) => crashLoop.onCrash(error));
+  const startBroker = await fromBroker('startBroker');
+  const fatal = new AbortController();
+  const startOptions = {
+    ...options.start,
+    includeProcessMetrics: true,
+    warnings,
+    onFatal: (error: Error): void => fatal.abort(error),
+    signal,
+  };
+  const broker = await startBroker(config, startOptions).catch((error: unknown) => {
+    // The broker was stopped while waiting to join a quorum.
+    if (signal.aborted && error === signal.reason) return null;
+    throw explainStart(error, config);
+  });
+  if (broker === null) return;
+  options.onStarted(broker);
+  const end = AbortSignal.any([signal, fatal.signal, options.stopSignal?.() ?? signal]);
+  if (!end.aborted) await once(end, 'abort');
+  await broker.close();
+  // Connection attempts to unreachable peers can outlive the broker by minutes and would keep the process alive.
+  setTimeout(() => process.exit(), lingerMs).unref();
+  if (fatal.signal.aborted) {
+    const error = explainFatal(fatal.signal.reason, config);
+    // A node id conflict is not counted as a crash, because restarting until the other process exits is the right response.
+    if (!(error instanceof CommandError) || error.code !== idTaken) crashLoop.onCrash(fatal.signal.reason);
+    throw error;
+  }
+  crashLoop.reset();
+}

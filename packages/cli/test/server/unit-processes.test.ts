@@ -1,0 +1,193 @@
+/** Tests `jackdaw server start --brokers` with real processes, and the advice of `doctor` that leads to it. */
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { get } from 'node:https';
+import { createServer } from 'node:net';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { Cluster, createTopics, describeQuorum, listTopics } from '@jackdaw/client';
+import { startCluster } from '@jackdaw/testing';
+import { jackdaw } from '../jackdaw-process.ts';
+import { isFree, newMachine, until } from './unit-process.ts';
+
+const needsSignals = { skip: process.platform === 'win32' && 'Windows has no signals' };
+
+async function run(bootstrap: string, args: string, input = ''): Promise<string> {
+  const { code, stdout, stderr } = await jackdaw([...args.split(' '), '-b', bootstrap], { input });
+  assert.equal(code, 0, stderr);
+  return stdout;
+}
+
+async function fetchText(port: number, path: string): Promise<string> {
+  const response = await fetch(`http://127.0.0.1:${port}${path}`, { headers: { accept: 'text/html', connection: 'close' } });
+  return `${response.status} ${await response.text()}`;
+}
+
+test('a single broker grows to three, and shrinks again only after a drain', needsSignals, async (context) => {
+  const { start, bootstrap, adminPort } = await newMachine(context);
+  const single = start('--brokers', '1');
+  await single.whenServing();
+  assert.ok(single.lines().every((line) => line.nodeId === 1 && line.instance === undefined));
+  assert.doesNotMatch(await fetchText(adminPort, '/metrics'), /broker="/);
+  await run(bootstrap, 'topic create old');
+  await run(bootstrap, 'produce old', 'kept\n');
+  assert.equal(await single.stop(), 0);
+
+  const unit = start('--brokers', '3');
+  await unit.whenServing();
+  assert.match(unit.output.stderr, /brokers 1, 2, 3 are serving/);
+  await run(bootstrap, 'topic create new --partitions 6');
+  assert.equal(await unit.stop('SIGHUP'), 0);
+  assert.ok(unit.lines().every((line) => line.process === 'supervisor' || line.instance !== undefined));
+  assert.equal(unit.lines().findLast(({ msg }) => msg === 'broker stopped')?.instance, 1);
+  assert.doesNotMatch(unit.output.stdout, /controlled shutdown timed out/);
+
+  for (const args of [['--brokers', '2'], []]) {
+    const smaller = start(...args);
+    assert.equal(await smaller.ended, 2);
+    assert.match(
+      smaller.output.stderr,
+      /NOT_DRAINED: .*broker 3 still has \d replica.*\nhint: start with --brokers 3, .*broker drain/,
+    );
+  }
+  const draining = start('--brokers', '3');
+  await draining.whenServing();
+  await run(bootstrap, 'broker drain 2 3 --watch');
+  assert.equal(await draining.stop(), 0);
+  const shrunk = start();
+  await shrunk.whenServing();
+  assert.match(shrunk.output.stderr, /broker 3 no longer runs on this machine; .*broker remove 3/);
+  await run(bootstrap, 'broker remove 3');
+  assert.equal(await run(bootstrap, 'consume old --from-beginning -n 1'), 'kept\n');
+});
+
+test(
+  'the first topic uses all brokers, a killed broker is reported and restarted, and none outlives the supervisor',
+  needsSignals,
+  async (context) => {
+    const { start, bootstrap, port, adminPort } = await newMachine(context);
+    const unit = start('--brokers', '3');
+    const options = { bootstrapServers: bootstrap };
+    await until('a client is accepted', () =>
+      Cluster.connect(options).then(
+        (one) => one.close().then(() => true),
+        () => false,
+      ),
+    );
+    const cluster = await Cluster.connect(options);
+    context.after(() => cluster.close());
+    await createTopics(cluster, [{ name: 'first', partitions: 3, replicationFactor: 1 }]);
+    await until('the topic is listed', async () => (await listTopics(cluster)).length > 0);
+    const replicas = (await listTopics(cluster)).flatMap(({ partitions }) => partitions.flatMap((one) => one.replicas));
+    assert.deepEqual(new Set(replicas), new Set([1, 2, 3]));
+    assert.equal((await describeQuorum(cluster)).voters.length, 1);
+    await unit.whenServing();
+    const page = await fetchText(adminPort, '/metrics');
+    const types = page.match(/^# TYPE \S+/gm) ?? [];
+    assert.equal(new Set(types).size, types.length);
+    assert.equal(page.match(/^kafka_server_brokerstate\{broker="[123]"\} 3$/gm)?.length, 3);
+
+    process.kill(unit.pidOf(1), 'SIGKILL');
+    await until('the exit is noticed', () => unit.output.stdout.includes('will restart'));
+    const [ready, metrics, started, console] = await Promise.all(
+      ['/health/ready', '/metrics', '/health/started', '/'].map((path) => fetchText(adminPort, path)),
+    );
+    assert.match(ready ?? '', /^503 .*broker 1 \(instance 1\): .*killed by SIGKILL/);
+    assert.match(metrics ?? '', /^jackdaw_broker_up\{broker="1",broker_instance="1"\} 0$/m);
+    assert.doesNotMatch(metrics ?? '', /^kafka_.*broker="1"/m);
+    assert.match(started ?? '', /^200/);
+    assert.match(console ?? '', /^200 <!doctype html>/);
+    await until('the unit is ready', async () => /^200 .*restarted 1 time/.test(await fetchText(adminPort, '/health/ready')));
+
+    await unit.stop('SIGKILL');
+    for (const one of [port, port + 10, port + 20, adminPort]) await until(`port ${one} is free`, () => isFree(one));
+  },
+);
+
+test("a port in use fails the whole unit with that broker's message", needsSignals, async (context) => {
+  const { start, port } = await newMachine(context);
+  const other = createServer().listen(port + 10, '127.0.0.1');
+  context.after(() => other.close());
+  await once(other, 'listening');
+  const unit = start('--brokers', '2', '--node-id', '1');
+  assert.equal(await unit.ended, 1);
+  assert.match(
+    unit.output.stderr,
+    /error: PORT_IN_USE: broker 1001 \(instance 2\): port \d+ \(listener PLAINTEXT\).*\nhint: stop/,
+  );
+  for (const [args, message] of [
+    [['--instance', '2'], /cannot be combined with --instance/],
+    [['--set', 'log.dirs=/tmp/a,/tmp/a-2'], /instances 1 and 2 would both use/],
+    [['--set', 'listeners=PLAINTEXT://localhost:0'], /CONTROLLER has port 0/],
+    [['--set', 'listeners=PLAINTEXT://localhost:65430'], /needs port 65540/],
+  ] as const) {
+    const wrong = start('--brokers', '2', ...args);
+    assert.equal(await wrong.ended, 2);
+    assert.match(wrong.output.stderr, message);
+  }
+});
+
+test('the admin port requires the client certificate, also while every broker hangs', needsSignals, async (context) => {
+  const { start, directory, port, adminPort } = await newMachine(context);
+  const pki = join(directory, 'pki');
+  assert.equal((await jackdaw(['security', 'init', '--host', 'localhost', '--dir', pki])).code, 0);
+  assert.equal((await jackdaw(['security', 'issue', 'scraper', '--dir', pki])).code, 0);
+  const sets = [
+    `listeners=SASL_SSL://:${port},CONTROLLER://:${port + 1}`,
+    `advertised.listeners=SASL_SSL://localhost:${port}`,
+    `controller.quorum.voters=1@localhost:${port + 1}`,
+    'admin.security.protocol=SSL',
+    'listener.name.admin.ssl.client.auth=required',
+  ];
+  const unit = start('--brokers', '2', '-c', join(pki, 'broker-1.properties'), ...sets.flatMap((set) => ['--set', set]));
+  await unit.whenServing();
+  const pem = readFileSync(join(pki, 'scraper.pem'));
+  const scrape = (identity: { key?: Buffer; cert?: Buffer }): Promise<string> =>
+    new Promise((resolve, reject) => {
+      const options = { host: '127.0.0.1', servername: 'localhost', port: adminPort, path: '/metrics', agent: false };
+      get({ ...options, ca: readFileSync(join(pki, 'ca.pem')), ...identity }, (response) => {
+        response.toArray().then((chunks) => resolve(chunks.join('')), reject);
+      }).on('error', reject);
+    });
+  const expectProtected = async (up: number): Promise<void> => {
+    await assert.rejects(scrape({}));
+    await assert.rejects(fetchText(adminPort, '/metrics'));
+    assert.match(await scrape({ key: pem, cert: pem }), new RegExp(`^jackdaw_broker_up\\{broker="1001".* ${up}$`, 'm'));
+  };
+  await expectProtected(1);
+  const pids = [1, 2].map(unit.pidOf);
+  for (const pid of pids) process.kill(pid, 'SIGSTOP');
+  try {
+    await expectProtected(0);
+  } finally {
+    for (const pid of pids) process.kill(pid, 'SIGCONT');
+  }
+  assert.equal(await unit.stop(), 0);
+});
+
+test('a unit does not leave out the voters that --instance started', async (context) => {
+  const { directory } = await newMachine(context);
+  for (const [index, name] of ['data', 'data-2', 'data-3'].entries()) {
+    mkdirSync(join(directory, name));
+    writeFileSync(join(directory, name, 'meta.properties'), `cluster.id=c\nnode.id=${index + 1}\n`);
+  }
+  const check = (brokers: string) =>
+    jackdaw(['server', 'check-config', '--data-dir', join(directory, 'data'), '--brokers', brokers]);
+  assert.match((await check('2')).stderr, /NOT_DRAINED: .*broker 3 is still a voter/);
+  assert.match((await check('auto')).stdout, /^instance 3: node\.id 3, ports 9112, 9212, /m);
+  assert.equal((await check('1')).code, 0);
+});
+
+test('doctor recommends --brokers only while an event loop is saturated', async (context) => {
+  const cluster = await startCluster({ brokers: 1 });
+  context.after(() => cluster.stop());
+  assert.doesNotMatch(await run(cluster.bootstrapServers, 'doctor'), /event loop/);
+  // The embedded broker shares this process's event loop.
+  const load = setInterval(() => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 20));
+  try {
+    assert.match(await run(cluster.bootstrapServers, 'doctor'), /\[warn\] broker 1: its event loop is \d+ % busy\n.*--brokers/);
+  } finally {
+    clearInterval(load);
+  }
+});
