@@ -30,7 +30,13 @@ export { defaultMaxParallelSyncs, LogFlusher, type Flushable, type LogFlusherOpt
 export type { MoveOutcome, MoveThrottle } from './moves/log-move.ts';
 export { hasRoomForFuture, parsePartitionDirectory } from './files/file-names.ts';
 export type { MovingLog } from './moves/log-moves.ts';
-export type { FailedDirectory, LogManagerOptions, PartitionKey, UnreadablePartition } from './manager/log-manager-options.ts';
+export type {
+  FailedDirectory,
+  LogExtent,
+  LogManagerOptions,
+  PartitionKey,
+  UnreadablePartition,
+} from './manager/log-manager-options.ts';
 export { LogManager } from './manager/log-manager.ts';
 export type { AbortedTransaction } from './segment/transaction-index.ts';
 export { everyProducerId } from './producers/producer-entry.ts';

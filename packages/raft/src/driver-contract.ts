@@ -48,6 +48,8 @@ export interface RaftOptions {
    * Default: 0.
    */
   readonly restartGraceTicks?: number;
+  /** Whether the node is known to have been in a cluster, even if its log is empty. It then never helps to form a new one. */
+  readonly isReturning?: boolean;
   readonly prng: Prng;
   readonly storage: RaftStorage;
   /** The index that the application has already applied. Defaults to the index of the stored snapshot. */

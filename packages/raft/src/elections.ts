@@ -6,7 +6,8 @@
  *   prevents disruption; safety never depends on it.
  * - Identities: a voter with a wiped disk neither campaigns nor votes, and the others report the mismatch to it (E9). A voter
  *   with no record of itself cannot tell a new cluster from a wiped disk. Before it forms a cluster, it therefore waits for
- *   replies from all voters, and settles for a majority only after a grace period.
+ *   replies from all voters, and settles for a majority only after a grace period. If its driver knows that there was a
+ *   cluster (`isReturning`), it neither campaigns with an empty log nor votes for one.
  * - Restarts: a voter that was restored from an old copy can form a majority that lacks committed entries (divergence.ts). So
  *   the first election after a restart needs every voter's pre-vote, which only the most up-to-date log gets. After a grace
  *   period, a majority is enough.
@@ -16,7 +17,7 @@
  * has not learned of its removal gets rejections from the others, which make it look for the leader.
  */
 
-import { type NodeId, sometimes } from '@jackdaw/base';
+import { type NodeId, type RaftIndex, sometimes } from '@jackdaw/base';
 import { checkIdentity } from './admission.ts';
 import { isCounted, isOwnDiskWiped, isVoter, otherVoters, type RaftCore } from './core.ts';
 import { becomeLeader } from './leadership.ts';
@@ -33,8 +34,18 @@ export function tickElection(core: RaftCore): void {
 }
 
 export function mayCampaign(core: RaftCore): boolean {
-  if (core.divergence !== null) return false;
+  if (core.divergence !== null || wouldReplaceCluster(core, core.log.lastIndex())) return false;
   return isVoter(core) && core.role !== 'leader' && core.log.pendingSnapshot === null && !isOwnDiskWiped(core);
+}
+
+/** Whether electing a candidate whose log ends at `lastIndex` would form a new cluster in place of this node's earlier one. */
+function wouldReplaceCluster(core: RaftCore, lastIndex: RaftIndex): boolean {
+  return lastIndex === 0 && core.options.isReturning === true;
+}
+
+/** Whether the candidate's log qualifies for this node's vote. */
+function isElectable(core: RaftCore, { lastTerm, lastIndex }: PreVote | Vote): boolean {
+  return core.log.isUpToDate(lastTerm, lastIndex) && !wouldReplaceCluster(core, lastIndex);
 }
 
 export function startPreElection(core: RaftCore): void {
@@ -67,8 +78,7 @@ export function handlePreVote(core: RaftCore, request: PreVote): void {
   if (isKnown && !core.log.isUpToDate(request.lastTerm, request.lastIndex)) {
     sometimes('raft: pre-vote rejected for a log that is behind');
   }
-  const isGranted =
-    isKnown && request.term > core.term && core.log.isUpToDate(request.lastTerm, request.lastIndex) && mayVote(core);
+  const isGranted = isKnown && request.term > core.term && isElectable(core, request) && mayVote(core);
   send(core, {
     kind: 'preVoteReply',
     from: core.id,
@@ -125,7 +135,7 @@ export function handleVote(core: RaftCore, request: Vote): void {
   }
   if (request.term > core.term) becomeFollower(core, request.term, null);
   const hasVoteLeft = core.vote === request.from || (core.vote === null && core.leaderId === null);
-  const isGranted = hasVoteLeft && core.log.isUpToDate(request.lastTerm, request.lastIndex) && mayVote(core);
+  const isGranted = hasVoteLeft && isElectable(core, request) && mayVote(core);
   if (!hasVoteLeft) sometimes('raft: vote rejected because it was already cast');
   else if (!isGranted) sometimes('raft: vote rejected for a log that is behind');
   if (isGranted) {

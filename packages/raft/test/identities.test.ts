@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Entry, Identities, RaftMessage } from '../src/index.ts';
 import { VoterHistory } from '../src/voter-history.ts';
-import { ackOf, logOf, NodeUnderTest, only, voteOf } from './harness.ts';
+import { ackOf, logOf, NodeUnderTest, only, preVoteOf, voteOf } from './harness.ts';
 
 const known: Identities = new Map([
   [1, 'd1'],
@@ -143,4 +143,18 @@ test('E9: a fresh voter waits for all the others before it bootstraps a cluster 
   rejected.step(grant, { ...grant, from: 3, directoryId: 'd3', isGranted: false, isUnknownIdentity: true });
   assert.equal(rejected.node.status().noLeaderReason, 'notReadmitted');
   assert.deepEqual(only(rejected.tick(60), 'preVote'), []);
+});
+
+test('E9: a returning voter with an empty log neither campaigns nor votes for another empty log', () => {
+  const voter = new NodeUnderTest({ isReturning: true });
+  voter.node.campaign();
+  assert.deepEqual(voter.tick(500), []);
+  const empty = { term: 0, index: 0 };
+  assert.equal(only(voter.step(preVoteOf(2, 1, empty)), 'preVoteReply')[0]?.isGranted, false);
+  assert.equal(only(voter.step(voteOf(2, 1, empty)), 'voteReply')[0]?.isGranted, false);
+  assert.equal(only(voter.step(voteOf(3, 2, { term: 1, index: 1 })), 'voteReply')[0]?.isGranted, true);
+});
+
+test('E9: a returning voter campaigns once it has a log', () => {
+  assert.notDeepEqual(only(new NodeUnderTest({ isReturning: true, entries: logOf([1]) }).tick(25), 'preVote'), []);
 });

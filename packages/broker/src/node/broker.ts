@@ -218,7 +218,9 @@ function portsOptions(parts: NodeParts): PortsOptions {
   const isReady = (): HealthReport => {
     const { divergence } = core.quorum;
     if (divergence !== null) return { isOk: false, reasons: [describeDivergence(divergence)] };
-    return health.ready(core.unreachedVoters.named, services.logManager.failed);
+    const report = health.ready(core.unreachedVoters.named, services.logManager.failed);
+    const { missingMetadata } = core;
+    return missingMetadata === null ? report : { ...report, isOk: false, reasons: [missingMetadata, ...report.reasons] };
   };
   const isSettled = (): HealthReport =>
     settledReport({

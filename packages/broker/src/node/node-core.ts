@@ -2,7 +2,6 @@
  * The part of a node that all roles share: the quorum's state machine, storage and transport, and the controller, which becomes
  * active when this node leads the quorum.
  */
-import { join } from 'node:path';
 import { Prng, type NodeId } from '@jackdaw/base';
 import { makeDirectoryDurable, StorageError, type DamagedFile } from '@jackdaw/log';
 import { jackdawLevel, jackdawLevels, kraftVersionFeature } from '@jackdaw/metadata';
@@ -15,6 +14,7 @@ import { ControllerService } from '../quorum/controller-service.ts';
 import { describeQuorum } from '../quorum/describe-quorum.ts';
 import { describeDivergence } from '../quorum/divergence.ts';
 import { MetadataState } from '../quorum/metadata-state.ts';
+import { describeWaitForMetadata, expectNoEarlierMetadata, quorumDirectory } from '../quorum/missing-metadata.ts';
 import { QuorumDriver } from '../quorum/quorum-driver.ts';
 import { QuorumMembers } from '../quorum/quorum-members.ts';
 import { loadProducerIdFloor } from '../quorum/producer-id-floor.ts';
@@ -188,6 +188,7 @@ export class NodeCore {
       nodeId: config.nodeId,
       directoryId: store.directoryId,
       voters: config.voters.map(({ id }) => id),
+      isReturning: this.#options.hasLogs,
       store,
       clock: platform.clock,
       scheduler: platform.scheduler,
@@ -323,10 +324,10 @@ export class NodeCore {
     });
   }
 
-  /** Opens the quorum's database. Rejects if it is locked or corrupt. */
+  /** Opens the quorum's database. Rejects if it is locked or corrupt, or if it is empty and should not be. */
   static async open(options: NodeCoreOptions): Promise<NodeCore> {
     const { fs, openDatabase, random, clock } = options.platform;
-    const directory = join(options.config.metadataLogDir, 'raft');
+    const directory = quorumDirectory(options.config);
     makeDirectoryDurable(fs, directory);
     const database = await openDatabase(directory, options.onDamagedFile);
     const withDirectory = (error: unknown): never => {
@@ -335,12 +336,26 @@ export class NodeCore {
       const message = error.message.includes(directory) ? error.message : `${error.message}: ${directory}`;
       throw new StorageError('corrupt', directory, message, error);
     };
+    try {
+      if (await RaftStore.isUnused(database)) expectNoEarlierMetadata(fs, options.config);
+    } catch (error) {
+      await database.close();
+      withDirectory(error);
+    }
     const floorContext = { hasLogs: options.hasLogs, wallMs: clock.wallMs() };
     const minProducerId = await loadProducerIdFloor(database, floorContext).catch(withDirectory);
     return new NodeCore(options, await RaftStore.open(database, random).catch(withDirectory), minProducerId);
   }
 
+  /** Explains the wait if this node has partitions but has yet to receive any metadata, and is null otherwise. */
+  get missingMetadata(): string | null {
+    const { hasLogs, config } = this.#options;
+    return hasLogs && this.quorum.status.lastIndex === 0 ? describeWaitForMetadata(config) : null;
+  }
+
   start(): void {
+    const { missingMetadata } = this;
+    if (missingMetadata !== null) this.#options.log.warn({}, missingMetadata);
     this.members.start({ quorum: this.quorum, transport: this.transport, view: this.#options.quorumView });
     this.transport.start();
     this.quorum.start(this.transport);

@@ -1,7 +1,8 @@
 /**
- * Opens a node's persistent state: the partition logs, its last registration and the quorum's database, in that order.
+ * Opens a node's persistent state: the partition logs, the quorum's database and its last registration, in that order.
  */
 import type { LogDirectory, LogManager } from '@jackdaw/log';
+import { checkQuorumDirectory } from '../quorum/missing-metadata.ts';
 import { isIndispensable } from '../storage/directory-failures.ts';
 import { openLogs } from '../storage/open-logs.ts';
 import type { NodeEnvironment } from './environment.ts';
@@ -19,6 +20,7 @@ export interface NodeStorage {
 /** Opens the storage. If any part fails, it closes the rest and rejects. */
 export async function openStorage(environment: NodeEnvironment): Promise<NodeStorage> {
   const { config, platform, log, events } = environment;
+  checkQuorumDirectory(platform.fs, config);
   const logManager = await openLogs(config, {
     platform,
     log,
@@ -39,9 +41,10 @@ export async function openStorage(environment: NodeEnvironment): Promise<NodeSto
         }
       });
     });
-    const registration = new LocalRegistration(environment, logManager);
     opening = openCore(environment, logManager);
     const core = await Promise.race([opening, hasFailed]);
+    // This comes last, so that a saved registration proves that the database has existed (quorum/missing-metadata.ts).
+    const registration = new LocalRegistration(environment, logManager);
     return { logManager, registration, core, failures };
   } catch (error) {
     logManager.abandon();

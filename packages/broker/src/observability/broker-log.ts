@@ -5,7 +5,7 @@
  * as a restart, are logged at `debug`, with a count at `info`.
  */
 import { setRepeating, type Clock, type NodeId, type Timer, type Timers } from '@jackdaw/base';
-import type { RepairResult } from '@jackdaw/log';
+import type { LogExtent, RepairResult } from '@jackdaw/log';
 import type { GroupEvent, ShareStateEvent, TransactionEvent } from '@jackdaw/coordinator';
 import type { ControllerEvent } from '@jackdaw/metadata';
 import { apiDefinitions, errorName, type RequestHeader } from '@jackdaw/protocol';
@@ -325,6 +325,25 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
 
   onQuarantined(name: string, keptAs: string | null, reason: string): void {
     this.#loggers.of('replicas').warn({ directory: name, keptAs, reason }, 'partition directory quarantined');
+  }
+
+  onStrayRestored(partition: Partition, path: string, { directory, logStartOffset, logEndOffset }: LogExtent): void {
+    this.#loggers
+      .of('replicas')
+      .warn(
+        { ...idsOf(partition), stray: path, directory, logStartOffset, logEndOffset },
+        "the log of a partition's only replica was missing, and has been restored from its -stray directory",
+      );
+  }
+
+  onStraysUnused(partition: Partition, paths: readonly string[], { directory, logStartOffset, logEndOffset }: LogExtent): void {
+    this.#loggers
+      .of('replicas')
+      .warn(
+        { ...idsOf(partition), strays: paths, directory, logStartOffset, logEndOffset },
+        'a -stray directory holds records of this partition, and is not used. If the partition lacks those records, see "Stray ' +
+          'directories" in docs/operations.md; otherwise remove the directory',
+      );
   }
 
   onIsrChanged(partition: Partition, before: readonly NodeId[], after: readonly NodeId[]): void {

@@ -39,6 +39,8 @@ export interface QuorumOptions {
   readonly directoryId: string;
   /** The configured voters. They apply until the log records a voter set. */
   readonly voters: readonly NodeId[];
+  /** Whether the node has been in a cluster before, whatever its database says (missing-metadata.ts). */
+  readonly isReturning?: boolean;
   readonly store: RaftStore;
   readonly clock: Clock;
   readonly scheduler: Scheduler;
@@ -129,6 +131,7 @@ export class QuorumDriver {
       id: options.nodeId,
       directoryId: options.directoryId,
       voters: options.voters,
+      isReturning: options.isReturning === true,
       electionTicks: ticksInElectionTimeout,
       heartbeatTicks: ticksInHeartbeat,
       restartGraceTicks: 2 * ticksInElectionTimeout,

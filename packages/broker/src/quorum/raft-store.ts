@@ -33,6 +33,12 @@ export class RaftStore {
     this.directoryId = directoryId;
   }
 
+  /** Whether no node has opened this database yet. Rejects with StorageError. */
+  static async isUnused(database: Database): Promise<boolean> {
+    const db = sealedDatabase(database);
+    return (await db.get(directoryIdKey)) === undefined && isEmpty(await readValues(db));
+  }
+
   /** Loads the database, and generates a directory id if it is empty. Rejects with StorageError if it is corrupt. */
   static async open(database: Database, random: Randomness): Promise<RaftStore> {
     const db = sealedDatabase(database);

@@ -1,6 +1,6 @@
 /** The events that the replica manager reports for the broker's log and metrics. */
 import type { NodeId, Offset } from '@jackdaw/base';
-import type { RepairResult } from '@jackdaw/log';
+import type { LogExtent, RepairResult } from '@jackdaw/log';
 import type { PartitionState, Truncation } from '@jackdaw/replication';
 import type { Partition } from './partition.ts';
 
@@ -39,4 +39,8 @@ export interface ReplicaEvents {
   onRemoved(partition: PartitionName): void;
   /** A stray partition directory was moved aside. */
   onQuarantined(name: string, keptAs: string | null, reason: string): void;
+  /** The partition's only replica had no log, and has taken back the stray directory at `path`. */
+  onStrayRestored(partition: Partition, path: string, log: LogExtent): void;
+  /** Stray directories hold records of this partition, but the replica uses another log. */
+  onStraysUnused(partition: Partition, paths: readonly string[], log: LogExtent): void;
 }

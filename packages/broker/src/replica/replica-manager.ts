@@ -348,6 +348,8 @@ export class ReplicaManager implements PartitionHost {
       if (localReplica.isRemoved || this.#isClosed) return;
       const log = await this.#getOrCreate(localReplica, key);
       if (log === null) return;
+      const strays = this.#options.logManager.straysOf(key);
+      if (strays.length > 0) this.#options.events.onStraysUnused(localReplica, strays, log);
       if (log.upkeep.hasSalvage) await this.#settleSalvage(localReplica, log);
       guardGap(localReplica, log, this.#options);
       localReplica.open(log, this.#options.logManager.highWatermarkCheckpoint(log));
@@ -408,6 +410,11 @@ export class ReplicaManager implements PartitionHost {
         localReplica.failStorage(failureOfDisk(localReplica, logManager));
         if (localReplica.storageFailure !== null) return null;
       }
+      if (logManager.straysOf(key).length > 0 && logManager.get(key.topicName, key.partition) === undefined) {
+        await this.#untilCurrent(localReplica);
+        if (localReplica.isRemoved || this.#isClosed) return null;
+        await this.#maybeRestoreStray(localReplica, key);
+      }
       return await logManager.getOrCreate(key, logConfig(key.topicName));
     } catch (error) {
       if (!(error instanceof TopicIdMismatchError)) throw error;
@@ -417,8 +424,22 @@ export class ReplicaManager implements PartitionHost {
       const former = logManager.get(key.topicName, key.partition);
       const keptAs = former === undefined ? null : await logManager.quarantine(former);
       events.onQuarantined(`${key.topicName}-${key.partition}`, keptAs, error.message);
+      await this.#maybeRestoreStray(localReplica, key);
       return await logManager.getOrCreate(key, logConfig(key.topicName));
     }
+  }
+
+  /**
+   * Restores a stray directory if the partition has no other replica, so that the alternative is an empty log. Any other replica
+   * starts empty and fetches from the leader: its stray may date from an earlier assignment, and have missed tombstones, but an
+   * election would trust it. The metadata must be current.
+   */
+  async #maybeRestoreStray(localReplica: Partition, key: PartitionKey): Promise<void> {
+    const { logManager, logConfig, events } = this.#options;
+    const [path] = logManager.straysOf(key);
+    if (path === undefined || localReplica.desired.state.replicas.length > 1) return;
+    const log = await logManager.restoreStray(key, logConfig(key.topicName));
+    if (log !== null) events.onStrayRestored(localReplica, path, log);
   }
 
   async #untilCurrent(localReplica: Partition): Promise<void> {

@@ -1,10 +1,12 @@
 /**
  * Opens a broker's log directories, and reports any problems in user-facing messages.
  */
+import { relative, sep } from 'node:path';
 import {
   defaultOpenSegmentsLimits,
   LogManager,
   makeDirectoryDurable,
+  parsePartitionDirectory,
   readMetaProperties,
   StorageError,
   type Fs,
@@ -93,7 +95,13 @@ async function openDirectories(config: BrokerConfig, options: OpenLogsOptions): 
     newUuid: () => uuidOf(random.bytes(uuidBytes)),
     onDamage: () => forgetLastRegistration(fs, config.logDirs),
     onDamagedFile: ({ path, problem, consequence }) =>
-      options.log.warn({ file: path }, `a file on disk is corrupt: ${problem}; ${consequence}`),
+      options.log.warn({ ...partitionOf(path, config), file: path }, `a file on disk is corrupt: ${problem}; ${consequence}`),
+    onConflictingLogs: ({ kept, stray }) =>
+      options.log.warn(
+        { ...partitionOf(kept.directory, config), kept, stray },
+        'two log directories hold different records of one partition, as after a start without one of the disks: the more ' +
+          'recent log is used, and the records in the -stray directory are not served',
+      ),
     minFreeBytes: () => config.view.number('jackdaw.log.min.free.bytes'),
     defer: (callback) => scheduler.defer(callback),
     loop: { clock, scheduler },
@@ -115,6 +123,15 @@ async function openDirectories(config: BrokerConfig, options: OpenLogsOptions): 
     const where = config.logDirs.join(',');
     throw new StorageError(error.kind, where, `${error.message}: log.dirs=${where}`, error);
   });
+}
+
+/** Returns the log fields that name the partition to which a path belongs, if any. */
+function partitionOf(path: string, { logDirs }: BrokerConfig): { topic?: string; partition?: number } {
+  for (const directory of logDirs) {
+    const parsed = parsePartitionDirectory(relative(directory, path).split(sep)[0] ?? '');
+    if (parsed !== null) return { topic: parsed.topicName, partition: parsed.partition };
+  }
+  return {};
 }
 
 /** Returns the cluster id from the config, the directories or the voter list, in that order. Null means generate one. */

@@ -30,6 +30,8 @@ interface Broker {
   readonly logs: LogManager;
   readonly replicas: ReplicaManager;
   readonly quarantined: string[];
+  /** What was reported about stray directories. */
+  readonly strays: string[];
   readonly failures: unknown[];
   /** The offsets from which logs were found to have unassigned epochs. */
   readonly damage: number[];
@@ -43,6 +45,7 @@ interface Broker {
 async function start({ fs, clock }: Disk, servedEpoch: number | null = null): Promise<Broker> {
   const logs = await openTestLogs({ fs, clock });
   const quarantined: string[] = [];
+  const strays: string[] = [];
   const failures: unknown[] = [];
   const damage: number[] = [];
   const mended: number[] = [];
@@ -86,9 +89,11 @@ async function start({ fs, clock }: Disk, servedEpoch: number | null = null): Pr
       onRefetching: () => undefined,
       onRemoved: () => undefined,
       onQuarantined: (name) => void quarantined.push(name),
+      onStrayRestored: () => void strays.push('restored'),
+      onStraysUnused: (_, paths) => void strays.push(`${paths.length} unused`),
     },
   });
-  return { logs, replicas, quarantined, failures, damage, mended, unmended };
+  return { logs, replicas, quarantined, strays, failures, damage, mended, unmended };
 }
 
 function keyOf(topicId: string): { topicName: string; topicId: string; partition: number } {
@@ -138,6 +143,68 @@ test('A25: a directory with another topic id is quarantined once the metadata is
   await settle();
   assert.deepEqual(quarantined, [`${topicName}-0`]);
   assert.equal(replicas.getById(formerId, 0)?.log?.logEndOffset, 0);
+});
+
+/** Creates the disk of a broker that quarantined a log with one record, because it ran with metadata that lacked the topic. */
+async function diskWithStray(disk: Disk = newDisk()): Promise<Disk> {
+  const { logs, replicas } = await start(disk);
+  const log = await logs.getOrCreate(keyOf(laterId), defaultLogConfig);
+  log.appendAsFollower(encodeBatch({ records: [{ key: null, value: Buffer.from('acknowledged') }], leaderEpoch: 0 }));
+  await log.flush();
+  await replicas.onMetadataCurrent();
+  await logs.shutdown({ brokerEpoch: 1 });
+  return disk;
+}
+
+/** Starts a broker, and assigns it the partition. Returns the log end offset and the reports about strays. */
+async function assign(disk: Disk, topicId: string, desired: DesiredPartition): Promise<unknown[]> {
+  const { replicas, strays, failures } = await start(disk);
+  replicas.update(keyOf(topicId), desired);
+  await settle();
+  await replicas.onMetadataCurrent();
+  await settle();
+  assert.deepEqual(failures, []);
+  return [replicas.getById(topicId, 0)?.log?.durableOffset, ...strays];
+}
+
+test('B16: the only replica of a partition takes its stray directory back, and keeps it after a power cut', async () => {
+  const disk = await diskWithStray();
+  assert.deepEqual(await assign(disk, laterId, leading(1)), [1, 'restored']);
+  disk.fs.crash('loseUnsynced', new Prng(1));
+  assert.deepEqual(await assign(disk, laterId, leading(2)), [1]);
+});
+
+test('B16: a stray directory is restored in place of the log of another topic with the same name', async () => {
+  const disk = await diskWithStray();
+  const { logs } = await start(disk);
+  await logs.getOrCreate(keyOf(formerId), defaultLogConfig);
+  await logs.shutdown({ brokerEpoch: 2 });
+  assert.deepEqual(await assign(disk, laterId, leading(1)), [1, 'restored']);
+});
+
+test('B16: one of several replicas starts empty, and reports its stray directory at every startup', async () => {
+  const disk = await diskWithStray();
+  const desired = { ...leading(1), state: { ...leading(1).state, leader: 2, replicas: [nodeId, 2], isr: [2] } };
+  assert.deepEqual(await assign(disk, laterId, desired), [0, '1 unused']);
+  assert.deepEqual(await assign(disk, laterId, desired), [0, '1 unused']);
+});
+
+test('B16: two stray directories of one partition are reported, and neither is restored', async () => {
+  assert.deepEqual(await assign(await diskWithStray(await diskWithStray()), laterId, leading(1)), [0, '2 unused']);
+});
+
+test('A25: the stray directory of another topic with the same name is not restored', async () => {
+  assert.deepEqual(await assign(await diskWithStray(), formerId, leading(1)), [0]);
+});
+
+test('B16: stale metadata does not restore a stray directory', async () => {
+  const { replicas, logs } = await start(await diskWithStray());
+  replicas.update(keyOf(laterId), leading(1));
+  await settle();
+  replicas.remove(laterId, 0, 'moved');
+  await replicas.onMetadataCurrent();
+  await settle();
+  assert.equal(logs.straysOf(keyOf(laterId)).length, 1);
 });
 
 test('A24: replaying an old reassignment does not delete the log of a partition that has moved back', async () => {

@@ -5,12 +5,13 @@
  *
  * The more up-to-date log is kept: the one with the later epoch, or the longer one if the epochs are equal. As with Raft's
  * voting rule, it has everything that the other may have committed. The other log is deleted if the kept one contains all of
- * it, and is otherwise renamed as a stray (B16).
+ * it, and is otherwise renamed as a stray and reported (B16).
  */
 import { sometimes } from '@jackdaw/base';
 import type { LogDirectory } from '../directories/log-directory.ts';
 import type { PartitionLog } from '../partition/partition-log.ts';
 import type { RemovedLogs } from '../directories/removed-logs.ts';
+import type { LogConflict, LogExtent } from './log-manager-options.ts';
 
 interface LocatedLog {
   readonly directory: LogDirectory;
@@ -18,7 +19,11 @@ interface LocatedLog {
 }
 
 /** Keeps one log per partition. Rejects with StorageError if a disk fails. */
-export async function resolveDuplicates(directories: readonly LogDirectory[], removed: RemovedLogs): Promise<void> {
+export async function resolveDuplicates(
+  directories: readonly LogDirectory[],
+  removed: RemovedLogs,
+  onConflict?: (conflict: LogConflict) => void,
+): Promise<void> {
   const best = new Map<string, LocatedLog>();
   for (const directory of directories) {
     for (const log of directory.isOffline ? [] : [...directory.logs.values()]) {
@@ -29,9 +34,16 @@ export async function resolveDuplicates(directories: readonly LogDirectory[], re
       if (other === undefined) continue;
       sometimes('log: two logs of one partition found at the start');
       const [kept, left] = isMoreUpToDate(log, other.log) ? [found, other] : [other, found];
-      await removed.moveAway(left.directory, left.log, isWithin(left.log, kept.log) ? 'deleted' : 'stray');
+      const kind = isWithin(left.log, kept.log) ? 'deleted' : 'stray';
+      const extent = extentOf(left.log);
+      const path = (await removed.moveAway(left.directory, left.log, kind)) ?? extent.directory;
+      if (kind === 'stray') onConflict?.({ name: log.name, kept: extentOf(kept.log), stray: { ...extent, directory: path } });
     }
   }
+}
+
+function extentOf({ directory, logStartOffset, logEndOffset }: PartitionLog): LogExtent {
+  return { directory, logStartOffset, logEndOffset };
 }
 
 function isMoreUpToDate(a: PartitionLog, b: PartitionLog): boolean {

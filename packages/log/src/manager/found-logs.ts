@@ -49,6 +49,7 @@ export class FoundLogs {
     if (directory.isOffline || parsed === null || this.#options.fs.stat(path)?.isDirectory !== true) return;
     if (parsed.kind === 'deleted') sometimes('log: deleted directory found at the start');
     if (parsed.kind === 'deleted') this.#parts.removed.onFound(directory, path);
+    if (parsed.kind === 'stray') this.#parts.strays.onFound({ directory, path }, parsed.partition);
     try {
       if (parsed.kind === 'future')
         this.#parts.moves.onFound(directory, path, partitionDirectoryName(parsed.topicName, parsed.partition));

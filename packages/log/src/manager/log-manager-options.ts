@@ -1,7 +1,7 @@
 /**
  * The log manager's options, and the types that describe unusable directories and partitions.
  */
-import type { Clock, EventLoop } from '@jackdaw/base';
+import type { Clock, EventLoop, Offset } from '@jackdaw/base';
 import type { Codecs } from '@jackdaw/protocol';
 import type { LogDirectory } from '../directories/log-directory.ts';
 import type { Processes } from '../directories/directory-lock.ts';
@@ -60,6 +60,8 @@ export interface LogManagerOptions {
   onDamage?: () => void;
   /** A file other than a segment is damaged, or the journal cannot be applied. Called at startup and later. */
   onDamagedFile?: DamageListener;
+  /** Called at startup if two log directories have logs of one partition, and the discarded one has records of its own. */
+  onConflictingLogs?: (conflict: LogConflict) => void;
   /** Returns the free space below which a log directory rejects appends (see SpaceGuard). By default no space is reserved. */
   minFreeBytes?: () => number;
   /** Runs a callback after the current turn of the event loop. */
@@ -68,6 +70,19 @@ export interface LogManagerOptions {
   loop?: EventLoop;
   /** The number of logs that are opened, closed or cleaned concurrently. Default: 8. */
   maxConcurrency?: number;
+}
+
+export interface LogConflict {
+  /** `<topic>-<partition>`. */
+  readonly name: string;
+  readonly kept: LogExtent;
+  readonly stray: LogExtent;
+}
+
+export interface LogExtent {
+  readonly directory: string;
+  readonly logStartOffset: Offset;
+  readonly logEndOffset: Offset;
 }
 
 /** A partition directory that could not be opened and was left untouched. */

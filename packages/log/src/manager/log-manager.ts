@@ -23,6 +23,7 @@ import type { FailedDirectory, LogManagerOptions, PartitionKey, UnreadablePartit
 import { defaultConcurrency, LogOpener } from './log-opener.ts';
 import { NewLogs } from './new-logs.ts';
 import { RetentionClock } from './retention-clock.ts';
+import { StrayLogs } from './stray-logs.ts';
 
 type SharedOptions = LogManagerOptions & Pick<LogDirectoryOptions, 'loop'> & { readonly counts: { damagedFiles: number } };
 
@@ -39,6 +40,7 @@ export class LogManager {
   readonly #removed: RemovedLogs;
   readonly #found: FoundLogs;
   readonly #new: NewLogs;
+  readonly #strays: StrayLogs;
   /** Moves logs between log directories. */
   readonly moves: LogMoves;
 
@@ -51,8 +53,10 @@ export class LogManager {
     this.#directories = directories;
     this.#unusable = unusable;
     this.#removed = removed;
-    this.#found = new FoundLogs(options, { opener, removed, moves });
-    this.#new = new NewLogs(options, directories, { opener, removed, moves });
+    this.#strays = new StrayLogs(options.fs);
+    const parts = { opener, removed, moves, strays: this.#strays };
+    this.#found = new FoundLogs(options, parts);
+    this.#new = new NewLogs(options, directories, parts);
     this.moves = moves;
     this.#retentionClock = new RetentionClock(options.clock.wallMs(), options.clock.monotonicMs());
   }
@@ -93,7 +97,7 @@ export class LogManager {
       for (const directory of directories) if (directory.hadFailed) await manager.#found.rewrite(directory);
       await Promise.all(directories.map((directory) => manager.#found.syncRecovered(directory)));
       manager.#expectUsable();
-      await resolveDuplicates(directories, manager.#removed);
+      await resolveDuplicates(directories, manager.#removed, options.onConflictingLogs);
       await manager.moves.openFound();
       return manager;
     } catch (error) {
@@ -207,6 +211,16 @@ export class LogManager {
    */
   getOrCreate(key: PartitionKey, config: LogConfig): Promise<PartitionLog> {
     return this.#new.getOrCreate(key, config);
+  }
+
+  /** Returns the paths of the `-stray` directories, found at startup, that hold records of this partition and topic id. */
+  straysOf(key: PartitionKey): string[] {
+    return this.#strays.of(key).map(({ path }) => path);
+  }
+
+  /** Makes the partition's only stray directory its log, unless it has one. Returns null otherwise. Rejects with StorageError. */
+  restoreStray(key: PartitionKey, config: LogConfig): Promise<PartitionLog | null> {
+    return this.#new.restoreStray(key, config);
   }
 
   /** Sets the directory in which to create the partition's log if it is assigned to this broker later. */

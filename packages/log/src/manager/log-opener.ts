@@ -11,12 +11,14 @@ import { SmallRolls } from '../partition/small-rolls.ts';
 import { TailCacheBudget } from '../reading/tail-cache.ts';
 import { OpenSegments } from '../segment/open-segments.ts';
 import type { LogManagerOptions } from './log-manager-options.ts';
+import type { StrayLogs } from './stray-logs.ts';
 
 /** The components that the log manager's modules share. */
 export interface ManagerParts {
   readonly opener: LogOpener;
   readonly removed: RemovedLogs;
   readonly moves: LogMoves;
+  readonly strays: StrayLogs;
 }
 
 /** The default number of logs that are opened, closed or cleaned concurrently. */
@@ -38,11 +40,12 @@ export class LogOpener {
     this.#smallRolls = new SmallRolls(options.clock, countSegments);
   }
 
-  /** Rejects with StorageError. */
-  async open(directory: LogDirectory, { path, ...log }: LogToOpen): Promise<PartitionLog> {
+  /** Rejects with StorageError. No checkpoint or shutdown marker covers a former stray, so it is recovered in full. */
+  async open(directory: LogDirectory, { path, ...log }: LogToOpen, { wasStray = false } = {}): Promise<PartitionLog> {
     const { fs, clock, maxProducerIdExpirationMs, codecs, onSynced } = this.#options;
     const { name } = log;
-    if (!log.isNew) await directory.dropStaleEntries(log, this.#options.onDamage);
+    const isCheckpointed = !log.isNew && !wasStray;
+    if (isCheckpointed) await directory.dropStaleEntries(log, this.#options.onDamage);
     return PartitionLog.open({
       fs,
       clock,
@@ -52,16 +55,16 @@ export class LogOpener {
       ...(onSynced === undefined ? {} : { onSynced }),
       directory: path,
       // A log without a checkpoint entry gets recovery point 0, so that it is scanned in full.
-      recoveryPoint: log.isNew ? 0 : (directory.recoveryPoints.get(name) ?? 0),
-      highWatermark: log.isNew ? 0 : (directory.highWatermarks.get(name) ?? 0),
-      logStartOffset: log.isNew ? 0 : (directory.logStartOffsets.get(name) ?? 0),
+      recoveryPoint: isCheckpointed ? (directory.recoveryPoints.get(name) ?? 0) : 0,
+      highWatermark: isCheckpointed ? (directory.highWatermarks.get(name) ?? 0) : 0,
+      logStartOffset: isCheckpointed ? (directory.logStartOffsets.get(name) ?? 0) : 0,
       isLogStartIdentified: directory.isLogStartIdentified(name),
-      compactedOffset: log.isNew ? 0 : (directory.compactedOffsets.get(name) ?? 0),
-      hadCleanShutdown: log.isNew || directory.wasCleanlyShutDown,
-      hadOlderWriter: directory.hadOlderWriter,
-      isRecoveryPointCorrupt: !log.isNew && directory.damagedCheckpoints.has(recoveryPointFile),
-      isHighWatermarkCorrupt: !log.isNew && directory.damagedCheckpoints.has(highWatermarkFile),
-      journaled: log.isNew ? undefined : rangeOf(directory.journaled, log),
+      compactedOffset: isCheckpointed ? (directory.compactedOffsets.get(name) ?? 0) : 0,
+      hadCleanShutdown: log.isNew || (isCheckpointed && directory.wasCleanlyShutDown),
+      hadOlderWriter: wasStray || directory.hadOlderWriter,
+      isRecoveryPointCorrupt: isCheckpointed && directory.damagedCheckpoints.has(recoveryPointFile),
+      isHighWatermarkCorrupt: isCheckpointed && directory.damagedCheckpoints.has(highWatermarkFile),
+      journaled: isCheckpointed ? rangeOf(directory.journaled, log) : undefined,
       flusher: directory.flusher,
       tailCache: this.#tailCache,
       openSegments: this.#openSegments,

@@ -52,6 +52,33 @@ export class NewLogs {
     return created;
   }
 
+  /**
+   * Makes the partition's stray directory its log again. Returns null, and changes nothing, if the partition already has a
+   * directory or does not have exactly one stray. Rejects with StorageError.
+   */
+  async restoreStray(key: PartitionKey, config: LogConfig): Promise<PartitionLog | null> {
+    const { fs, onDirectoryHeld } = this.#options;
+    const name = partitionDirectoryName(key.topicName, key.partition);
+    const [stray, ...others] = this.#parts.strays.of(key);
+    if (stray === undefined || others.length > 0 || this.#find(name, key.topicId) !== undefined) return null;
+    const { directory } = stray;
+    const path = join(directory.path, name);
+    try {
+      if (fs.stat(path) !== null) return null;
+      await directory.forget(name);
+      await fs.moveDirectory(stray.path, path, () => onDirectoryHeld?.(stray.path));
+      await fs.syncDirectory(directory.path);
+      const found = { name, topicId: key.topicId, config, isNew: false, path };
+      const log = await this.#parts.opener.open(directory, found, { wasStray: true });
+      directory.add(log);
+      await log.flush();
+      return log;
+    } catch (error) {
+      if (error instanceof StorageError && error.kind === 'io') directory.goOffline(error);
+      throw error;
+    }
+  }
+
   /** Finds a log by name, preferring one with this topic id. An offline log is returned only if its topic id matches. */
   #find(name: string, topicId: string): PartitionLog | undefined {
     const named = this.#directories.flatMap((directory) => directory.logs.get(name) ?? []);

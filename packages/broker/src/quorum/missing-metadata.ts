@@ -1,0 +1,101 @@
+/**
+ * Keeps a voter that has lost sight of its metadata from forming a new cluster (B16).
+ *
+ * The usual causes are temporary: a disk is not mounted, or `log.dirs` was reordered. A new cluster would know no topics, users
+ * or ACLs, would quarantine every partition, and would acknowledge writes that are lost once the mistake is corrected.
+ *
+ * A node that has no other source of the metadata does not start. One of several voters starts and copies the metadata from the
+ * leader, but takes no part in forming a cluster (`isReturning` in Raft), because all voters may have made the same mistake.
+ *
+ * `meta.properties` is no evidence of earlier use: `jackdaw server format` and an interrupted first start leave it too.
+ */
+import { join } from 'node:path';
+import { parsePartitionDirectory, StorageError, type Fs } from '@jackdaw/log';
+import type { BrokerConfig } from '../config/broker-config.ts';
+import { wasRegisteredHere } from './last-registration.ts';
+
+const databaseName = 'raft';
+
+export class MissingMetadataError extends Error {
+  override readonly name = 'MissingMetadataError';
+  readonly remedy: string;
+
+  constructor(problem: string, remedy: string) {
+    super(problem);
+    this.remedy = remedy;
+  }
+}
+
+export function quorumDirectory({ metadataLogDir }: BrokerConfig): string {
+  return join(metadataLogDir, databaseName);
+}
+
+/** Throws MissingMetadataError if the database's directory is absent but should exist. Call this before anything is written. */
+export function checkQuorumDirectory(fs: Fs, config: BrokerConfig): void {
+  if (!config.roles.controller || !isAbsent(fs, quorumDirectory(config))) return;
+  const holder = config.logDirs.find((path) => namesIn(fs, join(path, databaseName)).includes('CURRENT'));
+  if (holder !== undefined) {
+    throw new MissingMetadataError(
+      `there is no metadata in ${quorumDirectory(config)}, but there is in ${join(holder, databaseName)}`,
+      `restore the order of log.dirs, or set metadata.log.dir=${holder}. To keep the new setting, move that raft directory to ` +
+        config.metadataLogDir,
+    );
+  }
+  expectNoEarlierMetadata(fs, config);
+}
+
+/** Call this if the database is absent or unused. Throws MissingMetadataError if this is the only voter and it has run before. */
+export function expectNoEarlierMetadata(fs: Fs, config: BrokerConfig): void {
+  const isOnlyVoter = config.voters.length === 1 && config.voters[0]?.id === config.nodeId;
+  if (!isOnlyVoter || config.bootstrapServers.length > 0) return;
+  const evidence = config.logDirs.flatMap((path) => describeEarlierUse(fs, path) ?? []);
+  if (evidence.length === 0) return;
+  throw new MissingMetadataError(
+    `there is no metadata in ${quorumDirectory(config)}, but ${evidence.join(', and ')}`,
+    'mount the disk that holds the metadata, correct log.dirs or metadata.log.dir, or restore a backup. To start a new cluster ' +
+      `without the old topics, move everything out of ${config.logDirs.join(' and ')}`,
+  );
+}
+
+/** Explains why a voter with partitions and an empty quorum log is not ready. */
+export function describeWaitForMetadata(config: BrokerConfig): string {
+  return (
+    `this node has partitions but no metadata in ${quorumDirectory(config)}: it waits to copy the metadata from the quorum's ` +
+    'leader, and will not form a new cluster. If no leader appears, mount the disk that holds the metadata, or correct ' +
+    'log.dirs or metadata.log.dir. To start a new cluster without the old topics, empty the log directories of every node'
+  );
+}
+
+function describeEarlierUse(fs: Fs, directory: string): string | null {
+  const [first, ...others] = namesIn(fs, directory)
+    .filter((name) => isPartition(fs, directory, name))
+    .sort();
+  if (first === undefined) return wasRegisteredHere(fs, [directory]) ? `a broker has already run in ${directory}` : null;
+  if (others.length === 0) return `${directory} holds the partition ${first}`;
+  return `${directory} holds ${others.length + 1} partitions, such as ${first}`;
+}
+
+/** The name is not enough, because an unrelated directory may be called `backup-1`. */
+function isPartition(fs: Fs, directory: string, name: string): boolean {
+  return parsePartitionDirectory(name) !== null && namesIn(fs, join(directory, name)).includes('partition.metadata');
+}
+
+function namesIn(fs: Fs, directory: string): readonly string[] {
+  try {
+    return fs.list(directory);
+  } catch (error) {
+    // The directory does not exist yet, or its disk has failed, which the log manager reports.
+    if (!(error instanceof StorageError)) throw error;
+    return [];
+  }
+}
+
+function isAbsent(fs: Fs, path: string): boolean {
+  try {
+    return fs.stat(path) === null;
+  } catch (error) {
+    // A failed disk is reported when it is opened.
+    if (!(error instanceof StorageError)) throw error;
+    return false;
+  }
+}
