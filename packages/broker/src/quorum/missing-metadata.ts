@@ -38,7 +38,7 @@ export function checkQuorumDirectory(fs: Fs, config: BrokerConfig): void {
     throw new MissingMetadataError(
       `there is no metadata in ${quorumDirectory(config)}, but there is in ${join(holder, databaseName)}`,
       `restore the order of log.dirs, or set metadata.log.dir=${holder}. To keep the new setting, move that raft directory to ` +
-        config.metadataLogDir,
+        `${config.metadataLogDir}. If it is an old copy that this node has stopped using, remove it instead`,
     );
   }
   expectNoEarlierMetadata(fs, config);
