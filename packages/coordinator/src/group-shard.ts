@@ -16,7 +16,7 @@ import { syncGroup } from './classic/sync-group.ts';
 import type { Partitions } from './consumer/assignors/input.ts';
 import { describeConsumerGroup } from './consumer/describe.ts';
 import { consumerGroupHeartbeat } from './consumer/heartbeat.ts';
-import { continueMatching } from './consumer/patterns.ts';
+import { continueMatching, isMatching, isNewPattern } from './consumer/patterns.ts';
 import { type Deadline, Deadlines } from './deadlines.ts';
 import { groupError } from './group-error.ts';
 import { growthOf, sizeOfGroup, type GroupGrowth } from './group-size.ts';
@@ -352,6 +352,15 @@ export class GroupShard implements GroupShardApi {
     const { groups, transactions } = this.#state;
     for (const groupId of groups.keys()) yield [groupId, this.sizeOf(groupId)];
     for (const groupId of transactions.groupIds()) if (!groups.has(groupId)) yield [groupId, this.sizeOf(groupId)];
+  }
+
+  /** Whether a heartbeat with this regular expression has to compile it. */
+  isNewPattern(groupId: string, pattern: string): boolean {
+    return isNewPattern(this.#state, groupId, pattern);
+  }
+
+  isMatching(groupId: string): boolean {
+    return this.#phase === 'active' && isMatching(this.#state, groupId);
   }
 
   /** Matches some more topics against the group's regular expressions. Returns whether any are left. */

@@ -38,6 +38,7 @@ export type { GroupShardApi, Reply } from './shard-api.ts';
 export { GroupShard } from './group-shard.ts';
 export { offsetFetchGroupsOf, offsetFetchResponseOf } from './offsets/offset-fetch.ts';
 export { assignors, type Assignor } from './consumer/assignor.ts';
+export { maxStepsPerCall, PatternMatcher } from './consumer/pattern-matcher.ts';
 export { compilePattern, type SubscriptionPattern } from './consumer/subscription-pattern.ts';
 export { maxMemberIdLength, maxTickIntervalMs } from './limits.ts';
 export { transactionStatuses } from './transactions/transaction-records.ts';

@@ -133,6 +133,8 @@ export interface RequestContext extends Now {
   readonly apiVersion: number;
   /** Whether the client is authorized to describe a topic. If omitted, all topics are allowed. */
   readonly mayRead?: (topic: string) => boolean;
+  /** If true, the request matches no regular expressions, and the caller does that with `GroupShard.continueMatching`. */
+  readonly defersMatching?: boolean;
 }
 
 /** A record of `__consumer_offsets` in Kafka's own encoding; a null value is a tombstone. */

@@ -9,7 +9,7 @@ const topics = { topicNames: () => names };
 
 test('unauthorized topics are not matched against the pattern', () => {
   const matcher = new PatternMatcher('(.*a){500}');
-  const budget = { steps: 2_000 };
+  const budget = { steps: 6_000 };
   matcher.requestScan(() => false);
   matcher.advance(topics, budget);
   assert.deepEqual(matcher.takeResult(), []);
@@ -29,10 +29,25 @@ test('a scan takes several calls, and finishes although every call requests a ne
   assert.ok(calls > 5);
 });
 
+test('one expensive match is spread over many calls', () => {
+  const matcher = new PatternMatcher('(.*a?){1000}7');
+  matcher.requestScan((name) => name === names[7]);
+  let calls = 0;
+  for (; matcher.isScanning; calls++) {
+    const budget = { steps: 50_000 };
+    matcher.advance(topics, budget);
+    // The call that compiles the pattern is charged more.
+    assert.ok(calls === 0 || budget.steps > -20_000, `call ${calls} exceeded its budget by ${-budget.steps} steps`);
+  }
+  assert.deepEqual(matcher.takeResult(), [names[7]]);
+  assert.ok(calls > 10);
+});
+
 test('a pattern that is slow to compile is rejected for its size', () => {
   const range = '[B-\\x{1e942}]';
-  assert.ok('matches' in compilePattern(`(?i)${range}[a-z]+`));
-  assert.ok('matches' in compilePattern(range.repeat(100)));
+  assert.ok('match' in compilePattern(`(?i)${range}[a-z]+`));
+  assert.ok('match' in compilePattern(range.repeat(100)));
   assert.ok('error' in compilePattern(`(?i)${range.repeat(100)}`));
-  assert.ok('error' in compilePattern(`[${'\\pL'.repeat(3_000)}]`));
+  assert.ok('error' in compilePattern(`[${'\\pL'.repeat(100)}]`));
+  assert.ok('error' in compilePattern(`[${'[:'.repeat(4_000)}a]`));
 });

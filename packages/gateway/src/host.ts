@@ -40,6 +40,14 @@ export interface NewSchema {
   readonly references: readonly never[];
 }
 
+export interface TopicPattern {
+  /**
+   * Returns the sorted names of the allowed topics that match, or null if it was cancelled. The next call continues the work.
+   * Rejects with status 503 if the user has too many patterns in progress.
+   */
+  matchingTopics(isAllowed: (topic: string) => boolean, isCancelled: () => boolean): Promise<readonly string[] | null>;
+}
+
 export interface GatewayHost extends ClientsHost {
   readonly schemas: SchemaSource;
   clusterId(): string;
@@ -51,8 +59,11 @@ export interface GatewayHost extends ClientsHost {
   readonly shownListener: string | null;
   /** This port's external URL, without a trailing slash. If null, the request's Host header is used. */
   readonly publicUrl: string | null;
-  /** Compiles an RE2 topic pattern, which matches in linear time, as for consumer groups. `error` is a sentence fragment. */
-  topicPattern(text: string): { readonly matches: (topic: string) => boolean } | { readonly error: string };
+  /**
+   * Compiles an RE2 topic pattern, as for consumer groups. `error` is a sentence fragment. Rejects with status 503 if the user
+   * has too many patterns in progress.
+   */
+  topicPattern(text: string, user: HttpUser): Promise<TopicPattern | { readonly error: string }>;
   mayDo(user: HttpUser): MayDo;
   /** Like `mayDo`, this is not audited. */
   mayDescribeGroup(user: HttpUser, groupId: string): boolean;

@@ -7,9 +7,8 @@ import { transactionStatuses } from '@jackdaw/coordinator';
 import { apis, ErrorCode } from '@jackdaw/protocol';
 import type { ListTransactionsResponseDraft } from '@jackdaw/protocol';
 import { to } from '../security/access-guard.ts';
-import { idPattern } from '../transactions/id-pattern.ts';
+import { filterByIdPattern } from '../transactions/id-pattern.ts';
 import { defineHandler } from './handler.ts';
-import { mapInSlices } from '../time/map-in-slices.ts';
 
 /** The valid state filters. They include two of Kafka's states that never occur here. */
 const states: ReadonlySet<string> = new Set([...transactionStatuses, 'Dead', 'PrepareEpochFence']);
@@ -20,8 +19,6 @@ export const listTransactionsHandler = defineHandler({
   api: apis.listTransactions,
   access: ({ checkedByHandler }) => checkedByHandler(describeTransaction),
   handle: async (broker, { stateFilters, producerIdFilters, durationFilter, transactionalIdPattern }, { access, connection }) => {
-    const matchesId = idPattern(transactionalIdPattern ?? '');
-    if (matchesId === null) return emptyResponse(ErrorCode.INVALID_REGULAR_EXPRESSION);
     const filter = {
       statuses: new Set(stateFilters),
       producerIds: new NumberSet(producerIdFilters),
@@ -31,15 +28,19 @@ export const listTransactionsHandler = defineHandler({
     const listed = Array.from(broker.transactions.shards(), (shard) => shard.list(filter, broker.transactions.now()));
     const failed = listed.find(({ errorCode }) => errorCode !== ErrorCode.NONE);
     if (failed !== undefined) return emptyResponse(failed.errorCode);
-    const matched = await mapInSlices(
-      { work: 'ListTransactions', loop: broker },
-      listed.flatMap(({ transactions }) => transactions),
-      (transaction) => (!connection.isClosed && matchesId(transaction.transactionalId) ? transaction : null),
-    );
+    let matched = listed.flatMap(({ transactions }) => transactions);
+    if (transactionalIdPattern !== null && transactionalIdPattern !== '') {
+      const options = { owner: connection.owner, isCancelled: () => connection.isClosed };
+      const outcome = await broker.patterns.run(filterByIdPattern(transactionalIdPattern, matched), options);
+      // The response has no error message, so the client gets the code that makes it retry.
+      if (outcome.kind !== 'done') return emptyResponse(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
+      if (outcome.value === null) return emptyResponse(ErrorCode.INVALID_REGULAR_EXPRESSION);
+      matched = outcome.value;
+    }
     return {
       ...emptyResponse(ErrorCode.NONE),
       unknownStateFilters: stateFilters.filter((state) => !states.has(state)),
-      transactionStates: matched.filter((transaction) => transaction !== null),
+      transactionStates: matched,
     };
   },
   errorResponse: (_request, { errorCode }) => emptyResponse(errorCode),

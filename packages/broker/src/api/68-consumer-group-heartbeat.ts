@@ -3,20 +3,28 @@
  *
  * The client needs DESCRIBE on every topic that it subscribes to by name, or the whole request is rejected. A regular
  * expression matches only topics that the member may describe.
+ *
+ * A heartbeat with a new regular expression runs in the pattern scheduler, where it compiles the expression and begins to match.
+ * All further matching runs there in the background, and a later heartbeat applies the result.
  */
-import { Slices, type EventLoop } from '@jackdaw/base';
-import type { GroupShard } from '@jackdaw/coordinator';
-import { apis, ErrorCode, authorizationErrorFor, isError, type ConsumerGroupHeartbeatResponseDraft } from '@jackdaw/protocol';
+import {
+  apis,
+  ErrorCode,
+  authorizationErrorFor,
+  isError,
+  type ConsumerGroupHeartbeatRequest,
+  type ConsumerGroupHeartbeatResponseDraft,
+} from '@jackdaw/protocol';
 import { hasConsumerGroups } from '../groups/consumer-groups.ts';
 import { to } from '../security/access-guard.ts';
+import { tooManyPatternsMessage } from '../time/pattern-scheduler.ts';
+import type { BrokerServices } from './broker-services.ts';
 import { coordinatorContext } from './group-requests.ts';
-import { defineHandler } from './handler.ts';
+import { defineHandler, type RequestContext } from './handler.ts';
 import { checkGroupGrowth } from './state-growth.ts';
 
 const readGroup = to('READ', 'GROUP');
 const describeTopic = to('DESCRIBE', 'TOPIC');
-/** The maximum time that one heartbeat spends on regex matching. Later heartbeats continue the work. */
-const maxMatchingMs = 500;
 
 export const consumerGroupHeartbeatHandler = defineHandler({
   api: apis.consumerGroupHeartbeat,
@@ -33,27 +41,43 @@ export const consumerGroupHeartbeatHandler = defineHandler({
     if (hidden.length > 0) return heartbeatError(authorizationErrorFor(describeTopic.resourceType));
     const shard = broker.groups.shardOf(request.groupId);
     if (isError(shard)) return heartbeatError({ errorCode: shard });
-    const error = checkGroupGrowth(broker, context, { kind: 'heartbeat', request, clientId: context.clientId });
-    if (error !== null) return heartbeatError(error);
-    const mayRead = (topic: string): boolean => access.wouldAllow(describeTopic, topic);
-    const call = { ...coordinatorContext(broker, context), ...(access.isOpen ? {} : { mayRead }) };
-    const response = await new Promise<ConsumerGroupHeartbeatResponseDraft>((resolve) => {
-      shard.consumerGroupHeartbeat(request, call, resolve);
-    });
-    if (response.errorCode === ErrorCode.NONE) await continueMatching(broker, shard, request.groupId);
-    return response;
+    const pattern = request.subscribedTopicRegex ?? '';
+    if (pattern === '' || !shard.isNewPattern(request.groupId, pattern)) return heartbeat(broker, request, context, true);
+    const { connection } = context;
+    const outcome = await broker.patterns.run(
+      { next: () => ({ done: true, value: heartbeat(broker, request, context, false) }) },
+      { owner: connection.owner, isCancelled: () => connection.isClosed },
+    );
+    if (outcome.kind === 'done') return outcome.value;
+    // Clients retry after this error without looking for another coordinator.
+    return heartbeatError({ errorCode: ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, errorMessage: tooManyPatternsMessage });
   },
   errorResponse: (_request, error) => heartbeatError(error),
 });
 
-/** Matches topics against the group's regular expressions between other requests. The next heartbeat applies the result. */
-async function continueMatching(loop: EventLoop, shard: GroupShard, groupId: string): Promise<void> {
-  if (!shard.continueMatching(groupId)) return;
-  const slices = new Slices('ConsumerGroupHeartbeat', loop);
-  const deadlineMs = loop.clock.monotonicMs() + maxMatchingMs;
-  do {
-    if (slices.isOver) await new Promise<void>(slices.next);
-  } while (loop.clock.monotonicMs() < deadlineMs && shard.continueMatching(groupId));
+async function heartbeat(
+  broker: BrokerServices,
+  request: ConsumerGroupHeartbeatRequest,
+  context: RequestContext,
+  defersMatching: boolean,
+): Promise<ConsumerGroupHeartbeatResponseDraft> {
+  const { access, connection } = context;
+  const shard = broker.groups.shardOf(request.groupId);
+  if (isError(shard)) return heartbeatError({ errorCode: shard });
+  const error = checkGroupGrowth(broker, context, { kind: 'heartbeat', request, clientId: context.clientId });
+  if (error !== null) return heartbeatError(error);
+  const mayRead = (topic: string): boolean => access.wouldAllow(describeTopic, topic);
+  const call = { ...coordinatorContext(broker, context), defersMatching, ...(access.isOpen ? {} : { mayRead }) };
+  const response = await new Promise<ConsumerGroupHeartbeatResponseDraft>((resolve) => {
+    shard.consumerGroupHeartbeat(request, call, resolve);
+  });
+  if (response.errorCode === ErrorCode.NONE && shard.isMatching(request.groupId)) {
+    const { groupId } = request;
+    const next = () => ({ done: !shard.continueMatching(groupId), value: undefined });
+    // If the queue is full, a later heartbeat tries again.
+    broker.patterns.runInBackground({ next }, connection.owner, groupId);
+  }
+  return response;
 }
 
 function heartbeatError({

@@ -9,6 +9,7 @@ import type { LoopLoad } from '../platform/loop-watch.ts';
 import type { Appender } from '../append/appender.ts';
 import type { BrokerConfig } from '../config/broker-config.ts';
 import type { TopicRestrictions } from '../features/feature-host.ts';
+import type { PatternScheduler } from '../time/pattern-scheduler.ts';
 import type { ResponseMemory } from '../net/response-memory.ts';
 import type { FetchSessions } from '../fetch/fetch-sessions.ts';
 import type { TimestampSearches } from '../fetch/timestamp-searches.ts';
@@ -100,6 +101,7 @@ export interface BrokerServices extends EventLoop {
   readonly peers: PeerClient;
   readonly fetchSessions: FetchSessions;
   readonly responseMemory: ResponseMemory;
+  readonly patterns: PatternScheduler;
   readonly admission: RequestAdmission;
   readonly stateBudget: StateBudget;
   readonly readAhead: ReadAhead;

@@ -12,7 +12,13 @@ import { noResponse, type HandlerResponse, type RequestContext } from './handler
 export type Requester = Pick<RequestContext, 'clientId' | 'clientHost' | 'version'>;
 
 export function coordinatorContext(broker: BrokerServices, context: Requester): CoordinatorContext {
-  return { ...broker.groups.now(), clientId: context.clientId, clientHost: context.clientHost, apiVersion: context.version };
+  return {
+    ...broker.groups.now(),
+    clientId: context.clientId,
+    clientHost: context.clientHost,
+    apiVersion: context.version,
+    defersMatching: true,
+  };
 }
 
 /**

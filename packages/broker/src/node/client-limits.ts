@@ -6,6 +6,7 @@ import type { BrokerServices } from '../api/broker-services.ts';
 import { RequestAdmission } from '../api/request-admission.ts';
 import { StateBudget } from '../coordinators/state-budget.ts';
 import { FetchSessions } from '../fetch/fetch-sessions.ts';
+import { PatternScheduler } from '../time/pattern-scheduler.ts';
 import { ResponseMemory } from '../net/response-memory.ts';
 import { memoryLimitOf } from '../platform/platform.ts';
 import { ShareStateBudget } from '../share/share-state-budget.ts';
@@ -16,7 +17,7 @@ import { memoryTotalsOf } from '../platform/memory-totals.ts';
 export function clientLimits(
   { config: { view }, platform, log }: NodeEnvironment,
   { image, features, groups, transactions }: Pick<BrokerServices, 'image' | 'features' | 'groups' | 'transactions'>,
-): Pick<BrokerServices, 'fetchSessions' | 'responseMemory' | 'admission' | 'stateBudget'> {
+): Pick<BrokerServices, 'fetchSessions' | 'responseMemory' | 'patterns' | 'admission' | 'stateBudget'> {
   const { clock, scheduler, random } = platform;
   const memoryLimitBytes = memoryLimitOf(platform);
   const maxSessions = (): number => view.number('max.incremental.fetch.session.cache.slots');
@@ -26,6 +27,7 @@ export function clientLimits(
   return {
     fetchSessions,
     responseMemory,
+    patterns: new PatternScheduler(platform),
     admission: new RequestAdmission({
       maxElements: view.number('jackdaw.max.request.elements'),
       memoryLimitBytes,

@@ -2,7 +2,7 @@
  * Matches transactional id patterns for ListTransactions. As in Kafka they are RE2 regular expressions, and they have the same
  * size limit as subscription patterns.
  */
-import { compilePattern } from '@jackdaw/coordinator';
+import { compilePattern, maxStepsPerCall } from '@jackdaw/coordinator';
 import { MessageLimitError } from '@jackdaw/protocol';
 
 /**
@@ -11,15 +11,29 @@ import { MessageLimitError } from '@jackdaw/protocol';
 const maxMatchSteps = 2_500_000;
 
 /**
- * Returns a predicate that matches whole ids, or null if the pattern is invalid. An empty pattern matches everything. The
- * predicate throws MessageLimitError instead of blocking the event loop.
+ * A task for the pattern scheduler. Returns the transactions whose whole id matches, or null if the pattern is invalid. Throws
+ * MessageLimitError if an id is too long for the pattern.
  */
-export function idPattern(text: string): ((transactionalId: string) => boolean) | null {
-  if (text === '') return () => true;
+export function* filterByIdPattern<T extends { readonly transactionalId: string }>(
+  text: string,
+  transactions: readonly T[],
+): Generator<void, T[] | null> {
   const pattern = compilePattern(text);
   if ('error' in pattern) return null;
-  return (id) => {
-    if (pattern.size * id.length <= maxMatchSteps) return pattern.matches(id);
-    throw new MessageLimitError(`a pattern of size ${pattern.size} is too large for an id of ${id.length} characters`);
-  };
+  const matched: T[] = [];
+  const budget = { steps: 0 };
+  for (const transaction of transactions) {
+    const id = transaction.transactionalId;
+    if (pattern.size * id.length > maxMatchSteps) {
+      throw new MessageLimitError(`a pattern of size ${pattern.size} is too large for an id of ${id.length} characters`);
+    }
+    const match = pattern.match(id);
+    let isMatch = match(budget);
+    for (; isMatch === null; isMatch = match(budget)) {
+      yield;
+      budget.steps = maxStepsPerCall;
+    }
+    if (isMatch) matched.push(transaction);
+  }
+  return matched;
 }

@@ -1,9 +1,8 @@
 /**
  * Implements the HTTP gateway's host interface. It is loaded only if the API port is enabled.
  */
-import { compilePattern } from '@jackdaw/coordinator';
 import { Gateway, type DecodedPart, type GatewayHost, type LargeBatch, type MayDo } from '@jackdaw/gateway';
-import type { LargeBatches } from '@jackdaw/http';
+import { ownerOf, type LargeBatches } from '@jackdaw/http';
 import { brokerOfLink, isInternalTopic } from '@jackdaw/metadata';
 import { controllerFor } from '../api/03-metadata.ts';
 import type { ClientLinks } from '../console/client-links.ts';
@@ -12,6 +11,7 @@ import type { ScanThread } from '../console/scan-thread.ts';
 import { schemaSourceOf } from '../console/schema-source.ts';
 import type { Platform } from '../platform/platform.ts';
 import { to } from '../security/access-guard.ts';
+import { compileTopicPattern } from './topic-patterns.ts';
 import type { WebBroker } from './web-broker.ts';
 import type { WebCallers } from './web-callers.ts';
 
@@ -43,6 +43,7 @@ function gatewayHostOf(parts: GatewayParts): GatewayHost {
   const { services, platform, clients, scans, largeBatches, conversions, callers, onError } = parts;
   const { config, access, image } = services;
   const { registry } = services.features;
+  const topicNames = (): string[] => Array.from(image().topicsById.values(), ({ name }) => name);
   return {
     nodeId: services.nodeId,
     clock: platform.clock,
@@ -57,7 +58,7 @@ function gatewayHostOf(parts: GatewayParts): GatewayHost {
     isInternalTopic,
     shownListener: config.interBrokerListenerName ?? config.listeners[0]?.name ?? null,
     publicUrl: null,
-    topicPattern: compilePattern,
+    topicPattern: (text, user) => compileTopicPattern(text, { patterns: services.patterns, owner: ownerOf(user), topicNames }),
     mayDo: ({ principal, address }): MayDo => {
       const guard = access.guardFor({ principal, remoteAddress: address }, noApi);
       return (operation, topic) => guard.wouldAllow(needs[operation], topic);

@@ -24,7 +24,8 @@ function brokerWith(settings: ReadonlyMap<string, string> = new Map(), level = 1
       { mayRead = () => true }: { mayRead?: (topic: string) => boolean },
       reply: (response: unknown) => void,
     ) => reply({ errorCode: 0, memberId: ['orders', 'salaries'].filter(mayRead).join() }),
-    continueMatching: () => false,
+    isNewPattern: () => false,
+    isMatching: () => false,
     describeConsumerGroups: (groupIds: readonly string[]) =>
       groupIds.map((groupId) => ({ errorCode: 0, groupId, members: [{ assignment, targetAssignment: assignment }] })),
   };

@@ -100,7 +100,8 @@ function applyHeartbeat(state: ShardState, change: ConsumerChange, { request, co
   const { memberId } = request;
   if (request.memberEpoch === joinEpoch) maybeReplace(change, memberId, request.instanceId);
   const profile = profileAfter(change.group.members.get(memberId)?.profile ?? blankProfile, { request, context });
-  return applyStep(state, change, { memberId, profile, owned: ownedIn(request), mayRead: context.mayRead });
+  const { mayRead, defersMatching = false } = context;
+  return applyStep(state, change, { memberId, profile, owned: ownedIn(request), mayRead, defersMatching });
 }
 
 function ownedIn({ topicPartitions }: ConsumerGroupHeartbeatRequest): Partitions | null {

@@ -4,7 +4,11 @@
  * ACLs are checked first, so a client cannot spend the broker's time on topics that it may not describe.
  */
 import type { TopicResolver } from '../types.ts';
+import type { PendingMatch, StepBudget } from './pattern-program.ts';
 import { compilePattern, type SubscriptionPattern } from './subscription-pattern.ts';
+
+/** The matching budget of one uninterrupted call, which takes a few milliseconds. */
+export const maxStepsPerCall = 100_000;
 
 /** Undefined if the client may describe every topic. */
 export type MayRead = ((topic: string) => boolean) | undefined;
@@ -13,35 +17,42 @@ interface Scan {
   readonly mayRead: MayRead;
   readonly remaining: string[];
   readonly matched: string[];
+  /** The match of the last topic in `remaining`, if it was interrupted. */
+  pending: PendingMatch | null;
 }
 
 /** The cost of an ACL check and a cache lookup for one topic, and of compiling one step of a pattern, in matching steps. */
-const topicSteps = 10;
+const topicSteps = 50;
 const compileSteps = 100;
-const bytesPerStep = 200;
 const bytesPerTopic = 60;
-const matchesNothing: SubscriptionPattern = { size: 0, matches: () => false };
+const matchesNothing: SubscriptionPattern = { size: 0, sizeBytes: 0, match: () => () => false };
 
 export class PatternMatcher {
   readonly #text: string;
-  #pattern: SubscriptionPattern | null = null;
+  #pattern: SubscriptionPattern | null;
   readonly #cache = new Map<string, boolean>();
   /** A scan that starts after the current one. Restarting instead would never finish while topics keep changing. */
   #requested: { readonly mayRead: MayRead } | null = null;
   #scan: Scan | null = null;
   #result: string[] | null = null;
 
-  constructor(text: string) {
+  /** Without `compiled`, the pattern is compiled when it is first needed. */
+  constructor(text: string, compiled: SubscriptionPattern | null = null) {
+    this.#pattern = compiled;
     this.#text = text;
   }
 
   get isIdle(): boolean {
-    return this.#requested === null && this.#scan === null && this.#result === null;
+    return !this.isScanning && this.#result === null;
+  }
+
+  get isScanning(): boolean {
+    return this.#requested !== null || this.#scan !== null;
   }
 
   /** Estimated memory. */
   get sizeBytes(): number {
-    return bytesPerStep * (this.#pattern?.size ?? 0) + bytesPerTopic * (this.#cache.size + (this.#scan?.remaining.length ?? 0));
+    return (this.#pattern?.sizeBytes ?? 0) + bytesPerTopic * (this.#cache.size + (this.#scan?.remaining.length ?? 0));
   }
 
   requestScan(mayRead: MayRead): void {
@@ -56,23 +67,29 @@ export class PatternMatcher {
   }
 
   /** Works until all requested scans are finished or `budget` is used up. */
-  advance(topics: Pick<TopicResolver, 'topicNames'>, budget: { steps: number }): void {
+  advance(topics: Pick<TopicResolver, 'topicNames'>, budget: StepBudget): void {
     while (budget.steps > 0) {
       this.#scan ??= this.#startScan(topics, budget);
       if (this.#scan === null) return;
       const { mayRead, remaining, matched } = this.#scan;
-      const topic = remaining.pop();
-      budget.steps -= topicSteps;
+      const topic = remaining.at(-1);
       if (topic === undefined) {
         this.#result = matched.sort();
         this.#scan = null;
-      } else if (mayRead?.(topic) !== false && this.#matches(topic, budget)) matched.push(topic);
+        continue;
+      }
+      const isMatch = mayRead?.(topic) !== false && this.#matches(this.#scan, topic, budget);
+      if (isMatch === null) return;
+      if (isMatch) matched.push(topic);
+      remaining.pop();
+      this.#scan.pending = null;
+      budget.steps -= topicSteps;
     }
   }
 
-  #startScan(topics: Pick<TopicResolver, 'topicNames'>, budget: { steps: number }): Scan | null {
+  #startScan(topics: Pick<TopicResolver, 'topicNames'>, budget: StepBudget): Scan | null {
     if (this.#requested === null) return null;
-    const scan = { mayRead: this.#requested.mayRead, remaining: [...topics.topicNames()], matched: [] };
+    const scan = { mayRead: this.#requested.mayRead, remaining: [...topics.topicNames()], matched: [], pending: null };
     this.#requested = null;
     budget.steps -= scan.remaining.length;
     // Clear the cache if most of its topics have been deleted.
@@ -80,18 +97,19 @@ export class PatternMatcher {
     return scan;
   }
 
-  #matches(topic: string, budget: { steps: number }): boolean {
+  /** Returns null if the budget ran out first. */
+  #matches(scan: Scan, topic: string, budget: StepBudget): boolean | null {
     const cached = this.#cache.get(topic);
     if (cached !== undefined) return cached;
     if (this.#pattern === null) {
       const compiled = compilePattern(this.#text);
       // Another release may have accepted a pattern that this one does not.
       this.#pattern = 'error' in compiled ? matchesNothing : compiled;
-      budget.steps -= compileSteps * this.#pattern.size;
+      budget.steps -= compileSteps * Math.max(this.#pattern.size, this.#text.length);
     }
-    budget.steps -= this.#pattern.size * topic.length;
-    const isMatch = this.#pattern.matches(topic);
-    this.#cache.set(topic, isMatch);
+    scan.pending ??= this.#pattern.match(topic);
+    const isMatch = scan.pending(budget);
+    if (isMatch !== null) this.#cache.set(topic, isMatch);
     return isMatch;
   }
 }

@@ -5,18 +5,27 @@
  * may not describe are excluded. Because ACLs can change without notice, patterns are also rescanned every
  * `regexRefreshIntervalMs`.
  *
- * Each call does a bounded amount of matching. The broker continues between other requests, and a later heartbeat applies the
+ * Each call does a bounded amount of matching. The broker continues in its pattern scheduler, and a later heartbeat applies the
  * result, as in Kafka.
  */
 import { ErrorCode } from '@jackdaw/protocol';
 import { type GroupError, groupError } from '../group-error.ts';
 import type { ShardState } from '../shard-state.ts';
 import { type ConsumerGroup, type ConsumerChange, isConsumerGroup } from './group.ts';
-import { PatternMatcher, type MayRead } from './pattern-matcher.ts';
+import { maxStepsPerCall, PatternMatcher, type MayRead } from './pattern-matcher.ts';
 import { compilePattern } from './subscription-pattern.ts';
 
-/** The matching budget per call, a few milliseconds for typical patterns. A single topic name may exceed it. */
-const maxStepsPerCall = 200_000;
+export interface MatchingParams {
+  readonly mayRead: MayRead;
+  /** See `RequestContext.defersMatching`. */
+  readonly defersMatching: boolean;
+}
+
+/** Whether a heartbeat with this pattern has to compile it. */
+export function isNewPattern(state: ShardState, groupId: string, pattern: string): boolean {
+  const group = state.groups.get(groupId);
+  return pattern !== '' && (!isConsumerGroup(group) || group.extension.patternCount(pattern) === 0);
+}
 
 export function validatePattern(group: ConsumerGroup, pattern: string | null): GroupError | null {
   if (pattern === null || pattern === '' || group.extension.patternCount(pattern) > 0) return null;
@@ -26,7 +35,11 @@ export function validatePattern(group: ConsumerGroup, pattern: string | null): G
 }
 
 /** Updates the topics matched by the group's patterns. Returns whether they changed. */
-export function updatePatternMatches(state: ShardState, change: ConsumerChange, mayRead: MayRead): boolean {
+export function updatePatternMatches(
+  state: ShardState,
+  change: ConsumerChange,
+  { mayRead, defersMatching }: MatchingParams,
+): boolean {
   const { group } = change;
   let isChanged = false;
   for (const pattern of [...group.extension.patterns.keys()]) {
@@ -37,7 +50,7 @@ export function updatePatternMatches(state: ShardState, change: ConsumerChange, 
   const isOutdated = isScanDue(state, group);
   for (const pattern of group.extension.matchers.keys())
     if (group.extension.patternCount(pattern) === 0) group.extension.matchers.delete(pattern);
-  const budget = { steps: maxStepsPerCall };
+  const budget = { steps: defersMatching ? 0 : maxStepsPerCall };
   for (const pattern of group.extension.subscribedPatterns()) {
     const before = group.extension.patterns.get(pattern);
     let matcher = group.extension.matchers.get(pattern);
@@ -61,13 +74,28 @@ function isScanDue({ topics, deadlines, consumerConfigOf }: ShardState, { groupI
   return deadlines.nowMs >= patternsSeen.atMs + consumerConfigOf(groupId).regexRefreshIntervalMs;
 }
 
+/** Whether the group has a scan that {@link continueMatching} would work on. */
+export function isMatching(state: ShardState, groupId: string): boolean {
+  return busyMatchers(state, groupId).next().done !== true;
+}
+
 /** Continues the group's pattern scans. Returns whether work remains. */
 export function continueMatching(state: ShardState, groupId: string): boolean {
-  const group = state.groups.get(groupId);
-  if (!isConsumerGroup(group) || group.extension.matchers.size === 0) return false;
   const budget = { steps: maxStepsPerCall };
-  for (const matcher of group.extension.matchers.values()) matcher.advance(state.topics, budget);
-  return budget.steps <= 0;
+  for (const matcher of busyMatchers(state, groupId)) {
+    matcher.advance(state.topics, budget);
+    if (budget.steps <= 0) return true;
+  }
+  return false;
+}
+
+/** Leaves out the patterns whose last subscriber has left. */
+function* busyMatchers(state: ShardState, groupId: string): Generator<PatternMatcher, void> {
+  const group = state.groups.get(groupId);
+  if (!isConsumerGroup(group)) return;
+  for (const [pattern, matcher] of group.extension.matchers) {
+    if (matcher.isScanning && group.extension.patternCount(pattern) > 0) yield matcher;
+  }
 }
 
 function isSameList(a: readonly string[], b: readonly string[]): boolean {

@@ -22,6 +22,7 @@ export interface Step {
   readonly owned: Partitions | null;
   /** Checks whether the member is authorized for a topic. Undefined if it is authorized for all. */
   readonly mayRead: ((topic: string) => boolean) | undefined;
+  readonly defersMatching: boolean;
 }
 
 /** Advances the group by one step. Returns the member's previous assignment state. */
@@ -30,7 +31,7 @@ export function applyStep(state: ShardState, change: ConsumerChange, step: Step)
   const { assignors } = state.consumerConfigOf(group.groupId);
   const assignor = group.extension.preferredAssignor(assignors);
   const hasNewSubscription = applyProfile(change, step);
-  const hasNewMatches = updatePatternMatches(state, change, step.mayRead);
+  const hasNewMatches = updatePatternMatches(state, change, step);
   const hasNewAssignor = group.extension.preferredAssignor(assignors) !== assignor;
   maybeBumpEpoch(state, change, { isForced: hasNewSubscription || hasNewMatches || hasNewAssignor });
   if (group.extension.hasOldTopics && group.seenTopicsVersion === state.topics.version)

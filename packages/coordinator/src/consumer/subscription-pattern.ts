@@ -5,7 +5,8 @@
  * limited after expanding counted repetitions: `(a{100}){10}` counts as 1000.
  */
 import { expectDefined } from '@jackdaw/base';
-import { RE2JS, RE2JSSyntaxException } from 're2js';
+import { RE2JSSyntaxException } from 're2js';
+import { PatternProgram, type PendingMatch } from './pattern-program.ts';
 
 /** The limit on a pattern's length and on its expanded size. Larger patterns take too long to compile. */
 export const maxPatternSize = 10_000;
@@ -13,20 +14,34 @@ export const maxPatternSize = 10_000;
 export interface SubscriptionPattern {
   /** Matching takes up to this many steps for each character of a name. */
   readonly size: number;
-  readonly matches: (topic: string) => boolean;
+  /** Estimated memory. */
+  readonly sizeBytes: number;
+  readonly match: (name: string) => PendingMatch;
 }
 
+type Compiled = SubscriptionPattern | { readonly error: string };
+
+/** A heartbeat validates its pattern and then matches it, which would otherwise compile it twice. */
+let latest: { readonly text: string; readonly compiled: Compiled } | null = null;
+
 /** Compiles a pattern. An error is a sentence fragment with no final period. */
-export function compilePattern(text: string): SubscriptionPattern | { readonly error: string } {
+export function compilePattern(text: string): Compiled {
+  if (latest?.text !== text) latest = { text, compiled: compile(text) };
+  return latest.compiled;
+}
+
+function compile(text: string): Compiled {
   if (text.length > maxPatternSize) return { error: `it has ${text.length} characters, but the limit is ${maxPatternSize}` };
-  // The second estimate does not depend on telling where each character class ends.
-  const size = Math.max(expandedSize(text), sizeOfClasses(text, ignoresCase(text)));
+  const size = expandedSize(text);
   if (size > maxPatternSize) {
     return { error: `it expands to more than ${maxPatternSize} steps; use smaller repetition counts, or * and +` };
   }
+  if (parsingCost(text) > maxPatternSize) {
+    return { error: 'it has too many Unicode classes or case-insensitive classes; use fewer, or list the characters' };
+  }
   try {
-    const pattern = RE2JS.compile(text);
-    return { size, matches: (topic) => pattern.matches(topic) };
+    const program = new PatternProgram(text);
+    return { size, sizeBytes: program.sizeBytes, match: (name) => program.match(name) };
   } catch (error) {
     if (!(error instanceof RE2JSSyntaxException)) throw error;
     const fragment = error.getPattern();
@@ -56,7 +71,6 @@ function expandedSize(text: string): number {
   /** The sizes of the open groups, innermost last, each excluding its last element. */
   const groups = [0];
   const popGroup = (): number => expectDefined(groups.pop(), 'the outermost group is never closed');
-  const isFolded = ignoresCase(text);
   let element = 0;
   for (const [part, least, , most] of text.matchAll(token)) {
     if (least !== undefined) element *= Math.max(1, Number(least), Number(most ?? 0));
@@ -67,26 +81,30 @@ function expandedSize(text: string): number {
     } else if (part === ')') element += groups.length > 1 ? popGroup() : 0;
     else {
       groups.push(popGroup() + element);
-      element = sizeOfToken(part, isFolded);
+      element = sizeOfToken(part);
     }
     if (element > maxPatternSize) return element;
   }
   return groups.reduce((sum, size) => sum + size, element);
 }
 
-function ignoresCase(text: string): boolean {
-  return /\(\?[a-zA-Z]*i/.test(text);
-}
-
-function sizeOfToken(part: string, isFolded: boolean): number {
-  return part.startsWith('\\Q') ? part.length : Math.max(1, sizeOfClasses(part, isFolded));
+/** A large character class counts as several steps, because the compiler reads its ranges again for each repetition. */
+function sizeOfToken(part: string): number {
+  if (part.startsWith('\\Q')) return part.length;
+  return Math.max(Math.ceil(part.length / 50), 10 * (part.match(/\\p/giu)?.length ?? 0));
 }
 
 /**
- * Unicode classes cost extra because each has its own table, and non-ASCII ranges because they are case-folded per code point.
+ * Estimates the work of building the character classes, in microseconds. Each is built once, however often it is repeated. The
+ * estimate does not depend on telling where a class ends.
  */
-function sizeOfClasses(text: string, isFolded: boolean): number {
-  const unicodeClasses = text.match(/\\p/giu)?.length ?? 0;
-  const wideRanges = isFolded ? (text.match(/-(?:\\x\{|\\?\P{ASCII})/gu)?.length ?? 0) : 0;
-  return 10 * unicodeClasses + 1_000 * wideRanges;
+function parsingCost(text: string): number {
+  const count = (part: RegExp): number => text.match(part)?.length ?? 0;
+  const unicodeClasses = count(/\\p/giu);
+  // For each of these, the parser searches the rest of the pattern for the end of a POSIX class.
+  const unclosedClasses = count(/\[:(?!\^?[a-z]{1,6}:\])/gu);
+  const cost = 250 * unicodeClasses + 20 * unclosedClasses;
+  if (!/\(\?[a-zA-Z]*i/.test(text)) return cost;
+  // Ranges are case-folded one code point at a time.
+  return cost + 2_500 * count(/-(?:\\x\{|\\?\P{ASCII})/gu) + 10 * count(/\\w|\[:|-\\[x0-7]/giu);
 }

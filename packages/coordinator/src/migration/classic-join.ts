@@ -109,6 +109,7 @@ function join(state: ShardState, group: ConsumerGroup, { call, subscription }: J
       // A member that uses eager rebalancing reports no owned partitions.
       owned: byTopicId(state.topics, subscription.subscription.ownedPartitions),
       mayRead: context.mayRead,
+      defersMatching: context.defersMatching ?? false,
     });
   });
   const member = expectDefined(group.members.get(memberId), 'a join adds its member to the group');

@@ -9,8 +9,8 @@ import { compilePattern, maxPatternSize } from '../../src/consumer/subscription-
 
 function matching(text: string, topics: readonly string[]): string[] {
   const pattern = compilePattern(text);
-  assert.ok('matches' in pattern, JSON.stringify(pattern));
-  return topics.filter((topic) => pattern.matches(topic));
+  assert.ok('match' in pattern, JSON.stringify(pattern));
+  return topics.filter((topic) => pattern.match(topic)({ steps: Infinity }));
 }
 
 function errorOf(text: string): string {
@@ -39,6 +39,7 @@ test('an invalid RE2 expression is rejected with the reason', () => {
 test('an expression that would be slow to compile is rejected', () => {
   assert.match(errorOf('a'.repeat(maxPatternSize + 1)), /it has 10001 characters, but the limit is 10000/);
   assert.match(errorOf(String.raw`\pL{1000}`.repeat(2)), /more than 10000 steps/);
+  assert.match(errorOf(`[${'é'.repeat(1_000)}]{1000}`), /more than 10000 steps/);
   assert.match(errorOf(`(${'a'.repeat(20)}){600}`), /more than 10000 steps/);
   assert.match(errorOf('[a-z]{900}'.repeat(12)), /more than 10000 steps/);
   assert.match(errorOf('((ab){20}){20}'.repeat(13)), /more than 10000 steps/);
@@ -59,7 +60,47 @@ test('no syntax hides a part of the pattern from the size limit', () => {
     `${large}?(?s){1000}`,
     `${large}\\Q\\E{1000}`,
   ])
-    assert.match(errorOf(text), /expands to more than/, text);
+    assert.match(errorOf(text), /expands to more than|too many Unicode classes/, text);
+});
+
+test('an alternation of hundreds of topic names is accepted', () => {
+  const names = Array.from({ length: 350 }, (_, i) => `${i}-payments-eu-settled`);
+  for (const flags of ['', '(?i)']) assert.deepEqual(matching(`${flags}^(${names.join('|')})$`, [...names, 'other']), names);
+});
+
+test('a match that is interrupted after every character agrees with RE2JS', () => {
+  const atoms = String.raw`a a b K é 😀 . . \n \w \W \pL [a-c] [^a] [aA] [kK] [b] ^ $ \A \z \b \B (?i) (?s) (?m) (?U) ()`.split(
+    ' ',
+  );
+  const { pattern: patterns } = fc.letrec<{ pattern: string }>((tie) => ({
+    pattern: fc.oneof(
+      { maxDepth: 4 },
+      fc.constantFrom(...atoms),
+      fc.array(tie('pattern'), { minLength: 2, maxLength: 3 }).map((parts) => parts.join('')),
+      fc.array(tie('pattern'), { minLength: 2, maxLength: 3 }).map((parts) => `(${parts.join('|')})`),
+      fc
+        .tuple(tie('pattern'), fc.constantFrom('*', '+', '?', '*?', '{2}', '{0,2}'))
+        .map(([body, count]) => `(?:${body})${count}`),
+    ),
+  }));
+  const unit = fc.constantFrom('a', 'a', 'b', 'A', 'k', '\u212A', 'É', '😀', '\n', '-');
+  let matches = 0;
+  fc.assert(
+    fc.property(patterns, fc.array(fc.string({ unit, maxLength: 3 }), { minLength: 20, maxLength: 20 }), (text, names) => {
+      const pattern = compilePattern(text);
+      assert.ok('match' in pattern);
+      const reference = RE2JS.compile(text);
+      for (const name of names) {
+        const match = pattern.match(name);
+        let isMatch: boolean | null = null;
+        while (isMatch === null) isMatch = match({ steps: 1 });
+        assert.equal(isMatch, reference.matches(name), JSON.stringify(name));
+        if (isMatch) matches++;
+      }
+    }),
+    { seed: 1, numRuns: 3_000 },
+  );
+  assert.ok(matches > 3_000);
 });
 
 test('the estimated size bounds the compiled size of any pattern', () => {

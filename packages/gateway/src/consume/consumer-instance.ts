@@ -1,7 +1,7 @@
 /**
  * A REST API consumer instance, with its options, subscription and record source. Its requests run sequentially.
  */
-import { pushAll, Slices } from '@jackdaw/base';
+import { pushAll } from '@jackdaw/base';
 import {
   commitOffsets,
   KafkaError,
@@ -14,7 +14,7 @@ import {
 } from '@jackdaw/client';
 import { ownerOf, unavailable, type HttpUser, type RequestScope } from '@jackdaw/http';
 import { restCodes, RestError } from '../http/rest-error.ts';
-import type { GatewayHost } from '../host.ts';
+import type { GatewayHost, TopicPattern } from '../host.ts';
 import type { DataFormat } from '../records/data-formats.ts';
 import { isPrefetchFull, type PrefetchBuffer, type PrefetchBuffers } from '../records/prefetch-buffers.ts';
 import { retainedBytesOf } from '../records/record-decoder.ts';
@@ -34,7 +34,7 @@ export interface InstanceOptions {
 export interface Subscription {
   readonly topics: readonly string[];
   /** The matcher of a pattern subscription, which also covers topics created later. Null if `topics` lists the names. */
-  readonly matches: ((topic: string) => boolean) | null;
+  readonly pattern: TopicPattern | null;
 }
 
 export interface ReadLimits {
@@ -113,7 +113,7 @@ export class ConsumerInstance {
   }
 
   get subscription(): readonly string[] {
-    return this.#subscription === null ? [] : this.#subscription.matches === null ? this.#subscription.topics : this.#topics;
+    return this.#subscription === null ? [] : this.#subscription.pattern === null ? this.#subscription.topics : this.#topics;
   }
 
   get assignment(): readonly TopicPartition[] {
@@ -183,7 +183,7 @@ export class ConsumerInstance {
   async read({ timeoutMs, maxBytes, scope }: ReadLimits): Promise<ConsumedRecord[]> {
     const { signal } = scope;
     const endMs = this.#host.clock.monotonicMs() + timeoutMs;
-    const source = await this.#sourceFor();
+    const source = await this.#sourceFor(() => signal.aborted || this.#host.clock.monotonicMs() > endMs + maxOverdueMs);
     const taken: ConsumedRecord[] = [];
     const stop = (): void => source.interrupt();
     signal.addEventListener('abort', stop);
@@ -272,7 +272,7 @@ export class ConsumerInstance {
     }
   }
 
-  async #sourceFor(): Promise<RecordSource> {
+  async #sourceFor(isAbandoned: () => boolean): Promise<RecordSource> {
     if (this.#subscription === null) {
       if (this.#source !== null) return this.#source;
       throw new RestError(
@@ -280,7 +280,7 @@ export class ConsumerInstance {
         'Illegal state: Consumer is not subscribed to any topics or assigned any partitions',
       );
     }
-    const topics = await this.#topicsOf(this.#subscription);
+    const topics = await this.#topicsOf(this.#subscription, isAbandoned);
     if (this.#source !== null && topics.join() === this.#topics.join()) return this.#source;
     await this.#drop();
     this.#expectOpen();
@@ -289,19 +289,19 @@ export class ConsumerInstance {
     return this.#source;
   }
 
-  async #topicsOf({ topics, matches }: Subscription): Promise<readonly string[]> {
-    const now = this.#host.clock.monotonicMs();
-    if (matches === null) return topics;
-    if (now - this.#matchedMs < patternMs) return this.#topics;
-    this.#matchedMs = now;
+  async #topicsOf({ topics, pattern }: Subscription, isAbandoned: () => boolean): Promise<readonly string[]> {
+    const { clock } = this.#host;
+    if (pattern === null) return topics;
+    if (clock.monotonicMs() - this.#matchedMs < patternMs) return this.#topics;
     const may = this.#host.mayDo(this.options.user);
-    const slices = new Slices('topics of a pattern', this.#host, { owner: ownerOf(this.options.user) });
-    const found: string[] = [];
-    for (const { name } of [...this.#host.cluster().topicsById.values()]) {
-      if (slices.isOver) await new Promise<void>(slices.next);
-      if (!this.#host.isInternalTopic(name) && matches(name) && may('DESCRIBE', name)) found.push(name);
-    }
-    return found.sort();
+    const found = await pattern.matchingTopics(
+      (name) => !this.#host.isInternalTopic(name) && may('DESCRIBE', name),
+      () => this.#isClosed || isAbandoned(),
+    );
+    this.#expectOpen();
+    if (found === null) throw unavailable('topic_pattern has not been matched against all topics yet; retry, or simplify it');
+    this.#matchedMs = clock.monotonicMs();
+    return found;
   }
 
   async #drop(): Promise<void> {

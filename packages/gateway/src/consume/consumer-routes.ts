@@ -81,7 +81,7 @@ function inTurn(
 
 async function subscribe(call: Call): Promise<RouteResponse> {
   const instance = instanceOf(call);
-  const subscription = subscriptionOf(call, await readFields(call, ['topics', 'topic_pattern']));
+  const subscription = await subscriptionOf(call, await readFields(call, ['topics', 'topic_pattern']));
   for (const topic of subscription.topics) {
     // Let the broker deny the request, so that the denial is written to the audit log.
     if (!call.may('DESCRIBE', topic)) await call.withClient((cluster) => cluster.topic(topic, { isFresh: true }));
@@ -90,21 +90,21 @@ async function subscribe(call: Call): Promise<RouteResponse> {
   return noContent;
 }
 
-function subscriptionOf({ host }: Call, fields: Fields): Subscription {
+async function subscriptionOf({ host, user }: Call, fields: Fields): Promise<Subscription> {
   const { topics } = fields;
   const text = optionalText(fields, 'topic_pattern');
   if (text !== undefined && topics !== undefined && !(Array.isArray(topics) && topics.length === 0)) {
     throw new RestError(restCodes.badRequest, 'topics and topic_pattern cannot be combined; send only one of them');
   }
   if (Array.isArray(topics) && topics.length > 0 && topics.every((topic: unknown) => typeof topic === 'string')) {
-    return { topics: [...new Set(topics)], matches: null };
+    return { topics: [...new Set(topics)], pattern: null };
   }
   if (text === undefined)
     throw new RestError(restCodes.badRequest, 'specify topics, as in {"topics": ["orders"]}, or a topic_pattern');
-  const pattern = host.topicPattern(text);
+  const pattern = await host.topicPattern(text, user);
   if ('error' in pattern)
     throw new RestError(restCodes.badRequest, `topic_pattern is not a valid regular expression: ${pattern.error}`);
-  return { topics: [], matches: pattern.matches };
+  return { topics: [], pattern };
 }
 
 async function readRecords(call: Call): Promise<RouteResponse | typeof responseSent> {
