@@ -1,12 +1,12 @@
 /**
  * Resolves and validates the dead-letter topic partition of a share group (KIP-1191).
  *
- * The group's owner chooses the topic, but the broker writes to it without ACL checks. The topic's name must therefore have the
- * cluster's allowed prefix, and its config must enable dead-letter records. The rules are those of Kafka's
+ * The group's owner chooses the topic, and ACLs are checked only then, not at each write. The topic's name must therefore have
+ * the cluster's allowed prefix, and its config must enable dead-letter records. The rules are those of Kafka's
  * `ShareGroupDLQStateManager`.
  */
 import type { NodeId } from '@jackdaw/base';
-import { configResourceTypes, scheduledTopicOf, type ConfigView, type MetadataImage } from '@jackdaw/metadata';
+import { configResourceTypes, invalidTopicName, scheduledTopicOf, type ConfigView, type MetadataImage } from '@jackdaw/metadata';
 
 export interface DeadLetterPartition {
   readonly topicId: string;
@@ -35,6 +35,7 @@ export function resolveDeadLetterPartition(
   if (!name.startsWith(prefix)) return unusable(`its name does not begin with ${prefix} (${topicPrefix})`);
   const topic = image.topicByName(name);
   if (topic === null) {
+    if (invalidTopicName(name) !== null) return unusable('it is not a legal topic name');
     return view.boolean(autoCreateKey) ? { kind: 'mustBeCreated' } : unusable(`it does not exist, and ${autoCreateKey} is false`);
   }
   if (!isDeadLetterTopic(name, image)) return unusable(`it does not have ${deadLetterEnableKey}=true`);

@@ -246,6 +246,7 @@ describe('dead-letter records', () => {
     for (const [topic, createsTopics, reason, created] of [
       ['payments', 'true', /does not begin with dlq\./, []],
       ['dlq.new', 'false', /does not exist/, []],
+      ['dlq.a,dlq.b', 'true', /not a legal topic name/, []],
       ['dlq.new', 'true', /is being created/, ['dlq.new']],
     ] as const) {
       const { broker, member } = await opened({ topic });
