@@ -73,7 +73,7 @@ async function handleMetadata(
   const allowed = (topic: TopicImage): TopicResponse | null =>
     access.wouldAllow(describeTopic, topic.name) ? describe(topic) : null;
   const uncreatable = new Set(missing.filter((name) => !creatable.has(name)));
-  const inSlices = { work: 'Metadata', loop: broker };
+  const inSlices = { work: 'Metadata', loop: broker, owner: context.connection.owner };
   const topics = wantsAll
     ? (await mapInSlices(inSlices, image.topicsById.values(), allowed)).filter((topic) => topic !== null)
     : await mapInSlices(inSlices, distinct(request.topics ?? []), (requested) =>

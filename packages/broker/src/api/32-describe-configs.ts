@@ -47,7 +47,7 @@ const registryAddressKeys: ReadonlySet<string> = new Set(['schema.registry.port'
 export const describeConfigsHandler = defineHandler({
   api: apis.describeConfigs,
   access: ({ requiresOfEach }) => requiresOfEach('resources', 'results', describeAccess()),
-  handle: async (broker, request) => {
+  handle: async (broker, request, { connection }) => {
     const unsupported = request.resources.find(({ resourceType }) => !knownTypes.has(resourceType));
     if (unsupported !== undefined) {
       const message = `Unexpected resource type ${unsupported.resourceType} for resource ${unsupported.resourceName}`;
@@ -59,7 +59,7 @@ export const describeConfigsHandler = defineHandler({
       const message = `The request names ${unbounded.length} groups and metrics subscriptions; the limit is ${maxNamedResources}`;
       return rejectAll(request, apiError('INVALID_REQUEST', message));
     }
-    return { throttleTimeMs: 0, results: await describeAll(broker, requested, request) };
+    return { throttleTimeMs: 0, results: await describeAll(broker, requested, request, connection.owner) };
   },
   errorResponse: (request, rejection) => rejectAll(request, rejection),
 });
@@ -89,9 +89,14 @@ function rejectAll(request: DescribeConfigsRequest, error: ResultError): Describ
 }
 
 /** Describes the resources. Most topics have no overrides and identical entries, so those entries are built only once. */
-function describeAll(broker: BrokerServices, requested: readonly Resource[], request: DescribeConfigsRequest): Promise<Result[]> {
+function describeAll(
+  broker: BrokerServices,
+  requested: readonly Resource[],
+  request: DescribeConfigsRequest,
+  owner: string,
+): Promise<Result[]> {
   let common: readonly ConfigEntry[] | null = null;
-  return mapInSlices({ work: 'DescribeConfigs', loop: broker }, requested, (resource) => {
+  return mapInSlices({ work: 'DescribeConfigs', loop: broker, owner }, requested, (resource) => {
     const { resourceType: type, resourceName: name, configurationKeys } = resource;
     const image = broker.image();
     const isPlain = type === configResourceTypes.topic && image.topicByName(name) !== null && configurationKeys === null;

@@ -20,7 +20,7 @@ export const describeProducersHandler = defineHandler({
       'topics',
       naming(to('READ', 'TOPIC'), ({ name }) => name),
     ),
-  handle: async (broker, request) => {
+  handle: async (broker, request, { connection }) => {
     // Deduplicate the partitions, because each may have thousands of producers.
     const requested = new Map<string, Set<number>>();
     for (const { name, partitionIndexes } of request.topics) {
@@ -28,13 +28,17 @@ export const describeProducersHandler = defineHandler({
       for (const index of partitionIndexes) indexes.add(index);
       requested.set(name, indexes);
     }
-    const topics = await mapInSlices({ work: 'DescribeProducers', loop: broker }, requested, ([name, indexes]) => {
-      const topic = broker.image().topicByName(name);
-      return {
-        name,
-        partitions: Array.from(indexes, (index) => (topic === null ? noTopic(index) : describe(broker, topic, index))),
-      };
-    });
+    const topics = await mapInSlices(
+      { work: 'DescribeProducers', loop: broker, owner: connection.owner },
+      requested,
+      ([name, indexes]) => {
+        const topic = broker.image().topicByName(name);
+        return {
+          name,
+          partitions: Array.from(indexes, (index) => (topic === null ? noTopic(index) : describe(broker, topic, index))),
+        };
+      },
+    );
     return { throttleTimeMs: 0, topics };
   },
   errorResponse: (request, { errorCode, errorMessage }) => ({

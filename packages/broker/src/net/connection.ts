@@ -326,7 +326,7 @@ export class Connection {
       if (!(isOwnTurn && started === 0) && !this.#hasTurn(frame, mayOverlap)) break;
       started++;
       this.#waitingBytes -= frame.length;
-      this.#handler.onRequest(this, frame, this.#openSlot(frame, mayOverlap));
+      this.#start(frame, mayOverlap);
       this.#sendReady();
     }
     this.#waiting = started === this.#waiting.length ? [] : this.#waiting.slice(started);
@@ -349,10 +349,16 @@ export class Connection {
       this.#waiting.shift();
       this.#waitingBytes -= frame.length;
       if (this.#isAuthenticated && this.#handler.isLarge(frame)) continue;
-      this.#handler.onRequest(this, frame, this.#openSlot(frame, mayOverlap));
+      this.#start(frame, mayOverlap);
     }
     this.#isDispatching = false;
     this.#reserveMemory();
+  }
+
+  #start(frame: Buffer, mayOverlap: boolean): void {
+    const startMs = this.#clock.monotonicMs();
+    this.#handler.onRequest(this, frame, this.#openSlot(frame, mayOverlap));
+    this.#limits.turns?.charge(this.owner, startMs);
   }
 
   #dropWaiting(): void {

@@ -5,14 +5,14 @@ import { Slices, type EventLoop } from '@jackdaw/base';
 
 /**
  * Maps the items, yielding to the event loop as needed, so shared state may change between items. `work` labels it in stall
- * reports.
+ * reports, and the tasks of one `owner` share one place in the round-robin order.
  */
 export async function mapInSlices<T, R>(
-  { work, loop }: { readonly work: string; readonly loop: EventLoop },
+  { work, loop, owner }: { readonly work: string; readonly loop: EventLoop; readonly owner: string },
   items: Iterable<T>,
   change: (item: T) => R,
 ): Promise<R[]> {
-  const slices = new Slices(work, loop);
+  const slices = new Slices(work, loop, { owner });
   const results: R[] = [];
   for (const item of items) {
     if (slices.isOver) await new Promise<void>(slices.next);

@@ -27,7 +27,10 @@ function describe(resources: readonly { resourceType: number; resourceName: stri
     includeSynonyms: true,
     includeDocumentation: true,
   };
-  return describeConfigsHandler.handle(broker, body, { version: 4 } as RequestContext) as Promise<DescribeConfigsResponseDraft>;
+  return describeConfigsHandler.handle(broker, body, {
+    version: 4,
+    connection: {},
+  } as RequestContext) as Promise<DescribeConfigsResponseDraft>;
 }
 
 test('F3: a request that describes more than 1,000 unconfigured groups is rejected', async () => {
@@ -66,7 +69,7 @@ test('topics without overrides share the defaults, and a topic with overrides ge
     includeSynonyms: false,
     includeDocumentation: false,
   };
-  const context = { version: 4 } as RequestContext;
+  const context = { version: 4, connection: {} } as RequestContext;
   const { results } = (await describeConfigsHandler.handle(broker, body, context)) as DescribeConfigsResponseDraft;
   const retention = results.map(({ configs }) => configs.find(({ name }) => name === 'retention.ms')?.value);
   assert.deepEqual(retention, ['604800000', '1000', '604800000', '604800000']);
