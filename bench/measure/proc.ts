@@ -29,6 +29,11 @@ export function cpuSeconds(pids: readonly number[]): CpuSeconds {
   return { user: user / clockTicksPerSecond, system: system / clockTicksPerSecond };
 }
 
+/** Returns the CPU time that the process's main thread has used so far. */
+export function mainThreadSeconds(pid: number): number {
+  return Number(readFileSync(`/proc/${pid}/task/${pid}/schedstat`, 'utf8').split(' ', 1)[0]) / 1e9;
+}
+
 /** Returns the fields after the process name, which may itself contain spaces and parentheses. */
 export function statFields(stat: string): string[] {
   return stat.slice(stat.lastIndexOf(')') + 2).split(' ');

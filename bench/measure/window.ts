@@ -5,13 +5,15 @@ import { join } from 'node:path';
 import type { BenchCluster } from '../cluster/bench-cluster.ts';
 import { beginRecordings, endRecordings } from './flight-recorder.ts';
 import { beginProbe, endProbe } from './probe-link.ts';
-import { cpuSeconds, memoryMb, resetPeakMemory } from './proc.ts';
+import { cpuSeconds, mainThreadSeconds, memoryMb, resetPeakMemory } from './proc.ts';
 
 export interface Usage {
   readonly seconds: number;
   /** The total CPU time of all brokers. */
   readonly cpuSeconds: number;
   readonly systemSeconds: number;
+  /** The CPU time of the busiest event loop, which limits the throughput on a large machine. Null for Kafka, which has none. */
+  readonly mainThreadSeconds: number | null;
   /** The highest peak resident memory of any broker. */
   readonly peakMb: number;
   readonly residentMb: number;
@@ -39,10 +41,12 @@ export async function measured<T>(
   const recorded = options.profile !== undefined && cluster.side.isPeer ? cluster.brokers : [];
   await beginRecordings(recorded.map(({ pid }) => pid));
   const before = cpuSeconds(pids);
+  const loopsBefore = cluster.side.isPeer ? [] : pids.map((pid) => ({ pid, seconds: mainThreadSeconds(pid) }));
   const began = performance.now();
   const result = await work();
   const seconds = (performance.now() - began) / 1000;
   const after = cpuSeconds(pids);
+  const loops = loopsBefore.map((loop) => mainThreadSeconds(loop.pid) - loop.seconds);
   const memory = pids.map(memoryMb);
   const { directory = '', name = '' } = options.profile ?? {};
   const fileOf = (nodeId: number): string => join(directory, `${name}-${cluster.side.id}-node-${nodeId}`);
@@ -54,6 +58,7 @@ export async function measured<T>(
       seconds,
       cpuSeconds: after.user + after.system - before.user - before.system,
       systemSeconds: after.system - before.system,
+      mainThreadSeconds: loops.length === 0 ? null : Math.max(...loops),
       peakMb: Math.max(...memory.map(({ peak }) => peak)),
       residentMb: Math.max(...memory.map(({ resident }) => resident)),
       eventLoop:

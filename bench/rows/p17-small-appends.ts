@@ -4,6 +4,7 @@
 import { produceSteadily } from '../tools/steady-producer.ts';
 import { everySide, type Workload } from '../run/workload.ts';
 import { newTopic, uniqueName } from './topics.ts';
+import { mainThreadFigure, recordMainThread } from './usage-figures.ts';
 
 const partitions = 1_000;
 const recordBytes = 100;
@@ -21,6 +22,7 @@ export const smallAppends: Workload = {
     { row: 'P17', key: 'small.rate', label: what, unit: 'records/s', better: 'more', goal: { ratio: 1, value: 20_000 } },
     { row: 'P17', key: 'small.p99', label: `${what}: ack p99`, unit: 'ms', better: 'less', goal: { ratio: 1, value: 100 } },
     { row: 'P17', key: 'small.cpu', label: `${what}: brokers' CPU`, unit: 'µs/record', better: 'less' },
+    mainThreadFigure('P17', 'small', what),
   ],
   async run(context) {
     const cluster = await context.own({ nodes: 3 });
@@ -35,5 +37,6 @@ export const smallAppends: Workload = {
     context.record('small.rate', result.recordsPerSecond);
     context.record('small.p99', result.p99Ms);
     context.record('small.cpu', (usage.cpuSeconds * 1e6) / result.records);
+    recordMainThread(context, 'small', { usage, bytes: result.records * recordBytes });
   },
 };

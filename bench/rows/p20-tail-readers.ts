@@ -8,6 +8,7 @@ import { BenchError } from '../run/bench-error.ts';
 import { bytesPerGb, shippedSides, type Workload, type WorkloadContext } from '../run/workload.ts';
 import { runTool } from '../tools/java-tool.ts';
 import { freshTopic } from './topics.ts';
+import { mainThreadFigure, recordMainThread } from './usage-figures.ts';
 
 const program = fileURLToPath(new URL('../../../bench/tools/TailReaders.java', import.meta.url));
 const groups = 10;
@@ -31,6 +32,7 @@ export const tailReaders: Workload = {
       goal: { ratio: 0.6 },
     },
     { row: 'P20', key: 'tail.cores', label: `${what}: brokers' CPU in all`, unit: 'cores', better: 'less' },
+    mainThreadFigure('P20', 'tail', what),
   ],
   isOnWarmCluster: true,
   async run(context) {
@@ -57,5 +59,6 @@ async function follow(
   );
   const [bytes = NaN, seconds = NaN, p99Ms = NaN] = (result.trim().split('\n').at(-1) ?? '').split(' ').map(Number);
   if (Number.isNaN(bytes + seconds + p99Ms)) throw new BenchError(`the readers printed no figures: ${result}`);
+  if (consumers > 0) recordMainThread(context, 'tail', { usage, bytes });
   return { bytes, seconds, p99Ms, cpuSeconds: usage.cpuSeconds };
 }

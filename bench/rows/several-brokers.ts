@@ -9,6 +9,7 @@ import type { ProducerSummary } from '../tools/perf-output.ts';
 import type { MetricSpec, Workload, WorkloadContext } from '../run/workload.ts';
 import { largeBatches } from './p01-p02-produce-1kib.ts';
 import { uniqueName } from './topics.ts';
+import { mainThreadFigure, recordMainThread } from './usage-figures.ts';
 
 const partitions = 12;
 const brokerCounts = [1, 2] as const;
@@ -35,6 +36,7 @@ export const severalBrokers: Workload = {
         unit: 'cores',
         better: 'neither',
       },
+      mainThreadFigure('cores', `cores.${count}.large`, `${brokers}: produce 1 KiB`),
       { ...base, key: `cores.${count}.single`, label: `${brokers}: one record a request`, unit: 'requests/s' },
     ];
   }),
@@ -47,6 +49,8 @@ export const severalBrokers: Workload = {
       );
       context.record(`cores.${count}.large`, result.mbPerSecond);
       context.record(`cores.${count}.large.cpu`, usage.cpuSeconds / usage.seconds);
+      const bytes = context.scaled(loads.large.records, 20_000) * loads.large.recordBytes;
+      recordMainThread(context, `cores.${count}.large`, { usage, bytes });
       context.record(`cores.${count}.single`, (await load(context, cluster, { kind: 'single' })).recordsPerSecond);
       await context.release(cluster);
     }

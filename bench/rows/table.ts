@@ -25,11 +25,13 @@ import { shareGroup } from './p19-share-group.ts';
 import { tailReaders } from './p20-tail-readers.ts';
 import { manyTopics } from './p21-many-topics.ts';
 import { idle } from './p22-idle.ts';
+import { compressedJson } from './p23-compressed.ts';
 import { severalBrokers } from './several-brokers.ts';
 
 export const works: readonly Workload[] = [
   produce1Kib,
   produce100B,
+  compressedJson,
   singleRecords,
   latency,
   groups,
@@ -78,6 +80,7 @@ export const rowIds: readonly RowId[] = [
   'P20',
   'P21',
   'P22',
+  'P23',
   'load',
   'cores',
   'console',

@@ -22,6 +22,7 @@ export function usageFigures({ row, cpuRow = row, memoryRow = row, prefix, what,
   const base = { better: 'less' as const };
   return [
     { row: cpuRow, key: `${prefix}.cpu`, label: `${what}: brokers' CPU`, unit: 's/GB', ...base, ...goal(goals.cpuGoal) },
+    mainThreadFigure(cpuRow, prefix, what),
     { row: cpuRow, key: `${prefix}.kernel`, label: `${what}: of it in the kernel`, unit: '%', better: 'neither' },
     {
       row: memoryRow,
@@ -44,6 +45,7 @@ export function recordUsage(
 ): void {
   const { usage, bytes } = used;
   context.record(`${prefix}.cpu`, usage.cpuSeconds / (bytes / bytesPerGb));
+  recordMainThread(context, prefix, used);
   context.record(`${prefix}.kernel`, (100 * usage.systemSeconds) / Math.max(usage.cpuSeconds, 0.01));
   context.record(`${prefix}.memory`, usage.peakMb);
   if (usage.eventLoop !== null) {
@@ -51,4 +53,16 @@ export function recordUsage(
     context.record(`${prefix}.loop.p99`, usage.eventLoop.p99Ms);
   }
   if (usage.gcMs !== null) context.record(`${prefix}.gc`, usage.gcMs / 10 / Math.max(usage.cpuSeconds, 0.01));
+}
+
+export function mainThreadFigure(row: RowId, prefix: string, what: string): MetricSpec {
+  return { row, key: `${prefix}.mainThread`, label: `${what}: CPU of the busiest main thread`, unit: 's/GB', better: 'less' };
+}
+
+export function recordMainThread(
+  context: WorkloadContext,
+  prefix: string,
+  { usage, bytes }: { readonly usage: Usage; readonly bytes: number },
+): void {
+  if (usage.mainThreadSeconds !== null) context.record(`${prefix}.mainThread`, usage.mainThreadSeconds / (bytes / bytesPerGb));
 }

@@ -29,6 +29,7 @@ export type RowId =
   | 'P20'
   | 'P21'
   | 'P22'
+  | 'P23'
   | 'load'
   | 'cores'
   | 'console';

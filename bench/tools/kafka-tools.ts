@@ -21,17 +21,19 @@ function connectionArgs({ bootstrap, encryption }: BenchCluster, topic: string):
   return ['--bootstrap-server', bootstrap, ...security, '--topic', topic];
 }
 
-export interface ProduceLoad {
+/** Either random bytes of a fixed size, or lines that are chosen at random from a file. */
+type Payload = { readonly recordBytes: number } | { readonly payloadFile: string };
+
+export type ProduceLoad = Payload & {
   readonly topic: string;
   readonly records: number;
-  readonly recordBytes: number;
   /** The target rate in records per second. Unlimited if omitted. */
   readonly rate?: number;
   /** Producer properties in addition to acks=all, which is always set. */
   readonly properties: readonly string[];
   /** How many of `records` are warm-up and excluded from the summary. */
   readonly warmupRecords?: number;
-}
+};
 
 export type Progress = (text: string) => void;
 
@@ -40,8 +42,7 @@ export async function produce(cluster: BenchCluster, load: ProduceLoad, progress
     ...connectionArgs(cluster, load.topic),
     '--num-records',
     String(load.records),
-    '--record-size',
-    String(load.recordBytes),
+    ...('payloadFile' in load ? ['--payload-file', load.payloadFile] : ['--record-size', String(load.recordBytes)]),
     '--throughput',
     String(load.rate ?? -1),
     '--reporting-interval',
