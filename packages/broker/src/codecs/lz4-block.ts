@@ -12,6 +12,12 @@ import { findMatches, type Match, type MatchSink } from './match-finder.ts';
 const minMatchBytes = 4;
 /** A length nibble with this value means that more length bytes follow. */
 const longLength = 15;
+/**
+ * Runs up to this length are copied eight bytes at a time, which is cheaper than a native call. That writes a few bytes too many,
+ * which the next run overwrites.
+ */
+const maxWordCopyBytes = 256;
+const overshootBytes = 8;
 
 /** Returns the worst-case compressed size of `count` bytes. */
 export function lz4BlockBound(count: number): number {
@@ -34,6 +40,8 @@ export interface Lz4Target {
 export function inflateLz4Block(block: Uint8Array, target: Lz4Target): number {
   const { bytes, limit, historyStart } = target;
   const end = block.length;
+  const input = new DataView(block.buffer, block.byteOffset, end);
+  const output = new DataView(bytes.buffer, bytes.byteOffset, limit);
   let position = target.position;
   let from = 0;
   while (from < end) {
@@ -46,13 +54,16 @@ export function inflateLz4Block(block: Uint8Array, target: Lz4Target): number {
     }
     if (literals > end - from) corrupt('truncated literals');
     if (literals > limit - position) return -1;
-    if (literals > longRunBytes) {
+    if (literals > maxWordCopyBytes || literals + overshootBytes > Math.min(end - from, limit - position)) {
       bytes.set(block.subarray(from, from + literals), position);
-      position += literals;
-      from += literals;
     } else {
-      for (const stop = from + literals; from < stop;) bytes[position++] = block[from++] as number;
+      for (let done = 0; done < literals; done += 8) {
+        output.setInt32(position + done, input.getInt32(from + done, true), true);
+        output.setInt32(position + done + 4, input.getInt32(from + done + 4, true), true);
+      }
     }
+    position += literals;
+    from += literals;
     if (from === end) return position;
     if (end - from < 2) corrupt('truncated match offset');
     const offset = (block[from] as number) | ((block[from + 1] as number) << 8);
@@ -65,7 +76,13 @@ export function inflateLz4Block(block: Uint8Array, target: Lz4Target): number {
       from += bytesOfLongLength(extra);
     }
     if (length > limit - position) return -1;
-    if (length > longRunBytes) {
+    if (offset >= 4 && length <= maxWordCopyBytes && length + overshootBytes <= limit - position) {
+      for (let to = position; to < position + length; to += 8) {
+        output.setInt32(to, output.getInt32(to - offset, true), true);
+        output.setInt32(to + 4, output.getInt32(to + 4 - offset, true), true);
+      }
+      position += length;
+    } else if (length > longRunBytes) {
       position = copyLongMatch(bytes, position, { offset, length });
     } else {
       let source = position - offset;

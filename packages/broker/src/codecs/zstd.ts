@@ -18,13 +18,17 @@ const defaultLevel = 3;
 const frameMagic = 0xfd2fb528;
 const skippableMagic = 0x184d2a50;
 const maxBlockBytes = 131_072;
+/** Well above the usual compression ratio of JSON. */
+const expectedRatio = 8;
+const minChunkBytes = 16 * 1024;
+const maxChunkBytes = 1024 * 1024;
 /** Key of the compression level in libzstd's parameters (ZSTD_c_compressionLevel). */
 const levelParameter = 100;
 
 /** The part of node:zlib that Node 20 does not have. */
 interface NativeZstd {
   zstdCompressSync(bytes: Uint8Array, options: { params: Record<number, number> }): Buffer;
-  zstdDecompressSync(bytes: Uint8Array, options: { maxOutputLength: number }): Buffer;
+  zstdDecompressSync(bytes: Uint8Array, options: { maxOutputLength: number; chunkSize: number }): Buffer;
 }
 
 const native = nativeZstd();
@@ -39,7 +43,9 @@ export function decompressZstd(bytes: Uint8Array, maxBytes: number, cost?: Decom
   // Node's decoder stops after the first frame, but Kafka's Java client reads all of them.
   if (native === undefined || !isOneFrame) return decompressZstdByWasm(bytes, { maxBytes, bound });
   try {
-    return native.zstdDecompressSync(bytes, { maxOutputLength: Math.max(maxBytes, 1) });
+    // Node copies the output once more if it needs several chunks.
+    const chunkSize = Math.max(minChunkBytes, Math.min(bound + 1, maxBytes, expectedRatio * bytes.length, maxChunkBytes));
+    return native.zstdDecompressSync(bytes, { maxOutputLength: Math.max(maxBytes, 1), chunkSize });
   } catch (error) {
     if (isOutOfMemory(error)) throw error;
     const isTooLarge = error instanceof Error && 'code' in error && error.code === 'ERR_BUFFER_TOO_LARGE';
