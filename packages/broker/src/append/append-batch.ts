@@ -39,7 +39,7 @@ export function appendBatch(request: AppendRequest, batch: PartitionBatch, async
     if (check.kind === 'readOnly') return result.fail(ErrorCode.INVALID_REQUEST, check.messageFor(topic.name));
   }
 
-  const valid = validate(request, records, config);
+  const valid = validate(request, batch, config);
   if (valid.error !== null) return reject(request, batch, rejected(valid.error, valid.message, valid.recordErrors));
 
   const controlBatches: Uint8Array[] = [];
@@ -61,7 +61,7 @@ export function appendBatch(request: AppendRequest, batch: PartitionBatch, async
 
 function validate(
   { broker, work, version }: AppendRequest,
-  records: Uint8Array,
+  { records, prevalidated }: PartitionBatch,
   config: TopicConfig,
 ): ReturnType<typeof validateBatches> {
   return validateBatches(records, {
@@ -77,6 +77,7 @@ function validate(
     maxDecompressedBytes: config.maxDecompressedMessageBytes,
     decompressionCeilingBytes: broker.topicConfigs.decompressionCeilingBytes,
     requestVersion: version,
+    checkedRecords: prevalidated?.config === config ? prevalidated.checkedRecords : undefined,
   });
 }
 

@@ -1,6 +1,6 @@
 /** The inputs of an append, and the state that the batches of one request share. */
-import type { TopicImage } from '@jackdaw/metadata';
-import type { Codecs, ProduceRequest } from '@jackdaw/protocol';
+import type { TopicConfig, TopicImage } from '@jackdaw/metadata';
+import type { CheckedRecords, Codecs, ProduceRequest } from '@jackdaw/protocol';
 import type { BrokerLifecycle } from '../quorum/broker-lifecycle.ts';
 import type { TrafficCounters } from '../replica/traffic-counters.ts';
 import type { FirstBatch, FirstBatches } from '../transactions/first-batches.ts';
@@ -9,6 +9,7 @@ import type { AppendOrigin } from './append-check.ts';
 import type { PartitionResult } from './append-result.ts';
 import type { AppendWork } from './append-work.ts';
 import type { TopicChecks } from './topic-checks.ts';
+import type { ValidationPool } from './validation-pool.ts';
 import type { ReplicationWait } from './when-replicated.ts';
 
 export const acksAll = -1;
@@ -20,6 +21,7 @@ export interface AppendingBroker extends TransactionalBroker {
   readonly traffic: TrafficCounters;
   readonly checks: TopicChecks;
   readonly firstBatches: FirstBatches;
+  readonly validationPool: ValidationPool;
 }
 
 export interface AppendRequest {
@@ -42,4 +44,6 @@ export interface PartitionBatch {
   readonly topic: TopicImage;
   readonly records: Uint8Array;
   readonly result: PartitionResult;
+  /** Set once a validation thread has found the records valid under this config. */
+  prevalidated: { readonly config: TopicConfig; readonly checkedRecords: CheckedRecords } | null;
 }

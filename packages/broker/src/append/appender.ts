@@ -2,9 +2,10 @@
  * The append path for produced records, whether they come from a client or from another broker.
  *
  * Batches from one connection are appended in the order in which they were sent. A typical request is appended before the first
- * await. A batch is deferred if the request has used up its event-loop turn (`append-work.ts`) or the topic has an asynchronous
- * check, and everything after it on that connection is then deferred too. A transaction's first batch in a partition waits for
- * verification by the coordinator, and later batches for that partition queue behind it (`transactions/first-batches.ts`).
+ * await. A batch is deferred if a thread validates it (`prevalidation.ts`), the request has used up its event-loop turn
+ * (`append-work.ts`) or the topic has an asynchronous check. Everything after it on that connection is then deferred too. A
+ * transaction's first batch in a partition waits for verification by the coordinator, and later batches for that partition queue
+ * behind it (`transactions/first-batches.ts`).
  */
 import { buggify } from '@jackdaw/base';
 import { ErrorCode, isError, type ProduceRequest } from '@jackdaw/protocol';
@@ -15,6 +16,7 @@ import type { AppendOrigin, CheckResult } from './append-check.ts';
 import type { AppendingBroker, AppendRequest, PartitionBatch } from './append-request.ts';
 import { hasError, PartitionResult, type TopicResult } from './append-result.ts';
 import { AppendWork, LargeBatchError, SlowCompressionError, type AppendQueues } from './append-work.ts';
+import { isWorthOffloading, prevalidate } from './prevalidation.ts';
 import { appendFirstBatches } from './transactional-batch.ts';
 import { whenAllReplicated } from './when-replicated.ts';
 
@@ -41,7 +43,8 @@ export class Appender {
     const connection = origin.kind === 'client' ? origin.connection : null;
     const work = new AppendWork(broker.codecs, this.#queues, connection?.owner ?? '');
     const request: AppendRequest = { broker, body, version, origin, work, waits: [], firstBatches: [], recordErrorCount: 0 };
-    const isQueued = connection !== null && this.#queues.isBusy(connection);
+    const usesThreads = connection !== null && isWorthOffloading(body) && broker.validationPool.prepare();
+    const isQueued = usesThreads || (connection !== null && this.#queues.isBusy(connection));
     const deferred: PartitionBatch[] = [];
     const knownTopics: TopicResult[] = [];
 
@@ -52,7 +55,7 @@ export class Appender {
         if (body.acks < -1 || body.acks > 1) result.fail(ErrorCode.INVALID_REQUIRED_ACKS);
         else if (isError(topic)) result.fail(topic);
         else {
-          const batch = { topic, records: records ?? noRecords, result };
+          const batch = { topic, records: records ?? noRecords, result, prevalidated: null };
           if (isQueued || deferred.length > 0 || !tryAppendNow(request, batch)) deferred.push(batch);
         }
         return result;
@@ -64,13 +67,21 @@ export class Appender {
       return known;
     });
 
-    const completion = deferred.length === 0 ? complete(request, knownTopics) : this.#defer(request, deferred, knownTopics);
+    const prevalidation = usesThreads ? prevalidate(request, deferred, connection.owner) : null;
+    const completion =
+      deferred.length === 0 ? complete(request, knownTopics) : this.#defer(request, deferred, knownTopics, prevalidation);
     return completion === null ? results : completion.then(() => results);
   }
 
-  async #defer(request: AppendRequest, batches: readonly PartitionBatch[], topics: readonly TopicResult[]): Promise<void> {
+  async #defer(
+    request: AppendRequest,
+    batches: readonly PartitionBatch[],
+    topics: readonly TopicResult[],
+    prevalidation: Promise<unknown> | null,
+  ): Promise<void> {
     const deferredAtMs = this.#broker.clock.monotonicMs();
     const appendAll = async (): Promise<{ completion: Promise<void> | null }> => {
+      if (prevalidation !== null) await prevalidation;
       for (const batch of batches) await appendDeferred(request, batch, deferredAtMs);
       // Wrap the promise, so that the connection's next request does not wait for this one's replication.
       return { completion: complete(request, topics) };
@@ -110,6 +121,7 @@ async function appendDeferred(request: AppendRequest, batch: PartitionBatch, def
   if (message !== null) return result.fail(ErrorCode.REQUEST_TIMED_OUT, message);
   // `appendBatch` rejects a batch for a partition that this broker does not lead, so do not decompress or check it first.
   if (isError(findLeaderPartition(broker, batch.topic, result.index))) return appendBatch(request, batch, noResults);
+  if (batch.prevalidated?.config === broker.topicConfigs.of(topicName)) return appendBatch(request, batch, noResults);
   await work.withDecompressed(records, broker.topicConfigs.of(topicName).maxDecompressedMessageBytes, async () => {
     const config = broker.topicConfigs.of(topicName);
     const asyncResults: CheckResult[] = [];

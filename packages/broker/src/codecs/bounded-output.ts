@@ -12,6 +12,22 @@ import type { Match } from './match-finder.ts';
 const expectedRatio = 4;
 const minCapacityBytes = 4096;
 
+let reused: Buffer | null = null;
+
+/**
+ * Makes all decompressions on this thread share one buffer, which saves allocations and garbage collections. A result is then
+ * valid only until the next decompression.
+ */
+export function reuseOutputBuffer(): void {
+  reused ??= Buffer.alloc(0);
+}
+
+function allocate(capacity: number): Buffer {
+  if (reused === null) return Buffer.allocUnsafe(capacity);
+  if (reused.length < capacity) reused = Buffer.allocUnsafeSlow(2 ** Math.ceil(Math.log2(capacity)));
+  return reused.subarray(0, capacity);
+}
+
 export class BoundedOutput {
   /** The buffer, filled up to `length`. Growing replaces it, so read this field again after every `reserve`. */
   bytes: Buffer;
@@ -22,7 +38,7 @@ export class BoundedOutput {
   constructor(codec: CodecId, maxBytes: number, inputBytes: number, expectedBytes = inputBytes * expectedRatio) {
     this.codec = codec;
     this.#maxBytes = maxBytes;
-    this.bytes = Buffer.allocUnsafe(Math.min(maxBytes, Math.max(expectedBytes, minCapacityBytes)));
+    this.bytes = allocate(Math.min(maxBytes, Math.max(expectedBytes, minCapacityBytes)));
   }
 
   /** Throws `DecompressedTooLargeError` if `count` more bytes would exceed the limit. */
@@ -60,7 +76,7 @@ export class BoundedOutput {
 
   #grow(capacity: number): void {
     if (capacity <= this.bytes.length) return;
-    const larger = Buffer.allocUnsafe(Math.min(this.#maxBytes, Math.max(capacity, this.bytes.length * 2)));
+    const larger = allocate(Math.min(this.#maxBytes, Math.max(capacity, this.bytes.length * 2)));
     this.bytes.copy(larger, 0, 0, this.length);
     this.bytes = larger;
   }

@@ -160,6 +160,7 @@ class RunningNode implements Broker {
     this.#parts.console.close();
     await ports.closeClients();
     this.#parts.features.close();
+    this.#parts.validationPool.close();
     await maintenance.close();
     if (leaving === null) {
       this.#leaveReplication();

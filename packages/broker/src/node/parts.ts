@@ -15,6 +15,7 @@ import { RecentlyFencedBrokers } from '../api/recently-fenced-brokers.ts';
 import { TopicCreation } from '../api/topic-creation.ts';
 import type { BrokerServices } from '../api/broker-services.ts';
 import { AppendQueues } from '../append/append-work.ts';
+import type { ValidationPool } from '../append/validation-pool.ts';
 import { Appender } from '../append/appender.ts';
 import { TopicChecks } from '../append/topic-checks.ts';
 import { TimestampSearches } from '../fetch/timestamp-searches.ts';
@@ -37,6 +38,7 @@ import { Maintenance } from '../storage/maintenance.ts';
 import { FirstBatches } from '../transactions/first-batches.ts';
 import { metricSources } from './metric-readers.ts';
 import type { NodeEnvironment } from './environment.ts';
+import { newValidationPool } from './validation-threads.ts';
 import { createFeatures } from './features.ts';
 import { Membership } from './membership.ts';
 import { MetadataPublisher } from './metadata-publisher.ts';
@@ -58,6 +60,7 @@ export class NodeParts {
   readonly peers: PeerClient;
   readonly replica: ReplicaCore;
   readonly membership: Membership;
+  readonly validationPool: ValidationPool;
   readonly services: BrokerServices;
   readonly features: FeatureHost;
   /** Handles requests from other brokers. */
@@ -83,6 +86,7 @@ export class NodeParts {
     this.peers = this.#newPeerClient();
     this.replica = this.#newReplicaCore();
     this.membership = this.#newMembership();
+    this.validationPool = newValidationPool(environment);
     this.services = this.#newServices();
     this.features = new FeatureHost(Object.values(this.services.features), this.replica.replicas);
     this.peerService = peerServiceOf(this.services, (error, apiKey) =>
@@ -292,7 +296,10 @@ export class NodeParts {
       directoryMoves: replica.directoryMoves,
       shareStates: coordinators.shareStates,
       shareStateClient: coordinators.shareStateClient,
-      appender: new Appender({ ...shared, checks, firstBatches: new FirstBatches() }, appendQueues),
+      appender: new Appender(
+        { ...shared, checks, firstBatches: new FirstBatches(), validationPool: this.validationPool },
+        appendQueues,
+      ),
       features,
       restrictions: {
         limitDeletion: (deletion) => this.features.limitDeletion(deletion),

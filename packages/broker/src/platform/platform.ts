@@ -10,6 +10,7 @@ import type { ClientPlatform } from '@jackdaw/client';
 import type { DamagedFile, Fs, Processes } from '@jackdaw/log';
 import type { DecompressionCost } from '@jackdaw/protocol';
 import type { SocketNetwork } from './socket-network.ts';
+import type { ValidationWorker, ValidationWorkerListener } from '../codecs/validation-job.ts';
 import type { Database } from '../database/database.ts';
 import type { RpcNetwork } from '../rpc/rpc-network.ts';
 import type { LoopWatch } from './loop-watch.ts';
@@ -33,6 +34,10 @@ export interface Platform {
   readonly memoryLimitBytes?: number;
   /** Decompresses gzip without blocking the event loop. Absent in the simulator. */
   readonly decompressGzip?: (bytes: Uint8Array, maxBytes: number, cost?: DecompressionCost) => Promise<Uint8Array>;
+  /** The number of cores that the process may use. One if absent. */
+  readonly cores?: number;
+  /** Starts a thread that validates compressed batches. Without it, the event loop validates them all. */
+  readonly startValidationWorker?: (listener: ValidationWorkerListener) => ValidationWorker;
   /** The network between clients and brokers. */
   readonly sockets: SocketNetwork;
   /** Connects to a broker of another cluster, as a client. */

@@ -2,6 +2,7 @@
  * The production `Platform`: Node's timers and clock, node:fs, sockets, grpc-js and LevelDB.
  */
 import { randomBytes } from 'node:crypto';
+import { availableParallelism } from 'node:os';
 import { beginWork, endWork, type Randomness, type Scheduler } from '@jackdaw/base';
 import { systemClientPlatform } from '@jackdaw/client';
 import { NodeFs, systemProcesses } from '@jackdaw/log';
@@ -15,6 +16,7 @@ import { decompressGzipAsync } from '../codecs/gzip.ts';
 import type { Platform } from './platform.ts';
 import { systemClock } from '../time/system-clock.ts';
 import { timedFs } from './timed-fs.ts';
+import { startValidationThread } from './validation-thread.ts';
 
 const systemScheduler: Scheduler = {
   setTimer(delayMs, callback) {
@@ -61,6 +63,8 @@ export const systemPlatform: Platform = {
   maxDescriptors,
   memoryLimitBytes: memoryBytes,
   decompressGzip: decompressGzipAsync,
+  cores: availableParallelism(),
+  startValidationWorker: startValidationThread,
   sockets: createTcpNetwork(maxDescriptors),
   connect: (address, options) => systemClientPlatform.connect(address, options),
 };

@@ -110,6 +110,7 @@ export type NumberKey =
   | 'jackdaw.ready.settled.timeout.ms'
   | 'jackdaw.schedule.max.bytes'
   | 'jackdaw.share.state.max.bytes'
+  | 'jackdaw.validation.threads'
   | 'kafka.metrics.polling.interval.secs'
   | 'leader.imbalance.check.interval.seconds'
   | 'leader.replication.throttled.rate'

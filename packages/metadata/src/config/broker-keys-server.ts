@@ -239,6 +239,10 @@ jackdaw.max.replicas.per.broker int -1 >=-1 cluster medium
 jackdaw.max.request.elements int 200000 1000..4000000 ro medium
   Maximum number of array elements (topics, partitions, names) and tagged fields in one request. Every 64 bytes of a string count
   as another element.
+jackdaw.validation.threads int -1 -1..64 ro low
+  Maximum number of threads that decompress and validate produced batches. They start when needed and stop when idle. With 0,
+  the event loop validates every batch. With -1, there is one for each core beyond the first, at most four, and at most one for
+  each 512 MiB of the memory limit.
 jackdaw.console string on {on,read-only,off} ro medium
   Whether the admin port serves the web console: on, read-only or off. If unset, the console is read-only when the port is
   reachable from other machines and the cluster has no authentication.

@@ -35,7 +35,7 @@ export interface RecordRules {
   isCompacted: boolean;
 }
 
-interface CheckedRecords {
+export interface CheckedRecords {
   /** The largest record timestamp, or -1 if no record has one. */
   maxTimestamp: number;
   /** The offset delta of the first record with the largest timestamp. */

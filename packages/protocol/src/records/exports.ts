@@ -3,7 +3,14 @@
  */
 export { crc32c, installNativeCrc32c, nativeCrc32cThresholdBytes, type NativeCrc32c } from '../crc32c.ts';
 export { eachBatch, endOfBatch, expectCurrentBatch } from './batches.ts';
-export { maxRecordErrors, maxRecordsAndHeaders, type RecordError } from './check-records.ts';
+export {
+  checkRecords,
+  maxRecordErrors,
+  maxRecordsAndHeaders,
+  type CheckedRecords,
+  type RecordError,
+  type RecordRules,
+} from './check-records.ts';
 export {
   codecGzip,
   codecIdOf,

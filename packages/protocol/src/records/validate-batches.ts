@@ -21,7 +21,7 @@ import {
   type CodecName,
   type Codecs,
 } from './codecs.ts';
-import { checkRecords, type RecordError } from './check-records.ts';
+import { checkRecords, type CheckedRecords, type RecordError } from './check-records.ts';
 import {
   batchCodec,
   batchMagic,
@@ -60,6 +60,11 @@ export interface ValidateOptions {
   origin?: 'client' | 'coordinator';
   /** The Produce request's version; zstd requires 7 or later. Defaults to the latest version. */
   requestVersion?: number;
+  /**
+   * The result of `checkRecords` for this batch and these options, if the caller has it already. The batch is then neither
+   * decompressed nor recompressed.
+   */
+  checkedRecords?: CheckedRecords | undefined;
 }
 
 /** The result for a batch that passed validation. */
@@ -122,6 +127,7 @@ function validateBatch(batch: Uint8Array, options: ValidateOptions): ValidBatche
   if (header === null) return reject(ErrorCode.CORRUPT_MESSAGE, `a batch of ${batch.length} bytes is shorter than its header`);
   const rejection = checkEnvelope(batch, header, options) ?? checkHeader(header, options);
   if (rejection !== null) return rejection;
+  if (options.checkedRecords !== undefined) return accept(batch, header, options.checkedRecords, options);
   const source = header.codec as CodecId;
   const stored = batch.subarray(batchHeaderBytes);
   const records = source === codecNone ? stored : options.codecs.decompress(source, stored, options.maxDecompressedBytes);
@@ -141,6 +147,10 @@ function validateBatch(batch: Uint8Array, options: ValidateOptions): ValidBatche
     if (sizeInBytes > options.maxMessageBytes) return rejectTooLarge(sizeInBytes, options);
     result = replaceRecords(batch, { records: packed, codec: target });
   }
+  return accept(result, header, checked, options);
+}
+
+function accept(result: Uint8Array, header: BatchHeader, checked: CheckedRecords, options: ValidateOptions): ValidBatches {
   const isAppendTime = options.timestampType === 'LogAppendTime';
   const maxTimestamp = isAppendTime ? options.nowMs : checked.maxTimestamp;
   patchMaxTimestampAndAttributes(result, 0, { timestampType: options.timestampType, maxTimestamp });

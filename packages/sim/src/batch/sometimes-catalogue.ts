@@ -17,6 +17,7 @@ export const sometimesCatalogue: readonly string[] = [
   'broker: a ping to a broker fails',
   'broker: a response waits for earlier responses',
   'broker: a stream opened during a ping',
+  'broker: a validation thread failed with a job',
   'broker: another process listens where a broker was',
   'broker: calls were open when the stream to the controller ended',
   'broker: connection ended with requests open',

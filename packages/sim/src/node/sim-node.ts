@@ -10,6 +10,7 @@ import { MemoryFs, type CrashMode, type MemoryFsOptions } from '@jackdaw/log';
 import { ProcessFs } from '../world/process-fs.ts';
 import { ProcessDied, SimProcess, type ClockFault, type DeathKind } from '../world/process.ts';
 import { DatabaseDisk } from '../world/sim-database.ts';
+import { startSimValidationWorker } from '../world/sim-validation-worker.ts';
 import { createSimRpc } from '../world/sim-rpc.ts';
 import { connectSimSocket, createSimSockets } from '../world/sim-socket.ts';
 import type { World } from '../world/world.ts';
@@ -241,6 +242,8 @@ export class SimNode {
       openDatabase: () => this.database.open(process),
       rpc: createSimRpc({ ...network, knobs: world.knobs.rpc, tap: () => world.quorumTap }),
       maxDescriptors: Number.POSITIVE_INFINITY,
+      cores: 3,
+      startValidationWorker: (listener) => startSimValidationWorker(process.scheduler, this.#prng, listener),
       sockets: createSimSockets({ ...network, knobs: world.knobs.sockets }),
       connect: ({ host, port }, { signal }) =>
         connectSimSocket({ ...network, knobs: world.knobs.sockets }, `${host}:${port}`, signal),
