@@ -17,6 +17,7 @@ export const slowTests = [
   'dist/test/console/copied-command',
   'dist/test/gateway/lifetimes',
   'dist/test/mirror/operator-commands',
+  'dist/test/mirror/protected-copies',
   'dist/test/mirror/source-changes',
   'dist/test/mirror/verify',
   'dist/test/schedule/stuck',

@@ -51,7 +51,7 @@ export function compareGroup(source: SourceGroup, local: LocalGroup | Unreadable
   const warning = { severity: 'warning', resource, resolvedBy: 'operator' } as const;
   const ahead = positions.filter(({ here, offset }) => here !== undefined && here > offset);
   if (ahead.length > 0) {
-    const message = `${group} is ahead here, as it is after moving to this cluster: ${positionsText(ahead)}`;
+    const message = `${group} is ahead here, and skips records unless it has consumed them here: ${positionsText(ahead)}`;
     findings.push({ ...warning, code: 'group-ahead', message, remedy: 'if it has not moved, reset its offsets here' });
   }
   if (source.hasMembers) {

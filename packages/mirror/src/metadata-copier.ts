@@ -5,8 +5,8 @@
  * over at any time.
  */
 import { errorMessageOf } from '@jackdaw/base';
-import { listQuotas, sleepUnlessAborted, type Cluster, type MirrorProblem } from '@jackdaw/client';
-import { aclsToCopy } from './acl-names.ts';
+import { listQuotas, listTopicsInPages, sleepUnlessAborted, type Cluster, type MirrorProblem } from '@jackdaw/client';
+import { syncAcls } from './acl-sync.ts';
 import type { MirrorDefinition } from './definition.ts';
 import type { Connect, MirrorHost } from './host.ts';
 import { OffsetCopier } from './offset-copier.ts';
@@ -110,7 +110,10 @@ export class MetadataCopier {
     let context: SyncContext;
     try {
       context = await this.#beginSync(problems);
-      await syncTopics(context);
+      const topics = await listTopicsInPages(context.source);
+      // The ACLs are read after the topics and stored before them, so that a new topic is never readable without its DENY rules.
+      const mayCreate = await syncAcls(context);
+      await syncTopics(context, topics, { mayCreate });
     } catch (error) {
       problems.add('source', '', `cannot sync the topics of the source cluster: ${errorMessageOf(error)}`);
       // Nothing says that the earlier problems are gone.
@@ -123,11 +126,6 @@ export class MetadataCopier {
     if (definition.copiesOffsets) {
       await problems.attempt('group', '', 'cannot copy the offsets of groups', () =>
         this.#offsets.copy(context, target.copiesOf(definition.name), { isLast: false }),
-      );
-    }
-    if (definition.copiesAcls) {
-      await problems.attempt('acl', '', 'cannot copy the ACLs', async () =>
-        target.addAcls(await aclsToCopy(source, definition.prefix)),
       );
     }
     if (definition.copiesQuotas) {

@@ -27,6 +27,9 @@ const repeatMs = 3_600_000;
 /** A round is abandoned after this many groups fail with retriable errors, since the source is probably down. */
 const maxFailures = 3;
 
+/** The history of a deleted group is kept, so that its offsets are still copied if it is recreated with lower ones. */
+const maxDeletedGroups = 1_000;
+
 interface Round extends SyncContext {
   /** The local copies of each source topic. */
   readonly copies: ReadonlyMap<string, readonly TopicCopy[]>;
@@ -91,7 +94,8 @@ export class OffsetCopier {
     // A group that was not listed may still exist, and its history is what keeps its offsets from being moved back.
     if (coverage.kind === 'incomplete') return;
     const known = new Set(groups.map(({ groupId }) => groupId));
-    for (const groupId of this.#groups.keys()) if (!known.has(groupId)) this.#groups.delete(groupId);
+    const deleted = [...this.#groups.keys()].filter((groupId) => !known.has(groupId));
+    for (const groupId of deleted.slice(0, -maxDeletedGroups)) this.#groups.delete(groupId);
   }
 
   async #copyGroup(round: Round, group: GroupKey): Promise<void> {

@@ -7,13 +7,10 @@ import type { ConfigEntry } from '@jackdaw/client';
 const clusterSpecific = /^(mirror|remote|local|leader|follower)\.|^(min\.insync\.replicas|unclean\.leader\.election\.enable)$/;
 
 /** Configs that get an override if the source's brokers set them, so that a later change of the local default has no effect. */
-const pinned: ReadonlySet<string> = new Set([
-  'cleanup.policy',
-  'max.message.bytes',
-  'message.timestamp.type',
-  'retention.bytes',
-  'retention.ms',
-]);
+const pinned: ReadonlySet<string> = new Set(['max.message.bytes', 'message.timestamp.type', 'retention.bytes', 'retention.ms']);
+
+/** Configs that decide what compaction removes. A compacted copy always overrides them, for the same reason. */
+const compactionConfigs: ReadonlySet<string> = new Set(['delete.retention.ms', 'min.compaction.lag.ms']);
 
 /** The target cluster's topic configs. */
 export interface LocalConfigs {
@@ -26,9 +23,12 @@ export interface LocalConfigs {
 /** Returns the overrides that give a local topic the source topic's effective configs. */
 export function settingsToCopy(entries: readonly ConfigEntry[], local: LocalConfigs): Map<string, string> {
   const settings = new Map<string, string>();
+  const isCompacted = entries.some(({ name, value }) => name === 'cleanup.policy' && value?.includes('compact') === true);
   for (const entry of entries) {
     const { name, value } = entry;
-    if (value !== null && needsOverride(entry, local) && isCopied(name, value, local)) settings.set(name, value);
+    // If the copy inherited its policy, a change of the local default could compact away records that the source keeps.
+    const isRequired = name === 'cleanup.policy' || (isCompacted && compactionConfigs.has(name));
+    if (value !== null && (isRequired || needsOverride(entry, local)) && isCopied(name, value, local)) settings.set(name, value);
   }
   return settings;
 }

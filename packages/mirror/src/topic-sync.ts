@@ -3,7 +3,7 @@
  * selected topic that has no copy is reported as a problem.
  */
 import { grouped } from '@jackdaw/base';
-import { describeConfigs, listTopicsInPages, type Cluster, type DescribedConfigs, type TopicMetadata } from '@jackdaw/client';
+import { describeConfigs, type Cluster, type DescribedConfigs, type TopicMetadata } from '@jackdaw/client';
 import { ErrorCode, errorName, zeroUuid } from '@jackdaw/protocol';
 import type { MirrorDefinition } from './definition.ts';
 import { isSelected } from './names.ts';
@@ -28,10 +28,13 @@ export interface SyncContext {
   readonly signal: AbortSignal;
 }
 
-/** Syncs all topics. Copies that the selection no longer covers are still kept up to date. */
-export async function syncTopics(context: SyncContext): Promise<void> {
-  const { source, target, definition } = context;
-  const all = await listTopicsInPages(source);
+/** Syncs all of the source's topics. Copies that the selection no longer covers are still kept up to date. */
+export async function syncTopics(
+  context: SyncContext,
+  all: readonly TopicMetadata[],
+  { mayCreate }: { readonly mayCreate: boolean },
+): Promise<void> {
+  const { target, definition } = context;
   await reportUnlisted(context, new Set(all.map(({ name }) => name)));
   const copies = grouped(target.copiesOf(definition.name), ({ sourceTopic }) => sourceTopic);
   const topics = all.filter(({ name, isInternal }) => copies.has(name) || (!isInternal && isSelected(name, definition.topics)));
@@ -42,7 +45,7 @@ export async function syncTopics(context: SyncContext): Promise<void> {
       for (const key of skipped) unsupported.add(key);
       for (const copy of copies.get(topic.name) ?? []) await updateCopy(context, copy, topic, settings);
     }
-    await createCopies(context, described);
+    await createCopies(context, described, mayCreate);
   }
   if (unsupported.size === 0) return;
   const names = [...unsupported].toSorted().slice(0, maxReportedConfigs).join(', ');
@@ -117,6 +120,7 @@ async function describeSettings(
 async function createCopies(
   { target, definition, problems, signal }: SyncContext,
   topics: readonly SourceTopic[],
+  mayCreate: boolean,
 ): Promise<void> {
   const { name: mirror, prefix } = definition;
   const created: NewMirroredTopic[] = [];
@@ -124,7 +128,10 @@ async function createCopies(
     if (!isSelected(topic.name, definition.topics)) continue;
     const name = prefix + topic.name;
     const here = target.topic(name);
-    if (here === null) {
+    if (here === null && !mayCreate) {
+      const reason = 'the ACLs that protect it cannot be copied. Fix that problem, or stop copying ACLs';
+      problems.add('topic', topic.name, `topic ${topic.name} is not copied: ${reason}`);
+    } else if (here === null) {
       created.push({
         name,
         mirror,

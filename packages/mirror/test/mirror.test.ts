@@ -92,7 +92,7 @@ test('topic overrides and selected broker defaults are copied, but cluster-speci
     defaultOf: (name: string) => defaults.get(name) ?? null,
   };
   const settings = settingsToCopy(entries, local);
-  assert.deepEqual(Object.fromEntries(settings), { 'retention.ms': '5', 'compression.type': 'zstd' });
+  assert.deepEqual(Object.fromEntries(settings), { 'retention.ms': '5', 'cleanup.policy': 'delete', 'compression.type': 'zstd' });
   // M1: Kafka reports what follows from log.retention.hours as a default.
   const inherited = [
     entry('retention.ms', '31536000000', 'default'),
