@@ -106,5 +106,9 @@ test('topic overrides and selected broker defaults are copied, but cluster-speci
     ['min.insync.replicas', '2'],
     ['mirror.name', 'old'],
   ]);
-  assert.deepEqual(Object.fromEntries(settingChanges(here, settings)), { 'compression.type': 'zstd', 'max.message.bytes': null });
+  assert.deepEqual(Object.fromEntries(settingChanges(here, settings)), {
+    'compression.type': 'zstd',
+    'cleanup.policy': 'delete',
+    'max.message.bytes': null,
+  });
 });
