@@ -10,7 +10,7 @@ import { findLeaderPartition } from '../replica/topic-lookup.ts';
 import type { AppendRequest, PartitionBatch } from './append-request.ts';
 
 /** Below this many compressed bytes, a message to a thread costs the event loop as much as the validation does. */
-const minOffloadedBytes = 8 * 1024;
+const minOffloadedBytes = 16 * 1024;
 /** A job ends at this size, so that several threads can share a large request. */
 const jobBytes = 256 * 1024;
 const maxBatchesPerJob = 1_000;

@@ -54,26 +54,27 @@ const maxCompressionRatio = 16;
 
 export function runValidationJob(job: ValidationJob): ValidationResults {
   const jobBytes = job.reduce((sum, { bytes }) => sum + bytes.length, 0);
-  let budgetBytes = Math.min(maxBudgetBytes, Math.max(minBudgetBytes, maxCompressionRatio * jobBytes));
-  return job.map(({ bytes: batch, rules }) => {
-    if (budgetBytes <= 0 || batch.length < batchHeaderBytes || endOfBatch(batch, 0) !== batch.length) return null;
-    const maxBytes = Math.min(budgetBytes, rules.maxDecompressedBytes);
-    // If decompression fails, assume that it used the whole allowance.
-    let spentBytes = maxBytes;
-    try {
-      const header = readBatchHeader(batch, 0);
-      if (!isCodecId(header.codec)) return null;
-      const compressed = batch.subarray(batchHeaderBytes);
-      const cost = { blockBytes: 0 };
-      const records = nodeCodecs.decompress(header.codec, compressed, maxBytes, cost);
-      spentBytes = Math.max(records.length, cost.blockBytes);
-      if (nodeCodecs.isReadableByAll?.(header.codec, compressed) === false) return null;
-      const checked = checkRecords(records, header, rules);
-      return 'error' in checked ? null : checked;
-    } catch {
-      return null;
-    } finally {
-      budgetBytes -= spentBytes;
-    }
-  });
+  const budget = { bytes: Math.min(maxBudgetBytes, Math.max(minBudgetBytes, maxCompressionRatio * jobBytes)) };
+  return job.map((batch) => (budget.bytes > 0 ? validate(batch, budget) : null));
+}
+
+function validate({ bytes: batch, rules }: BatchToValidate, budget: { bytes: number }): CheckedRecords | null {
+  const maxBytes = Math.min(budget.bytes, rules.maxDecompressedBytes);
+  // If decompression fails, assume that it used the whole allowance.
+  let spentBytes = maxBytes;
+  try {
+    const header = readBatchHeader(batch, 0);
+    if (endOfBatch(batch, 0) !== batch.length || !isCodecId(header.codec)) return null;
+    const compressed = batch.subarray(batchHeaderBytes);
+    const cost = { blockBytes: 0 };
+    const records = nodeCodecs.decompress(header.codec, compressed, maxBytes, cost);
+    spentBytes = Math.max(records.length, cost.blockBytes);
+    if (nodeCodecs.isReadableByAll?.(header.codec, compressed) === false) return null;
+    const checked = checkRecords(records, header, rules);
+    return 'error' in checked ? null : checked;
+  } catch {
+    return null;
+  } finally {
+    budget.bytes -= spentBytes;
+  }
 }

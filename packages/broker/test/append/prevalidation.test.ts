@@ -32,10 +32,10 @@ const topics = {
   recompressed: { 'compression.type': 'gzip' },
 };
 
-function batchOf(codec: CodecId, { key = 'key' as string | null, ageMs = 0, padding = 0, codecs = nodeCodecs } = {}): Uint8Array {
+function batchOf(codec: CodecId, { hasKeys = true, ageMs = 0, padding = 0, codecs = nodeCodecs } = {}): Uint8Array {
   const records = [5, 0, 9, 0].map((olderMs) => ({
     timestamp: nowMs - ageMs - olderMs,
-    key: key === null ? null : Buffer.from(key),
+    key: hasKeys ? Buffer.from('key') : null,
     value: Buffer.concat([prng.bytes(5_000), Buffer.alloc(padding)]),
   }));
   return encodeBatch({ records, codec }, codecs);
@@ -91,7 +91,7 @@ test('valid and invalid batches get the same responses with and without threads'
     ['plain', batchOf(codec), ErrorCode.NONE],
     ['plain', batchOf(codec, { padding: 1_100_000 }), ErrorCode.NONE],
     ['recompressed', batchOf(codec), ErrorCode.NONE],
-    ['compacted', batchOf(codec, { key: null }), ErrorCode.INVALID_RECORD],
+    ['compacted', batchOf(codec, { hasKeys: false }), ErrorCode.INVALID_RECORD],
     ['recent', batchOf(codec, { ageMs: 7_200_000 }), ErrorCode.INVALID_TIMESTAMP],
     ['small', batchOf(codec), ErrorCode.MESSAGE_TOO_LARGE],
     ['plain', batchOf(codec, { codecs: truncating }), ErrorCode.INVALID_RECORD],
@@ -130,7 +130,7 @@ test('a config that changes while a thread validates a batch applies to that bat
   const admin = await Cluster.connect({ bootstrapServers });
   context.after(() => admin.close());
   threads.held = [];
-  const response = produce('plain', batchOf(codecLz4, { key: null }));
+  const response = produce('plain', batchOf(codecLz4, { hasKeys: false }));
   const change = { key: 'cleanup.policy', value: 'compact', operation: 'set' } as const;
   await release(1, () => alterConfigs(admin, { type: 'topic', name: 'plain' }, [change]));
   assert.equal((await response).errorCode, ErrorCode.INVALID_RECORD);
