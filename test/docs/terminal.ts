@@ -7,8 +7,8 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { root } from './manual.ts';
 
-/** The timeout per command, sized for a busy machine. Each normally takes less than a second. */
-const timeoutMs = 40_000;
+/** The timeout per command, sized for a busy machine. Most take less than a second, but some run a part of the tests. */
+const timeoutMs = 120_000;
 const pollIntervalMs = 20;
 /** How long a command without output must keep running to count as working. */
 const silentMs = 500;
