@@ -85,6 +85,7 @@ test('an invalid record is rejected without being written, and the stream contin
     [{ headers: [{ value: 'AA==' }] }, 400, /a header needs a name/],
     [{ headers: Array.from({ length: 10_001 }, () => ({ name: 'h' })) }, 413, /more than \d+ headers/],
     [{ timestamp: 'yesterday' }, 400, /invalid timestamp .?yesterday/],
+    [{ timestamp: '1960-01-31T12:00:00Z' }, 400, /1970 or later/],
   ];
   const records = [...invalid.map(([record]) => record), { value: { type: 'STRING', data: 'valid' } }];
   const body = records.map((record) => JSON.stringify(record)).join('');

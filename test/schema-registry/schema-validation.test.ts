@@ -90,6 +90,16 @@ test('repeated schema id headers are accepted only if they are equal', async () 
   await assert.rejects(produce(registered, ''), /__value_schema_id headers that differ/);
 });
 
+test('an id in a header takes precedence over the prefix, as it does for readers', async () => {
+  const { body } = await requestRegistry(cluster, ['GET', '/subjects/orders-value/versions/1']);
+  const [registered, unknown] = [withSchema((body as { readonly id: number }).id), withSchema(999_999)];
+  const produce = (header: Uint8Array, value: Uint8Array | string) =>
+    cluster.produce('orders', [{ value, headers: [{ key: '__value_schema_id', value: header }] }]);
+  await produce(registered.subarray(0, 5), 'data');
+  await assert.rejects(produce(unknown.subarray(0, 5), registered), /schema 999999, which is not registered/);
+  await produce(Buffer.from('malformed'), registered);
+});
+
 test('every partition leader stops accepting a permanently deleted schema', async () => {
   await cluster.createTopic('retired', { configs: checked, partitions: 3 });
   const { body } = await requestRegistry(cluster, ['POST', '/subjects/retired-value/versions'], { body: recordWith(1, 'Old') });

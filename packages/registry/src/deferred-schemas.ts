@@ -94,6 +94,14 @@ class DeferredSchema implements ParsedSchema {
     return this.#textOf('identity');
   }
 
+  confluentIdentity(): string {
+    return this.#textOf('confluentIdentity');
+  }
+
+  confluentNormalIdentity(): string {
+    return this.#textOf('confluentNormalIdentity');
+  }
+
   normalized(): string {
     return this.#textOf('normalized');
   }

@@ -20,7 +20,14 @@ export interface SchemaSource {
 }
 
 /** The forms in which a schema can be printed. */
-export type TextKind = 'text' | 'identity' | 'normalized' | 'serialized' | 'resolved';
+export type TextKind =
+  | 'text'
+  | 'identity'
+  | 'confluentIdentity'
+  | 'confluentNormalIdentity'
+  | 'normalized'
+  | 'serialized'
+  | 'resolved';
 
 export type SchemaWork =
   | { readonly kind: TextKind; readonly schema: SchemaSource }

@@ -27,7 +27,7 @@ export interface Match {
 export function storedSchemaOf(state: RegistryState, { version, isFallback }: Match, caller: Caller): StoredSchema {
   const { id, subject, version: number, content } = readableVersion(state, version, caller);
   expectReadableReferences(state, { subject, references: content.references }, caller);
-  const references = state.schemas.flatten(subject, content.references);
+  const references = state.schemas.flatten({ subject, type: content.type, references: content.references });
   const type = content.type as SchemaType;
   return { id, type, text: content.text, ...references, subject, version: number, ...(isFallback && { isFallback }) };
 }

@@ -188,3 +188,39 @@ test('a JSON Schema is found with any spelling of its decimals', async (context)
     assert.deepEqual(await post(brokers, '/subjects/s', withStep(step)), first);
   assert.equal((await brokers.request('POST', '/subjects/s', { body: withStep('1.00000000000000000001e-8') })).status, 404);
 });
+
+test("a .proto file is found in the order in which Confluent's registry prints it", async (context) => {
+  const brokers = await startRegistry(context);
+  const [a, b] = ['message A { optional int32 a = 1; }', 'message B { optional int32 b = 1; }'];
+  const [map, group] = ['map<string, A> m = 1;', 'optional group G = 2 { optional int32 g = 1; }'];
+  const file = (...members: string[]): string => `message O { message I { ${members.join(' ')} } }`;
+  store(brokers, 1, proto(file(map, group, a, b)));
+  const original = file(a, group, b, map);
+  for (const text of [original, protobufFormat.parse(original, new Map()).serialized(), `${original} // ${'x'.repeat(5000)}`]) {
+    for (const query of ['', '?normalize=true']) {
+      assert.equal((await post(brokers, `/subjects/s${query}`, proto(text))).id, 11);
+      assert.equal((await post(brokers, `/subjects/s/versions${query}`, proto(text))).id, 11);
+    }
+  }
+  assert.equal(await brokers.send('POST', '/subjects/s', proto(file(b, group, a, map))), 40403);
+
+  // Another subject, or an explicit version, stores the source's own order, which then takes precedence.
+  assert.equal((await register(brokers, 't', proto(original))).schema, original);
+  const second = await register(brokers, 's', proto(original, { version: 2 }));
+  assert.equal(second.schema, original);
+  assert.equal((await post(brokers, '/subjects/s', proto(` ${original}`))).id, second.id);
+});
+
+test("only a normalizing request finds enum values that Confluent's registry has sorted", async (context) => {
+  const brokers = await startRegistry(context);
+  const cases = [
+    ['syntax = "proto3"; enum E { Z = 0; N = -1; }', 'syntax = "proto3"; enum E { N = -1; Z = 0; }'],
+    ['enum E { option allow_alias = true; Z = 0; S = 1; R = 1; }', 'enum E { option allow_alias = true; Z = 0; R = 1; S = 1; }'],
+    ['message M { enum E { HIGH = 3; LOW = 1; } }', 'message M { enum E { LOW = 1; HIGH = 3; } }'],
+  ] as const;
+  for (const [i, [original, sorted]] of cases.entries()) {
+    store(brokers, i + 1, proto(sorted));
+    assert.equal((await post(brokers, '/subjects/s/versions?normalize=true', proto(original))).version, i + 1);
+    assert.equal(await brokers.send('POST', '/subjects/s', proto(original)), 40403);
+  }
+});

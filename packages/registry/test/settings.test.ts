@@ -210,3 +210,10 @@ test('the metadata in a config counts toward the size limit until it is deleted'
   await brokers.send('DELETE', '/config/a');
   await register(brokers, 's', int);
 });
+
+test('the error for a read-only subject names the default context', async (context) => {
+  const brokers = await startRegistry(context);
+  await brokers.send('PUT', '/mode/s', { mode: 'READONLY' });
+  const { body } = await brokers.request('POST', '/subjects/s/versions', { body: { schema: '"int"' } });
+  assert.match(JSON.stringify(body), /Subject s in context \. is in read-only mode/);
+});

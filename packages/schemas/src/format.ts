@@ -5,7 +5,7 @@
  */
 export type SchemaType = 'AVRO' | 'JSON' | 'PROTOBUF';
 
-/** The texts of a schema's references, keyed by the names that the schema uses for them. */
+/** The texts of a schema's references, keyed by the names that the schema uses for them. See also `scoped-names.ts`. */
 export type Imports = ReadonlyMap<string, string>;
 
 export interface SchemaFormat {
@@ -22,6 +22,10 @@ export interface ParsedSchema {
   readonly text: string;
   /** Returns a text that is equal for all spellings of the schema. If the method is absent, `text` is such a text. */
   identity?(): string;
+  /** Protobuf only. Returns the identity of the reordered text that Confluent's registry would store for this schema. */
+  confluentIdentity?(): string;
+  /** Protobuf only. Like `confluentIdentity`, for a registration with `normalize=true`. */
+  confluentNormalIdentity?(): string;
   /** Protobuf only. Returns the base64-encoded FileDescriptorProto, for clients that cannot parse source text. */
   serialized?(): string;
   /** Avro only. Returns the text with the referenced types inlined. */

@@ -128,8 +128,15 @@ function schemaNamedBy(cursor: RecordCursor, part: 'key' | 'value'): NamedSchema
     const hex = Buffer.from(header.subarray(1, 17)).toString('hex');
     return hex.replace(/^(.{8})(.{4})(.{4})(.{4})(.{12})$/, '$1-$2-$3-$4-$5');
   }
-  if (data.length < 5 || data[0] !== 0) return { problem: `the ${part} does not begin with a zero byte and a schema id` };
-  return new DataView(data.buffer, data.byteOffset, data.byteLength).getInt32(1);
+  // This must agree with `schemaFrameOf`, which prefers the header and ignores a malformed one.
+  return (
+    (header === null ? null : idIn(header)) ??
+    idIn(data) ?? { problem: `the ${part} does not begin with a zero byte and a schema id` }
+  );
+}
+
+function idIn(bytes: Uint8Array): number | null {
+  return bytes.length < 5 || bytes[0] !== 0 ? null : new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength).getInt32(1);
 }
 
 /**

@@ -88,9 +88,10 @@ export class StoredSchemas {
   async #resolve(found: Described, request: RegistryRequest): Promise<StoredSchema> {
     const { flattenReferences } = await import('@jackdaw/schemas');
     const root = await this.#withReferences(found, new Map(), request);
-    const references = flattenReferences(() => ({
+    const references = flattenReferences(typeOf(found), () => ({
       root,
       referencesOf: (schema: Fetched) => schema.references,
+      targetOf: (_, reference) => reference.schema,
       resolve: (_, reference) => reference.schema,
     }));
     return { id: found.id ?? 0, type: typeOf(found), text: found.schema, ...references };

@@ -8,7 +8,7 @@ import { baseUrlOf } from '../http/base-url.ts';
 import { integerOf, knownFields, readFields, readObject } from '../http/bodies.ts';
 import { responseSent, noContent, ok, type RouteResponse, type Call, type Route } from '../http/call.ts';
 import { mediaTypeOf, acceptedFormat } from '../http/media-types.ts';
-import { timeOf } from '../http/times.ts';
+import { timeOf, validTimes } from '../http/times.ts';
 import { restCodes, RestError } from '../http/rest-error.ts';
 import { maxResponseBytes, maxTimeoutMs } from '../records/read-partition.ts';
 import { rowsOf } from '../records/record-rows.ts';
@@ -190,7 +190,7 @@ async function seek(_call: Call, instance: ConsumerInstance, { offsets, timestam
   }));
   const positions = seeksIn(timestamps, 'timestamps', 'timestamp').map((fields) => {
     const timestamp = timeOf(textOf(fields, 'timestamp'));
-    if (timestamp === null) throw new RestError(restCodes.badRequest, 'timestamp must be a time such as 2026-01-31T12:00:00Z');
+    if (timestamp === null) throw new RestError(restCodes.badRequest, `timestamp must be ${validTimes}`);
     return { ...partitionOf(fields), at: { timestamp } };
   });
   for (const { topic, partition, offset } of byOffset) instance.seek({ topic, partition }, offset);

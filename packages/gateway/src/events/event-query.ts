@@ -3,7 +3,7 @@
  */
 import type { IncomingMessage } from 'node:http';
 import type { TopicState } from '@jackdaw/http';
-import { timeOf } from '../http/times.ts';
+import { timeOf, validTimes } from '../http/times.ts';
 import { restCodes, RestError } from '../http/rest-error.ts';
 import { dataFormats, type DataFormat } from '../records/data-formats.ts';
 import { partitionIn } from '../topics/find-topic.ts';
@@ -49,7 +49,7 @@ export function startIn(text: string): EventQuery['from'] {
   if (text === 'earliest' || text === 'latest') return text;
   const timestamp = /^\d{1,15}$/.test(text) ? Number(text) : timeOf(text);
   if (timestamp !== null) return { timestamp };
-  const choices = 'earliest, latest, or a time such as 2026-01-31T12:00:00Z';
+  const choices = `earliest, latest, or ${validTimes}`;
   throw new RestError(restCodes.badRequest, `invalid from=${text.slice(0, 60)}; use ${choices}`);
 }
 

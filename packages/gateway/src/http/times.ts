@@ -3,6 +3,9 @@
  */
 const isoTime = /^\d{4}-\d\d-\d\d(T\d\d:\d\d(:\d\d(\.\d+)?)?(Z|[+-]\d\d:?\d\d)?)?$/;
 
+/** Describes the valid times in error messages. Kafka has no negative timestamps. */
+export const validTimes = 'a time in 1970 or later, such as 2026-01-31T12:00:00Z';
+
 /** Returns epoch milliseconds, or null if the text is not a valid time or is before 1970. */
 export function timeOf(text: string): number | null {
   const time = isoTime.test(text) ? Date.parse(text) : Number.NaN;

@@ -5,7 +5,7 @@ import type { Slices } from '@jackdaw/base';
 import { checkNoSchemaHeader } from '@jackdaw/schemas';
 import { JsonCursor, textIn } from '../json/json-cursor.ts';
 import { bytesOfBase64 } from '../json/json-text.ts';
-import { timeOf } from '../http/times.ts';
+import { timeOf, validTimes } from '../http/times.ts';
 import { restCodes, RestError } from '../http/rest-error.ts';
 import { expectReadableSize, maxRecordHeaders } from '../records/record-decoder.ts';
 import { shownName, wholeIn } from './record-request.ts';
@@ -97,5 +97,5 @@ function timeIn(value: Buffer): number {
   const text = textIn(value);
   const time = timeOf(text);
   if (time !== null) return time;
-  throw new RestError(restCodes.badRequest, `invalid timestamp ${shownName(text)}; use a format such as 2026-01-31T12:00:00Z`);
+  throw new RestError(restCodes.badRequest, `invalid timestamp ${shownName(text)}; use ${validTimes}`);
 }

@@ -2,19 +2,49 @@
  * Finds the message type that a record's index path denotes.
  *
  * Confluent's serializers disagree about the entry types that map fields declare. Python's counts them among the nested types,
- * JavaScript's skips them, and Java's does either, depending on its configuration. A path can therefore denote two types.
+ * JavaScript's skips them, and Java's does either, depending on its configuration. Confluent's registry also
+ * stores maps and groups ahead of the nested messages, wherever the source has them. A path can therefore denote several types.
  */
 import protobuf from 'protobufjs';
 import { joined } from '../protobuf/names.ts';
-import { isMapEntry, type ProtoFile } from '../protobuf/proto-file.ts';
+import { fieldDeclaredTypes } from '../protobuf/nested-order.ts';
+import { isMapEntry, type ProtoFile, type ProtoMessage } from '../protobuf/proto-file.ts';
 import { InvalidDataError } from './invalid-data-error.ts';
 import { messageInfoOf, WireType } from './protobuf-fields.ts';
 
-/** Returns the full names of the types that the path can denote: none, one or two. */
+const maxShownTypes = 10;
+
+/** Returns the full names of the types that the path can denote. The one that counts map entries as they are stored is first. */
 export function messageNamesAt(file: ProtoFile, path: readonly number[]): readonly string[] {
   const counting = nameAt(file, path, { countsMapEntries: true });
-  const skipping = path.length === 1 ? counting : nameAt(file, path, { countsMapEntries: false });
-  return (counting === skipping ? [counting] : [counting, skipping]).filter((name) => name !== undefined);
+  const names =
+    path.length === 1 ? [counting] : [counting, nameAt(file, path, { countsMapEntries: false }), ...namesInAnySource(file, path)];
+  return [...new Set(names)].filter((name) => name !== undefined);
+}
+
+/** Returns the types that have the path in some source that Confluent's registry would print as this file. */
+function namesInAnySource(file: ProtoFile, [first = 0, ...rest]: readonly number[]): readonly string[] {
+  let found = file.messageType
+    .slice(first, first + 1)
+    .map((message) => ({ message, name: joined(file.package ?? '', message.name) }));
+  for (const index of rest) {
+    found = found.flatMap((parent) =>
+      nestedInAnySource(parent.message, index).map((message) => ({ message, name: joined(parent.name, message.name) })),
+    );
+  }
+  return first < 0 ? [] : found.map(({ name }) => name);
+}
+
+function nestedInAnySource(parent: ProtoMessage, index: number): readonly ProtoMessage[] {
+  const { nestedType } = parent;
+  const atIndex = nestedType[index];
+  if (atIndex === undefined) return [];
+  const { entries, groups } = fieldDeclaredTypes(parent);
+  const declared = new Set([...entries, ...groups]);
+  const mayBeReordered = nestedType.slice(0, declared.size).every((one) => declared.has(one));
+  if (!mayBeReordered || declared.size === nestedType.length) return isMapEntry(atIndex) ? [] : [atIndex];
+  // In the source, any number of the maps and groups may have preceded a message.
+  return [...groups, ...nestedType.slice(Math.max(index, declared.size), index + declared.size + 1)];
 }
 
 function nameAt(
@@ -33,14 +63,19 @@ function nameAt(
   return name;
 }
 
-/** Returns the only type that declares all fields of the payload. Throws an {@link InvalidDataError} if both or neither do. */
+/** Returns the only type that declares all fields of the payload. Throws an {@link InvalidDataError} if several or none do. */
 export function onlyMatchingType(types: readonly protobuf.Type[], payload: Uint8Array): protobuf.Type {
   const [match, other] = types.filter((type) => declaresAllFields(type, payload));
   if (match !== undefined && other === undefined) return match;
-  const names = types.map(({ fullName }) => fullName.slice(1)).join(' or ');
+  const names = types
+    .slice(0, maxShownTypes)
+    .map(({ fullName }) => fullName.slice(1))
+    .join(' or ');
   throw new InvalidDataError(
-    `the record's message index can mean ${names}, because serializers disagree on whether map fields count; ` +
-      'declare nested messages before map fields, or at the top level',
+    `the record's message index can mean ${names}, and its fields do not tell which. The stored schema has maps or groups ` +
+      "before these messages, as Confluent's registry prints every file, and serializers count them differently. " +
+      'Read existing records as bytes. For new ones, register a source that declares nested messages first, and set "version" ' +
+      "to the subject's next version so that it is stored in that order",
   );
 }
 

@@ -3,9 +3,10 @@
  * are only identifiers, and nothing is ever fetched.
  *
  * Ids are not unique in practice, because schemas are copied from templates. So each document has its own index, and the document
- * that contains a reference is always searched first.
+ * that contains a reference is always searched first. Names are not unique either, so that document's own references come next.
  */
 import type { Imports } from '../format.ts';
+import { decodeScopedName } from '../scoped-names.ts';
 import { dialectOf, metaSchema, type Dialect } from './dialects.ts';
 import { isArray, isObject, parseJson, property, stringAt, type Json, type JsonObject } from './json-value.ts';
 import { resolveUri, splitFragment } from './uris.ts';
@@ -50,6 +51,13 @@ const schemaMapKeywords: ReadonlySet<string> = new Set([
 /** `other` is data, such as an `enum` value, or anything under an unknown keyword. */
 type Position = 'schema' | 'schemaMap' | 'other';
 
+/** The registered references that one imported document declares. */
+interface OwnReferences {
+  readonly byName: Map<string, Json>;
+  /** Keyed by their names resolved against the document's id, and by their own ids. */
+  readonly byAddress: Map<string, Json>;
+}
+
 export class References {
   readonly #scopes = new Map<Json, SchemaScope>();
   readonly #indexes = new Map<Json, UriIndex>();
@@ -60,16 +68,22 @@ export class References {
   readonly #byName = new Map<string, Json>();
   /** The registered references, by their names resolved against the root's id. */
   readonly #byAddress = new Map<string, Json>();
+  readonly #ownReferences = new Map<Json, OwnReferences>();
 
   constructor(root: Json, imports: Imports, parse = parseJson) {
     this.#addDocument(root, '');
-    const base = isObject(root) ? this.scopeOf(root).base : '';
-    for (const [name, text] of imports) {
+    const base = this.#baseOf(root);
+    const imported = Array.from(imports, ([key, text]) => {
+      const { name, declarers } = decodeScopedName(key);
       const document = parse(`the reference ${name}`, text);
       const address = resolveUri(base, name);
       this.#addDocument(document, address);
-      this.#byName.set(name, document);
+      if (!this.#byName.has(name)) this.#byName.set(name, document);
       if (!this.#byAddress.has(address)) this.#byAddress.set(address, document);
+      return { name, declarers, document };
+    });
+    for (const { name, declarers, document } of imported) {
+      for (const declarer of declarers) this.#addOwnReference(imported[declarer]?.document, name, document);
     }
   }
 
@@ -89,13 +103,33 @@ export class References {
     return found ?? this.#resolve(base, document, reference);
   }
 
+  #baseOf(document: Json): string {
+    return isObject(document) ? this.scopeOf(document).base : '';
+  }
+
+  #addOwnReference(declarer: Json | undefined, name: string, document: Json): void {
+    if (!isObject(declarer)) return;
+    const own = this.#ownReferences.get(declarer) ?? { byName: new Map<string, Json>(), byAddress: new Map<string, Json>() };
+    this.#ownReferences.set(declarer, own);
+    own.byName.set(name, document);
+    own.byAddress.set(resolveUri(this.#baseOf(declarer), name), document);
+    const [id] = splitFragment(this.#baseOf(document));
+    if (hasId(document) && !own.byAddress.has(id)) own.byAddress.set(id, document);
+  }
+
   #resolve(base: string, document: Json, reference: string): Json | undefined {
     const uri = resolveUri(base, reference);
     const [address, fragment] = splitFragment(uri);
-    const named = this.#byName.get(splitFragment(reference)[0]);
-    const local = this.#declaredIn(document, uri);
+    const [name] = splitFragment(reference);
+    const own = this.#ownReferences.get(document);
+    const ownAtAddress = own?.byAddress.get(address);
+    // A document without an id is addressed by its referrer's name for it, which it may itself use for another schema.
+    const isShadowed = ownAtAddress !== undefined && address === this.#baseOf(document) && !hasId(document);
+    const local = isShadowed ? undefined : this.#declaredIn(document, uri);
     if (local !== undefined) return local;
-    // A registered name is unique, so it takes precedence over an id that some other document declares.
+    if (ownAtAddress !== undefined) return this.#atFragment(ownAtAddress, fragment);
+    const named = own?.byName.get(name) ?? this.#byName.get(name);
+    // A registered name takes precedence over an id that some other document declares.
     const isNamedAtAddress = named !== undefined && this.#indexes.get(named)?.get(address) === named;
     const registered = isNamedAtAddress ? named : (this.#byAddress.get(address) ?? this.#byName.get(address));
     const found =
@@ -171,6 +205,10 @@ class UriIndex {
     const key = uri.replace(/#$/, '');
     return this.#inSchemas.get(key) ?? this.#stray.get(key);
   }
+}
+
+function hasId(document: Json): boolean {
+  return isObject(document) && stringAt(document, dialectOf(document).idKeyword) !== undefined;
 }
 
 function scopeWithId(outer: SchemaScope, schema: JsonObject, id: string): SchemaScope {

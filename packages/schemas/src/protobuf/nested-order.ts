@@ -11,6 +11,16 @@ export function withSortedMapEntries({ field, nestedType }: ProtoMessage): reado
   return nestedType.map((one) => (isMapEntry(one) ? (entries.pop() ?? one) : one));
 }
 
+/** Returns the nested types that a message's maps and groups declare. The groups are in the order of their fields. */
+export function fieldDeclaredTypes({
+  field,
+  nestedType,
+}: ProtoMessage): Readonly<Record<'entries' | 'groups', readonly ProtoMessage[]>> {
+  const byName = new Map(nestedType.map((one) => [one.name, one]));
+  const groups = field.flatMap(({ type, typeName }) => (type === 'TYPE_GROUP' ? (byName.get(lastPart(typeName)) ?? []) : []));
+  return { entries: nestedType.filter(isMapEntry), groups };
+}
+
 /** Maps each map field and group to the type that it declares. `scope` is the full name of their parent, with a leading dot. */
 export function declaredTypes(
   fields: readonly ProtoField[],

@@ -8,6 +8,7 @@ import type { Imports, ParsedSchema, SchemaFormat } from '../format.ts';
 import { InvalidSchemaError } from '../invalid-schema-error.ts';
 import { compareFiles } from './compare-files.ts';
 import type { NamedFile } from './comparison.ts';
+import { inConfluentNormalOrder, inConfluentOrder } from './confluent-order.ts';
 import { describeDifference, isAllowed } from './differences.ts';
 import { identityForm } from './identity-form.ts';
 import { importedFiles, visibilityIn, type ImportedFile } from './imported-files.ts';
@@ -68,7 +69,15 @@ class ParsedFile implements ProtobufSchema {
   }
 
   identity(): string {
-    return this.#isIncomplete ? this.text : printFile(identityForm(this.#named.file), this.#optionTypes);
+    return this.#identityOf(this.#named.file);
+  }
+
+  confluentIdentity(): string {
+    return this.#identityOf(inConfluentOrder(this.#named.file));
+  }
+
+  confluentNormalIdentity(): string {
+    return this.#identityOf(inConfluentNormalOrder(this.#named.file));
   }
 
   normalized(): string {
@@ -87,6 +96,10 @@ class ParsedFile implements ProtobufSchema {
       .filter((found) => !isAllowed(found))
       .slice(0, maxProblems)
       .map(describeDifference);
+  }
+
+  #identityOf(file: ProtoFile): string {
+    return this.#isIncomplete ? this.text : printFile(identityForm(file), this.#optionTypes);
   }
 }
 

@@ -1,12 +1,15 @@
 /**
- * Flattens a schema's transitive references into one text per name, in dependency order. The references can lead to several
- * versions under one name, and only one of them can apply.
+ * Flattens a schema's transitive references into a list. The references can lead to several schemas under one name. Avro and
+ * Protobuf have a single namespace, so only one of them can apply. A JSON Schema keeps them all.
  */
+import { encodeScopedName } from '../scoped-names.ts';
 
 export interface ReferenceGraph<Schema, Reference extends { readonly name: string }> {
   readonly root: Schema;
   referencesOf(schema: Schema): readonly Reference[];
-  /** Called once for each name. */
+  /** Returns a value that is identical for all references to one version. */
+  targetOf(referrer: Schema, reference: Reference): object;
+  /** Called once for each entry of the resulting list. */
   resolve(referrer: Schema, reference: Reference): Schema;
 }
 
@@ -50,8 +53,37 @@ function depthFirstReferences<Schema, Reference extends { readonly name: string 
   return ordered;
 }
 
+/** Lists each pair of a name and a version once, nearest first, together with the documents that declare it. */
+function scopedReferences<Schema extends { readonly text: string }, Reference extends { readonly name: string }>(
+  graph: ReferenceGraph<Schema, Reference>,
+): FlatReferences['references'] {
+  const entries: { readonly name: string; readonly schema: Schema; readonly declarers: number[] }[] = [];
+  const byTarget = new Map<object, Map<string, (typeof entries)[number]>>();
+  const addReferencesOf = (referrer: Schema, position: number | null): void => {
+    const declared = new Set<string>();
+    for (const reference of graph.referencesOf(referrer)) {
+      const { name } = reference;
+      if (declared.has(name)) continue;
+      declared.add(name);
+      const target = graph.targetOf(referrer, reference);
+      const byName = byTarget.get(target) ?? new Map<string, (typeof entries)[number]>();
+      let entry = byName.get(name);
+      if (entry === undefined) {
+        entry = { name, schema: graph.resolve(referrer, reference), declarers: [] };
+        byTarget.set(target, byName.set(name, entry));
+        entries.push(entry);
+      }
+      if (position !== null) entry.declarers.push(position);
+    }
+  };
+  addReferencesOf(graph.root, null);
+  // The list grows during this loop.
+  for (const [position, { schema }] of entries.entries()) addReferencesOf(schema, position);
+  return entries.map((entry) => ({ name: encodeScopedName(entry), text: entry.schema.text }));
+}
+
 export interface FlatReferences {
-  /** All transitive references, in dependency order. */
+  /** All transitive references: in dependency order, or nearest first for a JSON Schema. */
   readonly references: readonly { readonly name: string; readonly text: string }[];
   /** The result of {@link depthFirstReferences}, if it has other versions. */
   readonly fallbackReferences?: FlatReferences['references'];
@@ -59,8 +91,10 @@ export interface FlatReferences {
 
 /** `newGraph` is called once per traversal, so that each can count against its own limits. */
 export function flattenReferences<Schema extends { readonly text: string }, Reference extends { readonly name: string }>(
+  type: string,
   newGraph: () => ReferenceGraph<Schema, Reference>,
 ): FlatReferences {
+  if (type === 'JSON') return { references: scopedReferences(newGraph()) };
   const listOf = (schemas: ReadonlyMap<string, Schema>): FlatReferences['references'] =>
     Array.from(schemas, ([name, { text }]) => ({ name, text }));
   const nearest = nearestReferences(newGraph());

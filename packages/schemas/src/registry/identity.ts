@@ -80,7 +80,8 @@ export function sharedContent(state: RegistryState, request: SchemaRequest, prep
   const candidates = ids
     .flatMap((id) => state.withId(context, id).find(({ subject }) => request.mayRead(subject)) ?? [])
     .filter(({ content }) => differsOnlyInText(content, prepared));
-  return withSameSchema(state, candidates, prepared)?.content ?? exact;
+  // A reordered text would lose the new version's message indexes, so only an import of its id shares it.
+  return withSameSchema(state, candidates, prepared, { mayBeReordered: request.id !== null })?.content ?? exact;
 }
 
 function differsOnlyInText(a: ContentFields, b: ContentFields): boolean {
@@ -138,8 +139,16 @@ function findVersion(
   return null;
 }
 
-/** Returns the latest candidate with the same text, or else the latest with the same parsed form. */
-function withSameSchema(state: RegistryState, candidates: readonly SchemaVersion[], prepared: Prepared): SchemaVersion | null {
+/**
+ * Returns the latest candidate with the same text, or else the latest with the same parsed form, or else the latest that is the
+ * schema as another registry reorders it.
+ */
+function withSameSchema(
+  state: RegistryState,
+  candidates: readonly SchemaVersion[],
+  prepared: Prepared,
+  { mayBeReordered = true } = {},
+): SchemaVersion | null {
   const exact = candidates.findLast(({ content }) => content.text === prepared.text);
   if (exact !== undefined || candidates.length === 0) return exact ?? null;
   const fingerprint = fingerprintOf(prepared);
@@ -148,10 +157,16 @@ function withSameSchema(state: RegistryState, candidates: readonly SchemaVersion
   const { schemas } = state;
   const identity = schemas.identityOf(prepared.isNormalized ? schemas.parse(prepared, { isNew: false }) : prepared.schema);
   const same = similar.findLast((version) => schemas.identityOfVersion(version) === identity);
-  if (same !== undefined || prepared.type !== 'JSON') return same ?? null;
-  // Karapace sorts the keys of the JSON schemas that it stores.
-  const sorted = schemas.identityOf(schemas.parse({ ...prepared, text: prepared.schema.normalized() }, { isNew: false }));
-  return similar.findLast((version) => schemas.identityOfVersion(version) === sorted) ?? null;
+  if (same !== undefined || (prepared.type === 'PROTOBUF' && !mayBeReordered)) return same ?? null;
+  const reordered = reorderedIdentity(state, prepared);
+  return reordered === null ? null : (similar.findLast((version) => schemas.identityOfVersion(version) === reordered) ?? null);
+}
+
+/** Karapace sorts the keys of the JSON schemas that it stores, and Confluent's registry reorders .proto files. */
+function reorderedIdentity({ schemas }: RegistryState, prepared: Prepared): string | null {
+  const { type, schema, isNormalized } = prepared;
+  if (type === 'PROTOBUF') return schemas.identityOf(schema, isNormalized ? 'confluentNormalIdentity' : 'confluentIdentity');
+  return type === 'JSON' ? schemas.identityOf(schemas.parse({ ...prepared, text: schema.normalized() }, { isNew: false })) : null;
 }
 
 /**

@@ -114,7 +114,7 @@ function expectFreeId(
   const { context } = parseSubject(subject);
   const isOther = state.withId(context, id).some(({ content }) => content !== known);
   if (!isOther) return;
-  throw registryErrors.notPermitted(`Overwrite new schema with id ${id} in context ${contextPrefix(context)} is not permitted.`);
+  throw registryErrors.notPermitted(`Overwrite new schema with id ${id} in context ${context} is not permitted.`);
 }
 
 function incompatible(subject: string, problems: readonly string[]): RegistryError {

@@ -68,7 +68,7 @@ export class SchemaParser {
   ): ParsedSchema {
     const format = (isStrict ? this.#formats : this.#storedFormats).get(type);
     if (format === undefined) throw registryErrors.invalidSchema(`Invalid schema type ${type}`);
-    const flat = this.flatten(subject, references, { withDeleted: !isNew });
+    const flat = this.flatten({ subject, type, references }, { withDeleted: !isNew });
     const parseWith = (list: FlatReferences['references'], fallback?: FlatReferences['references']): ParsedSchema => {
       try {
         return format.parse(text, new Map(list.map((one) => [one.name, one.text])));
@@ -101,8 +101,8 @@ export class SchemaParser {
   }
 
   /** Returns a digest that is equal for all spellings of a schema. */
-  identityOf(schema: ParsedSchema): string {
-    return this.#md5([schema.identity?.() ?? schema.text]);
+  identityOf(schema: ParsedSchema, form: 'identity' | 'confluentIdentity' | 'confluentNormalIdentity' = 'identity'): string {
+    return this.#md5([schema[form]?.() ?? schema.text]);
   }
 
   /** Returns null if the version cannot be parsed, as when another registry has stored an invalid schema. */
@@ -134,11 +134,10 @@ export class SchemaParser {
 
   /** Returns the texts of a schema's transitive references. */
   flatten(
-    subject: string,
-    references: readonly SchemaReference[],
+    { subject, type, references }: Omit<SchemaSource, 'text'>,
     deletion: { readonly withDeleted: boolean } = { withDeleted: true },
   ): FlatReferences {
-    return flattenReferences(() => this.#limitedGraph({ subject, references, text: '' }, deletion));
+    return flattenReferences(type, () => this.#limitedGraph({ subject, references, text: '' }, deletion));
   }
 
   #limitedGraph(root: Referrer, deletion: { readonly withDeleted: boolean }): ReferenceGraph<Referrer, SchemaReference> {
@@ -156,7 +155,12 @@ export class SchemaParser {
       }
       return { subject, text: content.text, references: content.references };
     };
-    return { root, referencesOf: ({ references }) => references, resolve };
+    return {
+      root,
+      referencesOf: ({ references }) => references,
+      targetOf: (referrer, reference) => this.#referred(referrer.subject, reference, deletion),
+      resolve,
+    };
   }
 
   #referred(referrer: string, reference: SchemaReference, { withDeleted }: { readonly withDeleted: boolean }): SchemaVersion {

@@ -73,7 +73,7 @@ export function expectNotReadOnly(state: RegistryState, scope: Scope): void {
 
 /** Formats a subject and its context for error messages. */
 export function inContext(subject: Scope): string {
-  return `Subject ${subject} in context ${contextPrefix(parseSubject(subject ?? '').context)}`;
+  return `Subject ${subject} in context ${parseSubject(subject ?? '').context}`;
 }
 
 export function setConfig(state: RegistryState, scope: Scope, change: ConfigChange): Decision<Config> {

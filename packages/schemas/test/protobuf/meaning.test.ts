@@ -46,6 +46,16 @@ describe('message indexes', () => {
     assert.deepEqual(codecOf(text, 'O.Debit').encode({ debit: 7 }), record(2, 8, 7));
   });
 
+  it('allow for a source that had its maps and groups between the messages', () => {
+    const codec = codecOf(file(map, 'map<string, int32> n = 2;', credit, 'message Note { string note = 1; }', 'message Z {}'));
+    // The source was Credit, m, Note, n, Z. Neither counting nor skipping the stored maps leads to Note.
+    assert.deepEqual(codec.decode(record(2, 10, 1, 120)), { note: 'x' });
+    const twins = codecOf(file(map, 'map<string, int32> n = 2;', credit, debit));
+    assert.throws(() => twins.decode(record(2, 8, 7)), /can mean O\.Credit or O\.Debit/);
+    const grouped = codecOf('message O { optional group G = 1 { optional string s = 1; } message A { optional int32 a = 1; } }');
+    assert.deepEqual(grouped.decode(record(0, 8, 7)), { a: 7 });
+  });
+
   it('do not mistake a message for a map entry of the same name', () => {
     const nested = descriptorOf(file('message AEntry {} message B {} message A {}')).messageType[0]?.nestedType;
     assert.deepEqual(

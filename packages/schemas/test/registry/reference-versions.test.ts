@@ -26,7 +26,7 @@ function registryWith(type: SchemaType, { c1, c2, a }: Readonly<Record<'c1' | 'c
 function codecsInBothOrders(state: RegistryState, type: SchemaType, text: string): readonly DataCodec[] {
   const references = [toA, toC(2)];
   return [references, references.toReversed()].map((list) =>
-    dataCodecOf({ id: 1, type, text, ...state.schemas.flatten('t', list) }),
+    dataCodecOf({ id: 1, type, text, ...state.schemas.flatten({ subject: 't', type, references: list }) }),
   );
 }
 
@@ -65,7 +65,7 @@ test('a stored schema that is valid only with the indirect version still loads, 
   const state = registryWith('AVRO', { c1: withSymbol('X'), c2: withSymbol('Y'), a: record('A', { d: 'D' }) });
   const source = { subject: 't', type: 'AVRO', text: record('T', { x: 'A' }), references: [toA, toC(2)] } as const;
   assert.equal(state.schemas.parse(source, { isNew: false }).text, source.text);
-  const codec = dataCodecOf({ id: 1, ...source, ...state.schemas.flatten('t', source.references) });
+  const codec = dataCodecOf({ id: 1, ...source, ...state.schemas.flatten(source) });
   assert.deepEqual(codec.decode(codec.encode({ x: { d: 'X' } })), { x: { d: 'X' } });
   assert.throws(() => state.schemas.parse(source, { isNew: true }), /the reference "a"/);
 });
