@@ -174,6 +174,8 @@ export const deliveryRows: Rows = {
     assert.equal(await countAs(red, 'red.counters'), 'TOPIC_AUTHORIZATION_FAILED');
     const [denied] = await describeShareBacklog(blue.kafka, 'red.counters', [{ topic: 'blue.counted', partition: 0 }]);
     assert.equal(denied?.lag, null);
+    // The leader may still be opening the new topic's log.
+    await tenants.cluster.waitFor('a leader', async () => (await countAs(blue, 'blue.counters')) !== 'NOT_LEADER_OR_FOLLOWER');
     assert.equal(await countAs(blue, 'blue.counters'), 'NONE');
   },
 
