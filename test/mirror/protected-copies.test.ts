@@ -3,12 +3,14 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
   alterConfigs,
+  alterShareOffsets,
   commitOffsets,
   createAcls,
   deleteAcls,
   deleteGroups,
   describeConfigs,
   fetchOffsets,
+  fetchShareOffsets,
   listAcls,
 } from '@jackdaw/client';
 import { mirrorStatus } from '@jackdaw/mirror';
@@ -67,4 +69,20 @@ test('a group that is deleted and recreated with a lower offset gets that offset
   for (const offset of [1, 2]) await copied('other', offset);
   await copied('billing', 1);
   assert.equal((await fetchOffsets(to, 'billing'))[0]?.offset, 1);
+});
+
+test("a share group's partition without a start offset stays known to the group", async (context) => {
+  const { source, from, to, expect, untilComplete } = await migration(context);
+  await source.createTopic('jobs', { partitions: 3 });
+  const offsets = [0, -1].map((offset, partition) => ({ topic: 'jobs', partition, offset }));
+  await alterShareOffsets(from, 'workers', offsets);
+  await mirror(to, { 'bootstrap.servers': source.bootstrapServers });
+  await untilComplete();
+  assert.deepEqual(
+    (await fetchShareOffsets(to, 'workers')).map(({ partition, startOffset }) => `${partition}: ${startOffset}`).sort(),
+    ['0: 0', '1: null'],
+  );
+  await pauseMirror(to);
+  await alterShareOffsets(from, 'workers', [{ topic: 'jobs', partition: 2, offset: -1 }]);
+  await expect('verify old', 1, /share group workers has no offset here: jobs-2 \(no start offset yet at the source\)/);
 });

@@ -43,9 +43,9 @@ export function compareGroup(source: SourceGroup, local: LocalGroup | Unreadable
       });
     }
   };
-  const missing = positions.filter(({ here }) => here === undefined);
+  const missing = positions.filter(({ here, offset }) => here === undefined || (here < 0 && offset >= 0));
   addDifference('group-missing', 'has no offset here', missing);
-  const behind = positions.filter((one) => one.here !== undefined && one.here < expected(one));
+  const behind = positions.filter((one) => one.here !== undefined && one.here >= 0 && one.here < expected(one));
   addDifference('group-behind', 'is behind here, and would process records again', behind);
 
   const warning = { severity: 'warning', resource, resolvedBy: 'operator' } as const;
@@ -126,7 +126,7 @@ function positionsText(positions: readonly Position[]): string {
   return abridged(
     positions.map(
       ({ topic, partition, offset, here }) =>
-        `${topic}-${partition} (${offset} at the source${here === undefined ? '' : `, ${here} here`})`,
+        `${topic}-${partition} (${offset < 0 ? 'no start offset yet' : offset} at the source${(here ?? -1) < 0 ? '' : `, ${here} here`})`,
     ),
   );
 }

@@ -6,7 +6,6 @@
 import { errorMessageOf, grouped, type Clock } from '@jackdaw/base';
 import {
   fetchOffsets,
-  fetchShareOffsets,
   isRetriable,
   KafkaError,
   partitionKey,
@@ -16,8 +15,8 @@ import {
 } from '@jackdaw/client';
 import { ErrorCode, zeroUuid } from '@jackdaw/protocol';
 import { listSelectedGroups } from './group-listing.ts';
-import { offsetToCommit, type CopiedOffset } from './offset-choice.ts';
-import { expectStableOffsets } from './source-groups.ts';
+import { mustClearStartOffset, offsetToCommit, type CopiedOffset } from './offset-choice.ts';
+import { expectStableOffsets, groupOffsets } from './source-groups.ts';
 import type { GroupKey, LocalOffset, TopicCopy } from './target.ts';
 import { metadataPages, type SyncContext } from './topic-sync.ts';
 
@@ -127,6 +126,12 @@ export class OffsetCopier {
       const previous = history.copied.get(key) ?? null;
       const stored = localOffsets.get(key);
       const here = local === null ? (previous?.offset ?? null) : (stored?.offset ?? null);
+      if (one.offset < 0) {
+        if (!mustClearStartOffset(here, previous, isLast)) continue;
+        copied.set(key, { offset: one.offset, source: one.offset });
+        commits.push(one);
+        continue;
+      }
       const offset = offsetToCommit({ source: one.offset, local: here, previous, copiedEndOffset, logEndOffset });
       if (offset === null && here !== null && here < Math.min(one.offset, copiedEndOffset))
         movedBack ??= `${one.topic}-${one.partition}`;
@@ -181,7 +186,5 @@ async function sourceOffsets(source: Cluster, { groupId, isShare }: GroupKey): P
       offset,
       metadata,
     }));
-  return (await fetchShareOffsets(source, groupId)).flatMap(({ topic, partition, startOffset: offset }) =>
-    offset === null ? [] : [{ topic, partition, offset, metadata: '' }],
-  );
+  return (await groupOffsets(source, groupId, 'share')).map((offset) => ({ ...offset, metadata: '' }));
 }

@@ -67,14 +67,16 @@ export async function expectStableOffsets(source: Cluster, groupId: string, topi
   );
 }
 
-/** Returns a group's committed offsets, or a share group's start offsets. */
+/**
+ * Returns a group's committed offsets, or a share group's start offsets. The offset is −1 for a partition that a share group knows
+ * but has not fetched from. Such a partition starts at `share.auto.offset.reset`, whereas one that is new to the group starts at 0.
+ */
 export async function groupOffsets(cluster: Cluster, groupId: string, type: string): Promise<SourceGroup['offsets']> {
   if (type !== 'share') {
     return (await fetchOffsets(cluster, groupId)).map(({ topic, partition, offset }) => ({ topic, partition, offset }));
   }
-  return (await fetchShareOffsets(cluster, groupId)).flatMap(({ topic, partition, startOffset: offset }) =>
-    offset === null ? [] : [{ topic, partition, offset }],
-  );
+  const offsets = await fetchShareOffsets(cluster, groupId, { isStrict: true });
+  return offsets.map(({ topic, partition, startOffset }) => ({ topic, partition, offset: startOffset ?? -1 }));
 }
 
 /** Returns no configs if they cannot be described. A mirror does not copy them, so they only lead to warnings. */

@@ -52,7 +52,7 @@ async function localOffsets(
     if (!isSelected(groupId, definition.groups) || errorCode !== ErrorCode.NONE) continue;
     const atSource = new Set(offsets.map(({ topic, partition }) => partitionKey(topic, partition)));
     const extra = (await groupOffsets(cluster, groupId, type).catch(() => []))
-      .filter(({ topic, partition }) => copies.has(topic) && !atSource.has(partitionKey(topic, partition)))
+      .filter(({ topic, partition, offset }) => offset >= 0 && copies.has(topic) && !atSource.has(partitionKey(topic, partition)))
       .map(({ topic, partition, offset }) => `${topic}-${partition} (${offset})`);
     if (extra.length === 0) continue;
     const message = `group ${groupId} has offsets here and none at the source: ${abridged(extra)}`;

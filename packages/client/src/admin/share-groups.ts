@@ -57,13 +57,19 @@ function toMember(member: ShareGroupDescribeResponse['groups'][number]['members'
   return { memberId, clientId, host, groupInstanceId: null, partitions, assigned };
 }
 
-/** Fetches the group's start offsets. {@link alterShareOffsets} can change them while the group is empty. */
-export function fetchShareOffsets(cluster: Cluster, groupId: string): Promise<ShareOffset[]> {
+/**
+ * Fetches the group's start offsets. {@link alterShareOffsets} can change them while the group is empty. A partition whose state
+ * cannot be read has a null offset, unless `isStrict` makes that an error.
+ */
+export function fetchShareOffsets(cluster: Cluster, groupId: string, { isStrict = false } = {}): Promise<ShareOffset[]> {
   return atCoordinator(cluster, groupId, async (nodeId) => {
     const { groups } = await cluster.callNode(nodeId, apis.describeShareGroupOffsets, { groups: [{ groupId, topics: null }] });
     const group = groups[0];
     if (group !== undefined && isRetriable(group.errorCode)) throw new KafkaError(group.errorCode);
     expectSuccess(group?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR);
+    for (const { errorCode, startOffset } of isStrict ? (group?.topics ?? []).flatMap(({ partitions }) => partitions) : []) {
+      if (startOffset < 0 && errorCode !== ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) expectSuccess(errorCode);
+    }
     return (group?.topics ?? []).flatMap(({ topicName: topic, partitions }) =>
       partitions.map(({ partitionIndex: partition, startOffset, leaderEpoch, lag }) => ({
         topic,

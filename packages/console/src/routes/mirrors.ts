@@ -135,8 +135,11 @@ function mirrorOf(call: Call): MirrorRow {
 async function promote(call: Call): Promise<{ topics: readonly string[] }> {
   const { topics: named = null, isNow = false } = fieldsOf(call.body ?? {});
   if (typeof isNow !== 'boolean') throw badRequest('isNow must be true or false');
-  if (named !== null && !(Array.isArray(named) && named.every((name): name is string => typeof name === 'string'))) {
-    throw badRequest("topics must be a list of names; omit it to promote all of the mirror's topics");
+  if (
+    named !== null &&
+    !(Array.isArray(named) && named.length > 0 && named.every((name): name is string => typeof name === 'string'))
+  ) {
+    throw badRequest("topics must be a list of one or more names; omit it to promote all of the mirror's topics");
   }
   const { name: mirror, isPaused } = mirrorOf(call);
   const all = topicsOf(call, mirror);
