@@ -67,6 +67,7 @@ const own = new Set([
   'jackdaw.ready.settled.timeout.ms',
   'jackdaw.schedule.max.bytes',
   'jackdaw.share.state.max.bytes',
+  'jackdaw.validation.threads',
   'log.format',
   'log.level',
   'metrics.per.partition',
