@@ -253,6 +253,7 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
   }
 
   onLastCopy(partition: Partition): void {
+    const until = partition.desired.state.replicas.length === 1 ? '' : ' yet';
     const what =
       partition.role.kind === 'leader'
         ? 'it remains the leader, and reads stop at the corrupt batch until a replica that has it is in sync or it is dropped'
@@ -261,19 +262,25 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
       .of('replicas')
       .error(
         { ...idsOf(partition), offset: partition.damagedFrom },
-        `no other replica can take over from this corrupt one: ${what}`,
+        `no other replica can take over from this corrupt one${until}: ${what}`,
       );
   }
 
+  onRepairing(partition: Partition, { lost }: RepairResult): void {
+    if (lost.length === 0) return;
+    this.#loggers.of('replicas').warn(idsOf(partition), `dropping the corrupt batches at offsets ${formatRanges(lost)}`);
+  }
+
   onSalvaged(partition: Partition, { lost }: RepairResult): void {
-    const ranges = lost.map(({ firstOffset, lastOffset }) => `${firstOffset}-${lastOffset}`).join(', ');
+    const ranges = formatRanges(lost);
     const outcome =
       lost.length === 0
         ? 'every intact batch was recovered'
         : partition.damagedFrom !== null
           ? `consumers skip offsets ${ranges} until a replica that has them takes over; if none has them, they are lost`
           : `the records at offsets ${ranges} are lost, and consumers skip them`;
-    this.#loggers.of('replicas').error({ ...idsOf(partition), lost }, `the only copy of a log was corrupted on disk: ${outcome}`);
+    const copy = partition.desired.state.replicas.length === 1 ? 'the only copy' : "the leader's copy";
+    this.#loggers.of('replicas').error({ ...idsOf(partition), lost }, `${copy} of a log was corrupted on disk: ${outcome}`);
   }
 
   onGapBlocked(partition: Partition, brokerIds: readonly number[]): void {
@@ -458,4 +465,8 @@ function idsOf(partition: PartitionName): { topic: string; partition: number } {
 
 function shownLogin({ user, mechanism, ...login }: LoginReport): LoginReport {
   return { ...login, mechanism, user: user === null ? null : clientText(user) };
+}
+
+function formatRanges(lost: RepairResult['lost']): string {
+  return lost.map(({ firstOffset, lastOffset }) => `${firstOffset}-${lastOffset}`).join(', ');
 }

@@ -12,6 +12,7 @@ import type { Partition } from './partition.ts';
 
 export interface OnlyCopyEvents {
   onSalvaged(partition: Partition, result: RepairResult): void;
+  onRepairing(partition: Partition, planned: RepairResult): void;
   onFailure(partition: Partition, error: unknown): void;
   onGapBlocked(partition: Partition, brokerIds: readonly NodeId[]): void;
 }
@@ -39,9 +40,11 @@ export async function settleSalvage(replica: Partition, log: PartitionLog, conte
     return log.upkeep.discardSalvage();
   }
   const skipped = state.replicas.filter((id) => context.broker(id, replica)?.isFenced === true);
-  const result = await log.upkeep.salvage(state.leaderEpoch, { isReplicated });
-  guardGap(replica, log, { ...context, skipped });
-  context.events.onSalvaged(replica, result);
+  const report = (result: RepairResult): void => {
+    guardGap(replica, log, { ...context, skipped });
+    context.events.onSalvaged(replica, result);
+  };
+  await log.upkeep.salvage(state.leaderEpoch, { isReplicated, report });
 }
 
 /**
@@ -81,7 +84,7 @@ export async function repairOnlyCopy(replica: Partition, events: OnlyCopyEvents)
   const { log, damagedFrom, leader } = replica;
   if (log === null || damagedFrom === null || leader === null || mayHaveOtherCopy(replica, leader, damagedFrom)) return;
   try {
-    const result = await log.upkeep.repair(damagedFrom);
+    const result = await log.upkeep.repair(damagedFrom, (planned) => events.onRepairing(replica, planned));
     if (result === null) return;
     forgetGap(replica, log);
     replica.clearCorrupt(damagedFrom);

@@ -30,6 +30,8 @@ export interface ReplicaEvents {
    * epoch.
    */
   onEpochsRepaired(partition: Partition, offset: Offset): void;
+  /** A corrupt segment is about to be replaced by its intact batches. */
+  onRepairing(partition: Partition, planned: RepairResult): void;
   /** The only copy of a log was corrupt, and now consists of its intact batches. */
   onSalvaged(partition: Partition, result: RepairResult): void;
   /** A salvaged leader holds back a follower, because brokers that are down may have the records in its gap. */

@@ -84,6 +84,7 @@ async function start({ fs, clock }: Disk, servedEpoch: number | null = null): Pr
       onCorrupt: () => assert.fail('no batch is corrupt'),
       onLastCopy: ({ damagedFrom }) => void unmended.push(damagedFrom),
       onEpochsRepaired: (_, offset) => void mended.push(offset),
+      onRepairing: () => undefined,
       onGapBlocked: () => undefined,
       onSalvaged: () => undefined,
       onRefetching: () => undefined,

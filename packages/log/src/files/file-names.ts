@@ -39,6 +39,7 @@ export const firstSegmentPrefix = '.jackdaw-first-segment.';
 /** Jackdaw-specific: an empty file that marks a log which was started in place of a missing one. */
 export const recreatedFile = '.jackdaw-recreated';
 export const journalSalvageFile = `journal${salvageSuffix}`;
+export const salvageLossesFile = `lost${salvageSuffix}`;
 export const leaderEpochFile = 'leader-epoch-checkpoint';
 export const recoveryPointFile = 'recovery-point-offset-checkpoint';
 export const logStartOffsetFile = 'log-start-offset-checkpoint';

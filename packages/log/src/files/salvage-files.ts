@@ -8,7 +8,7 @@ import type { BytePosition, Offset } from '@jackdaw/base';
 import { join } from 'node:path';
 import { readFully, readSmallFile, writeFully, type FileHandle, type Fs } from '../disk/fs.ts';
 import { replaceFile } from './checkpoint-file.ts';
-import { journalSalvageFile, offsetOfFileName, salvageSuffix, segmentFileName } from './file-names.ts';
+import { journalSalvageFile, offsetOfFileName, salvageLossesFile, salvageSuffix, segmentFileName } from './file-names.ts';
 
 /** Identifies where salvaged bytes came from: a whole segment or its tail. */
 export interface SalvageOrigin {
@@ -83,6 +83,11 @@ export async function saveJournalBatches(fs: Fs, directory: string, batches: rea
 
 /** Rejects with StorageError. */
 export async function removeSalvage(fs: Fs, directory: string): Promise<void> {
-  for (const name of fs.list(directory)) if (name.endsWith(salvageSuffix)) await fs.remove(join(directory, name));
+  const names = fs.list(directory).filter((name) => name.endsWith(salvageSuffix));
+  for (const name of names) if (name !== salvageLossesFile) await fs.remove(join(directory, name));
+  await fs.syncDirectory(directory);
+  // Any file that a crash leaves starts another salvage, which would report no loss without this one.
+  if (!names.includes(salvageLossesFile)) return;
+  await fs.remove(join(directory, salvageLossesFile));
   await fs.syncDirectory(directory);
 }

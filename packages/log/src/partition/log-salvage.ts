@@ -20,7 +20,8 @@ import { join } from 'node:path';
 import { readSmallFile, type Fs } from '../disk/fs.ts';
 import { journalSalvageFile } from '../files/file-names.ts';
 import { markGap } from '../files/gap-markers.ts';
-import { listSalvagedSegments, readSyncedOffset, removeSalvage, salvagePath } from '../files/salvage-files.ts';
+import { listSalvagedSegments, readSyncedOffset, salvagePath } from '../files/salvage-files.ts';
+import { readLosses, saveLoss } from '../files/salvage-losses.ts';
 import { isPlausible } from '../segment/batch-scanner.ts';
 import { offsetCountOf } from '../segment/damage-search.ts';
 import { readIntactBatches, withNext, type FilePart } from '../segment/intact-batches.ts';
@@ -38,18 +39,19 @@ const headerBytes = 61;
 
 /**
  * Appends the salvaged batches. `leaderEpoch` is the partition's current epoch. If the log is replicated, the lost offsets are
- * marked for a refetch. Safe to repeat after a crash. Rejects with StorageError.
+ * marked for a refetch. Safe to repeat after a crash, and the result includes the losses of earlier attempts. The caller removes
+ * the salvage files. Rejects with StorageError.
  */
 export async function salvageLog(log: MaintainedLog, leaderEpoch: LeaderEpoch, isReplicated: boolean): Promise<RepairResult> {
   const { fs, directory } = log.current.segments.context;
-  const lost: OffsetRange[] = [];
+  const lost = resumeLosses(log);
   const unusable: FilePart[] = [];
   const aborted = readSavedTransactions(fs, directory.path);
   for await (const [batch, next] of withNext(recoverableBatches(log, unusable))) {
     if (log.current.status.isClosed) throw log.current.status.offlineError();
     if (batchLastOffset(batch, 0) < log.logEndOffset) continue;
     if (batchBaseOffset(batch, 0) < log.logEndOffset && log.logEndOffset > log.logStartOffset) continue;
-    skipTo(log, batchBaseOffset(batch, 0), { lost, aborted, isReplicated });
+    await skipTo(log, batchBaseOffset(batch, 0), { lost, aborted, isReplicated });
     // The CRC does not cover the epoch. One that does not fit between its neighbors is replaced with the previous one.
     const previous = log.latestEpoch() ?? 0;
     const following = next === undefined ? -1 : batchLeaderEpoch(next, 0);
@@ -60,12 +62,11 @@ export async function salvageLog(log: MaintainedLog, leaderEpoch: LeaderEpoch, i
   }
   // Reusing the lost offsets would hide new records from consumers that have already passed them.
   const endOffset = Math.max(syncedOffsetOf(log), endOfDamagedTail(log.logEndOffset, unusable));
-  skipTo(log, endOffset, { lost, aborted, isReplicated });
+  await skipTo(log, endOffset, { lost, aborted, isReplicated });
   await log.flush();
   const unusableBytes = unusable.map(({ bytes }) => bytes);
   if (lost.length > 0 || unusable.some(({ kind }) => kind === 'damaged'))
     keepDamagedBytes(log.current.segments.active, unusableBytes);
-  await removeSalvage(fs, directory.path);
   return { lost };
 }
 
@@ -147,24 +148,47 @@ function readJournalBatches(fs: Fs, directory: string): Uint8Array[] {
   return [...batches].sort(([a], [b]) => a - b).map(([, batch]) => batch);
 }
 
-function skipTo(
+/** Reports the undecided transactions of earlier attempts again, and returns the offsets that those attempts skipped. */
+function resumeLosses(log: MaintainedLog): OffsetRange[] {
+  const { context } = log.current.segments;
+  const lost: OffsetRange[] = [];
+  for (const loss of readLosses(context.directory, log.logEndOffset)) {
+    addRange(lost, { firstOffset: loss.firstOffset, lastOffset: Math.min(loss.lastOffset, log.logEndOffset - 1) });
+    reportUnknownOutcomes(context, loss.undecided, loss);
+  }
+  return lost;
+}
+
+/** Adds a range that starts no lower than the others. A gap that was written in two attempts becomes one range. */
+function addRange(lost: OffsetRange[], range: OffsetRange): void {
+  const last = lost.at(-1);
+  if (last === undefined || last.lastOffset + 1 < range.firstOffset) lost.push(range);
+  else lost[lost.length - 1] = { firstOffset: last.firstOffset, lastOffset: Math.max(last.lastOffset, range.lastOffset) };
+}
+
+async function skipTo(
   log: MaintainedLog,
   offset: Offset,
   { lost, aborted, isReplicated }: { lost: OffsetRange[]; aborted: readonly AbortedTransaction[]; isReplicated: boolean },
-): void {
+): Promise<void> {
   if (offset <= log.logEndOffset) return;
-  const { producers, segments } = log.current;
+  const { producers, segments, status } = log.current;
   if (isReplicated) markGap(segments.context.directory, { startOffset: log.logEndOffset, endOffset: offset });
   const range = { firstOffset: log.logEndOffset, lastOffset: offset - 1 };
-  lost.push(range);
-  for (const transaction of abortedWithin(aborted, range)) {
-    const isOpen = producers.activeProducer(transaction.producerId)?.currentTxnStartOffset === transaction.firstOffset;
-    if (!isOpen || transaction.lastOffset < log.logEndOffset) continue;
+  const restored = abortedWithin(aborted, range).filter(
+    ({ producerId, firstOffset }) => producers.activeProducer(producerId)?.currentTxnStartOffset === firstOffset,
+  );
+  const undecided = openTransactions(producers).filter((open) => !restored.some((one) => one.producerId === open.producerId));
+  await saveLoss(segments.context.directory, { ...range, undecided });
+  if (status.isClosed) throw status.offlineError();
+  addRange(lost, range);
+  reportUnknownOutcomes(segments.context, undecided, range);
+  for (const transaction of restored) {
+    if (transaction.lastOffset < log.logEndOffset) continue;
     appendEmptyBatch(log, transaction.lastOffset);
     log.appendAsFollower(abortMarkerFor(transaction, producers, log.latestEpoch() ?? 0));
   }
   appendEmptyBatch(log, offset);
-  reportUnknownOutcomes(segments.context, openTransactions(producers), range);
 }
 
 function appendEmptyBatch(log: MaintainedLog, offset: Offset): void {

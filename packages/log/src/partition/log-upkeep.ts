@@ -91,15 +91,26 @@ export class LogUpkeep {
     return salvageableEndOffset(this.#log);
   }
 
-  /** Appends the intact batches that recovery has set aside. Rejects with StorageError. */
-  async salvage(leaderEpoch: LeaderEpoch, { isReplicated = false } = {}): Promise<RepairResult> {
+  /**
+   * Appends the intact batches that recovery has set aside. `report` gets the result while the salvage files still exist, so that
+   * a crash cannot leave a loss unreported. Rejects with StorageError.
+   */
+  async salvage(
+    leaderEpoch: LeaderEpoch,
+    { isReplicated = false, report }: { isReplicated?: boolean; report?: (result: RepairResult) => void } = {},
+  ): Promise<RepairResult> {
     const { current } = this.#log;
-    const salvaging = salvageLog(this.#log, leaderEpoch, isReplicated);
+    const { fs } = current.segments.context;
+    const salvaging = salvageLog(this.#log, leaderEpoch, isReplicated).then(async (result) => {
+      current.gap = findGap(fs.list(this.#log.directory));
+      report?.(result);
+      await removeSalvage(fs, this.#log.directory);
+      return result;
+    });
     this.#repairing = salvaging.catch(() => undefined);
     try {
       const result = await salvaging;
       current.hasSalvage = false;
-      current.gap = findGap(current.segments.context.fs.list(this.#log.directory));
       return result;
     } catch (error) {
       throw current.status.expectStorageError(error);
@@ -152,14 +163,17 @@ export class LogUpkeep {
     }
   }
 
-  /** Rewrites the segment that is damaged at `offset`. Returns null if it has to be retried later. Rejects with StorageError. */
-  async repair(offset: Offset): Promise<RepairResult | null> {
+  /**
+   * Rewrites the segment that is damaged at `offset`. `announce` gets the result just before the old segment is replaced. Returns
+   * null if the repair has to be retried later. Rejects with StorageError.
+   */
+  async repair(offset: Offset, announce?: (result: RepairResult) => void): Promise<RepairResult | null> {
     const { current } = this.#log;
     const { status, segments } = current;
     if (this.#repairing !== null || this.#compacting !== null || status.isOver || status.isClosing || current.isCopying)
       return null;
     if (offset >= segments.active.baseOffset) this.#log.roll(current.clock.wallMs());
-    const repairing = this.#log.flush().then(() => repairSegment(current, offset));
+    const repairing = this.#log.flush().then(() => repairSegment(current, offset, announce));
     this.#repairing = repairing.catch(() => undefined);
     try {
       return await repairing;

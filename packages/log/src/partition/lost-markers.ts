@@ -6,6 +6,7 @@
  */
 import type { LeaderEpoch, Offset } from '@jackdaw/base';
 import { encodeEndTxnMarker } from '@jackdaw/protocol';
+import type { OpenTransaction } from '../files/salvage-losses.ts';
 import type { ActiveProducer, ProducerState } from '../producers/producer-state.ts';
 import type { SegmentContext } from '../segment/segment.ts';
 import type { AbortedTransaction } from '../segment/transaction-index.ts';
@@ -43,7 +44,7 @@ export function openTransactions(producers: ProducerState): ActiveProducer[] {
 }
 
 /** Reports the transactions that were open where the lost offsets begin, because their markers may have been among them. */
-export function reportUnknownOutcomes(context: SegmentContext, open: readonly ActiveProducer[], lost: OffsetRange): void {
+export function reportUnknownOutcomes(context: SegmentContext, open: readonly OpenTransaction[], lost: OffsetRange): void {
   if (open.length === 0) return;
   const names = open.map((producer) => `producer ${producer.producerId} from offset ${producer.currentTxnStartOffset}`);
   context.onDamagedFile?.({

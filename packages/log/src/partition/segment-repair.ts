@@ -28,7 +28,11 @@ export interface RepairResult {
  * Repairs the sealed segment that holds `offset`. Returns null, and changes nothing, if the log was truncated or closed in the
  * meantime. Rejects with StorageError.
  */
-export async function repairSegment(log: OpenLog, offset: Offset): Promise<RepairResult | null> {
+export async function repairSegment(
+  log: OpenLog,
+  offset: Offset,
+  announce?: (result: RepairResult) => void,
+): Promise<RepairResult | null> {
   const { segments, status } = log;
   const { truncations } = segments;
   const isInterrupted = (): boolean => status.isOver || status.isClosing || log.isCopying || segments.truncations !== truncations;
@@ -42,9 +46,11 @@ export async function repairSegment(log: OpenLog, offset: Offset): Promise<Repai
     if (isInterrupted()) return null;
     const keptBefore = readSmallFile(segment.context.fs, segment.path(damagedSuffix));
     for (const aborted of segment.aborted) file.aborted.push(aborted);
+    // Nothing shows the loss once the segment has been replaced, and the broker may crash right after that.
+    announce?.({ lost });
+    for (const { range, open } of undecided) reportUnknownOutcomes(segments.context, open, range);
     replaceSegments(log, [segment], file);
     keepDamagedBytes(segment, keptBefore === null ? unusable : [keptBefore, ...unusable]);
-    for (const { range, open } of undecided) reportUnknownOutcomes(segments.context, open, range);
     segments.corruptOffset = null;
     // No other replica has the lost batches, so the producer state cannot get any better.
     log.producers.isIncomplete &&= segments.all.some(({ damagedFrom }) => damagedFrom !== null);

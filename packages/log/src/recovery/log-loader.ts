@@ -32,6 +32,7 @@ import {
   recreateFirstSegment,
   recreateMissingSegments,
 } from './missing-segments.ts';
+import { restoreSegmentNames } from './misnamed-segments.ts';
 import { saveTransactionIndex } from '../segment/saved-transactions.ts';
 import { readSyncedOffset, salvagePath, saveSegmentEnd, saveSyncedOffset } from '../files/salvage-files.ts';
 import {
@@ -155,6 +156,11 @@ class Loader {
     const halfDeleted = finishDeletions(context);
     this.#loadFirstMarker(halfDeleted);
     await recoverInterruptedSwaps(fs, directory.path);
+    await restoreSegmentNames(context, {
+      ...this.#options,
+      firstBaseOffset: this.#segments.firstMarker.baseOffset,
+      isCompact: this.#options.config.isCompact,
+    });
     await recreateMissingSegments(context, logStartOffset);
     this.#findSegments();
     const isClean = hadCleanShutdown && this.#emptied.length === 0;

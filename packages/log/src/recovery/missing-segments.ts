@@ -136,7 +136,8 @@ function hasIndexEntries({ fs, directory }: SegmentContext, base: Offset): boole
   return (offsets?.sizeBytes ?? 0) + (times?.sizeBytes ?? 0) > 0;
 }
 
-async function endOffsetOf(context: SegmentContext, base: Offset): Promise<Offset> {
+/** The offset after the segment's last batch. Rejects with StorageError. */
+export async function endOffsetOf(context: SegmentContext, base: Offset): Promise<Offset> {
   const sizeBytes = context.fs.stat(join(context.directory.path, segmentFileName(base, logSuffix)))?.sizeBytes ?? 0;
   const segment = new Segment(context, base, { sizeBytes, createdMs: 0 });
   try {

@@ -171,6 +171,15 @@ test('a salvage that fills the disk leaves the log online, and can be retried', 
   assert.deepEqual(await offsetsOf(log), upTo(12, 2));
 });
 
+test('a repair names the lost offsets before it replaces the segment', async () => {
+  const { disk, manager } = await withSegments();
+  disk.flipBit(firstSegment, ((positionsIn(disk, firstSegment)[2] ?? 0) + 90) * 8);
+  const damaged = disk.contentOf(firstSegment);
+  const announced: unknown[] = [];
+  await logOf(manager, 't0').upkeep.repair(2, ({ lost }) => void announced.push(lost, disk.contentOf(firstSegment)));
+  assert.deepEqual(announced, [[{ firstOffset: 2, lastOffset: 2 }], damaged]);
+});
+
 test('discarded salvage does not come back after a crash', async () => {
   const { log, restart } = await withSalvage();
   assert.equal(await log.upkeep.salvageableEndOffset(), 12);

@@ -19,7 +19,9 @@ import type { DamagedFile } from '../../src/files/damaged-file.ts';
 import { segmentFileName, segmentSuffixes } from '../../src/files/file-names.ts';
 import { defaultLogConfig, type LogConfig } from '../../src/log-config.ts';
 import type { PartitionLog } from '../../src/partition/partition-log.ts';
+import type { RepairResult } from '../../src/partition/segment-repair.ts';
 import { abortedTransactions } from '../../src/reading/log-read.ts';
+import { writeSizeFile } from '../../src/segment/size-file.ts';
 import { keyOf, nextTurn, openSeveral } from '../directory-support.ts';
 import { batchOf, flipByte, logOf, putFile, readAll, startMs } from '../support.ts';
 
@@ -128,6 +130,86 @@ test('a sole replica keeps the segments after a missing one if the broker restar
   const log = logOf((await open(disk)).manager, 't');
   await log.upkeep.salvage(1);
   assert.deepEqual(await committedOffsets(log), [6, 10]);
+});
+
+test('a salvage reports every loss and undecided transaction, wherever a crash interrupts it', async () => {
+  const expected = [3, 10].map((offset) => ({ firstOffset: offset, lastOffset: offset }));
+  for (const mode of ['processOnly', 'random'] as const) {
+    for (const failAfter of ['failWriteAfter', 'failSyncAfter'] as const) {
+      for (let count = 0, isDone = false; !isDone; count++) {
+        const disk = await stoppedLog('crash');
+        overwrite(disk, pathOf(3), { batch: 0, from: 17 });
+        overwrite(disk, pathOf(3), { batch: 0, from: 61 });
+        overwrite(disk, pathOf(9), { batch: 1, from: 61 });
+        disk.unlink('/data/recovery-point-offset-checkpoint');
+        const results: unknown[] = [];
+        const options = { report: ({ lost }: RepairResult) => void results.push(lost) };
+        const { upkeep } = logOf((await open(disk)).manager, 't');
+        disk[failAfter] = count;
+        isDone = await upkeep.salvage(1, options).then(
+          () => true,
+          () => false,
+        );
+        disk[failAfter] = null;
+        disk.crash(mode, new Prng(count));
+        const { manager, reports } = await open(disk);
+        const resumed = logOf(manager, 't').upkeep;
+        const where = `${mode}, ${failAfter} ${count}`;
+        if (resumed.hasSalvage) {
+          await resumed.salvage(1, options);
+          assert.match(
+            reports.map(({ problem }) => problem).join(),
+            /3-3 may have ended a transaction \(producer 7 from offset 2\)/,
+            where,
+          );
+        }
+        assert.deepEqual(results, results.length === 2 ? [expected, expected] : [expected], where);
+      }
+    }
+  }
+});
+
+for (const stop of ['clean', 'crash'] as const) {
+  test(`a segment with a corrupt name is renamed, and loses nothing (${stop})`, async () => {
+    for (const [base, name] of [
+      [0, pathOf(1024)],
+      [3, pathOf(1027)],
+      [6, pathOf(2)],
+      [6, pathOf(6, '.lOg')],
+      [9, pathOf(1033)],
+      [9, pathOf(8)],
+    ] as const) {
+      for (const isCompact of [false, true]) {
+        const disk = await stoppedLog(stop);
+        disk.rename(pathOf(base), name);
+        const { manager, reported } = await open(disk, { isCompact });
+        const log = logOf(manager, 't');
+        assert.deepEqual([reported(), log.upkeep.hasSalvage, log.logEndOffset], [[basename(name)], false, 12], name);
+        assert.deepEqual(await committedOffsets(log), [2, 6, 10]);
+      }
+    }
+  });
+}
+
+test('a compacted segment that starts above its name keeps the name, and gets it back', async () => {
+  for (const name of [pathOf(3), pathOf(1027), pathOf(1)]) {
+    const disk = await stoppedLog();
+    const whole = disk.contentOf(pathOf(3)) ?? assert.fail();
+    const compacted = whole.slice([...eachBatch(whole)][1]);
+    for (const suffix of ['.log', '.size', '.index', '.timeindex']) disk.unlink(pathOf(3, suffix));
+    await writeSizeFile(disk, pathOf(3, '.size'), { sizeBytes: compacted.length, endOffset: 6 });
+    putFile(disk, name, compacted);
+    const log = logOf((await open(disk, { isCompact: true })).manager, 't');
+    assert.deepEqual([log.logEndOffset, disk.contentOf(pathOf(3))], [12, compacted], name);
+  }
+});
+
+test('an empty segment beyond the end of a cleanly closed log does not move the end', async () => {
+  const disk = await stoppedLog();
+  putFile(disk, pathOf(1000), nothing);
+  const { manager, reported } = await open(disk);
+  const log = logOf(manager, 't');
+  assert.deepEqual([reported(), log.upkeep.hasSalvage, log.logEndOffset], [[basename(pathOf(1000))], false, 12]);
 });
 
 test('truncating a segment that ends inside a batch removes the partial batch', async () => {

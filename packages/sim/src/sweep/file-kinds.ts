@@ -27,7 +27,7 @@ export const fileKinds: ReadonlyMap<string, FileKind> = new Map([
   ['.log.swap', required(/^\d{20}\.log\.swap$/)],
   ['.deleted', required(/^\d{20}\..+\.deleted$/)],
   ['.log.cleaned', optional(/^\d{20}\.log\.cleaned$/)],
-  ['.salvage', optional(/^(\d{20}\.(\d+|synced|index|txnindex)|journal)\.salvage$/)],
+  ['.salvage', optional(/^(\d{20}\.(\d+|synced|index|txnindex)|journal|lost)\.salvage$/)],
   ['.gap', optional(/^\d{20}\.\d+\.gap$/)],
   ['.jackdaw-first-segment', optional(/^\.jackdaw-first-segment\./)],
   ['.jackdaw-recreated', optional(/^\.jackdaw-recreated$/)],
