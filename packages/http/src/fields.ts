@@ -24,6 +24,13 @@ export function textOf(fields: Fields, name: string): string {
   throw badRequest(`${name} is ${shown(value)}; it must be a non-empty string`);
 }
 
+/** Like {@link textOf}, but the error never repeats the value. */
+export function secretOf(fields: Fields, name: string): string {
+  const value = fields[name];
+  if (value === undefined || typeof value === 'string') return textOf(fields, name);
+  throw badRequest(`${name} has the wrong type; it must be a non-empty string`);
+}
+
 export function optionalText(fields: Fields, name: string): string | undefined {
   return fields[name] === undefined ? undefined : textOf(fields, name);
 }

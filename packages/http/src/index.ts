@@ -11,6 +11,7 @@ export {
   isOn,
   optionalText,
   optionalWhole,
+  secretOf,
   textOf,
   textsOf,
   wholeIn,

@@ -4,7 +4,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { test, type TestContext } from 'node:test';
 import { KafkaError } from '@jackdaw/client';
-import { fieldsOf, textOf, textsOf, wholesOf } from '../src/fields.ts';
+import { fieldsOf, secretOf, textOf, textsOf, wholesOf } from '../src/fields.ts';
 import { readJson, writeJson } from '../src/json.ts';
 import { problemOf } from '../src/problem.ts';
 import { findRoute } from '../src/router.ts';
@@ -90,4 +90,14 @@ test('a deeply nested body is rejected with its depth and the limit', async (con
   const deep = await fetch(url, { method: 'POST', body: `${'{"a":['.repeat(10_000)}${']}'.repeat(10_000)}` });
   assert.equal(deep.status, 400);
   assert.match(await deep.text(), /nested 20000 levels deep, but the limit is 500/);
+});
+
+test('a secret of the wrong type is not repeated in the error', () => {
+  assert.equal(secretOf({ password: 'hunter2' }, 'password'), 'hunter2');
+  assert.throws(() => secretOf({}, 'password'), /password is missing/);
+  for (const password of [['hunter2'], { value: 'hunter2' }, 1234]) {
+    assert.throws(() => secretOf({ password }, 'password'), {
+      message: 'password has the wrong type; it must be a non-empty string',
+    });
+  }
 });

@@ -15,7 +15,7 @@ import {
   type QuotaEntity,
 } from '@jackdaw/client';
 import { AclOperation, AclResource, type AclOperationName, type AclResourceName } from '@jackdaw/protocol';
-import { badRequest, type Fields, fieldsOf, notFound, optionalText, textOf } from '@jackdaw/http';
+import { badRequest, type Fields, fieldsOf, notFound, optionalText, secretOf, textOf } from '@jackdaw/http';
 import type { AclRow, QuotaRow, UserRow } from '../contract.ts';
 import type { Route } from '../http/call.ts';
 import { expectSuccess } from './topics.ts';
@@ -65,7 +65,7 @@ export const accessRoutes: readonly Route[] = [
     fields: ['name', 'password', 'mechanism'],
     handle: async ({ withClient, body }): Promise<UserRow> => {
       const fields = fieldsOf(body);
-      const [name, password] = [textOf(fields, 'name'), textOf(fields, 'password')];
+      const [name, password] = [textOf(fields, 'name'), secretOf(fields, 'password')];
       const requested = optionalText(fields, 'mechanism') ?? 'SCRAM-SHA-512';
       const mechanism = scramMechanismNames.find((one) => one === requested);
       if (mechanism === undefined)

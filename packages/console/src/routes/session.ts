@@ -1,7 +1,7 @@
 /**
  * Routes for logging in and out, and for reading the current user and their permissions.
  */
-import { ApiError, fieldsOf, textOf } from '@jackdaw/http';
+import { ApiError, fieldsOf, secretOf, textOf } from '@jackdaw/http';
 import type { Session } from '../contract.ts';
 import type { ConsoleUser } from '../host.ts';
 import { addressOf } from '../http/sessions.ts';
@@ -18,7 +18,7 @@ export const sessionRoutes: readonly Route[] = [
     handle: async (call) => {
       const { host, sessions, request, response } = call;
       const fields = fieldsOf(call.body);
-      const login = { user: textOf(fields, 'user'), password: textOf(fields, 'password'), address: addressOf(request) };
+      const login = { user: textOf(fields, 'user'), password: secretOf(fields, 'password'), address: addressOf(request) };
       let user: ConsoleUser | null;
       let changes: number;
       do {
