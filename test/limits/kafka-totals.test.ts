@@ -134,6 +134,11 @@ limitTest('100 connections that pipeline requests with small responses and never
   await flood(broker, 100, Buffer.concat(Array.from({ length: 5_000 }, () => frame)));
 });
 
+limitTest('900 connections that each pipeline 20,000 tiny requests and never read', async (broker) => {
+  const frame = frameOf(apis.apiVersions, 0, { clientSoftwareName: '', clientSoftwareVersion: '' });
+  await flood(broker, 900, Buffer.concat(Array.from({ length: 20_000 }, () => frame)));
+});
+
 limitTest('200 connections that ask for the configs of 1,000 groups and never read', async (broker) => {
   const resources = Array.from({ length: 1_000 }, (_, i) => ({
     resourceType: 32,

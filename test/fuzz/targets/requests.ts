@@ -20,6 +20,7 @@ import { kafkaFields } from '../engine/kafka-fields.ts';
 import { lengthPrefixed, partsMutator } from '../engine/parts.ts';
 import { expect, type Outcome, type Target } from '../engine/target.ts';
 import { internal } from '../internals.ts';
+import type * as NetFrameQueueModule from '../../../packages/broker/src/net/frame-queue.ts';
 import type * as NetFrameReaderModule from '../../../packages/broker/src/net/frame-reader.ts';
 import type * as ApiDispatcherModule from '../../../packages/broker/src/api/dispatcher.ts';
 import type * as ApiHandlersModule from '../../../packages/broker/src/api/handlers.ts';
@@ -31,6 +32,7 @@ import type * as BrokerServicesModule from '../../../packages/broker/src/api/bro
 type Connection = NetConnectionModule.Connection;
 type BrokerServices = BrokerServicesModule.BrokerServices;
 
+const { FrameQueue } = await internal<typeof NetFrameQueueModule>('broker/net/frame-queue');
 const { FrameLengthError, FrameReader } = await internal<typeof NetFrameReaderModule>('broker/net/frame-reader');
 const { openGuard } = await internal<typeof AccessGuardModule>('broker/security/access-guard');
 const { anonymous } = await internal<typeof PrincipalModule>('broker/security/principal');
@@ -95,15 +97,20 @@ function framesOf(input: Uint8Array): Buffer[] | null {
   const bytes = Buffer.from(input.buffer, input.byteOffset, input.length);
   const cuts = [0, (input.length * 7) % (input.length + 1), (input.length * 13) % (input.length + 1), input.length];
   const reader = new FrameReader(maxFrameBytes);
-  const frames: Buffer[] = [];
+  const queue = new FrameQueue();
   try {
     for (const [index, cut] of cuts.toSorted((a, b) => a - b).entries()) {
       const before = cuts.toSorted((a, b) => a - b)[index - 1] ?? 0;
-      if (cut > before) frames.push(...reader.push(bytes.subarray(before, cut)));
+      if (cut > before) queue.push(reader.push(bytes.subarray(before, cut)));
     }
   } catch (error) {
     if (error instanceof FrameLengthError) return null;
     throw error;
+  }
+  const frames: Buffer[] = [];
+  for (let frame = queue.peek(); frame !== null; frame = queue.peek()) {
+    frames.push(frame);
+    queue.shift();
   }
   const total = frames.reduce((sum, frame) => sum + 4 + frame.length, 0);
   expect(total + reader.bufferedBytes === input.length, 'every byte is in a frame or waits for one');

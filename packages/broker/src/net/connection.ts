@@ -13,6 +13,7 @@ import type { Buffer } from 'node:buffer';
 import type { Clock } from '@jackdaw/base';
 import type { ReadBuffers } from '@jackdaw/log';
 import type { BackpressurePool, Reservation } from './backpressure-pool.ts';
+import { FrameQueue } from './frame-queue.ts';
 import { FrameLengthError, FrameReader } from './frame-reader.ts';
 import type { RequestTurns } from './request-turns.ts';
 import type { ResponseMemory } from './response-memory.ts';
@@ -76,6 +77,10 @@ const stalledRequestMs = 5_000;
 const longRequestBytes = 128 * 1024;
 /** Once this many request bytes are queued, the socket is paused until earlier requests complete. */
 const maxWaitingBytes = 256 * 1024;
+/** The same for queued socket reads, each of which costs a few hundred bytes however small it is. */
+const maxWaitingChunks = 128;
+/** How many queued requests other than Produce still run after their client has disconnected. */
+const maxAbandonedRequests = 8;
 /** How long a closing connection may be idle before its unread responses are dropped. */
 const closingGraceMs = 5_000;
 
@@ -128,8 +133,8 @@ export class Connection {
   /** Callbacks of waiting requests, removed when the wait ends. There are at most a few per in-flight request. */
   readonly #closeListeners = new Set<() => void>();
   /** Frames that were received but not started. Bounded by `maxWaitingBytes` plus one socket chunk and one frame. */
-  #waiting: Buffer[] = [];
-  #waitingBytes = 0;
+  readonly #waiting = new FrameQueue();
+  #abandonedRequests = 0;
   /** The total size of the in-flight requests. */
   #openBytes = 0;
   #reservation: Reservation | null = null;
@@ -243,7 +248,7 @@ export class Connection {
     // A connection that is ending may still hold unread responses, or requests that its client left behind.
     this.#socket.destroy();
     this.#slots.length = 0;
-    this.#dropWaiting();
+    this.#waiting.clear();
     if (!this.#isClosed) this.#onEnd(reason);
   }
 
@@ -275,7 +280,7 @@ export class Connection {
     // The socket no longer counts toward any limit, so a peer that stops reading must not keep it open.
     this.#socket.setTimeout(closingGraceMs, () => this.#socket.destroy());
     this.#slots.length = 0;
-    this.#dropWaiting();
+    this.#waiting.clear();
     this.#onEnd(reason);
   }
 
@@ -283,17 +288,12 @@ export class Connection {
     if (this.#isClosed) return;
     this.#lastActivityMs = this.#clock.monotonicMs();
     this.#bytes.incoming += chunk.length;
-    let frames: Buffer[];
     try {
-      frames = this.#frames.push(chunk);
+      this.#waiting.push(this.#frames.push(chunk));
     } catch (error) {
       if (!(error instanceof FrameLengthError)) throw error;
       this.close(error.message);
       return;
-    }
-    for (const frame of frames) {
-      this.#waiting.push(frame);
-      this.#waitingBytes += frame.length;
     }
     this.#startWaiting();
   }
@@ -319,37 +319,37 @@ export class Connection {
     this.#isDispatching = true;
     this.#socket.cork();
     let started = 0;
-    for (const frame of this.#waiting) {
-      if (this.#isClosed) break;
+    for (let frame = this.#waiting.peek(); frame !== null && !this.#isClosed; frame = this.#waiting.peek()) {
       const mayOverlap = this.#isAuthenticated && this.#handler.mayOverlap(frame);
       if (!this.#mayStart(frame, mayOverlap)) break;
       if (!(isOwnTurn && started === 0) && !this.#hasTurn(frame, mayOverlap)) break;
       started++;
-      this.#waitingBytes -= frame.length;
+      this.#waiting.shift();
       this.#start(frame, mayOverlap);
       this.#sendReady();
     }
-    this.#waiting = started === this.#waiting.length ? [] : this.#waiting.slice(started);
     this.#isDispatching = false;
     this.#socket.uncork();
     this.#updateReading();
   }
 
-  /** Processes the queued requests after the client has disconnected, skipping reads that would only produce a large response. */
+  /**
+   * Processes the queued requests after the client has disconnected. It skips reads that would only produce a large response, and
+   * all but the first few requests other than Produce.
+   */
   #finishWaiting(isOwnTurn = false): void {
     if (this.#isDispatching) return;
     this.#isDispatching = true;
-    for (let started = 0; this.#waiting.length > 0; started++) {
-      const [frame] = this.#waiting as [Buffer];
+    for (let started = 0, frame = this.#waiting.peek(); frame !== null; started++, frame = this.#waiting.peek()) {
       const mayOverlap = this.#isAuthenticated && this.#handler.mayOverlap(frame);
       const last = this.#slots.at(-1);
       const mayJoin = mayOverlap && this.#mutes === 0 && this.#slots.length < this.#limits.maxOpenRequests;
       const mayStart = last === undefined || (mayJoin && last.mayOverlap);
       if (!mayStart || (!(isOwnTurn && started === 0) && !this.#hasTurn(frame, mayOverlap))) break;
       this.#waiting.shift();
-      this.#waitingBytes -= frame.length;
       if (this.#isAuthenticated && this.#handler.isLarge(frame)) continue;
-      this.#start(frame, mayOverlap);
+      if (mayOverlap || this.#abandonedRequests++ < maxAbandonedRequests) this.#start(frame, mayOverlap);
+      else if (!this.#isAuthenticated) this.#waiting.clear();
     }
     this.#isDispatching = false;
     this.#reserveMemory();
@@ -359,11 +359,6 @@ export class Connection {
     const startMs = this.#clock.monotonicMs();
     this.#handler.onRequest(this, frame, this.#openSlot(frame, mayOverlap));
     this.#limits.turns?.charge(this.owner, startMs);
-  }
-
-  #dropWaiting(): void {
-    this.#waiting = [];
-    this.#waitingBytes = 0;
   }
 
   /**
@@ -413,7 +408,7 @@ export class Connection {
     const at = this.#slots.indexOf(slot);
     // The slot is already gone if the broker closed the connection.
     if (at >= 0) this.#slots.splice(at, 1);
-    if (slot.state === 'aborted') this.#dropWaiting();
+    if (slot.state === 'aborted') this.#waiting.clear();
     this.#finishWaiting();
   }
 
@@ -471,7 +466,8 @@ export class Connection {
     if (this.#isClosed) return;
     // A disconnect is noticed only while the socket is being read, so a waiting fetch must not pause it.
     this.#reserveMemory();
-    const mayRead = this.#waitingBytes < maxWaitingBytes && !this.#isWaitingForMemory;
+    const hasRoom = this.#waiting.bytes < maxWaitingBytes && this.#waiting.chunkCount < maxWaitingChunks;
+    const mayRead = hasRoom && !this.#isWaitingForMemory;
     if (mayRead === this.#isReading) return;
     this.#isReading = mayRead;
     if (mayRead) {
@@ -484,7 +480,7 @@ export class Connection {
   #reserveMemory(): void {
     const { requestMemory } = this.#limits;
     if (requestMemory === undefined) return;
-    const receivedBytes = this.#waitingBytes + this.#openBytes;
+    const receivedBytes = this.#waiting.bytes + this.#openBytes;
     if (this.#isClosed) {
       this.#frames.clear();
       if (receivedBytes === 0) this.#reservation?.release();

@@ -1,5 +1,5 @@
 /**
- * Splits a byte stream into Kafka frames: a four-byte big-endian length, followed by that many bytes.
+ * Finds the complete Kafka frames in a byte stream: a four-byte big-endian length, followed by that many bytes.
  *
  * A frame within one received chunk is passed on without copying. A frame that spans chunks is concatenated once, when it is
  * complete. Memory therefore grows with what a peer has actually sent, never with the length that it announced (F4).
@@ -12,7 +12,8 @@ export class FrameLengthError extends Error {
   override readonly name = 'FrameLengthError';
 }
 
-const lengthFieldBytes = 4;
+export const lengthFieldBytes = 4;
+const noFrames = Buffer.alloc(0);
 /** Small chunks are concatenated once a partial frame has this many. */
 const maxSmallChunks = 256;
 const smallChunkBytes = 4096;
@@ -51,16 +52,15 @@ export class FrameReader {
     this.#bufferedBytes = 0;
   }
 
-  /** Takes a received chunk and returns the frames that it completes, in order. Throws {@link FrameLengthError}. */
-  push(chunk: Buffer): Buffer[] {
-    const frames: Buffer[] = [];
+  /** Takes a received chunk and returns the frames that it completes, with their prefixes. Throws {@link FrameLengthError}. */
+  push(chunk: Buffer): Buffer {
     if (this.#bufferedBytes > 0) {
       sometimes('broker: frame received in pieces');
       this.#chunks.push(chunk);
       this.#bufferedBytes += chunk.length;
       this.#joinSmallChunks();
       const needed = this.#announcedBytes();
-      if (needed === null || this.#bufferedBytes < needed) return frames;
+      if (needed === null || this.#bufferedBytes < needed) return noFrames;
       chunk = this.#chunks.length === 1 ? (this.#chunks[0] as Buffer) : Buffer.concat(this.#chunks, this.#bufferedBytes);
       this.#chunks = [];
       this.#bufferedBytes = 0;
@@ -70,15 +70,13 @@ export class FrameReader {
       const length = this.#checkLength(chunk.readInt32BE(position));
       const end = position + lengthFieldBytes + length;
       if (end > chunk.length) break;
-      frames.push(chunk.subarray(position + lengthFieldBytes, end));
       position = end;
     }
-    if (position < chunk.length) {
-      const rest = chunk.subarray(position);
-      this.#chunks = [rest];
-      this.#bufferedBytes = rest.length;
-    }
-    return frames;
+    if (position === chunk.length) return chunk;
+    const rest = chunk.subarray(position);
+    this.#chunks = [rest];
+    this.#bufferedBytes = rest.length;
+    return chunk.subarray(0, position);
   }
 
   /** Returns the total size of the incomplete frame, or null until its length prefix has arrived. */

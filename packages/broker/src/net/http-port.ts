@@ -3,26 +3,39 @@
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
-import { FairBudget } from '@jackdaw/base';
 import type { HttpTls } from '../security/broker-security.ts';
-import { addressOf } from './http-connections.ts';
+import { HttpPipelining } from './http-pipelining.ts';
 
 type HttpOptions = Parameters<typeof createServer>[0];
 type Listener = (request: IncomingMessage, response: ServerResponse) => void;
 
-/** The limit, across all connections, on requests that are queued behind an earlier one on the same connection. */
-const maxPipelinedRequests = 256;
 const handshakeTimeoutMs = 10_000;
 const absoluteTarget = /^https?:\/\/([^/?#@]+)([/?].*)?$/i;
 
 /** Creates an HTTPS server, or HTTP if `tls` is null. `handle` gets one request per connection at a time, in origin form. */
 export function newHttpServer(tls: HttpTls | null, options: HttpOptions, handle: Listener): Server {
-  const pipelined = new FairBudget(maxPipelinedRequests);
-  const listener: Listener = (request, response) => {
-    toOriginForm(request);
-    if (response.socket === null) handleInTurn(pipelined, request, response, handle);
-    else handle(request, response);
-  };
+  const pipelining = new HttpPipelining();
+  const inTurn =
+    (respond: Listener): Listener =>
+    (request, response) =>
+      pipelining.admit(request, response, () => {
+        if (request.httpVersion === '1.1' && request.headers.host === undefined) {
+          response.writeHead(400, { connection: 'close' }).end();
+          return;
+        }
+        toOriginForm(request);
+        respond(request, response);
+      });
+  // By default, Node itself rejects a missing Host or an unknown Expect header, and such requests would bypass the limit.
+  const server = newServer(tls, { ...options, requireHostHeader: false }, inTurn(handle));
+  server.on(
+    'checkExpectation',
+    inTurn((_request, response) => response.writeHead(417).end()),
+  );
+  return server;
+}
+
+function newServer(tls: HttpTls | null, options: HttpOptions, listener: Listener): Server {
   if (tls === null) return createServer(options, listener);
   const server = createTlsServer(
     {
@@ -43,26 +56,6 @@ function toOriginForm(request: IncomingMessage): void {
   if (host === undefined) return;
   request.headers.host = host;
   request.url = rest.startsWith('/') ? rest : `/${rest}`;
-}
-
-/**
- * Node starts pipelined requests at once, without a limit, and emits no `close` for their responses if the client disconnects
- * before their turn. Whatever their handlers held would leak, so they start only when the earlier responses are complete.
- */
-function handleInTurn(pipelined: FairBudget, request: IncomingMessage, response: ServerResponse, handle: Listener): void {
-  const { socket } = request;
-  const slot = pipelined.open(addressOf(socket), () => socket.destroy());
-  if (socket.destroyed || !slot.tryGrow(1)) {
-    socket.destroy();
-    return;
-  }
-  // Node destroys a connection's pending requests when it closes.
-  request.once('close', () => slot.release());
-  response.once('socket', () => {
-    slot.release();
-    // Node is still in the middle of handing the socket over.
-    queueMicrotask(() => handle(request, response));
-  });
 }
 
 /** Starts listening, and rejects with the system error if the address is in use. An empty host means all interfaces. */

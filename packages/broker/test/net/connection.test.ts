@@ -51,7 +51,7 @@ async function connected(context: TestContext, limits: { maxOpenRequests?: numbe
     connection.close('the test is over');
     server.close();
   });
-  return { connection, client, slots, keys, memory };
+  return { connection, client, socket, slots, keys, memory };
 }
 
 /** Builds one request frame for each API key. */
@@ -171,6 +171,40 @@ test('requests sent before a disconnect still run in order, except those with la
   slots[3]?.skip();
   slots[2]?.skip();
   assert.deepEqual(keys, [large, other, write, write, other]);
+});
+
+test('after a disconnect, all queued writes run, but only the first few other requests', async (context) => {
+  const { connection, client, slots, keys } = await connected(context);
+  client.end(frames(...Array.from({ length: 500 }, () => other), write, other, write));
+  await until(() => connection.isClosed);
+  for (const slot of slots) slot.skip();
+  assert.deepEqual(keys, [...Array.from({ length: 9 }, () => other), write, write]);
+});
+
+test('queued requests are cut from the received bytes only when they are next', async (context) => {
+  const { client, socket, slots } = await connected(context);
+  const requests = frames(...Array.from({ length: 5_000 }, () => other));
+  const subarray = context.mock.method(Buffer.prototype as Buffer, 'subarray');
+  client.write(requests);
+  await until(() => socket.bytesRead === requests.length);
+  assert.ok(subarray.mock.callCount() < 100, `${subarray.mock.callCount()} buffers`);
+  subarray.mock.restore();
+  for (const slot of slots) slot.skip();
+  assert.equal(slots.length, 5_000);
+});
+
+test('a client that trickles small requests is paused long before they reach the byte limit', async (context) => {
+  const { client, socket, slots } = await connected(context);
+  client.setNoDelay(true);
+  let sent = 0;
+  while (!socket.isPaused()) {
+    assert.ok(++sent < 200, 'paused in time');
+    client.write(frames(other));
+    await until(() => socket.bytesRead === 12 * sent);
+  }
+  for (const slot of slots) slot.skip();
+  assert.equal(slots.length, sent);
+  assert.equal(socket.isPaused(), false);
 });
 
 test('queued requests are dropped when the broker closes the connection', async (context) => {

@@ -1,0 +1,76 @@
+/**
+ * Tests that every kind of pipelined HTTP request is limited, including those that Node would answer itself.
+ */
+import assert from 'node:assert/strict';
+import { IncomingMessage } from 'node:http';
+import { connect, type AddressInfo, type Socket } from 'node:net';
+import { test, type TestContext } from 'node:test';
+import { closed, listening, newHttpServer } from '../../src/net/http-port.ts';
+
+const get = (headers: string): string => `GET / HTTP/1.1\r\n${headers}\r\n`;
+const plain = get('Host: a\r\n');
+const last = get('Host: a\r\nConnection: close\r\n');
+const unknownExpect = get('Host: a\r\nExpect: x\r\n');
+const withBody = `${get('Host: a\r\nContent-Length: 1\r\n')}x`;
+
+/** Starts a server that responds at once, and counts the requests that Node parses. */
+async function started(context: TestContext, onRequest: () => void = () => undefined) {
+  const counts = { parsed: 0 };
+  class CountedRequest extends IncomingMessage {
+    constructor(socket: Socket) {
+      super(socket);
+      counts.parsed++;
+    }
+  }
+  const server = newHttpServer(null, { IncomingMessage: CountedRequest }, (_request, response) => {
+    onRequest();
+    response.end();
+  });
+  await listening(server, { host: '127.0.0.1', port: 0 });
+  context.after(() => closed(server));
+  /** Sends the requests on one connection, and returns the statuses that arrive before it closes. */
+  const statusesOf = async (requests: string): Promise<number[]> => {
+    const client = connect((server.address() as AddressInfo).port, '127.0.0.1');
+    let received = '';
+    client.on('data', (chunk: Buffer) => (received += chunk.toString()));
+    client.on('error', () => undefined);
+    client.write(requests);
+    await new Promise((resolve) => client.once('close', resolve));
+    return [...received.matchAll(/HTTP\/1\.1 (\d+)/g)].map(([, status]) => Number(status));
+  };
+  return { counts, statusesOf };
+}
+
+for (const [kind, request] of Object.entries({
+  'plain requests': plain,
+  'requests with a body': withBody,
+  'requests with an unknown Expect header': unknownExpect,
+  'requests that expect 100 Continue': get('Host: a\r\nExpect: 100-continue\r\n'),
+  'requests without a Host header': get(''),
+  'CONNECT requests': 'CONNECT a:1 HTTP/1.1\r\nHost: a\r\n\r\n',
+})) {
+  test(`parsing stops at the limit for pipelined ${kind}`, async (context) => {
+    const { counts, statusesOf } = await started(context);
+    await statusesOf(request.repeat(2_000) + last);
+    assert.ok(counts.parsed <= 260, `${counts.parsed} requests were parsed`);
+    assert.deepEqual(await statusesOf(plain + last), [200, 200], 'the port still serves pipelined requests');
+  });
+}
+
+test('an unknown Expect header and a missing Host header are rejected in request order', async (context) => {
+  const { statusesOf } = await started(context);
+  const requests = [plain, unknownExpect, withBody, get('Host: a\r\nExpect: 100-continue\r\n'), get(''), plain];
+  assert.deepEqual(await statusesOf(requests.join('')), [200, 417, 200, 100, 200, 400]);
+  assert.deepEqual(await statusesOf('GET / HTTP/1.0\r\n\r\n'), [200]);
+});
+
+test('the event loop turns while pipelined requests are served', async (context) => {
+  let inThisTurn = 0;
+  let most = 0;
+  const { statusesOf } = await started(context, () => {
+    most = Math.max(most, ++inThisTurn);
+    setImmediate(() => (inThisTurn = 0));
+  });
+  assert.equal((await statusesOf(withBody.repeat(100) + plain.repeat(100) + last)).length, 201);
+  assert.ok(most <= 2, `${most} requests in one turn`);
+});
