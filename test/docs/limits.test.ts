@@ -104,6 +104,8 @@ const constants: readonly (readonly [limit: RegExp, constant: string])[] = [
   [/^topics with per-topic metrics/, 'broker/maxTopics'],
   [/^connections to the console, shared$/, 'broker/maxConnections/console-core.ts'],
   [/^other connections to the admin port, shared$/, 'broker/maxProbeConnections'],
+  [/^requests that are queued on a connection/, 'broker/maxWaitingBytes/net/connection.ts'],
+  [/^queued requests that still run/, 'broker/maxAbandonedRequests'],
   [/^pipelined requests that wait on one port, shared$/, 'broker/maxPipelinedRequests'],
   [/^size of an HTTP request's headers$/, 'broker/maxHeaderBytes/web-server.ts'],
   [/^time for an HTTPS handshake$/, 'broker/handshakeTimeoutMs/http-port.ts'],

@@ -16,13 +16,13 @@ const withBody = `${get('Host: a\r\nContent-Length: 1\r\n')}x`;
 /** Starts a server that responds at once, and counts the requests that Node parses. */
 async function started(context: TestContext, onRequest: () => void = () => undefined) {
   const counts = { parsed: 0 };
-  class CountedRequest extends IncomingMessage {
-    constructor(socket: Socket) {
-      super(socket);
+  const counted = new Proxy(IncomingMessage, {
+    construct: (target, [socket]: [Socket]) => {
       counts.parsed++;
-    }
-  }
-  const server = newHttpServer(null, { IncomingMessage: CountedRequest }, (_request, response) => {
+      return new target(socket);
+    },
+  });
+  const server = newHttpServer(null, { IncomingMessage: counted }, (_request, response) => {
     onRequest();
     response.end();
   });
