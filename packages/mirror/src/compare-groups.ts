@@ -124,9 +124,9 @@ function shellArgument(text: string): string {
 
 function positionsText(positions: readonly Position[]): string {
   return abridged(
-    positions.map(
-      ({ topic, partition, offset, here }) =>
-        `${topic}-${partition} (${offset < 0 ? 'no start offset yet' : offset} at the source${(here ?? -1) < 0 ? '' : `, ${here} here`})`,
-    ),
+    positions.map(({ topic, partition, offset, here = -1 }) => {
+      const atSource = `${offset < 0 ? 'no start offset yet' : offset} at the source`;
+      return `${topic}-${partition} (${atSource}${here < 0 ? '' : `, ${here} here`})`;
+    }),
   );
 }

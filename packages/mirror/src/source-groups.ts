@@ -68,8 +68,9 @@ export async function expectStableOffsets(source: Cluster, groupId: string, topi
 }
 
 /**
- * Returns a group's committed offsets, or a share group's start offsets. The offset is −1 for a partition that a share group knows
- * but has not fetched from. Such a partition starts at `share.auto.offset.reset`, whereas one that is new to the group starts at 0.
+ * Returns a group's committed offsets, or a share group's start offsets. The offset is −1 for a partition that a share group
+ * knows but has not fetched from. Such a partition starts at `share.auto.offset.reset`, whereas one that is new to the group
+ * starts at 0.
  */
 export async function groupOffsets(cluster: Cluster, groupId: string, type: string): Promise<SourceGroup['offsets']> {
   if (type !== 'share') {
