@@ -9,11 +9,6 @@ test('one broker’s response is enough, even if another broker is down', async 
   context.after(() => cluster.stop());
   const client = await cluster.client();
   await cluster.broker(1).kill();
-  let found: Awaited<ReturnType<typeof settingsOfBrokers>> = new Map();
-  // A broker that responds much later than another is omitted, which can happen on a busy machine.
-  await cluster.waitFor('a response from broker 3', async () => {
-    found = await settingsOfBrokers(client, ['node.id'], (settings) => settings.get('node.id') === '3');
-    return found.has(3);
-  });
+  const found = await settingsOfBrokers(client, ['node.id'], (settings) => settings.get('node.id') === '3');
   assert.deepEqual([...found], [[3, new Map([['node.id', '3']])]]);
 });

@@ -63,6 +63,7 @@ export class TestCluster implements AnyTestCluster {
     const cluster = new TestCluster(options, { directory, ports });
     try {
       await Promise.all(cluster.#members.map((member) => member.start()));
+      await cluster.waitFor('every broker to list all brokers', () => Promise.resolve(cluster.#areAllListed()));
       await cluster.#createTopics(topicsOf(options.topics ?? {}));
     } catch (error) {
       await cluster.stop();
@@ -211,6 +212,13 @@ export class TestCluster implements AnyTestCluster {
     const [first] = images;
     if (first === undefined || images.some(({ appliedIndex }) => appliedIndex !== first.appliedIndex)) return null;
     return first.topicByName(name);
+  }
+
+  /** A broker is ready once the controller has unfenced it, which can be before its own metadata says so. */
+  #areAllListed(): boolean {
+    return this.#members.every(
+      ({ image }) => [...(image?.brokers.values() ?? [])].filter(({ fenced }) => !fenced).length >= this.#members.length,
+    );
   }
 
   async waitFor(what: string, condition: () => Promise<boolean>, timeoutMs = defaultTimeoutMs): Promise<void> {
