@@ -8,6 +8,13 @@ export type SchemaType = 'AVRO' | 'JSON' | 'PROTOBUF';
 /** The texts of a schema's references, keyed by the names that the schema uses for them. See also `scoped-names.ts`. */
 export type Imports = ReadonlyMap<string, string>;
 
+/** A version that a schema references, directly or indirectly. */
+export interface ReferencedVersion {
+  readonly subject: string;
+  readonly version: number;
+  readonly text: string;
+}
+
 export interface SchemaFormat {
   readonly type: SchemaType;
   /** Parses a schema. Throws {@link InvalidSchemaError} with a user-facing message. */

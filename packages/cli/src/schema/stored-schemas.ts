@@ -26,7 +26,7 @@ interface Described {
 
 interface Fetched {
   readonly text: string;
-  readonly references: { readonly name: string; readonly schema: Fetched }[];
+  readonly references: { readonly name: string; readonly subject: string; readonly version: number; readonly schema: Fetched }[];
 }
 
 const notFound: ReadonlySet<number> = new Set([40401, 40402, 40403]);
@@ -114,7 +114,7 @@ export class StoredSchemas {
       const schema =
         byPath.get(path) ??
         (await this.#withReferences(await this.#registry.request<Described>(path, request), byPath, request, path));
-      fetched.references.push({ name, schema });
+      fetched.references.push({ name, subject, version, schema });
     }
     return fetched;
   }

@@ -8,6 +8,7 @@ import {
   dataCodecOf,
   InvalidDataError,
   InvalidSchemaError,
+  isSameSchema,
   limitedJsonText,
   NotQuickError,
   parseExactJson,
@@ -105,8 +106,7 @@ function jsonTextOf(bytes: Uint8Array): string {
 }
 
 function hasSameTexts(a: StoredSchema, b: StoredSchema): boolean {
-  if (a.text !== b.text || !areSameReferences(a.references, b.references)) return false;
-  return areSameReferences(a.fallbackReferences ?? [], b.fallbackReferences ?? []);
+  return isSameSchema(a, b) && areSameReferences(a.fallbackReferences ?? [], b.fallbackReferences ?? []);
 }
 
 function areSameReferences(a: StoredSchema['references'], b: StoredSchema['references']): boolean {

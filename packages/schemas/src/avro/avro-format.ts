@@ -14,7 +14,7 @@ import { problemsReading } from './compatibility.ts';
 import { legacyNames, strictNames } from './names.ts';
 import { parseType, type ParseContext } from './parse.ts';
 import { resolve } from './resolve.ts';
-import type { AvroSchema } from './schema.ts';
+import type { AvroSchema, NamedType } from './schema.ts';
 import { schemaText } from './text.ts';
 
 /** The maximum schema length. It exceeds what a `_schemas` record can hold with the default topic limits. */
@@ -31,6 +31,13 @@ export function storedAvroType(text: string, imports: Imports): AvroSchema {
   return parseAll(text, imports, { isStored: true }).schema;
 }
 
+/** Returns the named types that a stored text defines, without resolving the names that it uses. */
+export function typesDefinedIn(text: string): Iterable<NamedType> {
+  const context = newContext({ isStored: true });
+  parseType(parseJson(text), null, context);
+  return context.types.values();
+}
+
 function parse(text: string, imports: Imports, stored: { readonly isStored: boolean }): ParsedSchema {
   const { schema, imported } = parseAll(text, imports, stored);
   return new ParsedAvro(schema, imported, imports);
@@ -42,9 +49,8 @@ interface Parsed {
   readonly imported: readonly string[];
 }
 
-/** Parses the imports, which must be in dependency order, and then the schema itself. */
-function parseAll(text: string, imports: Imports, { isStored }: { readonly isStored: boolean }): Parsed {
-  const context: ParseContext = {
+function newContext({ isStored }: { readonly isStored: boolean }): ParseContext {
+  return {
     names: isStored ? legacyNames : strictNames,
     checksDefaults: !isStored,
     budget: new Budget('the schema'),
@@ -53,6 +59,11 @@ function parseAll(text: string, imports: Imports, { isStored }: { readonly isSto
     entered: new Set(),
     complete: new Set(),
   };
+}
+
+/** Parses the imports, which must be in dependency order, and then the schema itself. */
+function parseAll(text: string, imports: Imports, stored: { readonly isStored: boolean }): Parsed {
+  const context = newContext(stored);
   const imported: string[] = [];
   for (const [name, importedText] of imports) {
     try {

@@ -9,6 +9,7 @@ import { InvalidSchemaError } from '../invalid-schema-error.ts';
 import type { FlatReferences } from '../registry/flatten-references.ts';
 import { decodeAvro } from './avro-decode.ts';
 import { encodeAvro, labelOf } from './avro-encode.ts';
+import { expectOneAvroEncoding } from './avro-versions.ts';
 import type { DataForm } from './data-form.ts';
 import { maxDecodedLength, NotQuickError, type Effort } from './data-limits.ts';
 import { exactJsonText, limitedJsonText, parseExactJson } from './exact-json.ts';
@@ -16,6 +17,7 @@ import { exactText } from './exact-text.ts';
 import { InvalidDataError } from './invalid-data-error.ts';
 import { checkOf, type Check } from './json-schema-validator.ts';
 import { protobufData } from './protobuf-data.ts';
+import { expectOneProtobufEncoding } from './protobuf-versions.ts';
 
 export interface StoredSchema extends FlatReferences {
   readonly id: number;
@@ -37,6 +39,8 @@ export interface StoredSchema extends FlatReferences {
 export function isSameSchema(a: StoredSchema, b: StoredSchema): boolean {
   const isSameReference = ({ name, text }: StoredSchema['references'][number], i: number): boolean =>
     b.references[i]?.name === name && b.references[i].text === text;
+  const [versions, otherVersions] = [a.competingVersions ?? [], b.competingVersions ?? []];
+  if (versions.length !== otherVersions.length || versions.some(({ text }, i) => text !== otherVersions[i]?.text)) return false;
   return (
     a.type === b.type && a.text === b.text && a.references.length === b.references.length && a.references.every(isSameReference)
   );
@@ -100,9 +104,9 @@ export function dataCodecOf(schema: StoredSchema, effort: Effort = 'full'): Data
 }
 
 function formOf({ fallbackReferences, ...schema }: StoredSchema, effort: Effort): DataForm {
-  const { type, text, references, message } = schema;
+  const { type, references } = schema;
   try {
-    return forms[type](text, new Map(references.map((reference) => [reference.name, reference.text])), effort, message);
+    return forms[type](schema, new Map(references.map(({ name, text }) => [name, text])), effort);
   } catch (error) {
     if (!(error instanceof InvalidSchemaError) || fallbackReferences === undefined) throw error;
     if (effort === 'quick') throw new NotQuickError();
@@ -111,8 +115,8 @@ function formOf({ fallbackReferences, ...schema }: StoredSchema, effort: Effort)
 }
 
 /** Returns the combined length of the schema and its references. */
-export function schemaLengthOf({ text, references }: StoredSchema): number {
-  return references.reduce((sum, reference) => sum + reference.text.length, text.length);
+export function schemaLengthOf({ text, references, competingVersions = [] }: StoredSchema): number {
+  return [...references, ...competingVersions].reduce((sum, reference) => sum + reference.text.length, text.length);
 }
 
 /** Returns the schema id from a record's header, or null if the record has no such header. */
@@ -121,16 +125,17 @@ export function schemaIdOf(record: Uint8Array): number | null {
   return new DataView(record.buffer, record.byteOffset).getInt32(1);
 }
 
-const forms: Readonly<Record<SchemaType, (text: string, imports: Imports, effort: Effort, message?: string) => DataForm>> = {
-  AVRO(text, imports, effort) {
+const forms: Readonly<Record<SchemaType, (schema: StoredSchema, imports: Imports, effort: Effort) => DataForm>> = {
+  AVRO({ text, competingVersions = [] }, imports, effort) {
     const schema = storedAvroType(text, imports);
+    expectOneAvroEncoding(schema, competingVersions);
     return {
       recordName: () => (schema.type === 'record' ? labelOf(schema) : null),
       encode: (json) => encodeAvro(schema, json),
       decode: (bytes) => decodeAvro(schema, bytes, effort),
     };
   },
-  JSON(text, imports, effort) {
+  JSON({ text }, imports, effort) {
     // Create the validator lazily, because only encoding needs it.
     let check: Check | undefined;
     return {
@@ -145,7 +150,10 @@ const forms: Readonly<Record<SchemaType, (text: string, imports: Imports, effort
       decode: (bytes) => parseExactJson(exactText(bytes).replace(/^\ufeff/, '')),
     };
   },
-  PROTOBUF: protobufData,
+  PROTOBUF({ text, message, competingVersions = [] }, imports, effort) {
+    expectOneProtobufEncoding(competingVersions);
+    return protobufData(text, imports, effort, message);
+  },
 };
 
 function titleOf(schema: unknown): string | null {

@@ -58,7 +58,8 @@ export function visibilityIn(files: readonly ImportedFile[]): (file: ProtoFile) 
   };
 }
 
-function readImport(name: string, text: string): ProtoFile {
+/** Parses a referenced file. Throws an {@link InvalidSchemaError} that calls it `name`. */
+export function readImport(name: string, text: string): ProtoFile {
   try {
     return readText(text);
   } catch (error) {

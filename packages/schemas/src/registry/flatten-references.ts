@@ -2,7 +2,9 @@
  * Flattens a schema's transitive references into a list. The references can lead to several schemas under one name. Avro and
  * Protobuf have a single namespace, so only one of them can apply. A JSON Schema keeps them all.
  */
+import type { ReferencedVersion } from '../format.ts';
 import { encodeScopedName } from '../scoped-names.ts';
+import type { SchemaReference } from './content-fields.ts';
 
 export interface ReferenceGraph<Schema, Reference extends { readonly name: string }> {
   readonly root: Schema;
@@ -82,15 +84,51 @@ function scopedReferences<Schema extends { readonly text: string }, Reference ex
   return entries.map((entry) => ({ name: encodeScopedName(entry), text: entry.schema.text }));
 }
 
+/** Returns every version that the references lead to if several of them share a name, and otherwise none. */
+export function competingVersions<Schema extends { readonly text: string }, Reference extends SchemaReference>(
+  graph: ReferenceGraph<Schema, Reference>,
+): ReferencedVersion[] {
+  const versions = new Map<object, ReferencedVersion>();
+  const firstTargets = new Map<string, object>();
+  let isNameShared = false;
+  const referrers = [graph.root];
+  // The list grows during this loop.
+  for (const referrer of referrers) {
+    for (const reference of graph.referencesOf(referrer)) {
+      const { name, subject, version } = reference;
+      const target = graph.targetOf(referrer, reference);
+      if (!firstTargets.has(name)) firstTargets.set(name, target);
+      isNameShared ||= firstTargets.get(name) !== target;
+      if (versions.has(target)) continue;
+      const schema = graph.resolve(referrer, reference);
+      versions.set(target, { subject, version, text: schema.text });
+      referrers.push(schema);
+    }
+  }
+  return isNameShared ? [...versions.values()] : [];
+}
+
 export interface FlatReferences {
   /** All transitive references: in dependency order, or nearest first for a JSON Schema. */
   readonly references: readonly { readonly name: string; readonly text: string }[];
   /** The result of {@link depthFirstReferences}, if it has other versions. */
   readonly fallbackReferences?: FlatReferences['references'];
+  /** The result of {@link competingVersions}, unless it is empty. */
+  readonly competingVersions?: readonly ReferencedVersion[];
 }
 
-/** `newGraph` is called once per traversal, so that each can count against its own limits. */
-export function flattenReferences<Schema extends { readonly text: string }, Reference extends { readonly name: string }>(
+/** Returns what a codec needs. `newGraph` is called once per traversal, so that each can count against its own limits. */
+export function flattenReferences<Schema extends { readonly text: string }, Reference extends SchemaReference>(
+  type: string,
+  newGraph: () => ReferenceGraph<Schema, Reference>,
+): FlatReferences {
+  const chosen = chosenReferences(type, newGraph);
+  const versions = type === 'JSON' ? [] : competingVersions(newGraph());
+  return versions.length === 0 ? chosen : { ...chosen, competingVersions: versions };
+}
+
+/** Returns only the versions that the schema is parsed with. */
+export function chosenReferences<Schema extends { readonly text: string }, Reference extends { readonly name: string }>(
   type: string,
   newGraph: () => ReferenceGraph<Schema, Reference>,
 ): FlatReferences {

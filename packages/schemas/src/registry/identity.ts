@@ -77,17 +77,17 @@ export function sharedContent(state: RegistryState, request: SchemaRequest, prep
           .slice(-maxParsedCandidates)
           .flatMap((content) => state.idOf(context, content) ?? [])
       : [request.id];
+  const hasSameReferences = referenceMatcher(state, prepared);
   const candidates = ids
     .flatMap((id) => state.withId(context, id).find(({ subject }) => request.mayRead(subject)) ?? [])
-    .filter(({ content }) => differsOnlyInText(content, prepared));
+    .filter(({ content }) => hasSameReferences(content.references) && hasSameTypeAndContract(content, prepared));
   // A reordered text would lose the new version's message indexes, so only an import of its id shares it.
   return withSameSchema(state, candidates, prepared, { mayBeReordered: request.id !== null })?.content ?? exact;
 }
 
-function differsOnlyInText(a: ContentFields, b: ContentFields): boolean {
+function hasSameTypeAndContract(a: ContentFields, b: ContentFields): boolean {
   return (
     a.type === b.type &&
-    areSameReferences(a.references, b.references) &&
     propertyOf(a.metadata, versionProperty) === propertyOf(b.metadata, versionProperty) &&
     isSameMetadata(a.metadata, b.metadata) &&
     isSameRuleSet(a.ruleSet, b.ruleSet)
@@ -123,8 +123,9 @@ function findVersion(
   { prepared, versions, filters }: Search,
 ): SchemaVersion | null {
   const { type, references } = prepared;
+  const hasSameReferences = referenceMatcher(state, prepared);
   const comparable = versions.filter(
-    ({ content }) => content.type === type && (references.length === 0 || areSameReferences(references, content.references)),
+    ({ content }) => content.type === type && (references.length === 0 || hasSameReferences(content.references)),
   );
   const tried = new Set<SchemaVersion>();
   for (const filter of filters) {
@@ -191,12 +192,16 @@ function withInlinedReferences(
   return referring.slice(-maxParsedCandidates).findLast(isInlinedForm) ?? null;
 }
 
-/** Compares references in any order, because a serializer lists them in the order of the imports. */
-function areSameReferences(a: readonly SchemaReference[], b: readonly SchemaReference[]): boolean {
-  const keyOf = (references: readonly SchemaReference[]): string =>
-    references
-      .map(({ name, subject, version }) => JSON.stringify([name, subject, version]))
-      .sort()
-      .join();
-  return a.length === b.length && keyOf(a) === keyOf(b);
+/**
+ * Returns a test for references that equal the schema's. A serializer lists them in the order of the imports, so the order counts
+ * only if it can change the schema's meaning.
+ */
+function referenceMatcher({ schemas }: RegistryState, prepared: Prepared): (other: readonly SchemaReference[]) => boolean {
+  const isOrdered = schemas.dependsOnOrder(prepared);
+  const keyOf = (references: readonly SchemaReference[]): string => {
+    const keys = references.map(({ name, subject, version }) => JSON.stringify([name, subject, version]));
+    return (isOrdered ? keys : keys.sort()).join();
+  };
+  const wanted = keyOf(prepared.references);
+  return (other) => other.length === prepared.references.length && keyOf(other) === wanted;
 }

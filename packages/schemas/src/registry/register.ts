@@ -46,6 +46,7 @@ export function* register(state: RegistryState, request: SchemaRequest): Steps<D
   const known = sharedContent(state, request, prepared);
   const id = request.id ?? idFor(state, context, known);
   if (request.id !== null) expectFreeId(state, subject, { id, known });
+  expectFreeVersion(state.version(subject, version), id);
   const { type: schemaType, text: schema, references, metadata, ruleSet } = known ?? prepared;
   const records = [
     ...(contextPrefix(context) === '' || state.contexts.has(context) ? [] : [contextRecord(context)]),
@@ -115,6 +116,15 @@ function expectFreeId(
   const isOther = state.withId(context, id).some(({ content }) => content !== known);
   if (!isOther) return;
   throw registryErrors.notPermitted(`Overwrite new schema with id ${id} in context ${context} is not permitted.`);
+}
+
+/** An import may not replace a version, even a soft-deleted one, because stored records and references still depend on it. */
+function expectFreeVersion(existing: SchemaVersion | null, id: number): void {
+  if (existing === null || existing.id === id) return;
+  throw registryErrors.notPermitted(
+    `Version ${existing.version} of subject ${existing.subject} already exists with id ${existing.id}, and cannot be replaced ` +
+      `with id ${id}. Import the schema as another version or into another context, or delete the version permanently first.`,
+  );
 }
 
 function incompatible(subject: string, problems: readonly string[]): RegistryError {

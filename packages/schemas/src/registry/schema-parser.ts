@@ -5,7 +5,8 @@
 import type { ParsedSchema, SchemaFormat } from '../format.ts';
 import { InvalidSchemaError } from '../invalid-schema-error.ts';
 import type { SchemaReference } from './content-fields.ts';
-import { flattenReferences, type FlatReferences, type ReferenceGraph } from './flatten-references.ts';
+import { chosenReferences, competingVersions, flattenReferences } from './flatten-references.ts';
+import type { FlatReferences, ReferenceGraph } from './flatten-references.ts';
 import type { Md5 } from './guid.ts';
 import { RegistryError, registryErrors } from './registry-error.ts';
 import type { SchemaVersion, VersionLookup } from './schema-version.ts';
@@ -68,7 +69,7 @@ export class SchemaParser {
   ): ParsedSchema {
     const format = (isStrict ? this.#formats : this.#storedFormats).get(type);
     if (format === undefined) throw registryErrors.invalidSchema(`Invalid schema type ${type}`);
-    const flat = this.flatten({ subject, type, references }, { withDeleted: !isNew });
+    const flat = chosenReferences(type, () => this.#limitedGraph({ subject, references, text: '' }, { withDeleted: !isNew }));
     const parseWith = (list: FlatReferences['references'], fallback?: FlatReferences['references']): ParsedSchema => {
       try {
         return format.parse(text, new Map(list.map((one) => [one.name, one.text])));
@@ -138,6 +139,18 @@ export class SchemaParser {
     deletion: { readonly withDeleted: boolean } = { withDeleted: true },
   ): FlatReferences {
     return flattenReferences(type, () => this.#limitedGraph({ subject, references, text: '' }, deletion));
+  }
+
+  /** Whether the order of the references can decide which version of a name applies, here or in a client. */
+  dependsOnOrder({ subject, type, references }: Omit<SchemaSource, 'text'>): boolean {
+    if (type === 'JSON' || references.length < 2) return false;
+    try {
+      return competingVersions(this.#limitedGraph({ subject, references, text: '' }, { withDeleted: true })).length > 0;
+    } catch (error) {
+      // The schema has been parsed, so only a version that lost to another can be missing or exceed the limits.
+      if (error instanceof RegistryError) return true;
+      throw error;
+    }
   }
 
   #limitedGraph(root: Referrer, deletion: { readonly withDeleted: boolean }): ReferenceGraph<Referrer, SchemaReference> {

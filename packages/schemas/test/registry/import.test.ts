@@ -1,0 +1,25 @@
+/** Tests that an import cannot replace an existing version. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { schemaRecord } from '../../src/registry/records.ts';
+import { setMode } from '../../src/registry/settings.ts';
+import { Ledger } from './ledger.ts';
+
+for (const deleted of [false, true]) {
+  test(`an import may repeat a ${deleted ? 'soft-deleted' : 'live'} version, but not replace it`, () => {
+    const ledger = new Ledger();
+    ledger.write(setMode(ledger.state, 's', { mode: 'IMPORT', isForced: true }));
+    const fields = { subject: 's', version: 1, schemaType: 'AVRO', references: [], metadata: null, ruleSet: null, deleted };
+    ledger.append(schemaRecord({ ...fields, id: 7, schema: 'a' }));
+    for (const text of ['a', 'b']) {
+      const refusal = { code: 42205, message: /already exists with id 7.*delete the version permanently/ };
+      assert.throws(() => ledger.register('s', text, { id: 8, version: 1 }), refusal);
+    }
+    assert.throws(() => ledger.register('s', 'b', { id: 7, version: 1 }), { code: 42205 });
+    assert.equal(ledger.register('s', 'a', { id: 7, version: 1 }).id, 7);
+
+    // A replacement that another registry wrote still loads.
+    ledger.append(schemaRecord({ ...fields, id: 8, schema: 'b' }));
+    assert.equal(ledger.state.version('s', 1)?.id, 8);
+  });
+}
