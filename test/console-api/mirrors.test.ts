@@ -117,7 +117,10 @@ test('a group that has members here is reported, and prevents the promotion unti
   assert.equal((await topicOf('invoices'))?.state, 'mirroring');
 
   await heartbeat(-1);
-  assert.deepEqual(await api.send('POST', '/mirrors/second/promote', {}), { topics: ['invoices'] });
+  assert.equal(await api.errorOf('POST', '/mirrors/second/promote?dryRun=1', {}), '400 BAD_REQUEST');
+  const { topics, warnings } = await api.send<{ topics: string[]; warnings: string[] }>('POST', '/mirrors/second/promote', {});
+  assert.deepEqual(topics, ['invoices']);
+  assert.match(warnings.join('\n'), /topic\(s\) that the mirror does not select/);
   await target.waitFor('the promotion', async () => (await topicOf('invoices')) === undefined);
   assert.deepEqual(
     (await fetchOffsets(to, 'billing')).map(({ offset }) => offset),

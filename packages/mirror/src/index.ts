@@ -11,7 +11,7 @@ export { MetadataCopier, type MetadataCopierOptions, type SyncStatus } from './m
 export { isSelected, type Selection } from './names.ts';
 export type { CopyProgress } from './partition-copy.ts';
 export type { FinishedCopy, GroupKey, LocalOffset, NewMirroredTopic, TargetCluster, TargetTopic, TopicCopy } from './target.ts';
-export { isBlocking, promotionObstacles } from './promotion-obstacles.ts';
+export { isBlocking, promotionObstacles, promotionRemarks } from './promotion-obstacles.ts';
 export { isClusterSpecific, settingsToCopy, skippedSettings, type LocalConfigs } from './topic-settings.ts';
 export { compareInventories, lastKnownLag } from './compare-inventories.ts';
 export type { Finding, FindingCode, LocalInventory, SourceInventory } from './findings.ts';

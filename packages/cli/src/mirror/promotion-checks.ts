@@ -3,7 +3,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Cluster, MirrorStatus } from '@jackdaw/client';
-import { abridged, isBlocking, lastKnownLag, mirrorStatus, promotionObstacles } from '@jackdaw/mirror';
+import { abridged, isBlocking, lastKnownLag, mirrorStatus, promotionObstacles, promotionRemarks } from '@jackdaw/mirror';
 import type { Context } from '../command.ts';
 import { CommandError, exitCodes } from '../failure.ts';
 import { confirm } from '../input/confirm.ts';
@@ -35,10 +35,7 @@ export async function verifyBefore({ context, cluster, mirror, named }: Promotio
     if (findings === null) return out.warn(cannotVerify);
     const obstacles = promotionObstacles(findings);
     const [first] = obstacles;
-    if (first === undefined) {
-      const remarks = findings.filter(({ severity, resolvedBy }) => severity === 'warning' || resolvedBy !== 'promotion');
-      return reportFindings(out, remarks);
-    }
+    if (first === undefined) return reportFindings(out, promotionRemarks(findings));
     if (obstacles.some(({ resolvedBy }) => resolvedBy === 'operator') || performance.now() >= deadlineMs) {
       reportFindings(out, obstacles);
       throw new CommandError('MIRROR_INCOMPLETE', `mirror ${mirror} is not complete, so nothing was promoted`, {

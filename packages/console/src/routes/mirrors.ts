@@ -132,7 +132,8 @@ function mirrorOf(call: Call): MirrorRow {
   throw notFound(`there is no mirror ${call.name}; there ${known}`);
 }
 
-async function promote(call: Call): Promise<{ topics: readonly string[] }> {
+async function promote(call: Call): Promise<{ topics: readonly string[]; warnings?: readonly string[] }> {
+  if (call.query.has('dryRun')) throw badRequest('a promotion has no dry run; use `jackdaw mirror verify`');
   const { topics: named = null, isNow = false } = fieldsOf(call.body ?? {});
   if (typeof isNow !== 'boolean') throw badRequest('isNow must be true or false');
   if (
@@ -160,14 +161,14 @@ async function promote(call: Call): Promise<{ topics: readonly string[] }> {
       `mirror ${mirror} is paused, so the remaining records would never be copied: ${remedy}`,
     );
   }
-  if (!isNow) await call.withClient((cluster) => expectPromotable(cluster, mirror, named ?? undefined));
+  const warnings = isNow ? [] : await call.withClient((cluster) => expectPromotable(cluster, mirror, named ?? undefined));
   // The mirror may have created more topics during the verification.
   const topics = [...new Set(named ?? topicsOf(call, mirror))];
   const outcomes = await call.withClient((cluster) =>
     alterMirrorTopics(cluster, mirror, isNow ? 'promoteNow' : 'promote', topics),
   );
   for (const { error } of outcomes) if (error !== undefined) throw error;
-  return { topics };
+  return warnings.length === 0 ? { topics } : { topics, warnings };
 }
 
 function topicsOf(call: Call, mirror: string): string[] {

@@ -3,20 +3,28 @@
  */
 import { sleepUnlessAborted, type Cluster } from '@jackdaw/client';
 import { ApiError } from '@jackdaw/http';
-import { promotionObstacles, verifyMirror } from '@jackdaw/mirror';
+import { promotionObstacles, promotionRemarks, verifyMirror } from '@jackdaw/mirror';
 
 /** How long the mirror gets to resolve differences by itself, such as a new topic. */
 const timeoutMs = 10_000;
 const retryMs = 1_000;
 
-/** Throws if the promotion would lose something. `topics` is undefined for everything that the mirror selects. */
-export async function expectPromotable(cluster: Cluster, mirror: string, topics: readonly string[] | undefined): Promise<void> {
+/**
+ * Throws if the promotion would lose something, and otherwise returns the warnings that the CLI prints. `topics` is undefined for
+ * everything that the mirror selects.
+ */
+export async function expectPromotable(
+  cluster: Cluster,
+  mirror: string,
+  topics: readonly string[] | undefined,
+): Promise<string[]> {
   const { clock, scheduler } = cluster.options.platform;
   const deadlineMs = clock.monotonicMs() + timeoutMs;
   for (;;) {
-    const obstacles = promotionObstacles((await verifyMirror(cluster, mirror, { topics, timeoutMs })).findings);
+    const { findings } = await verifyMirror(cluster, mirror, { topics, timeoutMs });
+    const obstacles = promotionObstacles(findings);
     const [first] = obstacles;
-    if (first === undefined) return;
+    if (first === undefined) return promotionRemarks(findings).map(({ message }) => message);
     const lasting = obstacles.find(({ resolvedBy }) => resolvedBy === 'operator');
     if (lasting !== undefined || clock.monotonicMs() >= deadlineMs) {
       const { message, remedy } = lasting ?? first;
