@@ -4,6 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { inspect } from 'node:util';
 import { Consumer, createTopics, electLeaders, Producer, TransactionalProducer } from '@jackdaw/client';
 import { inOwnTurn, SweepCluster } from '../../src/sweep/sweep-cluster.ts';
 
@@ -112,19 +113,15 @@ test('C3: an unclean election of the transaction log does not issue a producer e
     assert.ok(sweep.lines.some((line) => line.includes('producer id retired')));
   }));
 
-test('C4: producer ids skip ahead after the metadata was removed, even if the node restarts first', () =>
+test('C4: a sole voter whose metadata was removed refuses to start, so it cannot reissue producer ids', () =>
   withCluster(1, (sweep) => {
-    const produce = (): number => {
-      sweep.withClient('produce', (connection) => new Producer(connection).send({ ...target, value: 'v' }));
-      return sweep.cluster.image?.nextProducerId ?? assert.fail();
-    };
     create(sweep, 1);
-    assert.equal(produce(), 1_000);
+    sweep.withClient('produce', (connection) => new Producer(connection).send({ ...target, value: 'v' }));
+    assert.equal(sweep.cluster.image?.nextProducerId, 1_000);
     stop(sweep, 1);
     sweep.victim.database.wipe();
-    start(sweep, 1);
-    stop(sweep, 1);
-    start(sweep, 1);
-    create(sweep, 1);
-    assert.ok(produce() > 1e12);
+    sweep.cluster.node(1).start();
+    sweep.until('the start fails', () => sweep.cluster.fatals.length > 0);
+    assert.equal(sweep.cluster.node(1).broker, null);
+    assert.match(inspect(sweep.cluster.fatals.splice(0)), /MissingMetadata/);
   }));
