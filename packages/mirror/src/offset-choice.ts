@@ -36,7 +36,7 @@ export function offsetToCommit({ source, local, previous, copiedEndOffset, logEn
 
 /**
  * Whether to register a share group's partition without a start offset, because it has none at the source. Locally, that state
- * cannot be told from an unknown partition, so it is written once, and again for the promotion.
+ * looks the same as an unknown partition, so it is written once, and again for the promotion.
  */
 export function mustClearStartOffset(local: number | null, previous: CopiedOffset | null, isLast: boolean): boolean {
   return local === null ? previous === null || isLast : local === previous?.offset;
