@@ -107,6 +107,7 @@ const constants: readonly (readonly [limit: RegExp, constant: string])[] = [
   [/^requests that are queued on a connection/, 'broker/maxWaitingBytes/net/connection.ts'],
   [/^queued requests that still run/, 'broker/maxAbandonedRequests'],
   [/^pipelined requests that wait on one port, shared$/, 'broker/maxPipelinedRequests'],
+  [/^lines of input .* per event-loop turn$/, 'broker/sharedLinesPerTurn'],
   [/^size of an HTTP request's headers$/, 'broker/maxHeaderBytes/web-server.ts'],
   [/^time for an HTTPS handshake$/, 'broker/handshakeTimeoutMs/http-port.ts'],
   [/^time for an HTTP request's headers$/, 'broker/headersTimeoutMs/web-server.ts'],

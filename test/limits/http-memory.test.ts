@@ -216,6 +216,14 @@ function connectionTests(): void {
     });
   });
 
+  for (const user of ['mallory', 'nobody']) {
+    test(`200 bodies of 45,000 one-byte chunks from ${user}`, async (context) => {
+      const head = headOf('POST /subjects/s/versions', json, 'transfer-encoding: chunked');
+      const sent = user === 'nobody' ? head.replace(/authorization: .*\r\n/, '') : head;
+      await broker.expectBounded(context, () => sendMany(200, broker.apiPort, [sent, '1\r\n \r\n'.repeat(45_000)]));
+    });
+  }
+
   test('headers above 32 KiB get 431 on both ports', async () => {
     for (const port of [broker.apiPort, broker.adminPort]) {
       assert.match(await firstResponse([await broker.send(port, headOf('GET /', `x: ${'x'.repeat(33_000)}`))]), /^HTTP\/1.1 431/);

@@ -3,7 +3,7 @@
  *
  * Node starts pipelined requests at once, without a limit, and emits no `close` for their responses if the client disconnects
  * before their turn. Whatever their handlers held would leak, so they start only when the earlier responses are complete. The
- * requests that wait are limited for the whole port, which also limits how many Node parses in one turn.
+ * requests that wait are limited for the whole port.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
@@ -35,7 +35,6 @@ export class HttpPipelining {
     const slot = this.#waiting.open(addressOf(socket), () => socket.destroy());
     if (socket.destroyed || !slot.tryGrow(1)) {
       socket.destroy();
-      stopParsing(socket);
       return;
     }
     // Node destroys a connection's pending requests when it closes.
@@ -48,13 +47,4 @@ export class HttpPipelining {
     if (response.socket === null) response.once('socket', startInNextTurn);
     else startInNextTurn();
   }
-}
-
-/**
- * Node parses the rest of a socket read even after the socket is destroyed, which can be thousands of requests. It has no public
- * way to stop, but its parser gives up when the callback for a request returns -1.
- */
-function stopParsing(socket: Socket): void {
-  const parser: unknown = Reflect.get(socket, 'parser');
-  if (typeof parser === 'object' && parser !== null) Reflect.set(parser, 'onIncoming', () => -1);
 }

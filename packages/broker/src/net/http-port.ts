@@ -3,8 +3,10 @@
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
+import type { Socket } from 'node:net';
 import type { HttpTls } from '../security/broker-security.ts';
 import { HttpPipelining } from './http-pipelining.ts';
+import { HttpReadPacing } from './http-read-pacing.ts';
 
 type HttpOptions = Parameters<typeof createServer>[0];
 type Listener = (request: IncomingMessage, response: ServerResponse) => void;
@@ -32,6 +34,8 @@ export function newHttpServer(tls: HttpTls | null, options: HttpOptions, handle:
     'checkExpectation',
     inTurn((_request, response) => response.writeHead(417).end()),
   );
+  const pacing = new HttpReadPacing();
+  server.on(tls === null ? 'connection' : 'secureConnection', (socket: Socket) => pacing.add(socket));
   return server;
 }
 
