@@ -78,6 +78,8 @@ test('a ShareFetch of a million partitions is rejected with the limit and the re
 });
 
 test('every API rejects more tagged fields than the limit', options, async () => {
+  // Rejections are logged with a rate limit, which the earlier tests have used up.
+  await broker.stop().then(start);
   // The count 1,048,576 as a varint, and enough bytes for so many fields.
   const tags = Buffer.concat([Buffer.from([0x80, 0x80, 0x40]), Buffer.alloc(2 * mebibyte)]);
   for (const { key, maxVersion, flexibleFrom } of Object.values(apis)) {
