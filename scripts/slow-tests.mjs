@@ -18,6 +18,7 @@ export const slowTests = [
   'dist/test/console/copied-command',
   'dist/test/gateway/lifetimes',
   'dist/test/gateway/streams.',
+  'dist/test/mirror/compacted-topics',
   'dist/test/mirror/operator-commands',
   'dist/test/mirror/protected-copies',
   'dist/test/mirror/source-changes',

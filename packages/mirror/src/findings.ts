@@ -19,6 +19,7 @@ export type FindingCode =
   | 'records-missing'
   | 'records-deleted'
   | 'records-differ'
+  | 'keys-differ'
   | 'source-growing'
   | 'source-grew'
   | 'transaction'

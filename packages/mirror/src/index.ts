@@ -15,6 +15,7 @@ export { isBlocking, promotionObstacles, promotionRemarks } from './promotion-ob
 export { isClusterSpecific, settingsToCopy, skippedSettings, type LocalConfigs } from './topic-settings.ts';
 export { compareInventories, lastKnownLag } from './compare-inventories.ts';
 export type { Finding, FindingCode, LocalInventory, SourceInventory } from './findings.ts';
+export type { ScanProgress } from './scan-monitor.ts';
 export { describeSourcePage } from './source-inventory.ts';
 export { maxSourceSessions, SourceSessions, type MirrorSource } from './source-sessions.ts';
 export { fetchChunk } from './verify-records.ts';

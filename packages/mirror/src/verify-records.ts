@@ -1,8 +1,10 @@
 /**
- * The part of a verification that reads records from both clusters. A deep verification compares every copied partition.
+ * The part of a verification that reads records from both clusters. An unclean election, or a topic that is recreated without a
+ * topic id, can replace records without changing any offset. A mirror detects that from the last batch that it has copied.
  *
- * Otherwise, only the last batch is compared, and only where the mirror is not fetching, for example because it is paused.
- * An unclean election can replace records without changing the end offset, and a mirror finds that out when it fetches.
+ * - Where the mirror is not fetching, for example because it is paused, the last batch is compared here.
+ * - The source of a compacted topic may no longer have that batch, so the keys of such a topic are always compared.
+ * - A deep verification also compares every batch of the other topics.
  */
 import { errorMessageOf, expectDefined, pushAll } from '@jackdaw/base';
 import {
@@ -13,84 +15,129 @@ import {
   type MirrorStatus,
   type TopicPartition,
 } from '@jackdaw/client';
-import { CorruptRecordError, ErrorCode } from '@jackdaw/protocol';
+import { CorruptCompressedError, CorruptRecordError, DecompressedTooLargeError, ErrorCode, type Codecs } from '@jackdaw/protocol';
 import { copiesByName } from './compare-inventories.ts';
-import { compareBatches, compareKeyStates, compareLastBatch, type ComparedRange, type ReadChunk } from './compare-records.ts';
+import { compareKeyStates, type KeyLimits } from './compare-keys.ts';
+import { compareBatches, compareLastBatch, type ComparedRange, type ReadChunk } from './compare-records.ts';
 import { copiedEnds, isPromoted, recopyRemedy, type Copy } from './compare-topics.ts';
 import type { Finding, LocalInventory } from './findings.ts';
+import { ScanMonitor, ScanTimeoutError, type ScanOptions } from './scan-monitor.ts';
 import type { SourceTopic } from './source-topics.ts';
 
-export interface RecordOptions {
-  readonly isDeep: boolean;
+export interface RecordOptions extends ScanOptions {
+  /** How long a broker may wait for each response of the source. */
   readonly timeoutMs: number;
-  /** Called before a deep verification reads a topic. */
-  readonly onTopic?: ((topic: string) => void) | undefined;
+  /** Whether to compare all records of the topics that are not compacted too. */
+  readonly isDeep?: boolean;
+  /** Defaults to the client's codecs. */
+  readonly codecs?: Codecs;
+  readonly keyLimits?: KeyLimits;
 }
+
+interface RecordContext extends RecordOptions {
+  readonly monitor: ScanMonitor;
+  readonly copies: ReadonlyMap<string, Copy>;
+}
+
+type Difference = Pick<Finding, 'severity' | 'message'> & { readonly remedy?: string };
 
 interface Comparison extends TopicPartition {
+  readonly kind: 'last batch' | 'batches' | 'keys';
   readonly copy: Copy;
-  /** Describes the first difference, or returns null if there is none. */
-  readonly run: () => Promise<string | null>;
+  /** Returns the first difference, or null if there is none. */
+  readonly run: () => Promise<Difference | null>;
 }
 
-const deepFetchBytes = 4 * 1024 * 1024;
+const scanFetchBytes = 4 * 1024 * 1024;
 /** A fetch returns at least one whole batch, whatever its limit. */
 const lastBatchFetchBytes = 1_024;
 const lastBatchesAtOnce = 16;
 /** A mirror that is fetching gets a response from its source at least this often. */
 const maxContactAgeMs = 2_000;
 
-/** Skips the topics and partitions that `compareInventories` reports as missing or unreadable. */
+/** Skips the topics and partitions that `compareInventories` reports as missing, stopped, or unreadable at the source. */
 export async function verifyRecords(
   cluster: Cluster,
   topics: readonly SourceTopic[],
   local: LocalInventory,
   options: RecordOptions,
 ): Promise<Finding[]> {
-  const comparisons = [...comparisonsOf(cluster, topics, local, options)];
-  const step = options.isDeep ? 1 : lastBatchesAtOnce;
+  const monitor = new ScanMonitor(cluster.options.platform, options);
+  const copies = copiesByName(local.status);
+  const comparisons = topics.flatMap((topic) => [...comparisonsOf(cluster, topic, local, { ...options, monitor, copies })]);
+  const lastBatches = comparisons.filter(({ kind }) => kind === 'last batch');
   const findings: Finding[] = [];
-  for (let start = 0; start < comparisons.length; start += step) {
-    const chunk = comparisons.slice(start, start + step);
-    const topic = chunk[0]?.topic;
-    if (options.isDeep && topic !== undefined && topic !== comparisons[start - 1]?.topic) options.onTopic?.(topic);
+  for (let start = 0; start < lastBatches.length; start += lastBatchesAtOnce) {
+    const chunk = lastBatches.slice(start, start + lastBatchesAtOnce);
     pushAll(findings, (await Promise.all(chunk.map((one) => findingsOf(one, local.status)))).flat());
   }
+  for (const one of comparisons) if (one.kind !== 'last batch') pushAll(findings, await findingsOf(one, local.status));
   return findings;
 }
 
 function* comparisonsOf(
   cluster: Cluster,
-  topics: readonly SourceTopic[],
+  { localName: topic, isRecreated, configs, partitions }: SourceTopic,
   { status, topics: localTopics }: LocalInventory,
-  { isDeep, timeoutMs }: RecordOptions,
+  { isDeep = false, timeoutMs, codecs = cluster.options.codecs, keyLimits, monitor, copies }: RecordContext,
 ): Generator<Comparison> {
-  const copies = copiesByName(status);
-  const maxBytes = isDeep ? deepFetchBytes : lastBatchFetchBytes;
-  for (const { localName: topic, isRecreated, configs, partitions } of topics) {
-    const [copy, local] = [copies.get(topic), localTopics.get(topic)];
-    if (copy === undefined || local === undefined || 'error' in local || isRecreated) continue;
-    const policies = [configs.find(({ name }) => name === 'cleanup.policy')?.value, local.configs.get('cleanup.policy')];
-    const isCompacted = policies.some((policy) => policy?.includes('compact'));
-    const ends = copiedEnds(copy);
-    const unattended = unattendedPartitions(copy, status);
-    for (const { partition, startOffset, endOffset, lastStableOffset } of partitions) {
-      if (!isDeep && !unattended.has(partition)) continue;
-      const range: ComparedRange = {
+  const [copy, found] = [copies.get(topic), localTopics.get(topic)];
+  if (copy === undefined || found === undefined || isRecreated) return;
+  // A promotion tolerates a local topic that cannot be described, so its records must be compared all the same.
+  const local = 'error' in found ? undefined : found;
+  const sourceConfig = (key: string): string => configs.find(({ name }) => name === key)?.value ?? '';
+  const isCompacted = [sourceConfig('cleanup.policy'), local?.configs.get('cleanup.policy')].some((one) =>
+    one?.includes('compact'),
+  );
+  const isDelayed = Number(sourceConfig('jackdaw.delivery.delay.ms')) > 0;
+  const ends = copiedEnds(copy);
+  const unattended = unattendedPartitions(copy, status);
+  const stopped = new Set(
+    isPromoted(copy) ? [] : copy.partitions.flatMap((one) => (one.problem === null ? [] : [one.partition])),
+  );
+  const partitionCount = isPromoted(copy) ? ends.size : copy.partitionCount;
+  for (const { partition, startOffset, endOffset, lastStableOffset } of partitions) {
+    if (partition >= partitionCount || stopped.has(partition)) continue;
+    const rangeOf = (maxBytes: number, limit = Infinity): ComparedRange => {
+      const copiedEnd = ends.get(partition);
+      if (copiedEnd === undefined) throw new Error('it has no leader that responds in this cluster');
+      return {
         topic,
         partition,
-        startOffset: Math.max(startOffset, local.startOffsets[partition] ?? 0),
-        endOffset: Math.min(endOffset, isDeep && isCompacted ? lastStableOffset : Infinity, ends.get(partition) ?? 0),
+        startOffset: Math.max(startOffset, local?.startOffsets[partition] ?? 0),
+        endOffset: Math.min(endOffset, copiedEnd, limit),
         source: sourceReader(cluster, { mirror: status.name, topic, partition, maxBytes, timeoutMs }),
         local: (offset, isReadCommitted) => fetchChunk(cluster, { topic, partition, offset, isReadCommitted, maxBytes }),
       };
-      const run = async (): Promise<string | null> => {
-        if (!isDeep) return compareLastBatch(range, { isCompacted });
-        return isCompacted ? compareKeyStates(range, codecsOf(cluster)) : compareBatches(range);
+    };
+    const common = { topic, partition, copy };
+    if (unattended.has(partition) && (isCompacted || !isDeep)) {
+      const run = async () => differenceOf(await compareLastBatch(rangeOf(lastBatchFetchBytes), { isCompacted }));
+      yield { ...common, kind: 'last batch', run };
+    }
+    if (isCompacted) {
+      // The source compacts neither beyond its last stable offset nor delayed records, so the mirror's own check covers those.
+      const run = async (): Promise<Difference | null> => {
+        const visibleEnd = isDelayed ? (await rangeOf(lastBatchFetchBytes).source(startOffset, true)).endOffset : Infinity;
+        const range = monitor.watch(rangeOf(scanFetchBytes, Math.min(lastStableOffset, visibleEnd)));
+        const difference = await compareKeyStates(range, expectDefined(codecs, 'a verification has codecs'), keyLimits);
+        if (difference?.mayBeDeletedLater !== true || !isPromoted(copy)) return differenceOf(difference?.message ?? null);
+        const remedy = 'check whether your applications have deleted the key here since the promotion';
+        return { severity: 'warning', message: difference.message, remedy };
       };
-      yield { topic, partition, copy, run };
+      yield { ...common, kind: 'keys', run };
+    } else if (isDeep) {
+      yield {
+        ...common,
+        kind: 'batches',
+        run: async () => differenceOf(await compareBatches(monitor.watch(rangeOf(scanFetchBytes)))),
+      };
     }
   }
+}
+
+function differenceOf(message: string | null): Difference | null {
+  return message === null ? null : { severity: 'difference', message };
 }
 
 /** Returns the partitions that the mirror is not fetching, except those that it already reports a problem for. */
@@ -102,30 +149,37 @@ function unattendedPartitions(copy: Copy, { isPaused }: MirrorStatus): Set<numbe
   return new Set(unattended.map(({ partition }) => partition));
 }
 
-async function findingsOf({ topic, partition, copy, run }: Comparison, status: MirrorStatus): Promise<Finding[]> {
+async function findingsOf({ kind, topic, partition, copy, run }: Comparison, status: MirrorStatus): Promise<Finding[]> {
   const where = `topic ${topic}, partition ${partition}`;
-  const common = { code: 'records-differ', resource: topic } as const;
+  const common = {
+    code: kind === 'keys' ? 'keys-differ' : 'records-differ',
+    resource: topic,
+    isPromoted: isPromoted(copy),
+  } as const;
   try {
     const difference = await run();
     if (difference === null) return [];
-    const remedy = recopyRemedy(status, copy);
-    return [{ ...common, severity: 'difference', message: `${where}: ${difference}`, remedy, resolvedBy: 'operator' }];
+    const { severity, message, remedy = recopyRemedy(status, copy) } = difference;
+    return [{ ...common, severity, message: `${where}: ${message}`, remedy, resolvedBy: 'operator' }];
   } catch (error) {
-    const message = `${where}: cannot compare the records: ${errorMessageOf(error)}`;
-    // A promotion fetches from the source, so the mirror then compares the last batch itself.
-    return [{ ...common, severity: 'unknown', message, remedy: readRemedy(error), resolvedBy: 'promotion' }];
+    const message = `${where}: cannot compare the ${kind === 'keys' ? 'keys' : 'records'}: ${errorMessageOf(error)}`;
+    const lasting = lastingRemedy(error);
+    const remedy = lasting ?? `verify this topic again; if this persists, ${recopyRemedy(status, copy)}`;
+    // A promotion fetches from the source, so the mirror then compares the last batch itself. Nothing else compares the keys.
+    const resolvedBy = kind !== 'keys' ? 'promotion' : lasting === null ? 'mirror' : 'operator';
+    return [{ ...common, severity: 'unknown', message, remedy, resolvedBy }];
   }
 }
 
-function readRemedy(error: unknown): string {
-  if (error instanceof CorruptRecordError) return 'find the corrupt replica with `jackdaw log dump`';
+/** Returns null if another attempt may succeed. */
+function lastingRemedy(error: unknown): string | null {
+  if (error instanceof CorruptRecordError || error instanceof CorruptCompressedError)
+    return 'find the corrupt replica with `jackdaw log dump`';
+  if (error instanceof DecompressedTooLargeError)
+    return "compare the topic with your own consumer, because the batch exceeds this comparison's size limit";
+  if (error instanceof ScanTimeoutError) return 'run `jackdaw mirror verify`, which has no time limit';
   const isDenied = error instanceof KafkaError && error.code === ErrorCode.TOPIC_AUTHORIZATION_FAILED;
-  return isDenied ? 'verify as a user who has READ on the topic' : 'verify this topic again';
-}
-
-function codecsOf({ options: { codecs } }: Cluster): NonNullable<Cluster['options']['codecs']> {
-  if (codecs === undefined) throw new RangeError('the client has no compression codecs configured');
-  return codecs;
+  return isDenied ? 'run this as a user who has READ on the topic in this cluster' : null;
 }
 
 function sourceReader(

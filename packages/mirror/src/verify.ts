@@ -1,6 +1,7 @@
 /**
  * Verifies a migration: reads this cluster and, through a broker, the mirror's source, and compares the two.
  */
+import { pushAll } from '@jackdaw/base';
 import {
   describeMirrors,
   describeMirrorSource,
@@ -13,20 +14,18 @@ import { ErrorCode } from '@jackdaw/protocol';
 import { compareInventories, copiesByName } from './compare-inventories.ts';
 import { isComplete, type Finding, type LocalInventory, type SourceInventory } from './findings.ts';
 import { readLocalGroups, readLocalTopics, unreadable } from './local-inventory.ts';
+import { promotionObstacles } from './promotion-obstacles.ts';
 import { enforcedAclEntries, quotaEntries } from './source-inventory.ts';
 import { findLeftovers } from './verify-leftovers.ts';
-import { verifyRecords } from './verify-records.ts';
+import { verifyRecords, type RecordOptions } from './verify-records.ts';
 
-export interface VerifyOptions {
+export interface VerifyOptions extends RecordOptions {
   /** Local topic names. With them, only these topics and their groups' offsets are compared. */
   readonly topics?: readonly string[] | undefined;
-  /** How long a broker may wait for each response of the source. */
-  readonly timeoutMs: number;
   /** Whether to watch a source that has changed recently for a few seconds, to find out if it is still being written. */
   readonly waitsForIdle?: boolean;
-  /** Whether to compare the records too. The client needs codecs for that. */
-  readonly isDeep?: boolean;
-  readonly onDeepTopic?: (topic: string) => void;
+  /** Whether to skip reading the records, which can take long, if something else already prevents a promotion. */
+  readonly stopsAtObstacles?: boolean;
 }
 
 export interface Verification {
@@ -44,7 +43,7 @@ const pollMs = 500;
 
 /** Rejects with UnsupportedError if all brokers run release 0.3.0. */
 export async function verifyMirror(cluster: Cluster, mirror: string, options: VerifyOptions): Promise<Verification> {
-  const { topics: names, timeoutMs, isDeep = false } = options;
+  const { topics: names, isDeep = false } = options;
   const status = await (options.waitsForIdle === true ? statusWhenIdle : mirrorStatus)(cluster, mirror, names);
   const topics = await readLocalTopics(cluster, [...copiesByName(status).values()]);
   const source = await readSource(cluster, mirror, options);
@@ -61,8 +60,9 @@ export async function verifyMirror(cluster: Cluster, mirror: string, options: Ve
     ...checkRequested(names ?? [], source, mirror),
     ...compareInventories(source, local),
     ...(await findLeftovers(cluster, source, local)),
-    ...(await verifyRecords(cluster, sourceTopics, local, { isDeep, timeoutMs, onTopic: options.onDeepTopic })),
   ];
+  if (options.stopsAtObstacles !== true || promotionObstacles(findings).length === 0)
+    pushAll(findings, await verifyRecords(cluster, sourceTopics, local, options));
   const partitions = sourceTopics.reduce((sum, topic) => sum + topic.partitions.length, 0);
   const compared = { topics: sourceTopics.length, partitions, groups: groups.length, acls: acls.length, quotas: quotas.length };
   return { mirror, isComplete: isComplete(findings), isDeep, compared, findings };

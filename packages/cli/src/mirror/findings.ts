@@ -3,7 +3,7 @@
  */
 import { describeFeatures, UnsupportedError, type Cluster } from '@jackdaw/client';
 import { jackdawLevels, jackdawVersionFeature } from '@jackdaw/metadata';
-import { verifyMirror, type Finding, type VerifyOptions } from '@jackdaw/mirror';
+import { verifyMirror, type Finding, type ScanProgress, type VerifyOptions } from '@jackdaw/mirror';
 import type { Output } from '../output/output.ts';
 import type { Paint } from '../output/style.ts';
 import { escapeControls } from '../output/table.ts';
@@ -14,13 +14,23 @@ export const quickTimeoutMs = 5_000;
 export const cannotVerify = 'the brokers run a release that cannot verify a mirror; upgrade them to 0.4.0 or later';
 
 /** Returns null if all brokers run release 0.3.0. */
-export async function findingsOf(cluster: Cluster, mirror: string, options: VerifyOptions): Promise<readonly Finding[] | null> {
+export async function findingsOf(
+  out: Output,
+  cluster: Cluster,
+  mirror: string,
+  options: VerifyOptions,
+): Promise<readonly Finding[] | null> {
   try {
-    return (await verifyMirror(cluster, mirror, options)).findings;
+    return (await verifyMirror(cluster, mirror, { ...options, onProgress: (progress) => reportProgress(out, progress) }))
+      .findings;
   } catch (error) {
     if (error instanceof UnsupportedError) return null;
     throw error;
   }
+}
+
+export function reportProgress(out: Output, { topic, partition, offset, endOffset }: ScanProgress): void {
+  out.note(`comparing the records of ${topic}-${partition}: at offset ${offset} of ${endOffset}`);
 }
 
 /** Lists the findings with their remedies, warnings last. */

@@ -31,7 +31,7 @@ export async function verifyBefore({ context, cluster, mirror, named }: Promotio
   const { out, timeoutMs } = context;
   const deadlineMs = performance.now() + timeoutMs;
   for (let isFirst = true; ; isFirst = false) {
-    const findings = await findingsOf(cluster, mirror, { topics: named, timeoutMs });
+    const findings = await findingsOf(out, cluster, mirror, { topics: named, timeoutMs, stopsAtObstacles: true });
     if (findings === null) return out.warn(cannotVerify);
     const obstacles = promotionObstacles(findings);
     const [first] = obstacles;
@@ -66,7 +66,8 @@ function sourceEnds({ topics }: MirrorStatus): Map<string, number> {
 
 /** Asks for confirmation if anything is missing or cannot be checked. */
 export async function confirmLoss({ context, cluster, mirror, named }: Promotion, status: MirrorStatus): Promise<void> {
-  const findings = await findingsOf(cluster, mirror, { topics: named, timeoutMs: Math.min(context.timeoutMs, quickTimeoutMs) });
+  const timeoutMs = Math.min(context.timeoutMs, quickTimeoutMs);
+  const findings = await findingsOf(context.out, cluster, mirror, { topics: named, timeoutMs, scanTimeoutMs: quickTimeoutMs });
   // A forced promotion aborts open transactions without waiting.
   const losses = (findings ?? lastKnownLag(status)).filter(
     ({ severity, code, isPromoted }) => isPromoted !== true && (severity !== 'warning' || code === 'transaction'),
@@ -79,14 +80,19 @@ export async function confirmLoss({ context, cluster, mirror, named }: Promotion
 
 /** Throws if the promoted topics differ from the source, which happens if a client used the source at the last moment. */
 export async function verifyAfter({ context, cluster, mirror }: Promotion, topics: readonly string[]): Promise<void> {
-  const findings = (await findingsOf(cluster, mirror, { topics, timeoutMs: context.timeoutMs })) ?? [];
+  const findings = (await findingsOf(context.out, cluster, mirror, { topics, timeoutMs: context.timeoutMs })) ?? [];
   const open = findings.filter(isBlocking);
   reportFindings(context.out, open);
-  if (!open.some(({ severity }) => severity === 'difference')) return;
-  throw new CommandError('MIRROR_INCOMPLETE', 'the topics are promoted, but differ from the source', {
-    hint: `keep the source until \`jackdaw mirror verify ${shellQuote(mirror)}\` succeeds`,
-    exitCode: exitCodes.partial,
-  });
+  const differs = open.some(({ severity }) => severity === 'difference');
+  if (!differs && !open.some(({ code }) => code === 'keys-differ')) return;
+  throw new CommandError(
+    'MIRROR_INCOMPLETE',
+    `the topics are promoted, but ${differs ? 'differ' : 'may differ'} from the source`,
+    {
+      hint: `keep the source until \`jackdaw mirror verify ${shellQuote(mirror)}\` succeeds`,
+      exitCode: exitCodes.partial,
+    },
+  );
 }
 
 async function pause({ signal }: Context, delayMs: number): Promise<void> {

@@ -161,7 +161,8 @@ async function promote(call: Call): Promise<{ topics: readonly string[]; warning
       `mirror ${mirror} is paused, so the remaining records would never be copied: ${remedy}`,
     );
   }
-  const warnings = isNow ? [] : await call.withClient((cluster) => expectPromotable(cluster, mirror, named ?? undefined));
+  const options = { topics: named ?? undefined, codecs: call.host.codecs };
+  const warnings = isNow ? [] : await call.withClient((cluster) => expectPromotable(cluster, mirror, options));
   // The mirror may have created more topics during the verification.
   const topics = [...new Set(named ?? topicsOf(call, mirror))];
   const outcomes = await call.withClient((cluster) =>

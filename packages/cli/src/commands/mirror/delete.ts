@@ -26,7 +26,7 @@ export const command = defineCommand({
       .positional('name', { type: 'string', demandOption: true, describe: 'Name of the mirror' })
       .option('force', flag('Delete the mirror even if the source has data that was not copied')),
   run: async ({ name, force }, context) => {
-    const cluster = await context.connect();
+    const cluster = await context.connect({ withCodecs: true });
     await expectMirror(cluster, name);
     const { topics } = await mirrorStatus(cluster, name);
     if (topics.length > 0) {
@@ -46,19 +46,26 @@ export const command = defineCommand({
 });
 
 async function expectNothingLeft({ out, timeoutMs }: Context, cluster: Cluster, name: string): Promise<void> {
-  const findings = await findingsOf(cluster, name, { timeoutMs: Math.min(timeoutMs, quickTimeoutMs) });
+  const findings = await findingsOf(out, cluster, name, { timeoutMs: Math.min(timeoutMs, quickTimeoutMs) });
   if (findings === null) return out.warn(cannotVerify);
   await warnIfPromotionsAreForgotten(out, cluster);
-  // A transaction is a difference only if the source committed what the promotion aborted.
+  // A transaction is a difference only if the source committed what the promotion aborted. Keys that could not be compared are
+  // an obstacle too, because nothing can compare them once the mirror is gone.
   const isLeftBehind = ({ code, severity }: Finding): boolean =>
-    leftBehind.has(code) || (code === 'transaction' && severity === 'difference');
+    leftBehind.has(code) ||
+    (code === 'transaction' && severity === 'difference') ||
+    (code === 'keys-differ' && severity !== 'warning');
   const obstacles = findings.filter(isLeftBehind);
   const others = findings.filter(
-    (one) => (one.severity !== 'warning' || one.code === 'only-here') && one.code !== 'nothing-selected' && !isLeftBehind(one),
+    (one) =>
+      (one.severity !== 'warning' || one.code === 'only-here' || one.code === 'keys-differ') &&
+      one.code !== 'nothing-selected' &&
+      !isLeftBehind(one),
   );
   reportFindings(out, [...obstacles, ...others.map((finding) => ({ ...finding, severity: 'warning' as const }))]);
   if (obstacles.length === 0) return;
-  throw new CommandError('MIRROR_INCOMPLETE', `mirror ${name} was not deleted, because its source has data that is not here`, {
+  const has = obstacles.some(({ severity }) => severity === 'difference') ? 'has' : 'may have';
+  throw new CommandError('MIRROR_INCOMPLETE', `mirror ${name} was not deleted, because its source ${has} data that is not here`, {
     hint: 'resolve the differences, or pass --force to delete the mirror anyway',
   });
 }

@@ -26,7 +26,7 @@ export const command = defineCommand({
   run: async (args, context) => {
     if (args.now && args.cancel) throw new UsageError('--now and --cancel cannot be combined');
     const { name: mirror } = args;
-    const cluster = await context.connect();
+    const cluster = await context.connect({ withCodecs: true });
     await expectMirror(cluster, mirror);
     const named = args.topics?.length === 0 ? undefined : args.topics;
     const promotion: Promotion = { context, cluster, mirror, named };

@@ -8,7 +8,7 @@ import { defineCommand } from '../../command.ts';
 import { CommandError, exitCodes } from '../../failure.ts';
 import { flag } from '../../input/options.ts';
 import { expectMirror } from '../../mirror/change-mirror.ts';
-import { cannotVerify, findingLines, warnIfPromotionsAreForgotten } from '../../mirror/findings.ts';
+import { cannotVerify, findingLines, reportProgress, warnIfPromotionsAreForgotten } from '../../mirror/findings.ts';
 
 export const command = defineCommand({
   build: (yargs) =>
@@ -18,14 +18,14 @@ export const command = defineCommand({
       .option('deep', flag('Also read all records from both clusters and compare their checksums')),
   run: async (args, context) => {
     const { out } = context;
-    const cluster = await context.connect({ withCodecs: args.deep });
+    const cluster = await context.connect({ withCodecs: true });
     await expectMirror(cluster, args.name);
     const verification = await verifyMirror(cluster, args.name, {
       topics: args.topics?.length === 0 ? undefined : args.topics,
       timeoutMs: context.timeoutMs,
       waitsForIdle: true,
       isDeep: args.deep,
-      onDeepTopic: (topic) => out.note(`comparing the records of ${topic}`),
+      onProgress: (progress) => reportProgress(out, progress),
     }).catch((error: unknown) => {
       throw error instanceof UnsupportedError ? new CommandError('UNSUPPORTED', cannotVerify, { cause: error }) : error;
     });
