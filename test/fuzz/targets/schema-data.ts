@@ -3,7 +3,7 @@
  * bytes. Whatever decodes must survive a round trip.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { dataCodecOf, InvalidDataError, type SchemaType } from '@jackdaw/schemas';
+import { dataCodecOf, InvalidDataError, type DataCodec, type SchemaType } from '@jackdaw/schemas';
 import { expect, type Outcome, type Target } from '../engine/target.ts';
 
 const id = 1;
@@ -13,6 +13,8 @@ interface Example {
   readonly text: string;
   readonly values: readonly unknown[];
   readonly words: readonly string[];
+  /** The only nested message of a Protobuf schema, and a value of it. */
+  readonly nested?: { readonly message: string; readonly value: unknown };
 }
 
 const node = {
@@ -82,6 +84,7 @@ const examples: readonly Example[] = [
     text: proto,
     values: [{}, fullMessage],
     words: ['\u0002\u0000', '\u0004\u0000\u0000', '\u000a\u0000', '\u000b'],
+    nested: { message: 'Node.Inner', value: { x: 7 } },
   },
   {
     type: 'JSON',
@@ -91,8 +94,17 @@ const examples: readonly Example[] = [
   },
 ];
 
-function target({ type, text, values, words }: Example): Target {
-  const codec = dataCodecOf({ id, type, text, references: [] });
+/** Whether the index path of a valid Protobuf record has two elements. Its length is a zigzag varint after the schema id. */
+function hasNestedMessage(record: Uint8Array): boolean {
+  return ((record[5] ?? 0) & 0x7f) === 4;
+}
+
+function target({ type, text, values, words, nested }: Example): Target {
+  const schema = { id, type, text, references: [] };
+  const codec = dataCodecOf(schema);
+  const nestedCodec = nested === undefined ? null : dataCodecOf({ ...schema, message: nested.message });
+  // A codec decodes every message of its file, but encodes only one.
+  const encoderFor = (record: Uint8Array): DataCodec => (nestedCodec !== null && hasNestedMessage(record) ? nestedCodec : codec);
   const run = (input: Uint8Array): Outcome => {
     let value: unknown;
     try {
@@ -101,7 +113,7 @@ function target({ type, text, values, words }: Example): Target {
       if (error instanceof InvalidDataError && error.message !== '') return 'refused';
       throw error;
     }
-    const record = codec.encode(value);
+    const record = encoderFor(input).encode(value);
     let again: unknown;
     try {
       again = codec.decode(record);
@@ -117,7 +129,10 @@ function target({ type, text, values, words }: Example): Target {
   return {
     name: `schema-data-${type.toLowerCase()}`,
     what: `records with a schema of the type ${type}, decoded as JSON`,
-    seeds: () => values.map((value) => codec.encode(value)),
+    seeds: () => [
+      ...values.map((value) => codec.encode(value)),
+      ...(nestedCodec === null ? [] : [nestedCodec.encode(nested?.value)]),
+    ],
     run,
     dictionary: words.map((word) => Buffer.from(word, 'latin1')),
     maxInputBytes: 4_096,
