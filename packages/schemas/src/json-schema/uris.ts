@@ -10,7 +10,9 @@ export function splitFragment(uri: string): readonly [document: string, fragment
 }
 
 export function resolveUri(base: string, reference: string): string {
-  if (/^[a-z][a-z\d+.-]*:/i.test(reference) || base === '') return reference;
+  if (/^[a-z][a-z\d+.-]*:/i.test(reference)) return reference;
+  // Without a base, there is no parent for a leading `..` to select, so it stays part of the name.
+  if (base === '') return /^(?:\.\/)*\.\.\//.test(reference) ? reference.replace(/^(?:\.\/)+/, '') : withoutDots(reference);
   const [document] = splitFragment(base);
   if (reference === '' || reference.startsWith('#')) return document + reference;
   const [, scheme = '', authority = '', path = ''] = /^([a-z][a-z\d+.-]*:)?(\/\/[^/?]*)?([^?]*)/i.exec(document) ?? [];

@@ -75,3 +75,24 @@ test('a relative id of the root is applied once', () => {
   const root = { $id: 'schemas/order.json', properties: { b: { $ref: 'b.json' } } };
   assertResolves(root, (type) => ({ 'schemas/b.json': { type } }));
 });
+
+test('a $ref matches the name of a reference with or without dot segments', () => {
+  const spellings = [
+    ['./t.json', 't.json'],
+    ['t.json', './t.json'],
+    ['a/../t.json', 't.json'],
+    ['./../t.json', '../t.json'],
+  ] as const;
+  for (const [$ref, name] of spellings) {
+    assertResolves({ properties: { b: { $ref } } }, (type) => ({ [name]: { type } }));
+    assertResolves({ properties: { b: { $ref: `${$ref}#/definitions/v` } } }, (type) => ({
+      [name]: { definitions: { v: { type } } },
+    }));
+  }
+});
+
+test('a $ref prefers the reference with its exact name, and does not match one in another directory', () => {
+  assertResolves({ properties: { b: { $ref: './t.json' } } }, (type) => ({ 't.json': {}, './t.json': { type } }));
+  assertResolves({ properties: { b: { $ref: 't.json' } } }, (type) => ({ './t.json': {}, 't.json': { type } }));
+  assertResolves({ properties: { b: { $ref: './t.json' } } }, (type) => ({ '../t.json': {}, 't.json': { type } }));
+});
