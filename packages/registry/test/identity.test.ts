@@ -224,3 +224,34 @@ test("only a normalizing request finds enum values that Confluent's registry has
     assert.equal(await brokers.send('POST', '/subjects/s', proto(original)), 40403);
   }
 });
+
+test('a normalized version is found by its original text; a reordered .proto file needs normalize=true', async (context) => {
+  const brokers = await startRegistry(context);
+  const bodies = {
+    avro: { schema: '{"type": "record", "name": "R", "z": 1, "a": 2, "fields": [{"name": "f", "type": {"type": "int"}}]}' },
+    json: { schemaType: 'JSON', schema: '{"type": "object", "properties": {"z": {}, "a": {}}}' },
+    proto: proto('syntax = "proto3"; message M { int32 z = 2; int32 a = 1; }'),
+  };
+  for (const [subject, body] of Object.entries(bodies)) {
+    const registered = await post(brokers, `/subjects/${subject}/versions?normalize=true`, body);
+    assert.deepEqual(await post(brokers, `/subjects/${subject}?normalize=true`, body), registered);
+    assert.deepEqual(await brokers.send('POST', `/subjects/${subject}`, body), subject === 'proto' ? 40403 : registered);
+    await brokers.send('PUT', `/config/${subject}`, { normalize: true });
+    assert.deepEqual(await post(brokers, `/subjects/${subject}`, body), registered);
+  }
+});
+
+test('the md5 of a record with encrypted metadata is its GUID, and is kept when the schema is written again', async (context) => {
+  const brokers = await startRegistry(context);
+  const [md5, guid] = ['ABEiM0RVZneImaq7zN3u/w==', '00112233-4455-6677-8899-aabbccddeeff'];
+  const body = { schema: '"int"', metadata: { properties: { secret: 'ciphertext' }, sensitive: ['secret'] } };
+  store(brokers, 1, { ...body, md5 });
+  store(brokers, 2, { schema: '"long"', md5: 'malformed' });
+  assert.deepEqual(await brokers.get(`/schemas/guids/${guid}/ids`), [{ context: '.', id: 11 }]);
+  assert.match(JSON.stringify(await brokers.get('/schemas/ids/12')), /"guid":"[\da-f-]{36}"/);
+  const lastMd5 = (): unknown => (JSON.parse(brokers.records.at(-1)?.value ?? '') as { md5?: string }).md5;
+  assert.equal((await register(brokers, 'other', body)).id, 11);
+  assert.equal(lastMd5(), md5);
+  assert.equal(await brokers.send('DELETE', '/subjects/s/versions/1'), 1);
+  assert.equal(lastMd5(), md5);
+});

@@ -19,4 +19,9 @@ export interface ContentFields {
   /** Tags and properties for clients. Null if absent. */
   readonly metadata: JsonObject | null;
   readonly ruleSet: JsonObject | null;
+  /**
+   * The GUID in base64. Confluent's registry stores it when it encrypts sensitive metadata, because it cannot be computed from
+   * the encrypted values.
+   */
+  readonly md5?: string | undefined;
 }

@@ -96,6 +96,7 @@ export class Contents {
         sizeBytes: sizeOf(fields),
         uses: 0,
       };
+      if (fields.md5 !== undefined) content = { ...content, md5: fields.md5 };
       this.sizeBytes += content.sizeBytes;
       if (same === undefined) this.#byText.set(text, [content]);
       else same.push(content);

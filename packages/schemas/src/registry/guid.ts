@@ -2,6 +2,7 @@
  * Computes a schema's GUID, which is the same in every registry: an MD5 of its text, references and rules, in the order that
  * Confluent's registry uses. Clients may send it in a record header.
  */
+import protobuf from 'protobufjs';
 import type { ContentFields, JsonObject } from './content-fields.ts';
 
 /**
@@ -14,12 +15,19 @@ type Parts = (string | Uint8Array)[];
 
 const one = new Uint8Array([1]);
 
-export function guidOf({ text, references, metadata, ruleSet }: ContentFields, md5: Md5): string {
+export function guidOf({ text, references, metadata, ruleSet, md5: stored }: ContentFields, md5: Md5): string {
+  if (stored !== undefined) return dashed(hexOfBase64(stored));
   const parts: Parts = [text];
   for (const { name, subject, version } of references) parts.push(name, subject, int32(version));
   const metadataHashed = metadata === null ? [] : [one, ...metadataParts(metadata)];
   const ruleSetHashed = ruleSet === null ? [] : [one, ...ruleSetParts(ruleSet)];
   return dashed(md5([...parts, ...metadataHashed, ...ruleSetHashed]));
+}
+
+function hexOfBase64(text: string): string {
+  const bytes = new Uint8Array(protobuf.util.base64.length(text));
+  protobuf.util.base64.decode(text, bytes, 0);
+  return Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('');
 }
 
 function dashed(hex: string): string {

@@ -24,6 +24,7 @@ interface SchemaKeyFields {
   readonly version: number;
 }
 
+const base64Md5 = /^[A-Za-z\d+/]{22}==$/;
 const noReferences: readonly SchemaReference[] = [];
 /** A fast path for what `schemaKey` writes when the subject needs no escaping, which covers nearly all keys. */
 const plainSchemaKey = /^\{"keytype":"SCHEMA","subject":"([ !#-[\]-~]+)","version":([1-9]\d{0,8}),"magic":1\}$/;
@@ -69,12 +70,13 @@ export function parseRecord(record: RegistryRecord): ParsedRecord | null {
 /** Parses a SCHEMA record. A topic may hold a million of them, so avoid spread copies here and in the callees. */
 function parseSchema({ key, subject, version }: SchemaKeyFields, value: JsonObject | null): ParsedRecord | null {
   if (value === null) return { type: 'SCHEMA', key, subject, version, fields: null };
-  const { id, schema, schemaType, references, metadata, ruleSet, deleted } = value;
+  const { id, md5, schema, schemaType, references, metadata, ruleSet, deleted } = value;
   if (!isWhole(id) || typeof schema !== 'string') return null;
   const fields = {
     subject,
     version,
     id,
+    md5: typeof md5 === 'string' && base64Md5.test(md5) ? md5 : undefined,
     schemaType: typeof schemaType === 'string' ? schemaType : 'AVRO',
     references: referencesIn(references),
     metadata: objectOrNull(metadata),

@@ -17,6 +17,7 @@ export interface SchemaFields {
   readonly subject: string;
   readonly version: number;
   readonly id: number;
+  readonly md5?: string | undefined;
   readonly schemaType: string;
   readonly references: readonly SchemaReference[];
   readonly metadata: JsonObject | null;
@@ -39,11 +40,12 @@ export function settingKey(keytype: 'CONFIG' | 'MODE', scope: Scope): string {
 }
 
 export function schemaRecord(fields: SchemaFields): RegistryRecord {
-  const { subject, version, id, schemaType, references, metadata, ruleSet, schema, deleted } = fields;
+  const { subject, version, id, md5, schemaType, references, metadata, ruleSet, schema, deleted } = fields;
   const value = {
     subject,
     version,
     id,
+    md5,
     schemaType,
     ...(references.length > 0 && { references }),
     ...(metadata !== null && { metadata }),

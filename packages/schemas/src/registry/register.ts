@@ -47,12 +47,12 @@ export function* register(state: RegistryState, request: SchemaRequest): Steps<D
   const id = request.id ?? idFor(state, context, known);
   if (request.id !== null) expectFreeId(state, subject, { id, known });
   expectFreeVersion(state.version(subject, version), id);
-  const { type: schemaType, text: schema, references, metadata, ruleSet } = known ?? prepared;
+  const { type: schemaType, text: schema, references, metadata, ruleSet, md5 } = known ?? prepared;
   const records = [
     ...(contextPrefix(context) === '' || state.contexts.has(context) ? [] : [contextRecord(context)]),
     ...replacedVersions(state, versions, { id, version }),
     ...state.withStrayKeys(
-      schemaRecord({ subject, version, id, schemaType, schema, references, metadata, ruleSet, deleted: false }),
+      schemaRecord({ subject, version, id, md5, schemaType, schema, references, metadata, ruleSet, deleted: false }),
     ),
   ];
   return { records, result: { subject, version, id, content: known ?? state.contents.describe(prepared) } };

@@ -203,13 +203,13 @@ export class RegistryState {
     return true;
   }
 
-  #put({ subject, version, id, schemaType, schema, references, metadata, ruleSet, deleted }: SchemaFields): boolean {
+  #put({ subject, version, id, md5, schemaType, schema, references, metadata, ruleSet, deleted }: SchemaFields): boolean {
     const context = this.#contextOf(subject);
     let sameId = context.versionsById.get(id);
     // An id always denotes one text. A deposed leader may have assigned the id again, in which case the first schema keeps it.
     const probable = sameId?.[0]?.content ?? null;
     if (probable !== null && probable.text !== schema) return false;
-    const content = this.contents.acquire({ type: schemaType, text: schema, references, metadata, ruleSet }, probable);
+    const content = this.contents.acquire({ type: schemaType, text: schema, references, metadata, ruleSet, md5 }, probable);
     this.#size.onVersion(subject, content, 1);
     let versions = this.#subjects.get(subject);
     const isReplaced = (versions?.at(-1)?.version ?? 0) >= version;
