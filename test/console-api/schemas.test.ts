@@ -38,7 +38,7 @@ test('a new version is checked, and registered when it is compatible', async () 
   assert.match(await api.errorOf('POST', '/subjects/orders-value/versions', { text: '{' }), /^422 SCHEMA_REGISTRY_42201/);
 });
 
-test('records with a known schema are decoded, and others are shown raw', async () => {
+test('records with a known schema are decoded, and others are shown raw with the reason', async () => {
   const codec = dataCodecOf({ id: 1, type: 'AVRO', text: order(id), references: [] });
   const value = Buffer.from(codec.encode({ id: 2n ** 60n + 1n }));
   const others = [Buffer.from([0, 0, 0, 0, 99, 1]), Buffer.from([0, 0, 0, 0, 1]), 'text'];
@@ -51,4 +51,7 @@ test('records with a known schema are decoded, and others are shown raw', async 
     messages.map((message) => message.value?.data ?? null),
     [{ schemaId: 1, json: '{"id":1152921504606846977}' }, null, null, null],
   );
+  const [decoded, unknown, truncated, text] = messages.map((message) => message.value?.decodeError);
+  assert.deepEqual([decoded, unknown, text], [undefined, 'schema 99 is not registered, or you may not read it', undefined]);
+  assert.match(truncated ?? '', /^the data does not match schema 1: ./);
 });

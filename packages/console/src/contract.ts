@@ -371,6 +371,8 @@ export interface Bytes {
   readonly isCut?: true;
   /** The decoded JSON, if the bytes were serialized with a schema from the cluster's registry. */
   readonly data?: { readonly schemaId: number; readonly json: string };
+  /** Why `data` is missing, although the bytes or a header seem to name a schema. */
+  readonly decodeError?: string;
 }
 
 export interface Message {

@@ -142,6 +142,10 @@ export interface ConsoleHost {
   onError(error: unknown): void;
 }
 
+export type DecodeResult =
+  | { readonly data: { readonly schemaId: number; readonly json: string } }
+  | { readonly decodeError: string };
+
 /** The schema registry of this broker. */
 export interface SchemaAccess {
   /** Sends a request to the registry's REST API as the given user. */
@@ -152,14 +156,9 @@ export interface SchemaAccess {
   /** Returns null if the schema is not registered, or the user may not read it. */
   schemaOf(name: SchemaName, user: ConsoleUser): Promise<RegisteredSchema | null>;
   /**
-   * Decodes a key or value to JSON. Returns null if it has no schema that the user may read, or does not match its schema.
-   * `readAtMs` is a monotonic time after the record was fetched.
+   * Decodes a key or value to JSON. `readAtMs` is a monotonic time after the record was fetched.
    */
-  decode(
-    frame: SchemaFrame,
-    user: ConsoleUser,
-    readAtMs: number,
-  ): Promise<{ readonly schemaId: number; readonly json: string } | null>;
+  decode(frame: SchemaFrame, user: ConsoleUser, readAtMs: number): Promise<DecodeResult>;
   /**
    * Serializes JSON with the topic's latest schema. Returns null if the topic has no schema that the user may read. Rejects with
    * status 400 if the JSON does not match it, or if readers would pick another schema.

@@ -2,6 +2,7 @@
  * Gives the console access to this broker's schema registry, for its pages and for converting records. Records go through the
  * gateway's `SchemaCodecs`, and every lookup runs as the console's user.
  */
+import { errorMessageOf } from '@jackdaw/base';
 import { withIdPrefix } from '@jackdaw/client';
 import type { ConsoleUser, SchemaAccess } from '@jackdaw/console';
 import type { SchemaCodecs } from '@jackdaw/gateway';
@@ -24,13 +25,14 @@ export function consoleSchemas(broker: Broker, conversions: ConversionThread): S
     async decode(frame, user, readAtMs) {
       try {
         const codecs = await codecsFor(user, readAtMs);
-        const schema = await codecs.withId(frame.schema, frame.subject);
-        if (schema === null) return null;
-        const json = await codecs.convert({ schema, to: 'read', bytes: withIdPrefix(frame, schema) }, badRequest);
-        return { schemaId: schema.id, json: Buffer.from(json).toString() };
-      } catch {
-        // The bytes may only resemble the schema wire format, or the registry may be unavailable. The page then shows them raw.
-        return null;
+        const schema = await codecs.withId(frame.schema, frame.subject).catch(nullIfForbidden);
+        if (schema === null) return { decodeError: `schema ${frame.schema} is not registered, or you may not read it` };
+        const toError = (reason: string): Error => badRequest(`the data does not match schema ${schema.id}: ${reason}`);
+        const json = await codecs.convert({ schema, to: 'read', bytes: withIdPrefix(frame, schema) }, toError);
+        return { data: { schemaId: schema.id, json: Buffer.from(json).toString() } };
+      } catch (error) {
+        // One undecodable record, or an unavailable registry, must not fail the page.
+        return { decodeError: errorMessageOf(error) };
       }
     },
     async encode({ topic, part, json, message, headers }, user) {

@@ -1,5 +1,5 @@
 /**
- * Adds the decoded JSON to messages that were serialized with a schema.
+ * Adds the decoded JSON to messages that were serialized with a schema, or the reason why they cannot be decoded.
  */
 import { schemaFrameOf, type RecordPart } from '@jackdaw/client';
 import type { Bytes, Message } from '../contract.ts';
@@ -21,8 +21,7 @@ export async function withSchemas(
   const withData = async (part: RecordPart): Promise<Bytes | null> => {
     const bytes = message[part];
     const frame = schemaFrameOf(record, part);
-    const data = frame === null ? null : await schemas.decode(frame, user, readAtMs);
-    return bytes === null || data === null ? bytes : { ...bytes, data };
+    return bytes === null || frame === null ? bytes : { ...bytes, ...(await schemas.decode(frame, user, readAtMs)) };
   };
   return JSON.stringify({ ...message, key: await withData('key'), value: await withData('value') });
 }
