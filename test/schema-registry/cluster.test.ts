@@ -93,7 +93,7 @@ test('writes are rejected with a hint if _schemas is not compacted', async () =>
   let fields = 0;
   const register = () =>
     requestRegistry(cluster, ['POST', '/subjects/clicks-value/versions'], { body: recordWith(++fields, 'Click') });
-  await cluster.waitFor('the refusal', async () => (await register()).status !== 200);
+  await cluster.waitFor('the registration to be rejected', async () => (await register()).status !== 200);
   assert.match(JSON.stringify((await register()).body), /cleanup\.policy=delete.*it must be compacted: jackdaw topic config set/);
   await setPolicy('compact');
   await cluster.waitFor('schemas to be taken again', async () => (await register()).status === 200);

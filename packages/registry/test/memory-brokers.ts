@@ -87,7 +87,7 @@ export class MemoryBrokers {
   }
 
   /** Sends a POST to the first broker and returns the response body. It bypasses HTTP, so requests arrive in call order. */
-  async answer(url: string, body: unknown): Promise<unknown> {
+  async postInProcess(url: string, body: unknown): Promise<unknown> {
     return parsed((await this.#registries[0]!.execute({ method: 'POST', url, body }, this.caller)).text);
   }
 

@@ -46,7 +46,7 @@ test('writes that arrive during a commit are batched, see each other, and comple
     };
     let completed = 0;
     const register = (schema: string): Promise<unknown> =>
-      brokers.answer('/subjects/s/versions', { schema }).finally(() => completed++);
+      brokers.postInProcess('/subjects/s/versions', { schema }).finally(() => completed++);
     const first = register('a');
     await until(() => commits.length === 1);
     const others = ['a [b]', 'a [b]', 'a [c]'].map(register);

@@ -12,8 +12,8 @@ for (const deleted of [false, true]) {
     const fields = { subject: 's', version: 1, schemaType: 'AVRO', references: [], metadata: null, ruleSet: null, deleted };
     ledger.append(schemaRecord({ ...fields, id: 7, schema: 'a' }));
     for (const text of ['a', 'b']) {
-      const refusal = { code: 42205, message: /already exists with id 7.*delete the version permanently/ };
-      assert.throws(() => ledger.register('s', text, { id: 8, version: 1 }), refusal);
+      const expectedError = { code: 42205, message: /already exists with id 7.*delete the version permanently/ };
+      assert.throws(() => ledger.register('s', text, { id: 8, version: 1 }), expectedError);
     }
     assert.throws(() => ledger.register('s', 'b', { id: 7, version: 1 }), { code: 42205 });
     assert.equal(ledger.register('s', 'a', { id: 7, version: 1 }).id, 7);

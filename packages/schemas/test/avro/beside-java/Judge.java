@@ -19,11 +19,11 @@ public class Judge {
     for (String first = in.readLine(); first != null; first = in.readLine()) {
       String a = first;
       String b = in.readLine();
-      out.println(answer(() -> parser().parse(a).toString()));
-      out.println(answer(() -> parser().parse(b).toString()));
-      out.println(answer(() -> reads(a, b)));
-      out.println(answer(() -> reads(b, a)));
-      out.println(answer(() -> withReference(b, a)));
+      out.println(resultOf(() -> parser().parse(a).toString()));
+      out.println(resultOf(() -> parser().parse(b).toString()));
+      out.println(resultOf(() -> reads(a, b)));
+      out.println(resultOf(() -> reads(b, a)));
+      out.println(resultOf(() -> withReference(b, a)));
     }
     out.flush();
   }
@@ -50,7 +50,7 @@ public class Judge {
     return parser.parse(text).toString(List.of(referredTo), false);
   }
 
-  private static String answer(Callable<String> question) {
+  private static String resultOf(Callable<String> question) {
     try {
       return question.call();
     } catch (Exception | StackOverflowError error) {

@@ -16,7 +16,7 @@ const checks = ['text of the first', 'text of the second', 'first reads second',
  * A known Java failure that is not counted as a difference. Java copies referenced types for each schema, which fails for a
  * recursive type that a default instantiates. It accepts the same text on its own.
  */
-const javaFault = { question: 4, answer: 'Schema fields not set yet' };
+const javaFault = { question: 4, message: 'Schema fields not set yet' };
 
 const [pairs = 20_000, seed = 1] = process.argv.slice(2).map(Number);
 const missing = missingJudge();
@@ -39,7 +39,7 @@ function compare(): void {
       if (java === 'INCOMPATIBLE') counts.incompatible++;
       if (isSame(result, java)) continue;
       const imports = new Map(which === javaFault.question ? [['first', first]] : []);
-      if ((which === javaFault.question && java.endsWith(javaFault.answer)) || hasShadowedName(java, result, imports)) {
+      if ((which === javaFault.question && java.endsWith(javaFault.message)) || hasShadowedName(java, result, imports)) {
         counts.faults++;
         continue;
       }
