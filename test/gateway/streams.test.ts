@@ -184,3 +184,27 @@ test('an event stream starts at the requested position and uses the requested fo
     assert.match(await http.errorOf('GET', `/topics/letters/events?${query}`), /^4\d\d 4\d+/, query);
   }
 });
+
+test('a misspelled query parameter is rejected with the intended name, and other unknown ones are ignored', async () => {
+  await cluster.createTopic('typos', { partitions: 1 });
+  await cluster.produce('typos', [{ value: '1' }, { value: '2' }]);
+  const http = HttpClient.of(cluster);
+  const typos = {
+    '/topics/typos/events?partitions=0': 'partition',
+    '/topics/typos/events?keyFormat=binary': 'key_format',
+    '/topics/typos/partitions/0/records?ofset=1': 'offset',
+    '/consumers/g/instances/c/records?maxBytes=1': 'max_bytes',
+  };
+  for (const [path, intended] of Object.entries(typos)) {
+    const { status, json } = await http.request('GET', path);
+    assert.equal(status, 400, path);
+    assert.match(JSON.stringify(json), new RegExp(`did you mean ${intended}\\?`));
+  }
+  const firstEvent = async (query: string): Promise<ServerEvent | undefined> => {
+    for await (const event of http.events(`/topics/typos/events?from=earliest&${query}`)) return event;
+    return undefined;
+  };
+  const first = await firstEvent('_=1&r=2');
+  const resumed = await firstEvent(`lastEventId=${first?.id}`);
+  assert.deepEqual([first?.data.value, resumed?.data.value], [1, 2]);
+});

@@ -20,6 +20,7 @@ export {
 export { FairBudget, type Lease } from './fair-budget.ts';
 export { grouped } from './grouped.ts';
 export { endOfJsonScalar, endOfJsonToken, isJsonSpace, JsonByte, jsonSyntaxBytes, skipJsonSpace } from './json-tokens.ts';
+export { editDistance, misspellings, nearestName, typoFinder } from './nearest-name.ts';
 export { NumberMap, NumberSet, smallNumberBound } from './number-map.ts';
 export { Prng, type Randomness } from './prng.ts';
 export { buggify, setProbes, sometimes, type Probes } from './probes.ts';

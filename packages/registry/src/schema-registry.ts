@@ -8,7 +8,6 @@ import { during } from '@jackdaw/base';
 import {
   ApiError,
   badRequest,
-  expectSingleValues,
   methodNotAllowed,
   notFound,
   parametersIn,
@@ -37,6 +36,7 @@ import { DeferredSchemas, WorkNeededError } from './deferred-schemas.ts';
 import { PlainText, subjectOf, type Call, type ReadRoute, type Route, type WriteRoute } from './call.ts';
 import type { Caller, RegistryResponse, RegistryHost, RegistryRequest } from './host.ts';
 import { parsePath } from './paths.ts';
+import { checkedQuery } from './query.ts';
 import { schemaRoutes } from './routes/schemas.ts';
 import { settingRoutes } from './routes/settings.ts';
 import { subjectRoutes } from './routes/subjects.ts';
@@ -233,8 +233,8 @@ export class SchemaRegistry {
   ): Promise<RegistryResponse> {
     const url = `http://registry${request.url}`;
     if (!URL.canParse(url)) throw badRequest('the request path is invalid');
-    const { pathname, searchParams: query } = new URL(url);
-    expectSingleValues(query, ['key', 'value']);
+    const { pathname, searchParams } = new URL(url);
+    const query = checkedQuery(searchParams);
     const { parts, context } = parsePath(pathname);
     const { route, parameters } = findRoute(request.method, parts);
     const call: Call = { parameters, query, context, caller, host: this.#host, body: request.body };

@@ -7,13 +7,12 @@
  */
 
 import type { ConfigProviders } from '@jackdaw/client/security';
+import { misspellings, nearestName } from '@jackdaw/base';
 import {
   brokerConfigKeys,
   isOpenBrokerKey,
   listenerKeyOf,
   listenerKeyPrefix,
-  misspellings,
-  nearestName,
   parseConfigValue,
   topicConfigKeys,
   type ConfigKey,

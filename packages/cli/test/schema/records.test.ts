@@ -66,6 +66,18 @@ test('console producer properties are supported, and the schema type is inferred
   assert.equal(await consumed('notes'), '{"cents":7}\n');
 });
 
+test('a serializer property is ignored with a warning, and a misspelled property is rejected', async () => {
+  await cluster.createTopic('counts');
+  const produce = (property: string) => run(['produce', 'counts', '--value-schema', 'int', '--property', property], '1\n');
+  const misspelled = await produce('value.shema.id=1');
+  assert.equal(misspelled.code, 2);
+  assert.match(misspelled.stderr, /did you mean value\.schema\.id\?/);
+  const ignored = await produce('normalize.schemas=true');
+  assert.equal(ignored.code, 0);
+  assert.match(ignored.stderr, /ignoring unknown properties: normalize\.schemas/);
+  assert.equal(await consumed('counts'), '1\n');
+});
+
 test('a line that violates the schema is reported with its field, and later lines are not produced', async () => {
   await cluster.createTopic('strict');
   const args = ['produce', 'strict', '--value-schema', JSON.stringify(order)];

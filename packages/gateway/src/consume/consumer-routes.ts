@@ -9,11 +9,14 @@ import { integerOf, knownFields, readFields, readObject } from '../http/bodies.t
 import { responseSent, noContent, ok, type RouteResponse, type Call, type Route } from '../http/call.ts';
 import { mediaTypeOf, acceptedFormat } from '../http/media-types.ts';
 import { timeOf, validTimes } from '../http/times.ts';
+import { queryNameCheck } from '../http/query-names.ts';
 import { restCodes, RestError } from '../http/rest-error.ts';
 import { maxResponseBytes, maxTimeoutMs } from '../records/read-partition.ts';
 import { rowsOf } from '../records/record-rows.ts';
 import { firstPositions, type ConsumerInstance, type RecordPosition, type Subscription } from './consumer-instance.ts';
 import { instanceOptionsOf } from './instance-options.ts';
+
+const expectFetchQueryNames = queryNameCheck('timeout', 'max_bytes');
 
 const base = '/consumers/:group/instances/:instance';
 const maxOffset = Number.MAX_SAFE_INTEGER;
@@ -109,6 +112,7 @@ async function subscriptionOf({ host, user }: Call, fields: Fields): Promise<Sub
 
 async function readRecords(call: Call): Promise<RouteResponse | typeof responseSent> {
   const { query, request, response, scope } = call;
+  expectFetchQueryNames(query);
   const instance = instanceOf(call);
   const { format, timeoutMs: defaultTimeoutMs } = instance.options;
   if ((acceptedFormat(request) ?? format) !== format) {

@@ -4,10 +4,14 @@
 import type { IncomingMessage } from 'node:http';
 import type { TopicState } from '@jackdaw/http';
 import { timeOf, validTimes } from '../http/times.ts';
+import { queryNameCheck } from '../http/query-names.ts';
 import { restCodes, RestError } from '../http/rest-error.ts';
 import { dataFormats, type DataFormat } from '../records/data-formats.ts';
 import { partitionIn } from '../topics/find-topic.ts';
 import { maxFollowed, offsetsIn, type Offsets } from './positions.ts';
+
+/** EventSource polyfills send `lastEventId` when they reconnect. */
+const expectQueryNames = queryNameCheck('last-event-id', 'lastEventId', 'partition', 'from', 'format', 'key_format', 'isolation');
 
 export interface EventQuery {
   /** Null selects all partitions, including those added later. */
@@ -21,9 +25,11 @@ export interface EventQuery {
 }
 
 export function eventQueryOf(query: URLSearchParams, { headers }: IncomingMessage, topic: TopicState): EventQuery {
+  expectQueryNames(query);
   const header = headers['last-event-id'];
   // A reconnecting browser sends the header with its original URL, so the header is more recent.
-  const last = typeof header === 'string' && header !== '' ? header : (query.get('last-event-id') ?? '');
+  const last =
+    typeof header === 'string' && header !== '' ? header : (query.get('last-event-id') ?? query.get('lastEventId') ?? '');
   const partitions = partitionsIn(query.get('partition') ?? '', topic);
   if ((partitions?.length ?? topic.partitions.size) > maxFollowed) {
     const remedy = 'select fewer, such as partition=0,1,2';

@@ -6,9 +6,12 @@ import { fetchBatches, KafkaError, listOffsets, sleepUnlessAborted, type Cluster
 import { wholeIn } from '@jackdaw/http';
 import { type RouteResponse, type Call, type Route } from '../http/call.ts';
 import { acceptedFormat } from '../http/media-types.ts';
+import { queryNameCheck } from '../http/query-names.ts';
 import { restCodes, RestError } from '../http/rest-error.ts';
 import { partitionIn, topicOf } from '../topics/find-topic.ts';
 import { rowsOf } from './record-rows.ts';
+
+const expectQueryNames = queryNameCheck('offset', 'timeout', 'max_bytes');
 
 const defaultBytes = 1024 * 1024;
 export const maxResponseBytes = 4 * 1024 * 1024;
@@ -34,6 +37,7 @@ interface ReadParams {
 
 async function readPartition(call: Call): Promise<RouteResponse> {
   const { query, request, withClient } = call;
+  expectQueryNames(query);
   const format = acceptedFormat(request) ?? 'binary';
   const { name: topic, partitions } = await topicOf(call);
   const params: ReadParams = {

@@ -38,7 +38,6 @@ export { clientMetricsConfigKeys, groupConfigKeys } from './group-keys.ts';
 export { brokerKeyNamed, listenerKeyOf, listenerKeyPrefix, saslMechanismNames, type ListenerKey } from './listener-keys.ts';
 export { isMirrorConnectionKey, mirrorConfigKeys, mirrorTokenUrlKey } from './mirror-keys.ts';
 export { scheduledTopicOf, type ScheduledTopic } from './schedule-keys.ts';
-export { misspellings, nearestName } from './nearest-name.ts';
 export { canonicalConfigText, maxConfigValueLength, parseConfigValue, splitList, type ParsedConfigValue } from './parse-value.ts';
 export {
   effectiveConfigText,

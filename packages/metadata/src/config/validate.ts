@@ -5,14 +5,13 @@
  * Only known config names are accepted, so a client cannot load code, files or environment variables.
  */
 
-import type { ValidationError } from '@jackdaw/base';
+import { nearestName, type ValidationError } from '@jackdaw/base';
 import { brokerConfigKeys } from './broker-keys.ts';
 import type { ConfigKey, ConfigTable } from './config-key.ts';
 import { clientMetricsConfigKeys, groupConfigKeys } from './group-keys.ts';
 import { guardProblem, missingGuard } from './guard-keys.ts';
 import { listenerKeyOf } from './listener-keys.ts';
 import { mirrorConfigKeys } from './mirror-keys.ts';
-import { nearestName } from './nearest-name.ts';
 import { parseConfigValue } from './parse-value.ts';
 import { scheduleProblem } from './schedule-keys.ts';
 import { topicConfigKeys } from './topic-keys.ts';

@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { editDistance, nearestName } from '@jackdaw/base';
 import fc from 'fast-check';
 import {
   brokerConfigKeys,
@@ -14,7 +15,6 @@ import {
   effectiveTopicConfigText,
   groupConfigKeys,
   largestBatchBytes,
-  nearestName,
   parseConfigValue,
   topicConfigKeys,
   validateBrokerConfigChange,
@@ -25,7 +25,6 @@ import {
   type ConfigMap,
 } from '../../src/config/exports.ts';
 import { readKeyTable } from '../../src/config/key-table.ts';
-import { editDistance } from '../../src/config/nearest-name.ts';
 
 const none: ConfigMap = new Map();
 

@@ -2,6 +2,7 @@
  * Parses the schema in a request body. It tolerates empty values and the fields of responses, because clients send back whole
  * responses. Any other field that is unknown, unsupported or of the wrong type is rejected.
  */
+import { typoFinder } from '@jackdaw/base';
 import { fieldsOf } from '@jackdaw/http';
 import {
   isEmpty,
@@ -21,8 +22,9 @@ import { isTrue, subjectOf, type Call } from '../call.ts';
 const maxVersion = 2 ** 31 - 1;
 const maxReferences = 1_000;
 const supportedFields = ['schema', 'schemaType', 'references', 'metadata', 'ruleSet', 'version', 'id'];
-const responseFields = new Set(['subject', 'guid', 'ts', 'deleted', 'maxId', 'schemaTags']);
+const responseFields = new Set(['subject', 'guid', 'ts', 'deleted', 'maxId', 'schemaTags', 'aliases', 'resolved']);
 const tagFields = new Set(['schemaTagsToAdd', 'schemaTagsToRemove', 'propagateSchemaTags']);
+const findTypo = typoFinder(supportedFields);
 
 export function schemaRequestOf(state: RegistryState, call: Call): SchemaRequest {
   const fields = fieldsOf(call.body);
@@ -62,14 +64,15 @@ export function versionIn(text: string): number {
 }
 
 function expectSupportedFields(fields: Readonly<Record<string, unknown>>): void {
-  for (const [name, value] of Object.entries(fields)) {
-    if (supportedFields.includes(name) || responseFields.has(name) || value === false || isEmpty(value)) continue;
-    if (tagFields.has(name))
-      throw registryErrors.invalidSchema(`${name} is not supported; put the tags in the schema or in metadata.tags`);
-    const intended = supportedFields.find((one) => one.toLowerCase() === name.replace(/[-_]/, '').toLowerCase());
-    const remedy = intended === undefined ? `the fields are ${supportedFields.join(', ')}` : `use ${intended}`;
-    throw registryErrors.invalidSchema(`Unknown field ${name.slice(0, 100)}; ${remedy}`);
-  }
+  const others = Object.keys(fields).filter((name) => !supportedFields.includes(name) && !responseFields.has(name));
+  // A misspelled field matters even if it is empty: `"ruleSet": {}` drops the inherited rules.
+  const typo = findTypo(others.filter((name) => fields[name] !== null));
+  if (typo !== null) throw registryErrors.invalidSchema(`Unknown field ${typo.name}; did you mean ${typo.intended}?`);
+  const name = others.find((one) => fields[one] !== false && !isEmpty(fields[one]));
+  if (name === undefined) return;
+  if (tagFields.has(name))
+    throw registryErrors.invalidSchema(`${name} is not supported; put the tags in the schema or in metadata.tags`);
+  throw registryErrors.invalidSchema(`Unknown field ${name.slice(0, 100)}; the fields are ${supportedFields.join(', ')}`);
 }
 
 /** Rejects a registration that names another GUID than the schema gets here, because records with that GUID would not resolve. */

@@ -1,6 +1,7 @@
 /**
  * The fields of a config: how they are read from a CONFIG record, and from a request that changes them.
  */
+import { typoFinder } from '@jackdaw/base';
 import { shortened } from '../shortened.ts';
 import type { JsonObject } from './content-fields.ts';
 import { parseMetadata, parseRuleSet } from './contract-validation.ts';
@@ -78,6 +79,8 @@ const configFields: ReadonlyMap<string, ConfigField> = new Map([
   ['overrideRuleSet', ruleSet],
 ]);
 
+const findTypo = typoFinder(['compatibility', ...configFields.keys()]);
+
 /** Returns the settings of a CONFIG record that take effect. */
 export function configIn(record: JsonObject): Config {
   const config: Record<string, unknown> = {};
@@ -90,6 +93,9 @@ export function configIn(record: JsonObject): Config {
 
 /** Applies a change to a CONFIG record's fields. Throws if the change has an unknown, unsupported or invalid field. */
 export function changedConfig(record: JsonObject, { compatibility, ...change }: ConfigChange): JsonObject {
+  // A misspelled field matters even if it is empty, because it is then meant to clear a setting.
+  const typo = findTypo(Object.keys(change));
+  if (typo !== null) throw registryErrors.notPermitted(`Unknown setting ${typo.name}; did you mean ${typo.intended}?`);
   // Responses call the level `compatibilityLevel`, and some clients send both names.
   const level =
     compatibility === undefined ? change['compatibilityLevel'] : (compatibility ?? change['compatibilityLevel'] ?? null);

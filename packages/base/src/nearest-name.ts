@@ -1,9 +1,11 @@
 /**
- * Finds "did you mean" suggestions for misspelled config names, by edit distance.
+ * Finds "did you mean" suggestions for misspelled names, by edit distance.
  */
 
-/** Longer names get no suggestion. No config name is this long, and the limit bounds the work that a client can cause. */
+/** Longer names get no suggestion. No known name is this long, and the limit bounds the work that a client can cause. */
 const maxComparedLength = 64;
+/** The number of unknown names in one request that are checked for typos, for the same reason. */
+const maxComparedNames = 32;
 
 /** Returns the closest candidate by Levenshtein distance, or null if none is close enough. */
 export function nearestName(name: string, candidates: Iterable<string>): string | null {
@@ -13,7 +15,7 @@ export function nearestName(name: string, candidates: Iterable<string>): string 
 
 /**
  * Returns a function that detects likely typos: names that differ from a candidate only in separators or in one or two
- * characters. It is stricter than `nearestName`, so a match justifies rejecting the input.
+ * characters, or by two swapped ones. It is stricter than `nearestName`, so a match justifies rejecting the input.
  */
 export function misspellings(candidates: Iterable<string>): (name: string) => string | null {
   const all = [...candidates];
@@ -21,8 +23,38 @@ export function misspellings(candidates: Iterable<string>): (name: string) => st
   return (name) => {
     if (name.length > maxComparedLength) return null;
     const maxWrong = name.length >= 7 ? 2 : name.length >= 5 ? 1 : 0;
-    return byLetters.get(lettersOf(name)) ?? nearestWithin(name, all, maxWrong);
+    const letters = lettersOf(name);
+    const spellings = maxWrong === 0 ? [letters] : [letters, ...transpositionsOf(letters)];
+    return spellings.map((one) => byLetters.get(one)).find((one) => one !== undefined) ?? nearestWithin(name, all, maxWrong);
   };
+}
+
+export interface Typo {
+  readonly name: string;
+  readonly intended: string;
+}
+
+/** Returns a function that finds the first likely typo among the names in a request. */
+export function typoFinder(candidates: Iterable<string>): (names: Iterable<string>) => Typo | null {
+  const known = new Set(candidates);
+  const intendedName = misspellings(known);
+  return (names) => {
+    let compared = 0;
+    for (const name of names) {
+      if (known.has(name)) continue;
+      const intended = intendedName(name);
+      if (intended !== null) return { name, intended };
+      if (++compared === maxComparedNames) break;
+    }
+    return null;
+  };
+}
+
+function transpositionsOf(text: string): string[] {
+  return Array.from(
+    { length: text.length - 1 },
+    (_, i) => text.slice(0, i) + text.charAt(i + 1) + text.charAt(i) + text.slice(i + 2),
+  );
 }
 
 function lettersOf(name: string): string {

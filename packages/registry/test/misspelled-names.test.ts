@@ -1,0 +1,54 @@
+/** Tests that misspelled query parameters and body fields are rejected, and that the names which real clients send are not. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { TestResponse } from './memory-brokers.ts';
+import { post, register, startRegistry } from './real-formats.ts';
+
+const schema = '"int"';
+
+function assertSuggests({ status, body }: TestResponse, expectedStatus: number, intended: string): void {
+  assert.equal(status, expectedStatus);
+  assert.match((body as { message: string }).message, new RegExp(`; did you mean ${intended}\\?`));
+}
+
+test('a misspelled query parameter is rejected with the intended name', async (context) => {
+  const brokers = await startRegistry(context);
+  const typos = { normalise: 'normalize', Normalize: 'normalize', froce: 'force', 'latest-only': 'latestOnly' };
+  for (const [typo, intended] of Object.entries(typos)) {
+    assertSuggests(await brokers.request('POST', `/subjects/s/versions?${typo}=true`, { body: { schema } }), 400, intended);
+  }
+  assert.deepEqual(await brokers.get('/subjects'), []);
+});
+
+test('other unknown query parameters are ignored', async (context) => {
+  const brokers = await startRegistry(context);
+  assert.equal((await post(brokers, '/subjects/s/versions?_=1&page=2&includeSchemas=true&tenant=a', { schema })).id, 1);
+});
+
+test('query parameters take effect in snake case, as the Python client sends them', async (context) => {
+  const brokers = await startRegistry(context);
+  for (const subject of ['kept', 'removed']) await register(brokers, subject, { schema });
+  await brokers.send('DELETE', '/subjects/removed');
+  assert.deepEqual(await brokers.get('/subjects?deleted=False&deleted_only=False&offset=0&limit=-1'), ['kept']);
+  assert.deepEqual(await brokers.get('/subjects?deleted=False&deleted_only=True'), ['removed']);
+  assert.equal(await brokers.get('/subjects?deleted_only=true&deletedOnly=false'), 400);
+});
+
+test('a misspelled body field is rejected with the intended name, even if it is empty', async (context) => {
+  const brokers = await startRegistry(context);
+  for (const rulset of [{}, { domainRules: [] }]) {
+    assertSuggests(await brokers.request('POST', '/subjects/s/versions', { body: { schema, rulset } }), 422, 'ruleSet');
+  }
+  for (const compatibilty of ['FULL', null]) {
+    assertSuggests(await brokers.request('PUT', '/config/s', { body: { compatibilty } }), 422, 'compatibility');
+  }
+});
+
+test('empty fields of newer clients, and the fields of responses, are ignored', async (context) => {
+  const brokers = await startRegistry(context);
+  const ignored = { newList: [], schemaTagsToAdd: [], propagateSchemaTags: false, rule_set: null, aliases: ['a'], ts: 1 };
+  assert.equal((await register(brokers, 's', { schema, ...ignored })).id, 1);
+  assert.deepEqual(await brokers.send('PUT', '/config/s', { compatibility: 'FULL', newSetting: null }), {
+    compatibility: 'FULL',
+  });
+});
