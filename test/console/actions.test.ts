@@ -3,6 +3,7 @@
  */
 import assert from 'node:assert/strict';
 import { browserTest, withPage } from './browser-test.ts';
+import { promotionWarnings } from './mock/mirrors.ts';
 
 browserTest('the server searches, sorts and pages the topics', async () => {
   await withPage({ route: 'topics' }, async (page, server) => {
@@ -182,7 +183,7 @@ browserTest('a replica on a stopped broker is shown as offline, not lagging', as
   });
 });
 
-browserTest('promoting a mirrored topic requires confirmation', async () => {
+browserTest('promoting a mirrored topic requires confirmation, and its warnings are shown as text', async () => {
   await withPage({ topics: 3, route: 'mirrors' }, async (page) => {
     await page.getByText('1,200', { exact: true }).waitFor();
     await page
@@ -192,6 +193,10 @@ browserTest('promoting a mirrored topic requires confirmation', async () => {
     await page.getByText(/stops once the source's last record is copied/).waitFor();
     await page.getByRole('dialog').getByRole('button', { name: 'Promote', exact: true }).click();
     await page.getByRole('link', { name: 'copied-0', exact: true }).waitFor({ state: 'detached' });
+    const notice = page.getByRole('alert').filter({ hasText: 'The promotion has started, with 2 warnings' });
+    assert.deepEqual(await notice.getByRole('listitem').allTextContents(), promotionWarnings);
+    await notice.getByRole('button', { name: 'Dismiss', exact: true }).click();
+    await notice.waitFor({ state: 'detached' });
   });
 });
 

@@ -6,7 +6,7 @@ import { acls, quotas, users } from './access.ts';
 import type { MockCluster, MockTopic } from './cluster.ts';
 import { hostile } from './hostile.ts';
 import { contains, endOffset, messageAt } from './messages.ts';
-import { mirroredTopics, mirrors, nameOfCopy } from './mirrors.ts';
+import { mirroredTopics, mirrors, nameOfCopy, promotionWarnings } from './mirrors.ts';
 import { pendingRecordHandlers } from './pending-records.ts';
 
 export interface MockRequest {
@@ -66,7 +66,7 @@ const handlers: ReadonlyMap<string, Handler> = new Map<string, Handler>([
   ['GET mirrors', (_cluster, request) => Object.assign({ mirrors }, pageOf(mirroredTopics, request, nameOfCopy))],
   ['PUT mirrors/*', () => ({})],
   ['POST mirrors/*/cancel', () => ({ ok: Object.assign(mirrors[0]!, { canCancel: false }) })],
-  ['POST mirrors/*/promote', () => ({ ok: mirroredTopics.splice(0, 1).length })],
+  ['POST mirrors/*/promote', () => ({ topics: mirroredTopics.splice(0, 1).map(nameOfCopy), warnings: promotionWarnings })],
   ['GET acls', () => ({ acls })],
   ['POST acls', (_cluster, { body }) => ({ ok: acls.push(body as unknown as AclRow) })],
   ['DELETE acls', () => ({ ok: acls.pop() !== undefined })],

@@ -23,3 +23,4 @@ export const mirroredTopics = [null, 'the source has deleted the topic', hostile
   copied: 5_000_000 * (i + 1),
 }));
 export const nameOfCopy = ({ topic }: { readonly topic: string }): string => topic;
+export const promotionWarnings = ['billing', hostile(0)].map((group) => `group ${group} still has members at the source`);

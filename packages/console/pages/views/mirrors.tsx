@@ -24,6 +24,7 @@ export function Mirrors() {
   const { query, sort, offset, search } = useListQuery('name');
   const { data, error, reload } = useApi<MirrorsData>(['mirrors'], { query, everyMs: refreshMs });
   const [promotion, setPromotion] = useState<Promotion | null>(null);
+  const [warnings, setWarnings] = useState<readonly string[]>([]);
   const { run, isBusy, error: failure } = useAction();
   const rates = useRates(data);
   const mayAlter = can('alterConfigs');
@@ -31,6 +32,10 @@ export function Mirrors() {
     void run(() => call(['mirrors', name], { method: 'PUT', body: { isPaused: !isPaused } })).then(reload);
   const cancel = ({ name }: MirrorRow): void =>
     void run(() => call(['mirrors', name, 'cancel'], { method: 'POST', body: {} })).then(reload);
+  const onPromoted = (latest: readonly string[]): void => {
+    setWarnings(latest);
+    reload();
+  };
   const hasMirrors = data !== null && data.mirrors.length > 0;
   return (
     <>
@@ -39,6 +44,7 @@ export function Mirrors() {
         {hasMirrors && <Search label="Search mirrored topics" />}
       </header>
       {failure !== null && <Problem text={failure} />}
+      {warnings.length > 0 && <PromotionWarnings warnings={warnings} onDismiss={() => setWarnings([])} />}
       <Table
         label="Mirrors"
         columns={mayAlter ? [...mirrorColumns, mirrorActions({ pause, cancel, promote: setPromotion, isBusy })] : mirrorColumns}
@@ -63,7 +69,7 @@ export function Mirrors() {
         />
       )}
       {data !== null && data.total > 0 && <Paging total={data.total} offset={offset} noun="mirrored topics" />}
-      {promotion !== null && <PromoteDialog {...promotion} onClose={() => setPromotion(null)} reload={reload} />}
+      {promotion !== null && <PromoteDialog {...promotion} onClose={() => setPromotion(null)} onPromoted={onPromoted} />}
     </>
   );
 }
@@ -212,7 +218,28 @@ function topicColumns(
   ];
 }
 
-function PromoteDialog({ mirror, topic, onClose, reload }: Promotion & { onClose: () => void; reload: () => void }) {
+function PromotionWarnings({ warnings, onDismiss }: { warnings: readonly string[]; onDismiss: () => void }) {
+  return (
+    <div class="note warn" role="alert">
+      The promotion has started, with {plural(warnings.length, 'warning')}:
+      <ul>
+        {warnings.map((warning) => (
+          <li key={warning}>{visibleLine(warning)}</li>
+        ))}
+      </ul>
+      <button type="button" class="small" onClick={onDismiss}>
+        Dismiss
+      </button>
+    </div>
+  );
+}
+
+interface PromoteDialogProps extends Promotion {
+  readonly onClose: () => void;
+  readonly onPromoted: (warnings: readonly string[]) => void;
+}
+
+function PromoteDialog({ mirror, topic, onClose, onPromoted }: PromoteDialogProps) {
   const [isNow, setIsNow] = useState(false);
   return (
     <Dialog
@@ -221,17 +248,17 @@ function PromoteDialog({ mirror, topic, onClose, reload }: Promotion & { onClose
       isDangerous={isNow}
       onClose={onClose}
       onConfirm={async () => {
-        await call(['mirrors', mirror, 'promote'], {
+        const { warnings = [] } = await call<{ warnings?: readonly string[] }>(['mirrors', mirror, 'promote'], {
           method: 'POST',
           body: { isNow, ...(topic === null ? {} : { topics: [topic] }) },
         });
-        reload();
+        onPromoted(warnings);
       }}
     >
       <p>
         Mirroring of <Name text={topic ?? mirror} /> stops once the source's last record is copied. Clients can then produce to
         this cluster. Stop the producers and consumers on the source cluster first. Nothing is promoted if the copy differs from
-        the source; <code>jackdaw mirror verify</code> also shows warnings.
+        the source.
       </p>
       <label class="check">
         <input type="checkbox" checked={isNow} onChange={(event) => setIsNow(event.currentTarget.checked)} /> Promote immediately:
