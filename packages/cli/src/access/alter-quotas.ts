@@ -14,13 +14,18 @@ export async function changeQuotas(
   const cluster = await context.connect();
   const { error } = await alterQuotas(cluster, entity, values);
   if (error !== undefined) throw error;
-  const before = await listQuotas(cluster, entity);
-  await context.out.listing(
-    quotaListing(
-      before.filter((one) => isSame(one, entity)),
-      'no quotas remain',
-    ),
-  );
+  await context.out.listing(quotaListing(withChanges(await listQuotas(cluster, entity), entity, values), 'no quotas remain'));
+}
+
+/** Returns the entity's quotas after a change. A Kafka broker may still list the old values when the change is acknowledged. */
+export function withChanges(
+  listed: readonly EntityQuotas[],
+  entity: QuotaEntity,
+  changes: Readonly<Record<string, number | null>>,
+): EntityQuotas[] {
+  const found = listed.find((one) => isSame(one, entity));
+  const values = Object.entries({ ...found?.values, ...changes }).filter((entry): entry is [string, number] => entry[1] !== null);
+  return values.length === 0 ? [] : [{ entity: found?.entity ?? entity, values: Object.fromEntries(values) }];
 }
 
 /** Whether a listed entity is exactly the requested one. Listing a user's quotas also returns its per-client-id quotas. */
