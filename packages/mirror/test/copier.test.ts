@@ -4,13 +4,20 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { test } from 'node:test';
 import { ErrorCode } from '@jackdaw/protocol';
 import { ReadLimit } from '../src/read-limit.ts';
-import { batchOf, copyFrom, FakePartition } from './fake-source.ts';
+import { batchOf, copyFrom, FakePartition, type FakeSource } from './fake-source.ts';
 
 async function until(what: string, isTrue: () => boolean): Promise<void> {
   for (let i = 0; !isTrue(); i++) {
     assert.ok(i < 2_000, `${what} did not come`);
     await sleep(5);
   }
+}
+
+/** Waits for this many more requests, and returns the average time between them. */
+async function requestIntervalMs(seen: { readonly requests: number }, count: number): Promise<number> {
+  const [startMs, before] = [performance.now(), seen.requests];
+  await until(`${count} requests`, () => seen.requests >= before + count);
+  return (performance.now() - startMs) / (seen.requests - before - 1);
 }
 
 test('mirroring finishes at the true end offset even if a new source leader has a stale high watermark', async (context) => {
@@ -43,18 +50,20 @@ test('nothing is copied after the end marker, even before the marker is replicat
     isOver: false,
     respond: ({ fetchOffset }: { fetchOffset: number }) => {
       if (fetchOffset === 0) return { highWatermark: 1, records: batchOf(0) };
+      if (fetchOffset > 8) return { highWatermark: 9 };
       // A producer keeps writing to the source.
       return source.isOver ? { highWatermark: 9, records: batchOf(fetchOffset, 8) } : { highWatermark: 1 };
     },
   };
-  const { copier } = copyFrom(context, { source, partitions: [partition] });
+  const sibling = new FakePartition(1);
+  const { copier } = copyFrom(context, { source, partitions: [partition, sibling] });
   await until('the record', () => partition.logEndOffset === 1);
   partition.replicated = 1;
   partition.end = 'when complete';
   copier.onChange();
   await until('the marker', () => partition.finishes === 1);
   source.isOver = true;
-  await sleep(150);
+  await until('the new records in the partition that is still mirrored', () => sibling.logEndOffset === 9);
   assert.equal(partition.isFinished, false);
   assert.equal(partition.logEndOffset, 2);
   assert.equal(copier.progressOf(partition)?.problem, null);
@@ -63,31 +72,31 @@ test('nothing is copied after the end marker, even before the marker is replicat
 test('faulty source responses cause a backoff and a descriptive error', async (context) => {
   const damaged = Buffer.from(batchOf(0));
   damaged[damaged.length - 1] = 0xff;
-  const cases = [
-    { respond: () => ({ highWatermark: 1, records: damaged }), most: 2, problem: null },
-    { respond: () => ({ highWatermark: 1 }), most: 6, problem: null },
-    { respond: () => ({ errorCode: ErrorCode.OFFSET_OUT_OF_RANGE }), most: 6, problem: null },
-    { respond: () => ({ highWatermark: 2 ** 50, records: batchOf(2 ** 50) }), most: 1, problem: /skips from offset/ },
-    {
-      respond: () => ({ errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED }),
-      most: 1,
-      problem: /is not authorized to read/,
-    },
+  const start = (respond: FakeSource['respond']) => {
+    const partition = new FakePartition();
+    const { copier, seen } = copyFrom(context, { source: { respond }, partitions: [partition] });
+    return { seen, problemNow: (): string | null => copier.progressOf(partition)?.problem ?? null };
+  };
+  const stopped = [
+    { ...start(() => ({ highWatermark: 2 ** 50, records: batchOf(2 ** 50) })), problem: /skips from offset/ },
+    { ...start(() => ({ errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED })), problem: /is not authorized to read/ },
+  ];
+  const retried = [
+    { ...start(() => ({ highWatermark: 1, records: damaged })), requests: 2, minIntervalMs: 300 },
+    { ...start(() => ({ highWatermark: 1 })), requests: 4, minIntervalMs: 50 },
+    { ...start(() => ({ errorCode: ErrorCode.OFFSET_OUT_OF_RANGE })), requests: 4, minIntervalMs: 50 },
   ];
   await Promise.all(
-    cases.map(async ({ respond, most, problem }, i) => {
-      const partition = new FakePartition();
-      const { copier, seen } = copyFrom(context, { source: { respond }, partitions: [partition] });
-      const problemNow = (): string | null => copier.progressOf(partition)?.problem ?? null;
-      await until(`case ${i}`, () => seen.requests >= 1 && (problem === null || problemNow() !== null));
-      // Without a backoff, the source would get hundreds of requests in this time.
-      await sleep(300);
-      assert.ok(seen.requests <= most, `case ${i}: ${seen.requests} requests`);
-      const reported = problemNow();
-      if (problem === null) assert.equal(reported, null);
-      else assert.match(reported ?? '', problem);
+    retried.map(async ({ seen, problemNow, requests, minIntervalMs }, i) => {
+      const intervalMs = await requestIntervalMs(seen, requests);
+      assert.ok(intervalMs >= minIntervalMs, `case ${i}: a request every ${intervalMs} ms`);
+      assert.equal(problemNow(), null);
     }),
   );
+  for (const { seen, problemNow, problem } of stopped) {
+    assert.match(problemNow() ?? '', problem);
+    assert.equal(seen.requests, 1);
+  }
 });
 
 test('the copier backs off if the source returns only batches that were already copied', async (context) => {
@@ -95,8 +104,8 @@ test('the copier backs off if the source returns only batches that were already 
   partition.append(batchOf(0, 4));
   const source = { respond: () => ({ highWatermark: 9, records: batchOf(0, 4) }) };
   const { seen } = copyFrom(context, { source, partitions: [partition] });
-  await sleep(300);
-  assert.ok(seen.requests <= 6, `${seen.requests} requests`);
+  const intervalMs = await requestIntervalMs(seen, 4);
+  assert.ok(intervalMs >= 50, `a request every ${intervalMs} ms`);
   assert.equal(partition.logEndOffset, 5);
 });
 
