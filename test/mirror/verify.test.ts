@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
+  alterMirrorTopics,
   alterQuotas,
   alterShareOffsets,
   apis,
@@ -186,7 +187,7 @@ test('verify --deep finds records that differ at the same offsets', async (conte
 });
 
 test('verify finds records that an unclean election replaced during a pause', async (context) => {
-  const { source, from, to, expect, untilComplete } = await migration(context, { brokers: 3 });
+  const { source, from, to, expect, findings, untilComplete } = await migration(context, { brokers: 3 });
   const configs = { 'unclean.leader.election.enable': 'true', 'min.insync.replicas': '1' };
   await createTopics(from, [{ name: 'orders', assignments: [[1, 2]], configs }]);
   await source.produce('orders', ['one']);
@@ -204,6 +205,14 @@ test('verify finds records that an unclean election replaced during a pause', as
   const difference = /topic orders, partition 0: the source's batch at offset 2 differs from the one that was copied/;
   await expect('verify old', 1, difference, /mirror recopy old orders/);
   await expect('promote old --now', 2, difference);
+  await alterMirrorTopics(to, 'old', 'promote', ['orders']);
+  await expect('verify old', 1, difference);
+  await expect('promote old --cancel', 0);
+
+  await source.produce('orders', ['four']);
+  await expect('resume old', 0);
+  await until('the problem', async () => (await findings()).some(({ code }) => code === 'copy-stopped'));
+  await expect('verify old', 1, /lacks 1 record\(s\) in partition 0\n.*mirror recopy old orders/);
 });
 
 test('groups without a coordinator at the source stop a promotion', async (context) => {
@@ -243,6 +252,22 @@ test('verify warns about a group that still has members at the source', async (c
   await mirror(to, { 'bootstrap.servers': source.bootstrapServers });
   await untilComplete();
   await expect('verify old', 0, /^warning: group billing still has members at the source/m);
+});
+
+test('verify warns about an offset beyond the log end, and about records deleted during a pause', async (context) => {
+  const { source, from, to, expect, untilComplete } = await migration(context);
+  await source.createTopic('orders', { partitions: 1 });
+  await source.produce('orders', ['one', 'two']);
+  await commit(from, 'billing', 50);
+  await mirror(to, { 'bootstrap.servers': source.bootstrapServers });
+  await untilComplete();
+  await pauseMirror(to);
+  await deleteRecords(from, [{ topic: 'orders', partition: 0, beforeOffset: 1 }]);
+  const lowered = /^warning: group billing is beyond the source's log end.*orders-0 \(50 at the source, 2 here\)/m;
+  await expect('verify old', 0, lowered, /^warning: topic orders still has records that the source has deleted/m);
+  await expect('resume old', 0);
+  await expect('promote old', 0, lowered);
+  await expect('promote old', 1, /all topics of mirror old are already promoted: orders/);
 });
 
 test('offsets in an open transaction at the source fail verify and delay the promotion', async (context) => {

@@ -4,13 +4,15 @@
 import { partitionKey, type MirrorStatus } from '@jackdaw/client';
 import { ErrorCode } from '@jackdaw/protocol';
 import { abridged } from './abridged.ts';
-import { localUnreadable, reportedProblem, retryRemedy, type Finding, type LocalGroup, type Unreadable } from './findings.ts';
+import { localUnreadable, reportedProblem, waitRemedy, type Finding, type LocalGroup, type Unreadable } from './findings.ts';
 import type { SourceGroup } from './source-groups.ts';
 
 export interface GroupContext {
   readonly status: MirrorStatus;
   /** The end of the copied records, by local topic and partition. */
   readonly ends: ReadonlyMap<string, ReadonlyMap<number, number>>;
+  /** The source's end offsets, by local topic and partition. */
+  readonly sourceEnds: ReadonlyMap<string, ReadonlyMap<number, number>>;
   readonly promoted: ReadonlySet<string>;
 }
 
@@ -54,6 +56,16 @@ export function compareGroup(source: SourceGroup, local: LocalGroup | Unreadable
     const message = `${group} is ahead here, and skips records unless it has consumed them here: ${positionsText(ahead)}`;
     findings.push({ ...warning, code: 'group-ahead', message, remedy: 'if it has not moved, reset its offsets here' });
   }
+  // The source's end offsets are read first, so a group that is still consuming can pass them.
+  const lowered = positions.filter(
+    ({ topic, partition, offset, here = -1 }) =>
+      here < offset && offset > (context.sourceEnds.get(topic)?.get(partition) ?? Infinity),
+  );
+  if (lowered.length > 0 && !source.hasMembers) {
+    const message = `${group} is beyond the source's log end, so it gets the end offset here: ${positionsText(lowered)}`;
+    const remedy = 'at the source, auto.offset.reset would decide where it resumes; reset its offsets there if the end is wrong';
+    findings.push({ ...warning, code: 'group-beyond-end', message, remedy });
+  }
   if (source.hasMembers) {
     const message = `${group} still has members at the source, and what they commit after a promotion is not copied`;
     findings.push({ ...warning, code: 'group-active', message, remedy: 'stop its consumers before you promote its topics' });
@@ -85,7 +97,9 @@ function remedyOf(
     return { remedy, resolvedBy: 'operator' };
   }
   const problem = reportedProblem(status, 'group', groupId);
-  return problem === undefined ? { remedy: retryRemedy, resolvedBy: 'promotion' } : { remedy: problem, resolvedBy: 'mirror' };
+  return problem === undefined
+    ? { remedy: waitRemedy(status), resolvedBy: 'promotion' }
+    : { remedy: problem, resolvedBy: 'mirror' };
 }
 
 function pendingOffsets({ groupId }: SourceGroup, group: string): Finding {

@@ -10,7 +10,7 @@ import { compareTopic, copiedEnds, type Copy } from './compare-topics.ts';
 import {
   localUnreadable,
   reportedProblem,
-  retryRemedy,
+  waitRemedy,
   type Finding,
   type LocalInventory,
   type SourceInventory,
@@ -31,6 +31,12 @@ export function compareInventories(source: SourceInventory, local: LocalInventor
   const groupContext = {
     status,
     ends: new Map(Array.from(copies, ([name, copy]) => [name, copiedEnds(copy)])),
+    sourceEnds: new Map(
+      source.topics.topics.map(({ localName, partitions }) => [
+        localName,
+        new Map(partitions.map((one) => [one.partition, one.endOffset])),
+      ]),
+    ),
     promoted: new Set(status.promoted.map(({ topic }) => topic)),
   };
   return [
@@ -91,8 +97,9 @@ export function lastKnownLag({ topics }: MirrorStatus): Finding[] {
       lag === null
         ? `topic ${copy.topic} lacks an unknown number of records`
         : `topic ${copy.topic} lacked ${lag} record(s) when the source last responded`;
+    const remedy = 'restore access to the source, and verify again';
     const severity = lag === null ? 'unknown' : 'difference';
-    return [{ severity, code: 'records-missing', resource: copy.topic, message, remedy: retryRemedy, resolvedBy: 'promotion' }];
+    return [{ severity, code: 'records-missing', resource: copy.topic, message, remedy, resolvedBy: 'promotion' }];
   });
 }
 
@@ -103,7 +110,7 @@ function compareAcls(source: MirrorSourceListing['acls'], { acls, status }: Loca
   const missing = source.filter((acl) => !here.has(aclKey(acl))).map((acl) => aclText(acl as Acl));
   if (missing.length === 0) return [];
   const message = `${missing.length} ACL(s) are missing here: ${abridged(missing)}`;
-  const remedy = reportedProblem(status, 'acl', '') ?? retryRemedy;
+  const remedy = reportedProblem(status, 'acl', '') ?? waitRemedy(status);
   return [{ severity: 'difference', code: 'acl-missing', resource: '', message, remedy, resolvedBy: 'mirror' }];
 }
 
@@ -111,7 +118,7 @@ function compareQuotas(source: readonly QuotaEntry[], { quotas, status }: LocalI
   if (source.length === 0) return [];
   if ('error' in quotas) return [localUnreadable('', 'the quotas', quotas)];
   const values = new Map(quotas.map((quota) => [quotaKey(quota), quota.value]));
-  const remedy = reportedProblem(status, 'quota', '') ?? retryRemedy;
+  const remedy = reportedProblem(status, 'quota', '') ?? waitRemedy(status);
   return source.flatMap((quota): Finding[] => {
     const here = values.get(quotaKey(quota));
     if (here === quota.value) return [];

@@ -6,7 +6,7 @@ import { pushAll } from '@jackdaw/base';
 import { mirrorLag, problemOf, type MirrorStatus, type MirrorTopicStatus, type PromotedTopic } from '@jackdaw/client';
 import { ErrorCode, mirrorSourceTails } from '@jackdaw/protocol';
 import { abridged } from './abridged.ts';
-import { localUnreadable, reportedProblem, retryRemedy, type Finding, type LocalTopic, type Unreadable } from './findings.ts';
+import { localUnreadable, reportedProblem, waitRemedy, type Finding, type LocalTopic, type Unreadable } from './findings.ts';
 import type { SourcePartition, SourceTopic } from './source-topics.ts';
 import { isClusterSpecific } from './topic-settings.ts';
 
@@ -32,7 +32,14 @@ export function compareTopic(
   const findings = withResource(isPromoted(copy) ? comparePromoted(source, copy) : compareMirrored(source, copy, status));
   pushAll(findings, withResource(checkSchedules(source, copy)));
   if ('error' in local) return [...findings, localUnreadable(resource, `topic ${resource}`, local)];
-  return [...findings, ...withResource([...compareStarts(source, copy, local, status), ...compareConfigs(source, copy, local)])];
+  return [
+    ...findings,
+    ...withResource([
+      ...compareStarts(source, copy, local, status),
+      ...checkPendingDeletions(source, local, copy, status),
+      ...compareConfigs(source, copy, local, status),
+    ]),
+  ];
 }
 
 export function isPromoted(copy: Copy): copy is PromotedTopic {
@@ -113,6 +120,8 @@ function compareMirrored(source: SourceTopic, copy: MirrorTopicStatus, status: M
   const add = (code: Finding['code'], message: string, remedy: string, resolvedBy: Finding['resolvedBy']): void =>
     void findings.push({ severity: 'difference', code, message: `topic ${copy.topic}${message}`, remedy, resolvedBy });
   const problem = problemOf(copy);
+  const catchUpRemedy =
+    problem === null ? waitRemedy(status) : `remove the cause of its problem, or ${recopyRemedy(status, copy)}`;
   if (problem !== null) add('copy-stopped', `, ${problem}`, `remove the cause, or ${recopyRemedy(status, copy)}`, 'mirror');
   if (source.partitions.length !== copy.partitionCount) {
     const message = ` has ${source.partitions.length} partition(s) at the source, and ${copy.partitionCount} here`;
@@ -125,7 +134,7 @@ function compareMirrored(source: SourceTopic, copy: MirrorTopicStatus, status: M
   }
   const ends = copiedEnds(copy);
   const behind = source.partitions.filter(({ partition, endOffset }) => endOffset > (ends.get(partition) ?? Infinity));
-  if (behind.length > 0) add('records-missing', ` lacks ${missingText(behind, ends)}`, waitRemedy(status), 'promotion');
+  if (behind.length > 0) add('records-missing', ` lacks ${missingText(behind, ends)}`, catchUpRemedy, 'promotion');
   pushAll(findings, compareLostEnds(source, copy, recopyRemedy(status, copy)));
   const idleMs = copy.partitions.reduce((least, { sourceIdleMs }) => Math.min(least, sourceIdleMs ?? 0), Infinity);
   if (!status.isPaused && problem === null && idleMs < status.promotionIdleMs) {
@@ -226,7 +235,19 @@ function compareStarts(source: SourceTopic, copy: Copy, local: LocalTopic, statu
   ];
 }
 
-function compareConfigs(source: SourceTopic, copy: Copy, local: LocalTopic): TopicFinding[] {
+/** A running mirror follows the source's log start offset by itself. */
+function checkPendingDeletions(source: SourceTopic, local: LocalTopic, copy: Copy, status: MirrorStatus): TopicFinding[] {
+  if (!status.isPaused || isPromoted(copy)) return [];
+  const ends = copiedEnds(copy);
+  const kept = source.partitions.filter(
+    ({ partition, startOffset }) => (local.startOffsets[partition] ?? 0) < Math.min(startOffset, ends.get(partition) ?? 0),
+  );
+  if (kept.length === 0) return [];
+  const message = `topic ${copy.topic} still has records that the source has deleted (${partitionsText(kept)})`;
+  return [{ severity: 'warning', code: 'only-here', message, remedy: waitRemedy(status), resolvedBy: 'mirror' }];
+}
+
+function compareConfigs(source: SourceTopic, copy: Copy, local: LocalTopic, status: MirrorStatus): TopicFinding[] {
   return differingConfigs(source, local).flatMap(({ name, value, isOverride, isAccepted }): TopicFinding[] => {
     const here = local.configs.get(name);
     const prefix = `topic ${copy.topic} has ${name}=${value} at the source`;
@@ -241,7 +262,7 @@ function compareConfigs(source: SourceTopic, copy: Copy, local: LocalTopic): Top
       return [{ ...warning, message: `${prefix}, which Jackdaw does not support`, remedy: 'check that you can do without it' }];
     }
     if (isPromoted(copy)) return [{ ...warning, message, remedy: 'change it here, unless the difference is intended' }];
-    return [{ severity: 'difference', code: 'config', message, remedy: retryRemedy, resolvedBy: 'promotion' }];
+    return [{ severity: 'difference', code: 'config', message, remedy: waitRemedy(status), resolvedBy: 'promotion' }];
   });
 }
 
@@ -255,10 +276,6 @@ function normalized(value: string): string {
   const canonical = (item: string): string =>
     /^(true|false)$/i.test(item) ? item.toLowerCase() : /^-?\d*\.\d+$/.test(item) ? String(Number(item)) : item;
   return items.map(canonical).sort().join(',');
-}
-
-function waitRemedy({ name, isPaused }: MirrorStatus): string {
-  return isPaused ? `run \`jackdaw mirror resume ${name}\`` : retryRemedy;
 }
 
 function missingText(partitions: readonly SourcePartition[], ends: ReadonlyMap<number, number>): string {

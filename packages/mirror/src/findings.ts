@@ -28,6 +28,7 @@ export type FindingCode =
   | 'group-missing'
   | 'group-behind'
   | 'group-ahead'
+  | 'group-beyond-end'
   | 'group-active'
   | 'group-config'
   | 'only-here'
@@ -87,7 +88,10 @@ export interface LocalInventory {
   readonly quotas: readonly QuotaEntry[] | Unreadable;
 }
 
-export const retryRemedy = 'verify again once the mirror has synced';
+/** The remedy for a difference that a running mirror resolves by itself. */
+export function waitRemedy({ name, isPaused }: MirrorStatus): string {
+  return isPaused ? `run \`jackdaw mirror resume ${name}\`` : 'verify again once the mirror has synced';
+}
 
 export function isComplete(findings: readonly Finding[]): boolean {
   return findings.every(({ severity }) => severity === 'warning');

@@ -142,7 +142,7 @@ function differenceOf(message: string | null): Difference | null {
 
 /** Returns the partitions that the mirror is not fetching, except those that it already reports a problem for. */
 function unattendedPartitions(copy: Copy, { isPaused }: MirrorStatus): Set<number> {
-  if (isPromoted(copy) || copy.state !== 'mirroring') return new Set();
+  if (isPromoted(copy) || (copy.state !== 'mirroring' && copy.state !== 'draining')) return new Set();
   const unattended = copy.partitions.filter(
     ({ problem, lastContactAgeMs }) => problem === null && (isPaused || (lastContactAgeMs ?? Infinity) > maxContactAgeMs),
   );

@@ -152,7 +152,12 @@ async function promote(call: Call): Promise<{ topics: readonly string[]; warning
   const copiedNames = new Set(copied);
   const other = named?.find((name) => !copiedNames.has(name));
   if (other !== undefined) throw notFound(`mirror ${mirror} is not mirroring topic ${other}`);
-  if (copied.length === 0) throw notFound(`mirror ${mirror} is not mirroring any topics`);
+  if (copied.length === 0) {
+    const hasPromoted = [...call.host.cluster().mirrors.topics.values()].some((one) => one.mirror === mirror);
+    throw notFound(
+      hasPromoted ? `all topics of mirror ${mirror} are already promoted` : `mirror ${mirror} is not mirroring any topics`,
+    );
+  }
   if (isPaused && !isNow) {
     const remedy = 'resume it first, or promote immediately without them';
     throw new ApiError(

@@ -3,7 +3,7 @@
  * idle and everything is copied, unless `--now` accepts losing the remainder.
  */
 import { alterMirrorTopics, type MirrorStatus } from '@jackdaw/client';
-import { mirrorStatus } from '@jackdaw/mirror';
+import { abridged, mirrorStatus } from '@jackdaw/mirror';
 import { defineCommand } from '../../command.ts';
 import { CommandError, UsageError, type ExitCode } from '../../failure.ts';
 import { flag } from '../../input/options.ts';
@@ -64,9 +64,13 @@ async function cancel({ context, cluster, mirror }: Promotion, { topics }: Mirro
   return printOutcomes(context.out, outcomes, { done: 'mirroring' });
 }
 
-function expectSome({ name, topics }: MirrorStatus): string[] {
-  if (topics.length === 0) throw new CommandError('RESOURCE_NOT_FOUND', `mirror ${name} has no topics`);
-  return topics.map(({ topic }) => topic);
+function expectSome({ name, topics, promoted }: MirrorStatus): string[] {
+  if (topics.length > 0) return topics.map(({ topic }) => topic);
+  if (promoted.length === 0) throw new CommandError('RESOURCE_NOT_FOUND', `mirror ${name} has no topics`);
+  const names = abridged(promoted.map(({ topic }) => topic));
+  throw new CommandError('RESOURCE_NOT_FOUND', `all topics of mirror ${name} are already promoted: ${names}`, {
+    hint: `check them with \`jackdaw mirror verify ${shellQuote(name)}\`, or delete the mirror`,
+  });
 }
 
 /** Throws if the mirror is paused, because it would never catch up with the source. */
