@@ -6,6 +6,7 @@ import { totalmem } from 'node:os';
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 
 const smallMemoryBytes = 2 * 1024 ** 3;
+let isMemorySmall = false;
 
 /**
  * Returns the smallest of this broker's share of the machine's memory, `ulimit -d` and twice V8's heap limit. The last two apply
@@ -25,7 +26,13 @@ export function machineMemoryBytes(): number {
  * ignores `ulimit -d`, so the garbage from a few large requests could crash the process.
  */
 export function fitGarbageCollectorTo(limitBytes: number): void {
-  if (limitBytes <= smallMemoryBytes) setFlagsFromString('--heap-growing-percent=50');
+  isMemorySmall = limitBytes <= smallMemoryBytes;
+  if (isMemorySmall) setFlagsFromString('--heap-growing-percent=50');
+}
+
+/** Lets the heap grow by this percentage between full collections, unless memory is small. */
+export function allowHeapGrowth(percent: number): void {
+  if (!isMemorySmall) setFlagsFromString(`--heap-growing-percent=${percent}`);
 }
 
 function dataLimitBytes(): number {

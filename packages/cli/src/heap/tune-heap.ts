@@ -9,10 +9,12 @@ import { fromBroker } from '../broker-package.ts';
 import { BufferCollector } from './buffer-collector.ts';
 import { YoungGeneration } from './young-generation.ts';
 
+/**
+ * V8 counts external bytes toward a limit derived from the heap size, which causes too many full collections (Node 20). A wider
+ * margin makes them rare. With 500, a broker handling many single-record requests used 264 MB instead of 208.
+ */
+const heapGrowthPercent = 150;
 const flags = [
-  // V8 counts external bytes toward a limit derived from the heap size, which causes too many full collections (Node 20). A
-  // wider margin makes them rare. With 500, a broker handling many single-record requests used 264 MB instead of 208.
-  '--heap-growing-percent=150',
   // Concurrent sweeping frees buffers late, after new ones have already been allocated. Under load, peak memory was 143 MB with
   // it and 133 MB without, at the same CPU time.
   '--no-concurrent-array-buffer-sweeping',
@@ -29,6 +31,7 @@ const checkIntervalMs = 35;
  */
 export async function tuneHeap(): Promise<void> {
   for (const flag of flags) setFlagsFromString(flag);
+  (await fromBroker('allowHeapGrowth'))(heapGrowthPercent);
   const buffers = new BufferCollector();
   const young = new YoungGeneration();
   const whileBusy = await fromBroker('whileBusy');
