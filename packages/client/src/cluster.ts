@@ -5,8 +5,8 @@
  * broker and lane. A broker handles a connection's requests in order, so long polls and group joins use separate lanes to avoid
  * blocking other requests.
  */
-import { ErrorCode } from '@jackdaw/protocol';
-import { apis } from '@jackdaw/protocol';
+import { setMaxListeners } from 'node:events';
+import { apis, ErrorCode } from '@jackdaw/protocol';
 import { Connection, type CallOptions } from './connection.ts';
 import { errorText } from './error-texts.ts';
 import { ConnectionError, describeError, expectSuccess, isRetriable, KafkaError, TimeoutError } from './errors.ts';
@@ -64,6 +64,8 @@ export class Cluster {
   private constructor(options: ResolvedOptions) {
     this.options = options;
     this.#topics = new TopicCache(options.platform.clock);
+    // Every connection listens while it opens. With more than ten brokers, Node would warn of a leak.
+    setMaxListeners(0, this.#closing.signal);
   }
 
   /** Returns a client that connects on its first request. */

@@ -18,6 +18,8 @@ export interface NodePlan {
   readonly clockFault: ClockFault;
   /** Whether the node runs from the start. Other nodes are started by a `join` fault. */
   readonly startsAtOnce: boolean;
+  /** The broker config of this node only. */
+  readonly settings?: Readonly<Record<string, string>>;
 }
 
 export interface TopicPlan {

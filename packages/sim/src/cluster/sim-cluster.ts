@@ -33,7 +33,7 @@ export class SimCluster {
     this.nodes = plan.nodes.map((node) => this.#newNode(node));
   }
 
-  #newNode({ id, roles, clockFault }: NodePlan, host?: string): SimNode {
+  #newNode({ id, roles, clockFault, settings }: NodePlan, host?: string): SimNode {
     const { plan } = this;
     return new SimNode({
       id,
@@ -41,7 +41,7 @@ export class SimCluster {
       world: this.world,
       // A duplicate process needs its own seed, so that it does not generate the same ids as the original.
       seed: (plan.seed ^ (id * 0x9e3779b1) ^ (host === undefined ? 0 : 0x6475706c + this.duplicates.length)) >>> 0,
-      settings: { ...plan.settings, ...quorumOf(plan, { id, roles }), 'process.roles': roles },
+      settings: { ...plan.settings, ...settings, ...quorumOf(plan, { id, roles }), 'process.roles': roles },
       clockFault: { ...clockFault },
       onFatal: (node, error) => {
         this.note(node.host, `the broker ended by itself: ${error.message}`);

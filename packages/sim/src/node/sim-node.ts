@@ -240,7 +240,7 @@ export class SimNode {
       fs: this.fs as ProcessFs,
       processes: { self: identity, isAlive: (other) => other.startTime === process.name },
       openDatabase: () => this.database.open(process),
-      rpc: createSimRpc({ ...network, knobs: world.knobs.rpc, tap: () => world.quorumTap }),
+      rpc: createSimRpc({ ...network, knobs: world.knobs.rpc, counts: world.counts, tap: () => world.quorumTap }),
       maxDescriptors: Number.POSITIVE_INFINITY,
       cores: 3,
       startValidationWorker: (listener) => startSimValidationWorker(process.scheduler, this.#prng, listener),

@@ -36,6 +36,7 @@ export interface SimRpcOptions {
   readonly process: SimProcess;
   readonly prng: Prng;
   readonly knobs: RpcKnobs;
+  readonly counts: { replicationStreams: number; replicationMessages: number };
   /** Returns the observer of quorum messages, if any. */
   readonly tap: () => QuorumTap | null;
 }
@@ -69,6 +70,7 @@ class SimChannel implements RpcChannel {
       deserialize: method.responseDeserialize,
       path: method.path,
     });
+    if (method.path === rpcMethods.fetch.path) this.#options.counts.replicationStreams++;
     const known = stream as unknown as StreamEnd<object, object>;
     this.#streams.add(known);
     stream.events = {
@@ -197,6 +199,7 @@ class StreamEnd<Out, In> implements RpcStream<Out> {
     if (this.#options.process.isDead) throw new ProcessDied();
     if (!this.#isWritable || this.#isOver) return false;
     if (this.#isLossy) this.#options.tap()?.onSent(this.#options.process, message as object as QuorumFrame);
+    if (this.#codec.path === rpcMethods.fetch.path) this.#options.counts.replicationMessages++;
     const bytes = this.#codec.serialize(message);
     this.#queued++;
     if (this.#isConnected) this.#transmit(bytes);

@@ -47,6 +47,8 @@ export class World {
   readonly slowReads = new Map<number, number>();
   /** The observer that lets the invariant checks see quorum messages. */
   quorumTap: QuorumTap | null = null;
+  /** The costly operations of all nodes so far. */
+  readonly counts = { replicationStreams: 0, replicationMessages: 0, syncs: 0 };
   readonly #diskPrng: Prng;
   #isHealed = false;
 
@@ -82,6 +84,7 @@ export class World {
 
   diskLatencyMs(nodeId: number, operation: DiskOperation): number {
     const { meanSyncMs, meanReadMs, stalls, stallMs } = this.knobs.disk;
+    if (operation === 'sync') this.counts.syncs++;
     const readsMs = operation === 'read' ? (this.slowReads.get(nodeId) ?? 0) : 0;
     const extra = (this.slowDisks.get(nodeId) ?? 0) + readsMs;
     if (this.#isHealed) return Math.min(meanSyncMs, 1) * (0.5 + this.#diskPrng.float());
