@@ -49,7 +49,7 @@ const nodes = [0, 1, 2].map((i): NodePlan => {
   const own = join(directory, `node-${i + 1}`);
   mkdirSync(own);
   const [port = 0, controllerPort = 0, adminPort = 0] = ports.slice(4 * i);
-  return { nodeId: i + 1, port, controllerPort, adminPort, dataDir: join(own, 'data'), directory: own };
+  return { nodeId: i + 1, port, controllerPort, adminPort, dataDir: join(own, 'data'), directory: own, settings: [] };
 });
 const agent = new Agent({ keepAlive: true });
 let failedAttempts = 0;

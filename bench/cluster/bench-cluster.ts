@@ -20,6 +20,8 @@ export interface ClusterShape {
   /** The number of nodes that are also controllers. Defaults to all of them. */
   readonly voters?: number;
   readonly settings?: readonly string[];
+  /** Returns the additional settings of one node. */
+  readonly settingsOf?: (nodeId: number) => readonly string[];
   /** Whether to load the measurement probe into each broker. Defaults to true. */
   readonly hasProbe?: boolean;
   /** Whether the brokers will be profiled. Defaults to false. */
@@ -221,6 +223,7 @@ async function planOf(directory: string, shape: ClusterShape): Promise<ClusterPl
       adminPort: shape.hasConsole === true ? (ports[2 * shape.nodes + i] as number) : null,
       dataDir: join(own, 'data'),
       directory: own,
+      settings: shape.settingsOf?.(i + 1) ?? [],
     };
   });
   const voters = shape.voters ?? shape.nodes;

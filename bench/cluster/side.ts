@@ -13,6 +13,8 @@ export interface NodePlan {
   readonly dataDir: string;
   /** The node's working directory, for its config files. */
   readonly directory: string;
+  /** The settings of this node only. */
+  readonly settings: readonly string[];
 }
 
 export interface ClusterPlan {
@@ -58,5 +60,6 @@ export function nodeSettings(node: NodePlan, { nodes, voters, settings }: Cluste
     `log.dirs=${node.dataDir}`,
     'group.initial.rebalance.delay.ms=0',
     ...settings,
+    ...node.settings,
   ];
 }

@@ -3,6 +3,7 @@
  */
 import type { RowId, Workload } from '../run/workload.ts';
 import { consolePages } from './console.ts';
+import { lanes } from './lanes.ts';
 import { loadSweep } from './load-sweep.ts';
 import { produce1Kib } from './p01-p02-produce-1kib.ts';
 import { produce100B } from './p03-produce-100b.ts';
@@ -54,6 +55,7 @@ export const works: readonly Workload[] = [
   growth,
   moves,
   severalBrokers,
+  lanes,
   consolePages,
 ];
 
