@@ -143,6 +143,7 @@ async function lead(input: Uint8Array): Promise<Outcome> {
     scheduler,
     readBytes: 1_000,
     pushBytes: 1_000,
+    hasFollowerReads: false,
     writer: {
       write: (pushes) => {
         expectPush(pushes);

@@ -6,6 +6,7 @@ import type { LogManager, PartitionLog } from '@jackdaw/log';
 import { directoryOf, isDirectoryOnline, type MetadataImage } from '@jackdaw/metadata';
 import type { Codecs } from '@jackdaw/protocol';
 import type { BrokerConfig } from '../config/broker-config.ts';
+import { choosesByRack } from '../fetch/nearest-replica.ts';
 import { rpcAddressOf } from '../quorum/rpc-address.ts';
 import type { TrafficCounters } from '../replica/traffic-counters.ts';
 import { controllerApis } from '../quorum/controller-apis.ts';
@@ -149,6 +150,7 @@ export class ReplicaCore {
       leader: {
         readBytes: Math.min(maxReadBytes, config.view.number('replica.fetch.max.bytes')),
         pushBytes: Math.min(maxPushBytes, config.view.number('replica.fetch.response.max.bytes')),
+        hasFollowerReads: choosesByRack({ config }),
         find: (topicId, partition) => this.replicas.getById(topicId, partition),
         onPosition: (partition) => this.isrUpdater.check(partition),
         onBytesSent: (partition, bytes, to) => {

@@ -24,8 +24,10 @@ import type { PacedThrottle } from './paced-throttle.ts';
 export const streamWindowBytes = 16 * 1024 * 1024;
 /** The part of the window that catching-up partitions may use, including reads in progress. It fits a few reads. */
 export const catchUpWindowBytes = 4 * 1024 * 1024;
-/** How long a high watermark update may wait to be piggybacked on data. */
-const highWatermarkDelayMs = 5;
+/** How long an offset update that a client is waiting for may wait to be piggybacked on data. */
+const urgentBoundsDelayMs = 5;
+/** The same for a high watermark that no client reads from the follower. Sent alone, it would be a third of all messages. */
+const lazyBoundsDelayMs = 50;
 /** How often throttled partitions are rechecked, in case the limit was raised or removed. */
 const maxThrottledMs = 500;
 
@@ -43,6 +45,8 @@ export interface FollowerStreamOptions {
   readonly readBytes: number;
   /** The size at which a push is sent (`replica.fetch.response.max.bytes`). */
   readonly pushBytes: number;
+  /** Whether consumers may be sent to followers (KIP-392), where they wait for the high watermark. */
+  readonly hasFollowerReads: boolean;
   readonly writer: StreamWriter;
   readonly find: (topicId: string, partition: number) => Partition | undefined;
   /** Called when an out-of-sync follower reports progress, so the ISR may need to expand. */
@@ -78,14 +82,14 @@ export class FollowerStream {
   /** The fetches that are waiting for the throttle. */
   #throttled = new Set<Fetch>();
   #throttleTimer: Timer | undefined;
-  #highWatermarkDirty = new Set<Fetch>();
+  #boundsDirty = new Set<Fetch>();
   #ready: PartitionPush[] = [];
   #readyBytes = 0;
   #unacknowledgedBytes = 0;
   /** The bytes being read, or sent and unacknowledged, for catching-up fetches. */
   #catchUpBytes = 0;
   #isFlushScheduled = false;
-  #highWatermarkTimer: Timer | undefined;
+  #boundsTimer: { readonly timer: Timer; readonly delayMs: number } | undefined;
   #isWritable = true;
   #isClosed = false;
   #brokerId = -1;
@@ -145,14 +149,14 @@ export class FollowerStream {
   close(error: Error | null): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    this.#highWatermarkTimer?.cancel();
+    this.#cancelBoundsTimer();
     this.#throttleTimer?.cancel();
     void this.#unlistenAll();
     this.#opens.clear();
     this.#dirty.clear();
     this.#behind.clear();
     this.#throttled.clear();
-    this.#highWatermarkDirty.clear();
+    this.#boundsDirty.clear();
     this.#ready = [];
     this.#options.writer.close(error);
   }
@@ -225,8 +229,8 @@ export class FollowerStream {
       leader,
       listener: {
         onAppended: () => this.#markDirty(fetch),
-        onHighWatermark: () => this.#markHighWatermark(fetch),
-        onLogStart: () => this.#markHighWatermark(fetch),
+        onHighWatermark: () => this.#markBounds(fetch, this.#highWatermarkDelayMs(partition)),
+        onLogStart: () => this.#markBounds(fetch, urgentBoundsDelayMs),
         onRoleChanged: () => this.#onRoleChanged(fetch),
       },
       nextOffset: open.fetchOffset,
@@ -242,7 +246,7 @@ export class FollowerStream {
     partition.listen(fetch.listener);
     this.#report(fetch, open);
     this.#markDirty(fetch);
-    this.#markHighWatermark(fetch);
+    this.#markBounds(fetch, urgentBoundsDelayMs);
   }
 
   #onPosition(position: PositionMessage): void {
@@ -293,7 +297,7 @@ export class FollowerStream {
     this.#dirty.delete(fetch);
     this.#behind.delete(fetch);
     this.#throttled.delete(fetch);
-    this.#highWatermarkDirty.delete(fetch);
+    this.#boundsDirty.delete(fetch);
     for (const sent of fetch.inFlight) this.#settle(sent);
     fetch.inFlight = [];
     // This freed window space that other fetches may be waiting for.
@@ -318,20 +322,33 @@ export class FollowerStream {
     return leader.isAwaited(this.#brokerId, this.#options.clock.monotonicMs());
   }
 
-  #markHighWatermark(fetch: Fetch): void {
+  /** Consumers of a delayed topic wait until the followers have stored the due offset. */
+  #highWatermarkDelayMs({ visibility }: Partition): number {
+    return this.#options.hasFollowerReads || visibility.ends !== null ? urgentBoundsDelayMs : lazyBoundsDelayMs;
+  }
+
+  #markBounds(fetch: Fetch, delayMs: number): void {
     if (this.#isClosed) return;
-    this.#highWatermarkDirty.add(fetch);
-    this.#highWatermarkTimer ??= this.#options.scheduler.setTimer(highWatermarkDelayMs, () => {
-      this.#highWatermarkTimer = undefined;
+    this.#boundsDirty.add(fetch);
+    if (this.#boundsTimer !== undefined && this.#boundsTimer.delayMs <= delayMs) return;
+    this.#cancelBoundsTimer();
+    const timer = this.#options.scheduler.setTimer(delayMs, () => {
+      this.#boundsTimer = undefined;
       this.#sendBounds();
     });
+    this.#boundsTimer = { timer, delayMs };
+  }
+
+  #cancelBoundsTimer(): void {
+    this.#boundsTimer?.timer.cancel();
+    this.#boundsTimer = undefined;
   }
 
   /** Sends the offset updates that were not piggybacked on data. Under backpressure, they wait for the drain. */
   #sendBounds(): void {
     if (!this.#isWritable) return;
-    for (const waiting of this.#highWatermarkDirty) if (haveBoundsMoved(waiting)) this.#queueData(waiting, [], 0);
-    this.#highWatermarkDirty.clear();
+    for (const waiting of this.#boundsDirty) if (haveBoundsMoved(waiting)) this.#queueData(waiting, [], 0);
+    this.#boundsDirty.clear();
     this.#send();
   }
 
@@ -464,7 +481,8 @@ export class FollowerStream {
     fetch.sentHighWatermark = fetch.partition.highWatermark;
     fetch.sentLogStartOffset = fetch.partition.log?.logStartOffset ?? 0;
     fetch.sentDelivery = fetch.partition.visibility.ends;
-    this.#highWatermarkDirty.delete(fetch);
+    this.#boundsDirty.delete(fetch);
+    if (this.#boundsDirty.size === 0) this.#cancelBoundsTimer();
     this.#queue(pushOf(fetch.handle, fetch.partition, { batches }), bytes);
   }
 

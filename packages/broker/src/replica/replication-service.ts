@@ -21,7 +21,7 @@ export interface ReplicationServiceOptions {
   readonly clock: Clock;
   /** Returns a broker's gRPC `host:port`, or undefined if it is not registered. */
   readonly addressOf: (brokerId: NodeId) => string | undefined;
-  readonly leader: Pick<FollowerStreamOptions, 'readBytes' | 'pushBytes' | 'find' | 'onPosition' | 'onBytesSent' | 'throttle'>;
+  readonly leader: Omit<FollowerStreamOptions, 'clusterId' | 'clock' | 'scheduler' | 'writer'>;
   readonly follower: Pick<
     LeaderLinkOptions,
     'maxRetryMs' | 'append' | 'onTruncated' | 'mayTruncate' | 'onWrongStart' | 'onFailure' | 'onStreamEnd' | 'pauseAfter'

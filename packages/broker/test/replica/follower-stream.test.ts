@@ -96,6 +96,7 @@ function newStream(partitions: number, { limit = Number.POSITIVE_INFINITY, msPer
     scheduler,
     readBytes,
     pushBytes: 1_000_000,
+    hasFollowerReads: false,
     writer: {
       write: (push) => {
         for (const { handle, batches, error } of push) {
