@@ -374,8 +374,8 @@ export class ReplicaManager implements PartitionHost {
 
   async #settleSalvage(replica: Partition, log: PartitionLog): Promise<void> {
     const isGone = (): boolean => replica.isRemoved || this.#isClosed;
-    const highWatermark = this.#options.logManager.highWatermarkCheckpoint(log);
-    const salvageEndOffset = Math.min(highWatermark, await log.upkeep.salvageableEndOffset());
+    // Records above the saved high watermark count too: it is up to five seconds old, and no other replica may have them.
+    const salvageEndOffset = await log.upkeep.salvageableEndOffset();
     await this.#untilCurrent(replica);
     if (!isGone() && !canSettleSalvage(replica)) this.#options.events.onAwaitingElection(replica);
     while (!isGone() && !canSettleSalvage(replica)) {

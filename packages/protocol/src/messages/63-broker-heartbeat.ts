@@ -68,7 +68,7 @@ export const brokerHeartbeatRequest = message(
         startOffset: int64,
         /** -1 if the log cannot be read. */
         endOffset: int64,
-        /** If the log was cut at damage: the end of the committed records that the broker could salvage. */
+        /** If the log was cut at damage: the end of the records that the broker could salvage. */
         salvageEndOffset: int64,
         dueOffset: int64,
         /** The log was missing at startup, so it may lack records that this replica acknowledged. */

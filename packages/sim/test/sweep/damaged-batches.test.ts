@@ -171,6 +171,27 @@ for (const replicas of [[2], [1, 2, 3]]) {
     }));
 }
 
+test('B3: records that only the corrupt replica has survive, although they are above its saved high watermark', () =>
+  withCluster(3, (sweep) => {
+    create(sweep, 'events', 3, { 'segment.ms': '600000' });
+    produce(sweep, values(3));
+    stop(sweep, 2);
+    stop(sweep, 3);
+    const checkpoint = () => Buffer.from(sweep.victim.disk.contentOf('/data/replication-offset-checkpoint') ?? []).toString();
+    sweep.until('the high watermark is saved', () => checkpoint().includes('events 0 3'));
+    sweep.withClient('produce', (connection) => {
+      const producer = new Producer(connection);
+      return Promise.all(values(3, 3).map((value) => producer.send({ ...target, value })));
+    });
+    sweep.victim.kill('killed', 'processOnly');
+    assert.ok(checkpoint().includes('events 0 3'));
+    corrupt(sweep, 'events', 'value-1.');
+    for (const id of [1, 2, 3]) sweep.cluster.node(id).start();
+    sweep.until('all replicas are in sync', () => sweep.isLedByVictim && hasLogged(sweep, 'log was corrupt on disk'));
+    sweep.run(5_000);
+    assert.deepEqual(readUntil(sweep, 'value-5.'), values(6));
+  }));
+
 for (const holds of [true, false]) {
   test(`B3: a leader waits for a follower that is down, which ${holds ? 'has' : 'turns out to lack'} the corrupt batch`, () =>
     withCluster(3, (sweep) => {
