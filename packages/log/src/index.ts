@@ -6,7 +6,7 @@ export type { CompactionRun } from './manager/compaction-run.ts';
 export { bytesPerKey } from './compaction/offset-map.ts';
 export { readOffsetCheckpoint, type OffsetCheckpoint } from './files/checkpoint-file.ts';
 export type { DamagedFile } from './files/damaged-file.ts';
-export { findFlippedBit, hasUnwrittenSector, singleBitVariants } from './disk/bit-errors.ts';
+export { findFlippedBit, flipBit, hasUnwrittenSector, singleBitVariants } from './disk/bit-errors.ts';
 export type { RepairResult } from './partition/segment-repair.ts';
 export { systemProcesses, type ProcessIdentity, type Processes } from './directories/directory-lock.ts';
 export { diskSpaceOf } from './disk/disk-space.ts';

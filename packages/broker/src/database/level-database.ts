@@ -23,7 +23,7 @@ const lockRetryMs = 50;
 export async function openLevelDatabase(directory: string, onDamagedFile?: (damage: DamagedFile) => void): Promise<Database> {
   makeDirectoryPrivate(directory);
   const manifest = checkLevelLogs(directory, onDamagedFile);
-  if (manifest !== null) verifyTables(directory, manifest.tables);
+  if (manifest !== null) verifyTables(directory, manifest.tables, onDamagedFile);
   const mayHaveLostWrites = manifest !== null && readSyncMark(directory) === null;
   // Metadata is small, and uncompressed tables can be verified without a decompressor.
   const db = new Level<string, Buffer>(directory, { valueEncoding: 'buffer', compression: false });

@@ -3,16 +3,17 @@
  *
  * LevelDB skips a corrupt log record and the rest of its block, and then deletes the log. The node would silently lose votes
  * and committed metadata (E2). A single flipped bit is therefore corrected here, and worse corruption stops the node while the
- * files are still untouched. A wrong correction is unlikely, and every value has a second checksum (`sealed-database.ts`). A
+ * files are still untouched. A record has at most 32 KiB, which makes a wrong correction unlikely. A
  * torn write is accepted only beyond the length that is known to have been synced (`sync-mark.ts`).
  *
  * Format (LevelDB's log_format): 32 KiB blocks of records. A record is a masked CRC-32C (4 bytes), a length (2), a type (1) and
  * the data. The CRC covers the type and the data.
  */
-import { closeSync, fdatasyncSync, openSync, readdirSync, readFileSync, writeSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { findFlippedBit, hasUnwrittenSector, singleBitVariants, StorageError, type DamagedFile } from '@jackdaw/log';
+import { hasUnwrittenSector, singleBitVariants, StorageError, type DamagedFile } from '@jackdaw/log';
 import { crc32c } from '@jackdaw/protocol';
+import { correctBit, findBitForMaskedCrc, unmaskCrc } from './level-checksums.ts';
 import { parseManifest, type Manifest } from './level-manifest.ts';
 import { logFileName, newestLogNumber, readSyncMark, syncMarkFile, type SyncMark } from './sync-mark.ts';
 
@@ -22,7 +23,6 @@ const lengthPosition = 4;
 const typePosition = 6;
 const fullRecord = 1;
 const lastFragment = 4;
-const crcMaskDelta = 0xa282ead8;
 
 /** Returns the current manifest, if there is one. Throws StorageError: `corrupt` with the file and the position, or `io`. */
 export function checkLevelLogs(directory: string, onDamagedFile?: (damage: DamagedFile) => void): Manifest | null {
@@ -53,12 +53,6 @@ export function checkLevelLogs(directory: string, onDamagedFile?: (damage: Damag
     if (error.code === 'ENOENT' || error.code === 'EBUSY') return null;
     throw new StorageError('io', directory, `cannot open the quorum's database in ${directory}: ${error.message}`, error);
   }
-}
-
-/** LevelDB stores its checksums rotated and shifted. */
-export function unmaskCrc(masked: number): number {
-  const rotated = masked - crcMaskDelta;
-  return ((rotated >>> 17) | (rotated << 15)) >>> 0;
 }
 
 /**
@@ -118,14 +112,7 @@ function checkLog(directory: string, path: string, onDamagedFile?: (damage: Dama
       const message = `the quorum's database is corrupt: ${path}: the record at byte ${start} fails its checksum`;
       throw new StorageError('corrupt', directory, message);
     }
-    const position = start + (bit >>> 3);
-    log.writeUInt8(log.readUInt8(position) ^ (1 << (bit & 7)), position);
-    writeByte(path, log, position);
-    onDamagedFile?.({
-      path,
-      problem: `a bit has flipped at byte ${position}`,
-      consequence: 'the bit was corrected, and no data was lost',
-    });
+    correctBit({ path, content: log }, start * 8 + bit, onDamagedFile);
   }
   return log.subarray(0, start);
 }
@@ -165,12 +152,8 @@ function flippedBit(log: Buffer, start: number): number | null {
   const inLength = lengths.findIndex((length) => isValid(log, start, start + headerBytes + length));
   if (inLength >= 0) return lengthPosition * 8 + inLength;
   if (endOfRecord(log, start) > log.length) return null;
-  const covered = log.subarray(start + typePosition, endOfRecord(log, start));
-  const [crc, stored] = [crc32c(covered), log.readUInt32LE(start)];
-  const inCrc = singleBitVariants(stored, 32).findIndex((masked) => unmaskCrc(masked) === crc);
-  if (inCrc >= 0) return inCrc;
-  const inData = findFlippedBit(covered, unmaskCrc(stored));
-  return typeof inData === 'number' ? typePosition * 8 + inData : null;
+  const found = findBitForMaskedCrc(log.subarray(start + typePosition, endOfRecord(log, start)), log.readUInt32LE(start));
+  return found === null ? null : found.bit + (found.isInChecksum ? 0 : typePosition * 8);
 }
 
 /** Not every write is synced, so after a power cut valid records may follow a torn one. */
@@ -183,14 +166,4 @@ function isTornWrite(log: Buffer, start: number): boolean {
     if (type >= 1 && type <= 4 && isValid(log, at)) return hasUnwrittenSector(log.subarray(start, at), start);
   }
   return true;
-}
-
-function writeByte(path: string, content: Buffer, position: number): void {
-  const file = openSync(path, 'r+');
-  try {
-    writeSync(file, content, position, 1, position);
-    fdatasyncSync(file);
-  } finally {
-    closeSync(file);
-  }
 }

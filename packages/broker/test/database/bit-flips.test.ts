@@ -82,6 +82,7 @@ test('E2: a flipped bit in the database is corrected or stops the node, and neve
       const position = i < 2 ? 1 + 4 * i : prng.below(length);
       const result = await openWith(directory, changed(files, name, xor(position, 1 << prng.below(8))));
       if (correctedFiles.test(name)) assert.deepEqual(result, { found: keys, reports: 1 }, `${name} at ${position}`);
+      else if (name.endsWith('.ldb')) assert.deepEqual(result !== 'refused' && result.found, keys, `${name} at ${position}`);
       else if (result !== 'refused') assert.deepEqual(result.found, keys, `${name} at ${position}`);
       outcomes[result === 'refused' ? result : result.reports > 0 ? 'corrected' : 'harmless']++;
     }

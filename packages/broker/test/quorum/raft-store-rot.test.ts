@@ -1,6 +1,6 @@
 /** Tests that the Raft store detects bit flips in table files, which LevelDB itself ignores. */
 import { Prng } from '@jackdaw/base';
-import { StorageError } from '@jackdaw/log';
+import { flipBit, StorageError } from '@jackdaw/log';
 import type { Entry, Ready } from '@jackdaw/raft';
 import assert from 'node:assert/strict';
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -8,6 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
 import { openLevelDatabase } from '../../src/database/level-database.ts';
+import { verifyTables } from '../../src/database/level-tables.ts';
 import { RaftStore } from '../../src/quorum/raft-store.ts';
 
 const flips = 150;
@@ -59,7 +60,7 @@ async function writeSome(directory: string): Promise<void> {
   await db.close();
 }
 
-test('E2, B3: a bit flip in a quorum database table is detected or harmless', async (context) => {
+test('E2, B3: in a quorum database table, one flipped bit is corrected, and two are detected or harmless', async (context) => {
   const base = temporaryDirectory(context);
   const whole = join(base, 'whole');
   mkdirSync(whole);
@@ -75,7 +76,7 @@ test('E2, B3: a bit flip in a quorum database table is detected or harmless', as
     cpSync(whole, directory, { recursive: true });
     const damaged = Buffer.from(bytes);
     const at = prng.below(bytes.length);
-    damaged[at] = (bytes[at] ?? 0) ^ (1 << prng.below(8));
+    damaged[at] = (bytes[at] ?? 0) ^ (3 << prng.below(7));
     writeFileSync(join(directory, table), damaged);
     // For some flips, LevelDB itself fails to open.
     const found = await contentOf(directory).catch((error: unknown) => {
@@ -85,6 +86,15 @@ test('E2, B3: a bit flip in a quorum database table is detected or harmless', as
     if (found === undefined) detected++;
     else assert.deepEqual(found, sound, `byte ${at} of ${bytes.length}`);
     rmSync(directory, { recursive: true });
+  }
+  for (let bit = 0; bit < bytes.length * 8; bit += bit < (bytes.length - 100) * 8 ? 97 : 1) {
+    const damaged = Buffer.from(bytes);
+    flipBit(damaged, bit);
+    writeFileSync(join(whole, table), damaged);
+    let reports = 0;
+    verifyTables(whole, new Map([[Number.parseInt(table, 10), bytes.length]]), () => reports++);
+    const isPadding = reports === 0 && bit >= (bytes.length - 44) * 8 && bit < (bytes.length - 8) * 8;
+    assert.ok(isPadding || (reports === 1 && readFileSync(join(whole, table)).equals(bytes)), `bit ${bit}`);
   }
   // Flips in the footer's padding are harmless.
   assert.ok(detected > flips * 0.9, `${detected} of ${flips} refused`);
