@@ -193,7 +193,7 @@ async function startOrExpectError({ cluster }: FaultRun, { victims: [victim = 0]
   assert.match(error, /^error: [A-Z_]+: /, `broker ${victim} says why it does not start: ${newOutput().slice(-2_000)}`);
   assert.ok(error.includes(dataDir), `the message names the place: ${error}`);
   assert.doesNotMatch(error, /INTERNAL|bug/, 'damage is no bug');
-  assert.match(hint, /remove this directory|empty directory/, `a remedy follows: ${hint}`);
+  assert.match(hint, /remove the whole raft directory|empty directory/, `a remedy follows: ${hint}`);
   console.log(`  refused: ${error}; ${hint}`);
   // If the quorum's database is corrupt, the message advises removing only that.
   const damaged = error.includes(join(dataDir, 'raft')) ? join(dataDir, 'raft') : dataDir;

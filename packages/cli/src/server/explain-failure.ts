@@ -69,7 +69,12 @@ const storageFailures: ReadonlyMap<string, { code: string; hint: string }> = new
   ['exists', { code: 'DIRECTORY_IN_USE', hint: 'stop the other process, or give this node its own directory in log.dirs' }],
   [
     'corrupt',
-    { code: 'FOREIGN_DIRECTORY', hint: 'correct node.id, cluster.id or log.dirs, or use an empty directory for a new node' },
+    {
+      code: 'FOREIGN_DIRECTORY',
+      hint:
+        'correct node.id, cluster.id or log.dirs, or use an empty directory for a new node. ' +
+        "If all three are right and the directory is this node's, meta.properties is corrupt: delete only that file",
+    },
   ],
   ['noSpace', { code: 'NO_SPACE', hint: 'free some space on that disk, or choose another with log.dirs' }],
   [
@@ -90,7 +95,7 @@ const damagedIdentity = {
 /** The error code and hint for a corrupt `raft` directory, whose contents can be recovered from the other voters. */
 const damagedQuorum = {
   code: 'DAMAGED',
-  hint: 'if a majority of the voters is healthy, remove this directory; the node will restore it from them',
+  hint: 'if a majority of the voters is healthy, remove the whole raft directory; the node will restore it from them',
 };
 
 /** No other node can restore the `raft` directory of a single voter, and without it every topic is forgotten. */
