@@ -42,9 +42,22 @@ export class CappedBroker {
   }
 
   /** Starts a broker with one topic, `steady`, which {@link expectServing} uses. */
-  static async start({ settings = [], users, maxDescriptors }: CappedBrokerOptions = {}): Promise<CappedBroker> {
+  static async start(options: CappedBrokerOptions = {}): Promise<CappedBroker> {
+    const broker = await CappedBroker.#launch(1, options);
+    await broker.createTopic('steady');
+    return broker;
+  }
+
+  /** Starts another broker in this one's cluster. It is not a voter, and must be stopped separately. */
+  startPeer(nodeId: number, { settings = [], ...options }: CappedBrokerOptions): Promise<CappedBroker> {
+    const voters = `controller.quorum.voters=1@127.0.0.1:${this.process.options.controllerPort}`;
+    return CappedBroker.#launch(nodeId, { ...options, settings: ['process.roles=broker', voters, ...settings] });
+  }
+
+  static async #launch(nodeId: number, { settings = [], users, maxDescriptors }: CappedBrokerOptions): Promise<CappedBroker> {
     const [port = 0, controllerPort = 0] = await freePorts(2);
     const started = await BrokerProcess.start({
+      nodeId,
       port,
       controllerPort,
       dataDir: mkdtempSync(join(tmpdir(), 'jackdaw-limits-')),
@@ -53,9 +66,7 @@ export class CappedBroker {
       maxMemoryBytes: 1024 * mebibyte,
       maxDescriptors,
     });
-    const broker = new CappedBroker(started, users !== undefined);
-    await broker.createTopic('steady');
-    return broker;
+    return new CappedBroker(started, users !== undefined);
   }
 
   get port(): number {

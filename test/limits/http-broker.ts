@@ -37,9 +37,9 @@ export class HttpBroker {
     this.adminPort = adminPort;
   }
 
-  static async start(): Promise<HttpBroker> {
+  static async start(moreSettings: readonly string[] = []): Promise<HttpBroker> {
     const [apiPort = 0, adminPort = 0] = await freePorts(2);
-    const settings = [`schema.registry.port=${apiPort}`, `admin.port=${adminPort}`, 'jackdaw.console=on'];
+    const settings = [`schema.registry.port=${apiPort}`, `admin.port=${adminPort}`, 'jackdaw.console=on', ...moreSettings];
     const broker = new HttpBroker(await CappedBroker.start({ settings, users: ['alice', 'mallory'] }), apiPort, adminPort);
     await broker.capped.createTopic('alice');
     await broker.register('alice-value', '"string"');

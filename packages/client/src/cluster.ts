@@ -5,8 +5,9 @@
  * broker and lane. A broker handles a connection's requests in order, so long polls and group joins use separate lanes to avoid
  * blocking other requests.
  */
-import { setMaxListeners } from 'node:events';
 import { apis, ErrorCode } from '@jackdaw/protocol';
+import { isQuery, type CallGate } from './call-gate.ts';
+import { ClusterState } from './cluster-state.ts';
 import { Connection, type CallOptions } from './connection.ts';
 import { errorText } from './error-texts.ts';
 import { ConnectionError, describeError, expectSuccess, isRetriable, KafkaError, TimeoutError } from './errors.ts';
@@ -15,7 +16,6 @@ import { findPartition, toMetadata, type ClusterMetadata, type LeaderAndEpoch, t
 import { formatAddress, resolveOptions, type ClientOptions, type ResolvedOptions } from './options.ts';
 import type { Address } from './platform.ts';
 import { sleepUnlessAborted } from './sleep.ts';
-import { TopicCache } from './topic-cache.ts';
 import { apiNameOf, type AnyApi, type Api } from './wire.ts';
 
 /** The maximum size of the coordinator cache. */
@@ -43,29 +43,16 @@ export type CoordinatorKind = 'group' | 'transaction';
 
 export class Cluster {
   readonly options: ResolvedOptions;
-  /** Keyed by "nodeId/lane". A failed or closed connection is replaced on its next use. */
-  readonly #connections = new Map<string, Promise<Connection>>();
-  readonly #coordinators = new Map<string, number>();
-  /**
-   * Addresses whose last request got no response. They are tried last, because a paused machine still accepts connections and
-   * would cost a full request timeout each time.
-   */
-  readonly #unresponsive = new Set<string>();
-  /** For each address, the sequence number of the last any-broker request that it served. Used to rotate among the brokers. */
-  readonly #lastUsed = new Map<string, number>();
-  #requestCount = 0;
-  readonly #topics: TopicCache;
-  #brokers: ReadonlyMap<number, Address & { readonly rack: string | null }> = new Map();
-  #controllerId = -1;
-  #clusterId: string | null = null;
-  #isClosed = false;
-  readonly #closing = new AbortController();
+  /** The client that this one is a gated view of, or this client itself. Use it for anything that outlives the gate. */
+  readonly ungated: Cluster;
+  readonly #state: ClusterState;
+  readonly #gate: CallGate | undefined;
 
-  private constructor(options: ResolvedOptions) {
+  private constructor(options: ResolvedOptions, view?: { readonly of: Cluster; readonly gate: CallGate }) {
     this.options = options;
-    this.#topics = new TopicCache(options.platform.clock);
-    // Every connection listens while it opens. With more than ten brokers, Node would warn of a leak.
-    setMaxListeners(0, this.#closing.signal);
+    this.ungated = view?.of ?? this;
+    this.#state = view === undefined ? new ClusterState(options.platform.clock) : view.of.#state;
+    this.#gate = view?.gate;
   }
 
   /** Returns a client that connects on its first request. */
@@ -85,21 +72,26 @@ export class Cluster {
     }
   }
 
+  /** Returns a view that shares this client's connections and caches, and sends its queries through `gate`. */
+  gatedBy(gate: CallGate): Cluster {
+    return new Cluster(this.options, { of: this.ungated, gate });
+  }
+
   get brokers(): ReadonlyMap<number, Address & { readonly rack: string | null }> {
-    return this.#brokers;
+    return this.#state.brokers;
   }
 
   get clusterId(): string | null {
-    return this.#clusterId;
+    return this.#state.clusterId;
   }
 
   /** The controller id from Metadata. With KRaft this may be any broker, which then forwards admin requests. */
   get controllerId(): number {
-    return this.#controllerId;
+    return this.#state.controllerId;
   }
 
   get isClosed(): boolean {
-    return this.#isClosed;
+    return this.#state.isClosed;
   }
 
   /**
@@ -124,39 +116,40 @@ export class Cluster {
 
   /** Returns a topic's metadata, from the cache unless it has expired. Throws KafkaError if the topic does not exist. */
   async topic(name: string, options: { isFresh?: boolean; autoCreate?: boolean } = {}): Promise<TopicMetadata> {
-    const cached = options.isFresh === true ? undefined : this.#topics.getYoungerThan(this.options.metadataMaxAgeMs, name);
+    const cached = options.isFresh === true ? undefined : this.#state.topics.getYoungerThan(this.options.metadataMaxAgeMs, name);
     if (cached !== undefined) return cached;
     const metadata = await this.fetchMetadata([name], { autoCreate: options.autoCreate ?? false });
     const topic = metadata.topics.find((candidate) => candidate.name === name);
     const errorCode = topic === undefined ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION : topic.errorCode;
     if (topic === undefined || errorCode !== 0) throw new KafkaError(errorCode, `topic "${name}": ${errorText(errorCode)}`);
-    return this.#topics.get(name) ?? topic;
+    return this.#state.topics.get(name) ?? topic;
   }
 
   /** Returns a topic's cached metadata, even if it has expired. */
   cachedTopic(name: string): TopicMetadata | undefined {
-    return this.#topics.get(name);
+    return this.#state.topics.get(name);
   }
 
   forgetTopic(name: string): void {
-    this.#topics.delete(name);
+    this.#state.topics.delete(name);
   }
 
   /** Returns a partition's cached leader, or undefined if the leader or its address is unknown. */
   cachedLeaderOf(topic: string, partition: number): number | undefined {
-    const cached = this.#topics.get(topic);
+    const cached = this.#state.topics.get(topic);
     const leader = cached === undefined ? undefined : findPartition(cached, partition)?.leaderId;
-    return leader !== undefined && this.#brokers.has(leader) ? leader : undefined;
+    return leader !== undefined && this.#state.brokers.has(leader) ? leader : undefined;
   }
 
   /** Updates the cache from a response's current-leader hint (KIP-951), if its epoch is newer. */
   learnLeader(topic: string, partition: number, hint: LeaderAndEpoch): void {
-    this.#topics.learnLeader(topic, partition, hint);
+    this.#state.topics.learnLeader(topic, partition, hint);
   }
 
   /** Adds the broker endpoints that accompany leader hints. Those brokers may have joined since the last metadata fetch. */
   learnBrokers(named: readonly (Address & { readonly nodeId: number; readonly rack: string | null })[]): void {
-    if (named.length > 0) this.#brokers = new Map([...this.#brokers, ...named.map((broker) => [broker.nodeId, broker] as const)]);
+    if (named.length > 0)
+      this.#state.brokers = new Map([...this.#state.brokers, ...named.map((broker) => [broker.nodeId, broker] as const)]);
   }
 
   /** Returns a partition's leader. Throws a retriable KafkaError if it has none. */
@@ -166,41 +159,44 @@ export class Cluster {
       this.forgetTopic(topic);
       throw new KafkaError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, `topic "${topic}" has no partition ${partition}`);
     }
-    if (found.leaderId >= 0 && this.#brokers.has(found.leaderId)) return found.leaderId;
+    if (found.leaderId >= 0 && this.#state.brokers.has(found.leaderId)) return found.leaderId;
     this.forgetTopic(topic);
     throw new KafkaError(ErrorCode.LEADER_NOT_AVAILABLE, `partition ${topic}-${partition} has no leader`);
   }
 
   /** Returns the broker that accepts controller requests. */
   async controllerNode(): Promise<number> {
-    if (!this.#brokers.has(this.#controllerId)) await this.fetchMetadata([]);
-    if (this.#brokers.has(this.#controllerId)) return this.#controllerId;
+    if (!this.#state.brokers.has(this.#state.controllerId)) await this.fetchMetadata([]);
+    if (this.#state.brokers.has(this.#state.controllerId)) return this.#state.controllerId;
     throw new KafkaError(ErrorCode.NOT_CONTROLLER, 'the cluster has no controller at the moment');
   }
 
   /** Returns the coordinator of a group or transactional id, and caches it. */
   async coordinatorOf(kind: CoordinatorKind, key: string): Promise<number> {
-    const known = this.#coordinators.get(`${kind}/${key}`);
+    const known = this.#state.coordinators.get(`${kind}/${key}`);
     if (known !== undefined) return known;
     const keyType = kind === 'group' ? 0 : 1;
     const body = await this.callAny(apis.findCoordinator, { key, keyType, coordinatorKeys: [key] });
     const found = body.coordinators[0] ?? body;
     expectSuccess(found.errorCode, found.errorMessage);
-    if (!this.#brokers.has(found.nodeId)) await this.fetchMetadata([]);
-    if (!this.#brokers.has(found.nodeId))
+    if (!this.#state.brokers.has(found.nodeId)) await this.fetchMetadata([]);
+    if (!this.#state.brokers.has(found.nodeId))
       throw new KafkaError(ErrorCode.COORDINATOR_NOT_AVAILABLE, `the coordinator of ${kind} "${key}" is not known yet`);
-    if (this.#coordinators.size >= maxCachedCoordinators) this.#coordinators.clear();
-    this.#coordinators.set(`${kind}/${key}`, found.nodeId);
+    if (this.#state.coordinators.size >= maxCachedCoordinators) this.#state.coordinators.clear();
+    this.#state.coordinators.set(`${kind}/${key}`, found.nodeId);
     return found.nodeId;
   }
 
   forgetCoordinator(kind: CoordinatorKind, key: string): void {
-    this.#coordinators.delete(`${kind}/${key}`);
+    this.#state.coordinators.delete(`${kind}/${key}`);
   }
 
   /** Sends one request to one broker, without retries. */
   async callNode<Draft, Body>(nodeId: number, api: Api<Draft, Body>, draft: Draft, options: NodeCallOptions = {}): Promise<Body> {
-    const address = this.#brokers.get(nodeId);
+    if (this.#gate !== undefined && isQuery(api)) {
+      return this.#gate(nodeId, (admit) => this.ungated.callNode(nodeId, api, draft, { ...options, admit }));
+    }
+    const address = this.#state.brokers.get(nodeId);
     const call = async (): Promise<Body> => (await this.connectionTo(nodeId, options.lane)).call(api, draft, options);
     return address === undefined ? call() : this.#trackReachability(formatAddress(address), call);
   }
@@ -211,13 +207,16 @@ export class Cluster {
    * retriable ConnectionError. As after any disconnect, the request may still have been applied.
    */
   async callLeader<Draft, Body>(nodeId: number, api: Api<Draft, Body>, draft: Draft, options: LeaderCallOptions): Promise<Body> {
+    if (this.#gate !== undefined && isQuery(api)) {
+      return this.#gate(nodeId, (admit) => this.ungated.callLeader(nodeId, api, draft, { ...options, admit }));
+    }
     const { watch, lane, ...callOptions } = options;
     const connection = await this.connectionTo(nodeId, lane);
     const stop = whileOverdue({
       scheduler: this.options.platform.scheduler,
       firstMs: overdueAfterMs + (watch.maxWaitMs ?? 0),
       check: async (isOver) => {
-        this.#unresponsive.add(connection.address);
+        this.#state.unresponsive.add(connection.address);
         // If no broker responds, the request's own timeout applies.
         await this.fetchMetadata(watch.topics).catch(() => undefined);
         // The response arrived during the refresh. Keep the connection open for other requests.
@@ -242,19 +241,22 @@ export class Cluster {
     const nodeId = await this.controllerNode();
     return this.callLeader(nodeId, api, draft, {
       ...options,
-      watch: { topics: [], hasMoved: () => this.#controllerId !== nodeId },
+      watch: { topics: [], hasMoved: () => this.#state.controllerId !== nodeId },
     });
   }
 
   /** Sends one request to any reachable broker. */
   async callAny<Draft, Body>(api: Api<Draft, Body>, draft: Draft, options: CallOptions = {}): Promise<Body> {
+    if (this.#gate !== undefined && isQuery(api)) {
+      return this.#gate(null, (admit) => this.ungated.callAny(api, draft, { ...options, admit }));
+    }
     return this.#sendToAny((connection) => connection.call(api, draft, options), { isReadOnly: isReadOnly(api) });
   }
 
   /** Returns the open connection to a broker, connecting first if necessary. */
   async connectionTo(nodeId: number, lane = 'main'): Promise<Connection> {
-    if (!this.#brokers.has(nodeId)) await this.fetchMetadata([]);
-    const address = this.#brokers.get(nodeId);
+    if (!this.#state.brokers.has(nodeId)) await this.fetchMetadata([]);
+    const address = this.#state.brokers.get(nodeId);
     if (address === undefined) throw new ConnectionError(`broker ${nodeId}`, `broker ${nodeId} is not currently in the cluster`);
     return this.#open(`${nodeId}/${lane}`, address);
   }
@@ -264,15 +266,15 @@ export class Cluster {
    * caller must be the lane's only user.
    */
   async reauthenticate(nodeId: number, lane: string): Promise<void> {
-    const connection = await this.#connections.get(`${nodeId}/${lane}`)?.catch(() => undefined);
+    const connection = await this.#state.connections.get(`${nodeId}/${lane}`)?.catch(() => undefined);
     if (connection?.isClosed === false && connection.isSessionExpiring) await connection.reauthenticate();
   }
 
   /** Closes a lane's connections and fails their in-flight requests. */
   closeLane(lane: string): void {
-    for (const [key, opening] of this.#connections) {
+    for (const [key, opening] of this.#state.connections) {
       if (!key.endsWith(`/${lane}`)) continue;
-      this.#connections.delete(key);
+      this.#state.connections.delete(key);
       opening.then(
         (connection) => connection.close(),
         () => undefined,
@@ -292,7 +294,7 @@ export class Cluster {
         return await attempt(Math.max(1, deadlineMs - (this.#nowMs() - startMs)));
       } catch (error) {
         const backoffMs = this.backoffMs(failures);
-        if (!isRetriable(error) || this.#isClosed || options.signal?.aborted === true) throw error;
+        if (!isRetriable(error) || this.#state.isClosed || options.signal?.aborted === true) throw error;
         if (this.#nowMs() - startMs + backoffMs > deadlineMs) {
           throw new TimeoutError(`${options.what}: timed out after ${deadlineMs} ms; last error: ${describeError(error)}`, {
             cause: error,
@@ -311,10 +313,10 @@ export class Cluster {
   }
 
   async close(): Promise<void> {
-    this.#isClosed = true;
-    this.#closing.abort();
-    const open = [...this.#connections.values()];
-    this.#connections.clear();
+    this.#state.isClosed = true;
+    this.#state.closing.abort();
+    const open = [...this.#state.connections.values()];
+    this.#state.connections.clear();
     const results = await Promise.allSettled(open);
     for (const result of results) if (result.status === 'fulfilled') result.value.close();
   }
@@ -324,9 +326,9 @@ export class Cluster {
   }
 
   async #refreshQuietly(): Promise<void> {
-    this.#coordinators.clear();
-    this.#topics.clear();
-    this.#controllerId = -1;
+    this.#state.coordinators.clear();
+    this.#state.topics.clear();
+    this.#state.controllerId = -1;
     try {
       await this.fetchMetadata([]);
     } catch (error) {
@@ -336,13 +338,13 @@ export class Cluster {
   }
 
   #open(key: string, address: Address): Promise<Connection> {
-    if (this.#isClosed) return Promise.reject(new ConnectionError(formatAddress(address), 'this client has been closed'));
-    const existing = this.#connections.get(key);
+    if (this.#state.isClosed) return Promise.reject(new ConnectionError(formatAddress(address), 'this client has been closed'));
+    const existing = this.#state.connections.get(key);
     if (existing !== undefined) return this.#reuse(key, existing, address);
-    const opening = Connection.open(address, this.options, this.#closing.signal);
-    this.#connections.set(key, opening);
+    const opening = Connection.open(address, this.options, this.#state.closing.signal);
+    this.#state.connections.set(key, opening);
     opening.catch(() => {
-      if (this.#connections.get(key) === opening) this.#connections.delete(key);
+      if (this.#state.connections.get(key) === opening) this.#state.connections.delete(key);
     });
     return opening;
   }
@@ -351,7 +353,7 @@ export class Cluster {
   async #reuse(key: string, existing: Promise<Connection>, address: Address): Promise<Connection> {
     const connection = await existing;
     if (!connection.isClosed && !connection.isSessionExpiring && connection.address === formatAddress(address)) return connection;
-    if (this.#connections.get(key) === existing) this.#connections.delete(key);
+    if (this.#state.connections.get(key) === existing) this.#state.connections.delete(key);
     if (!connection.isClosed && connection.isSessionExpiring) connection.closeWhenIdle();
     else if (!connection.isClosed) connection.close();
     return this.#open(key, address);
@@ -361,10 +363,10 @@ export class Cluster {
   async #trackReachability<T>(address: string, call: () => Promise<T>): Promise<T> {
     try {
       const result = await call();
-      this.#unresponsive.delete(address);
+      this.#state.unresponsive.delete(address);
       return result;
     } catch (error) {
-      if (error instanceof ConnectionError) this.#unresponsive.add(address);
+      if (error instanceof ConnectionError) this.#state.unresponsive.add(address);
       throw error;
     }
   }
@@ -387,10 +389,10 @@ export class Cluster {
           const connection = await withTimeout(this.#open(key, address));
           return mayRepeat ? withTimeout(ask(connection)) : ask(connection);
         });
-        this.#lastUsed.set(name, ++this.#requestCount);
+        this.#state.lastUsed.set(name, ++this.#state.requestCount);
         return response;
       } catch (error) {
-        if (!(error instanceof ConnectionError) || this.#isClosed) throw error;
+        if (!(error instanceof ConnectionError) || this.#state.isClosed) throw error;
         failures.push(error);
       }
     }
@@ -413,27 +415,30 @@ export class Cluster {
 
   #candidates(): Map<string, Address> {
     const candidates = new Map<string, Address>();
-    for (const [nodeId, address] of this.#brokers) candidates.set(`${nodeId}/main`, address);
-    const known = new Set([...this.#brokers.values()].map(formatAddress));
+    for (const [nodeId, address] of this.#state.brokers) candidates.set(`${nodeId}/main`, address);
+    const known = new Set([...this.#state.brokers.values()].map(formatAddress));
     for (const address of this.options.bootstrap) {
       if (!known.has(formatAddress(address))) candidates.set(`bootstrap:${formatAddress(address)}/main`, address);
     }
     const rankOf = (address: string): number => {
-      if (this.#unresponsive.has(address)) return Number.MAX_SAFE_INTEGER;
-      return known.has(address) ? (this.#lastUsed.get(address) ?? 0) : Number.MAX_SAFE_INTEGER - 1;
+      if (this.#state.unresponsive.has(address)) return Number.MAX_SAFE_INTEGER;
+      return known.has(address) ? (this.#state.lastUsed.get(address) ?? 0) : Number.MAX_SAFE_INTEGER - 1;
     };
     return new Map([...candidates].sort(([, a], [, b]) => rankOf(formatAddress(a)) - rankOf(formatAddress(b))));
   }
 
   #updateMetadata(metadata: ClusterMetadata): void {
-    if (metadata.brokers.length > 0) this.#brokers = new Map(metadata.brokers.map((broker) => [broker.nodeId, broker]));
-    if (Math.max(this.#unresponsive.size, this.#lastUsed.size) > this.#brokers.size + this.options.bootstrap.length) {
-      this.#unresponsive.clear();
-      this.#lastUsed.clear();
+    if (metadata.brokers.length > 0) this.#state.brokers = new Map(metadata.brokers.map((broker) => [broker.nodeId, broker]));
+    if (
+      Math.max(this.#state.unresponsive.size, this.#state.lastUsed.size) >
+      this.#state.brokers.size + this.options.bootstrap.length
+    ) {
+      this.#state.unresponsive.clear();
+      this.#state.lastUsed.clear();
     }
-    this.#controllerId = metadata.controllerId;
-    this.#clusterId = metadata.clusterId;
-    for (const topic of metadata.topics) this.#topics.remember(topic);
+    this.#state.controllerId = metadata.controllerId;
+    this.#state.clusterId = metadata.clusterId;
+    for (const topic of metadata.topics) this.#state.topics.remember(topic);
   }
 }
 

@@ -7,6 +7,7 @@
 import type { Timer } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
 import { apis } from '@jackdaw/protocol';
+import { ResponseDiscardedError } from './call-gate.ts';
 import { ConnectionError, TimeoutError, UnsupportedError } from './errors.ts';
 import { FrameDecoder } from './framing.ts';
 import { formatAddress, type ResolvedOptions } from './options.ts';
@@ -39,6 +40,11 @@ export interface CallOptions {
   readonly timeoutMs?: number;
   /** Caps the API version, even if both sides support a newer one. */
   readonly maxVersion?: number;
+  /**
+   * Called with the response's size as soon as that is known. If it returns false, the response is neither buffered nor decoded,
+   * and the call rejects with ResponseDiscardedError. The connection stays open.
+   */
+  readonly admit?: (bytes: number) => boolean;
 }
 
 /** The range of versions that a broker supports for one API. */
@@ -51,6 +57,14 @@ interface Pending {
   readonly resolve: (frame: Buffer) => void;
   readonly reject: (error: Error) => void;
   timer: Timer;
+  /** Cleared once it has been called. */
+  admit: CallOptions['admit'];
+}
+
+interface OutgoingRequest<Draft> {
+  readonly draft: Draft;
+  readonly timeoutMs: number;
+  readonly admit?: CallOptions['admit'];
 }
 
 export class Connection {
@@ -164,7 +178,8 @@ export class Connection {
   /** Sends a request and waits for its response. */
   async call<Draft, Body>(api: Api<Draft, Body>, draft: Draft, options: CallOptions = {}): Promise<Body> {
     const version = this.#expectVersion(api, options.maxVersion);
-    const frame = await this.#exchange(api, version, { draft, timeoutMs: options.timeoutMs ?? this.#options.requestTimeoutMs });
+    const { timeoutMs = this.#options.requestTimeoutMs, admit } = options;
+    const frame = await this.#exchange(api, version, { draft, timeoutMs, admit });
     return decodeResponse(api, version, frame);
   }
 
@@ -206,7 +221,7 @@ export class Connection {
     return correlationId;
   }
 
-  #exchange<Draft>(api: Api<Draft, unknown>, version: number, request: { draft: Draft; timeoutMs: number }): Promise<Buffer> {
+  #exchange<Draft>(api: Api<Draft, unknown>, version: number, request: OutgoingRequest<Draft>): Promise<Buffer> {
     if (this.#pending.size >= maxPendingRequests) {
       return Promise.reject(
         new ConnectionError(this.address, `more than ${maxPendingRequests} requests are pending for ${this.address}`),
@@ -216,7 +231,7 @@ export class Connection {
       const correlationId = this.#write(api, version, request.draft);
       const onTimeout = (): void => this.#onTimeout(api, correlationId, request.timeoutMs);
       const timer = this.#options.platform.scheduler.setTimer(request.timeoutMs, onTimeout);
-      this.#pending.set(correlationId, { resolve, reject, timer });
+      this.#pending.set(correlationId, { resolve, reject, timer, admit: request.admit });
     });
   }
 
@@ -239,10 +254,20 @@ export class Connection {
   #onData(chunk: Buffer): void {
     try {
       for (const frame of this.#frames.push(chunk)) this.#onFrame(frame);
-      if (this.#frames.hasPartialFrame) this.#partialFrameMs = this.#options.platform.clock.monotonicMs();
+      if (this.#frames.hasPartialFrame) this.#onPartialFrame();
     } catch (error) {
       this.#end(error instanceof Error ? error : new Error(String(error)));
     }
+  }
+
+  #onPartialFrame(): void {
+    this.#partialFrameMs = this.#options.platform.clock.monotonicMs();
+    const length = this.#frames.partialFrameLength;
+    // Responses arrive in request order.
+    const [oldest] = this.#pending;
+    if (length === undefined || oldest === undefined || isAdmitted(oldest[1], length)) return;
+    this.#frames.discardPartialFrame();
+    this.#settle(oldest[0], oldest[1], null);
   }
 
   #onFrame(frame: Buffer): void {
@@ -254,9 +279,15 @@ export class Connection {
         `${this.address} sent a response with an unexpected correlation id ${correlationId}`,
       );
     }
+    this.#settle(correlationId, pending, isAdmitted(pending, frame.length) ? frame : null);
+  }
+
+  /** `frame` is null if the response was discarded. */
+  #settle(correlationId: number, pending: Pending, frame: Buffer | null): void {
     this.#pending.delete(correlationId);
     pending.timer.cancel();
-    pending.resolve(frame);
+    if (frame === null) pending.reject(new ResponseDiscardedError(`a response from ${this.address} was discarded`));
+    else pending.resolve(frame);
     if (this.#isRetired && this.#pending.size === 0) this.close();
   }
 
@@ -289,4 +320,10 @@ export class Connection {
     }
     throw new UnsupportedError(`${this.address} supports no compatible version of ApiVersions`);
   }
+}
+
+function isAdmitted(pending: Pending, bytes: number): boolean {
+  const { admit } = pending;
+  pending.admit = undefined;
+  return admit?.(bytes) ?? true;
 }

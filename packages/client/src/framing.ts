@@ -15,6 +15,8 @@ export class FrameDecoder {
   #chunks: Buffer[] = [];
   #skip = 0;
   #available = 0;
+  /** The bytes of a discarded frame that have yet to arrive. */
+  #discarding = 0;
 
   constructor(address: string) {
     this.#address = address;
@@ -22,11 +24,26 @@ export class FrameDecoder {
 
   /** Whether part of a frame has arrived. */
   get hasPartialFrame(): boolean {
-    return this.#available > 0;
+    return this.#available > 0 || this.#discarding > 0;
+  }
+
+  /** The length of the frame that is arriving, if its prefix is complete and it has not been discarded. */
+  get partialFrameLength(): number | undefined {
+    return this.#peekLength();
+  }
+
+  /** Drops the frame that is arriving, and skips the rest of it without buffering. Requires `partialFrameLength`. */
+  discardPartialFrame(): void {
+    this.#discarding = 4 + (this.#peekLength() as number) - this.#available;
+    this.#chunks = [];
+    this.#skip = 0;
+    this.#available = 0;
   }
 
   /** Adds a chunk and returns the frames that are now complete, without their length prefixes. */
-  push(chunk: Buffer): Buffer[] {
+  push(data: Buffer): Buffer[] {
+    const chunk = this.#discarding === 0 ? data : data.subarray(this.#discarding);
+    this.#discarding -= data.length - chunk.length;
     if (chunk.length === 0) return [];
     this.#chunks.push(chunk);
     this.#available += chunk.length;

@@ -250,3 +250,4 @@ export {
   type SharedPartition,
   type SharedRecord,
 } from './share-session.ts';
+export { ResponseDiscardedError, type CallGate } from './call-gate.ts';

@@ -179,3 +179,33 @@ test('a token callback that never settles is abandoned after the request timeout
   const options = resolveOptions({ bootstrapServers: broker.address, requestTimeoutMs: 3_600_000, sasl });
   await assert.rejects(Connection.open(parseAddress(broker.address), options, closing.signal), expected);
 });
+
+test('a response that is not admitted is discarded, and the connection stays usable', async () => {
+  const broker = await startFakeBroker(({ header, respond }) => {
+    if (header.apiKey !== ApiKey.Metadata) return false;
+    // Every other response spans many chunks.
+    const length = header.correlationId % 2 === 0 ? 1 : 100;
+    const brokers = Array.from({ length }, (_, nodeId) => ({ nodeId, host: 'h'.repeat(10_000), port: 1, rack: null }));
+    respond({ ...metadata, brokers });
+    return true;
+  });
+  const connection = await open(broker.address);
+  const sizes: number[] = [];
+  const calls = [false, false, true, true].map((isAdmitted) => {
+    const admit = (bytes: number): boolean => {
+      sizes.push(bytes);
+      return isAdmitted;
+    };
+    return connection.call(apis.metadata, { topics: [] }, { admit }).then(
+      ({ brokers }) => brokers.length,
+      (error: Error) => error.name,
+    );
+  });
+  assert.deepEqual(await Promise.all(calls), ['ResponseDiscardedError', 'ResponseDiscardedError', 1, 100]);
+  assert.deepEqual(
+    sizes.map((bytes) => bytes > 1_000_000),
+    [false, true, false, true],
+  );
+  connection.close();
+  await broker.close();
+});

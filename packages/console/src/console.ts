@@ -258,7 +258,8 @@ export class Console {
   #callOf(scope: RequestScope, user: ConsoleUser): Omit<Call, 'name' | 'query' | 'body'> {
     const { request, response } = scope;
     const rights = permissionsOf(this.#host, user);
-    const withClient: Call['withClient'] = (question) => scope.resumeAfter(this.#parts.clients.with(user, question));
+    const withClient: Call['withClient'] = (question) =>
+      scope.resumeAfter(this.#parts.clients.withinRequest(scope, user, question));
     return { ...this.#parts, user, rights, request, response, scope, withClient };
   }
 

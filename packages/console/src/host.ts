@@ -4,7 +4,7 @@
 import type { Buffer } from 'node:buffer';
 import type { Clock, Randomness, Scheduler } from '@jackdaw/base';
 import type { BrokerSocket, RecordPart, SchemaFrame } from '@jackdaw/client';
-import type { BrokerState, ClusterState, LargeBatches, PartitionState, TopicState } from '@jackdaw/http';
+import type { BrokerState, ClusterState, LargeBatches, PartitionState, RequestScope, TopicState } from '@jackdaw/http';
 import type { Codecs } from '@jackdaw/protocol';
 import type { BrokerStats, HistoryStats, SharePartitionStats } from './stats/stats.ts';
 import type { SeenEvents } from './timeline/cluster-event.ts';
@@ -152,6 +152,7 @@ export interface SchemaAccess {
   ask(
     request: { readonly method: string; readonly url: string; readonly body: unknown },
     user: ConsoleUser,
+    scope: RequestScope,
   ): Promise<{ readonly status: number; readonly text: string }>;
   /** Returns null if the schema is not registered, or the user may not read it. */
   schemaOf(name: SchemaName, user: ConsoleUser): Promise<RegisteredSchema | null>;

@@ -164,7 +164,7 @@ export class Gateway {
       may: this.#host.mayDo(user),
       schemas: this.#parts.schemas.forUser(user),
       query,
-      withClient: (action) => scope.resumeAfter(this.#parts.clients.with(user, action)),
+      withClient: (action) => scope.resumeAfter(this.#parts.clients.withinRequest(scope, user, action)),
     };
   }
 

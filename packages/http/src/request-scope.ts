@@ -10,6 +10,7 @@
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { FairBudget, setRepeating, type Clock, type Lease, type Scheduler, type Timers } from '@jackdaw/base';
+import { ResponseDiscardedError } from '@jackdaw/client';
 import { MemoryQueue } from './memory-queue.ts';
 import { ApiError, unavailable } from './problem.ts';
 import { RequestTurns, turnMs, type StepKind } from './request-turns.ts';
@@ -41,6 +42,8 @@ interface Shared extends RequestScopesOptions {
   readonly stalled: Map<string, Set<RequestScope>>;
   /** The requests that `admitStep` has admitted and that still hold their admission. */
   readonly admitted: Set<RequestScope>;
+  /** For each user, the one request that may receive more than `smallReceivedBytes`. */
+  readonly receivers: Map<string, RequestScope>;
 }
 
 /** The memory charged to every request, to cover its headers, its objects and a small response. */
@@ -55,6 +58,8 @@ const progressCheckMs = 1_000;
 const admissionFraction = 5 / 8;
 /** A user who holds less than this fraction of the memory is always admitted. */
 const lightUserFraction = 1 / 4;
+/** Every request may receive this much from queries without a reservation. */
+const smallReceivedBytes = 32 * 1024;
 
 export class RequestScopes {
   readonly #shared: Shared;
@@ -71,6 +76,7 @@ export class RequestScopes {
       progress: new SendProgress(clock),
       stalled: new Map(),
       admitted: new Set(),
+      receivers: new Map(),
     };
   }
 
@@ -123,6 +129,8 @@ export class RequestScope {
   readonly #aborted = new AbortController();
   /** The number of bytes that were reserved in advance and have not been used yet. */
   #aheadBytes = 0;
+  /** The total size of the query results that the request has received for its response. */
+  #receivedBytes = 0;
   #turnEndMs = 0;
 
   constructor(exchange: Exchange, owner: string, options: Shared) {
@@ -175,6 +183,7 @@ export class RequestScope {
     if (typeof first !== 'number') return first;
     if (first > this.#shared.maxBytes) throw this.#outOfMemory(`this response needs ${first}`);
     this.#aheadBytes = 0;
+    this.#receivedBytes = 0;
     this.release(Math.max(0, this.#lease.amount - requestOverheadBytes));
     await this.reserveAhead(first);
     await this.nextTurn();
@@ -182,6 +191,56 @@ export class RequestScope {
     const second = await build();
     if (second === null || this.#tryReserveResponse(Buffer.byteLength(second.text))) return second;
     throw this.#outOfMemory('the response has grown while it waited');
+  }
+
+  /**
+   * Runs a query to a broker or the registry, and reserves memory for its result until the response is built. The query must have
+   * no side effects. It calls `admit` with the result's size before decoding it, and rejects with `ResponseDiscardedError` if
+   * that returns false. It is then run again once there is memory, so that a waiting request does not hold the result.
+   */
+  async receive<T>(query: (admit: (bytes: number) => boolean) => Promise<T>): Promise<T> {
+    let reservedBytes = 0;
+    let missingBytes = 0;
+    const admit = (bytes: number): boolean => {
+      missingBytes = Math.max(0, bytes - reservedBytes);
+      if (!this.#tryReceive(missingBytes)) return false;
+      reservedBytes += missingBytes;
+      return true;
+    };
+    for (;;) {
+      this.signal.throwIfAborted();
+      try {
+        return await query(admit);
+      } catch (error) {
+        if (!(error instanceof ResponseDiscardedError)) throw error;
+      }
+      const bytes = reservedBytes + missingBytes;
+      await this.#waitFor(missingBytes, () => admit(bytes));
+    }
+  }
+
+  /**
+   * A request does not know in advance how much it will receive. Only one request per user receives large results at a time,
+   * because several could each take part of the memory and wait for the rest. The reservation is capped, so that state larger
+   * than the budget can still be read, by one request at a time.
+   */
+  #tryReceive(bytes: number): boolean {
+    if (this.signal.aborted) return false;
+    const { receivers, maxBytes } = this.#shared;
+    const costOf = (total: number): number => (total <= smallReceivedBytes ? 0 : Math.min(total, maxBytes * admissionFraction));
+    const cost = costOf(this.#receivedBytes + bytes);
+    if (cost > 0) {
+      if ((receivers.get(this.owner) ?? this) !== this) return false;
+      receivers.set(this.owner, this);
+      if (!this.tryReserve(cost - costOf(this.#receivedBytes))) return false;
+    }
+    this.#receivedBytes += bytes;
+    return true;
+  }
+
+  #stopReceiving(): void {
+    const { receivers } = this.#shared;
+    if (receivers.get(this.owner) === this) receivers.delete(this.owner);
   }
 
   tryReserve(bytes: number): boolean {
@@ -314,6 +373,7 @@ export class RequestScope {
 
   close(): void {
     this.#shared.admitted.delete(this);
+    this.#stopReceiving();
     this.#lease.release();
   }
 
@@ -331,6 +391,7 @@ export class RequestScope {
       if (this.request.method === 'GET' || this.request.method === 'HEAD') return false;
       this.#closeConnectionSoon();
     }
+    this.#stopReceiving();
     if (bytes > requestOverheadBytes) onClosed(this, this.watchUnread());
     return true;
   }

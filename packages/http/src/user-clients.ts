@@ -3,7 +3,8 @@
  * call the brokers' request handlers directly.
  */
 import { setRepeating, type Clock, type Randomness, type Scheduler, type Timer } from '@jackdaw/base';
-import { Cluster, type BrokerSocket, type ClientOptions, type ClientPlatform } from '@jackdaw/client';
+import { Cluster, type BrokerSocket, type CallGate, type ClientOptions, type ClientPlatform } from '@jackdaw/client';
+import { QuerySlots } from './query-slots.ts';
 
 /** The Kafka principal and client address of a request's user. */
 export interface HttpUser {
@@ -34,7 +35,14 @@ export interface ClientsHost {
   brokerAt(host: string): number | null;
 }
 
+/** The part of a `RequestScope` that a client's queries are charged to. */
+export interface QueryScope {
+  readonly signal: AbortSignal;
+  receive<T>(query: (admit: (bytes: number) => boolean) => Promise<T>): Promise<T>;
+}
+
 interface Client {
+  readonly slots: QuerySlots;
   readonly cluster: Promise<Cluster>;
   uses: number;
   usedMs: number;
@@ -71,6 +79,13 @@ export class UserClients {
     }
   }
 
+  /** Like `with`, for an HTTP request. Responses to queries count as its memory, and no query is sent after it has ended. */
+  withinRequest<T>(scope: QueryScope, user: HttpUser, call: (cluster: Cluster) => Promise<T>): Promise<T> {
+    const { slots } = this.#clientOf(user);
+    const gate: CallGate = (nodeId, send) => scope.receive((admit) => slots.run(nodeId, scope.signal, () => send(admit)));
+    return this.with(user, (cluster) => call(cluster.gatedBy(gate)));
+  }
+
   close(): void {
     this.#timer?.cancel();
     for (const key of [...this.#clients.keys()]) this.#drop(key);
@@ -83,7 +98,7 @@ export class UserClients {
     if (known !== undefined) return known;
     if (this.#clients.size >= maxClients) this.#dropIdle(0);
     const cluster = this.#connect(user);
-    const client: Client = { cluster, uses: 0, usedMs: this.#host.clock.monotonicMs() };
+    const client: Client = { cluster, slots: new QuerySlots(), uses: 0, usedMs: this.#host.clock.monotonicMs() };
     this.#clients.set(key, client);
     cluster.catch(() => {
       if (this.#clients.get(key) === client) this.#clients.delete(key);

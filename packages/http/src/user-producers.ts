@@ -19,7 +19,7 @@ export class UserProducers {
    * Sends a record. A user without the WRITE permission gets a non-idempotent producer, because InitProducerId would fail with
    * an error that does not name the topic.
    */
-  send(cluster: Cluster, record: ProducerRecord, { mayWrite }: { readonly mayWrite: boolean }): Promise<Delivery> {
+  send({ ungated: cluster }: Cluster, record: ProducerRecord, { mayWrite }: { readonly mayWrite: boolean }): Promise<Delivery> {
     const producers = mayWrite ? this.#idempotent : this.#plain;
     let producer = producers.get(cluster);
     if (producer === undefined) {

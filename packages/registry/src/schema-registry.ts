@@ -128,10 +128,10 @@ export class SchemaRegistry {
     }
   }
 
-  /** Handles an in-process request from another component of this broker. */
-  async execute(request: RegistryRequest, caller: Caller): Promise<RegistryResponse> {
+  /** Handles an in-process request from another component of this broker. With a scope, a read waits for its turn. */
+  async execute(request: RegistryRequest, caller: Caller, scope?: RequestScope): Promise<RegistryResponse> {
     try {
-      return await this.#dispatch(request, caller, { mayForward: true });
+      return await this.#dispatch(request, caller, { mayForward: true, scope });
     } catch (error) {
       return this.#errorResponseFor(error);
     }
@@ -229,7 +229,7 @@ export class SchemaRegistry {
   async #dispatch(
     request: RegistryRequest,
     caller: Caller,
-    { mayForward, scope }: { readonly mayForward: boolean; readonly scope?: RequestScope },
+    { mayForward, scope }: { readonly mayForward: boolean; readonly scope?: RequestScope | undefined },
   ): Promise<RegistryResponse> {
     const url = `http://registry${request.url}`;
     if (!URL.canParse(url)) throw badRequest('the request path is invalid');

@@ -20,7 +20,7 @@ export function consoleSchemas(broker: Broker, conversions: ConversionThread): S
   const codecsFor = async (user: ConsoleUser, asOfMs?: number): Promise<SchemaCodecs> =>
     (await (loading ??= loadCodecs(broker, conversions))).forUser(user, asOfMs);
   return {
-    ask: async (request, user) => (await registry.get()).execute(request, registry.callerOf(user)),
+    ask: async (request, user, scope) => (await registry.get()).execute(request, registry.callerOf(user), scope),
     schemaOf: async ({ schema, subject }, user) => (await codecsFor(user)).withId(schema, subject).catch(nullIfForbidden),
     async decode(frame, user, readAtMs) {
       try {

@@ -45,6 +45,8 @@ function newServer(tls: HttpTls | null, options: HttpOptions, listener: Listener
     {
       ...options,
       handshakeTimeout: handshakeTimeoutMs,
+      // Node's default fails the handshake of a client that offers only HTTP/1.0.
+      ALPNProtocols: ['http/1.1', 'http/1.0'],
       requestCert: tls.requiresClientCertificate,
       rejectUnauthorized: tls.requiresClientCertificate,
     },

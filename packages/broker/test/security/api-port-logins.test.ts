@@ -4,6 +4,7 @@ import type { IncomingMessage, OutgoingHttpHeaders } from 'node:http';
 import { request } from 'node:https';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
+import { connect } from 'node:tls';
 import { authority, certificateOf, startSecured, tlsSettings } from './secured-brokers.ts';
 
 interface RequestOptions {
@@ -108,4 +109,16 @@ test('without an authorizer, a client certificate admits a caller to the API por
   });
   assert.deepEqual(await statuses(broker.registryPort, { own: certificateOf('anna') }), [200, 200]);
   await assert.rejects(statuses(broker.registryPort));
+});
+
+test('HTTPS serves a client that offers only HTTP/1.0', async (context) => {
+  const { broker } = await startSecured(context, { ...api, ...tlsSettings() });
+  const socket = connect({
+    host: '127.0.0.1',
+    port: broker.registryPort,
+    ca: authority.certificate,
+    ALPNProtocols: ['http/1.0'],
+  });
+  socket.write('GET / HTTP/1.0\r\nhost: 127.0.0.1\r\n\r\n');
+  assert.match(await text(socket), /^HTTP\/1\.1 200 /);
 });

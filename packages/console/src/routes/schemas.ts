@@ -1,6 +1,7 @@
 /**
  * Routes that list schema registry subjects and versions, check compatibility and register new versions.
  */
+import { pushAll } from '@jackdaw/base';
 import { fieldsOf, optionalText, pageOf, textOf } from '@jackdaw/http';
 import type { Page, SchemaCheck, SubjectDetail, SubjectRow } from '../contract.ts';
 import type { Call, Route } from '../http/call.ts';
@@ -17,6 +18,10 @@ interface Version {
 
 /** Only this many of a subject's latest versions are returned. */
 const maxVersions = 100;
+/** Older versions are left out once the schemas of a subject's page have this many characters. */
+const maxSchemasLength = 24 * 1024 * 1024;
+/** The number of subjects that a listing looks up at once. */
+const maxConcurrentLookups = 16;
 
 export const schemaRoutes: readonly Route[] = [
   {
@@ -25,7 +30,12 @@ export const schemaRoutes: readonly Route[] = [
     handle: async (call): Promise<Page<SubjectRow>> => {
       const subjects = await callRegistry<readonly string[]>(call, { url: '/subjects' });
       const page = await pageOf(call, subjects, { nameOf: (subject) => subject, sorts: {}, rowOf: (subject) => subject });
-      return { total: page.total, items: await Promise.all(page.items.map((subject) => rowOf(call, subject))) };
+      const items: SubjectRow[] = [];
+      for (let start = 0; start < page.items.length; start += maxConcurrentLookups) {
+        const slice = page.items.slice(start, start + maxConcurrentLookups);
+        pushAll(items, await Promise.all(slice.map((subject) => rowOf(call, subject))));
+      }
+      return { total: page.total, items };
     },
   },
   { method: 'GET', path: '/subjects/:name', handle: detailOf },
@@ -64,8 +74,14 @@ async function rowOf(call: Call, subject: string): Promise<SubjectRow> {
 async function detailOf(call: Call): Promise<SubjectDetail> {
   const subject = encodeURIComponent(call.name);
   const numbers = await callRegistry<readonly number[]>(call, { url: `/subjects/${subject}/versions` });
-  const shown = numbers.toReversed().slice(0, maxVersions);
-  const versions = shown.map((number) => callRegistry<Version>(call, { url: `/subjects/${subject}/versions/${number}` }));
+  const versions: Version[] = [];
+  let length = 0;
+  for (const number of numbers.toReversed().slice(0, maxVersions)) {
+    const version = await callRegistry<Version>(call, { url: `/subjects/${subject}/versions/${number}` });
+    length += version.schema.length;
+    if (length > maxSchemasLength) break;
+    versions.push(version);
+  }
   const config = await callRegistry<{ readonly compatibilityLevel: string }>(call, {
     url: `/config/${subject}?defaultToGlobal=true`,
   });
@@ -73,7 +89,7 @@ async function detailOf(call: Call): Promise<SubjectDetail> {
     name: call.name,
     compatibility: config.compatibilityLevel,
     total: numbers.length,
-    versions: (await Promise.all(versions)).map(({ version, id, schema, schemaType = 'AVRO', references = [] }) => {
+    versions: versions.map(({ version, id, schema, schemaType = 'AVRO', references = [] }) => {
       return { version, id, type: schemaType, text: schema, references };
     }),
   };

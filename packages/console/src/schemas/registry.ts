@@ -1,7 +1,8 @@
 /**
  * Calls this broker's schema registry in-process through its REST API, as the console's user.
  */
-import { ApiError, notFound } from '@jackdaw/http';
+import { ResponseDiscardedError } from '@jackdaw/client';
+import { ApiError, notFound, type RequestScope } from '@jackdaw/http';
 import type { ConsoleHost, ConsoleUser } from '../host.ts';
 
 export interface RegistryCall {
@@ -12,11 +13,16 @@ export interface RegistryCall {
 
 /** Returns the response body, or throws an `ApiError` with the registry's message. */
 export async function callRegistry<Result>(
-  { host, user }: { readonly host: ConsoleHost; readonly user: ConsoleUser },
+  { host: { schemas }, user, scope }: { readonly host: ConsoleHost; readonly user: ConsoleUser; readonly scope: RequestScope },
   { method = 'GET', url, body }: RegistryCall,
 ): Promise<Result> {
-  if (host.schemas === null) throw notFound('this broker has no schema registry: schema.registry.port is not set');
-  const { status, text } = await host.schemas.ask({ method, url, body }, user);
+  if (schemas === null) throw notFound('this broker has no schema registry: schema.registry.port is not set');
+  const { status, text } = await scope.receive(async (admit) => {
+    const result = await schemas.ask({ method, url, body }, user, scope);
+    // Only a read may be repeated.
+    if (method === 'GET' && !admit(result.text.length)) throw new ResponseDiscardedError(`no memory for ${url}`);
+    return result;
+  });
   const response = JSON.parse(text) as Result & { readonly message?: string; readonly error_code?: number };
   if (status === 200) return response;
   throw new ApiError(

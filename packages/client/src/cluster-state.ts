@@ -1,0 +1,34 @@
+/**
+ * The connections and caches of a `Cluster`, which its gated views share.
+ */
+import { setMaxListeners } from 'node:events';
+import type { Clock } from '@jackdaw/base';
+import type { Connection } from './connection.ts';
+import type { Address } from './platform.ts';
+import { TopicCache } from './topic-cache.ts';
+
+export class ClusterState {
+  /** Keyed by "nodeId/lane". A failed or closed connection is replaced on its next use. */
+  readonly connections = new Map<string, Promise<Connection>>();
+  readonly coordinators = new Map<string, number>();
+  /**
+   * Addresses whose last request got no response. They are tried last, because a paused machine still accepts connections and
+   * would cost a full request timeout each time.
+   */
+  readonly unresponsive = new Set<string>();
+  /** For each address, the sequence number of the last any-broker request that it served. Used to rotate among the brokers. */
+  readonly lastUsed = new Map<string, number>();
+  requestCount = 0;
+  readonly topics: TopicCache;
+  brokers: ReadonlyMap<number, Address & { readonly rack: string | null }> = new Map();
+  controllerId = -1;
+  clusterId: string | null = null;
+  isClosed = false;
+  readonly closing = new AbortController();
+
+  constructor(clock: Clock) {
+    this.topics = new TopicCache(clock);
+    // Every connection listens while it opens. With more than ten brokers, Node would warn of a leak.
+    setMaxListeners(0, this.closing.signal);
+  }
+}
