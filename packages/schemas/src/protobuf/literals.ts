@@ -10,7 +10,7 @@ import { floatJson } from '../data/json-number.ts';
 import { InvalidSchemaError } from '../invalid-schema-error.ts';
 import type { OptionValue } from './proto-file.ts';
 
-const comment = String.raw`//.*|/\*[^]*?(?:\*/|$)`;
+const comment = String.raw`//[^\n]*|/\*[^]*?(?:\*/|$)`;
 const stringLiteral = String.raw`"[^"\\]*(?:\\.[^"\\]*)*"|'[^'\\]*(?:\\.[^'\\]*)*'`;
 /** Matches a comment, adjacent string literals, the rest of the text after an unmatched quote, a word or a symbol. */
 const token = new RegExp(String.raw`${comment}|((?:(?:${stringLiteral})\s*)+)|["'][^]*|[\w.+-]+|\S`, 'g');

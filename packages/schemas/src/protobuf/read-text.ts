@@ -6,6 +6,7 @@ import protobuf from 'protobufjs';
 import { errorMessageOf } from '@jackdaw/base';
 import { InvalidSchemaError } from '../invalid-schema-error.ts';
 import { escapeBytes, MaskedSource, printNumber, typedScalar } from './literals.ts';
+import { parseSource } from './parse-source.ts';
 import { entryName, readSourceOrder, type SourceOrder } from './source-order.ts';
 import type {
   Options,
@@ -28,7 +29,7 @@ export function readText(text: string): ProtoFile {
     const source = new MaskedSource(text);
     const { nested, ...head } = readSourceOrder(source.text);
     const root = new protobuf.Root();
-    const { package: name } = protobuf.parse(source.text, root, { keepCase: true });
+    const { package: name } = parseSource(source.text, root);
     const space = name === undefined ? root : root.lookup(name);
     if (!(space instanceof protobuf.Namespace)) throw new InvalidSchemaError(`the schema has an invalid package name ${name}`);
     return { ...head, package: name, ...declarations(space, { nested, source, within: '' }), options: optionsOf(space, source) };

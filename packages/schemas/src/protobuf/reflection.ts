@@ -7,6 +7,7 @@
 import protobuf from 'protobufjs';
 import { visibilityIn, type ImportedFile } from './imported-files.ts';
 import { plainSource } from './literals.ts';
+import { parseSource } from './parse-source.ts';
 import { findType, namesIn } from './names.ts';
 
 /** `files` are a file and all its imports. `isLoaded` selects those that the root already has. */
@@ -35,7 +36,7 @@ export function loadFiles(
 function parseInto(root: protobuf.Root, text: string, filename: string): void {
   Object.assign(protobuf.parse, { filename });
   try {
-    protobuf.parse(plainSource(text), root, { keepCase: true });
+    parseSource(plainSource(text), root);
   } finally {
     Object.assign(protobuf.parse, { filename: null });
   }

@@ -3,24 +3,14 @@
  * lookup has to parse only the few stored schemas that share the request's. Equal fingerprints prove nothing.
  */
 
-/** The whitespace and short comments between two tokens of a .proto file. */
-const gap = String.raw`(?:\s|/\*[^*]{0,200}\*/){0,200}`;
-const protobufTokens = [
-  String.raw`//.*`,
-  String.raw`/\*[^]*?(?:\*/|$)`,
-  String.raw`"[^"\\\n]*(?:\\.[^"\\\n]*)*"?`,
-  String.raw`'[^'\\\n]*(?:\\.[^'\\\n]*)*'?`,
-  // The name of a field or an enum value.
-  String.raw`(\w+)(?=${gap}=${gap}-?\d)`,
-  // Any other name, including the `.part` of a custom option, which a descriptor spells differently.
-  String.raw`[\w.]+`,
-];
+/** Matches a comment, a string, a word (including the `.part` of a custom option), or a symbol. */
+const protobufToken =
+  /\/\/[^\n]*|\/\*[^]*?(?:\*\/|$)|"[^"\\\n]*(?:\\.[^"\\\n]*)*"?|'[^'\\\n]*(?:\\.[^'\\\n]*)*'?|[\w.]+|[^\s;-]/g;
 
 /** The first group of each pattern captures a name. All patterns run in linear time, even on malformed text. */
 const namePatterns: ReadonlyMap<string, RegExp> = new Map([
   ['AVRO', /"name"\s*:\s*"([^"\\]*(?:\\.[^"\\]*)*)"/g],
   ['JSON', /"([^"\\]*(?:\\.[^"\\]*)*)"?/g],
-  ['PROTOBUF', new RegExp(protobufTokens.join('|'), 'g')],
 ]);
 
 /** Names that only some spellings of a .proto file have: a map entry's fields, and a default written as `0.5` or `.5`. */
@@ -28,15 +18,13 @@ const optionalProtobufNames: ReadonlySet<string> = new Set(['key', 'value', 'def
 
 const validString = /^(?:[ !#-[\]-\uffff]|\\["\\/bfnrt]|\\u[\da-fA-F]{4})*$/;
 /** Fingerprints are computed on the event loop, so a text with more tokens gets `unknownFingerprint`. */
-const maxTokens = 20_000;
+const maxTokens = 30_000;
 const unknownFingerprint = -1;
 
 export function fingerprintOf({ type, text }: { readonly type: string; readonly text: string }): number {
-  const pattern = namePatterns.get(type);
-  if (pattern === undefined) return 0;
   const names = new Set<string>();
   let tokens = 0;
-  for (const [, name] of text.matchAll(pattern)) {
+  for (const name of type === 'PROTOBUF' ? protobufNames(text) : jsonNames(type, text)) {
     if (++tokens > maxTokens) return unknownFingerprint;
     if (name === undefined || (type === 'PROTOBUF' && optionalProtobufNames.has(name))) continue;
     const plain = name.includes('\\') ? unescaped(name) : name;
@@ -47,6 +35,21 @@ export function fingerprintOf({ type, text }: { readonly type: string; readonly 
   let sum = 0;
   for (const name of names) sum = (sum + fnv1a(name)) & 0x3f_ff_ff_ff;
   return sum;
+}
+
+/** Yields once for each token: a name, or undefined. */
+function* jsonNames(type: string, text: string): Generator<string | undefined> {
+  const pattern = namePatterns.get(type);
+  if (pattern !== undefined) for (const [, name] of text.matchAll(pattern)) yield name;
+}
+
+/** Yields once for each token: the name of a field or an enum value if the token is its number, or else undefined. */
+function* protobufNames(text: string): Generator<string | undefined> {
+  let [name, operator] = ['', ''];
+  for (const [token] of text.matchAll(protobufToken)) {
+    yield operator === '=' && /^\d/.test(token) && /^\w+$/.test(name) ? name : undefined;
+    if (!token.startsWith('/')) [name, operator] = [operator, token];
+  }
 }
 
 /** Whether two texts with these fingerprints can be spellings of one schema. */

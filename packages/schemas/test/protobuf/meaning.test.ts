@@ -5,6 +5,7 @@ import { Prng } from '@jackdaw/base';
 import { dataCodecOf, protobufFormat, type DataCodec, type ProtobufSchema } from '../../src/index.ts';
 import { OptionTypes } from '../../src/protobuf/option-types.ts';
 import { isMapEntry, type ProtoFile, type ProtoMessage } from '../../src/protobuf/proto-file.ts';
+import { fingerprintOf } from '../../src/registry/fingerprint.ts';
 
 const parse = (text: string): ProtobufSchema => protobufFormat.parse(text, new Map());
 const identityOf = (text: string): string | undefined => parse(text).identity?.();
@@ -201,5 +202,29 @@ describe('a message in an option', () => {
     const angled = file('{ s<a: "<y>" s: <>> map<a: "z"> }');
     assert.equal(identityOf(angled), identityOf(file('{ s { a: "<y>" s {} } map { a: "z" } }')));
     assert.deepEqual(codecOf(angled, 'M').decode(codecOf(angled, 'M').encode({})), { m: {} });
+  });
+});
+
+describe('source that protoc accepts', () => {
+  const file = (body: string): string => `syntax = "proto3"; message M { ${body} }`;
+
+  it('may have a field with the name of a synthetic oneof', () => {
+    for (const body of ['string _id = 1; optional string id = 2;', 'optional string id = 2; optional string _id = 1;']) {
+      assert.equal(parse(parse(file(body)).serialized()).identity?.(), identityOf(file(body)));
+      const codec = codecOf(file(body));
+      assert.deepEqual(codec.decode(codec.encode({ _id: 'a', id: '' })), { Id: 'a', id: '' });
+    }
+  });
+
+  it('has the same identity with a comment between any two tokens', () => {
+    const body = 'optional int32 a = 1 [ deprecated = true ] ; map < string , M > m = 2 ; enum E { Z = 0 ; } reserved 5 to 7 ;';
+    const tokens = body.split(' ');
+    for (const comment of ['// in "cents\n', '/* = 3; */', '/// x\u2028y\r\n', '/**/', `/** ${'long '.repeat(99)}*/`]) {
+      for (let i = 0; i <= tokens.length; i++) {
+        const text = file(tokens.toSpliced(i, 0, comment).join(' '));
+        assert.equal(identityOf(text), identityOf(file(body)), text);
+        assert.equal(fingerprintOf({ type: 'PROTOBUF', text }), fingerprintOf({ type: 'PROTOBUF', text: file(body) }), text);
+      }
+    }
   });
 });
