@@ -26,16 +26,32 @@ export interface Bound {
   readonly limit: JsonNumber;
 }
 
+/** Whether a subschema is read with only the keywords of its own draft, or also with those of later drafts. */
+export type Keywords = 'ownDraft' | 'laterDrafts';
+
 export type Rules = ReturnType<typeof readRules>;
 
 const typeNames: ReadonlySet<unknown> = new Set(['null', 'boolean', 'integer', 'number', 'string', 'array', 'object']);
-/** Other keywords of later drafts apply in every draft, because a schema without `$schema` counts as draft 7. */
 const unknownInDraft4: ReadonlySet<string> = new Set(['if', 'then', 'else', 'contains', 'propertyNames']);
+/** These keywords of draft 2019-09 may apply in earlier drafts too, because a schema without `$schema` counts as draft 7. */
+const laterKeywords: ReadonlySet<string> = new Set([
+  'minContains',
+  'maxContains',
+  'unevaluatedItems',
+  'unevaluatedProperties',
+  'dependentRequired',
+  'dependentSchemas',
+]);
+/** The constraints of drafts 0 to 3 that later drafts have dropped or renamed. */
+const obsoleteKeywords = 'divisibleBy extends disallow optional requires maxDecimal minimumCanEqual maximumCanEqual'.split(' ');
 
 export class SchemaRules {
   readonly root: Schema;
   readonly #references: References;
   readonly #rules = new Map<JsonObject, Rules>();
+  readonly #rulesOfOwnDraft = new Map<JsonObject, Rules>();
+  /** Whether a subschema that has been read so far uses a keyword of a later draft than its own. */
+  usesLaterKeywords = false;
 
   /** Throws an {@link InvalidSchemaError} if the text is not a schema. */
   constructor(text: string, imports: Imports) {
@@ -46,9 +62,12 @@ export class SchemaRules {
   }
 
   /** Throws an {@link InvalidSchemaError} if a keyword has a value that its draft does not allow. */
-  of(schema: JsonObject): Rules {
-    let rules = this.#rules.get(schema);
-    if (rules === undefined) this.#rules.set(schema, (rules = readRules(schema, this.#references)));
+  of(schema: JsonObject, keywords: Keywords): Rules {
+    const cache = keywords === 'ownDraft' ? this.#rulesOfOwnDraft : this.#rules;
+    let rules = cache.get(schema);
+    if (rules !== undefined) return rules;
+    cache.set(schema, (rules = readRules(schema, this.#references, keywords)));
+    this.usesLaterKeywords ||= !rules.dialect.isModern && Object.keys(schema).some((keyword) => laterKeywords.has(keyword));
     return rules;
   }
 
@@ -79,14 +98,16 @@ function parseExactSchema(name: string, text: string): Json {
   }
 }
 
-function readRules(schema: JsonObject, references: References) {
-  const { dialect, resource } = references.scopeOf(schema);
+function readRules(schema: JsonObject, references: References, keywords: Keywords) {
+  const { dialect, resource, document } = references.scopeOf(schema);
+  expectNoObsoleteKeyword(schema, document);
+  const ignoresLater = keywords === 'ownDraft' && !dialect.isModern;
   const isDraft4 = dialect.name === '4';
   // Before draft 2019-09, keywords next to `$ref` are ignored.
   const isOnlyReference = !dialect.isModern && typeof schema['$ref'] === 'string';
   const read = <T>(keyword: string, isValid: (value: unknown) => value is T): T | undefined => {
     const isIgnored = (isOnlyReference && keyword !== '$ref') || (isDraft4 && unknownInDraft4.has(keyword));
-    if (isIgnored || !Object.hasOwn(schema, keyword)) return undefined;
+    if (isIgnored || (ignoresLater && laterKeywords.has(keyword)) || !Object.hasOwn(schema, keyword)) return undefined;
     const value: unknown = schema[keyword];
     if (isValid(value)) return value;
     throw unusable(`"${keyword}" cannot be ${excerptOf(value)}`);
@@ -158,6 +179,14 @@ function readRules(schema: JsonObject, references: References) {
     whenTrue: read('then', isSchema) ?? true,
     whenFalse: read('else', isSchema) ?? true,
   };
+}
+
+/** Drafts before 4 are read as draft 7, which would silently skip these constraints. */
+function expectNoObsoleteKeyword(schema: JsonObject, document: Json): void {
+  const uri = isJsonObject(document) ? document['$schema'] : undefined;
+  if (typeof uri !== 'string' || !/\/draft-0[0-3]\//.test(uri)) return;
+  const keyword = obsoleteKeywords.find((one) => Object.hasOwn(schema, one));
+  if (keyword !== undefined) throw unusable(`"${keyword}" is from a draft before 4, which is not supported; use a later draft`);
 }
 
 function hasDynamicAnchor(schema: Schema, anchor: string): boolean {

@@ -19,7 +19,15 @@ import {
   type JsonNumber,
 } from './json-number.ts';
 import { matchesPattern } from './json-schema-patterns.ts';
-import { canonicalText, SchemaRules, type Bound, type Reference, type Rules, type Schema } from './json-schema-rules.ts';
+import {
+  canonicalText,
+  SchemaRules,
+  type Keywords,
+  type Bound,
+  type Reference,
+  type Rules,
+  type Schema,
+} from './json-schema-rules.ts';
 import { UnsupportedPatternError } from './pattern-syntax.ts';
 
 /** The maximum number of subschema evaluations per record. Each takes about a microsecond. */
@@ -43,7 +51,10 @@ export function checkOf(text: string, imports: Imports, effort: Effort): Check {
   return (data, length) => {
     const steps = effort === 'quick' ? Math.min(maxQuickSteps, maxQuickCharacters / (schemaLength + length)) : maxValidationSteps;
     try {
-      const mismatch = new Validation(rules, effort, steps).check(rules.root, data, null, null);
+      const validate = (keywords: Keywords): Mismatch | null =>
+        new Validation(rules, { effort, steps, keywords }).check(rules.root, data, null, null);
+      // A later draft's keyword can also admit data, for example under `not`. Consumers that ignore it would reject that data.
+      const mismatch = validate('laterDrafts') ?? (rules.usesLaterKeywords ? validate('ownDraft') : null);
       if (mismatch !== null) throw invalidData(mismatch);
     } catch (error) {
       if (!(error instanceof RangeError)) throw error;
@@ -68,11 +79,13 @@ type DataObject = Readonly<Record<string, unknown>>;
 class Validation {
   readonly #rules: SchemaRules;
   readonly #effort: Effort;
+  readonly #keywords: Keywords;
   /** The schema resources that are being applied, outermost first, each with one of its subschemas. */
   readonly #dynamicScope = new Map<Json, JsonObject>();
   #stepsLeft: number;
 
-  constructor(rules: SchemaRules, effort: Effort, steps: number) {
+  constructor(rules: SchemaRules, { effort, steps, keywords }: { effort: Effort; steps: number; keywords: Keywords }) {
+    this.#keywords = keywords;
     this.#rules = rules;
     this.#effort = effort;
     this.#stepsLeft = steps;
@@ -85,7 +98,7 @@ class Validation {
       return schema ? null : { path, message: 'is not allowed' };
     }
     this.#spend(1);
-    const rules = this.#rules.of(schema);
+    const rules = this.#rules.of(schema, this.#keywords);
     const isNewResource = !this.#dynamicScope.has(rules.resource);
     if (isNewResource) this.#dynamicScope.set(rules.resource, schema);
     const isCollecting = outer !== null || rules.unevaluatedItems !== undefined || rules.unevaluatedProperties !== undefined;

@@ -224,3 +224,20 @@ describe('exact JSON', () => {
     }
   });
 });
+
+describe('keywords of other JSON Schema drafts', () => {
+  it('can only reject more data than the draft of the schema does', () => {
+    const loosened = codec({ contains: { type: 'string' }, minContains: 0 });
+    assert.throws(() => loosened.encode([1]), InvalidDataError);
+    loosened.encode(['a']);
+    assert.throws(() => codec({ not: { dependentRequired: { a: ['b'] } } }).encode({ a: 1 }), InvalidDataError);
+    assert.throws(() => codec({ dependentRequired: { a: ['b'] } }).encode({ a: 1 }), InvalidDataError);
+  });
+
+  it('are not skipped in a draft before 4', () => {
+    const $schema = 'http://json-schema.org/draft-03/schema#';
+    for (const rule of [{ divisibleBy: 2 }, { extends: { type: 'string' } }, { disallow: 'integer' }])
+      assert.throws(() => codec({ $schema, items: rule }).encode([3]), /is from a draft before 4/);
+    codec({ $schema, type: 'integer' }).encode(3);
+  });
+});
