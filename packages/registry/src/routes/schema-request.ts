@@ -44,6 +44,7 @@ export function schemaRequestOf(state: RegistryState, call: Call): SchemaRequest
     ruleSet: parseRuleSet('ruleSet', ruleSet),
     version: version === latestVersion ? latestVersion : requested('version', version),
     id: requested('id', id),
+    isDeleted: fields['deleted'] === true,
     isNormalized: isTrue(call, 'normalize'),
     isForced: isTrue(call, 'force'),
     mayRead: (other: string) => call.caller.may('read', other),

@@ -23,7 +23,8 @@ export type Registered = Omit<SchemaVersion, 'isDeleted'>;
 export function* register(state: RegistryState, request: SchemaRequest): Steps<Decision<Registered>> {
   // Look for an existing version first. Producers re-register their schemas, and must keep working even if the subject is
   // read-only.
-  const same = registeredAs(state, request);
+  const deleted = request.id !== null && request.isDeleted === true;
+  const same = deleted ? null : registeredAs(state, request);
   if (same !== null) return { records: [], result: same };
 
   const { subject } = request;
@@ -46,13 +47,13 @@ export function* register(state: RegistryState, request: SchemaRequest): Steps<D
   const known = sharedContent(state, request, prepared);
   const id = request.id ?? idFor(state, context, known);
   if (request.id !== null) expectFreeId(state, subject, { id, known });
-  expectFreeVersion(state.version(subject, version), id);
+  expectFreeVersion(state.version(subject, version), { id, deleted });
   const { type: schemaType, text: schema, references, metadata, ruleSet, md5 } = known ?? prepared;
   const records = [
     ...(contextPrefix(context) === '' || state.contexts.has(context) ? [] : [contextRecord(context)]),
-    ...replacedVersions(state, versions, { id, version }),
+    ...(deleted ? [] : replacedVersions(state, versions, { id, version })),
     ...state.withStrayKeys(
-      schemaRecord({ subject, version, id, md5, schemaType, schema, references, metadata, ruleSet, deleted: false }),
+      schemaRecord({ subject, version, id, md5, schemaType, schema, references, metadata, ruleSet, deleted }),
     ),
   ];
   return { records, result: { subject, version, id, content: known ?? state.contents.describe(prepared) } };
@@ -119,7 +120,14 @@ function expectFreeId(
 }
 
 /** An import may not replace a version, even a soft-deleted one, because stored records and references still depend on it. */
-function expectFreeVersion(existing: SchemaVersion | null, id: number): void {
+function expectFreeVersion(
+  existing: SchemaVersion | null,
+  { id, deleted }: { readonly id: number; readonly deleted: boolean },
+): void {
+  if (deleted && existing?.id === id && !existing.isDeleted) {
+    const name = `Version ${existing.version} of subject ${existing.subject}`;
+    throw registryErrors.notPermitted(`${name} already exists and is not deleted. Delete it instead of importing it as deleted.`);
+  }
   if (existing === null || existing.id === id) return;
   throw registryErrors.notPermitted(
     `Version ${existing.version} of subject ${existing.subject} already exists with id ${existing.id}, and cannot be replaced ` +

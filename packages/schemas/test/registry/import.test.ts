@@ -23,3 +23,14 @@ for (const deleted of [false, true]) {
     assert.equal(ledger.state.version('s', 1)?.id, 8);
   });
 }
+
+test('a version that is imported as deleted does not become the latest, and cannot delete a live one', () => {
+  const ledger = new Ledger();
+  ledger.write(setMode(ledger.state, 's', { mode: 'IMPORT', isForced: false }));
+  ledger.register('s', 'a', { id: 7, version: 1 });
+  for (let i = 0; i < 2; i++) ledger.register('s', 'b', { id: 8, version: 2, isDeleted: true });
+  ledger.register('s', 'a', { id: 7, version: 3, isDeleted: true });
+  const versions = ledger.state.versions('s').map(({ id, isDeleted }) => `${id} ${isDeleted}`);
+  assert.deepEqual(versions, ['7 false', '8 true', '7 true']);
+  assert.throws(() => ledger.register('s', 'a', { id: 7, version: 1, isDeleted: true }), { code: 42205, message: /Delete it/ });
+});
