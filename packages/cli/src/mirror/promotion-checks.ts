@@ -3,7 +3,15 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Cluster, MirrorStatus } from '@jackdaw/client';
-import { abridged, isBlocking, lastKnownLag, mirrorStatus, promotionObstacles, promotionRemarks } from '@jackdaw/mirror';
+import {
+  abridged,
+  isBlocking,
+  lastKnownLag,
+  mirrorStatus,
+  promotionObstacles,
+  promotionRemarks,
+  type Finding,
+} from '@jackdaw/mirror';
 import type { Context } from '../command.ts';
 import { CommandError, exitCodes } from '../failure.ts';
 import { confirm } from '../input/confirm.ts';
@@ -26,16 +34,25 @@ const idleMs = 5_000;
 /**
  * Throws if there is a difference that the promotion would not resolve. The mirror gets until the timeout for those that it may
  * resolve by itself, such as a new topic.
+ *
+ * Returns the warnings about group offsets instead of printing them, because the promotion copies the offsets again.
  */
-export async function verifyBefore({ context, cluster, mirror, named }: Promotion): Promise<void> {
+export async function verifyBefore({ context, cluster, mirror, named }: Promotion): Promise<Finding[]> {
   const { out, timeoutMs } = context;
   const deadlineMs = performance.now() + timeoutMs;
   for (let isFirst = true; ; isFirst = false) {
     const findings = await findingsOf(out, cluster, mirror, { topics: named, timeoutMs, stopsAtObstacles: true });
-    if (findings === null) return out.warn(cannotVerify);
+    if (findings === null) {
+      out.warn(cannotVerify);
+      return [];
+    }
     const obstacles = promotionObstacles(findings);
     const [first] = obstacles;
-    if (first === undefined) return reportFindings(out, promotionRemarks(findings));
+    if (first === undefined) {
+      const remarks = promotionRemarks(findings).filter((finding) => !isOffsetWarning(finding));
+      reportFindings(out, remarks);
+      return findings.filter(isOffsetWarning);
+    }
     if (obstacles.some(({ resolvedBy }) => resolvedBy === 'operator') || performance.now() >= deadlineMs) {
       reportFindings(out, obstacles);
       throw new CommandError('MIRROR_INCOMPLETE', `mirror ${mirror} is not complete, so nothing was promoted`, {
@@ -45,6 +62,19 @@ export async function verifyBefore({ context, cluster, mirror, named }: Promotio
     if (isFirst) out.note(`waiting for the mirror: ${escapeControls(first.message)}`);
     await pause(context, retryMs);
   }
+}
+
+function isOffsetWarning({ code }: Finding): boolean {
+  return code === 'group-ahead' || code === 'group-beyond-end';
+}
+
+/** Prints the warnings that `verifyBefore` has returned, if the promoted topics cannot be verified again. */
+export function reportUnconfirmed({ context }: Promotion, warnings: readonly Finding[]): void {
+  const remedyOf = (remedy: string): string => `check its offsets here, which the promotion may have corrected; ${remedy}`;
+  reportFindings(
+    context.out,
+    warnings.map((one) => ({ ...one, message: `before the promotion: ${one.message}`, remedy: remedyOf(one.remedy) })),
+  );
 }
 
 /** Throws if the source grows within a few seconds. Below `jackdaw.version` 3, the brokers do not check that. */
@@ -82,7 +112,7 @@ export async function confirmLoss({ context, cluster, mirror, named }: Promotion
 export async function verifyAfter({ context, cluster, mirror }: Promotion, topics: readonly string[]): Promise<void> {
   const findings = (await findingsOf(context.out, cluster, mirror, { topics, timeoutMs: context.timeoutMs })) ?? [];
   const open = findings.filter(isBlocking);
-  reportFindings(context.out, open);
+  reportFindings(context.out, [...open, ...findings.filter(isOffsetWarning)]);
   const differs = open.some(({ severity }) => severity === 'difference');
   if (!differs && !open.some(({ code }) => code === 'keys-differ')) return;
   throw new CommandError(

@@ -10,7 +10,14 @@ import { flag } from '../../input/options.ts';
 import { shellQuote } from '../../invocation.ts';
 import { expectCopies, expectMirror } from '../../mirror/change-mirror.ts';
 import { hasMirrorRecords } from '../../mirror/findings.ts';
-import { confirmLoss, expectIdleSource, verifyAfter, verifyBefore, type Promotion } from '../../mirror/promotion-checks.ts';
+import {
+  confirmLoss,
+  expectIdleSource,
+  reportUnconfirmed,
+  verifyAfter,
+  verifyBefore,
+  type Promotion,
+} from '../../mirror/promotion-checks.ts';
 import { waitUntilPromoted } from '../../mirror/promotion-wait.ts';
 import { printOutcomes } from '../../outcomes.ts';
 
@@ -39,13 +46,14 @@ export const command = defineCommand({
       return promote(promotion, 'promoteNow', topics);
     }
     expectRunning(status);
-    await verifyBefore(promotion);
+    const offsetWarnings = await verifyBefore(promotion);
     const hasRecords = await hasMirrorRecords(cluster);
     if (!hasRecords) await expectIdleSource(promotion);
     // The mirror may have created more topics during the verification.
     const topics = expectSome(await mirrorStatus(cluster, mirror, named));
     const exitCode = await promote(promotion, 'promote', topics);
     if (hasRecords && exitCode === 0) await verifyAfter(promotion, topics);
+    else reportUnconfirmed(promotion, offsetWarnings);
     return exitCode;
   },
 });
