@@ -9,6 +9,7 @@
 import { assert, errorMessageOf, Slices, type Timer } from '@jackdaw/base';
 import { apis, isRetriable, KafkaError, listOffsets, sleepUnlessAborted, type Cluster } from '@jackdaw/client';
 import { CorruptRecordError, ErrorCode, errorName, zeroUuid, type FetchResponse } from '@jackdaw/protocol';
+import { DeletedTopics } from './deleted-topics.ts';
 import { UnfitBatchError } from './fit-batches.ts';
 import type { Connect, CopiedPartition, MirrorHost } from './host.ts';
 import { PartitionCopy, type CopyProgress } from './partition-copy.ts';
@@ -54,6 +55,7 @@ export class Copier {
   readonly #copies = new Map<CopiedPartition, PartitionCopy>();
   /** The fetches in flight, by `fetchKey`. */
   readonly #inFlight = new Set<string>();
+  readonly #deleted = new DeletedTopics();
   readonly #closing = new AbortController();
   #cluster: Cluster | null = null;
   readonly #limit: ReadLimit;
@@ -183,6 +185,7 @@ export class Copier {
   async #fetchFromAll(cluster: Cluster): Promise<number> {
     const limitMs = this.#limit.delayMs;
     if (limitMs > 0) return Math.min(limitMs, retryMs);
+    await this.#deleted.retryRecreated(cluster, this.#copies.values(), this.#nowMs());
     const nowMs = this.#nowMs();
     const slices = this.#slices();
     const ready: PartitionCopy[] = [];

@@ -26,12 +26,14 @@ export function requestOf(cluster: Cluster, copies: readonly PartitionCopy[], pa
   return { topics, hasIds: topics.every(({ topicId }) => topicId !== zeroUuid), copyOf };
 }
 
+export const deletedProblem = 'the topic no longer exists at the source';
+
 /** Describes a permanent metadata error for the topic. Returns null if there is no error or it is retriable. */
 export function permanentErrorOf({ errorCode }: TopicMetadata): string | null {
   switch (errorCode) {
     case ErrorCode.UNKNOWN_TOPIC_OR_PARTITION:
     case ErrorCode.UNKNOWN_TOPIC_ID:
-      return 'the topic no longer exists at the source';
+      return deletedProblem;
     case ErrorCode.TOPIC_AUTHORIZATION_FAILED:
       return 'the mirror is not authorized to describe the source topic';
     default:
