@@ -23,6 +23,7 @@ export const slowTests = [
   'dist/test/mirror/protected-copies',
   'dist/test/mirror/source-changes',
   'dist/test/mirror/verify',
+  'dist/test/mirror/warnings',
   'dist/test/schedule/stuck',
   'dist/test/schedule/waiting.',
   'dist/test/docs/commands',

@@ -5,13 +5,23 @@ import { errorMessageOf } from '@jackdaw/base';
 import { KafkaError } from '@jackdaw/client';
 import { ErrorCode } from '@jackdaw/protocol';
 import { aclsToCopy } from './acl-names.ts';
+import { needingClusterAcl } from './source-denials.ts';
 import type { SyncContext } from './topic-sync.ts';
+
+export const unenforcedAcls =
+  'this cluster has no authorizer, so copied ACLs are not enforced and any client can read the copies';
+export const enableAuthorizer = 'set authorizer.class.name=StandardAuthorizer and super.users on all brokers';
 
 /** Returns false if the source may have ACLs that should be here and are not. */
 export async function syncAcls({ source, target, definition, problems }: SyncContext): Promise<boolean> {
   if (!definition.copiesAcls) return true;
+  // The mirror keeps running, because the operator may want the ACLs in place before enabling the authorizer.
+  if (!target.hasAuthorizer) {
+    const remedy = `${enableAuthorizer}, or run \`jackdaw mirror alter ${definition.name} --no-acls\``;
+    problems.add('acl', 'authorizer', `${unenforcedAcls}; ${remedy}`);
+  }
   try {
-    const acls = await aclsToCopy(source, definition.prefix);
+    const acls = await needingClusterAcl('DESCRIBE', aclsToCopy(source, definition.prefix));
     // A failure halfway must not leave an ALLOW rule without the DENY rules that restrict it.
     await target.addAcls(acls.filter(({ permission }) => permission === 'DENY'));
     await target.addAcls(acls.filter(({ permission }) => permission !== 'DENY'));

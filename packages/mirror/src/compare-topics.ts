@@ -72,7 +72,8 @@ function absentAtSource({ name }: SourceTopic, copy: Copy | undefined, status: M
   };
 }
 
-function notCopied({ name, localName, isNameTaken, errorCode, partitions }: SourceTopic, status: MirrorStatus): TopicFinding {
+function notCopied(source: SourceTopic, status: MirrorStatus): TopicFinding {
+  const { name, localName, isNameTaken, errorCode, errorMessage, partitions } = source;
   const offsets = partitions.reduce((sum, { startOffset, endOffset }) => sum + endOffset - startOffset, 0);
   const prefix = `topic ${name}${errorCode === ErrorCode.NONE ? ` (${offsets} record(s))` : ''} is selected, but has no copy`;
   const common = { severity: 'difference', code: 'topic-missing' } as const;
@@ -83,7 +84,12 @@ function notCopied({ name, localName, isNameTaken, errorCode, partitions }: Sour
   }
   if (errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED) {
     const remedy = `grant that user READ and DESCRIBE_CONFIGS on the topic at the source, or ${exclude}`;
-    return { ...common, message: `${prefix}: the mirror's user may not describe it`, remedy, resolvedBy: 'operator' };
+    return {
+      ...common,
+      message: `${prefix}: ${errorMessage ?? "the mirror's user is not authorized"}`,
+      remedy,
+      resolvedBy: 'operator',
+    };
   }
   // The reported problem may be outdated, so the next sync gets its chance.
   const problem = reportedProblem(status, 'topic', name);

@@ -3,6 +3,7 @@
  * (see `host.ts`). `MetadataCopier` copies everything else and runs on one broker per mirror (see `target.ts`).
  */
 export { abridged } from './abridged.ts';
+export { enableAuthorizer, unenforcedAcls } from './acl-sync.ts';
 export { Copier, type CopierOptions } from './copier.ts';
 export { connectTo, definitionOf, sourceOptions, type MirrorDefinition } from './definition.ts';
 export { listSelectedGroups } from './group-listing.ts';
@@ -16,6 +17,7 @@ export { isClusterSpecific, settingsToCopy, skippedSettings, type LocalConfigs }
 export { compareInventories, lastKnownLag } from './compare-inventories.ts';
 export type { Finding, FindingCode, LocalInventory, SourceInventory } from './findings.ts';
 export type { ScanProgress } from './scan-monitor.ts';
+export { topicConfigsError } from './source-denials.ts';
 export { describeSourcePage } from './source-inventory.ts';
 export { maxSourceSessions, SourceSessions, type MirrorSource } from './source-sessions.ts';
 export { fetchChunk } from './verify-records.ts';

@@ -12,6 +12,7 @@ import type { Connect, MirrorHost } from './host.ts';
 import { OffsetCopier } from './offset-copier.ts';
 import { Problems } from './problems.ts';
 import { Promoter } from './promoter.ts';
+import { needingClusterAcl } from './source-denials.ts';
 import type { TargetCluster } from './target.ts';
 import { syncTopics, type SyncContext } from './topic-sync.ts';
 
@@ -129,7 +130,9 @@ export class MetadataCopier {
       );
     }
     if (definition.copiesQuotas) {
-      await problems.attempt('quota', '', 'cannot copy the quotas', async () => target.setQuotas(await listQuotas(source)));
+      await problems.attempt('quota', '', 'cannot copy the quotas', async () =>
+        target.setQuotas(await needingClusterAcl('DESCRIBE_CONFIGS', listQuotas(source))),
+      );
     }
     this.#problems = problems.list;
     this.#lastSyncMs = this.#nowMs();

@@ -4,6 +4,7 @@
 import { KafkaError, listQuotas, type Cluster } from '@jackdaw/client';
 import { ErrorCode, type DescribeMirrorSourceResponse, type MirrorSourceSection } from '@jackdaw/protocol';
 import { aclsToCopy } from './acl-names.ts';
+import { needingClusterAcl } from './source-denials.ts';
 import { describeSourceGroups } from './source-groups.ts';
 import type { InventoryContext, InventoryPage } from './source-page.ts';
 import { describeSourceTopics } from './source-topics.ts';
@@ -23,12 +24,14 @@ export async function describeSourcePage(context: InventoryContext, section: Mir
       return describeSourceGroups(context);
     case 'acls': {
       if (!definition.copiesAcls) return countOnly(aclEntries(source));
-      const { items, nextCursor } = pageAfter(await aclEntries(source, definition.prefix), aclKey, cursor);
+      const acls = await needingClusterAcl('DESCRIBE', aclEntries(source, definition.prefix));
+      const { items, nextCursor } = pageAfter(acls, aclKey, cursor);
       return { acls: items, nextCursor };
     }
     case 'quotas': {
       if (!definition.copiesQuotas) return countOnly(quotaEntries(source));
-      const { items, nextCursor } = pageAfter(await quotaEntries(source), quotaKey, cursor);
+      const quotas = await needingClusterAcl('DESCRIBE_CONFIGS', quotaEntries(source));
+      const { items, nextCursor } = pageAfter(quotas, quotaKey, cursor);
       return { quotas: items, nextCursor };
     }
   }

@@ -6,7 +6,6 @@ import {
   describeConfigs,
   eachFetchedBatch,
   fetchBatches,
-  KafkaError,
   listOffsets,
   listTopicsInPages,
   type Cluster,
@@ -16,6 +15,7 @@ import {
 } from '@jackdaw/client';
 import { ErrorCode, mirrorSourceTails, readEndTxnMarker, zeroUuid, type DescribeMirrorSourceResponse } from '@jackdaw/protocol';
 import { isSelected } from './names.ts';
+import { topicConfigsError, topicMetadataError } from './source-denials.ts';
 import {
   fillPage,
   hasWildcard,
@@ -90,7 +90,10 @@ async function describeChunk(context: InventoryContext, names: readonly string[]
   for (const topic of topics) {
     const { name, topicId, errorCode } = topic;
     const configError = configs.get(name)?.error;
-    const result = configError === undefined ? (offsets.get(name) ?? failed(new KafkaError(errorCode))) : failed(configError);
+    const result =
+      configError === undefined
+        ? (offsets.get(name) ?? failed(topicMetadataError(errorCode)))
+        : failed(topicConfigsError(configError));
     for (const copy of copies.get(name) ?? [null]) {
       const localName = copy?.name ?? definition.prefix + name;
       const isRecreated = copy !== null && copy.sourceTopicId !== '' && topicId !== zeroUuid && topicId !== copy.sourceTopicId;

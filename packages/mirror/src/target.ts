@@ -51,6 +51,8 @@ export interface LocalOffset extends TopicPartition {
 /** Operations on the local cluster. A failed change rejects with a descriptive error. */
 export interface TargetCluster {
   readonly configs: LocalConfigs;
+  /** Without an authorizer, ACLs are stored but not enforced. */
+  readonly hasAuthorizer: boolean;
   /** Returns null if the topic does not exist. */
   topic(name: string): TargetTopic | null;
   /** Returns the mirror's topics that are still read-only. */

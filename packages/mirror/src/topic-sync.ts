@@ -8,6 +8,7 @@ import { ErrorCode, errorName, zeroUuid } from '@jackdaw/protocol';
 import type { MirrorDefinition } from './definition.ts';
 import { isSelected } from './names.ts';
 import type { Problems } from './problems.ts';
+import { topicConfigsError } from './source-denials.ts';
 import type { NewMirroredTopic, TargetCluster, TopicCopy } from './target.ts';
 import { isClusterSpecific, settingChanges, settingsToCopy, skippedSettings } from './topic-settings.ts';
 
@@ -107,7 +108,7 @@ async function describeSettings(
   return found.flatMap((topic) => {
     const configs = described.get(topic.name);
     if (configs === undefined || configs.error !== undefined) {
-      const reason = configs?.error?.message ?? 'the response omits it';
+      const reason = configs?.error === undefined ? 'the response omits it' : topicConfigsError(configs.error).message;
       problems.add('topic', topic.name, `cannot describe the configs of topic ${topic.name} in the source cluster: ${reason}`);
       return [];
     }

@@ -22,6 +22,7 @@ import type {
   TopicCopy,
 } from '@jackdaw/mirror';
 import { AclOperation, AclPattern, AclPermission, AclResource, ErrorCode, errorName, mirrorActions } from '@jackdaw/protocol';
+import { authorizerSettingsOf } from '../config/access-config.ts';
 import { controllerApis } from '../quorum/controller-apis.ts';
 import { LocalGroups } from './local-groups.ts';
 import { collectProgress } from './local-progress.ts';
@@ -43,6 +44,10 @@ export class LocalCluster implements TargetCluster {
       accepts: (name, value) => validateTopicConfig(name, value) === null,
       defaultOf: (name) => effectiveTopicConfigText(name, new Map(), broker.config.view),
     };
+  }
+
+  get hasAuthorizer(): boolean {
+    return authorizerSettingsOf(this.#broker.config.view) !== null;
   }
 
   topic(name: string): TargetTopic | null {

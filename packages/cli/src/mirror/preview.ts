@@ -16,7 +16,14 @@ import {
   type TopicMetadata,
 } from '@jackdaw/client';
 import { topicConfigKeys, validateTopicConfig } from '@jackdaw/metadata';
-import { isSelected, listSelectedGroups, skippedSettings, type LocalConfigs, type Selection } from '@jackdaw/mirror';
+import {
+  isSelected,
+  listSelectedGroups,
+  skippedSettings,
+  topicConfigsError,
+  type LocalConfigs,
+  type Selection,
+} from '@jackdaw/mirror';
 import { batchMagic, ErrorCode, errorName } from '@jackdaw/protocol';
 
 export interface PreviewedTopic {
@@ -110,7 +117,8 @@ async function inspect(source: Cluster, topic: TopicMetadata): Promise<Pick<Prev
   if (topic.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) return blocked('it does not exist at the source');
   if (topic.errorCode !== ErrorCode.NONE) return blocked(`it cannot be described: ${errorName(topic.errorCode)}`);
   const [configs] = await describeConfigs(source, [{ type: 'topic', name: topic.name }]);
-  if (configs?.error !== undefined) return blocked(`its configs cannot be described: ${configs.error.message}`);
+  if (configs?.error !== undefined)
+    return blocked(`its configs cannot be described: ${topicConfigsError(configs.error).message}`);
   const obstacle = await oldFormat(source, topic).catch((error: unknown) => `it cannot be read: ${errorMessageOf(error)}`);
   return { obstacle, skippedConfigs: skippedSettings(configs?.entries ?? [], localConfigs) };
 }

@@ -9,6 +9,7 @@ import { defineCommand, type Context } from '../../command.ts';
 import { CommandError, UsageError } from '../../failure.ts';
 import { duration, flag, namesFrom, repeated, text } from '../../input/options.ts';
 import { parseBytes } from '../../input/quantities.ts';
+import { expectAuthorizer } from '../../mirror/authorizer-check.ts';
 import { changeMirror, expectMirror, mirrorOverrides } from '../../mirror/change-mirror.ts';
 import { mirrorSettings } from '../../mirror/connection-keys.ts';
 import { quickTimeoutMs } from '../../mirror/findings.ts';
@@ -24,7 +25,7 @@ export const command = defineCommand({
     yargs
       .positional('name', { type: 'string', demandOption: true, describe: 'Name of the mirror' })
       .option('source', text('source', 'Replace the address and credentials: host:port, or a client properties file'))
-      .option('force', flag('Accept a --source that is a different cluster'))
+      .option('force', flag('Accept a --source that is a different cluster, or --acls without an authorizer'))
       .option('rate', text('rate', 'Rate limit per broker, in bytes per second, such as 50MB, or none'))
       .option('topic', repeated('Replace the topics to copy, such as orders*'))
       .option('exclude', repeated('Add topics to the exclusions'))
@@ -39,6 +40,7 @@ export const command = defineCommand({
     const { name, source: argument } = args;
     const target = await context.connect();
     await expectMirror(target, name);
+    if (args.acls === true) await expectAuthorizer(context.out, target, args.force);
     const before = await mirrorOverrides(target, name);
     const values = new Map<string, string | number | boolean | undefined>([
       ['bytes.per.second', args.rate === undefined ? undefined : args.rate === 'none' ? -1 : parseBytes(args.rate, '--rate')],
