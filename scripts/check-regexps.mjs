@@ -32,7 +32,6 @@ const constructedPatterns = new Map([
   ['schemas/src/data/pattern-matcher.ts', 'the pattern matches one character'],
   ['schemas/src/data/pattern-syntax.ts', 'the text has at most 1,000 characters, and its own pattern is never run'],
   ['schemas/src/protobuf/literals.ts', 'every token that can be long ends at the end of the text if it is not closed'],
-  ['schemas/src/registry/fingerprint.ts', 'the lookahead is bounded, and an unclosed string or comment is one token'],
 ]);
 
 const packages = fileURLToPath(new URL('../packages/', import.meta.url));
