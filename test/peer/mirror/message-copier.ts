@@ -2,7 +2,7 @@
  * Migrates Kafka's TransactionalMessageCopier while it is running. It copies numbered records between two topics and commits
  * its offsets in the same transactions, some of which it aborts. No number may be lost or duplicated.
  */
-import { fetchOffsets, listTransactions, Producer } from '@jackdaw/client';
+import { describeTransaction, fenceProducer, fetchOffsets, listTransactions, Producer } from '@jackdaw/client';
 import { recordsOf } from './compare.ts';
 import { startTool, type RunningTool } from './kafka-tool.ts';
 import { createAtSource, until, type Stage } from './stage.ts';
@@ -34,6 +34,9 @@ export async function whenCopying({ from }: Stage, copier: RunningTool): Promise
 /** Stops the copier, and waits until Kafka has written the markers of all completed transactions. */
 export async function stopCopier({ from }: Stage, copier: RunningTool): Promise<void> {
   await copier.stop();
+  // A promotion waits for a transaction that already holds offsets, so the manual tells the operator to abort it.
+  const { partitions } = await describeTransaction(from, 'copier');
+  if (partitions.some(({ topic }) => topic === '__consumer_offsets')) await fenceProducer(from, 'copier', 60_000);
   await until('the markers', async () => (await listTransactions(from)).every(({ state }) => !state.startsWith('Prepare')));
 }
 
