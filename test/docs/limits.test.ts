@@ -108,6 +108,10 @@ const constants: readonly (readonly [limit: RegExp, constant: string])[] = [
   [/^queued requests that still run/, 'broker/maxAbandonedRequests'],
   [/^pipelined requests that wait on one port, shared$/, 'broker/maxPipelinedRequests'],
   [/^lines of input .* per event-loop turn$/, 'broker/sharedLinesPerTurn'],
+  [/^lookups that one user has in flight/, 'http/maxQueriesInFlight'],
+  [/^schemas on a subject's page/, 'console/maxVersions/routes/schemas.ts'],
+  [/^size of a batch that is read to list or redrive/, 'console/maxBatchBytes/dead-letters.ts'],
+  [/^entries in a list of schemas/, 'registry/maxListed/routes/schemas.ts'],
   [/^size of an HTTP request's headers$/, 'broker/maxHeaderBytes/web-server.ts'],
   [/^time for an HTTPS handshake$/, 'broker/handshakeTimeoutMs/http-port.ts'],
   [/^time for an HTTP request's headers$/, 'broker/headersTimeoutMs/web-server.ts'],
@@ -199,6 +203,7 @@ const constants: readonly (readonly [limit: RegExp, constant: string])[] = [
 const describedInProse: readonly RegExp[] = [
   /^batches of an idempotent producer/,
   /^voters$/,
+  /^requests of one user that have looked up/,
   /^highest value of that config/,
   /^members of a group$/,
   /^producers that all partitions/,
