@@ -216,7 +216,10 @@ function scopeWithId(outer: SchemaScope, schema: JsonObject, id: string): Schema
   const [name, fragment] = splitFragment(id);
   // Before draft 2019-09, an id that only adds a fragment to the base URI is an anchor.
   const isAnchor = name === '' || (fragment !== '' && splitFragment(base)[0] === splitFragment(outer.base)[0]);
-  return { ...outer, base, resource: isAnchor ? outer.resource : schema };
+  if (isAnchor) return { ...outer, base };
+  // A bundled resource may declare its own draft. An older one is not honored, because it is usually left over from a template.
+  const declared = dialectOf(schema);
+  return { ...outer, base, resource: schema, dialect: declared.isModern ? declared : outer.dialect };
 }
 
 function positionUnder(position: Position, key: string): Position {

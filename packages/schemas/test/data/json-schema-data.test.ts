@@ -241,3 +241,10 @@ describe('keywords of other JSON Schema drafts', () => {
     codec({ $schema, type: 'integer' }).encode(3);
   });
 });
+
+it('a bundled resource is validated by its own, later draft', () => {
+  const pair = { $id: 'pair', $schema: 'https://json-schema.org/draft/2020-12/schema', prefixItems: [{ type: 'string' }] };
+  const bundle = codec({ properties: { a: { $ref: 'pair' } }, definitions: { pair } });
+  assert.throws(() => bundle.encode({ a: [1] }), InvalidDataError);
+  bundle.encode({ a: ['x'] });
+});
