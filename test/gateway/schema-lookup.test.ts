@@ -23,7 +23,7 @@ let api: ApiClient;
 let clusterPath: string;
 
 before(async () => {
-  const topics = ['refunds', 'guids', 'messages', 'fields', 'book', 'search', 'form'];
+  const topics = ['refunds', 'guids', 'messages', 'fields', 'book', 'search', 'form', 'twice'];
   cluster = await startCluster({
     brokers: 1,
     topics: Object.fromEntries(topics.map((name) => [name, { partitions: 1 }])),
@@ -108,7 +108,7 @@ test('text that UTF-8 cannot encode and days that do not exist are rejected, not
 test('a registration field is kept exactly or rejected', async () => {
   const errorOf = async (more: object) =>
     (await send<Produced>('POST', '/subjects/exact/versions', { schema: '"int"', ...more })).message ?? '';
-  assert.match(await errorOf({ metdata: { properties: { a: 'b' } } }), /Unknown field metdata; the fields are/);
+  assert.match(await errorOf({ metdata: { properties: { a: 'b' } } }), /Unknown field metdata; did you mean metadata/);
   assert.match(await errorOf({ metadata: { properties: { major: 1.1 } } }), /major must be a string/);
   await send('PUT', '/mode/exact', { mode: 'IMPORT' });
   assert.match(await errorOf({ id: 900, version: 1, guid: '00000000-0000-0000-0000-000000000001' }), /cannot be chosen/);
@@ -234,4 +234,12 @@ test('the console serializes text with the topic’s schema unless it is raw', a
   assert.deepEqual(await write({ value: { text: 'plain' }, isRaw: true }), { partition: 0, offset: 1 });
   const values = (await cluster.messages('form', { count: 2 })).map(({ value }) => [...Buffer.from(value ?? '')]);
   assert.deepEqual(values, [[0, 0, 0, 0, id, 2], [...Buffer.from('plain')]]);
+});
+
+test('a lookup fails if two contexts have different schemas for its subject and id', async () => {
+  await register(':.dev:twice-value', record('Twice', 'price'));
+  await register(':.prod:twice-value', record('Twice', 'quantity'));
+  assert.match(JSON.stringify(await produce('twice', { schema_id: 1, data: { price: 9 } })), /42205.*is ambiguous/);
+  const { json } = await http.request('GET', '/schemas/ids/1?subject=twice-value');
+  assert.match(JSON.stringify(json), /42205.*is ambiguous/);
 });

@@ -9,7 +9,7 @@ import { createHash } from 'node:crypto';
 import { expectDefined } from '@jackdaw/base';
 import type { RecordPart } from '@jackdaw/client';
 import { ApiError, ownerOf, type HttpUser } from '@jackdaw/http';
-import { checkReadersFind, type SchemaType, type StoredSchema } from '@jackdaw/schemas';
+import { checkReadersFind, errorCodes, RegistryError, type SchemaType, type StoredSchema } from '@jackdaw/schemas';
 import { restCodes, RestError } from '../http/rest-error.ts';
 import type { GatewayHost } from '../host.ts';
 import { DataConverter, textOf, type ConversionTask } from './data-conversion.ts';
@@ -155,6 +155,8 @@ export class SchemaCodecs {
     if (known !== undefined && known.expiresMs > nowMs && known.aclVersion === aclVersion) return known;
     const schema = find(expectDefined(this.#user, 'schemas are looked up through forUser')).catch((error: unknown) => {
       if (cache.get(key) === entry) cache.delete(key);
+      // The id is ambiguous.
+      if (error instanceof RegistryError && error.code === errorCodes.notPermitted) throw invalidSchema(error.message);
       if (!(error instanceof ApiError) || error.status !== 403) throw error;
       put(this.#denied, key, { ...entry, expiresMs: nowMs + deniedRecheckMs });
       throw new RestError(restCodes.forbidden, error.message);

@@ -28,14 +28,24 @@ export function versionOf(
   throw registryErrors.versionNotFound(version);
 }
 
-/** Finds a version by schema id, or returns null. `scope` is a subject, a context prefix, or empty for the default context. */
+/**
+ * Finds a version by schema id, or returns null. `scope` is a subject, a context prefix, or empty for the default context. Throws
+ * if the subject has the id only in other contexts, and for different schemas, because a guess would decode records wrongly.
+ */
 export function versionWithId(state: RegistryState, id: number, scope: string): SchemaVersion | null {
   const { context, name } = parseSubject(scope);
   const first = (): SchemaVersion | null => state.withId(context, id)[0] ?? null;
   if (name === '') return first();
   const ofSubject = (subject: string): SchemaVersion | null =>
     state.withId(parseSubject(subject).context, id).findLast((version) => version.subject === subject) ?? null;
-  return inAnyContext(state, scope, ofSubject) ?? (context === defaultContext ? first() : null);
+  const own = ofSubject(scope);
+  if (own !== null || context !== defaultContext) return own;
+  const [found, ...others] = [...state.contexts].flatMap((other) => ofSubject(subjectIn(other, name)) ?? []);
+  if (others.some(({ content }) => content !== found?.content)) {
+    const problem = `Schema ${id} of subject ${name} is ambiguous: several contexts have different schemas with this id`;
+    throw registryErrors.notPermitted(`${problem}. Name the context in the subject, or use distinct subjects or ids`);
+  }
+  return found ?? first();
 }
 
 /** Returns all versions in the same context that have the same schema id. */

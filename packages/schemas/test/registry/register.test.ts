@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { compatibilityLevels } from '../../src/registry/config.ts';
 import { lookUp } from '../../src/registry/identity.ts';
+import { versionWithId } from '../../src/registry/queries.ts';
 import { problemsOf } from '../../src/registry/register.ts';
 import { setConfig, setMode } from '../../src/registry/settings.ts';
 import { deleteSubject, deleteVersion } from '../../src/registry/delete.ts';
@@ -171,4 +172,13 @@ test('each context skips one id for every record that is missing after its highe
   assert.equal(ledger.register('b', 'b').id, 4);
   assert.equal(ledger.register('c', 'c').id, 5);
   assert.equal(ledger.register(':.new:a', 'a').id, 3);
+});
+
+test('an id that a subject has in two contexts, for different schemas, is not guessed', () => {
+  const ledger = new Ledger();
+  for (const context of ['dev', 'test']) ledger.register(`:.${context}:s`, 'a');
+  assert.equal(versionWithId(ledger.state, 1, 's')?.subject, ':.dev:s');
+  ledger.register(':.prod:s', 'b');
+  assert.throws(() => versionWithId(ledger.state, 1, 's'), registryError(42205, /is ambiguous/));
+  assert.equal(versionWithId(ledger.state, 1, ':.prod:s')?.subject, ':.prod:s');
 });
