@@ -82,6 +82,8 @@ test("a share group's partition without a start offset stays known to the group"
     (await fetchShareOffsets(to, 'workers')).map(({ partition, startOffset }) => `${partition}: ${startOffset}`).sort(),
     ['0: 0', '1: null'],
   );
+  // An empty topic is complete before its first fetch, and `pauseMirror` cannot see the end of a fetch that never returned.
+  await untilCaughtUp(to, 1);
   await pauseMirror(to);
   await alterShareOffsets(from, 'workers', [{ topic: 'jobs', partition: 2, offset: -1 }]);
   await expect('verify old', 1, /share group workers has no offset here: jobs-2 \(no start offset yet at the source\)/);
