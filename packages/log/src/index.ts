@@ -61,3 +61,4 @@ export { TailCacheBudget } from './reading/tail-cache.ts';
 export { TopicIdMismatchError } from './manager/topic-id-mismatch.ts';
 export type { Verification, VerificationAttempt } from './producers/verification.ts';
 export type { Gap } from './files/gap-markers.ts';
+export { setAsideUnconfirmedBatch } from './partition/unconfirmed-batch.ts';

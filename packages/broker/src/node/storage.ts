@@ -2,8 +2,10 @@
  * Opens a node's persistent state: the partition logs, the quorum's database and its last registration, in that order.
  */
 import type { LogDirectory, LogManager } from '@jackdaw/log';
+import { forgetLastRegistration } from '../quorum/last-registration.ts';
 import { checkQuorumDirectory } from '../quorum/missing-metadata.ts';
 import { isIndispensable } from '../storage/directory-failures.ts';
+import { removeImpossibleEpochs } from '../storage/impossible-epochs.ts';
 import { openLogs } from '../storage/open-logs.ts';
 import type { NodeEnvironment } from './environment.ts';
 import { NodeCore } from './node-core.ts';
@@ -43,6 +45,8 @@ export async function openStorage(environment: NodeEnvironment): Promise<NodeSto
     });
     opening = openCore(environment, logManager);
     const core = await Promise.race([opening, hasFailed]);
+    const onDamage = (): void => forgetLastRegistration(platform.fs, config.logDirs);
+    await removeImpossibleEpochs(logManager, { metadata: core.quorum.storage, onDamage });
     // This comes last, so that a saved registration proves that the database has existed (quorum/missing-metadata.ts).
     const registration = new LocalRegistration(environment, logManager);
     return { logManager, registration, core, failures };

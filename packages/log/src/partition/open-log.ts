@@ -6,7 +6,7 @@
  * recheck `segments.truncations` afterwards.
  */
 
-import type { Clock, LeaderEpoch, Offset } from '@jackdaw/base';
+import type { Clock, Offset } from '@jackdaw/base';
 import type { Codecs } from '@jackdaw/protocol';
 import { basename } from 'node:path';
 import { StorageError } from '../disk/fs.ts';
@@ -58,7 +58,7 @@ export class OpenLog {
   /** The checkpointed recovery point at the time this log was opened. */
   readonly recoveryPointAtOpen: Offset;
   /** See `LoadedLog`. */
-  readonly unconfirmedEpoch: LeaderEpoch | null;
+  readonly unconfirmedBatch: LoadedLog['unconfirmedBatch'];
   /** True while the log has the marker of `files/recreated-marker.ts`. */
   isRecreated: boolean;
   /** True if recovery left salvage files in the log's directory. */
@@ -83,7 +83,7 @@ export class OpenLog {
     this.codecs = options.codecs ?? null;
     this.config = options.config;
     this.recoveryPointAtOpen = options.recoveryPoint;
-    this.unconfirmedEpoch = loaded.unconfirmedEpoch;
+    this.unconfirmedBatch = loaded.unconfirmedBatch;
     this.isRecreated = loaded.isRecreated;
     this.hasSalvage = loaded.hasSalvage;
     this.gap = loaded.gap;

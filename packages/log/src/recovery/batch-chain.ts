@@ -16,12 +16,19 @@ export interface BatchLocation {
   position: BytePosition;
 }
 
+/** The first batch of a leader epoch. */
+export interface EpochRaise {
+  readonly location: BatchLocation;
+  readonly baseOffset: Offset;
+  readonly epoch: LeaderEpoch;
+}
+
 export class BatchChain {
   readonly #isCompact: boolean;
   #nextOffset: Offset;
   #epoch: LeaderEpoch;
-  /** If the last batch raised the epoch, its location and the previous epoch. */
-  #raise: { location: BatchLocation; from: LeaderEpoch } | null = null;
+  /** The last batch and the previous epoch, if that batch raised the epoch. */
+  #raise: (EpochRaise & { readonly from: LeaderEpoch }) | null = null;
   /** The location of the last batch, if it follows an offset gap and no later batch has confirmed it. */
   gap: BatchLocation | null = null;
   /** The location of an earlier accepted batch that the latest rejected batch shows to be invalid. */
@@ -38,9 +45,9 @@ export class BatchChain {
     return this.#nextOffset;
   }
 
-  /** The location and epoch of the last batch, if it is the first batch with that epoch. */
-  get lastRaise(): { readonly location: BatchLocation; readonly epoch: LeaderEpoch } | null {
-    return this.#raise === null ? null : { location: this.#raise.location, epoch: this.#epoch };
+  /** The last batch, if it is the first one of its epoch. */
+  get lastRaise(): EpochRaise | null {
+    return this.#raise;
   }
 
   /** Whether the segment's base offset continues the previous segment. Only a compacted log may have gaps between segments. */
@@ -66,7 +73,7 @@ export class BatchChain {
     if (isLower && this.#raise !== null && epoch >= this.#raise.from) this.suspect = this.#raise.location;
     if (isLower) return false;
     this.gap = isGap ? location : null;
-    this.#raise = epoch > this.#epoch ? { location, from: this.#epoch } : null;
+    this.#raise = epoch > this.#epoch ? { location, baseOffset, epoch, from: this.#epoch } : null;
     this.#epoch = Math.max(epoch, this.#epoch);
     this.#nextOffset = batchLastOffset(bytes, position) + 1;
     return true;

@@ -14,10 +14,10 @@
  */
 
 import { sometimes } from '@jackdaw/base';
-import type { BytePosition, Clock, LeaderEpoch, Offset } from '@jackdaw/base';
+import type { BytePosition, Clock, Offset } from '@jackdaw/base';
 import { batchBaseOffset, batchLastOffset, batchLeaderEpoch } from '@jackdaw/protocol';
 import { dirname, join } from 'node:path';
-import { BatchChain, type BatchLocation } from './batch-chain.ts';
+import { BatchChain, type BatchLocation, type EpochRaise } from './batch-chain.ts';
 import { scanBatches } from '../segment/batch-scanner.ts';
 import { examineDamage } from '../segment/damage-search.ts';
 import { firstDamagedOffset } from '../segment/first-damage.ts';
@@ -95,8 +95,8 @@ export interface LoadedLog {
   epochs: LeaderEpochCache;
   producers: ProducerState;
   report: RecoveryReport;
-  /** The epoch of the last batch, if neither an earlier batch nor the epoch file confirms it. */
-  unconfirmedEpoch: LeaderEpoch | null;
+  /** The last batch, if neither an earlier batch nor the epoch file confirms its epoch. */
+  unconfirmedBatch: EpochRaise | null;
   hasSalvage: boolean;
   gap: Gap | null;
   isRecreated: boolean;
@@ -130,7 +130,7 @@ class Loader {
   /** The log reached this offset before a clean shutdown. Set only if there is no recovery point to show that. */
   #closedEndOffset: Offset = 0;
   #epochsInFile: readonly EpochEntry[] = [];
-  #unconfirmedEpoch: LeaderEpoch | null = null;
+  #unconfirmed: EpochRaise | null = null;
   #hasSalvage = false;
   #gap: Gap | null = null;
 
@@ -209,7 +209,7 @@ class Loader {
       epochs: this.#epochs,
       producers: this.#producers,
       report: this.#report,
-      unconfirmedEpoch: this.#unconfirmedEpoch,
+      unconfirmedBatch: this.#unconfirmed,
       hasSalvage: this.#hasSalvage,
       gap: this.#gap,
       isRecreated: isMarkedRecreated(fs, directory.path),
@@ -476,8 +476,8 @@ class Loader {
   #checkLastEpoch({ lastRaise, nextOffset }: BatchChain): BatchLocation | null {
     const { hadCleanShutdown, recoveryPoint } = this.#options;
     const inFile = this.#epochsInFile.findLast(({ startOffset }) => startOffset < nextOffset);
-    this.#unconfirmedEpoch = lastRaise === null || lastRaise.epoch === inFile?.epoch ? null : lastRaise.epoch;
-    const isDamaged = this.#unconfirmedEpoch !== null && inFile !== undefined && hadCleanShutdown && nextOffset === recoveryPoint;
+    this.#unconfirmed = lastRaise?.epoch === inFile?.epoch ? null : lastRaise;
+    const isDamaged = this.#unconfirmed !== null && inFile !== undefined && hadCleanShutdown && nextOffset === recoveryPoint;
     return isDamaged ? (lastRaise?.location ?? null) : null;
   }
 

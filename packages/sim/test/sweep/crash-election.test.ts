@@ -459,3 +459,47 @@ test('A20: a corrupt leader epoch is not rewritten while a stopped replica has t
     sweep.until('all replicas are in sync', () => partitionOf(sweep)?.isr.length === 3);
     for (const id of [1, 2, 3]) assert.deepEqual(Uint8Array.from(cluster.node(id).disk.contentOf(segment) ?? []), original);
   }));
+
+/** Leader 1 crashes with an uncommitted batch, whose epoch then changes to that of the batch that replaces it on the others. */
+function forgeEpochOfReplacedBatch(sweep: SweepCluster, uncommittedRecords: number): void {
+  const { cluster, victim } = sweep;
+  const { disk } = victim;
+  const lastBatchIn = (node: { disk: MemoryFs }) => batchesIn(node.disk, segment).at(-1) ?? 0;
+  sweep.withClient('produce without followers', async (connection) => {
+    const producer = new Producer(connection, { acks: 1 });
+    await producer.send({ ...target, key: null, value: 'fetches the metadata' });
+    await new Producer(connection).send({ ...target, key: null, value: 'committed' });
+    for (const id of [2, 3]) cluster.node(id).kill('killed', 'processOnly');
+    const records = Array.from({ length: uncommittedRecords }, () => ({ ...target, key: null, value: 'uncommitted' }));
+    await Promise.all(records.map((record) => producer.send(record)));
+  });
+  victim.kill('killed', 'processOnly');
+  startInOrder(sweep, [2, 3]);
+  sweep.until('the others are in sync', () => partitionOf(sweep)?.isr.toSorted().join() === '2,3');
+  produce(sweep, ['acknowledged']);
+  const other = cluster.node(2);
+  const epoch = other.disk.contentOf(segment)?.subarray(lastBatchIn(other) + 12, lastBatchIn(other) + 16) ?? [];
+  const position = lastBatchIn(victim);
+  rewrite(disk, (bytes) => {
+    bytes.set(epoch, position + 12);
+    return bytes;
+  });
+}
+
+test('B3: an uncommitted batch is dropped although its corrupt epoch matches the batch that replaced it', () =>
+  withCluster(2, (sweep) => {
+    forgeEpochOfReplacedBatch(sweep, 1);
+    sweep.victim.start();
+    sweep.until('the damaged broker leads again', () => sweep.isLedByVictim);
+    assert.deepEqual(readAll(sweep).slice(-1), ['acknowledged']);
+    assert.ok(sweep.lines.some((line) => line.includes('this broker had only seen epoch')));
+  }));
+
+test('A30: an uncommitted batch with a corrupt epoch does not win an election', () =>
+  withCluster(2, (sweep) => {
+    forgeEpochOfReplacedBatch(sweep, 5);
+    crashAll(sweep);
+    startInOrder(sweep, [4, 1, 2, 3]);
+    sweep.until('the damaged broker leads again', () => sweep.isLedByVictim);
+    assert.deepEqual(readAll(sweep).slice(-1), ['acknowledged']);
+  }));

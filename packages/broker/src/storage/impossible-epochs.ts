@@ -1,0 +1,53 @@
+/**
+ * Checks at startup that no log ends in a leader epoch that this broker had not heard of when it crashed (B3).
+ *
+ * A batch's CRC does not cover its epoch, and after a crash nothing else confirms the last one. If an uncommitted batch got the
+ * epoch of the batch that replaced it on the other replicas, the logs would seem to match, and this replica would serve the wrong
+ * records. A node stores metadata before it acts on it, so its own copy bounds the epochs that it can have written.
+ */
+import { parsePartitionDirectory, setAsideUnconfirmedBatch, type LogManager, type PartitionLog } from '@jackdaw/log';
+import { decodeRecordBatch, MetadataImage } from '@jackdaw/metadata';
+import type { QuorumDriver } from '../quorum/quorum-driver.ts';
+
+export interface EpochCheck {
+  /** The metadata log as the crash left it, so the quorum must not have started. */
+  readonly metadata: QuorumDriver['storage'];
+  /** Called before a log is truncated. */
+  readonly onDamage: () => void;
+}
+
+/** Treats each last batch with an impossible epoch as corrupt. Rejects with StorageError. */
+export async function removeImpossibleEpochs(logs: LogManager, { metadata, onDamage }: EpochCheck): Promise<void> {
+  const suspects = [...logs.logs()].filter(endsUnconfirmed);
+  if (suspects.length === 0) return;
+  const image = latestStoredImage(metadata);
+  for (const log of suspects) {
+    const epoch = log.latestEpoch() ?? -1;
+    const state = image.partition(log.topicId, parsePartitionDirectory(log.name)?.partition ?? -1);
+    // A sole replica has no other log to diverge from. Its epochs are repaired in place if they are ahead of the metadata.
+    if (state === null || state.replicas.length === 1 || epoch <= state.leaderEpoch) continue;
+    onDamage();
+    logs.reportDamagedFile({
+      path: log.directory,
+      problem: `the last batch has leader epoch ${epoch}, but this broker had only seen epoch ${state.leaderEpoch}`,
+      consequence: 'the batch is set aside, and the replica must catch up before it can lead',
+    });
+    await setAsideUnconfirmedBatch(log);
+  }
+}
+
+function endsUnconfirmed(log: PartitionLog): boolean {
+  return !log.isOffline && log.current.unconfirmedBatch?.epoch === log.latestEpoch();
+}
+
+/** Applies every stored entry, because the stored commit index may be behind what the node had applied. */
+function latestStoredImage(storage: EpochCheck['metadata']): MetadataImage {
+  const snapshot = storage.snapshot();
+  const image =
+    snapshot === null ? new MetadataImage() : MetadataImage.fromRecords(decodeRecordBatch(snapshot.data), snapshot.metadata);
+  for (const entry of storage.entries(storage.snapshotMetadata().index + 1, storage.lastIndex() + 1, Infinity)) {
+    const { index, term } = entry;
+    image.applyEntry({ index, term, records: entry.kind === 'normal' ? decodeRecordBatch(entry.data) : [] });
+  }
+  return image;
+}
