@@ -10,6 +10,8 @@ export type PermissiveSettingsInput = Pick<NetworkConfig, 'linkProtection' | 'co
   readonly view: ConfigView;
 };
 
+const previousPasswordKey = 'jackdaw.inter.broker.previous.password';
+
 /** Returns a warning, with the remedy, for each permissive setting that is enabled. */
 export function permissiveSettingWarnings({ view, linkProtection, controllerListener }: PermissiveSettingsInput): string[] {
   const { name, port } = controllerListener;
@@ -28,5 +30,21 @@ export function permissiveSettingWarnings({ view, linkProtection, controllerList
             'setting once all required ACLs exist',
         ]
       : []),
+    ...(previousPasswordOf(view) === null ? [] : [previousPasswordWarning(linkProtection)]),
   ];
+}
+
+/** Returns the inter-broker password that is being replaced, or null. An empty value counts as unset. */
+export function previousPasswordOf(view: ConfigView): string | null {
+  const password = view.string(previousPasswordKey);
+  return password === '' ? null : password;
+}
+
+function previousPasswordWarning(linkProtection: NetworkConfig['linkProtection']): string {
+  if (linkProtection !== 'login')
+    return `${previousPasswordKey} has no effect, because inter-broker traffic does not use SASL_PLAINTEXT. Remove this setting`;
+  return (
+    `${previousPasswordKey} is set: anyone who knows that password can still join as a broker. Remove this setting once ` +
+    'every node has the new password'
+  );
 }

@@ -25,6 +25,8 @@ export interface LinkSecurity {
   readonly acceptor: LinkAcceptor;
   /** Returns the options for an outgoing connection. It is called each time, so that new certificates take effect. */
   readonly client: () => ConnectionOptions;
+  /** The options to try next, in order, if the peer rejects the handshake. They are needed while a password is rotated. */
+  readonly fallbacks?: readonly ConnectionOptions[];
   /** Whether certificates must match the peer's host name (`ssl.endpoint.identification.algorithm`). */
   readonly areNamesChecked: boolean;
   /** Whether plaintext connections are accepted, and used for peers that do not support TLS. */
@@ -44,22 +46,28 @@ export interface LinkTarget {
   readonly host: string;
 }
 
-/** Upgrades a socket to TLS, and rejects if verification fails. `again` opens a new connection for a plaintext-only peer. */
-export async function secureLink(socket: Socket, { security, host }: LinkTarget, again: () => Promise<Socket>): Promise<Socket> {
-  try {
-    return await handshake(socket, { security, host });
-  } catch (error) {
-    socket.destroy();
-    if (security.isOptional && isPlaintextPeer(error)) return await again();
-    throw error;
+/** Upgrades a socket to TLS, and rejects if verification fails. `again` opens a new connection for another attempt. */
+export async function secureLink(first: Socket, target: LinkTarget, again: () => Promise<Socket>): Promise<Socket> {
+  const { client, fallbacks = [], isOptional } = target.security;
+  let [socket, options] = [first, client()];
+  for (let attempt = 0; ; attempt++) {
+    try {
+      return await handshake(socket, options, target);
+    } catch (error) {
+      socket.destroy();
+      const fallback = fallbacks[attempt];
+      if (fallback !== undefined && isKeyRejected(error)) [socket, options] = [await again(), fallback];
+      else if (isOptional && isPlaintextPeer(error)) return await again();
+      else throw error;
+    }
   }
 }
 
-function handshake(socket: Socket, { security, host }: LinkTarget): Promise<TLSSocket> {
-  const { client, areNamesChecked } = security;
+function handshake(socket: Socket, options: ConnectionOptions, { security, host }: LinkTarget): Promise<TLSSocket> {
+  const { areNamesChecked } = security;
   return new Promise((resolve, reject) => {
     const secured = connect({
-      ...client(),
+      ...options,
       socket,
       ALPNProtocols: linkProtocols,
       ...(isIP(host) === 0 ? { servername: host } : {}),
@@ -79,10 +87,19 @@ function handshake(socket: Socket, { security, host }: LinkTarget): Promise<TLSS
   });
 }
 
+/** Whether the peer may have rejected the pre-shared key. It sends an alert, which can be lost when the connection is reset. */
+function isKeyRejected(error: unknown): boolean {
+  return /ALERT|ECONNRESET|EPIPE/.test(codeOf(error));
+}
+
 /** Whether the handshake failed because the peer is a plaintext HTTP/2 server, whose first frame is not valid TLS. */
 function isPlaintextPeer(error: unknown): boolean {
-  const code = error instanceof Error && 'code' in error ? String(error.code) : '';
+  const code = codeOf(error);
   return /WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG|BAD_RECORD|UNEXPECTED_MESSAGE|ECONNRESET|EPIPE/.test(code) || code === '';
+}
+
+function codeOf(error: unknown): string {
+  return error instanceof Error && 'code' in error ? String(error.code) : '';
 }
 
 /** Secures an incoming connection and passes it on. If plaintext is allowed too, the first byte decides which it is. */

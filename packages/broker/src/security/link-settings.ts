@@ -5,17 +5,16 @@
  * protocol and the inter-broker protocol applies. SSL and SASL_SSL use mutual TLS. SASL_PLAINTEXT has no certificates, so it
  * uses TLS with a pre-shared key derived from the brokers' SASL login.
  */
-import { Buffer } from 'node:buffer';
-import { createHash, scryptSync, timingSafeEqual } from 'node:crypto';
-import type { TlsOptions, ConnectionOptions } from 'node:tls';
 import type { BrokerConfig } from '../config/broker-config.ts';
+import { previousPasswordOf } from '../config/permissive-settings.ts';
 import type { Notices } from '../logging/notices.ts';
 import { linkProtocols, type LinkSecurity } from '../rpc/link-security.ts';
 import { clientAuth, allowsKeyUsage, chainsToTrustStore } from './certificate-rules.ts';
 import { ListenerSettings } from './listener-settings.ts';
 import { brokerLoginOf, SaslSettingError, type BrokerLogin } from './sasl-settings.ts';
+import { sharedSecret } from './shared-secret.ts';
 import { TlsAcceptor } from './tls-acceptor.ts';
-import { noResumption, type TlsContexts } from './tls-contexts.ts';
+import type { TlsContexts } from './tls-contexts.ts';
 import { TlsSettingError, type TlsIdentity } from './tls-identity.ts';
 
 const handshakeTimeoutMs = 5_000;
@@ -30,9 +29,9 @@ export function linkSecurityOf(config: BrokerConfig, open: () => TlsContexts, lo
       log.warnRateLimited({ client, reason }, `rejected an inter-broker link from ${client}: ${reason}`),
   };
   if (config.linkProtection === 'login') {
-    const { server, client } = sharedSecret(expectBrokerLogin(settings));
+    const { server, client, fallbacks } = sharedSecret(expectBrokerLogin(settings), previousPasswordOf(config.view));
     const acceptor = new TlsAcceptor({ contexts: null, clientAuth: 'none', handshakeTimeoutMs, others: server });
-    return { ...common, acceptor, client: () => client, areNamesChecked: false };
+    return { ...common, acceptor, client: () => client, fallbacks, areNamesChecked: false };
   }
   const contexts = open();
   contexts.addValidator((identity, before) => {
@@ -82,25 +81,4 @@ export function expectBrokerLogin(settings: ListenerSettings): BrokerLogin {
     'SASL_PLAINTEXT between brokers requires a shared username and password; set them in the JAAS config of the ' +
     'inter-broker listener, or use SASL_SSL with certificates';
   throw new SaslSettingError('security.inter.broker.protocol', problem);
-}
-
-/**
- * Sets up TLS with a pre-shared key (RFC 5489). Both ends prove that they know the password without revealing it, and traffic
- * is encrypted. Key derivation is deliberately slow, because passwords are short.
- */
-function sharedSecret({ username, password }: BrokerLogin): { server: TlsOptions; client: ConnectionOptions } {
-  const psk = scryptSync(password, `jackdaw brokers ${username}`, 32, { N: 2 ** 15, r: 8, maxmem: 64 * 1024 * 1024 });
-  const identity = createHash('sha256').update(username).digest('hex').slice(0, 32);
-  const common = { ciphers: 'ECDHE-PSK-CHACHA20-POLY1305', minVersion: 'TLSv1.2', maxVersion: 'TLSv1.2' } as const;
-  const isOurs = (name: string): boolean =>
-    name.length === identity.length && timingSafeEqual(Buffer.from(name), Buffer.from(identity));
-  return {
-    server: {
-      ...common,
-      secureOptions: noResumption,
-      ALPNProtocols: [...linkProtocols],
-      pskCallback: (_socket, name) => (isOurs(name) ? psk : null),
-    },
-    client: { ...common, pskCallback: () => ({ psk, identity }) },
-  };
 }

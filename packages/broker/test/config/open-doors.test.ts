@@ -34,6 +34,22 @@ test('allow.everyone.if.no.acl.found causes a startup warning and a daily warnin
   assert.equal(dailyWarningsFor(authorizer), '');
 });
 
+test('a previous inter-broker password causes a warning that does not reveal it, unless it is empty', () => {
+  const key = 'jackdaw.inter.broker.previous.password';
+  const withPassword = {
+    'security.inter.broker.protocol': 'SASL_PLAINTEXT',
+    'sasl.jaas.config': 'org.apache.kafka.common.security.plain.PlainLoginModule required username="broker" password="new";',
+  };
+  const warning = dailyWarningsFor({ ...withPassword, [key]: 'old-secret' });
+  assert.match(warning, /is set: anyone who knows that password can still join as a broker/);
+  assert.doesNotMatch(warning, /old-secret/);
+  assert.match(
+    dailyWarningsFor({ [key]: 'old-secret' }),
+    /has no effect, because inter-broker traffic does not use SASL_PLAINTEXT/,
+  );
+  assert.equal(dailyWarningsFor({ ...withPassword, [key]: '' }), '');
+});
+
 test('settings that do not weaken security cause no warning', () => {
   assert.equal(dailyWarningsFor({}), '');
   assert.equal(dailyWarningsFor({ 'allow.everyone.if.no.acl.found': 'true' }), '');

@@ -312,6 +312,7 @@ export type StringKey =
   | 'jackdaw.console.dev.options'
   | 'jackdaw.console.url'
   | 'jackdaw.durability'
+  | 'jackdaw.inter.broker.previous.password'
   | 'jackdaw.jaas.file'
   | 'jackdaw.machine'
   | 'listener.security.protocol.map'

@@ -97,6 +97,9 @@ jackdaw.http.password.sources list '' - ro medium
 jackdaw.jaas.file string null - ro medium
   JAAS file with a KafkaServer or <listener>.KafkaServer section. Can also be set with -Djava.security.auth.login.config=FILE in
   KAFKA_OPTS.
+jackdaw.inter.broker.previous.password password null - ro medium
+  The old inter-broker password, which a node accepts and uses beside the new one in its JAAS config. Set it only while
+  rotating that password. It applies if inter-broker traffic uses SASL_PLAINTEXT. An empty value counts as unset.
 jackdaw.login.timeout.ms int 10000 >=1 ro medium
   Time within which a connection to a secured listener must authenticate.
 jackdaw.max.logins.per.ip int 1000 >=1 ro medium

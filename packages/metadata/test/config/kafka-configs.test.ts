@@ -54,6 +54,7 @@ const own = new Set([
   'jackdaw.http.password.sources',
   'jackdaw.ignored.guards',
   'jackdaw.instance',
+  'jackdaw.inter.broker.previous.password',
   'jackdaw.jaas.file',
   'jackdaw.log.min.free.bytes',
   'jackdaw.login.timeout.ms',
