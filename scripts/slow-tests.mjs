@@ -4,6 +4,8 @@ export const slowTests = [
   'packages/sim/dist/test/',
   'dist/test/hardening/',
   'dist/test/security/secrets',
+  'dist/test/security/password-reset',
+  'dist/test/security/password-rotation',
   'dist/test/clients/',
   'dist/test/console/pages',
   'dist/test/console/actions',

@@ -18,6 +18,8 @@ export const elsewhere: readonly Elsewhere[] = [
   { command: /^npm test( --.*)?$/, step: 'tests', file: '.ci/steps.sh', words: 'npm test' },
   // The broker must be stopped between these two commands. packages/cli/test/broker-leaves.test.ts covers that.
   { command: /^jackdaw broker (drain 4 --watch|remove 4)$/, step: 'tests: the slow ones', file: '.ci/steps.sh', words: '--slow' },
+  // This needs a running broker that requires a login. test/security/password-reset.test.ts covers it.
+  { command: /^jackdaw server reset-password /, step: 'tests: the slow ones', file: '.ci/steps.sh', words: '--slow' },
   { command: /^npm run test:slow$/, step: 'tests: the slow ones', file: '.ci/steps.sh', words: 'run-tests.mjs --slow' },
   { command: /^npm run lint$/, step: 'lint and format', file: '.ci/steps.sh', words: 'npm run --silent lint' },
   { command: /^node \S+sweep\/main\.js/, step: 'bit flips: log directories', file: '.ci/steps.sh', words: 'sweep/main.js' },

@@ -16,6 +16,13 @@ export type { Database, DatabaseOperation } from './database/database.ts';
 export type { BrokerServices } from './api/broker-services.ts';
 export type { CredentialStore, ScramCredential, ScramMechanism, TokenCredential } from './security/credentials.ts';
 export { firstUsers, firstUsersFile } from './security/first-users.ts';
+export {
+  passwordResetFiles,
+  type PasswordResetRequest,
+  type PasswordResetResult,
+  type RequestedCredential,
+} from './security/password-reset-files.ts';
+export { quorumDirectory } from './quorum/missing-metadata.ts';
 export type { Partition } from './replica/partition.ts';
 export type {
   ChannelKind,

@@ -21,6 +21,13 @@ export const examples: ReadonlyMap<string, readonly Example[]> = new Map<string,
     ],
   ],
   ['server format', [['server format -c server.properties', 'format the data directories']]],
+  [
+    'server reset-password',
+    [
+      ['server reset-password admin -c server.properties', 'prompts for the new password'],
+      ['server reset-password admin --data-dir ./data --mechanism SCRAM-SHA-512', 'also recreates a deleted user'],
+    ],
+  ],
   ['server random-uuid', [['server random-uuid', '']]],
   [
     'mirror create',

@@ -20,6 +20,12 @@ export const groups: readonly CommandGroup[] = [
         load: () => import('./commands/server/format.ts'),
       },
       {
+        usage: 'reset-password <name>',
+        describe: "Reset a user's password through a running broker's data directory, without logging in",
+        load: () => import('./commands/server/reset-password.ts'),
+        hasGracefulShutdown: true,
+      },
+      {
         usage: 'random-uuid',
         describe: 'Generate a cluster id, like kafka-storage random-uuid',
         load: () => import('./commands/server/random-uuid.ts'),

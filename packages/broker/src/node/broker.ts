@@ -153,6 +153,7 @@ class RunningNode implements Broker {
     environment.health.onStopping(new Error('the broker was stopped before it became ready'));
     membership.stop();
     ownVote?.close();
+    this.#parts.passwordResets.close();
     // A failed disk may also hang, so leave the cluster first to let the other nodes notice immediately.
     const leaving = isClean ? null : this.#leaveCluster();
     leaving?.catch(() => undefined);

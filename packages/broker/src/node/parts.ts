@@ -44,6 +44,7 @@ import { Membership } from './membership.ts';
 import { MetadataPublisher } from './metadata-publisher.ts';
 import type { NodeCore } from './node-core.ts';
 import type { LocalRegistration } from './local-registration.ts';
+import { PasswordResets } from './password-resets.ts';
 import { Ports } from './ports.ts';
 import { ReplicaCore } from './replica-core.ts';
 import type { NodeStorage } from './storage.ts';
@@ -72,6 +73,7 @@ export class NodeParts {
   /** Null if the API port is disabled. */
   readonly web: WebCore | null;
   readonly maintenance: Maintenance;
+  readonly passwordResets: PasswordResets;
   /** Null for a node without the controller role. */
   readonly ownVote: VoterMembership | null;
   readonly #directoryFailures: DirectoryFailures;
@@ -101,6 +103,7 @@ export class NodeParts {
     this.console = this.#newConsole();
     this.web = environment.config.api === null ? null : this.#newWeb();
     this.maintenance = this.#newMaintenance();
+    this.passwordResets = new PasswordResets(environment, this.services);
     this.ownVote = environment.config.roles.controller ? this.#newOwnVote() : null;
     this.#directoryFailures = this.#newDirectoryFailures();
     this.#followMetadata();
@@ -446,6 +449,7 @@ export class NodeParts {
     this.environment.health.onServing();
     this.console.console?.begin();
     this.web?.open();
+    this.passwordResets.start();
     this.environment.log.info({ brokerEpoch: lifecycle.brokerEpoch }, 'unfenced: clients are served');
   }
 }
