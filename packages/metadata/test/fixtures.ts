@@ -56,6 +56,7 @@ export function heartbeatBody(
     partitionSizes: null,
     recoveryFlags: 0,
     logPositions: [],
+    unreachedBrokers: [],
     machine: null,
     instance: 1,
     ...fields,

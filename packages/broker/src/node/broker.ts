@@ -232,6 +232,7 @@ function portsOptions(parts: NodeParts): PortsOptions {
       voterIds: core.members.voterIds,
       minIsrOf: (topicName) => services.topicConfigs.of(topicName).minInsyncReplicas,
       unreached: core.unreachedVoters.named.map(({ peer }) => peer),
+      unreachedBy: parts.membership.lifecycle.unreachedBy,
     });
   const settling = new ReadinessDelay(platform.clock, config.view.number('jackdaw.ready.settled.timeout.ms'));
   const rpcHandlers = {

@@ -19,6 +19,7 @@ import {
 } from '../quorum/broker-lifecycle.ts';
 import type { ControllerClient } from '../quorum/controller-client.ts';
 import { NodeIdGuard } from '../quorum/node-id-guard.ts';
+import { maxProbeMs, PeerProbe } from '../quorum/peer-probe.ts';
 
 export interface MembershipOptions extends Pick<BrokerLifecycleOptions, 'recovery' | 'logPosition'> {
   readonly config: BrokerConfig;
@@ -40,24 +41,31 @@ export interface MembershipOptions extends Pick<BrokerLifecycleOptions, 'recover
 export class Membership {
   readonly lifecycle: BrokerLifecycle;
   readonly ownId: NodeIdGuard;
+  readonly #peers: PeerProbe;
   readonly #options: MembershipOptions;
 
   constructor(options: MembershipOptions) {
     this.#options = options;
     this.lifecycle = this.#newLifecycle();
     this.ownId = this.#newOwnId();
+    this.#peers = this.#newPeerProbe();
   }
 
   /** Calls `join` to join the quorum, and starts the registration, once no other process is known to have this node id. */
   start(join: () => void): void {
     this.ownId.start(() => {
       join();
-      if (this.#options.config.roles.broker) this.lifecycle.start();
+      if (!this.#options.config.roles.broker) return;
+      this.#options.core.metadata.subscribe((delta, image) => {
+        if (delta.changedBrokers.size > 0) this.#peers.onBrokers(image);
+      });
+      this.lifecycle.start();
     });
   }
 
   stop(): void {
     this.ownId.close();
+    this.#peers.close();
     this.lifecycle.stop();
   }
 
@@ -76,6 +84,7 @@ export class Membership {
         const isMissing = supportsMachines(image) && image.brokers.get(config.nodeId)?.machine === null;
         return isMissing ? { machine: config.machine, instance: config.instance } : null;
       },
+      unreachedBrokers: () => this.#peers.unreached,
       recovery: this.#options.recovery,
       logPosition: this.#options.logPosition,
       nodeId: config.nodeId,
@@ -100,6 +109,27 @@ export class Membership {
       onDuplicate: () => this.ownId.checkSoon(),
       onFailure: (what, error) => log.warnRateLimited({ err: error }, `failed to ${what}, will retry`),
       onRejected: (error) => onFatal(this.ownId.explain(error)),
+    });
+  }
+
+  #newPeerProbe(): PeerProbe {
+    const { config, platform, log, incarnationId, clusterId } = this.#options;
+    const listenerName = config.controllerListener.name;
+    return new PeerProbe({
+      nodeId: config.nodeId,
+      incarnationId,
+      clusterId,
+      listenerName,
+      rpc: platform.rpc,
+      clock: platform.clock,
+      timers: platform.scheduler,
+      onChange: () => this.lifecycle.onPeersChanged(),
+      onGivenUp: (broker, address) =>
+        log.warn(
+          { broker, address },
+          `broker ${broker} has been unreachable at ${address} for ${maxProbeMs / 1_000} s, so this broker cannot replicate the ` +
+            `partitions that it leads: check the network, and its ${listenerName} address in advertised.listeners`,
+        ),
     });
   }
 

@@ -1,8 +1,8 @@
 /**
  * Computes /health/settled, which reports whether a rolling restart may stop the next broker.
  *
- * "Ready" means that this broker is serving. "Settled" also requires that its replicas have caught up, and that the cluster can
- * tolerate losing one more replica and one more voter wherever its size allows.
+ * "Ready" means that this broker is serving. "Settled" also requires that its replicas have caught up, that the other brokers can
+ * reach it, and that the cluster can tolerate losing one more replica and one more voter wherever its size allows.
  */
 import type { NodeId } from '@jackdaw/base';
 import {
@@ -24,6 +24,8 @@ export interface SettledInput {
   readonly voterIds: readonly NodeId[];
   /** The voters that this node cannot reach. */
   readonly unreached: readonly NodeId[];
+  /** The brokers that have not connected to this one since it started. */
+  readonly unreachedBy: readonly NodeId[];
 }
 
 export function settledReport(input: SettledInput): HealthReport {
@@ -34,6 +36,7 @@ export function settledReport(input: SettledInput): HealthReport {
     ...reasonAbout(behind, 'not in sync on this broker yet'),
     ...reasonAbout(atRisk, 'would fall below min.insync.replicas if another broker stopped'),
     ...quorumReasons(input),
+    ...input.unreachedBy.map((id) => `broker ${id} has not connected to this broker's advertised address yet`),
   ];
   const warnings = [
     ...(ready.warnings ?? []),

@@ -54,6 +54,8 @@ export interface BrokerLifecycleOptions {
   readonly directories: () => DirectoryStates;
   /** Returns the broker's machine if the controller could record it but has not, and otherwise null. */
   readonly unregisteredMachine: () => MachineInstance | null;
+  /** Returns the brokers that this one has not reached yet (peer-probe.ts). */
+  readonly unreachedBrokers: () => readonly NodeId[];
   readonly recovery: { readonly flags: () => number; readonly hasJustRestarted: () => boolean };
   /** Returns null if the position cannot be reported yet; the controller then asks again. */
   readonly logPosition: (partition: PartitionId) => BrokerHeartbeatRequest['logPositions'][number] | null;
@@ -87,7 +89,7 @@ const slowRetryMs = 1_000;
 const maxStallMs = 3_000;
 /** The heartbeat interval while waiting to be unfenced or for a controlled shutdown. */
 const fastHeartbeatMs = 50;
-/** The heartbeat interval soon after a restart, when elections may be waiting for this broker's log positions. */
+/** The heartbeat interval soon after a restart, when elections or /health/settled may be waiting for the next response. */
 const recoveryIntervalMs = 250;
 
 export class BrokerLifecycle {
@@ -101,6 +103,8 @@ export class BrokerLifecycle {
   #requestedPositions: readonly PartitionId[] = [];
   /** The monotonic send time of the last heartbeat that got a response, or null if none has. */
   #lastAckedHeartbeatMs: number | null = null;
+  #unreachedBy: readonly NodeId[] | null = null;
+  #hasPeerNews = false;
   #endShutDown: ((outcome: ShutDownOutcome) => void) | null = null;
   /** The directory states that the controller has acknowledged. */
   #reportedDirectories: DirectoryStates = { offline: [], cordoned: [] };
@@ -128,6 +132,11 @@ export class BrokerLifecycle {
 
   get phase(): Phase {
     return this.#phase;
+  }
+
+  /** The brokers that have not connected to this one since it started. Once the list is empty, it stays empty. */
+  get unreachedBy(): readonly NodeId[] {
+    return this.#unreachedBy ?? [];
   }
 
   /** Whether the controller knows that the directory has failed. */
@@ -179,14 +188,22 @@ export class BrokerLifecycle {
     if (this.#phase === 'registered' || this.#phase === 'active') this.#schedule(fastHeartbeatMs);
   }
 
+  /** Reports the unreached brokers to the controller immediately. */
+  onPeersChanged(): void {
+    this.#hasPeerNews = true;
+    this.onDirectoriesChanged();
+  }
+
   /** Reports a failed, cordoned or uncordoned log directory to the controller immediately. */
   onDirectoriesChanged(): void {
     if (this.#phase === 'starting' || this.#phase === 'stopped' || this.#isHeartbeatInFlight || !this.#hasChanges()) return;
+    // Rescheduling would hide that the next heartbeat is overdue.
+    this.#checkForPause(this.#options.clock.monotonicMs());
     this.#schedule(0);
   }
 
   #hasChanges(): boolean {
-    return !isSameState(this.#reportedDirectories, this.#directories());
+    return this.#hasPeerNews || !isSameState(this.#reportedDirectories, this.#directories());
   }
 
   /**
@@ -318,6 +335,7 @@ export class BrokerLifecycle {
     const sentMs = this.#options.clock.monotonicMs();
     this.#checkForPause(sentMs);
     const states = this.#directories();
+    this.#hasPeerNews = false;
     try {
       const response = await this.#options.controller.call(
         controllerApis.brokerHeartbeat,
@@ -329,6 +347,7 @@ export class BrokerLifecycle {
           wantShutDown: this.#phase === 'shuttingDown',
           offlineLogDirs: [...states.offline],
           cordonedLogDirs: this.#isCaughtUp() ? [...states.cordoned] : null,
+          unreachedBrokers: [...this.#options.unreachedBrokers()],
           recoveryFlags: this.#options.recovery.flags(),
           logPositions: this.#requestedPositions.flatMap((partition) => this.#options.logPosition(partition) ?? []),
           ...this.#options.load(this.#wantsSizes),
@@ -378,8 +397,10 @@ export class BrokerLifecycle {
       }
       return;
     }
+    const isServing = response.errorCode === ErrorCode.NONE && !response.isFenced;
+    if (isServing && this.#unreachedBy?.length !== 0) this.#unreachedBy = response.unreachedBy;
     if (response.shouldShutDown) this.#endShutDown?.('letGo');
-    if (this.#phase === 'registered' && response.errorCode === ErrorCode.NONE && !response.isFenced) {
+    if (this.#phase === 'registered' && isServing) {
       this.#phase = 'active';
       this.#isOut = false;
       this.#hasServed = true;
@@ -396,7 +417,8 @@ export class BrokerLifecycle {
     const { heartbeatIntervalMs, recovery } = this.#options;
     if (this.#hasChanges()) return 0;
     if (this.#phase !== 'active' || this.#wantsSizes || this.#requestedPositions.length > 0) return fastHeartbeatMs;
-    return recovery.hasJustRestarted() ? Math.min(heartbeatIntervalMs, recoveryIntervalMs) : heartbeatIntervalMs;
+    const isUrgent = recovery.hasJustRestarted() || this.unreachedBy.length > 0;
+    return isUrgent ? Math.min(heartbeatIntervalMs, recoveryIntervalMs) : heartbeatIntervalMs;
   }
 
   #isStopped(): boolean {

@@ -11,7 +11,16 @@ function report(partitions: { isr: number[]; replicas?: number[]; addingReplicas
   const of = partitions.map((one, id) => [id, { replicas: [1, 2, 3], addingReplicas: [], ...one }] as const);
   const brokers = new Map([1, 2, 3].map((id) => [id, { fenced: false }]));
   const image = { topicsById: new Map([['id', { name: 't', partitions: new Map(of) }]]), brokers } as unknown as MetadataImage;
-  return settledReport({ ready, image, nodeId: 1, minIsrOf: () => 2, voterIds: [1, 2, 3], unreached: [], ...more });
+  return settledReport({
+    ready,
+    image,
+    nodeId: 1,
+    minIsrOf: () => 2,
+    voterIds: [1, 2, 3],
+    unreached: [],
+    unreachedBy: [],
+    ...more,
+  });
 }
 
 test('many partitions are reported as a count with the first few names', () => {

@@ -16,6 +16,7 @@ import { apiError } from './api-error.ts';
 import { bootstrapRecords } from './bootstrap.ts';
 import { Balancer } from './balancer.ts';
 import { BrokerHeartbeats } from './broker-heartbeats.ts';
+import { BrokerReachability } from './broker-reachability.ts';
 import { BrokerReports } from './broker-reports.ts';
 import { CrashElections } from './crash-elections.ts';
 import { operationByKey } from './dispatch.ts';
@@ -78,6 +79,7 @@ export class ActiveController {
   readonly #options: ActiveControllerOptions;
   readonly #heartbeats: BrokerHeartbeats;
   readonly #reports = new BrokerReports();
+  readonly #reachability = new BrokerReachability();
   readonly #crashElections: CrashElections;
   readonly #balancer = new Balancer();
   readonly #maxEntryBytes: number;
@@ -256,7 +258,12 @@ export class ActiveController {
   #context(moment: ControllerMoment, apiVersion: number): ControllerContext {
     const { prng, newUuid, settings, controllerId } = this.#options;
     const { nowMs, nextIndex } = moment;
-    const tables = { heartbeats: this.#heartbeats, reports: this.#reports, crashElections: this.#crashElections };
+    const tables = {
+      heartbeats: this.#heartbeats,
+      reports: this.#reports,
+      reachability: this.#reachability,
+      crashElections: this.#crashElections,
+    };
     return { nowMs, nextIndex, apiVersion, prng, newUuid, settings, controllerId, ...tables, principal: '' };
   }
 

@@ -43,6 +43,7 @@ export function brokerHeartbeat(
   const broker = expectDefined(image.brokers.get(brokerId), 'a broker whose epoch was checked is registered');
   context.heartbeats.touch(brokerId, brokerEpoch, context.nowMs);
   context.crashElections.onHeartbeat(request);
+  context.reachability.record(brokerId, request.unreachedBrokers);
   const next = nextState(image, request, { context, broker });
   changeState(image, decision, broker, next, fencingReason(request, broker));
   context.heartbeats.setMetadataIndex(brokerId, request.currentMetadataOffset);
@@ -59,6 +60,7 @@ export function brokerHeartbeat(
   updateCordonedDirectories(decision, { broker, cordoned: request.cordonedLogDirs });
   if (supportsMachines(image)) recordMissingMachine(decision, broker, request);
   const wantsLogPositions = context.crashElections.positionsNeededFrom(brokerId);
+  const unreachedBy = context.reachability.awaitedBy(image, brokerId, context.heartbeats);
   return decision.result({
     throttleTimeMs: 0,
     errorCode: 0,
@@ -67,6 +69,7 @@ export function brokerHeartbeat(
     shouldShutDown: next === 'shutdown-now',
     ...(context.reports.record(request, context.nowMs) && { wantsPartitionSizes: true }),
     ...(wantsLogPositions.length > 0 && { wantsLogPositions }),
+    ...(unreachedBy.length > 0 && { unreachedBy }),
   });
 }
 

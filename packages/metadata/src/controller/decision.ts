@@ -103,13 +103,14 @@ export class Decision {
       // election for a long time (Kafka waits until the next broker is unfenced).
       mayLead: (id: NodeId) => isAlive(id) && this.#isOnline(id, update.directories?.get(id) ?? directoryOf(before, id)),
     };
-    const { crashElections, nowMs } = this.#context;
+    const { crashElections, reachability, nowMs } = this.#context;
     const wait = update.election === 'unclean' ? 'never' : config.uncleanElection ? 'limited' : 'unlimited';
     const change = buildPartitionChange({
       election: config.uncleanElection ? 'unclean' : 'online',
       ...update,
       ...partition,
       compareLogs: (candidate, isEligible) => crashElections.chooseLeader({ ...partition, candidate, isEligible, wait, nowMs }),
+      isReachable: (id) => reachability.isReachable(this.#image, id),
       hasLostDirectory: (id) => this.#hasLostDirectory(id, directoryOf(before, id)),
       minIsr: config.minIsr,
       elrEnabled: this.#image.isElrEnabled(),

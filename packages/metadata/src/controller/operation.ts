@@ -10,6 +10,7 @@ import type { AccessRecord } from '../access/access-records.ts';
 import type { ConfigMap } from '../config/config-view.ts';
 import type { MetadataRecord } from '../records.ts';
 import type { BrokerHeartbeats } from './broker-heartbeats.ts';
+import type { BrokerReachability } from './broker-reachability.ts';
 import type { BrokerReports } from './broker-reports.ts';
 import type { CrashElections } from './crash-elections.ts';
 import type { ControllerEvent } from './events.ts';
@@ -47,6 +48,7 @@ export interface ControllerContext {
   readonly newUuid: () => string;
   readonly settings: ControllerSettings;
   readonly heartbeats: BrokerHeartbeats;
+  readonly reachability: BrokerReachability;
   /** The brokers' load reports. */
   readonly reports: BrokerReports;
   readonly crashElections: CrashElections;

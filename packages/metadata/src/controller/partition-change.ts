@@ -32,6 +32,8 @@ export interface PartitionChangeInput {
   readonly registration: PartitionRegistration;
   /** Whether the broker is alive and its replica's directory is online. */
   readonly mayLead: (brokerId: NodeId) => boolean;
+  /** False while followers cannot connect to the broker. It is then elected only if no other replica can lead. */
+  readonly isReachable?: (brokerId: NodeId) => boolean;
   /** Among the replicas that may take over from the leader, those for which this returns true come first. */
   readonly isGoodSuccessor?: (brokerId: NodeId) => boolean;
   /** Whether the broker registered without its replica's directory, which means that the disk and its records are gone. */
@@ -189,10 +191,12 @@ function electLeader(target: Target, input: PartitionChangeInput): Election {
   const isEligible = (id: NodeId): boolean =>
     (target.isr.includes(id) || (target.isr.length === 0 && target.elr.includes(id))) && input.mayLead(id);
   const preferred = target.replicas[0] ?? noLeader;
-  if (election === 'preferred' && isEligible(preferred)) return { leader: preferred, unclean: false };
+  const { isReachable = () => true } = input;
+  if (election === 'preferred' && isEligible(preferred) && isReachable(preferred)) return { leader: preferred, unclean: false };
   if (isEligible(before.leader)) return { leader: before.leader, unclean: false };
   const eligible = target.replicas.filter(isEligible);
-  const online = eligible.find((id) => input.isGoodSuccessor?.(id) ?? true) ?? eligible[0];
+  const reachable = eligible.filter(isReachable);
+  const online = reachable.find((id) => input.isGoodSuccessor?.(id) ?? true) ?? reachable[0] ?? eligible[0];
   if (online !== undefined) return { leader: online, unclean: false };
   const lastKnown = electableLastKnownLeader(target, input);
   if (lastKnown !== null) return { leader: lastKnown, unclean: true };

@@ -80,6 +80,8 @@ export const brokerHeartbeatRequest = message(
     /** Sent only by a broker that registered below `jackdaw.version` 3, until its registration has the machine. */
     machine: tagged(ownTag + 6, withDefault(nullable(string), null)),
     instance: tagged(ownTag + 7, withDefault(int32, 1)),
+    /** The brokers that this one has not been able to connect to since either of them started. */
+    unreachedBrokers: tagged(ownTag + 8, array(int32)),
   },
 );
 export type BrokerHeartbeatRequest = Body<typeof brokerHeartbeatRequest>;
@@ -97,6 +99,8 @@ export const brokerHeartbeatResponse = message(
     wantsPartitionSizes: tagged(ownTag, withDefault(boolean, false)),
     /** The partitions whose log positions the next heartbeat should carry. */
     wantsLogPositions: tagged(ownTag + 1, array({ topicId: uuid, partition: int32 })),
+    /** The brokers that are not known to have connected to this one since it registered. */
+    unreachedBy: tagged(ownTag + 2, array(int32)),
   },
 );
 export type BrokerHeartbeatResponse = Body<typeof brokerHeartbeatResponse>;

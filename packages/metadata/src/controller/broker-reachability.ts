@@ -1,0 +1,34 @@
+/**
+ * Tracks which brokers cannot connect to a recently started one yet, as reported in heartbeats. Such a broker gets leaderships
+ * only if no other replica can take them. The reports are not replicated: a new controller gets them with the next heartbeats.
+ */
+
+import type { NodeId } from '@jackdaw/base';
+import type { MetadataImage } from '../image.ts';
+import type { BrokerHeartbeats } from './broker-heartbeats.ts';
+
+export class BrokerReachability {
+  /** The brokers that each broker has not reached. Empty reports are not stored. */
+  readonly #unreached = new Map<NodeId, readonly NodeId[]>();
+
+  record(reporterId: NodeId, unreached: readonly NodeId[]): void {
+    if (unreached.length > 0) this.#unreached.set(reporterId, unreached);
+    else this.#unreached.delete(reporterId);
+  }
+
+  /** False if an active broker reports that it has not reached `brokerId`. */
+  isReachable(image: MetadataImage, brokerId: NodeId): boolean {
+    for (const [reporterId, unreached] of this.#unreached) {
+      if (unreached.includes(brokerId) && image.isActiveBroker(reporterId)) return false;
+    }
+    return true;
+  }
+
+  /** The active brokers that have not reached `brokerId`, including those that have not reported since it registered. */
+  awaitedBy(image: MetadataImage, brokerId: NodeId, heartbeats: BrokerHeartbeats): NodeId[] {
+    const brokerEpoch = image.brokers.get(brokerId)?.brokerEpoch ?? -1;
+    const hasReached = (id: NodeId): boolean =>
+      heartbeats.metadataIndexOf(id) >= brokerEpoch && this.#unreached.get(id)?.includes(brokerId) !== true;
+    return [...image.brokers.keys()].filter((id) => id !== brokerId && image.isActiveBroker(id) && !hasReached(id));
+  }
+}
