@@ -22,7 +22,7 @@ background_step "upgrade from 0.3.0" 10 bash test/upgrade/run.sh 488844ea
 step "clients in Python" 8 bash test/clients/python/run.sh
 
 suite slow 'test files that are too slow for npm test'
-step "tests: the slow ones" 30 node scripts/run-tests.mjs --slow
+step "tests: the slow ones" 40 node scripts/run-tests.mjs --slow
 
 suite limits 'every input surface against a broker that is capped at 1 GiB'
 step "limits: the Kafka port" 25 node scripts/run-tests.mjs dist/test/limits/kafka-
