@@ -127,8 +127,8 @@ export class Membership {
       onGivenUp: (broker, address) =>
         log.warn(
           { broker, address },
-          `broker ${broker} has been unreachable at ${address} for ${maxProbeMs / 1_000} s, so this broker cannot replicate the ` +
-            `partitions that it leads: check the network, and its ${listenerName} address in advertised.listeners`,
+          `broker ${broker} has been unreachable at ${address} for ${maxProbeMs / 1_000} s, so this broker cannot replicate ` +
+            `the partitions that it leads: check the network, and its ${listenerName} address in advertised.listeners`,
         ),
     });
   }

@@ -1,5 +1,5 @@
 /**
- * Tests leader moves after a restart that leaves a broker unreachable for a while, like a pod whose old IP address is still cached.
+ * Tests leader moves while a restarted broker is unreachable, like a pod whose old IP address is still cached.
  */
 import assert from 'node:assert/strict';
 import { mock, test } from 'node:test';
