@@ -114,3 +114,13 @@ test('every partition leader stops accepting a permanently deleted schema', asyn
   await requestRegistry(cluster, ['DELETE', '/subjects/retired-value?permanent=true']);
   for (const partition of [0, 1, 2]) await cluster.waitFor('a rejection', () => isRejected(partition), 10_000);
 });
+
+test('a schema in a context is accepted, unless another context has a different one with its id', async () => {
+  await cluster.createTopic('sales', { configs: checked });
+  const produce = () => cluster.produce('sales', [{ value: withSchema(1) }]);
+  await requestRegistry(cluster, ['POST', '/subjects/:.east:sales-value/versions'], { body: recordWith(1, 'East') });
+  await produce();
+  await requestRegistry(cluster, ['POST', '/subjects/:.west:sales-value/versions'], { body: recordWith(1, 'West') });
+  const isAmbiguous = (error: Error): boolean => error.message.includes('several contexts; choose one with confluent.schema');
+  await cluster.waitFor('a rejection', () => produce().then(() => false, isAmbiguous), 10_000);
+});

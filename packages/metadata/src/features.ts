@@ -6,6 +6,7 @@
  * after upgrading every node. New clusters start at the latest level.
  */
 
+import { schemaContextKey } from './config/schema-context.ts';
 import type { ValidationError } from '@jackdaw/base';
 import type { ImageContents } from './image-parts.ts';
 import type { BrokerFeature } from './records.ts';
@@ -54,6 +55,11 @@ export function jackdawLevel(image: Pick<ImageContents, 'features'>): number {
 /** Whether broker registrations record the machine. */
 export function supportsMachines(image: Pick<ImageContents, 'features'>): boolean {
   return jackdawLevel(image) >= jackdawLevels.since040;
+}
+
+/** False for a topic config that 0.3.0 does not know, as long as such a broker can join the cluster. */
+export function supportsTopicConfig(image: Pick<ImageContents, 'features'>, name: string): boolean {
+  return name !== schemaContextKey || jackdawLevel(image) >= jackdawLevels.since040;
 }
 
 /** Returns why a node does not support a feature level, or null if it does. An unknown feature is supported at level 0. */

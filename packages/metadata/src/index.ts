@@ -30,6 +30,7 @@ export {
   shareVersionFeature,
   supportedFeatures,
   supportsMachines,
+  supportsTopicConfig,
   transactionVersionFeature,
 } from './features.ts';
 export { failedUpdateFeatures, invalidUpdate } from './controller/update-features.ts';

@@ -2,27 +2,34 @@
  * Redirects requests for a subject that is an alias. The caller needs the permission on both the alias and its target, so an
  * alias grants nothing. `/config` and `/mode` address the alias itself.
  */
-import { aliasTarget, type RegistryState } from '@jackdaw/schemas';
+import { aliasTarget, defaultContext, type RegistryState } from '@jackdaw/schemas';
 import { expectAuthorized, ForbiddenError } from './authorization.ts';
-import { subjectOf, type Call, type Route } from './call.ts';
+import { isTrue, subjectOf, type Call, type Route } from './call.ts';
 import type { Caller, RegistryPermission } from './host.ts';
 import { nameIn } from './paths.ts';
+import { topicScopeOf, type LookupScope } from './topic-context.ts';
 
-/** Returns the call with its subject replaced by the alias's target, or unchanged if the subject is not an alias. */
+/**
+ * Applies `useTopicContext=true` and aliases to the call's subject. The result is a complete name, so the context in the path no
+ * longer applies.
+ */
 export function withAliasResolved(state: RegistryState, route: Route, call: Call): Call {
+  const scopeFor = (subject: string): LookupScope =>
+    isTrue(call, 'useTopicContext') ? topicScopeOf(call.host, subject) : { subject, topicContext: null };
   if (route.path.includes('/subjects/:subject')) {
     const right = 'needs' in route ? route.needs : 'read';
-    const subject = resolveAlias(state, subjectOf(call), { caller: call.caller, right });
-    return subject === subjectOf(call) ? call : { ...call, parameters: { ...call.parameters, subject } };
+    const subject = resolveAlias(state, scopeFor(subjectOf(call)).subject, { caller: call.caller, right });
+    return subject === subjectOf(call) ? call : { ...call, parameters: { ...call.parameters, subject }, context: defaultContext };
   }
   const hint = /^\/schemas\/(ids|guids)\//.test(route.path) ? call.query.get('subject') : null;
-  const alias = hint === null ? null : nameIn(call.context, hint);
+  if (hint === null) return call;
+  const { subject, topicContext } = scopeFor(nameIn(call.context, hint));
   // Here the subject only selects a context, and the route authorizes the schema that it finds.
-  const target = alias === null || !call.caller.may('read', alias) ? null : aliasTarget(state, alias);
-  if (target === null) return call;
+  const target = call.caller.may('read', subject) ? aliasTarget(state, subject) : null;
+  if (target === null && topicContext === null) return call;
   const query = new URLSearchParams(call.query);
-  query.set('subject', target);
-  return { ...call, query };
+  query.set('subject', target ?? subject);
+  return { ...call, query, topicContext, context: defaultContext };
 }
 
 /** Returns the alias's target after authorizing both names, or the subject itself if it is not an alias. */

@@ -12,8 +12,10 @@ export interface Call {
   readonly body: unknown;
   /** The schema context that applies to unqualified subject names. */
   readonly context: string;
+  /** Set once `useTopicContext=true` has been applied to the `subject` parameter. */
+  readonly topicContext?: string | null;
   readonly caller: Caller;
-  readonly host: Pick<RegistryHost, 'whyNoNewSetting'>;
+  readonly host: Pick<RegistryHost, 'whyNoNewSetting' | 'contextOfTopic'>;
 }
 
 /** In a route's path, `:name` matches one segment. */

@@ -38,6 +38,8 @@ export interface RegistryHost extends EventLoop {
    * Returns the reason why a setting that 0.3.0 ignores cannot be changed yet, or null once no such broker can join the cluster.
    */
   whyNoNewSetting(name: string): string | null;
+  /** Returns the context that a topic's config names, such as `.sales`, or null if it names none. */
+  contextOfTopic(topic: string): string | null;
   /** The limit on `RegistryState.sizeBytes`. If omitted, there is no limit. */
   readonly maxSizeBytes?: number;
   /** Runs expensive work on a worker thread. If omitted, the work runs on the event loop. */

@@ -12,3 +12,4 @@ export type {
 } from './host.ts';
 export { SchemaRegistry, type NewSchema, type RegistryStats } from './schema-registry.ts';
 export { SchemaWorker, type SchemaWork, type WorkResult } from './schema-work.ts';
+export type { SchemaStatus, TopicSubjects } from './record-validation.ts';

@@ -35,6 +35,7 @@ const knownNames: ReadonlySet<string> = new Set([
   'ruleType',
   'subject',
   'subjectPrefix',
+  'useTopicContext',
   'value',
   'verbose',
   'withReferences',

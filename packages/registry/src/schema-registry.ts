@@ -17,9 +17,7 @@ import {
   type RequestScope,
 } from '@jackdaw/http';
 import {
-  defaultContext,
   errorCodes,
-  idsOfGuid,
   RegistryError,
   RegistryState,
   scopeOf,
@@ -30,13 +28,14 @@ import {
   type Steps,
   type StoredSchema,
 } from '@jackdaw/schemas';
-import { aliasesIn, resolveAlias, withAliasResolved } from './aliases.ts';
+import { resolveAlias, withAliasResolved } from './aliases.ts';
 import { expectAuthorized, ForbiddenError } from './authorization.ts';
 import { DeferredSchemas, WorkNeededError } from './deferred-schemas.ts';
 import { PlainText, subjectOf, type Call, type ReadRoute, type Route, type WriteRoute } from './call.ts';
 import type { Caller, RegistryResponse, RegistryHost, RegistryRequest } from './host.ts';
 import { parsePath } from './paths.ts';
 import { checkedQuery } from './query.ts';
+import { schemaStatusOf, type SchemaStatus, type TopicSubjects } from './record-validation.ts';
 import { schemaRoutes } from './routes/schemas.ts';
 import { settingRoutes } from './routes/settings.ts';
 import { subjectRoutes } from './routes/subjects.ts';
@@ -44,6 +43,7 @@ import { NotLeaderError, SchemaLog } from './schema-log.ts';
 import { withinSizeLimit } from './size-limit.ts';
 import { StateRefresher } from './state-refresher.ts';
 import { matchVersion, schemaWithId, storedSchemaOf } from './stored-schema.ts';
+import { topicScopeOf } from './topic-context.ts';
 
 /** A schema to register. */
 export interface NewSchema {
@@ -161,7 +161,8 @@ export class SchemaRegistry {
    * Only a fallback or a miss needs a read of the topic for that, and lookups with the same time share it.
    */
   schemaOf(id: number | string, caller: Caller, subject = '', asOfMs = Infinity): Promise<StoredSchema | null> {
-    const find = (state: RegistryState): StoredSchema | null => schemaWithId(state, id, subject, caller);
+    const scope = topicScopeOf(this.#host, subject);
+    const find = (state: RegistryState): StoredSchema | null => schemaWithId(state, id, scope, caller);
     return audited(caller, async () => {
       await this.#refresher.whenFresh();
       const { known, syncedAtMs } = this.#log;
@@ -179,7 +180,7 @@ export class SchemaRegistry {
     return audited(caller, async () => {
       expectAuthorized({ caller }, 'read', subject);
       return this.#log.read((state) => {
-        const target = resolveAlias(state, subject, { caller, right: 'read' });
+        const target = resolveAlias(state, topicScopeOf(this.#host, subject).subject, { caller, right: 'read' });
         const match = matchVersion(state, target, version);
         if (match === null) return null;
         // The subject may have been found in another context. The error must not reveal its name.
@@ -192,25 +193,17 @@ export class SchemaRegistry {
   }
 
   /**
-   * Whether the schema with this id or GUID is registered under a matching subject, or under the target of a matching alias.
-   * Soft-deleted versions count. Every schema that was registered before the monotonic time `asOfMs` is found, so lookups with
-   * the same time share one read of the topic.
+   * Checks whether the schema with this id or GUID is registered for a topic. Every schema that was registered before the
+   * monotonic time `asOfMs` is found, so lookups with the same time share one read of the topic.
    */
-  async isRegistered(schema: number | string, matchesSubject: (subject: string) => boolean, asOfMs: number): Promise<boolean> {
-    const isThere = (state: RegistryState): boolean => {
-      const ids = typeof schema === 'number' ? [{ context: defaultContext, id: schema }] : idsOfGuid(state, schema).ids;
-      const isUnder = (matches: (subject: string) => boolean): boolean =>
-        ids.some(({ context, id }) => state.withId(context, id).some(({ subject }) => matches(subject)));
-      if (isUnder(matchesSubject)) return true;
-      if (!isUnder(() => true)) return false;
-      const targets = new Set<string>();
-      for (const { alias, target } of aliasesIn(state)) if (matchesSubject(alias)) targets.add(target);
-      return isUnder((subject) => targets.has(subject));
-    };
+  async statusOf(schema: number | string, { subject, matchesName }: TopicSubjects, asOfMs: number): Promise<SchemaStatus> {
+    const scope = topicScopeOf(this.#host, subject);
+    const check = (state: RegistryState): SchemaStatus => schemaStatusOf(state, schema, scope, matchesName);
     await this.#refresher.whenFresh();
     const { known, syncedAtMs } = this.#log;
-    if (known === null || syncedAtMs === null) return this.#log.read(isThere);
-    return isThere(known) || (syncedAtMs <= asOfMs && this.#log.read(isThere));
+    if (known === null || syncedAtMs === null) return this.#log.read(check);
+    const cached = check(known);
+    return cached === 'registered' || syncedAtMs > asOfMs ? cached : this.#log.read(check);
   }
 
   /**
@@ -218,7 +211,7 @@ export class SchemaRegistry {
    */
   async idFor(subject: string, schema: NewSchema, caller: Caller): Promise<number> {
     const { type: schemaType, text, references } = schema;
-    const url = `/subjects/${encodeURIComponent(subject)}/versions`;
+    const url = `/subjects/${encodeURIComponent(subject)}/versions?useTopicContext=true`;
     const request = { method: 'POST', url, body: { schemaType, schema: text, references } };
     const result = await this.execute(request, caller);
     const { id, message = '' } = JSON.parse(result.text) as { readonly id?: number; readonly message?: string };

@@ -16,6 +16,7 @@ import {
 } from '@jackdaw/schemas';
 import { expectReadableReferences, readableVersion } from './authorization.ts';
 import type { Caller } from './host.ts';
+import type { LookupScope } from './topic-context.ts';
 
 export interface Match {
   readonly version: SchemaVersion;
@@ -33,18 +34,25 @@ export function storedSchemaOf(state: RegistryState, { version, isFallback }: Ma
 }
 
 /** Looks up an id or a GUID as the REST API does with `?subject=`. A schema of an alias's target is reported under the alias. */
-export function schemaWithId(state: RegistryState, id: number | string, subject: string, caller: Caller): StoredSchema | null {
-  const target = subject !== '' && caller.may('read', subject) ? aliasTarget(state, subject) : null;
-  const scope = target ?? subject;
-  const match = typeof id === 'number' ? matchId(state, id, scope) : matchGuid(state, id, scope, caller);
+export function schemaWithId(state: RegistryState, id: number | string, scope: LookupScope, caller: Caller): StoredSchema | null {
+  const match = matchRecord(state, id, scope, caller);
   const schema = match === null ? null : storedSchemaOf(state, match, caller);
-  return schema?.subject === target ? { ...schema, subject } : schema;
+  return schema?.subject === targetOf(state, scope, caller) ? { ...schema, subject: scope.subject } : schema;
 }
 
-/** `scope` is a subject, a context prefix, or empty for the default context. */
-export function matchId(state: RegistryState, id: number, scope: string): Match | null {
-  const version = versionWithId(state, id, scope);
-  return version === null ? null : { version, isFallback: isOtherSubject(version, scope) };
+/** Finds the schema that a record names, following the subject's alias. */
+export function matchRecord(state: RegistryState, id: number | string, scope: LookupScope, caller: Caller): Match | null {
+  const subject = targetOf(state, scope, caller) ?? scope.subject;
+  return typeof id === 'number' ? matchId(state, id, { ...scope, subject }) : matchGuid(state, id, subject, caller);
+}
+
+function targetOf(state: RegistryState, { subject }: LookupScope, caller: Caller): string | null {
+  return subject !== '' && caller.may('read', subject) ? aliasTarget(state, subject) : null;
+}
+
+export function matchId(state: RegistryState, id: number, { subject, topicContext }: LookupScope): Match | null {
+  const version = versionWithId(state, id, subject) ?? (topicContext === null ? undefined : state.withId(topicContext, id)[0]);
+  return version === undefined ? null : { version, isFallback: isOtherSubject(version, subject) };
 }
 
 /**

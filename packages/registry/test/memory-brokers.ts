@@ -36,6 +36,8 @@ export class MemoryBrokers {
   outage: (() => Promise<never>) | null = null;
   readOnlyReason: string | null = null;
   hasOldBrokers = false;
+  /** The contexts that topic configs name. */
+  readonly topicContexts = new Map<string, string>();
   /** Call counts and reported errors. */
   readonly calls = { read: 0, forward: 0, work: 0, errors: [] as unknown[] };
   /** How far the clock advances each time that it is read. */
@@ -157,6 +159,7 @@ export class MemoryBrokers {
         return this.#registries[this.leader]!.handleForwarded(request, caller);
       },
       whyNoNewSetting: (name) => (this.hasOldBrokers ? `${name} needs an upgrade` : null),
+      contextOfTopic: (topic) => this.topicContexts.get(topic) ?? null,
       whyReadOnly: () => this.readOnlyReason,
       ...(this.#worker !== null && { work: (work: SchemaWork) => this.#work(work) }),
       prepareWrite: () => Promise.resolve(),

@@ -7,6 +7,8 @@ interface Registered {
   readonly id: number;
 }
 
+const anySubject = { subject: 't-value', matchesName: () => true };
+
 async function withBrokers(count: number, use: (brokers: MemoryBrokers) => Promise<void>): Promise<void> {
   const brokers = await MemoryBrokers.start(count);
   try {
@@ -164,7 +166,7 @@ test('every kind of lookup by id sees a permanent deletion through another broke
     await brokers.send('POST', '/subjects/s/versions', { schema: 'a' });
     const lookUp = async (): Promise<boolean[]> => [
       (await brokers.get('/schemas/ids/1', { broker: 1 })) !== 40403,
-      await brokers.registry(2).isRegistered(1, () => true, brokers.advance(0)),
+      (await brokers.registry(2).statusOf(1, anySubject, brokers.advance(0))) === 'registered',
       (await brokers.registry(3).schemaOf(1, brokers.caller)) !== null,
     ];
     assert.deepEqual(await lookUp(), [true, true, true]);
@@ -182,7 +184,7 @@ test('cached ids are still served while reads of the topic fail or hang', async 
       brokers.outage = outage;
       brokers.advance(60_000);
       assert.equal(await brokers.get('/schemas/ids/1/schema'), 'a');
-      assert.equal(await brokers.registry(0).isRegistered(1, () => true, brokers.advance(0)), true);
+      assert.equal(await brokers.registry(0).statusOf(1, anySubject, brokers.advance(0)), 'registered');
     }
   });
 });
@@ -191,9 +193,9 @@ test('the unknown ids of one request share a read of the topic, and a later requ
   await withBrokers(1, async (brokers) => {
     const requestMs = brokers.advance(0);
     brokers.advance(1);
-    for (let id = 1; id <= 100; id++) assert.equal(await brokers.registry(0).isRegistered(id, () => true, requestMs), false);
+    for (let id = 1; id <= 100; id++) assert.equal(await brokers.registry(0).statusOf(id, anySubject, requestMs), 'unregistered');
     assert.equal(brokers.calls.read, 1);
     brokers.append(schemaRecord('s', 7));
-    assert.equal(await brokers.registry(0).isRegistered(7, () => true, brokers.advance(0)), true);
+    assert.equal(await brokers.registry(0).statusOf(7, anySubject, brokers.advance(0)), 'registered');
   });
 });

@@ -9,6 +9,7 @@ import {
   maxConfigValueLength,
   mirrorTopicConfigs,
   mirrorTopicKeys,
+  supportsTopicConfig,
   validateTopicConfig,
 } from '@jackdaw/metadata';
 import type {
@@ -41,7 +42,7 @@ export class LocalCluster implements TargetCluster {
     this.#broker = broker;
     this.#groups = new LocalGroups(broker);
     this.configs = {
-      accepts: (name, value) => validateTopicConfig(name, value) === null,
+      accepts: (name, value) => supportsTopicConfig(broker.image(), name) && validateTopicConfig(name, value) === null,
       defaultOf: (name) => effectiveTopicConfigText(name, new Map(), broker.config.view),
     };
   }

@@ -4,7 +4,7 @@
  */
 import type { EventLoop, NodeId, Offset, Timers } from '@jackdaw/base';
 import { ownerOf } from '@jackdaw/http';
-import { jackdawLevel, jackdawLevels, type MetadataImage } from '@jackdaw/metadata';
+import { configResourceTypes, jackdawLevel, jackdawLevels, schemaContextOf, type MetadataImage } from '@jackdaw/metadata';
 import { ErrorCode, errorName, isError, toErrorCode, type Codecs, type ReadSchemaLogResponseDraft } from '@jackdaw/protocol';
 import {
   SchemaRegistry,
@@ -131,6 +131,10 @@ class BrokerRegistryHost implements RegistryHost {
 
   whyNoNewSetting(name: string): string | null {
     return checkFeatureLevel(jackdawLevels.since040, this.#options.image(), `setting ${name}`)?.errorMessage ?? null;
+  }
+
+  contextOfTopic(topic: string): string | null {
+    return schemaContextOf(this.#options.image().overridesOf(configResourceTypes.topic, topic));
   }
 
   async forward({ method, url, body }: RegistryRequest, caller: Caller): Promise<RegistryResponse> {

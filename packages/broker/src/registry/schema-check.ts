@@ -5,7 +5,7 @@
  * The registry may have to read `_schemas` first, so the check is asynchronous.
  */
 import { errorMessageOf, Slices, utf8Encode, type EventLoop } from '@jackdaw/base';
-import type { TopicConfig } from '@jackdaw/metadata';
+import { schemaContextKey, type TopicConfig } from '@jackdaw/metadata';
 import {
   CorruptCompressedError,
   CorruptRecordError,
@@ -17,7 +17,7 @@ import {
   uncompressedRecords,
   type RecordError,
 } from '@jackdaw/protocol';
-import type { SchemaRegistry } from '@jackdaw/registry';
+import type { SchemaRegistry, SchemaStatus, TopicSubjects } from '@jackdaw/registry';
 import { accepted, rejected, type CheckResult, type DeferredBatch, type IncomingBatch } from '../append/append-check.ts';
 
 /** The first unknown id is enough to reject the batch, so only a few are reported. */
@@ -37,7 +37,7 @@ export async function checkSchemas(
   try {
     const registry = await loadRegistry();
     const slices = new Slices('schema ids of produced records', loop);
-    const parts = partsChecked(topic, config).map((part) => ({ ...part, isKnown: new Map<string, boolean>() }));
+    const parts = partsChecked(topic, config).map((part) => ({ ...part, statuses: new Map<string, SchemaStatus>() }));
     const errors: RecordError[] = [];
     let unknownSchemas = 0;
     let batchIndex = -1;
@@ -45,7 +45,7 @@ export async function checkSchemas(
       if (++batchIndex % recordsPerClockCheck === 0 || cursor.headersCount > recordsPerClockCheck) {
         if (slices.isOver) await new Promise<void>(slices.next);
       }
-      for (const { name, matchesSubject, isKnown } of parts) {
+      for (const { name, subjects, statuses } of parts) {
         const schema = schemaNamedBy(cursor, name);
         if (schema === null) continue;
         if (typeof schema === 'object') {
@@ -54,17 +54,16 @@ export async function checkSchemas(
         }
         // A text key, because a client can choose numbers that collide in a Map.
         const key = `#${schema}`;
-        if (!isKnown.has(key)) {
-          isKnown.set(key, await registry.isRegistered(schema, matchesSubject, batch.deferredAtMs));
-          if (isKnown.get(key) === false) unknownSchemas++;
+        let status = statuses.get(key);
+        if (status === undefined) {
+          status = await registry.statusOf(schema, subjects, batch.deferredAtMs);
+          statuses.set(key, status);
+          if (status !== 'registered') unknownSchemas++;
           // A lookup scans the subjects that share the schema, which can be many.
           if (slices.isOver) await new Promise<void>(slices.next);
         }
-        if (isKnown.get(key) === true) continue;
-        errors.push({
-          batchIndex,
-          message: `the ${name} uses schema ${schema}, which is not registered for ${topic}-${name}`,
-        });
+        if (status === 'registered') continue;
+        errors.push({ batchIndex, message: `the ${name} uses schema ${schema}, ${problemOf(status, subjects.subject, config)}` });
       }
       if (errors.length >= maxRecordErrors || unknownSchemas >= maxUnknownSchemas) break;
     }
@@ -78,17 +77,24 @@ export async function checkSchemas(
   }
 }
 
+function problemOf(status: Exclude<SchemaStatus, 'registered'>, subject: string, { schemaContext }: TopicConfig): string {
+  if (status === 'ambiguous') {
+    return `but ${subject} has different schemas with this id in several contexts; choose one with ${schemaContextKey}`;
+  }
+  return `which is not registered for ${subject}${schemaContext === null ? '' : ` in context ${schemaContext}`}`;
+}
+
 interface CheckedPart {
   readonly name: 'key' | 'value';
-  /** Whether the subject belongs to this topic under its subject name strategy. */
-  readonly matchesSubject: (subject: string) => boolean;
+  readonly subjects: TopicSubjects;
 }
 
 function partsChecked(topic: string, config: TopicConfig): CheckedPart[] {
   const part = (name: CheckedPart['name'], strategy: string): CheckedPart => {
-    if (strategy.endsWith('.TopicNameStrategy')) return { name, matchesSubject: (subject) => subject === `${topic}-${name}` };
+    const subject = `${topic}-${name}`;
     const prefix = strategy.endsWith('.TopicRecordNameStrategy') ? `${topic}-` : '';
-    return { name, matchesSubject: (subject) => subject.startsWith(prefix) };
+    const isByTopic = strategy.endsWith('.TopicNameStrategy');
+    return { name, subjects: { subject, matchesName: (other) => (isByTopic ? other === subject : other.startsWith(prefix)) } };
   };
   return [
     ...(config.areKeySchemasChecked ? [part('key', config.keySubjectStrategy)] : []),

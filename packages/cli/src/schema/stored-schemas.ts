@@ -1,8 +1,8 @@
 /**
  * Fetches schemas from the registry, including their transitive references.
  *
- * With `withReferences=true`, a broker returns the schema exactly as its gateway and console resolve it. Other registries and
- * 0.3.0 ignore that parameter, and the references are then fetched one by one.
+ * With the parameters in `asGateway`, a broker returns the schema exactly as its gateway and console resolve it. Other registries
+ * and 0.3.0 ignore them, and the references are then fetched one by one.
  */
 import type { SchemaType, StoredSchema } from '@jackdaw/schemas';
 import { CommandError } from '../failure.ts';
@@ -29,6 +29,7 @@ interface Fetched {
   readonly references: { readonly name: string; readonly subject: string; readonly version: number; readonly schema: Fetched }[];
 }
 
+const asGateway = 'withReferences=true&useTopicContext=true';
 const notFound: ReadonlySet<number> = new Set([40401, 40402, 40403]);
 
 export class StoredSchemas {
@@ -41,7 +42,7 @@ export class StoredSchemas {
   /** Returns the schema with this id or GUID, or null if there is none. `subject` selects the context. */
   async withId(id: number | string, subject: string, request: RegistryRequest = {}): Promise<StoredSchema | null> {
     const path = `/schemas/${typeof id === 'string' ? 'guids' : 'ids'}/${id}`;
-    const found = await this.#find(`${path}?subject=${encodeURIComponent(subject)}&withReferences=true`, request);
+    const found = await this.#find(`${path}?subject=${encodeURIComponent(subject)}&${asGateway}`, request);
     if (found === null) return null;
     if (found.resolved !== undefined) return found.resolved;
     if (typeof id === 'number') return this.#resolve({ id, subject, ...found }, request);
@@ -51,13 +52,13 @@ export class StoredSchemas {
 
   /** Returns the subject's latest schema, or null if the subject does not exist. */
   async latestOf(subject: string): Promise<StoredSchema | null> {
-    const found = await this.#find(`/subjects/${encodeURIComponent(subject)}/versions/latest?withReferences=true`);
+    const found = await this.#find(`/subjects/${encodeURIComponent(subject)}/versions/latest?${asGateway}`);
     return found === null ? null : (found.resolved ?? this.#resolve(found, {}));
   }
 
   /** Registers the schema and returns its id. An already registered schema keeps its id. */
   async register(subject: string, { type, text }: NewSchema): Promise<number> {
-    const path = `/subjects/${encodeURIComponent(subject)}/versions`;
+    const path = `/subjects/${encodeURIComponent(subject)}/versions?useTopicContext=true`;
     const request = { method: 'POST', body: { schema: text, schemaType: type } } as const;
     return (await this.#registry.request<{ readonly id: number }>(path, request)).id;
   }

@@ -122,3 +122,19 @@ test('consume fails if it was given a registry and cannot decode a value', async
   assert.equal(code, 1);
   assert.equal((await consumed('unknown')).length, 7);
 });
+
+test('a topic’s context selects its schemas for produce, validation and consume', async () => {
+  await cluster.createTopic('baskets');
+  assert.equal((await run(['schema', 'register', 'baskets-value', '-', '--type', 'avro'], '"long"')).code, 0);
+  const configs = ['confluent.value.schema.validation=true', 'confluent.schema.validation.context.name=.shop'];
+  assert.equal((await run(['topic', 'config', 'set', 'baskets', ...configs])).code, 0);
+  for (const schema of ['string', 'latest']) {
+    const { code, stderr } = await run(['produce', 'baskets', '--value-schema', schema], '"a"\n');
+    assert.equal(code, 0, stderr);
+  }
+  assert.equal(await consumed('baskets'), '"a"\n"a"\n');
+  await assert.rejects(
+    cluster.produce('baskets', [{ value: Uint8Array.of(0, 0, 0, 0, 2, 0) }]),
+    /schema 2, which is not registered for baskets-value in context \.shop/,
+  );
+});

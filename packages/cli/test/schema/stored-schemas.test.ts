@@ -21,9 +21,9 @@ function registryWith(responses: Readonly<Record<string, unknown>>): StoredSchem
 test('the references that a broker has resolved are used as they are', async () => {
   const resolved = { id: 3, type: 'AVRO', text: 'order', references: [{ name: 'Money', text: 'cents' }] };
   const schemas = registryWith({
-    '/schemas/ids/3?subject=t-value&withReferences=true': { ...order, resolved },
-    '/schemas/guids/g?subject=t-value&withReferences=true': { ...order, resolved },
-    '/subjects/t-value/versions/latest?withReferences=true': { ...order, resolved },
+    '/schemas/ids/3?subject=t-value&withReferences=true&useTopicContext=true': { ...order, resolved },
+    '/schemas/guids/g?subject=t-value&withReferences=true&useTopicContext=true': { ...order, resolved },
+    '/subjects/t-value/versions/latest?withReferences=true&useTopicContext=true': { ...order, resolved },
     '/subjects/money/versions/1?deleted=true': { schema: 'the target of an alias' },
   });
   const found = await Promise.all([schemas.withId(3, 't-value'), schemas.withId('g', 't-value'), schemas.latestOf('t-value')]);
@@ -32,7 +32,7 @@ test('the references that a broker has resolved are used as they are', async () 
 
 test('with another registry, a GUID’s references come from the context of the topic’s subject', async () => {
   const schemas = registryWith({
-    '/schemas/guids/g?subject=t-value&withReferences=true': order,
+    '/schemas/guids/g?subject=t-value&withReferences=true&useTopicContext=true': order,
     '/schemas/guids/g/ids': ['.', '.a', '.b'].map((context) => ({ context, id: 2 })),
     '/schemas/ids/2?subject=t-value': { ...order, subject: ':.b:t-value' },
     '/schemas/ids/2?subject=:.b:t-value': { ...order, subject: ':.b:t-value' },
@@ -44,8 +44,8 @@ test('with another registry, a GUID’s references come from the context of the 
 
 test('produce rejects a context’s schema if readers would find another one under its id', async () => {
   const schemas = registryWith({
-    '/subjects/t-value/versions/latest?withReferences=true': { id: 1, schema: '"long"' },
-    'root/schemas/ids/1?subject=t-value&withReferences=true': { schema: '"string"' },
+    '/subjects/t-value/versions/latest?withReferences=true&useTopicContext=true': { id: 1, schema: '"long"' },
+    'root/schemas/ids/1?subject=t-value&withReferences=true&useTopicContext=true': { schema: '"string"' },
   });
   await assert.rejects(
     codecFor(schemas, { topic: 't', part: 'value' }, { option: '--value-schema', text: 'latest', type: undefined }),

@@ -47,6 +47,7 @@ export {
   type CompressionTypeName,
   type TopicConfig,
 } from './topic-config.ts';
+export { schemaContextKey, schemaContextOf } from './schema-context.ts';
 export { topicConfigKeys } from './topic-keys.ts';
 export {
   validateBrokerConfigChange,

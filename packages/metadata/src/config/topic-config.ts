@@ -8,6 +8,7 @@ import type { MirrorTopic } from '../mirrors/mirror-image.ts';
 import type { ConfigKey, ConfigTable, ConfigValue } from './config-key.ts';
 import type { ConfigMap, ConfigView } from './config-view.ts';
 import { canonicalConfigText, parseConfigValue } from './parse-value.ts';
+import { schemaContextOf } from './schema-context.ts';
 import { topicConfigKeys } from './topic-keys.ts';
 
 export type CompressionTypeName = 'producer' | 'uncompressed' | 'gzip' | 'snappy' | 'lz4' | 'zstd';
@@ -38,6 +39,8 @@ export interface TopicConfig {
   readonly areValueSchemasChecked: boolean;
   readonly keySubjectStrategy: string;
   readonly valueSubjectStrategy: string;
+  /** The context of the topic's schemas, or null if its subjects are searched in all contexts. */
+  readonly schemaContext: string | null;
   readonly indexIntervalBytes: number;
   readonly leaderThrottledReplicas: string;
   readonly maxCompactionLagMs: number;
@@ -97,6 +100,7 @@ export function effectiveTopicConfig(overrides: ConfigMap, view: ConfigView, mir
     areValueSchemasChecked: value('confluent.value.schema.validation') === true,
     keySubjectStrategy: value('confluent.key.subject.name.strategy') as string,
     valueSubjectStrategy: value('confluent.value.subject.name.strategy') as string,
+    schemaContext: schemaContextOf(overrides),
     indexIntervalBytes: number('index.interval.bytes'),
     leaderThrottledReplicas: list('leader.replication.throttled.replicas'),
     maxCompactionLagMs: number('max.compaction.lag.ms'),

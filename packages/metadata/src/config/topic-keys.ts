@@ -10,6 +10,7 @@ import { deliveryKeys } from './delivery-keys.ts';
 import { readKeyTable, tableOf, type CustomRule } from './key-table.ts';
 import { mirroredTopicKeys } from './mirror-keys.ts';
 import { scheduleTopicKeys } from './schedule-keys.ts';
+import { checkSchemaContext, schemaContextKey } from './schema-context.ts';
 
 const hourMs = 3_600_000;
 const minuteMs = 60_000;
@@ -25,6 +26,7 @@ const synonyms: ReadonlyMap<string, readonly ConfigSynonym[]> = new Map([
   ['compression.zstd.level', same('compression.zstd.level')],
   ['confluent.key.schema.validation', []],
   ['confluent.key.subject.name.strategy', []],
+  [schemaContextKey, []],
   ['confluent.value.schema.validation', []],
   ['confluent.value.subject.name.strategy', []],
   ['delete.retention.ms', same('log.cleaner.delete.retention.ms')],
@@ -73,6 +75,7 @@ const rules: ReadonlyMap<string, CustomRule> = new Map([
     'throttled-replicas',
     { text: "be '*' or a list of partition:broker pairs", check: (value: ConfigValue) => checkThrottledReplicas(value) },
   ],
+  ['schema-context', { text: 'be default, or a context such as .sales', check: checkSchemaContext }],
   ['no-remote', { text: 'be false: there is no tiered storage', check: (value: ConfigValue) => checkRemoteStorage(value) }],
 ]);
 
@@ -149,6 +152,9 @@ confluent.key.schema.validation boolean false - cluster medium
   Whether to reject records (INVALID_RECORD) whose key does not reference a schema registered for the topic.
 confluent.key.subject.name.strategy string ${strategies}TopicNameStrategy ${strategyRule} cluster medium
   Determines the topic's subjects for confluent.key.schema.validation.
+${schemaContextKey} string default @schema-context cluster medium
+  The schema registry context of the topic's schemas, for validation, the gateway, the console and the CLI. By default, the
+  topic's subjects are searched in all contexts. Requires jackdaw.version 3.
 confluent.value.schema.validation boolean false - cluster medium
   Whether to reject records (INVALID_RECORD) whose value does not reference a schema registered for the topic. Null values are
   accepted.
@@ -179,7 +185,7 @@ remote.storage.enable boolean false @no-remote cluster medium
 
 export const topicConfigKeys: ConfigTable = tableOf(
   readKeyTable(honoured, { status: 'honoured', synonyms, rules }),
-  readKeyTable(schemas, { status: 'honoured', synonyms, isDynamicOnly: true }),
+  readKeyTable(schemas, { status: 'honoured', synonyms, rules, isDynamicOnly: true }),
   readKeyTable(accepted, { status: 'accepted', synonyms, rules }),
   deliveryKeys,
   mirroredTopicKeys,

@@ -20,7 +20,7 @@ import {
   validateMirrorConfig,
   validateTopicConfigs,
 } from '../config/validate.ts';
-import { jackdawLevel, jackdawLevels, jackdawVersionFeature } from '../features.ts';
+import { jackdawLevel, jackdawLevels, jackdawVersionFeature, supportsTopicConfig } from '../features.ts';
 import type { MetadataImage } from '../image.ts';
 import type { ConfigResource } from '../image-parts.ts';
 import { describedOverrides, hasMirrorRecords } from '../mirrors/mirror-configs.ts';
@@ -66,6 +66,8 @@ export function checkTopicConfigs(image: MetadataImage, overrides: ReadonlyMap<s
   // An older broker would ignore these configs, and so accept writes to a mirrored topic or deliver records early or never.
   const gatedConfig = [...overrides.keys()].find((name) => featureGatedConfigs.has(name) || isScheduleKey(name));
   if (gatedConfig !== undefined && jackdawLevel(image) < jackdawLevels.guarded) return featureLevelError(gatedConfig);
+  const newConfig = [...overrides.keys()].find((name) => !supportsTopicConfig(image, name));
+  if (newConfig !== undefined) return featureLevelError(newConfig, jackdawLevels.since040);
   const message = validateTopicConfigs(overrides);
   return message === null ? checkMirrorExists(image, overrides) : apiError('INVALID_CONFIG', message);
 }

@@ -100,7 +100,7 @@ function readById(state: RegistryState, call: Call): object {
     ...describeContent(content),
     ...formattedFields(state, call, match.version),
     ...resolvedField(state, call, match),
-    ...(isTrue(call, 'fetchMaxId') && { maxId: state.maxId(call.context) }),
+    ...(isTrue(call, 'fetchMaxId') && { maxId: state.maxId(parseSubject(subject).context) }),
   };
 }
 
@@ -117,7 +117,10 @@ function hasExactId(state: RegistryState, call: Call): boolean {
 
 function findId(state: RegistryState, call: Call): Match | null {
   const text = call.parameters['id'] ?? '';
-  return matchId(state, /^\d+$/.test(text) ? Number(text) : -1, scopeIn(call));
+  return matchId(state, /^\d+$/.test(text) ? Number(text) : -1, {
+    subject: scopeIn(call),
+    topicContext: call.topicContext ?? null,
+  });
 }
 
 function findGuid(state: RegistryState, call: Call): Match | null {

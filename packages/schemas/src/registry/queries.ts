@@ -8,7 +8,8 @@ import { registryErrors } from './registry-error.ts';
 import type { RegistryState } from './registry-state.ts';
 import { latestVersion } from './schema-parser.ts';
 import type { SchemaVersion } from './schema-version.ts';
-import { anyContext, defaultContext, parseSubject, subjectIn } from './subject-name.ts';
+import { aliasTarget } from './settings.ts';
+import { anyContext, defaultContext, parseSubject, referredSubject, subjectIn } from './subject-name.ts';
 
 /** Whether a query excludes, includes or returns only soft-deleted versions and subjects. */
 export type Deleted = 'without' | 'with' | 'only';
@@ -40,12 +41,36 @@ export function versionWithId(state: RegistryState, id: number, scope: string): 
     state.withId(parseSubject(subject).context, id).findLast((version) => version.subject === subject) ?? null;
   const own = ofSubject(scope);
   if (own !== null || context !== defaultContext) return own;
-  const [found, ...others] = [...state.contexts].flatMap((other) => ofSubject(subjectIn(other, name)) ?? []);
-  if (others.some(({ content }) => content !== found?.content)) {
+  const [found, ...others] = state.sortedContexts.flatMap((other) => {
+    const subject = subjectIn(other, name);
+    return ofSubject(aliasTarget(state, subject) ?? subject) ?? [];
+  });
+  // Equal texts can differ through their references, which are resolved in each context.
+  if (found !== undefined && others.some((other) => !isSameInContext(state, found, other))) {
     const problem = `Schema ${id} of subject ${name} is ambiguous: several contexts have different schemas with this id`;
     throw registryErrors.notPermitted(`${problem}. Name the context in the subject, or use distinct subjects or ids`);
   }
   return found ?? first();
+}
+
+/** Whether two versions have the same content, and so do the versions that their references lead to. */
+function isSameInContext(state: RegistryState, first: SchemaVersion, second: SchemaVersion): boolean {
+  const pending: (readonly [SchemaVersion | null, SchemaVersion | null])[] = [[first, second]];
+  const visited = new Set<SchemaVersion>();
+  for (let pair = pending.pop(); pair !== undefined; pair = pending.pop()) {
+    const [a, b] = pair;
+    if (a?.content !== b?.content) return false;
+    if (a === null || b === null || a === b || visited.has(a)) continue;
+    visited.add(a);
+    for (const { subject, version } of a.content.references) {
+      const resolve = (referrer: SchemaVersion): SchemaVersion | null => {
+        const name = referredSubject(referrer.subject, subject);
+        return version === latestVersion ? state.latest(name) : state.version(name, version);
+      };
+      pending.push([resolve(a), resolve(b)]);
+    }
+  }
+  return true;
 }
 
 /** Returns all versions in the same context that have the same schema id. */
@@ -67,7 +92,7 @@ export function idsOfGuid(
 ): { readonly content: SchemaContent | null; readonly ids: ContextId[] } {
   const content = state.contents.withGuid(guid.toLowerCase());
   if (content === null) return { content, ids: [] };
-  const ids = [defaultContext, ...[...state.contexts].sort()].flatMap((context) => {
+  const ids = [defaultContext, ...state.sortedContexts].flatMap((context) => {
     const id = state.idOf(context, content);
     return id === null ? [] : [{ context, id }];
   });
@@ -114,6 +139,7 @@ export function latestWith(
   return versionsOf(state, subject, deleted).findLast(hasAll) ?? null;
 }
 
+/** Tries the subject, and then the same name in each other context, following an alias there. */
 export function inAnyContext<Found>(
   state: RegistryState,
   subject: string,
@@ -122,8 +148,9 @@ export function inAnyContext<Found>(
   const { context, name } = parseSubject(subject);
   const found = find(subject);
   if (found !== null || context !== defaultContext) return found;
-  for (const other of state.contexts) {
-    const elsewhere = find(subjectIn(other, name));
+  for (const other of state.sortedContexts) {
+    const subjectThere = subjectIn(other, name);
+    const elsewhere = find(aliasTarget(state, subjectThere) ?? subjectThere);
     if (elsewhere !== null) return elsewhere;
   }
   return null;

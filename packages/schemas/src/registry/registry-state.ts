@@ -45,8 +45,8 @@ export class RegistryState {
   readonly contents: Contents;
   readonly configs = new Map<Scope, ConfigFields>();
   readonly modes = new Map<Scope, string>();
-  /** The names of all contexts except the default one. */
-  readonly contexts = new Set<string>();
+  readonly #contexts = new Set<string>();
+  readonly #contextNames = new SortedNames(this.#contexts);
   /** Each subject's versions, in ascending order. */
   readonly #subjects = new Map<string, StoredVersion[]>();
   readonly #byContext = new Map<string, ContextState>();
@@ -61,6 +61,16 @@ export class RegistryState {
   constructor({ md5, ...formats }: Formats & { readonly md5: Md5 }) {
     this.schemas = new SchemaParser(formats, this, md5);
     this.contents = new Contents(md5);
+  }
+
+  /** The names of all contexts except the default one. */
+  get contexts(): ReadonlySet<string> {
+    return this.#contexts;
+  }
+
+  /** The contexts in the order in which lookups search them. The order of their records would change with compaction. */
+  get sortedContexts(): readonly string[] {
+    return this.#contextNames.all;
   }
 
   /** The subject names, sorted. */
@@ -176,8 +186,8 @@ export class RegistryState {
       case 'MODE':
         return this.#setOrDelete(this.modes, record.scope, record.mode);
       case 'CONTEXT':
-        if (record.isThere) this.contexts.add(record.context);
-        else this.contexts.delete(record.context);
+        if (record.isThere) this.#addContext(record.context);
+        else if (this.#contexts.delete(record.context)) this.#contextNames.onDeleted(record.context);
         return true;
       case 'DELETE_SUBJECT':
         for (const version of this.#subjects.get(record.subject) ?? nothing) {
@@ -278,9 +288,15 @@ export class RegistryState {
         (state = { versionsById: new NumberMap(), ids: new Map(), maxId: 0, maxLowId: 0, missingAtMaxId: 0 }),
       );
       // Topics from old registries can have subjects in contexts that have no CONTEXT record.
-      if (contextPrefix(context) !== '') this.contexts.add(context);
+      if (contextPrefix(context) !== '') this.#addContext(context);
     }
     return state;
+  }
+
+  #addContext(context: string): void {
+    if (this.#contexts.has(context)) return;
+    this.#contexts.add(context);
+    this.#contextNames.onAdded(context);
   }
 
   #referrersOf({ subject }: SchemaVersion, to: { readonly subject: string; readonly version: number }): Set<StoredVersion> {

@@ -3,10 +3,10 @@
  * incrementally, so that listing after each new subject does not re-sort a hundred thousand names.
  */
 export class SortedNames {
-  readonly #names: ReadonlyMap<string, unknown>;
+  readonly #names: Names;
   #sorted: string[] | null = null;
 
-  constructor(names: ReadonlyMap<string, unknown>) {
+  constructor(names: Names) {
     this.#names = names;
   }
 
@@ -26,6 +26,8 @@ export class SortedNames {
     this.#sorted?.splice(lowerBound(this.#sorted, name), 1);
   }
 }
+
+type Names = ReadonlyMap<string, unknown> | ReadonlySet<string>;
 
 /** Returns the index of the first element that is not less than `name`. */
 function lowerBound(sorted: readonly string[], name: string): number {

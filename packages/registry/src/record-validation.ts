@@ -1,0 +1,60 @@
+/**
+ * Decides whether a record's schema is registered for its topic. It starts from the schema that readers would find, so a record
+ * is never accepted on account of one schema and then decoded with another.
+ */
+import { idsOfGuid, parseSubject, RegistryError, usesOf, type RegistryState, type SchemaVersion } from '@jackdaw/schemas';
+import { aliasesIn } from './aliases.ts';
+import type { Caller } from './host.ts';
+import { matchRecord } from './stored-schema.ts';
+import type { LookupScope } from './topic-context.ts';
+
+/** An id is ambiguous if the topic's subject has it in several contexts, for different schemas. */
+export type SchemaStatus = 'registered' | 'unregistered' | 'ambiguous';
+
+export interface TopicSubjects {
+  /** `TOPIC-key` or `TOPIC-value`. */
+  readonly subject: string;
+  /** Whether an unqualified subject name belongs to the topic under its subject name strategy. */
+  readonly matchesName: (name: string) => boolean;
+}
+
+const broker: Caller = { may: () => true };
+
+/** Soft-deleted versions count as registered, and so do the versions of a matching alias's target. */
+export function schemaStatusOf(
+  state: RegistryState,
+  schema: number | string,
+  scope: LookupScope,
+  matchesName: TopicSubjects['matchesName'],
+): SchemaStatus {
+  const versions = versionsFound(state, schema, scope);
+  if (versions === 'ambiguous') return versions;
+  const belongsToTopic = (subject: string): boolean => {
+    const { context, name } = parseSubject(subject);
+    return matchesName(name) && (scope.topicContext === null || context === scope.topicContext);
+  };
+  if (versions.some(({ subject }) => belongsToTopic(subject))) return 'registered';
+  if (versions.length === 0) return 'unregistered';
+  const targets = new Set<string>();
+  for (const { alias, target } of aliasesIn(state)) if (belongsToTopic(alias)) targets.add(target);
+  return versions.some(({ subject }) => targets.has(subject)) ? 'registered' : 'unregistered';
+}
+
+/** Returns all versions of the schema that readers would find. */
+function versionsFound(
+  state: RegistryState,
+  schema: number | string,
+  scope: LookupScope,
+): readonly SchemaVersion[] | 'ambiguous' {
+  try {
+    const found = matchRecord(state, schema, scope, broker)?.version;
+    if (found === undefined) return [];
+    if (typeof schema === 'number') return usesOf(state, found, 'with');
+    // Without references, a GUID denotes the same schema in every context.
+    if (found.content.references.length > 0) return usesOf(state, found, 'with');
+    return idsOfGuid(state, schema).ids.flatMap(({ context, id }) => state.withId(context, id));
+  } catch (error) {
+    if (error instanceof RegistryError) return 'ambiguous';
+    throw error;
+  }
+}

@@ -1,0 +1,23 @@
+/**
+ * Applies the topic config `confluent.schema.validation.context.name`, which places a topic's schemas in one context. Validation,
+ * the gateway and the console always apply it. The REST API applies it only with `useTopicContext=true`, which the CLI sends,
+ * because a serializer chooses its own context.
+ */
+import { defaultContext, parseSubject, subjectIn } from '@jackdaw/schemas';
+import type { RegistryHost } from './host.ts';
+
+/** Where to look up a record's schema id or GUID. */
+export interface LookupScope {
+  /** A subject, a context prefix, or empty for the default context. */
+  readonly subject: string;
+  /** The context that the topic's config names. It replaces the default context for an id that the subject lacks. */
+  readonly topicContext: string | null;
+}
+
+/** Qualifies `TOPIC-key` or `TOPIC-value` with the topic's context. Any other subject is returned unchanged. */
+export function topicScopeOf(host: Pick<RegistryHost, 'contextOfTopic'>, subject: string): LookupScope {
+  const { context, name } = parseSubject(subject);
+  const topic = context === defaultContext ? /^(.+)-(?:key|value)$/.exec(name)?.[1] : undefined;
+  const topicContext = topic === undefined ? null : host.contextOfTopic(topic);
+  return { subject: topicContext === null ? subject : subjectIn(topicContext, name), topicContext };
+}
