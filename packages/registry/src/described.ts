@@ -2,14 +2,12 @@
  * Converts schemas to the REST API's format, omitting empty fields.
  */
 import { referredSubject, registryErrors, shortened } from '@jackdaw/schemas';
-import type { Registered, RegistryState, SchemaContent, SchemaVersion } from '@jackdaw/schemas';
+import type { RegistryState, SchemaContent, SchemaVersion } from '@jackdaw/schemas';
 import { expectReadableReferences } from './authorization.ts';
 import { isTrue, rejectParameters, type Call } from './call.ts';
 import { storedSchemaOf, type Match } from './stored-schema.ts';
 
-export function describeVersion(described: Registered | SchemaVersion): object {
-  const { subject, version, id, content } = described;
-  const isDeleted = 'isDeleted' in described && described.isDeleted;
+export function describeVersion({ subject, version, id, content, isDeleted }: SchemaVersion): object {
   return { subject, version, id, ...describeContent(content), ...(isDeleted && { deleted: true }) };
 }
 

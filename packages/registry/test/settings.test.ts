@@ -217,3 +217,56 @@ test('the error for a read-only subject names the default context', async (conte
   const { body } = await brokers.request('POST', '/subjects/s/versions', { body: { schema: '"int"' } });
   assert.match(JSON.stringify(body), /Subject s in context \. is in read-only mode/);
 });
+
+test('a mode or setting that would have no effect on an alias is rejected', async (context) => {
+  const brokers = await startRegistry(context);
+  await brokers.send('PUT', '/config/real', { compatibility: 'FULL' });
+  assert.equal(await brokers.send('PUT', '/config/other', { alias: 'real', compatibility: 'NONE' }), 42205);
+  const repeated = { alias: 'real', normalize: false, compatibility: 'FULL' };
+  assert.deepEqual(await brokers.send('PUT', '/config/other', repeated), repeated);
+  for (const body of [{ compatibility: 'NONE' }, { normalize: true }, { overrideMetadata: { properties: { a: 'b' } } }]) {
+    assert.equal(await brokers.send('PUT', '/config/other', body), 42205);
+  }
+  assert.equal(await brokers.send('PUT', '/mode/other', { mode: 'READONLY' }), 42205);
+  assert.equal((await brokers.request('PUT', '/config/other', { body: { alias: null, compatibility: 'NONE' } })).status, 200);
+});
+
+test('an alias in a context can name a subject of the default context', async (context) => {
+  const brokers = await startRegistry(context);
+  await register(brokers, 'real', int);
+  await register(brokers, ':.sales:real', string);
+  await brokers.send('PUT', '/config/:.sales:other', { alias: ':.:real' });
+  for (const path of ['/contexts/.sales/subjects/other/versions/1', '/contexts/.sales/schemas/ids/1?subject=other']) {
+    assert.equal(((await brokers.get(path)) as Version).subject, 'real');
+  }
+});
+
+test('a null mode clears the mode, and a recursive deletion needs no mode on the context', async (context) => {
+  const brokers = await startRegistry(context);
+  for (const subject of [':.sales:a', ':.sales:b']) await brokers.send('PUT', `/mode/${subject}`, { mode: 'READONLY' });
+  assert.deepEqual(await brokers.send('PUT', '/mode/:.sales:a', { mode: null }), { mode: null });
+  assert.deepEqual([await brokers.get('/mode/:.sales:a'), await brokers.get('/mode/:.sales:b')], [40409, { mode: 'READONLY' }]);
+  assert.deepEqual(await brokers.send('DELETE', '/mode/:.sales:?recursive=true'), { mode: null });
+  assert.equal(await brokers.get('/mode/:.sales:b'), 40409);
+});
+
+test('"deleted": true needs import mode on every broker, and the response reports it', async (context) => {
+  const brokers = await startRegistry(context, 2);
+  await register(brokers, 's', int);
+  for (const broker of [0, 1]) {
+    for (const schema of [int, long]) {
+      const { status } = await brokers.request('POST', '/subjects/s/versions', { body: { ...schema, deleted: true }, broker });
+      assert.equal(status, 422);
+    }
+  }
+  assert.equal(await brokers.send('POST', '/subjects/s/versions', { ...long, deleted: 'true' }), 42201);
+  await brokers.send('PUT', '/mode/s?force=true', { mode: 'IMPORT' });
+  const imported = await register(brokers, 's', { ...long, id: 9, version: 2, deleted: true });
+  assert.equal((imported as Version & { deleted?: boolean }).deleted, true);
+});
+
+test('a metadata key without a value is rejected, not dropped', async (context) => {
+  const brokers = await startRegistry(context);
+  await register(brokers, 's', int);
+  assert.equal(await brokers.get('/subjects/s/metadata?key=owner'), 400);
+});

@@ -104,3 +104,12 @@ test('fetchMaxId reports the context in which the schema was found', async (cont
   for (const body of [int, long]) await register(brokers, ':.sales:t-value', body);
   assert.equal(((await brokers.get('/schemas/ids/1?subject=t-value&fetchMaxId=true')) as { maxId: number }).maxId, 2);
 });
+
+test('a context that lacks a schema’s references does not hide the one that has them', async (context) => {
+  const brokers = await startRegistry(context);
+  await register(brokers, ':.a:t-value', int);
+  assert.equal(await brokers.send('POST', '/subjects/t-value', order), 42201);
+  await register(brokers, ':.b:money', money(4));
+  await register(brokers, ':.b:t-value', order);
+  assert.equal((await post(brokers, '/subjects/t-value', order)).subject, ':.b:t-value');
+});

@@ -33,13 +33,14 @@ export {
 } from './registry/queries.ts';
 export type { RegistryRecord, Scope } from './registry/records.ts';
 export { lookUp, registeredAs } from './registry/identity.ts';
-export { problemsOf, register, type Registered } from './registry/register.ts';
+export { problemsOf, register } from './registry/register.ts';
 export type { SchemaRequest } from './registry/schema-request.ts';
 export { errorCodes, RegistryError, registryErrors } from './registry/registry-error.ts';
 export { RegistryState } from './registry/registry-state.ts';
 export { latestVersion, type Formats } from './registry/schema-parser.ts';
 export type { SchemaVersion } from './registry/schema-version.ts';
 export {
+  aliasedSubject,
   aliasTarget,
   configFor,
   deleteConfig,

@@ -44,7 +44,7 @@ export function schemaRequestOf(state: RegistryState, call: Call): SchemaRequest
     ruleSet: parseRuleSet('ruleSet', ruleSet),
     version: version === latestVersion ? latestVersion : requested('version', version),
     id: requested('id', id),
-    isDeleted: fields['deleted'] === true,
+    isDeleted: deletedOf(fields['deleted']),
     isNormalized: isTrue(call, 'normalize'),
     isForced: isTrue(call, 'force'),
     mayRead: (other: string) => call.caller.may('read', other),
@@ -84,6 +84,11 @@ export function expectGuid(call: Call, computed: string): void {
     `The guid is ${guid.slice(0, 100)}, but a GUID follows from the schema and cannot be chosen: it is ${computed} here. ` +
       'Omit the field if no record has that GUID in a header',
   );
+}
+
+function deletedOf(value: unknown): boolean | undefined {
+  if (typeof value === 'boolean' || value === undefined || value === null) return value ?? undefined;
+  throw registryErrors.invalidSchema('deleted must be true or false');
 }
 
 function stringOf(field: string, value: unknown): string {

@@ -37,12 +37,12 @@ export const schemaRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/schemas/ids/:id/subjects',
-    read: (...args) => [...new Set(listUses(...args).map(({ subject }) => subject))],
+    read: (state, call) => pageOf(call, new Set(listUses(state, call).map(({ subject }) => subject))),
   },
   {
     method: 'GET',
     path: '/schemas/ids/:id/versions',
-    read: (...args) => listUses(...args).map(({ subject, version }) => ({ subject, version })),
+    read: (state, call) => pageOf(call, listUses(state, call)).map(({ subject, version }) => ({ subject, version })),
   },
   {
     method: 'GET',
@@ -133,10 +133,7 @@ function scopeIn({ context, query }: Call): string {
 
 function listUses(state: RegistryState, call: Call): readonly SchemaVersion[] {
   const uses = usesOf(state, withId(state, call).version, isTrue(call, 'deleted') ? 'with' : 'without');
-  return pageOf(
-    call,
-    uses.filter(({ subject }) => call.caller.may('read', subject)),
-  );
+  return uses.filter(({ subject }) => call.caller.may('read', subject));
 }
 
 function readByGuid(state: RegistryState, call: Call): object {

@@ -3,6 +3,7 @@
  */
 import { expectOnly, fieldsOf } from '@jackdaw/http';
 import {
+  aliasedSubject,
   configFor,
   deleteConfig,
   deleteMode,
@@ -10,7 +11,6 @@ import {
   modeFor,
   ownConfig,
   ownMode,
-  referredSubject,
   RegistryError,
   registryErrors,
   scopeOf,
@@ -69,13 +69,14 @@ function readConfig(state: RegistryState, call: Call): Config {
 function changeConfig(state: RegistryState, call: Call): Decision<object> {
   const scope = scopeIn(call, 'configure');
   const change = fieldsOf(call.body);
+  // An alias reveals its target's config, and broker-side validation reveals the target's schema ids.
+  const alias = 'alias' in change ? change['alias'] : ownConfig(state, scope)?.alias;
+  if (typeof alias === 'string' && alias !== '') expectAuthorized(call, 'read', aliasedSubject(scope ?? '', alias));
   const { records, result } = setConfig(state, scope, change);
   const before = ownConfig(state, scope);
   const changed = newSettings.find((name) => JSON.stringify(result[name]) !== JSON.stringify(before?.[name]));
   const reason = changed === undefined ? null : call.host.whyNoNewSetting(changed);
   if (reason !== null) throw registryErrors.notPermitted(reason);
-  // Broker-side validation follows an alias, and reveals whether the target has a schema id.
-  if (result.alias !== undefined && 'alias' in change) expectAuthorized(call, 'read', referredSubject(scope ?? '', result.alias));
   const { compatibilityLevel, ...others } = result;
   return { records, result: { ...others, compatibility: compatibilityLevel } };
 }
@@ -91,6 +92,10 @@ function changeMode(state: RegistryState, call: Call): Decision<object> {
   const fields = fieldsOf(call.body);
   expectOnly(fields, ['mode']);
   const { mode } = fields;
+  if (mode === null) {
+    const scope = scopeIn(call, 'configure');
+    return { records: state.modes.has(scope) ? deleteMode(state, scope).records : [], result: { mode } };
+  }
   const change = { mode: typeof mode === 'string' ? mode : '', isForced: isTrue(call, 'force') };
   const scope = scopeIn(call, 'configure');
   if (change.mode.toUpperCase() === 'IMPORT') expectImportAuthorized(call);

@@ -1,6 +1,7 @@
 /**
  * The `/subjects` and `/compatibility` routes, which register, look up and delete schemas and check their compatibility.
  */
+import { badRequest } from '@jackdaw/http';
 import {
   deleteSubject,
   deleteVersion,
@@ -78,19 +79,33 @@ function findSchema(state: RegistryState, call: Call): object {
   expectAuthorized(call, 'read', subject);
   const request = schemaRequestOf(state, call);
   const withDeleted = isTrue(call, 'deleted');
-  const found = inAnyContext(state, subject, (name) => lookUp(state, { ...request, subject: name }, { withDeleted }));
+  const failures: RegistryError[] = [];
+  const found = inAnyContext(state, subject, (name) => {
+    try {
+      return lookUp(state, { ...request, subject: name }, { withDeleted });
+    } catch (error) {
+      if (!(error instanceof RegistryError) || error.code !== errorCodes.invalidSchema) throw error;
+      // The schema's references may exist in a later context.
+      failures.push(error);
+      return null;
+    }
+  });
   if (found !== null) {
     expectAuthorized(call, 'read', found.subject);
     return describeFormatted(state, call, found);
   }
+  if (failures[0] !== undefined) throw failures[0];
   throw state.hasSubjects(subject, { withDeleted }) ? registryErrors.schemaNotFound() : registryErrors.subjectNotFound(subject);
 }
 
 function findWithMetadata(state: RegistryState, call: Call): object {
   const subject = subjectOf(call);
   expectAuthorized(call, 'read', subject);
-  const values = call.query.getAll('value');
-  const pairs = call.query.getAll('key').flatMap((key, i) => (values[i] === undefined ? [] : [[key, values[i]] as const]));
+  const [keys, values] = [call.query.getAll('key'), call.query.getAll('value')];
+  if (keys.length !== values.length) {
+    throw badRequest(`The query has ${keys.length} key and ${values.length} value parameters; send one value for each key`);
+  }
+  const pairs = keys.map((key, i) => [key, values[i] ?? ''] as const);
   const found = latestWith(state, subject, { properties: new Map(pairs), deleted: deletedIn(call) });
   if (found !== null) return describeFormatted(state, call, found);
   const isThere = state.hasSubjects(subject, { withDeleted: isTrue(call, 'deleted') });
@@ -118,7 +133,7 @@ function* registerSchema(state: RegistryState, call: Call): Steps<Decision<objec
   try {
     const { records, result } = yield* register(state, request);
     expectGuid(call, result.content.guid);
-    return { records, result: describeFormatted(state, call, { isDeleted: false, ...result }) };
+    return { records, result: describeFormatted(state, call, result) };
   } catch (error) {
     const isIncompatible = error instanceof RegistryError && error.code === errorCodes.incompatible;
     if (!isIncompatible || mayCompare(state, call, versionsOf(state, request.subject, 'without'))) throw error;

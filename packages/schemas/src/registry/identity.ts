@@ -28,6 +28,7 @@ const maxParsedCandidates = 20;
 export function registeredAs(state: RegistryState, request: SchemaRequest): SchemaVersion | null {
   const { subject, version: wanted, id } = request;
   expectSubject(subject);
+  if (request.isDeleted === true) return null;
   const live = state.versions(subject).filter(({ isDeleted }) => !isDeleted);
   const versions =
     wanted === latestVersion ? live.slice(-1) : live.filter(({ version }) => wanted === null || wanted === version);

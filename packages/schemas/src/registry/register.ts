@@ -17,14 +17,12 @@ import { contextPrefix, parseSubject } from './subject-name.ts';
 
 const maxVersion = 2 ** 31 - 1;
 
-/** A version that exists, or will exist once its records are written. */
-export type Registered = Omit<SchemaVersion, 'isDeleted'>;
-
-export function* register(state: RegistryState, request: SchemaRequest): Steps<Decision<Registered>> {
+/** The result is a version that exists, or will exist once the records are written. */
+export function* register(state: RegistryState, request: SchemaRequest): Steps<Decision<SchemaVersion>> {
   // Look for an existing version first. Producers re-register their schemas, and must keep working even if the subject is
   // read-only.
-  const deleted = request.id !== null && request.isDeleted === true;
-  const same = deleted ? null : registeredAs(state, request);
+  const deleted = request.isDeleted === true;
+  const same = registeredAs(state, request);
   if (same !== null) return { records: [], result: same };
 
   const { subject } = request;
@@ -47,7 +45,10 @@ export function* register(state: RegistryState, request: SchemaRequest): Steps<D
   const known = sharedContent(state, request, prepared);
   const id = request.id ?? idFor(state, context, known);
   if (request.id !== null) expectFreeId(state, subject, { id, known });
-  expectFreeVersion(state.version(subject, version), { id, deleted });
+  const existing = state.version(subject, version);
+  expectFreeVersion(existing, { id, deleted });
+  // Repeating an import must not undo a deletion that was made in between.
+  if (existing?.isDeleted === true && request.isDeleted !== false) return { records: [], result: existing };
   const { type: schemaType, text: schema, references, metadata, ruleSet, md5 } = known ?? prepared;
   const records = [
     ...(contextPrefix(context) === '' || state.contexts.has(context) ? [] : [contextRecord(context)]),
@@ -56,7 +57,7 @@ export function* register(state: RegistryState, request: SchemaRequest): Steps<D
       schemaRecord({ subject, version, id, md5, schemaType, schema, references, metadata, ruleSet, deleted }),
     ),
   ];
-  return { records, result: { subject, version, id, content: known ?? state.contents.describe(prepared) } };
+  return { records, result: { subject, version, id, content: known ?? state.contents.describe(prepared), isDeleted: deleted } };
 }
 
 /** Returns the schema's incompatibilities with `versions`, which must be ascending and exclude deleted ones. */
@@ -100,10 +101,13 @@ function replacedVersions(
 }
 
 /** Checks that the subject's mode allows the request, and returns whether it is an import. */
-function expectMode(state: RegistryState, { subject, id }: SchemaRequest): boolean {
+function expectMode(state: RegistryState, { subject, id, isDeleted }: SchemaRequest): boolean {
   expectNotReadOnly(state, subject);
   const isImport = isImporting(state, subject);
   if (id !== null && !isImport) throw registryErrors.notPermitted(`${inContext(subject)} is not in import mode`);
+  if (isDeleted === true && !isImport) {
+    throw registryErrors.notPermitted(`${inContext(subject)} is not in import mode, which "deleted": true needs; omit the field`);
+  }
   if (id === null && isImport) throw registryErrors.notPermitted(`${inContext(subject)} is not in read-write mode`);
   return isImport;
 }

@@ -19,8 +19,8 @@ export interface SchemaRequest extends ContentFields {
   readonly version: number | null;
   /** An explicit schema id, allowed only in import mode. */
   readonly id: number | null;
-  /** Imports the version as soft-deleted. Ignored without an explicit id. */
-  readonly isDeleted?: boolean;
+  /** For imports: true imports the version as soft-deleted, and false restores a soft-deleted one. */
+  readonly isDeleted?: boolean | undefined;
   /** Skips the compatibility check. */
   readonly isForced: boolean;
   readonly mayRead: (subject: string) => boolean;

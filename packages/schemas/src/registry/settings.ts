@@ -6,13 +6,14 @@ import { changedConfig, configIn, type Config, type ConfigChange } from './confi
 import type { Decision } from './decision.ts';
 import { clearSubjectRecord, named, schemaKey, settingKey, type RegistryRecord, type Scope } from './records.ts';
 import { errorCodes, RegistryError, registryErrors } from './registry-error.ts';
-import type { RegistryState } from './registry-state.ts';
+import type { ConfigFields, RegistryState } from './registry-state.ts';
 import {
   contextPrefix,
   expectScope,
   expectSubject,
   globalContext,
   isInScope,
+  normalSubject,
   parseSubject,
   referredSubject,
 } from './subject-name.ts';
@@ -43,7 +44,12 @@ export function configFor(state: RegistryState, subject: Scope): Config {
 /** Returns the subject that this one is an alias for, or null. An alias of an alias is not followed. */
 export function aliasTarget(state: RegistryState, subject: string): string | null {
   const alias = state.configs.get(subject)?.['alias'];
-  return typeof alias === 'string' && alias !== '' && parseSubject(subject).name !== '' ? referredSubject(subject, alias) : null;
+  return typeof alias === 'string' && alias !== '' && parseSubject(subject).name !== '' ? aliasedSubject(subject, alias) : null;
+}
+
+/** Resolves the value of a subject's `alias`. An unqualified name is in the subject's context, and `:.:` names the default one. */
+export function aliasedSubject(subject: string, alias: string): string {
+  return alias.startsWith(':.') ? normalSubject(alias) : referredSubject(subject, alias);
 }
 
 /** Returns the config set on this scope, or null if the scope inherits it. */
@@ -85,9 +91,32 @@ export function setConfig(state: RegistryState, scope: Scope, change: ConfigChan
     if (scope === null || parseSubject(scope).name === '') throw registryErrors.notPermitted('Only a subject can have an alias');
     expectSubject(alias);
   }
+  if (scope !== null) expectNoSettingOnAlias(state, scope, { fields, change });
   const value = JSON.stringify({ ...named(scope), ...fields });
   const records = state.withStrayKeys({ key: settingKey('CONFIG', scope), value });
   return { records, result: configIn(fields) };
+}
+
+/** Requests for an alias use its target's config. A client may repeat the target's values, but any other would have no effect. */
+function expectNoSettingOnAlias(
+  state: RegistryState,
+  subject: string,
+  { fields, change }: { readonly fields: ConfigFields; readonly change: ConfigChange },
+): void {
+  const { alias } = fields;
+  const target = typeof alias === 'string' && alias !== '' ? aliasedSubject(subject, alias) : subject;
+  if (target === subject) return;
+  const effective: ConfigFields = { normalize: false, validateFields: false, validateRules: false, ...configFor(state, target) };
+  const ignored = Object.keys(changedConfig({}, change)).find(
+    (name) => name !== 'alias' && JSON.stringify(fields[name]) !== JSON.stringify(effective[name]),
+  );
+  if (ignored !== undefined) throw settingOnAlias(subject, ignored.replace('compatibilityLevel', 'compatibility'), target);
+}
+
+function settingOnAlias(subject: string, setting: string, target: string): RegistryError {
+  return registryErrors.notPermitted(
+    `Subject ${subject} is an alias, so its ${setting} would have no effect; set it on ${target}`,
+  );
 }
 
 /** Deletes a scope's config. The result is the deleted config. */
@@ -107,6 +136,8 @@ export function setMode(
   const mode = modeIn(name.toUpperCase());
   if (mode === null) throw invalidMode('Invalid mode. Valid values are READWRITE, READONLY, IMPORT and FORWARD.');
   if (mode === 'FORWARD' && scope !== globalScope) throw invalidMode('Forward mode only supported on global level');
+  const target = scope === null ? null : aliasTarget(state, scope);
+  if (scope !== null && target !== null && target !== scope) throw settingOnAlias(scope, 'mode', target);
   const isNewImport = mode === 'IMPORT' && modeFor(state, scope) !== 'IMPORT' && !isForced;
   const value = JSON.stringify({ ...named(scope), mode });
   const record = { key: settingKey('MODE', scope), value };
@@ -114,12 +145,15 @@ export function setMode(
 }
 
 /** Deletes a scope's mode. If `isRecursive` is set and the scope is a context, also deletes the modes of its subjects. */
-export function deleteMode(state: RegistryState, scope: Scope, { isRecursive = false } = {}): Decision<Mode> {
+export function deleteMode(state: RegistryState, scope: Scope, { isRecursive = false } = {}): Decision<Mode | null> {
   const result = ownMode(state, scope);
-  if (result === null) throw registryErrors.subjectNotFound(scope ?? '');
+  if (result === null && !isRecursive) throw registryErrors.subjectNotFound(scope ?? '');
   const { context, name } = parseSubject(scope ?? '');
   const isInside = (other: Scope): boolean => other !== scope && parseSubject(other ?? '').context === context;
-  const scopes = [scope, ...(isRecursive && name === '' ? [...state.modes.keys()].filter(isInside) : [])];
+  const scopes = [
+    ...(result === null ? [] : [scope]),
+    ...(isRecursive && name === '' ? [...state.modes.keys()].filter(isInside) : []),
+  ];
   return { records: scopes.flatMap((one) => tombstoneOf(state, settingKey('MODE', one))), result };
 }
 

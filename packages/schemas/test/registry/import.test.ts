@@ -17,6 +17,9 @@ for (const deleted of [false, true]) {
     }
     assert.throws(() => ledger.register('s', 'b', { id: 7, version: 1 }), { code: 42205 });
     assert.equal(ledger.register('s', 'a', { id: 7, version: 1 }).id, 7);
+    assert.equal(ledger.state.version('s', 1)?.isDeleted, deleted);
+    ledger.register('s', 'a', { id: 7, version: 1, isDeleted: false });
+    assert.equal(ledger.state.version('s', 1)?.isDeleted, false);
 
     // A replacement that another registry wrote still loads.
     ledger.append(schemaRecord({ ...fields, id: 8, schema: 'b' }));

@@ -1,7 +1,8 @@
 /** A test registry with an in-memory topic, which writes and replays decisions and can simulate compaction. */
 import type { Decision, Steps } from '../../src/registry/decision.ts';
 import type { RegistryRecord } from '../../src/registry/records.ts';
-import { register, type Registered } from '../../src/registry/register.ts';
+import { register } from '../../src/registry/register.ts';
+import type { SchemaVersion } from '../../src/registry/schema-version.ts';
 import type { SchemaRequest } from '../../src/registry/schema-request.ts';
 import type { RegistryState } from '../../src/registry/registry-state.ts';
 import { newState } from './word-format.ts';
@@ -20,7 +21,7 @@ export class Ledger {
     for (const record of records) this.state.replay(record);
   }
 
-  register(subject: string, text: string, more: Partial<SchemaRequest> = {}): Registered {
+  register(subject: string, text: string, more: Partial<SchemaRequest> = {}): SchemaVersion {
     return this.write(allSteps(register(this.state, schemaRequest(subject, text, more))));
   }
 
