@@ -68,7 +68,8 @@ class Encoder {
     const text = String(url);
     if (hasLoneSurrogate(text)) throw invalidValue(type, 'unpaired surrogate', url);
     // Protobuf's libraries find the type's name after the last slash, and require one.
-    this.#tag(1, WireType.lengthDelimited).string(text.includes('/') ? text : `/${text}`);
+    if (!text.includes('/')) throw invalidValue(type, '"@type" needs a prefix, such as type.googleapis.com/', url);
+    this.#tag(1, WireType.lengthDelimited).string(text);
     if (bytes.length > 0) this.#tag(2, WireType.lengthDelimited).bytes(bytes);
   }
 

@@ -5,8 +5,9 @@
 import { Ajv, type ValidateFunction } from 'ajv';
 import { Ajv2019 } from 'ajv/dist/2019.js';
 import { Ajv2020 } from 'ajv/dist/2020.js';
+import { compareNumbers, doubleOf, isJsonNumber } from '../data/json-number.ts';
 import { draft4MetaSchema, draft4Rules } from './draft-4.ts';
-import { isObject, stringAt, type Json } from './json-value.ts';
+import { isArray, isObject, stringAt, type Json } from './json-value.ts';
 
 export interface Dialect {
   readonly name: '4' | '6' | '7' | '2019-09' | '2020-12';
@@ -51,9 +52,16 @@ function schemaIn(ajv: Ajv, uri: string): Json | undefined {
 /** Validates a document against its draft's meta-schema. Returns the first error, or undefined if it is valid. */
 export function invalidity(document: Json): string | undefined {
   const validate = validatorOf(dialectOf(document));
-  if (validate(document)) return undefined;
+  if (validate(withDoubles(document))) return undefined;
   const error = validate.errors?.[0];
   return `#${error?.instancePath ?? ''} ${error?.message ?? 'is not a valid schema'}`;
+}
+
+/** Converts exact numbers for ajv. One that is too small for a double keeps its sign, because `multipleOf` must be positive. */
+function withDoubles(value: Json): Json {
+  if (isArray(value)) return value.map(withDoubles);
+  if (isObject(value)) return Object.fromEntries(Object.entries(value).map(([name, inner]) => [name, withDoubles(inner)]));
+  return isJsonNumber(value) ? doubleOf(value) || Math.sign(compareNumbers(value, 0)) * Number.MIN_VALUE : value;
 }
 
 function validatorOf({ name }: Dialect): ValidateFunction {

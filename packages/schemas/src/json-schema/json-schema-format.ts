@@ -10,7 +10,7 @@ import { compareSchemas, TooComplexError } from './compare-schemas.ts';
 import { describeDifference, isAllowed } from './differences.ts';
 import { invalidity } from './dialects.ts';
 import { compactJson, jsonWithCanonicalDecimals, sortedJson } from './json-text.ts';
-import { parseJson, parseJsonExactly } from './json-value.ts';
+import { parseJsonExactly } from './json-value.ts';
 import { loadSchema } from './load-schema.ts';
 import type { Schema } from './model.ts';
 
@@ -33,9 +33,9 @@ class JsonSchema implements ParsedSchema {
   readonly #schema: Schema;
 
   constructor(text: string, imports: Imports, { isStored }: { readonly isStored: boolean }) {
-    const problem = isStored ? undefined : invalidity(parseJson('the schema', text));
-    if (problem !== undefined) throw new InvalidSchemaError(`the schema is not valid: ${problem}`);
     const document = parseJsonExactly('the schema', text);
+    const problem = isStored ? undefined : invalidity(document);
+    if (problem !== undefined) throw new InvalidSchemaError(`the schema is not valid: ${problem}`);
     this.imports = imports;
     this.text = compactJson(text);
     this.#schema = loadSchema(document, imports, { isStored });

@@ -17,7 +17,36 @@ const token = new RegExp(String.raw`${comment}|((?:(?:${stringLiteral})\s*)+)|["
 
 /** Rewrites the source with only the syntax that protobufjs reads correctly. */
 export function plainSource(text: string): string {
-  return withBraces(withPlainStrings(text));
+  return withBraces(withJoinedWords(withPlainStrings(text)));
+}
+
+/** The keywords that a name with a leading dot can follow. */
+const typePrefixes: ReadonlySet<string> = new Set(['optional', 'required', 'repeated', 'extend', 'stream']);
+
+/** Removes whitespace and comments inside a qualified name and after a minus sign. Line breaks move behind the joined word. */
+function withJoinedWords(text: string): string {
+  const parts: string[] = [];
+  let previous = '';
+  let isJoined = false;
+  let lineBreaks = '';
+  let end = 0;
+  for (const { 0: word, index } of text.matchAll(token)) {
+    if (/^\/[/*]/.test(word)) continue;
+    const gap = text.slice(end, index);
+    isJoined = continuesWord(previous, word, isJoined);
+    parts.push(isJoined ? word : lineBreaks + gap + word);
+    lineBreaks = isJoined ? lineBreaks + gap.replace(/[^\n]/g, '') : '';
+    previous = word;
+    end = index + word.length;
+  }
+  return parts.join('') + lineBreaks + text.slice(end);
+}
+
+/** `isInName` is set if the previous token itself continued a name, and is therefore not a keyword. */
+function continuesWord(previous: string, word: string, isInName: boolean): boolean {
+  if (previous === '-') return /^[\w.]/.test(word);
+  if (!/^(?:[a-z_]|\.(?!\d))/i.test(previous) || (!isInName && typePrefixes.has(previous))) return false;
+  return (previous.endsWith('.') ? /^[a-z_]/i : /^\.(?!\d)/).test(word);
 }
 
 /** Whether the source uses the name `__proto__`. protobufjs silently drops whatever has that name. */

@@ -170,6 +170,7 @@ describe('exact Protobuf conversion', () => {
       ['bytes', '"YW=I"', /not valid base64/],
       ['Value', '9007199254740993', /send it as a string/],
       ['Timestamp', '"2023-02-29T00:00:00Z"', /expected a time/],
+      ['Any', '{"@type":"M"}', /"@type" needs a prefix/],
       ['Any', '{"a":1}', /"@type" must name a message/],
       ['Any', '{"@type":"x/Duration","value":"1s"}', /"@type" must name a message/],
       ['Any', '{"@type":"x/google.protobuf.Duration","value":"1s","x":1}', /expected only "@type" and "value"/],

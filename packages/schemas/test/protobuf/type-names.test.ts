@@ -75,3 +75,17 @@ test('options with the same serialized value have the same identity', () => {
     assert.equal(protobufFormat.parse(parse(one).serialized(), new Map()).identity?.(), parse(one).identity?.(), one);
   }
 });
+
+test('whitespace and comments inside a name or after a minus sign change nothing', () => {
+  const source = `${proto3} package a~.~b; ${descriptor}
+    message M { repeated .~a~.~b~.~N n = 1; map<int32, b~.~N> m = 2; oneof o { a~.b.~N x = 3; } }
+    message N { int32 i = 1 [(a~.~b.low) = -~1.5]; }
+    enum E { A = 0; B = -~1; reserved -~9 to -~5; }
+    extend google~.~protobuf.FieldOptions { double low = 5000; }
+    service S { rpc R(stream .~a.b~.M) returns (b~.~N); }`;
+  const normalized = (gap: string): string => protobufFormat.parse(source.replaceAll('~', gap), new Map()).normalized();
+  for (const gap of [' ', '\n', ' /* . */ ', '// x\n']) {
+    assert.equal(normalized(gap), normalized(''));
+    assert.deepEqual(decode(source.replaceAll('~', gap)), { n: [{ i: 5 }], m: {} });
+  }
+});
