@@ -16,8 +16,8 @@ export function checkReadersFind(
   if (found !== null && isSameSchema(found, schema)) return null;
   return (
     `readers of topic ${topic} would find ${found === null ? 'no' : 'another'} schema under id ${schema.id}, ` +
-    `because ids are unique only within a context. Register the schema under the subject ${topic}-${part} in the default context, ` +
-    'or in the one that confluent.schema.validation.context.name names'
+    `because ids are unique only within a context. Register the schema under the subject ${topic}-${part} ` +
+    'in the default context, or in the one that confluent.schema.validation.context.name names'
   );
 }
 

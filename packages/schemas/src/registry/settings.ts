@@ -47,7 +47,7 @@ export function aliasTarget(state: RegistryState, subject: string): string | nul
   return typeof alias === 'string' && alias !== '' && parseSubject(subject).name !== '' ? aliasedSubject(subject, alias) : null;
 }
 
-/** Resolves the value of a subject's `alias`. An unqualified name is in the subject's context, and `:.:` names the default one. */
+/** Resolves a subject's `alias`. An unqualified name is in the subject's context, and `:.:` names the default one. */
 export function aliasedSubject(subject: string, alias: string): string {
   return alias.startsWith(':.') ? normalSubject(alias) : referredSubject(subject, alias);
 }
