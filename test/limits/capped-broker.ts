@@ -16,6 +16,8 @@ import { BrokerProcess } from '../hardening/broker-process.ts';
 import { RawConnection } from '../hardening/raw-connection.ts';
 
 export const mebibyte = 1024 * 1024;
+/** Lets a test write batches of 100 MB, as an earlier release or a mirror could have. */
+export const raisedBatchCeiling = `jackdaw.max.batch.bytes=${128 * mebibyte}`;
 /** For the `skip` option of a test. */
 export const skipUnlessLinux = process.platform !== 'linux' && 'needs /proc and ulimit -d';
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { codecGzip } from '@jackdaw/protocol';
 import { plainJson, type Reply } from '../gateway/http-client.ts';
-import { skipUnlessLinux } from './capped-broker.ts';
+import { raisedBatchCeiling, skipUnlessLinux } from './capped-broker.ts';
 import { batchOf, HttpBroker, times } from './http-broker.ts';
 
 let broker: HttpBroker;
@@ -21,7 +21,7 @@ async function firstEvents(topic: string): Promise<number[]> {
 
 describe('large batches over HTTP on a broker with 1 GiB', { skip: skipUnlessLinux }, () => {
   before(async () => {
-    broker = await HttpBroker.start();
+    broker = await HttpBroker.start([raisedBatchCeiling]);
     const configs = { 'max.message.bytes': '104000000', 'max.decompressed.message.bytes': '120000000' };
     for (const topic of ['plain', 'zipped', 'beyond']) await broker.capped.createTopic(topic, { configs });
     assert.deepEqual(await broker.produce('plain', batchOf(values(198))), [0]);

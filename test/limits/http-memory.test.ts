@@ -8,7 +8,7 @@ import type { Socket } from 'node:net';
 import { after, before, describe, test } from 'node:test';
 import { codecGzip } from '@jackdaw/protocol';
 import { jsonRecords, plainJson } from '../gateway/http-client.ts';
-import { mebibyte, skipUnlessLinux } from './capped-broker.ts';
+import { mebibyte, raisedBatchCeiling, skipUnlessLinux } from './capped-broker.ts';
 import { batchOf, headOf, HttpBroker, times, type User } from './http-broker.ts';
 
 let broker: HttpBroker;
@@ -233,7 +233,7 @@ function connectionTests(): void {
 
 describe('HTTP on a broker with 1 GiB', { skip: skipUnlessLinux }, () => {
   before(async () => {
-    broker = await HttpBroker.start();
+    broker = await HttpBroker.start([raisedBatchCeiling]);
     await broker.capped.createTopic('small');
     await broker.capped.createTopic('escapes');
     for (let i = 0; i < 20; i++) await broker.produce('escapes', batchOf([Buffer.alloc(mebibyte - 1_000, 1)]));

@@ -8,7 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { nodeCodecs } from '@jackdaw/broker';
 import { apis, batchBaseOffset, codecNames, encodeBatch, encodeRequestFrame, ErrorCode, type CodecId } from '@jackdaw/protocol';
 import { batchOf, fetch, produce } from '../hardening/broker-probe.ts';
-import { CappedBroker, mebibyte, skipUnlessLinux } from './capped-broker.ts';
+import { CappedBroker, mebibyte, raisedBatchCeiling, skipUnlessLinux } from './capped-broker.ts';
 
 function zeros(codec: CodecId, bytes: number): Uint8Array {
   return encodeBatch({ records: [{ key: null, value: new Uint8Array(bytes), timestamp: Date.now() }], codec }, nodeCodecs);
@@ -23,7 +23,7 @@ const options = { skip: skipUnlessLinux };
 let broker: CappedBroker;
 before(async () => {
   if (options.skip) return;
-  broker = await CappedBroker.start();
+  broker = await CappedBroker.start({ settings: [raisedBatchCeiling] });
   await broker.createTopic('large', { configs: { 'max.message.bytes': String(8 * mebibyte) } });
 });
 after(() => (options.skip ? undefined : broker.stop()));

@@ -9,7 +9,7 @@ import { nodeCodecs } from '@jackdaw/broker';
 import { apis, decodeRecords, eachBatch, encodeBatch, ErrorCode, type DecodedRecord, type RecordHeader } from '@jackdaw/protocol';
 import { fetch, produce } from '../hardening/broker-probe.ts';
 import type { RawConnection } from '../hardening/raw-connection.ts';
-import { CappedBroker, mebibyte, skipUnlessLinux } from './capped-broker.ts';
+import { CappedBroker, mebibyte, raisedBatchCeiling, skipUnlessLinux } from './capped-broker.ts';
 
 const options = { skip: skipUnlessLinux, timeout: 240_000 };
 const maxStallMs = 1_500;
@@ -33,7 +33,7 @@ function range(length: number): number[] {
 }
 
 async function start(t: TestContext): Promise<{ broker: CappedBroker; connection: RawConnection }> {
-  const broker = await CappedBroker.start();
+  const broker = await CappedBroker.start({ settings: [raisedBatchCeiling] });
   t.after(() => broker.stop());
   await broker.createTopic('target');
   await broker.createTopic('dlq.all', { configs: { 'errors.deadletterqueue.group.enable': 'true' } });

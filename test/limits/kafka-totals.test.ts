@@ -10,7 +10,7 @@ import { apis, encodeBatch, encodeRequestFrame, ErrorCode, type MessageSchema } 
 import { nodeCodecs } from '@jackdaw/broker';
 import { fetch, produce } from '../hardening/broker-probe.ts';
 import type { RawConnection } from '../hardening/raw-connection.ts';
-import { CappedBroker, mebibyte, skipUnlessLinux } from './capped-broker.ts';
+import { CappedBroker, mebibyte, raisedBatchCeiling, skipUnlessLinux } from './capped-broker.ts';
 
 function limitTest(name: string, body: (broker: CappedBroker, t: TestContext) => Promise<void>, settings: string[] = []): void {
   test(name, { skip: skipUnlessLinux }, async (t) => {
@@ -103,17 +103,21 @@ limitTest('300 consumers that do not read batches of 8 MiB', async (broker) => {
   assert.ok(((await fetch(alice, { topic: 'large', offset: 0 })).records?.length ?? 0) > 8 * mebibyte);
 });
 
-limitTest('the fetches of 300 consumers that have disconnected are not read', async (broker) => {
-  await broker.createTopic('large', { configs: { 'max.message.bytes': String(60 * mebibyte) } });
-  const alice = await broker.open('alice');
-  assert.equal((await produce(alice, { topic: 'large', records: batchOf(50 * mebibyte) })).errorCode, 0);
-  const connections = await flood(broker, 300, frameOf(apis.fetch, 12, wideFetch('large', 1)));
-  const beforeBytes = broker.readBytes;
-  for (const connection of connections) connection.close();
-  await broker.expectServing('alice');
-  const readBatches = Math.round((broker.readBytes - beforeBytes) / (50 * mebibyte));
-  assert.ok(readBatches < 30, `the batch was read ${readBatches} times`);
-});
+limitTest(
+  'the fetches of 300 consumers that have disconnected are not read',
+  async (broker) => {
+    await broker.createTopic('large', { configs: { 'max.message.bytes': String(60 * mebibyte) } });
+    const alice = await broker.open('alice');
+    assert.equal((await produce(alice, { topic: 'large', records: batchOf(50 * mebibyte) })).errorCode, 0);
+    const connections = await flood(broker, 300, frameOf(apis.fetch, 12, wideFetch('large', 1)));
+    const beforeBytes = broker.readBytes;
+    for (const connection of connections) connection.close();
+    await broker.expectServing('alice');
+    const readBatches = Math.round((broker.readBytes - beforeBytes) / (50 * mebibyte));
+    assert.ok(readBatches < 30, `the batch was read ${readBatches} times`);
+  },
+  [raisedBatchCeiling],
+);
 
 limitTest('idle consumers delay neither the producers nor the other consumers of the same user', async (broker) => {
   await broker.createTopic('empty');

@@ -49,9 +49,9 @@ async function set(cluster: TestCluster, resource: ConfigResource, value: string
   assert.equal(error, undefined);
 }
 
-test('a topic config cannot exceed jackdaw.max.decompressed.bytes, even with compression.type', async (context) => {
+test('a topic config cannot exceed jackdaw.max.batch.bytes, even with compression.type', async (context) => {
   const topics = { raised: { configs: unlimited }, gzipped: { configs: { ...unlimited, 'compression.type': 'gzip' } } };
-  const cluster = await startCluster({ config: { 'jackdaw.max.decompressed.bytes': 200_000 }, topics });
+  const cluster = await startCluster({ config: { 'jackdaw.max.batch.bytes': 200_000 }, topics });
   context.after(() => cluster.stop());
   for (const [topic, codec] of [
     ['raised', codecZstd],
@@ -60,7 +60,7 @@ test('a topic config cannot exceed jackdaw.max.decompressed.bytes, even with com
     assert.equal((await produce(cluster, topic, batchOf(Buffer.alloc(190_000), codec))).code, ErrorCode.NONE);
     const { code, message } = await produce(cluster, topic, batchOf(Buffer.alloc(300_000), codec));
     assert.equal(code, ErrorCode.MESSAGE_TOO_LARGE);
-    assert.match(message, /3000\d\d bytes.*=200000.*raise jackdaw\.max\.decompressed\.bytes/);
+    assert.match(message, /300\d\d\d bytes.*jackdaw\.max\.batch\.bytes=200000/);
   }
 });
 
@@ -72,7 +72,7 @@ test('a scheduled batch above the ceiling stays pending, and is delivered once a
   const brokers: ConfigResource = { type: 'broker', name: '' };
   const isAccepted = async (topic: string): Promise<boolean> =>
     (await produce(cluster, topic, paddedBatch())).code === ErrorCode.NONE;
-  assert.match((await produce(cluster, 'later', paddedBatch())).message, /blocks and frames.*jackdaw\.max\.decompressed\.bytes/);
+  assert.match((await produce(cluster, 'later', paddedBatch())).message, /blocks and frames.*jackdaw\.max\.batch\.bytes/);
 
   await set(cluster, brokers, '1000000000');
   await cluster.waitFor('the higher ceiling', () => isAccepted('later'));
@@ -83,7 +83,7 @@ test('a scheduled batch above the ceiling stays pending, and is delivered once a
   await alterScheduledRecords(client, { action: 'deliver', topic: 'later', records });
   await cluster.waitFor('the reason', async () => {
     const stuck = await listStuckSchedules(client, () => assert.fail('the broker is unreachable'));
-    return stuck.some(({ reason }) => reason.includes('Raise jackdaw.max.decompressed.bytes'));
+    return stuck.some(({ reason }) => reason.includes('Raise jackdaw.max.batch.bytes'));
   });
 
   // The topic's own limit applies only to new batches.

@@ -63,3 +63,4 @@ export { TopicIdMismatchError } from './manager/topic-id-mismatch.ts';
 export type { Verification, VerificationAttempt } from './producers/verification.ts';
 export type { Gap } from './files/gap-markers.ts';
 export { setAsideUnconfirmedBatch } from './partition/unconfirmed-batch.ts';
+export { maxOrdinaryBatchBytes } from './reading/batch-buffer.ts';

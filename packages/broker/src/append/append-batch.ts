@@ -75,7 +75,7 @@ function validate(
     isCompacted: config.isCompacting,
     codecs: work,
     maxDecompressedBytes: config.maxDecompressedMessageBytes,
-    decompressionCeilingBytes: broker.topicConfigs.decompressionCeilingBytes,
+    ceilingBytes: broker.topicConfigs.batchCeilingBytes,
     requestVersion: version,
     checkedRecords: prevalidated?.config === config ? prevalidated.checkedRecords : undefined,
   });

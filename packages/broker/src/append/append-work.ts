@@ -52,14 +52,15 @@ interface CompressedBatch {
 
 /** The queues that all Produce requests on a broker share. */
 export class AppendQueues {
-  readonly platform: Pick<Platform, 'clock' | 'scheduler' | 'decompressGzip'>;
+  readonly platform: Pick<Platform, 'clock' | 'scheduler' | 'decompressGzip' | 'batchMemory'>;
   /** Only one large batch is in memory at a time. */
   readonly largeBatches: PacedQueue;
   readonly #byConnection = new WeakMap<object, TaskQueue>();
 
   constructor(platform: AppendQueues['platform']) {
     this.platform = platform;
-    this.largeBatches = new PacedQueue(platform.clock, platform.scheduler);
+    const { clock, scheduler, batchMemory } = platform;
+    this.largeBatches = new PacedQueue(clock, scheduler, batchMemory && (() => batchMemory.whenAvailable()));
   }
 
   /** Whether an earlier request of the connection is still appending. */

@@ -12,6 +12,7 @@ import { sometimes } from '@jackdaw/base';
 import type { Buffer } from 'node:buffer';
 import type { Clock } from '@jackdaw/base';
 import type { ReadBuffers } from '@jackdaw/log';
+import { isOutOfMemory } from '../codecs/out-of-memory.ts';
 import type { BackpressurePool, Reservation } from './backpressure-pool.ts';
 import { FrameQueue } from './frame-queue.ts';
 import { FrameLengthError, FrameReader } from './frame-reader.ts';
@@ -291,8 +292,9 @@ export class Connection {
     try {
       this.#waiting.push(this.#frames.push(chunk));
     } catch (error) {
-      if (!(error instanceof FrameLengthError)) throw error;
-      this.close(error.message);
+      if (error instanceof FrameLengthError) this.close(error.message);
+      else if (isOutOfMemory(error)) this.close(`the broker has no memory for a request of ${this.#frames.bufferedBytes} bytes`);
+      else throw error;
       return;
     }
     this.#startWaiting();

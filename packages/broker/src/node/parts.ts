@@ -396,6 +396,7 @@ export class NodeParts {
       broker: this.services,
       isrUpdater: this.replica.isrUpdater,
       cleanerEvents: log,
+      waitForMemory: async () => await platform.batchMemory?.whenAvailable(),
       limitProducers: () => enforceProducerLimit(this.environment, this.logManager),
       onError: (what, error) => log.error(error, `${what} failed`),
     });

@@ -13,7 +13,13 @@ const maxResponseMemoryBytes = 256 * mebibyte;
 /** The default of `max.decompressed.message.bytes`. */
 const minDecompressionCeilingBytes = 100 * mebibyte;
 /** A larger batch would block the event loop for too long, however much memory there is. */
-const maxDecompressionCeilingBytes = 256 * mebibyte;
+const maxCeilingBytes = 256 * mebibyte;
+/** A batch is copied several times when it is received, decompressed, rewritten, replicated and read over HTTP. */
+const memoryPerBatchByte = 32;
+/** The process itself takes about half of this. */
+const minMemoryBytes = 256 * mebibyte;
+
+type CeilingView = Pick<ConfigView, 'number' | 'isSet'>;
 
 /** The size of each pool, in bytes. */
 export interface MemoryTotals {
@@ -41,10 +47,38 @@ export function memoryTotalsOf(view: Pick<ConfigView, 'number'>, platform: Pick<
   };
 }
 
-/** The largest size to which the broker decompresses a batch. Only broker configs affect it, so no topic's owner can raise it. */
-export function decompressionCeilingOf(view: Pick<ConfigView, 'number'>, platform: Pick<Platform, 'memoryLimitBytes'>): number {
-  const configured = view.number('jackdaw.max.decompressed.bytes');
+/**
+ * The largest batch that the broker accepts, as it is stored and after decompression. Only broker configs affect it, so no topic's
+ * owner can raise it.
+ */
+export function batchCeilingOf(view: CeilingView, platform: Pick<Platform, 'memoryLimitBytes'>): number {
+  const configured = view.number('jackdaw.max.batch.bytes');
   if (configured > 0) return configured;
-  const automatic = Math.min(Math.floor(memoryLimitOf(platform) / 8), maxDecompressionCeilingBytes);
-  return Math.max(automatic, minDecompressionCeilingBytes, view.number('max.decompressed.message.bytes'));
+  const automatic = Math.min(Math.floor(memoryLimitOf(platform) / memoryPerBatchByte), maxCeilingBytes);
+  const decompressed = view.isSet('max.decompressed.message.bytes') ? view.number('max.decompressed.message.bytes') : 0;
+  return Math.max(automatic, view.number('message.max.bytes'), decompressed);
+}
+
+/** The largest size to which the broker decompresses a stored batch, which may predate the current {@link batchCeilingOf}. */
+export function decompressionCeilingOf(view: CeilingView, platform: Pick<Platform, 'memoryLimitBytes'>): number {
+  const automatic = Math.min(Math.floor(memoryLimitOf(platform) / 8), maxCeilingBytes);
+  return Math.max(automatic, minDecompressionCeilingBytes, batchCeilingOf(view, platform));
+}
+
+/** Returns a warning if the broker has too little memory for its settings, and otherwise null. */
+export function memoryWarningOf(view: CeilingView, platform: Pick<Platform, 'memoryLimitBytes'>): string | null {
+  const memory = memoryLimitOf(platform);
+  const has = `the broker may use ${Math.floor(memory / mebibyte)} MiB of memory`;
+  const remedy = "raise the container's limit, ulimit -d or Node's heap limit";
+  if (memory < minMemoryBytes) return `${has}, but needs at least ${minMemoryBytes / mebibyte} MiB under load: ${remedy}`;
+  const ceilingBytes = batchCeilingOf(view, platform);
+  const neededBytes = ceilingBytes * memoryPerBatchByte;
+  if (neededBytes <= memory) return null;
+  const needs = `concurrent batches of ${ceilingBytes} bytes can need ${Math.ceil(neededBytes / mebibyte)} MiB`;
+  return `${has}, but ${needs}: lower jackdaw.max.batch.bytes, or ${remedy}`;
+}
+
+/** Work on large batches waits while all buffers together, including requests and responses, exceed this size. */
+export function bufferLimitOf(memoryLimitBytes: number): number {
+  return Math.floor(memoryLimitBytes / 4);
 }

@@ -13,6 +13,7 @@ import type { SocketNetwork } from './socket-network.ts';
 import type { ValidationWorker, ValidationWorkerListener } from '../codecs/validation-job.ts';
 import type { Database } from '../database/database.ts';
 import type { RpcNetwork } from '../rpc/rpc-network.ts';
+import type { BatchMemory } from './batch-memory.ts';
 import type { LoopWatch } from './loop-watch.ts';
 
 export interface Platform {
@@ -32,6 +33,8 @@ export interface Platform {
   readonly maxDescriptors: number;
   /** The memory that the process may use; see {@link memoryLimitOf}. */
   readonly memoryLimitBytes?: number;
+  /** Paces the work on large batches. Absent in the simulator. */
+  readonly batchMemory?: Pick<BatchMemory, 'whenAvailable'>;
   /** Decompresses gzip without blocking the event loop. Absent in the simulator. */
   readonly decompressGzip?: (bytes: Uint8Array, maxBytes: number, cost?: DecompressionCost) => Promise<Uint8Array>;
   /** The number of cores that the process may use. One if absent. */

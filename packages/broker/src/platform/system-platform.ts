@@ -3,15 +3,19 @@
  */
 import { randomBytes } from 'node:crypto';
 import { availableParallelism } from 'node:os';
+import { getHeapStatistics } from 'node:v8';
 import { beginWork, endWork, type Randomness, type Scheduler } from '@jackdaw/base';
 import { systemClientPlatform } from '@jackdaw/client';
 import { NodeFs, systemProcesses } from '@jackdaw/log';
 import { createTcpNetwork } from './tcp-network.ts';
 import { openLevelDatabase } from '../database/level-database.ts';
 import { createGrpcNetwork } from '../rpc/grpc-network.ts';
+import { BatchMemory } from './batch-memory.ts';
+import { collectGarbage } from './collect-garbage.ts';
 import { descriptorLimit } from './descriptors.ts';
 import { LoopWatch } from './loop-watch.ts';
 import { fitGarbageCollectorTo, memoryLimitBytes } from './memory-limit.ts';
+import { bufferLimitOf } from './memory-totals.ts';
 import { decompressGzipAsync } from '../codecs/gzip.ts';
 import type { Platform } from './platform.ts';
 import { systemClock } from '../time/system-clock.ts';
@@ -45,6 +49,7 @@ const maxDescriptors = descriptorLimit();
 const memoryBytes = memoryLimitBytes();
 fitGarbageCollectorTo(memoryBytes);
 const loop = new LoopWatch();
+const fs = timedFs(new NodeFs(), (durationMs) => loop.onDisk(durationMs));
 
 /** Calls the callback every 20 ms while the process is busy, and occasionally while it is idle. It adds no wake-ups. */
 export function whileBusy(callback: () => void): void {
@@ -56,12 +61,11 @@ export const systemPlatform: Platform = {
   scheduler: systemScheduler,
   random: systemRandom,
   loop,
-  fs: timedFs(new NodeFs(), (durationMs) => loop.onDisk(durationMs)),
   processes: systemProcesses(),
   openDatabase: openLevelDatabase,
   rpc: createGrpcNetwork(),
   maxDescriptors,
-  memoryLimitBytes: memoryBytes,
+  ...partsSizedFor(memoryBytes),
   decompressGzip: decompressGzipAsync,
   cores: availableParallelism(),
   startValidationWorker: startValidationThread,
@@ -73,5 +77,16 @@ export const systemPlatform: Platform = {
 export function platformForOneOf(brokers: number): Platform {
   const shareBytes = memoryLimitBytes(brokers);
   fitGarbageCollectorTo(shareBytes);
-  return { ...systemPlatform, memoryLimitBytes: shareBytes };
+  return { ...systemPlatform, ...partsSizedFor(shareBytes) };
+}
+
+function partsSizedFor(limitBytes: number): Pick<Platform, 'memoryLimitBytes' | 'batchMemory' | 'fs'> {
+  const batchMemory = new BatchMemory({
+    clock: systemClock,
+    timers: systemScheduler,
+    limitBytes: bufferLimitOf(limitBytes),
+    usedBytes: () => getHeapStatistics().external_memory,
+    collectGarbage: () => collectGarbage('full'),
+  });
+  return { memoryLimitBytes: limitBytes, batchMemory, fs: { ...fs, allocate: (sizeBytes) => batchMemory.allocate(sizeBytes) } };
 }

@@ -13,7 +13,7 @@
 import { buggify, Slices, sometimes } from '@jackdaw/base';
 import { ErrorCode, isError } from '@jackdaw/protocol';
 import type { Clock, NodeId, Offset, Scheduler, Timer } from '@jackdaw/base';
-import { StorageError, type ReadResult } from '@jackdaw/log';
+import { maxOrdinaryBatchBytes, StorageError, type ReadResult } from '@jackdaw/log';
 import type { DeliveryEnds, PartitionLeader } from '@jackdaw/replication';
 import type { FollowerMessage, OpenFetchMessage, PositionMessage } from '../rpc/messages.ts';
 import type { Partition, PartitionListener } from './partition.ts';
@@ -67,6 +67,8 @@ interface Fetch {
   sentLogStartOffset: number;
   sentDelivery: DeliveryEnds | null;
   isReading: boolean;
+  /** The size of the batch at `nextOffset` if it is known to be large, and otherwise 0. */
+  largeBatchBytes: number;
   isClosed: boolean;
 }
 
@@ -239,6 +241,7 @@ export class FollowerStream {
       sentLogStartOffset: -1,
       sentDelivery: null,
       isReading: false,
+      largeBatchBytes: 0,
       isClosed: false,
     };
     this.#closeFetch(this.#fetches.get(open.handle));
@@ -408,11 +411,15 @@ export class FollowerStream {
   #read(fetch: Fetch, { maxBytes, isCatchUp }: { maxBytes: number; isCatchUp: boolean }): void {
     const log = fetch.partition.log;
     if (fetch.isReading || fetch.isClosed || log === null || fetch.nextOffset >= log.logEndOffset) return;
+    const { largeBatchBytes } = fetch;
+    fetch.largeBatchBytes = 0;
     const result = fetch.partition.reader.read(fetch.leader, {
       fetchOffset: fetch.nextOffset,
       maxOffset: log.logEndOffset,
       maxBytes: buggify('broker: one batch in a push') ? 1 : maxBytes,
       minOneBatch: true,
+      // A large batch takes its place in the window before it is read. Otherwise all partitions could read one at once.
+      maxFirstBatchBytes: largeBatchBytes > 0 ? undefined : maxOrdinaryBatchBytes,
     });
     if (!(result instanceof Promise)) {
       this.#onRead(fetch, result, isCatchUp);
@@ -421,11 +428,13 @@ export class FollowerStream {
     fetch.isReading = true;
     const reservedBytes = isCatchUp ? maxBytes : 0;
     this.#catchUpBytes += reservedBytes;
+    this.#unacknowledgedBytes += largeBatchBytes;
     const onDone = (): void => {
       fetch.isReading = false;
       this.#catchUpBytes -= reservedBytes;
+      this.#unacknowledgedBytes -= largeBatchBytes;
       // This freed window space that other fetches may be waiting for.
-      if (this.#behind.size > 0) this.#scheduleFlush();
+      if (this.#behind.size > 0 || largeBatchBytes > 0) this.#scheduleFlush();
     };
     result.then(
       (read) => {
@@ -455,6 +464,10 @@ export class FollowerStream {
     if (result.kind === 'corrupt') {
       sometimes('broker: damaged batch found for a follower');
       return this.#fail(fetch, ErrorCode.KAFKA_STORAGE_ERROR);
+    }
+    if (result.unreadBatchBytes !== undefined) {
+      fetch.largeBatchBytes = result.unreadBatchBytes;
+      return this.#markDirty(fetch);
     }
     if (result.sizeBytes === 0) return;
     fetch.nextOffset = result.nextOffset;

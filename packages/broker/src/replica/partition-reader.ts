@@ -16,6 +16,7 @@ import {
 } from '@jackdaw/log';
 import { batchBaseOffset, batchMaxTimestamp, batchRecordsCount, ErrorCode, isError } from '@jackdaw/protocol';
 import type { EpochEndOffset, PartitionFollower, PartitionLeader } from '@jackdaw/replication';
+import { isOutOfMemory } from '../codecs/out-of-memory.ts';
 import type { ReadAhead } from './read-ahead.ts';
 
 /** Bounds the reads of one ListOffsets request. */
@@ -120,6 +121,8 @@ export class PartitionReader {
 
   /** Files that vanished because the topic was deleted only mean that the role was lost. */
   #errorCodeOf(role: ReaderRole, error: unknown): ErrorCode {
+    // Callers retry this error. The disk has not failed, so it is not reported.
+    if (isOutOfMemory(error)) return ErrorCode.KAFKA_STORAGE_ERROR;
     if (!(error instanceof StorageError)) throw error;
     if (!this.#replica.hasRole(role)) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
     if (error instanceof CorruptBatchError) this.#replica.onCorrupt(error.offset);

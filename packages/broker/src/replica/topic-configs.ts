@@ -12,7 +12,7 @@ import {
   type ScheduledTopic,
   type TopicConfig,
 } from '@jackdaw/metadata';
-import { decompressionCeilingOf } from '../platform/memory-totals.ts';
+import { batchCeilingOf, decompressionCeilingOf } from '../platform/memory-totals.ts';
 import type { Platform } from '../platform/platform.ts';
 
 type Durability = 'fsync' | 'page-cache';
@@ -35,6 +35,7 @@ export class TopicConfigs {
   readonly #scheduled = new Map<string, ScheduledTopic>();
   /** The configuration shared by all topics without overrides, which are the majority. */
   #common: TopicConfig | null = null;
+  #batchCeilingBytes: number | null = null;
   #decompressionCeilingBytes: number | null = null;
 
   constructor(options: TopicConfigsOptions) {
@@ -44,10 +45,12 @@ export class TopicConfigs {
     this.#durability = options.durability;
   }
 
-  /**
-   * The limit on every topic's `max.decompressed.message.bytes`. Stored batches are read with this limit, because the topic's may
-   * have been higher when they were appended.
-   */
+  /** The limit on every topic's `max.message.bytes` and `max.decompressed.message.bytes`. */
+  get batchCeilingBytes(): number {
+    return (this.#batchCeilingBytes ??= batchCeilingOf(this.#view, this.#platform));
+  }
+
+  /** Stored batches are read with this limit, because the topic's may have been higher when they were appended. */
   get decompressionCeilingBytes(): number {
     return (this.#decompressionCeilingBytes ??= decompressionCeilingOf(this.#view, this.#platform));
   }
@@ -88,13 +91,17 @@ export class TopicConfigs {
     this.#configs.clear();
     this.#scheduled.clear();
     this.#common = null;
+    this.#batchCeilingBytes = null;
     this.#decompressionCeilingBytes = null;
   }
 
   #resolve(overrides: ReadonlyMap<string, string>, mirrored: MirrorTopic | null): TopicConfig {
     const config = effectiveTopicConfig(overrides, this.#view, mirrored);
-    const ceilingBytes = this.decompressionCeilingBytes;
-    return config.maxDecompressedMessageBytes > ceilingBytes ? { ...config, maxDecompressedMessageBytes: ceilingBytes } : config;
+    return {
+      ...config,
+      maxMessageBytes: Math.min(config.maxMessageBytes, this.batchCeilingBytes),
+      maxDecompressedMessageBytes: Math.min(config.maxDecompressedMessageBytes, this.batchCeilingBytes),
+    };
   }
 }
 

@@ -305,7 +305,7 @@ export class DeliveryRounds {
 /** The records of a batch above the broker's decompression limit stay pending until an operator raises it. */
 function backOffIfTooLarge(error: unknown): Backoff {
   if (!(error instanceof DecompressedTooLargeError) || error.reason === 'memory') throw error;
-  const stuckReason = `a stored batch is too large to read: its ${error.message}. Raise jackdaw.max.decompressed.bytes`;
+  const stuckReason = `a stored batch is too large to read: its ${error.message}. Raise jackdaw.max.batch.bytes`;
   return { delayMs: tooLargeRetryMs, stuckReason };
 }
 

@@ -20,6 +20,7 @@ export interface Cleaning {
   /** Returns false when the broker is stopping, which aborts a compaction in progress. */
   readonly shouldContinue: () => boolean;
   readonly events: CleanerEvents;
+  readonly waitForMemory: CompactionRun['waitForMemory'];
 }
 
 /** Shorter sleeps are accumulated until they reach this length. */

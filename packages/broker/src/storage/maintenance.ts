@@ -13,6 +13,7 @@ export interface MaintenanceOptions {
   readonly timers: Timers;
   readonly broker: MaintainedBroker;
   readonly isrUpdater: IsrUpdater;
+  readonly waitForMemory?: () => Promise<void>;
   readonly cleanerEvents: CleanerEvents;
   readonly limitProducers: () => void;
   readonly onError: (what: string, error: unknown) => void;
@@ -55,7 +56,7 @@ export class Maintenance {
   }
 
   #jobs(): Job[] {
-    const { broker, isrUpdater, cleanerEvents: events } = this.#options;
+    const { broker, isrUpdater, cleanerEvents: events, waitForMemory } = this.#options;
     const { view } = broker.config;
     const highWatermarkOf = (log: PartitionLog): number => highWatermark(broker, log);
     const cleanupLimitOf = (log: PartitionLog): number => broker.replicas.ofLog(log)?.bounds.cleanupLimit ?? 0;
@@ -85,7 +86,7 @@ export class Maintenance {
       {
         name: 'compaction',
         intervalMs: () => view.number('log.cleaner.backoff.ms'),
-        run: () => cleanLogs(broker, { cleanupLimitOf, events, shouldContinue: () => !this.#isClosed }),
+        run: () => cleanLogs(broker, { cleanupLimitOf, events, waitForMemory, shouldContinue: () => !this.#isClosed }),
       },
       {
         name: 'high watermark checkpoint',

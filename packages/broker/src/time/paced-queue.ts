@@ -13,10 +13,13 @@ const maxDelayMs = 1_000;
 export class PacedQueue {
   readonly #clock: Clock;
   readonly #timers: Timers;
+  readonly #whenReady: (() => Promise<void>) | undefined;
   readonly #queue = new FairTaskQueue();
   #notBeforeMs = -Infinity;
 
-  constructor(clock: Clock, timers: Timers) {
+  /** Each task also waits for `whenReady`. */
+  constructor(clock: Clock, timers: Timers, whenReady?: () => Promise<void>) {
+    this.#whenReady = whenReady;
     this.#clock = clock;
     this.#timers = timers;
   }
@@ -26,6 +29,7 @@ export class PacedQueue {
     return this.#queue.run(owner, async () => {
       const delayMs = this.#notBeforeMs - this.#clock.monotonicMs();
       if (delayMs > 0) await sleep(this.#timers, Math.ceil(delayMs));
+      if (this.#whenReady !== undefined) await this.#whenReady();
       const startMs = this.#clock.monotonicMs();
       try {
         return await task();

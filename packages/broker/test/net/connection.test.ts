@@ -238,3 +238,15 @@ test('memory grants shrink as usage grows and never become negative', () => {
   memory.release(10e6 + 22_500_000 + 16_875_000);
   assert.equal(memory.usedBytes, 0);
 });
+
+test('a request for which there is no memory closes only its connection', async (context) => {
+  const { connection, socket } = await connected(context);
+  const frame = frames(write);
+  socket.emit('data', frame.subarray(0, 6));
+  const concat = context.mock.method(Buffer, 'concat', () => {
+    throw new RangeError('Array buffer allocation failed');
+  });
+  socket.emit('data', frame.subarray(6));
+  concat.mock.restore();
+  assert.ok(connection.isClosed);
+});

@@ -197,3 +197,24 @@ test('many partitions opened at once are processed in time slices', async () => 
   assert.ok(sent.size > 0);
   assert.ok(Math.max(...opened) <= 9, `fetches in each turn: ${opened.join()}`);
 });
+
+test('large batches of many partitions are read from disk one window at a time', async (context) => {
+  const { localReplicas, turn, open, acknowledge } = newStream(5);
+  const sizeBytes = 20_000 * recordBytes;
+  const read: number[] = [];
+  for (const replica of localReplicas) {
+    replica.isAwaited = true;
+    replica.log.logEndOffset = 20_000;
+    context.mock.method(replica.reader, 'read', (_role: unknown, { maxFirstBatchBytes = Infinity }) => {
+      if (maxFirstBatchBytes < sizeBytes) return Promise.resolve({ kind: 'data', sizeBytes: 0, unreadBatchBytes: sizeBytes });
+      read.push(replica.partition);
+      return Promise.resolve({ kind: 'data', chunks: [new Uint8Array(sizeBytes)], sizeBytes, nextOffset: 20_000 });
+    });
+  }
+  open([0, 1, 2, 3, 4]);
+  for (const { partition } of localReplicas) {
+    for (let step = 0; step < 3; step++) await Promise.resolve().then(turn);
+    assert.deepEqual(read.splice(0), [partition]);
+    acknowledge(partition);
+  }
+});

@@ -81,3 +81,14 @@ test('the search for the last append time ignores records at and above the end o
   assert.deepEqual(found, await reader.offsetForTimestamp(role, 2_000, 3));
   assert.equal(typeof found === 'object' && found?.offset, 1);
 });
+
+test('a read without memory for its batch gets a retriable error, and the disk stays online', async (t) => {
+  for (const [name, read] of Object.entries(reads)) {
+    const { reader, state } = await newReader();
+    const allocate = t.mock.method(Buffer, 'allocUnsafeSlow', () => {
+      throw new RangeError('Array buffer allocation failed');
+    });
+    assert.deepEqual([await read(reader), state.reports], [ErrorCode.KAFKA_STORAGE_ERROR, []], name);
+    allocate.mock.restore();
+  }
+});

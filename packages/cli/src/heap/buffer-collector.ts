@@ -6,8 +6,7 @@
  * full collections (20 to 50 ms, about once a second under load). Measured with Node 24 and producer-perf with 1 KiB records:
  * peak memory fell from 190 to 138 MB, CPU time by a tenth, and full collections from 16 to 1.
  */
-import { getHeapStatistics, setFlagsFromString } from 'node:v8';
-import { runInNewContext } from 'node:vm';
+import { getHeapStatistics } from 'node:v8';
 
 /**
  * The growth in external memory that triggers a collection. A lower value would promote live buffers to the old generation,
@@ -15,33 +14,21 @@ import { runInNewContext } from 'node:vm';
  */
 const maxGarbageBytes = 10 << 20;
 
-type Collect = (options: { type: 'minor' }) => void;
-
 export class BufferCollector {
-  #collect: Collect | null = null;
+  readonly #collect: (type: 'minor') => void;
   /** An estimate of live external memory: the lowest reading since the last collection. */
   #usedBytes = Infinity;
+
+  constructor(collect: (type: 'minor') => void) {
+    this.#collect = collect;
+  }
 
   /** Runs a minor collection if enough garbage has accumulated. */
   maybeCollect(): void {
     const { external_memory: bytes } = getHeapStatistics();
     this.#usedBytes = Math.min(this.#usedBytes, bytes);
     if (bytes - this.#usedBytes < maxGarbageBytes) return;
-    this.#collect ??= collectFunction();
-    this.#collect({ type: 'minor' });
+    this.#collect('minor');
     this.#usedBytes = getHeapStatistics().external_memory;
-  }
-}
-
-/**
- * Obtains V8's `gc` function from a context created under --expose-gc. The flag is then reset, because the code cache must
- * match the startup flags. Returns a no-op if `gc` is unavailable, which leaves collection to V8.
- */
-function collectFunction(): Collect {
-  setFlagsFromString('--expose-gc');
-  try {
-    return (runInNewContext('globalThis.gc') as Collect | undefined) ?? (() => undefined);
-  } finally {
-    setFlagsFromString('--no-expose-gc');
   }
 }

@@ -32,7 +32,7 @@ const checkIntervalMs = 35;
 export async function tuneHeap(): Promise<void> {
   for (const flag of flags) setFlagsFromString(flag);
   (await fromBroker('allowHeapGrowth'))(heapGrowthPercent);
-  const buffers = new BufferCollector();
+  const buffers = new BufferCollector(await fromBroker('collectGarbage'));
   const young = new YoungGeneration();
   const whileBusy = await fromBroker('whileBusy');
   let nextMs = 0;

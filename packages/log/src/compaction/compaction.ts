@@ -55,6 +55,8 @@ export interface CompactionOptions {
   readonly maxKeys: number;
   /** Throttles the compaction; awaited after each read. Must resolve promptly once the callback returns false. */
   readonly throttle: (bytes: number, isWanted: () => boolean) => Promise<void>;
+  /** Awaited after a read that decompressed to several megabytes. */
+  readonly waitForMemory?: (() => Promise<void>) | undefined;
   /** Polled during the compaction. Returning false cancels it. */
   readonly shouldContinue: () => boolean;
 }
@@ -194,6 +196,7 @@ class Compaction {
         if (!this.#abortIfUnreadable(batch, () => visit(batch))) return false;
         visitedBytes += batch.length;
       }
+      if (this.#decompressedBytes >= maxDecompressedBytesPerRead) await this.#options.waitForMemory?.();
       await this.#options.throttle(visitedBytes, () => !this.isOver);
     }
     return true;
@@ -208,6 +211,8 @@ class Compaction {
       return work();
     } catch (error) {
       const isUnreadable = error instanceof CorruptCompressedError || error instanceof CorruptRecordError;
+      // The batch itself is fine, so a later round tries again.
+      if (error instanceof DecompressedTooLargeError && error.reason === 'memory') throw new CompactionAborted(interrupted);
       if (!isUnreadable && !(error instanceof DecompressedTooLargeError)) throw error;
       throw new CompactionAborted({ kind: 'unreadable', baseOffset: batchBaseOffset(batch, 0) });
     }

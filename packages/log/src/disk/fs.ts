@@ -40,6 +40,8 @@ export interface Fs {
   readSmall(file: FileHandle, target: Uint8Array, position: number): number;
   /** Like `readSmall`, but does not block the event loop. */
   read(file: FileHandle, target: Uint8Array, position: number): Promise<number>;
+  /** Allocates the buffer for reading a large batch, and may wait for memory. If absent, the buffer is allocated at once. */
+  readonly allocate?: (sizeBytes: number) => Promise<Uint8Array>;
   truncate(file: FileHandle, sizeBytes: number): void;
   /**
    * Makes a file's content and size durable, but not its directory entry (see `syncDirectory`). The file must be open for

@@ -21,6 +21,7 @@ import {
   uncompressedRecords,
   type Codecs,
 } from '@jackdaw/protocol';
+import { batchBuffer } from './batch-buffer.ts';
 import { readFully, StorageError } from '../disk/fs.ts';
 import { findBatchFrom, viewOf, type FoundBatch, type SegmentView, type WalkedLog } from './header-walk.ts';
 import { scanBatches } from '../segment/batch-scanner.ts';
@@ -164,7 +165,7 @@ export async function findMaxTimestamp(log: SearchedLog, maxDecompressedBytes: n
 }
 
 async function readBatch(segment: Segment, batch: FoundBatch): Promise<Uint8Array> {
-  const bytes = Buffer.allocUnsafeSlow(batch.isDamaged ? 0 : batch.sizeBytes);
+  const bytes = await batchBuffer(segment.context.fs, batch.isDamaged ? 0 : batch.sizeBytes);
   const count = await readFully(segment.context.fs, segment.file(), bytes, batch.position);
   if (batch.isDamaged || count < bytes.length || !isValidCrc(bytes, 0)) {
     // The offset in a corrupt header may be wrong.

@@ -10,6 +10,7 @@ import type { BytePosition, Offset } from '@jackdaw/base';
 import { batchBaseOffset, batchLastOffset, batchRecordsCount, endOfBatch, isValidCrc } from '@jackdaw/protocol';
 import { isPlausible } from '../segment/batch-scanner.ts';
 import { readFully } from '../disk/fs.ts';
+import { batchBuffer, maxOrdinaryBatchBytes } from './batch-buffer.ts';
 import { findBatch, hasKnownEpoch, headerBytes, isIntact, viewOf, type SegmentView, type WalkedLog } from './header-walk.ts';
 import { type AbortedTransaction, collectAborted } from '../segment/transaction-index.ts';
 import type { ReadBuffers } from './read-buffers.ts';
@@ -234,7 +235,7 @@ async function readSegment(log: ReadableLog, segment: Segment, options: ReadOpti
     // A damaged length must not lead to a large allocation.
     if (start.sizeBytes > maxDiskReadBytes && !(await isIntact(view, start)))
       return { kind: 'corrupt', baseOffset: start.baseOffset };
-    return await readAt(start, Math.max(start.sizeBytes, limitBytes));
+    return await readAt({ ...start, isLarge: start.sizeBytes > maxOrdinaryBatchBytes }, Math.max(start.sizeBytes, limitBytes));
   } finally {
     segment.release();
   }
@@ -243,6 +244,8 @@ async function readSegment(log: ReadableLog, segment: Segment, options: ReadOpti
 interface BatchStart {
   readonly position: BytePosition;
   readonly baseOffset: Offset;
+  /** Whether the first batch is known to exceed `maxOrdinaryBatchBytes`. */
+  readonly isLarge?: boolean;
 }
 
 async function readBatches(
@@ -252,7 +255,10 @@ async function readBatches(
 ): Promise<ReadResult> {
   const { segment, endPosition } = view;
   const sizeBytes = Math.min(range.sizeBytes, endPosition - range.position);
-  const bytes = options.buffers?.take(sizeBytes) ?? Buffer.allocUnsafeSlow(sizeBytes);
+  const bytes =
+    range.isLarge === true
+      ? await batchBuffer(segment.context.fs, sizeBytes)
+      : (options.buffers?.take(sizeBytes) ?? Buffer.allocUnsafeSlow(sizeBytes));
   const count = await readFully(segment.context.fs, segment.file(), bytes, range.position);
   return checkedBatches(view, { bytes: bytes.subarray(0, count), baseOffset: range.baseOffset }, options);
 }

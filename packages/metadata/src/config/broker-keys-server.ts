@@ -219,10 +219,9 @@ admin.port int 9644 -1..65535 ro medium
 jackdaw.coordinator.max.bytes long -1 >=-1 ro medium
   Limit on the estimated memory for the groups, members, committed offsets and transactional IDs that this broker coordinates.
   Requests that would exceed it are rejected. -1 means up to 1/8 of the broker's memory (1/16 at 1 GiB).
-jackdaw.max.decompressed.bytes int -1 1..2147483639|-1 ro medium
-  Upper limit for every topic's max.decompressed.message.bytes, and for the stored batches that the broker reads to deliver
-  scheduled records or write dead letters. -1 means an eighth of the broker's memory, between 100 and 256 MiB, or the broker's
-  max.decompressed.message.bytes if that is more.
+jackdaw.max.batch.bytes int -1 1..2147483639|-1 ro medium
+  Upper limit for every topic's max.message.bytes and max.decompressed.message.bytes. -1 means 1/32 of the broker's memory, at
+  most 256 MiB, or the broker's message.max.bytes or max.decompressed.message.bytes if one of them is set higher.
 jackdaw.schedule.max.bytes long -1 >=-1 ro medium
   Limit on the estimated memory for pending records in the schedule and retry partitions that this broker leads. Batches that
   would exceed it are rejected. -1 means a fifth of the broker's memory.

@@ -111,9 +111,10 @@ max.compaction.lag.ms long 9223372036854775807 >=1 cluster medium
 max.decompressed.message.bytes int 104857600 1..2147483639 cluster medium
   Maximum decompressed size of a batch that the broker has to inspect. Kafka applies this limit per record and defaults to
   2147483639, which lets a few compressed kilobytes exhaust a broker's memory. A value above the broker's
-  jackdaw.max.decompressed.bytes acts like that limit.
+  jackdaw.max.batch.bytes acts like that limit.
 max.message.bytes int 1048588 >=0 cluster medium
-  Maximum size of a record batch after compression, including 12 bytes of log overhead.
+  Maximum size of a record batch after compression, including 12 bytes of log overhead. A value above the broker's
+  jackdaw.max.batch.bytes acts like that limit.
 message.timestamp.after.max.ms long 3600000 >=0 cluster medium
   A batch is rejected if a record's CreateTime is more than this far ahead of the broker's clock.
 message.timestamp.before.max.ms long 9223372036854775807 >=0 cluster medium

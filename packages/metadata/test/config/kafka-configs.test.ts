@@ -60,7 +60,7 @@ const own = new Set([
   'jackdaw.login.timeout.ms',
   'jackdaw.machine',
   'jackdaw.max.config.bytes',
-  'jackdaw.max.decompressed.bytes',
+  'jackdaw.max.batch.bytes',
   'jackdaw.max.logins.per.ip',
   'jackdaw.max.replicas.per.broker',
   'jackdaw.max.request.elements',

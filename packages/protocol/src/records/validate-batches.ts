@@ -54,8 +54,8 @@ export interface ValidateOptions {
   codecs: Codecs;
   /** `max.decompressed.message.bytes`: the maximum decompressed size of the batch's records. */
   maxDecompressedBytes: number;
-  /** The broker's limit on `maxDecompressedBytes`. It cannot read larger compressed batches, so it creates none. */
-  decompressionCeilingBytes?: number;
+  /** The broker's limit on `maxMessageBytes` and `maxDecompressedBytes`. Error messages name it if it applies. */
+  ceilingBytes?: number;
   /** `client` (the default) enforces the restrictions on producers. `coordinator` is for the broker's own writes. */
   origin?: 'client' | 'coordinator';
   /** The Produce request's version; zstd requires 7 or later. Defaults to the latest version. */
@@ -137,11 +137,6 @@ function validateBatch(batch: Uint8Array, options: ValidateOptions): ValidBatche
   const target = targetCodec(source, header, options);
   let result = batch;
   if (target !== source || (source !== codecNone && options.codecs.isReadableByAll?.(source, stored) === false)) {
-    const ceilingBytes = options.decompressionCeilingBytes ?? Number.POSITIVE_INFINITY;
-    if (records.length > ceilingBytes) {
-      const problem = `compression.type would compress ${records.length} bytes of records`;
-      return reject(ErrorCode.MESSAGE_TOO_LARGE, `${problem}; ${ceilingText(ceilingBytes)}`);
-    }
     const packed = target === codecNone ? records : options.codecs.compress(target, records, options.compressionLevel);
     const sizeInBytes = batchHeaderBytes + packed.length;
     if (sizeInBytes > options.maxMessageBytes) return rejectTooLarge(sizeInBytes, options);
@@ -227,20 +222,22 @@ function rejectionOf(error: unknown, options: ValidateOptions): RejectedBatches 
 function tooLargeText({ reason, message, sizeBytes, maxBytes }: DecompressedTooLargeError, options: ValidateOptions): string {
   if (reason === 'memory') return `the batch's ${message}. Send smaller batches, or give the broker more memory`;
   const problem = reason === 'output' ? `the batch decompresses to ${sizeBytes} bytes or more` : `the batch's ${message}`;
-  if (maxBytes === options.decompressionCeilingBytes) return `${problem}; ${ceilingText(maxBytes)}`;
+  if (maxBytes === options.ceilingBytes) return `${problem}; ${ceilingText(maxBytes)}`;
   return `${problem}; the limit is max.decompressed.message.bytes=${maxBytes}. Send smaller batches, or raise that topic config`;
 }
 
 function ceilingText(ceilingBytes: number): string {
   return (
-    `the limit is max.decompressed.message.bytes=${ceilingBytes}, the most that this broker allows for any topic. ` +
-    'Send smaller batches, or have an operator raise jackdaw.max.decompressed.bytes as well'
+    `the limit is jackdaw.max.batch.bytes=${ceilingBytes}, the most that this broker allows for any topic. ` +
+    'Send smaller batches, or have an operator raise that limit and give the broker the memory for it'
   );
 }
 
 function rejectTooLarge(sizeInBytes: number, options: ValidateOptions): RejectedBatches {
-  const limit = options.maxMessageBytes;
-  return reject(ErrorCode.MESSAGE_TOO_LARGE, `the batch has ${sizeInBytes} bytes; the limit is max.message.bytes=${limit}`);
+  const { maxMessageBytes, ceilingBytes } = options;
+  const limit =
+    maxMessageBytes === ceilingBytes ? ceilingText(ceilingBytes) : `the limit is max.message.bytes=${maxMessageBytes}`;
+  return reject(ErrorCode.MESSAGE_TOO_LARGE, `the batch has ${sizeInBytes} bytes; ${limit}`);
 }
 
 function reject(error: ErrorCode, message: string): RejectedBatches {

@@ -1,0 +1,76 @@
+/**
+ * Paces all work on large batches by the memory that the process's buffers use.
+ *
+ * Requests, responses and replication streams have their own totals. Work on a batch also needs memory for a moment: to read it
+ * from disk, decompress it or rewrite it. Many components do that, so their sum is measured instead of counted. That includes
+ * garbage, and leaves callers nothing to release.
+ */
+import type { Clock, Timers } from '@jackdaw/base';
+import { sleep } from '../time/sleep.ts';
+import { TaskQueue } from '../time/task-queue.ts';
+
+export interface BatchMemoryOptions {
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly limitBytes: number;
+  /** The size of all buffers, including those that are garbage. */
+  readonly usedBytes: () => number;
+  readonly collectGarbage: () => void;
+}
+
+/**
+ * The first waiter proceeds after this long, even without room. The memory may belong to that waiter, or to requests that wait
+ * for it, so waiting longer could deadlock.
+ */
+const maxBatchMemoryWaitMs = 1_000;
+const pollMs = 20;
+/** A collection is followed by a pause of this multiple of its duration. */
+const collectionPauseFactor = 4;
+
+export class BatchMemory {
+  readonly #options: BatchMemoryOptions;
+  readonly #queue = new TaskQueue();
+  #nextCollectionMs = -Infinity;
+
+  constructor(options: BatchMemoryOptions) {
+    this.#options = options;
+  }
+
+  /** Allocates an uninitialized buffer once it fits. Rejects with RangeError if the system has no memory for it. */
+  allocate(sizeBytes: number): Promise<Uint8Array> {
+    return this.#queue.run(async () => {
+      await this.#waitFor(sizeBytes);
+      return Buffer.allocUnsafeSlow(sizeBytes);
+    });
+  }
+
+  /** Resolves when the buffers are within the limit. Call it before work whose size is not known yet, such as decompression. */
+  async whenAvailable(): Promise<void> {
+    if (!this.#fits(0)) await this.#queue.run(() => this.#waitFor(0));
+  }
+
+  async #waitFor(sizeBytes: number): Promise<void> {
+    const { clock, timers, limitBytes } = this.#options;
+    const deadlineMs = clock.monotonicMs() + maxBatchMemoryWaitMs;
+    // A batch near the limit, or above it, must not have to wait when little else is in memory.
+    const neededBytes = Math.min(sizeBytes, limitBytes / 2);
+    while (!this.#fits(neededBytes)) {
+      const isOverdue = clock.monotonicMs() >= deadlineMs;
+      if (clock.monotonicMs() >= this.#nextCollectionMs) this.#collect();
+      if (isOverdue || this.#fits(neededBytes)) return;
+      await sleep(timers, pollMs);
+    }
+  }
+
+  #fits(sizeBytes: number): boolean {
+    return this.#options.usedBytes() + sizeBytes <= this.#options.limitBytes;
+  }
+
+  #collect(): void {
+    const { clock, collectGarbage } = this.#options;
+    const startMs = clock.monotonicMs();
+    collectGarbage();
+    const endMs = clock.monotonicMs();
+    this.#nextCollectionMs = endMs + collectionPauseFactor * (endMs - startMs);
+  }
+}

@@ -1,0 +1,106 @@
+/** Tests a broker with 1 GiB while one user keeps every path busy that holds a whole batch. */
+import assert from 'node:assert/strict';
+import { test, type TestContext } from 'node:test';
+import { nodeCodecs } from '@jackdaw/broker/codecs';
+import {
+  apis,
+  codecNone,
+  codecSnappy,
+  codecZstd,
+  encodeBatch,
+  ErrorCode,
+  type CodecId,
+  type RecordHeader,
+} from '@jackdaw/protocol';
+import { fetch } from '../hardening/broker-probe.ts';
+import type { RawConnection } from '../hardening/raw-connection.ts';
+import { mebibyte, skipUnlessLinux } from './capped-broker.ts';
+import { HttpBroker, times } from './http-broker.ts';
+
+const options = { skip: skipUnlessLinux, timeout: 300_000 };
+const rounds = 3;
+const maxPeakBytes = 750 * mebibyte;
+const topics: Readonly<Record<string, Record<string, string>>> = {
+  plain: {},
+  snappy: {},
+  zstd: {},
+  recompressed: { 'compression.type': 'lz4' },
+  scheduled: { 'jackdaw.schedule.enable': 'true' },
+  compacted: { 'cleanup.policy': 'compact', 'segment.ms': '100', 'min.cleanable.dirty.ratio': '0' },
+};
+
+function batchOf(count: number, value: Uint8Array, codec: CodecId, headers: RecordHeader[] = []): Uint8Array {
+  const records = times(count, (i) => ({ key: Buffer.from(String(i)), value, headers, timestamp: Date.now() }));
+  return encodeBatch({ records, codec }, nodeCodecs);
+}
+
+async function produce(connection: RawConnection, name: string, records: Uint8Array) {
+  const body = { acks: -1, timeoutMs: 120_000, topicData: [{ name, partitionData: [{ index: 0, records }] }] };
+  const { responses } = await connection.request({ ...apis.produce, version: 9, body, timeoutMs: 120_000 });
+  return responses[0]?.partitionResponses[0] ?? assert.fail('no response');
+}
+
+async function start(context: TestContext): Promise<HttpBroker> {
+  const broker = await HttpBroker.start(['log.cleaner.backoff.ms=100']);
+  context.after(() => broker.stop());
+  for (const [name, configs] of Object.entries(topics)) {
+    await broker.capped.createTopic(name, { configs: { ...configs, 'max.message.bytes': '100000000' } });
+  }
+  return broker;
+}
+
+test('topic configs cannot admit a batch above 1/32 of the memory', options, async (context) => {
+  const connection = await (await start(context)).capped.open('mallory');
+  for (const codec of [codecNone, codecZstd] as const) {
+    const { errorCode, errorMessage } = await produce(connection, 'plain', batchOf(33, Buffer.alloc(mebibyte), codec));
+    assert.equal(errorCode, ErrorCode.MESSAGE_TOO_LARGE);
+    assert.match(errorMessage ?? '', /jackdaw\.max\.batch\.bytes=33554432.*Send smaller batches/);
+  }
+});
+
+test('the largest batches are produced, rewritten, delivered and read through every route at once', options, async (context) => {
+  const broker = await start(context);
+  const { capped } = broker;
+  const json = Buffer.from(`[${'{},'.repeat(340_000)}{}]`);
+  const due = Object.entries({ 'deliver-after': '1', 'deliver-to': 'plain' });
+  const headers = due.map(([key, value]) => ({ key, value: Buffer.from(value) }));
+  const zstd = batchOf(32, json, codecZstd);
+  const batches = {
+    plain: batchOf(32, json, codecNone),
+    snappy: batchOf(32, json, codecSnappy),
+    zstd,
+    recompressed: zstd,
+    compacted: zstd,
+    scheduled: batchOf(1, Buffer.alloc(31 * mebibyte, 'x'), codecZstd, headers),
+  };
+  const producers = Object.entries(batches).map(([topic, records]) => async () => {
+    const { errorCode, errorMessage } = await produce(await capped.open('mallory'), topic, records);
+    assert.equal(errorCode, ErrorCode.NONE, `${topic}: ${errorMessage}`);
+  });
+  const pages = await broker.console('mallory');
+  const httpReaders = [
+    () => broker.api('mallory').request('GET', '/topics/zstd/partitions/0/records?offset=0'),
+    () => broker.api('mallory').request('GET', '/topics/plain/partitions/0/records?offset=0'),
+    () => pages.request('GET', '/api/v1/topics/zstd/messages?where=x=1'),
+    () => pages.request('GET', '/api/v1/topics/plain/messages?from=start'),
+    () => pages.request('GET', '/api/v1/topics/snappy/download?limit=4'),
+  ].map((read) => async () => {
+    const { status, text } = await read();
+    assert.ok(status === 200 || status === 503, `${status} ${text.slice(0, 300)}`);
+  });
+  const consume = async (): Promise<void> => {
+    const { records } = await fetch(await capped.open('mallory'), { topic: 'plain', offset: 0 });
+    assert.equal(records?.length, batches.plain.length);
+  };
+
+  for (const producer of producers) await producer();
+  const clients = [...producers, ...httpReaders, consume, consume, () => capped.expectServing('alice')];
+  await Promise.all(
+    clients.map(async (client) => {
+      for (let round = 0; round < rounds; round++) await client();
+    }),
+  );
+  await broker.expectServing();
+  context.diagnostic(`peak ${Math.round(capped.peakRssBytes / mebibyte)} MiB`);
+  assert.ok(capped.peakRssBytes < maxPeakBytes, `a peak of ${capped.peakRssBytes} bytes`);
+});
