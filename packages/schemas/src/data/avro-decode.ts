@@ -17,6 +17,9 @@ const maxValuesPerByte = 20;
 /** The absolute limit on decoded values, regardless of the record's size. */
 const maxAvroValues = 1_000_000;
 const maxQuickValues = 10_000;
+/** The base limit on the field names of all decoded records. A record without data takes no bytes, however long its names are. */
+const maxDecodedNamesLength = 1024 * 1024;
+const maxNamesLengthPerByte = 1_000;
 
 export function decodeAvro(schema: AvroSchema, bytes: Uint8Array, effort: Effort): unknown {
   const decoder = new Decoder(bytes, effort);
@@ -28,11 +31,14 @@ class Decoder {
   readonly #path: (string | number)[] = [];
   readonly #effort: Effort;
   readonly #maxValues: number;
+  readonly #maxNamesLength: number;
   #values = 0;
+  #namesLength = 0;
 
   constructor(bytes: Uint8Array, effort: Effort) {
     this.#in = new ByteReader(bytes);
     this.#effort = effort;
+    this.#maxNamesLength = maxDecodedNamesLength + maxNamesLengthPerByte * bytes.length;
     this.#maxValues = effort === 'quick' ? maxQuickValues : Math.min(maxAvroValues, maxValues + maxValuesPerByte * bytes.length);
   }
 
@@ -100,6 +106,12 @@ class Decoder {
   }
 
   #record({ fields }: RecordType): unknown {
+    for (const { name } of fields) this.#namesLength += name.length;
+    if (this.#namesLength > this.#maxNamesLength) {
+      throw new InvalidDataError(
+        `the data has more than ${this.#maxNamesLength} characters of field names, the limit for its size`,
+      );
+    }
     return Object.fromEntries(fields.map(({ name, schema }) => [name, this.#at(name, schema)]));
   }
 

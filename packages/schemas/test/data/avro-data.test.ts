@@ -107,6 +107,13 @@ describe('the Avro data codec', () => {
     assert.throws(() => map.encode({ '\udc00': 'a' }), /unpaired surrogates/);
   });
 
+  it('rejects a few bytes that expand to megabytes of field names', () => {
+    const items = codec({ type: 'array', items: record(['f'.repeat(100), 'null']) });
+    const withCount = (count: string) => Buffer.from(`0000000007${count}00`, 'hex');
+    assert.equal((items.decode(withCount('a09c01')) as unknown[]).length, 10_000);
+    assert.throws(() => items.decode(withCount('90bf05')), /more than 1052576 characters of field names/);
+  });
+
   it('rejects bytes that no writer of the schema produces', () => {
     const cases: readonly [type: string, data: string, error: RegExp][] = [
       ['int', '020406', /2 bytes follow the end of the data/],
