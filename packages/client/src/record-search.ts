@@ -5,7 +5,7 @@
  * Most of the millions of records in a search do not match. A filter can therefore also scan raw batch bytes for candidate
  * positions, which is about a hundred times as fast as decoding each record.
  */
-import { canonicalDecimal } from '@jackdaw/base';
+import { canonicalDecimal, JsonByte } from '@jackdaw/base';
 import type { RecordHeader } from './records.ts';
 
 export interface SearchTerms {
@@ -31,6 +31,8 @@ export interface RecordSearch {
 }
 
 const maxLength = 1_000;
+/** Deeper values are slow to parse, and overflow the stack when they are compared. */
+const maxSearchedLevels = 1_000;
 const stringOrNumber = /"[^"\\]*(?:\\.[^"\\]*)*"?|-?\d[\d.eE+-]*/g;
 
 /** Builds a filter, or returns null if there are no terms. Throws RangeError for an invalid term. */
@@ -107,7 +109,7 @@ function having(condition: string): RecordSearch {
   const exact = rounded === null ? null : JSON.stringify(parsedExactly(needle));
   return {
     matches: ({ value }) => {
-      if (value === null || !mayBeJson(value)) return false;
+      if (value === null || !mayBeJson(value) || isNestedTooDeeply(value)) return false;
       const text = textOf(value);
       const found = valueAt(parsed(text), path);
       if (typeof found === 'string') return found === needle;
@@ -144,6 +146,21 @@ function parsedExactly(text: string): unknown {
 function mayBeJson(bytes: Uint8Array): boolean {
   const first = bytes.find((byte) => byte > 0x20);
   return first === 0x7b || first === 0x5b;
+}
+
+function isNestedTooDeeply(bytes: Uint8Array): boolean {
+  if (bytes.length <= 2 * maxSearchedLevels) return false;
+  let levels = 0;
+  let isInString = false;
+  for (let at = 0; at < bytes.length && levels <= maxSearchedLevels; at++) {
+    const byte = bytes[at];
+    if (byte === JsonByte.quote) isInString = !isInString;
+    else if (byte === JsonByte.backslash) at++;
+    else if (isInString) continue;
+    else if (byte === JsonByte.openBracket || byte === JsonByte.openBrace) levels++;
+    else if (byte === JsonByte.closeBracket || byte === JsonByte.closeBrace) levels--;
+  }
+  return levels > maxSearchedLevels;
 }
 
 function isAscii(text: string): boolean {

@@ -95,3 +95,11 @@ test('matches are found beyond the first chunk and across chunk boundaries', () 
   assert.equal(findPosition?.(from), -1);
   assert.equal(findPosition?.(0), 3, 'it goes back, too');
 });
+
+test('a value that is nested deeper than 1,000 levels matches no condition', () => {
+  const nested = (levels: number): SearchedRecord => record(`{"x":1,"y":${'['.repeat(levels)}${']'.repeat(levels)}}`);
+  assert.equal(finds({ where: 'x=1' }, nested(999)), true);
+  assert.equal(finds({ where: 'x=1' }, nested(1_000)), false);
+  assert.equal(finds({ where: 'y=1' }, nested(100_000)), false);
+  assert.equal(finds({ where: 'x=1' }, record(`{"x":1,"y":"\\"${'['.repeat(5_000)}"}`)), true);
+});

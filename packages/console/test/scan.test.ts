@@ -143,3 +143,20 @@ test('a corrupt batch causes an error with its partition and offset', () => {
   bytes[bytes.length - 2] = (bytes[bytes.length - 2] as number) ^ 1;
   assert.throws(() => scan({ parts: [part({ bytes })] }), /t-0: a batch at offset 10 fails its checksum/);
 });
+
+test('a filter that runs out of time stops inside a batch, and later scans find the rest', () => {
+  let nowMs = 0;
+  const scanner = new Scanner(codecs, undefined, undefined, () => (nowMs += 1_000));
+  for (const isBackward of [false, true]) {
+    const found: number[] = [];
+    let [from, to, total] = [10, 20, 0];
+    while (from < to) {
+      const { offsets, rest, scanned } = scan({ isBackward, parts: [part({ from, to })] }, scanner);
+      assert.ok(offsets.length <= 1 && scanned > 0);
+      found.push(...offsets);
+      total += scanned;
+      [from = 0, to = 0] = rest;
+    }
+    assert.deepEqual([isBackward ? found.reverse() : found, total], [[10, 12, 14, 17, 19], 10]);
+  }
+});

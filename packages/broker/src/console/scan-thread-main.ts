@@ -22,7 +22,7 @@ export interface ScanResult {
 }
 
 installNodeRsCrc32c();
-const scanner = new Scanner(nodeCodecs, release, decode);
+const scanner = new Scanner(nodeCodecs, release, decode, () => performance.now());
 const converter = new DataConverter('full');
 const { port1: nowhere, port2: closed } = new MessageChannel();
 closed.close();

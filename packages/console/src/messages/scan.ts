@@ -16,6 +16,7 @@ import {
   type SearchTerms,
 } from '@jackdaw/client';
 import { readHeaders, RecordCursor, uncompressedRecords, type Codecs } from '@jackdaw/protocol';
+import { FilterTime } from './filter-time.ts';
 import { ScanSchemas, type DecodeFrame, type KnownSchemas, type SchemaName } from './scan-schemas.ts';
 import { shownMessage } from './shown-message.ts';
 
@@ -94,6 +95,8 @@ const maxDecompressedPerScan = 32 * 1024 * 1024;
 const maxSearchedBytes = 2 * 1024 * 1024;
 const maxScannedHeaders = 10_000;
 const maxExtraText = 2 * 1024 * 1024;
+/** A record without a key, a value or headers. */
+const minRecordBytes = 7;
 
 interface Batch {
   readonly header: FetchedBatch['header'];
@@ -110,13 +113,20 @@ interface MatchPosition {
 export class Scanner {
   readonly #codecs: Codecs;
   readonly #decode: DecodeFrame;
+  readonly #nowMs: () => number;
   readonly #release: (bytes: Buffer) => void;
   /** An LRU cache of decompressed batches. The most recently used one is last and is kept regardless of its size. */
   readonly #decompressed = new Map<string, Buffer>();
   #decompressedBytes = 0;
 
-  /** `release` is called with each buffer that is evicted from the cache. */
-  constructor(codecs: Codecs, release: (bytes: Buffer) => void = () => undefined, decode: DecodeFrame = () => null) {
+  /** `release` is called with each buffer that is evicted from the cache. `nowMs` limits the time of a filter. */
+  constructor(
+    codecs: Codecs,
+    release: (bytes: Buffer) => void = () => undefined,
+    decode: DecodeFrame = () => null,
+    nowMs: () => number = () => 0,
+  ) {
+    this.#nowMs = nowMs;
     this.#decode = decode;
     this.#codecs = codecs;
     this.#release = release;
@@ -127,7 +137,8 @@ export class Scanner {
     const search = recordSearch(request.terms);
     const room = { text: request.maxText, inflatedBytes: maxDecompressedPerScan };
     const schemas = search === null || request.schemas === undefined ? null : new ScanSchemas(request.schemas, this.#decode);
-    const parts = request.parts.map((part) => this.#scanPart(part, { request, search, room, schemas }));
+    const filterTime = new FilterTime(this.#nowMs);
+    const parts = request.parts.map((part) => this.#scanPart(part, { request, search, room, schemas, filterTime }));
     const missingSchemas = schemas?.missing ?? [];
     return parts.map((part, i) => (i === 0 && missingSchemas.length > 0 ? { ...part, missingSchemas } : part));
   }
@@ -190,12 +201,13 @@ interface Scan {
   readonly request: ScanRequest;
   readonly search: RecordSearch | null;
   readonly schemas: ScanSchemas | null;
+  readonly filterTime: FilterTime;
   /** The remaining allowance of output characters and decompressed bytes. */
   readonly room: { text: number; inflatedBytes: number };
 }
 
-function isExhausted({ room }: Scan): boolean {
-  return room.inflatedBytes <= 0 || room.text < -maxExtraText;
+function isExhausted({ room, filterTime }: Scan): boolean {
+  return filterTime.isOver || room.inflatedBytes <= 0 || room.text < -maxExtraText;
 }
 
 interface Batches {
@@ -223,7 +235,7 @@ function batchesWithin({ partition, bytes, aborted, from, to }: ScanPart, topic:
   return { batches, end, isWhole: end >= to, bytesPerOffset: size / Math.max(1, end - start) };
 }
 
-/** Adds the batch's matches to the result. Returns the offset of the first match that does not fit, or null if all fit. */
+/** Adds the batch's matches to the result. Returns the offset at which the next scan continues, or null if the batch is done. */
 function scanBatch(
   batch: Batch,
   scan: Scan & { readonly part: ScanPart },
@@ -231,21 +243,23 @@ function scanBatch(
 ): number | null {
   const { request, part, room } = scan;
   const { isBackward, limit, isCounting = false } = request;
-  const { matchPositions: positions, scanned, matched } = matchesIn(batch, scan, limit - result.found.length);
+  const { matchPositions: positions, scanned, matched, unexamined } = matchesIn(batch, scan, limit - result.found.length);
+  const stopAt = ({ offset, ordinal }: MatchPosition): number => {
+    result.scanned += isBackward ? scanned - ordinal - 1 : ordinal;
+    return offset;
+  };
   for (const position of positions) {
     const isFull = result.found.length >= limit || (room.text <= 0 && result.found.length > 0);
     if (isFull && isCounting) break;
-    if (isFull) {
-      result.scanned += isBackward ? scanned - position.ordinal - 1 : position.ordinal;
-      return position.offset;
-    }
+    if (isFull) return stopAt(position);
     const { record, cursor } = recordAt(batch, position.start, { topic: request.topic, partition: part.partition });
     const json = request.form === 'message' ? JSON.stringify(shownMessage(record)) : lineOf(record, cursor, request);
     room.text -= json.length;
     result.found.push({ offset: record.offset, timestamp: record.timestamp, json });
   }
-  result.scanned += scanned;
   result.matched += matched;
+  if (unexamined !== null) return stopAt(unexamined);
+  result.scanned += scanned;
   return null;
 }
 
@@ -278,26 +292,70 @@ interface Matches {
   readonly matchPositions: readonly MatchPosition[];
   readonly matched: number;
   readonly scanned: number;
+  /** The record at which the filter ran out of time, if it did. */
+  readonly unexamined: MatchPosition | null;
 }
 
-function matchesIn(
-  { header, records }: Batch,
-  { request, search, part, schemas }: Scan & { readonly part: ScanPart },
-  requestedCount: number,
-): Matches {
-  const { isBackward, isCounting = false } = request;
-  const { from, to } = part;
+function matchesIn(batch: Batch, scan: Scan & { readonly part: ScanPart }, requestedCount: number): Matches {
+  const { header, records } = batch;
+  const { request, search, schemas, filterTime } = scan;
+  const { isBackward, isCounting = false, topic } = request;
   const maxMatches = Math.max(0, requestedCount) + 1;
+  const matchPositions: MatchPosition[] = [];
+  let matched = 0;
+  let unexamined: MatchPosition | null = null;
+  const isMatch = (cursor: RecordCursor): boolean => {
+    if (search === null) return true;
+    const record = { topic, key: cursor.key(), value: cursor.value(), headers: headersOf(cursor) };
+    return search.matches(searched(schemas?.decoded(record) ?? record));
+  };
+  const examine: VisitRecord = (cursor, ordinal) => {
+    const position = { start: cursor.recordStart, offset: header.baseOffset + cursor.offsetDelta, ordinal };
+    if (search !== null && !filterTime.mayExamine()) {
+      unexamined = position;
+      return false;
+    }
+    if (!isMatch(cursor)) return true;
+    matched++;
+    if (matchPositions.length < maxMatches) matchPositions.push(position);
+    return isCounting || matchPositions.length < maxMatches;
+  };
+  if (!isBackward) {
+    const scanned = eachCandidate(batch, scan, examine);
+    return { matchPositions, matched, scanned, unexamined };
+  }
+  // Records can only be walked forward, so the start and the ordinal of each candidate are collected first.
+  const candidates = new Uint32Array(2 * Math.max(0, Math.min(header.recordsCount, Math.ceil(records.length / minRecordBytes))));
+  let length = 0;
+  const scanned = eachCandidate(batch, scan, ({ recordStart }, ordinal) => {
+    candidates[length++] = recordStart;
+    candidates[length++] = ordinal;
+    return true;
+  });
+  for (let at = length - 2; at >= 0; at -= 2) {
+    const cursor = new RecordCursor(records, candidates[at]);
+    cursor.advance();
+    if (!examine(cursor, candidates[at + 1] as number)) break;
+  }
+  return { matchPositions, matched, scanned, unexamined };
+}
+
+/** Returns false to stop. `ordinal` is the number of records in the range before this one. */
+type VisitRecord = (cursor: RecordCursor, ordinal: number) => boolean;
+
+/** Visits the records in the range that a byte scan cannot rule out. Returns the number of records in the range that it passed. */
+function eachCandidate(
+  { header, records }: Batch,
+  { search, part: { from, to }, schemas }: Scan & { readonly part: ScanPart },
+  visit: VisitRecord,
+): number {
   const findCandidate = search?.candidatesIn(records) ?? null;
   let next = findCandidate?.(0) ?? 0;
   // Fast path: most batches contain no candidate, so their records need not be decoded. Data with a schema can match without one.
-  if (schemas === null && next < 0 && header.baseOffset >= from && header.lastOffset < to) {
-    return { matchPositions: [], matched: 0, scanned: header.recordsCount };
-  }
+  if (schemas === null && next < 0 && header.baseOffset >= from && header.lastOffset < to) return header.recordsCount;
   const cursor = new RecordCursor(records);
   const hasSchemaHeaders = schemas !== null && records.includes('_schema_id');
-  let positions: MatchPosition[] = [];
-  let [scanned, matched] = [0, 0];
+  let scanned = 0;
   for (let index = 0; index < header.recordsCount; index++) {
     cursor.advance();
     const offset = header.baseOffset + cursor.offsetDelta;
@@ -307,19 +365,9 @@ function matchesIn(
     if (findCandidate !== null && next >= 0 && next < cursor.recordStart) next = findCandidate(cursor.recordStart);
     const isPossible = findCandidate === null || (next >= 0 && next < cursor.recordEnd);
     const mayHaveSchema = schemas !== null && (hasSchemaHeaders || startsWithZero(cursor));
-    const decoded = mayHaveSchema
-      ? schemas.decoded({ topic: request.topic, key: cursor.key(), value: cursor.value(), headers: headersOf(cursor) })
-      : null;
-    if (decoded === null && !isPossible) continue;
-    if (search?.matches(searched(decoded ?? { key: cursor.key(), value: cursor.value(), headers: headersOf(cursor) })) === false)
-      continue;
-    matched++;
-    if (isBackward || positions.length < maxMatches) positions.push({ start: cursor.recordStart, offset, ordinal });
-    if (!isBackward && !isCounting && positions.length >= maxMatches) break;
-    // A backward scan needs only the last matches, which are not known until the batch ends.
-    if (isBackward && positions.length > 2 * maxMatches) positions = positions.slice(-maxMatches);
+    if ((isPossible || mayHaveSchema) && !visit(cursor, ordinal)) break;
   }
-  return { matchPositions: isBackward ? positions.slice(-maxMatches).reverse() : positions, matched, scanned };
+  return scanned;
 }
 
 /** Whether the key or the value starts with the magic byte of the schema wire format. */
