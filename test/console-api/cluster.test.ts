@@ -1,7 +1,7 @@
 /** Tests the console's status endpoints on a three-broker cluster, including what they show when a broker is killed. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import type { Overview, Page, PartitionMap, TimelineEvent, TopicDetail, TopicRow } from '@jackdaw/console';
+import type { MessagePage, Overview, Page, PartitionMap, TimelineEvent, TopicDetail, TopicRow } from '@jackdaw/console';
 import { startCluster, type TestCluster } from '@jackdaw/testing';
 import { ApiClient } from './api-client.ts';
 
@@ -113,4 +113,23 @@ test('a restarted broker shows the same timeline as the others, including config
   ]) {
     assert.ok(texts.includes(text), `${text}, in ${texts.join('; ')}`);
   }
+});
+
+test('a page of messages leaves out an offline partition and names it, and a download fails at once', async () => {
+  await api.send('POST', '/topics', { name: 'single', partitions: 3, replicationFactor: 1 });
+  await cluster.produce(
+    'single',
+    [0, 1, 2].map((partition) => ({ value: 'x', partition })),
+  );
+  await cluster.broker(3).kill();
+  const offlineOf = async (): Promise<number | undefined> => {
+    const { topics } = await api.get<PartitionMap>('/partitions?search=single');
+    return topics[0]?.partitions.find(([, leader]) => leader < 0)?.[0];
+  };
+  await cluster.waitFor('an offline partition', async () => (await offlineOf()) !== undefined);
+  const offline = await offlineOf();
+  const { messages, offlinePartitions } = await api.get<MessagePage>('/topics/single/messages');
+  assert.deepEqual([messages.length, offlinePartitions], [2, [offline]]);
+  assert.equal(await api.errorOf('GET', `/topics/single/messages?partition=${offline}`), '503 LEADER_NOT_AVAILABLE');
+  assert.equal(await api.errorOf('GET', '/topics/single/download'), '503 LEADER_NOT_AVAILABLE');
 });

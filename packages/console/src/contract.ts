@@ -360,6 +360,8 @@ export interface MessagePage {
   readonly scanned: number;
   /** The cursor of the next page, or null if this is the last. */
   readonly next: string | null;
+  /** Set on the first page if partitions have no leader. This page and the following ones leave them out. */
+  readonly offlinePartitions?: readonly number[];
 }
 
 export interface Bytes {

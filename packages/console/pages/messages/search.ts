@@ -10,12 +10,13 @@ export interface Found {
   readonly messages: readonly Message[];
   readonly scanned: number;
   readonly next: string | null;
+  readonly offlinePartitions: readonly number[];
   readonly isRunning: boolean;
   readonly error: string | null;
 }
 
 const pageLength = 50;
-const nothing: Found = { messages: [], scanned: 0, next: null, isRunning: true, error: null };
+const nothing: Found = { messages: [], scanned: 0, next: null, offlinePartitions: [], isRunning: true, error: null };
 
 export function useMessages(topic: string, query: MessageQuery | null): Found & { more: () => void; stop: () => void } {
   const [found, setFound] = useState<Found>(nothing);
@@ -35,7 +36,8 @@ export function useMessages(topic: string, query: MessageQuery | null): Found & 
         const parameters = { ...query, limit: pageLength, cursor: state.next };
         const page = await call<MessagePage>(['topics', topic, 'messages'], { query: parameters, signal: controller.signal });
         const messages = [...state.messages, ...ordered(page.messages, query?.from)];
-        state = { ...state, messages, scanned: state.scanned + page.scanned, next: page.next };
+        const { offlinePartitions = state.offlinePartitions } = page;
+        state = { ...state, messages, offlinePartitions, scanned: state.scanned + page.scanned, next: page.next };
         setFound(state);
       } while (isFiltered && state.next !== null && state.messages.length < targetCount);
       setFound({ ...state, isRunning: false });

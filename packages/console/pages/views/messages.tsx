@@ -181,7 +181,7 @@ function ExportButtons({ topic, query, messages }: ConsumeOptions) {
 }
 
 function FoundMessages({ topic, query, mayWrite }: { topic: string; query: MessageQuery; mayWrite: boolean }) {
-  const { messages, scanned, next, isRunning, error, more, stop } = useMessages(topic, query);
+  const { messages, scanned, next, offlinePartitions, isRunning, error, more, stop } = useMessages(topic, query);
   const isFiltered = query.contains !== undefined || query.where !== undefined;
   const ending = isRunning ? '…' : next === null ? ' (search complete)' : '';
   return (
@@ -200,6 +200,9 @@ function FoundMessages({ topic, query, mayWrite }: { topic: string; query: Messa
         <ExportButtons topic={topic} query={query} messages={messages} />
       </p>
       {error !== null && <Problem text={error} />}
+      {offlinePartitions.length > 0 && (
+        <Problem text={`These partitions have no leader, so their messages are missing: ${offlinePartitions.join(', ')}.`} />
+      )}
       <MessageList topic={topic} messages={messages} />
       {messages.length === 0 && !isRunning && error === null && (
         <Empty>

@@ -18,9 +18,16 @@ export interface Positions {
   readonly stretches: OffsetRange[];
 }
 
-export async function firstPositions(cluster: Cluster, topic: string, query: RecordQuery): Promise<Positions> {
+export async function firstPositions(
+  cluster: Cluster,
+  topic: string,
+  query: RecordQuery,
+  skipped: ReadonlySet<number> = new Set(),
+): Promise<Positions> {
   const { partitions } = await cluster.topic(topic, { isFresh: true });
-  const requested = partitions.filter(({ partition }) => query.partition === null || partition === query.partition);
+  const requested = partitions.filter(({ partition }) =>
+    query.partition === null ? !skipped.has(partition) : partition === query.partition,
+  );
   if (requested.length === 0)
     throw notFound(`${topic} has no partition ${query.partition}; its partition count is ${partitions.length}`);
   const offsetsAt = (at: 'earliest' | 'latest' | { readonly timestamp: number }) =>

@@ -18,6 +18,7 @@ import type { ProducedMessage } from '../contract.ts';
 import { responseSent, JsonText, type Call, type Route } from '../http/call.ts';
 import { download } from '../messages/download.ts';
 import type { SchemaLookup } from '../messages/log-reader.ts';
+import { expectOnline, skippedPartitionsOf } from '../messages/offline-partitions.ts';
 import { firstPositions, positionsOfCursor } from '../messages/positions.ts';
 import { recordQueryOf } from '../messages/query.ts';
 import { readPage } from '../messages/read-page.ts';
@@ -39,13 +40,15 @@ export const messageRoutes: readonly Route[] = [
     path: '/topics/:name/download',
     handle: async (call) => {
       const { withClient, query, scope, logs } = call;
-      const { name: topic } = topicOf(call, call.name);
+      const state = topicOf(call, call.name);
+      const topic = state.name;
       const recordQuery = recordQueryOf(query);
       const limit = wholeIn(query, 'limit', { min: 1, max: Number.MAX_SAFE_INTEGER, fallback: Number.POSITIVE_INFINITY });
       // Authorize now. The status is sent before the first Fetch, so a later denial could only close the connection.
       if (!call.rights.authorize('TOPIC', topic, 'READ')) {
         throw new ApiError(403, 'TOPIC_AUTHORIZATION_FAILED', `not authorized to read topic ${topic}`);
       }
+      expectOnline(state, recordQuery);
       // A download always reads forward, so a query for the newest records downloads the whole log.
       const from = recordQuery.from === 'latest' ? 'earliest' : recordQuery.from;
       await withClient(async (cluster) => {
@@ -59,12 +62,15 @@ export const messageRoutes: readonly Route[] = [
 
 async function pageOfMessages(call: Call): Promise<JsonText> {
   const { withClient, query, host, logs, scope } = call;
-  const { name: topic } = topicOf(call, call.name);
+  const state = topicOf(call, call.name);
+  const topic = state.name;
   const recordQuery = recordQueryOf(query);
   const limit = wholeIn(query, 'limit', { min: 1, max: maxPage, fallback: 50 });
   const cursor = query.get('cursor') ?? '';
+  const skipped = cursor === '' ? skippedPartitionsOf(state, recordQuery) : [];
   const { messages, scanned, next } = await withClient(async (cluster) => {
-    const positions = cursor === '' ? await firstPositions(cluster, topic, recordQuery) : positionsOfCursor(cursor);
+    const positions =
+      cursor === '' ? await firstPositions(cluster, topic, recordQuery, new Set(skipped)) : positionsOfCursor(cursor);
     return await readPage(cluster, logs, {
       ...recordQuery,
       topic,
@@ -89,7 +95,8 @@ async function pageOfMessages(call: Call): Promise<JsonText> {
     decodedLength += growth;
     shown.push(json);
   }
-  return new JsonText(`{"messages":[${shown.join(',')}],"scanned":${scanned},"next":${JSON.stringify(next)}}`);
+  const offline = skipped.length === 0 ? '' : `,"offlinePartitions":${JSON.stringify(skipped)}`;
+  return new JsonText(`{"messages":[${shown.join(',')}],"scanned":${scanned},"next":${JSON.stringify(next)}${offline}}`);
 }
 
 function follow(call: Call): typeof responseSent {
