@@ -48,8 +48,8 @@ export function memoryTotalsOf(view: Pick<ConfigView, 'number'>, platform: Pick<
 }
 
 /**
- * The largest batch that the broker accepts, as it is stored and after decompression. Only broker configs affect it, so no topic's
- * owner can raise it.
+ * The largest batch that the broker accepts, as it is stored and after decompression. Only broker configs affect it, so no
+ * topic's owner can raise it.
  */
 export function batchCeilingOf(view: CeilingView, platform: Pick<Platform, 'memoryLimitBytes'>): number {
   const configured = view.number('jackdaw.max.batch.bytes');

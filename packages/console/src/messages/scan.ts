@@ -343,7 +343,7 @@ function matchesIn(batch: Batch, scan: Scan & { readonly part: ScanPart }, reque
 /** Returns false to stop. `ordinal` is the number of records in the range before this one. */
 type VisitRecord = (cursor: RecordCursor, ordinal: number) => boolean;
 
-/** Visits the records in the range that a byte scan cannot rule out. Returns the number of records in the range that it passed. */
+/** Visits the records in the range that a byte scan cannot rule out. Returns how many records of the range it passed. */
 function eachCandidate(
   { header, records }: Batch,
   { search, part: { from, to }, schemas }: Scan & { readonly part: ScanPart },
