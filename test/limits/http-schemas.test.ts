@@ -31,7 +31,7 @@ const unreadable: readonly (readonly [name: string, type: string, schema: string
     'AVRO',
     arrayOf(recordOf('R', [{ name: longName, type: 'null' }])),
     avroArrayOf(49_000),
-    /more than 6291456 characters/,
+    /characters of field names, the limit for its size/,
   ],
   [
     'a long Avro enum symbol',
