@@ -115,12 +115,13 @@ export interface ProduceOptions {
 /** Fetches from one partition as a consumer, and returns that partition's response. */
 export async function fetch(
   connection: RawConnection,
-  { topic, partition = 0, offset, minBytes = 1, maxBytes = 1_048_576, maxWaitMs = 500 }: FetchOptions,
+  { topic, partition = 0, offset, minBytes = 1, maxBytes = 1_048_576, maxWaitMs = 500, timeoutMs = 20_000 }: FetchOptions,
 ) {
   const response = await connection.request({
     request: fetchRequest,
     response: fetchResponse,
     version: 12,
+    timeoutMs,
     body: {
       maxWaitMs,
       minBytes,
@@ -145,6 +146,7 @@ export async function fetch(
 }
 
 export interface FetchOptions {
+  readonly timeoutMs?: number;
   readonly minBytes?: number;
   readonly topic: string;
   readonly partition?: number;

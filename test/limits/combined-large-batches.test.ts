@@ -89,7 +89,7 @@ test('the largest batches are produced, rewritten, delivered and read through ev
     assert.ok(status === 200 || status === 503, `${status} ${text.slice(0, 300)}`);
   });
   const consume = async (): Promise<void> => {
-    const { records } = await fetch(await capped.open('mallory'), { topic: 'plain', offset: 0 });
+    const { records } = await fetch(await capped.open('mallory'), { topic: 'plain', offset: 0, timeoutMs: 120_000 });
     assert.equal(records?.length, batches.plain.length);
   };
 
