@@ -46,6 +46,8 @@ export interface ClusterLogin {
 export interface TestCluster {
   /** The brokers' addresses as `127.0.0.1:port,…`, for any Kafka client. */
   readonly bootstrapServers: string;
+  /** The schema registry of the first running broker. Throws unless `config` sets `schema.registry.port`. */
+  readonly schemaRegistryUrl: string;
   readonly brokers: readonly ClusterBroker[];
   readonly options: ClusterOptions;
   /** The client credentials, or null unless the cluster was started with `secure: true`. */
@@ -69,7 +71,7 @@ export interface TestCluster {
   messages(topic: string, options?: ReadOptions): Promise<ReadRecord[]>;
   /** Like `messages`, but returns only the values, as strings. */
   values(topic: string, options?: ReadOptions): Promise<(string | null)[]>;
-  /** Waits until a consumer group has committed the topic's current end offsets. */
+  /** Waits until a consumer group has committed all records that are now in the topic, apart from aborted ones. */
   waitForGroup(group: string, topic: string): Promise<void>;
   /** Waits for an active controller and returns its id. */
   controller(): Promise<number>;
@@ -125,6 +127,8 @@ export interface NewRecord {
 export interface ReadOptions {
   /** The minimum number of records to wait for. By default, the read does not wait. */
   readonly count?: number;
+  /** By default, aborted records are skipped, and open transactions are waited for. */
+  readonly isolationLevel?: 'read_committed' | 'read_uncommitted';
   /** How long to wait for `count` records. Defaults to 20 s. */
   readonly timeoutMs?: number;
 }

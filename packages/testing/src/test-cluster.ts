@@ -8,16 +8,7 @@ import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { nodeCodecs } from '@jackdaw/broker';
-import {
-  Cluster,
-  createTopics,
-  fetchOffsets,
-  listOffsets,
-  type ConsumedRecord,
-  Consumer,
-  type FoundOffset,
-  Producer,
-} from '@jackdaw/client';
+import { Cluster, createTopics, type ConsumedRecord, Producer } from '@jackdaw/client';
 import type { ClusterLogin, NewRecord, ReadOptions, TestCluster as AnyTestCluster } from './api.ts';
 import {
   expectOptions,
@@ -31,7 +22,9 @@ import { claimPorts, type ClaimedPorts } from './free-ports.ts';
 import { removeDirectory } from './remove-directory.ts';
 import { LogTail, readable } from './log-tail.ts';
 import { Member, type Image } from './member.ts';
+import { newRecordsOf } from './new-records.ts';
 import { securedCluster, type SecuredCluster } from './secured-cluster.ts';
+import { endOffsets, hasCaughtUp, readTopic } from './topic-reads.ts';
 
 /** The default timeout of the `waitFor…` methods. */
 const defaultTimeoutMs = 20_000;
@@ -74,6 +67,14 @@ export class TestCluster implements AnyTestCluster {
 
   get bootstrapServers(): string {
     return this.#members.map(({ address }) => address).join(',');
+  }
+
+  get schemaRegistryUrl(): string {
+    const ports = this.#members.flatMap(({ broker }) => broker?.registryPort ?? []);
+    if (ports.length === 0) throw new Error('no broker is running');
+    if (ports[0] === 0)
+      throw new Error("the schema registry is off; start the cluster with config: { 'schema.registry.port': 0 }");
+    return `${this.login === null ? 'http' : 'https'}://127.0.0.1:${ports[0]}`;
   }
 
   get brokers(): readonly ClusterBroker[] {
@@ -123,34 +124,17 @@ export class TestCluster implements AnyTestCluster {
   }
 
   async produce(topic: string, records: readonly (string | NewRecord)[]): Promise<void> {
+    const sent = newRecordsOf(records);
     const producer = new Producer(await this.client());
     try {
-      const sent = records.map((record) => (typeof record === 'string' ? { value: record } : record));
       await Promise.all(sent.map((record) => producer.send({ ...record, topic })));
     } finally {
       await producer.close();
     }
   }
 
-  async messages(topic: string, { count, timeoutMs = defaultTimeoutMs }: ReadOptions = {}): Promise<ConsumedRecord[]> {
-    const client = await this.client();
-    const consumer = new Consumer(client);
-    const deadline = performance.now() + timeoutMs;
-    try {
-      const { partitions } = await client.topic(topic, { isFresh: true });
-      consumer.assign(partitions.map(({ partition }) => ({ topic, partition, start: 'earliest' as const })));
-      const ends = count === undefined ? await this.#endsOf(topic) : [];
-      const isAtEnd = (): boolean => ends.every(({ partition, offset }) => (consumer.position(topic, partition) ?? -1) >= offset);
-      const records: ConsumedRecord[] = [];
-      while (count === undefined ? !isAtEnd() : records.length < count) {
-        if (performance.now() > deadline)
-          throw new Error(`timed out after reading ${records.length} of ${count ?? 'all'} records from ${topic}`);
-        records.push(...(await consumer.poll(100)));
-      }
-      return records;
-    } finally {
-      await consumer.close();
-    }
+  async messages(topic: string, options: ReadOptions = {}): Promise<ConsumedRecord[]> {
+    return readTopic(await this.client(), topic, { ...options, timeoutMs: options.timeoutMs ?? defaultTimeoutMs });
   }
 
   async values(topic: string, options: ReadOptions = {}): Promise<(string | null)[]> {
@@ -159,23 +143,9 @@ export class TestCluster implements AnyTestCluster {
   }
 
   async waitForGroup(group: string, topic: string): Promise<void> {
-    const ends = (await this.#endsOf(topic)).filter(({ offset }) => offset > 0);
-    await this.waitFor(`group ${group} to catch up on ${topic}`, async () => {
-      const committed = await fetchOffsets(await this.client(), group, ends);
-      return ends.every(({ partition, offset }) =>
-        committed.some((found) => found.topic === topic && found.partition === partition && found.offset >= offset),
-      );
-    });
-  }
-
-  /** Returns the latest offset of each partition of the topic. */
-  async #endsOf(topic: string): Promise<FoundOffset[]> {
     const client = await this.client();
-    const { partitions } = await client.topic(topic, { isFresh: true });
-    return listOffsets(
-      client,
-      partitions.map(({ partition }) => ({ topic, partition, at: 'latest' as const })),
-    );
+    const ends = (await endOffsets(client, topic, 'read_uncommitted')).filter(({ offset }) => offset > 0);
+    await this.waitFor(`group ${group} to catch up on ${topic}`, () => hasCaughtUp(client, group, ends));
   }
 
   async controller(): Promise<number> {

@@ -2,8 +2,9 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { after, before, test } from 'node:test';
-import { commitOffsets } from '@jackdaw/client';
+import { commitOffsets, TransactionalProducer } from '@jackdaw/client';
 import { startCluster, type TestCluster } from '../src/index.ts';
+import { endOffsets, hasCaughtUp } from '../src/topic-reads.ts';
 
 let cluster: TestCluster;
 
@@ -48,4 +49,45 @@ test('clusters in one process are independent and remove their temporary directo
   assert.ok(others.every(({ directory }) => existsSync(directory)));
   await Promise.all([...others, others[0]].map((other) => other.stop()));
   assert.ok(others.every(({ directory }) => !existsSync(directory)));
+});
+
+test('reads and waitForGroup skip aborted records and transaction markers', async () => {
+  const topic = 'transactions';
+  await cluster.createTopic(topic);
+  const client = await cluster.client();
+  const producer = await TransactionalProducer.open(client, { transactionalId: 'writer' });
+  for (const value of ['aborted', 'committed', 'open']) {
+    producer.begin();
+    await producer.send({ topic, value });
+    if (value === 'aborted') await producer.abort();
+    if (value === 'committed') await producer.commit();
+  }
+  await assert.rejects(cluster.values(topic, { timeoutMs: 50 }), /a transaction is still open/);
+  assert.deepEqual(await cluster.values(topic, { isolationLevel: 'read_uncommitted' }), ['aborted', 'committed', 'open']);
+  await producer.close();
+  assert.deepEqual(await cluster.values(topic), ['committed']);
+
+  const ends = await endOffsets(client, topic, 'read_uncommitted');
+  const [{ offset } = { offset: -1 }] = await cluster.messages(topic);
+  await commitOffsets(client, 'readers', { offsets: [{ topic, partition: 0, offset }] });
+  assert.equal(await hasCaughtUp(client, 'readers', ends), false);
+  await commitOffsets(client, 'readers', { offsets: [{ topic, partition: 0, offset: offset + 1 }] });
+  await cluster.waitForGroup('readers', topic);
+});
+
+test('produce sends nothing if a record has the wrong shape, and says how to fix it', async () => {
+  const cases: [unknown, RegExp][] = [
+    [{ id: 1 }, /record 1 has no value; to send an object, pass it to JSON.stringify/],
+    [{ key: 'k' }, /for a tombstone, set value to null/],
+    [{ value: { id: 1 } }, /has a value that is not a string/],
+    [{ key: 7, value: 'v' }, /has a key that is not a string/],
+    [{ value: 'v', headers: { a: 'b' } }, /needs its headers as an array/],
+    [7, /must be a string, or an object/],
+  ];
+  for (const [record, message] of cases) await assert.rejects(cluster.produce('empty', ['first', record as string]), message);
+  assert.deepEqual(await cluster.messages('empty'), []);
+});
+
+test('schemaRegistryUrl says how to turn the registry on', () => {
+  assert.throws(() => cluster.schemaRegistryUrl, /schema\.registry\.port/);
 });
