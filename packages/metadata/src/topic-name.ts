@@ -6,32 +6,17 @@
  */
 import type { ValidationError } from '@jackdaw/base';
 
+export { internalTopics, isInternalTopic } from '@jackdaw/protocol';
+
 /** Keeps the directory name `<topic>-<partition>` within the 255-byte file name limit. */
 export const maxTopicNameLength = 249;
 
-export const internalTopics = {
-  consumerOffsets: '__consumer_offsets',
-  transactionState: '__transaction_state',
-  shareGroupState: '__share_group_state',
-  clusterMetadata: '__cluster_metadata',
-} as const;
-
-const internalTopicNames: ReadonlySet<string> = new Set([
-  internalTopics.consumerOffsets,
-  internalTopics.transactionState,
-  internalTopics.shareGroupState,
-]);
 const legalName = /^[a-zA-Z0-9._-]+$/;
 
 /** Returns Kafka's error message for an invalid topic name, or null if it is valid. */
 export function invalidTopicName(name: string): ValidationError | null {
   const reason = reasonInvalid(name);
   return reason === null ? null : `Topic name is invalid: ${reason}`;
-}
-
-/** Whether the topic is internal. Clients may read internal topics, but not freely write, create or alter them. */
-export function isInternalTopic(name: string): boolean {
-  return internalTopicNames.has(name);
 }
 
 export function hasCollisionChars(name: string): boolean {

@@ -52,3 +52,4 @@ export { isUuid, metadataTopicUuid, uuidBytes, uuidFromBytes, uuidOf, uuidToByte
 export * from './messages/exports.ts';
 export * from './records/exports.ts';
 export { toErrorCode } from './error-codes.ts';
+export { internalTopics, isInternalTopic } from './internal-topics.ts';

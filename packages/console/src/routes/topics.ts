@@ -1,6 +1,7 @@
 /**
  * Routes for topics. Lists are served from memory, and changes use ordinary Kafka admin requests.
  */
+import { isInternalTopic } from '@jackdaw/protocol';
 import {
   alterScheduledRecords,
   createPartitions,
@@ -54,7 +55,7 @@ export const topicRoutes: readonly Route[] = [
       await stats.whenListed();
       await scope.nextTurn();
       const { topics } = stats;
-      const isIncluded = isOn(query, 'internal') ? () => true : ({ name }: TopicState) => !isInternal(name);
+      const isIncluded = isOn(query, 'internal') ? () => true : ({ name }: TopicState) => !isInternalTopic(name);
       return await pageOf({ query, scope }, visibleTopics(host, rights).filter(isIncluded), {
         nameOf: ({ name }) => name,
         sorts: {
@@ -138,16 +139,12 @@ export function topicOf({ host, rights }: Pick<Call, 'host' | 'rights'>, name: s
   throw new ApiError(404, 'UNKNOWN_TOPIC_OR_PARTITION', `topic ${name} does not exist, or you are not authorized to describe it`);
 }
 
-function isInternal(name: string): boolean {
-  return name === '__consumer_offsets' || name === '__transaction_state';
-}
-
 function rowOf(host: ConsoleHost, stats: ClusterStats, topic: TopicState): TopicRow {
   const { name, partitions } = topic;
   const settings = host.topicSettings(name);
   return {
     name,
-    isInternal: isInternal(name),
+    isInternal: isInternalTopic(name),
     partitions: partitions.size,
     replicationFactor: factorOf(topic),
     ...stats.topics.totalsOf(name),

@@ -1,0 +1,21 @@
+/**
+ * The names of Kafka's internal topics.
+ */
+
+export const internalTopics = {
+  consumerOffsets: '__consumer_offsets',
+  transactionState: '__transaction_state',
+  shareGroupState: '__share_group_state',
+  clusterMetadata: '__cluster_metadata',
+} as const;
+
+const internalTopicNames: ReadonlySet<string> = new Set([
+  internalTopics.consumerOffsets,
+  internalTopics.transactionState,
+  internalTopics.shareGroupState,
+]);
+
+/** Whether the topic is internal. Clients may read internal topics, but not freely write, create or alter them. */
+export function isInternalTopic(name: string): boolean {
+  return internalTopicNames.has(name);
+}
