@@ -13,6 +13,7 @@ import { CommandError } from '../failure.ts';
 import { dropCopiedLocks, homeOf, isHome, thisHome } from './home.ts';
 import { isWindows } from './process-identity.ts';
 import type { DevBroker, DevState } from './state-format.ts';
+import { withLock } from './state-lock.ts';
 
 /** Returns the absolute cluster directory: --data-dir, else JACKDAW_DEV_DIR, else the platform's per-user state directory. */
 export function devDirectory(given: string | undefined, env: Readonly<Record<string, string | undefined>>): string {
@@ -93,20 +94,31 @@ export function writeState(directory: string, state: DevState): void {
   retryIfDenied(() => renameSync(aside, file));
 }
 
-/** Updates one broker in the state file and returns the new state. */
+/** Applies a change to the latest state, and returns the new one. Concurrent commands do not overwrite each other's changes. */
+export function changeState(directory: string, change: (state: DevState) => DevState): DevState {
+  expectState(directory);
+  return withLock(`${stateFile(directory)}.lock`, () => {
+    const next = change(expectState(directory));
+    writeState(directory, next);
+    return next;
+  });
+}
+
 export function updateBroker(directory: string, id: number, change: Partial<DevBroker>): DevState {
-  const state = expectState(directory);
-  const brokers = state.brokers.map((broker) => (broker.id === id ? { ...broker, ...change } : broker));
-  const next = { ...state, brokers };
-  writeState(directory, next);
-  return next;
+  return changeState(directory, (state) => ({
+    ...state,
+    brokers: state.brokers.map((broker) => (broker.id === id ? { ...broker, ...change } : broker)),
+  }));
 }
 
 /** Removes a stopped broker from the state file and deletes its data and log. */
 export function forgetBroker(directory: string, id: number): void {
-  const state = expectState(directory);
-  const { dataDir, logFile } = expectBroker(state, id);
-  writeState(directory, { ...state, hasChanged: true, brokers: state.brokers.filter((broker) => broker.id !== id) });
+  const { dataDir, logFile } = expectBroker(expectState(directory), id);
+  changeState(directory, (state) => ({
+    ...state,
+    hasChanged: true,
+    brokers: state.brokers.filter((broker) => broker.id !== id),
+  }));
   retryIfDenied(() => removeTree(dataDir));
   retryIfDenied(() => removeFile(logFile));
 }

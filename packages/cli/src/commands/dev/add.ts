@@ -11,9 +11,9 @@ import { clusterDirectory } from '../../dev/find-cluster.ts';
 import { nextPorts } from '../../dev/ports.ts';
 import { waitUntilServing } from '../../dev/readiness.ts';
 import type { DevBroker } from '../../dev/state-format.ts';
-import { expectBroker, expectState, forgetBroker, brokerPaths, updateBroker, writeState } from '../../dev/state.ts';
+import { changeState, expectBroker, expectState, forgetBroker, brokerPaths, updateBroker } from '../../dev/state.ts';
 import { expectQuorum } from '../../dev/voters.ts';
-import { UsageError } from '../../failure.ts';
+import { CommandError, UsageError } from '../../failure.ts';
 import { text } from '../../input/options.ts';
 import { parseInteger } from '../../input/quantities.ts';
 import { withProgress } from '../../output/progress.ts';
@@ -39,8 +39,13 @@ export const command = defineCommand({
     const ports = await nextPorts(count, before.brokers);
     const firstId = maxOf(before.brokers.map(({ id }) => id)) + 1;
     const added = ports.map((one, i) => ({ id: firstId + i, ...one, ...brokerPaths(directory, firstId + i), process: null }));
-    const state = { ...before, hasChanged: true, brokers: [...before.brokers, ...added] };
-    writeState(directory, state);
+    changeState(directory, (latest) => {
+      if (latest.brokers.some(({ id }) => id >= firstId))
+        throw new CommandError('CONCURRENT_CHANGE', 'another command is adding brokers', {
+          hint: 'try again when it has finished',
+        });
+      return { ...latest, hasChanged: true, brokers: [...latest.brokers, ...added] };
+    });
     try {
       await start(context, directory, added);
     } catch (error) {

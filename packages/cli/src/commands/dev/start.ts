@@ -10,7 +10,7 @@ import { expectFree } from '../../dev/ports.ts';
 import { stateOf } from '../../dev/process-identity.ts';
 import { waitUntilListening, waitUntilServing } from '../../dev/readiness.ts';
 import type { DevBroker, DevState } from '../../dev/state-format.ts';
-import { expectBroker, expectState, updateBroker, writeState } from '../../dev/state.ts';
+import { changeState, expectBroker, expectState } from '../../dev/state.ts';
 import { expectNoCopyRunning } from '../../dev/copied-cluster.ts';
 import { missingText, missingVoters } from '../../dev/voters.ts';
 import { CommandError } from '../../failure.ts';
@@ -31,10 +31,16 @@ export const command = defineCommand({
     await expectNoCopyRunning(directory, before);
     for (const { port } of chosen) await expectFree(port, 'Kafka', 'stop the process that is using it');
     const surroundings = await spawnOptionsOf(context);
-    let state = expectState(directory);
-    writeState(directory, state);
-    for (const broker of chosen)
-      state = updateBroker(directory, broker.id, { process: spawnBroker(state, broker, surroundings) });
+    // The first write into a copied directory removes the original's lock files, so it must precede the brokers.
+    changeState(directory, (latest) => latest);
+    const state = changeState(directory, (latest) => ({
+      ...latest,
+      brokers: latest.brokers.map((broker) => {
+        // Another command may have started the broker in the meantime.
+        const isDue = chosen.some(({ id }) => id === broker.id) && stateOf(broker.process) === 'stopped';
+        return isDue ? { ...broker, process: spawnBroker(latest, broker, surroundings) } : broker;
+      }),
+    }));
     const started = chosen.map(({ id }) => expectBroker(state, id));
     const names = brokersText(started.map(({ id }) => id));
     await withProgress(context.out, `starting ${names}`, () => waitFor(context, state, started));

@@ -19,8 +19,8 @@ import { waitUntilServing } from '../../dev/readiness.ts';
 import { administrator, hasAuthorizer, prepareSecurity, securityFile } from '../../dev/security.ts';
 import {
   bootstrapOf,
+  changeState,
   devDirectory,
-  expectState,
   originalOf,
   brokerPaths,
   readState,
@@ -79,11 +79,12 @@ export const command = defineCommand({
         waitUntilServing(running, { brokers: running.brokers, timeoutMs: 2 * context.timeoutMs, signal: context.signal }),
       );
       if (context.signal.aborted) return await stopAll(context, directory);
-      writeState(directory, { ...expectState(directory), formerPorts: [] });
+      changeState(directory, (latest) => ({ ...latest, formerPorts: [] }));
       await warnIfPasswordIsStale(context, directory, running);
       if (args.detach) {
         process.off('exit', forceEnd);
         await context.out.sheet(statusSheet(directory, running));
+        if (context.out.isHumanReadable) for (const line of addressLines(directory, running)) context.out.note(line);
         return;
       }
       for (const line of banner(context, directory, running)) context.out.line(line);
@@ -259,24 +260,27 @@ interface Hints {
   readonly command: (words: string) => string;
 }
 
-function banner({ out, bootstrap: asked }: Context, directory: string, state: DevState): string[] {
-  const bootstrap = bootstrapOf(state);
-  const first = state.brokers[0];
+function addressLines(directory: string, state: DevState): string[] {
   const address = adminAddress(state);
   const registry = registryAddress(state);
   const console = address?.console ?? null;
+  return [
+    `${state.brokers.length} broker(s) serve on ${bootstrapOf(state)}`,
+    ...(console === null ? [] : [`console: ${console}`]),
+    ...(state.isSecure === true ? [`  the credentials are in ${securityFile(directory, 'client.properties')}`] : []),
+    ...(address === null ? [] : [`metrics and health: ${address.admin}`]),
+    ...(registry === null ? [] : [`schema registry: ${registry}`]),
+  ];
+}
+
+function banner({ out, bootstrap: asked }: Context, directory: string, state: DevState): string[] {
+  const first = state.brokers[0];
   const second = state.brokers.length > 1 ? 2 : 1;
   const port = first?.port === 9092 && asked === 'localhost:9092' ? '' : ` -b 127.0.0.1:${first?.port ?? 9092}`;
   const b = state.isSecure === true ? ` --command-config ${shellQuote(securityFile(directory, 'client.properties'))}` : port;
   return [
     '',
-    `${state.brokers.length} broker(s) serve on ${bootstrap}`,
-    ...(console === null ? [] : [`console: ${console}`]),
-    ...(console === null || state.isSecure !== true
-      ? []
-      : [`  its credentials are in ${securityFile(directory, 'client.properties')}`]),
-    ...(address === null ? [] : [`metrics and health: ${address.admin}`]),
-    ...(registry === null ? [] : [`schema registry: ${registry}`]),
+    ...addressLines(directory, state),
     `data and logs: ${directory}`,
     '',
     'next, in another terminal:',
