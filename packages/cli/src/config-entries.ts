@@ -1,17 +1,18 @@
 /**
- * The shared implementation of `config get|set|unset NAME …` for topics and groups.
+ * The shared implementation of `config get|set|unset NAME …` for topics, groups and brokers.
  */
 import { alterConfigs, describeConfigs, type Cluster, type ConfigChange } from '@jackdaw/client';
 import type { Context } from './command.ts';
 import { UsageError, type ExitCode } from './failure.ts';
-import { parsePairs } from './input/quantities.ts';
+import { parseConfigs, readableValue } from './input/config-values.ts';
 import { nearestName } from './input/suggest.ts';
 import { printOutcomes } from './outcomes.ts';
 
 const actions = ['get', 'set', 'unset'] as const;
 
 export interface ConfigTarget {
-  readonly type: 'topic' | 'group';
+  readonly type: 'topic' | 'group' | 'broker';
+  /** Empty for the defaults of all brokers. */
   readonly name: string;
   /** Rejects if the resource does not exist. */
   readonly expect: (cluster: Cluster) => Promise<unknown>;
@@ -43,15 +44,18 @@ export async function runConfigCommand(
     throw new UsageError(`no config specified: ${action} requires ${action === 'set' ? 'key=value' : 'keys'}`);
   const changes: ConfigChange[] =
     action === 'set'
-      ? [...parsePairs(entries, 'set')].map(([key, value]) => ({ key, operation: 'set', value }))
+      ? [...parseConfigs(entries, 'set')].map(([key, value]) => ({ key, operation: 'set', value }))
       : entries.map((key) => ({ key, operation: 'delete', value: null }));
   const { type, name } = resource;
   const cluster = await context.connect();
   await resource.expect(cluster);
   const outcome = await alterConfigs(cluster, { type, name }, changes);
-  return printOutcomes(context.out, [outcome], {
+  return printOutcomes(context.out, [name === '' ? { ...outcome, name: 'default' } : outcome], {
     done: 'altered',
-    kafkaDone: () => `Completed updating config for ${type} ${name}.`,
+    kafkaDone: () =>
+      name === ''
+        ? 'Completed updating default config for brokers in the cluster.'
+        : `Completed updating config for ${type} ${name}.`,
     kafkaFailed: (_name, message) => `Error while executing config command with args : ${message}`,
   });
 }
@@ -76,6 +80,7 @@ async function getConfigs(
       { header: 'KEY', value: (entry) => entry.name },
       { header: 'VALUE', value: (entry) => (entry.isSensitive ? '(secret)' : entry.value) },
       { header: 'SOURCE', value: (entry) => entry.source },
+      { header: 'READABLE', value: (entry) => readableValue(entry.name, entry.value) },
       { header: 'READ ONLY', value: (entry) => entry.isReadOnly, wide: true },
       {
         header: 'SYNONYMS',
@@ -91,7 +96,8 @@ async function getConfigs(
           `  ${entry.name}=${entry.value ?? 'null'} sensitive=${entry.isSensitive} synonyms={${kafkaSynonyms(entry.synonyms)}}`,
       ),
     ],
-    whenEmpty: `this ${type} has no config overrides; use --all to show the defaults`,
+    whenEmpty:
+      name === '' ? 'no cluster-wide defaults are set' : `this ${type} has no config overrides; use --all to show the defaults`,
   });
 }
 

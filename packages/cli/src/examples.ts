@@ -28,6 +28,23 @@ export const examples: ReadonlyMap<string, readonly Example[]> = new Map<string,
       ['server reset-password admin --data-dir ./data --mechanism SCRAM-SHA-512', 'also recreates a deleted user'],
     ],
   ],
+  [
+    'topic trim',
+    [
+      ['topic trim orders --before -7d', 'delete the records that are older than a week'],
+      ['topic trim orders --all', 'empty the topic'],
+    ],
+  ],
+  ['topic produce', [['topic produce orders --value hello', '']]],
+  ['topic consume', [['topic consume orders --from-beginning', '']]],
+  ['partition elect', [['partition elect orders', '']]],
+  [
+    'broker config',
+    [
+      ['broker config get 1', ''],
+      ['broker config set default log.retention.ms=3d', 'for all brokers'],
+    ],
+  ],
   ['server random-uuid', [['server random-uuid', '']]],
   [
     'mirror create',

@@ -101,7 +101,7 @@ function describeOther(error: Error): Failure {
 
 const connectHint = 'is a broker running there? try `jackdaw doctor`, or start one with `jackdaw dev up`';
 
-const authorizationHint = 'ask an administrator for the required ACL; `jackdaw acl test` shows what is missing';
+const authorizationHint = "ask an administrator for the required ACL; the broker's log names the denied operation";
 
 /** Hints for common Kafka error codes. */
 const hints: ReadonlyMap<string, string> = new Map([
@@ -112,6 +112,7 @@ const hints: ReadonlyMap<string, string> = new Map([
   ['GROUP_ID_NOT_FOUND', 'see `jackdaw group list`'],
   ['NON_EMPTY_GROUP', "stop the group's members first"],
   ['UNKNOWN_MEMBER_ID', 'the group has active members; stop them first'],
+  ['PREFERRED_LEADER_NOT_AVAILABLE', 'the preferred replica is down, out of sync or unreachable; see `jackdaw topic describe`'],
   ['NOT_ENOUGH_REPLICAS', 'too few replicas are in sync; see `jackdaw topic describe`'],
   ['SASL_AUTHENTICATION_FAILED', 'check sasl.jaas.config in the file given with --command-config'],
   ['CLUSTER_AUTHORIZATION_FAILED', authorizationHint],

@@ -2,7 +2,7 @@
  * Checks quickly whether a topic exists. The client library treats an unknown topic as retriable and would wait for it to
  * appear.
  */
-import { KafkaError, type Cluster, type TopicMetadata } from '@jackdaw/client';
+import { KafkaError, type Cluster, type TopicMetadata, type TopicPartition } from '@jackdaw/client';
 import { settingsOfBrokers } from './broker-settings.ts';
 import { shellQuote } from './invocation.ts';
 import { CommandError, UsageError } from './failure.ts';
@@ -65,4 +65,15 @@ async function createsTopics(cluster: Cluster): Promise<boolean> {
     () => [],
   );
   return settings?.get(key) !== 'false';
+}
+
+/** Resolves `topic` or `topic:0,1` to its partitions. Throws if the topic or a partition does not exist. */
+export async function selectPartitions(cluster: Cluster, selector: string): Promise<TopicPartition[]> {
+  const [topic = '', list] = selector.split(/:(.*)/s);
+  const count = (await expectTopic(cluster, topic)).partitions.length;
+  const numbers = list?.split(',').map((number) => number.trim()) ?? Array.from({ length: count }, (_, i) => String(i));
+  const wrong = numbers.find((number) => !/^\d+$/.test(number) || Number(number) >= count);
+  if (wrong !== undefined)
+    throw new UsageError(`${topic} has no partition ${wrong || '""'}`, `its partitions are 0 to ${count - 1}`);
+  return [...new Set(numbers.map(Number))].map((partition) => ({ topic, partition }));
 }

@@ -126,11 +126,29 @@ export const groups: readonly CommandGroup[] = [
         describe: 'Read and write configs: get, set, unset',
         load: () => import('./commands/topic/config.ts'),
       },
+      {
+        usage: 'trim <topic>',
+        aliases: ['trim-prefix'],
+        describe: "Delete a topic's oldest records, or all of them",
+        load: () => import('./commands/topic/trim.ts'),
+      },
+      {
+        usage: 'produce [topic]',
+        describe: 'The same as jackdaw produce',
+        load: () => import('./commands/produce.ts'),
+        hasGracefulShutdown: true,
+      },
+      {
+        usage: 'consume [topics..]',
+        describe: 'The same as jackdaw consume',
+        load: () => import('./commands/consume.ts'),
+        hasGracefulShutdown: true,
+      },
     ],
   },
   {
     name: 'partition',
-    describe: 'Reassign partitions',
+    describe: 'Reassign partitions and elect leaders',
     commands: [
       {
         usage: 'move [partitions..]',
@@ -150,6 +168,11 @@ export const groups: readonly CommandGroup[] = [
         describe: 'Show running reassignments and their progress',
         load: () => import('./commands/partition/list.ts'),
         hasGracefulShutdown: true,
+      },
+      {
+        usage: 'elect [partitions..]',
+        describe: 'Move leaderships back to the preferred replicas',
+        load: () => import('./commands/partition/elect.ts'),
       },
     ],
   },
@@ -219,6 +242,11 @@ export const groups: readonly CommandGroup[] = [
         load: () => import('./commands/broker/describe.ts'),
       },
       {
+        usage: 'config <action> <id> [entries..]',
+        describe: 'Read and write dynamic configs: get, set, unset',
+        load: () => import('./commands/broker/config.ts'),
+      },
+      {
         usage: 'disks [id]',
         describe: 'Show log directories with their size, free space, partitions and state',
         load: () => import('./commands/broker/disks.ts'),
@@ -241,7 +269,12 @@ export const groups: readonly CommandGroup[] = [
     name: 'cluster',
     describe: 'Inspect and manage the cluster',
     commands: [
-      { usage: 'info', describe: 'Cluster id, controller, brokers, counts', load: () => import('./commands/cluster/info.ts') },
+      {
+        usage: 'info',
+        aliases: ['metadata'],
+        describe: 'Cluster id, controller, brokers, counts',
+        load: () => import('./commands/cluster/info.ts'),
+      },
       {
         usage: 'health',
         describe: "Check the cluster's health",

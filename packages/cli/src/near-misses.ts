@@ -26,6 +26,8 @@ const nounSynonyms: ReadonlyMap<string, string> = new Map([
   ...['disk', 'log-dir'].map((word) => [word, 'broker disks'] as const),
   ['config', 'topic config'],
   ['dump-log', 'log dump'],
+  ['delete-record', 'topic trim'],
+  ['leader-election', 'partition elect'],
   ['storage', 'server format'],
   ['server-start', 'server start'],
   ['server-stop', 'dev down'],
@@ -37,16 +39,22 @@ const nounSynonyms: ReadonlyMap<string, string> = new Map([
 /** Groups of synonymous verbs, each in order of preference. */
 const verbSynonyms: readonly (readonly string[])[] = [
   ['list', 'ls', 'show', 'get', 'all', 'verify'],
-  ['describe', 'info', 'show', 'get', 'list', 'inspect', 'view', 'details'],
+  ['describe', 'info', 'show', 'get', 'list', 'inspect', 'view', 'details', 'lag'],
   ['create', 'add', 'new', 'make', 'allow', 'grant', 'issue', 'init', 'set'],
   ['delete', 'remove', 'rm', 'del', 'drop', 'destroy', 'revoke', 'abort'],
   ['alter', 'update', 'edit', 'change', 'modify', 'set', 'config'],
+  ['add-partitions', 'alter-config', 'alter'],
+  ['reset-offsets', 'reset', 'seek', 'rewind'],
+  ['trim', 'purge', 'empty', 'truncate', 'clear', 'delete-records'],
   ['move', 'reassign', 'migrate', 'execute'],
   ['drain', 'evacuate', 'decommission'],
   ['down', 'stop', 'halt', 'shutdown'],
 ];
 /** The verb groups that apply when the noun is given explicitly, as in `broker status`. */
 const verbSynonymsWithNoun: readonly (readonly string[])[] = [...verbSynonyms, ['status', 'health', 'describe', 'info', 'list']];
+
+/** With more differences, a word is more likely a command that this CLI lacks, such as `profile`, than a typo of `produce`. */
+const maxTypos = 2;
 
 /** Matches the options of Kafka's tools that correspond to subcommands in this CLI. */
 const verbOption = /^--(list|create|delete|describe|alter|add|remove|reset-offsets|execute|verify)$/;
@@ -152,6 +160,8 @@ function candidatesFor(words: readonly string[]): Suggestion[] {
   if (first === undefined) return [];
   const behind = second === undefined ? [] : [second, ...others];
   const inOrder = matchNoun(first).flatMap((thing) => commandsFor(thing, behind));
+  // After a group's name, the next word is the verb. Reading the two in any other way would suggest an unrelated command.
+  if (groups.some(({ name }) => name === first)) return inOrder;
   const swapped = second === undefined ? [] : matchNoun(second).flatMap((thing) => commandsFor(thing, [first, ...others]));
   // For a verb without a noun, prefer the topic command, and fall back to other groups that have the verb.
   const byVerb = groups.flatMap((group) => {
@@ -178,7 +188,7 @@ function matchNoun(typed: string): NameMatch[] {
   ]);
   const exact = known.get(word) ?? known.get(word.replace(/s$/, ''));
   if (exact !== undefined) return [{ name: exact, distance: 0 }];
-  const near = nearestName(word, known.keys());
+  const near = nearestName(word, known.keys(), maxTypos);
   return near === undefined ? [] : [{ name: known.get(near) as string, distance: 3 }];
 }
 
@@ -194,7 +204,9 @@ function commandsFor({ name, distance }: NameMatch, words: readonly string[]): S
   if (known.length > 0)
     return known.map((verb) => ({ path: `${name} ${verb.name}`, operands, distance: distance + verb.distance }));
   // In a command like `topic orders`, the second argument names a resource to describe.
-  return list.includes('describe') ? [{ path: `${name} describe`, operands: words, distance: distance + 4 }] : [];
+  return list.includes('describe') && operands.length === 0
+    ? [{ path: `${name} describe`, operands: words, distance: distance + 4 }]
+    : [];
 }
 
 /** Returns the group's commands that match a verb by name, synonym or typo. */
@@ -208,6 +220,6 @@ function matchVerb(group: CommandGroup, word: string, synonyms: readonly (readon
     .flatMap((words) => words.flatMap((one) => known.get(one) ?? []));
   const found = new Set([...(exact === undefined ? [] : [exact]), ...others]);
   if (found.size > 0) return [...found].map((name) => ({ name, distance: name === exact ? 0 : 1 }));
-  const near = nearestName(word, known.keys());
+  const near = nearestName(word, known.keys(), maxTypos);
   return near === undefined ? [] : [{ name: known.get(near) as string, distance: 3 }];
 }

@@ -35,7 +35,7 @@ export async function parseCommandLine(argv: readonly string[]): Promise<Selecti
   const select = (found: Selection): void => {
     selection = found;
   };
-  const parser = baseParser(withOperands(argv));
+  const parser = baseParser(withOperands(withRelativeTimes(argv)));
   for (const group of groups) {
     parser.command([group.name, ...(group.aliases ?? [])], group.describe, (inner) => {
       for (const entry of group.commands) addCommand(inner, { entry, path: `${group.name} ${namesOf(entry)[0]}` }, select);
@@ -65,13 +65,22 @@ function addCommand(parser: Argv<GlobalArgs>, { entry, path }: PlacedCommand, se
     async (inner) => {
       loaded = (await entry.load()).command;
       inner.epilogue(examplesText(path));
-      return loaded.build(inner);
+      // Naming the default group lists the command's own options before the global ones.
+      return loaded.build(inner).group([], 'Options:');
     },
     (args) => {
       if (loaded !== undefined)
         select({ command: loaded, args: plainValues(args), hasGracefulShutdown: entry.hasGracefulShutdown === true });
     },
   );
+}
+
+/** Joins a time such as `-1h` to the option before it. Otherwise yargs would read it as the options `-1` and `-h`. */
+function withRelativeTimes(argv: readonly string[]): string[] {
+  const end = argv.includes('--') ? argv.indexOf('--') : argv.length;
+  const isValue = (at: number): boolean =>
+    at < end && /^-\d[\d.]*[a-z]/.test(argv[at] ?? '') && /^--[^=]+$/.test(argv[at - 1] ?? '');
+  return argv.flatMap((word, at) => (isValue(at) ? [] : [isValue(at + 1) ? `${word}=${argv[at + 1]}` : word]));
 }
 
 /** A prefix added to each argument after `--`. Without it, yargs would drop those arguments or parse `-x` as an option. */

@@ -36,8 +36,9 @@ async function explainCommand(failure: ParseFailure, argv: readonly string[]): P
   const hint = meant === undefined ? helpHint(words) : didYouMean(meant);
   if (group === undefined)
     return new UsageError(words[0] === undefined ? failure.message : `unknown command "${words[0]}"`, hint);
-  if (words[1] !== undefined) return new UsageError(`${group.name}: unknown command "${words[1]}"`, hint);
-  return new UsageError(`${group.name} needs a command: ${group.commands.map((one) => namesOf(one)[0]).join(', ')}`, hint);
+  const verbs = group.commands.map((one) => namesOf(one)[0]).join(', ');
+  if (words[1] === undefined) return new UsageError(`${group.name} needs a command: ${verbs}`, hint);
+  return new UsageError(`${group.name}: unknown command "${words[1]}"`, meant === undefined ? `one of ${verbs}` : hint);
 }
 
 function didYouMean(command: string): string {

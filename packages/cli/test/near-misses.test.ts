@@ -70,3 +70,14 @@ test('unrelated input gets no suggestion, and secrets are masked in suggestions'
   const secret = ['topics', '-X', 'sasl.jaas.config=Login required password="x";', '-X', 'ssl.key.password=x'];
   assert.equal(await suggestCommand(secret), "topic list -X 'sasl.jaas.config=…' -X 'ssl.key.password=…'");
 });
+
+test('an unknown verb is never taken for a name, and an unknown noun is not a far-fetched typo', async () => {
+  await expectSuggestions([
+    ['topic purge orders', 'topic trim orders'],
+    ['topic add-partitions orders', 'topic alter orders'],
+    ['group reset billing', 'group reset-offsets billing'],
+    ['group lag billing', 'group describe billing'],
+  ]);
+  for (const typed of ['topic frobnicate orders', 'profile list', 'cluster logdirs', 'cluster config get x'])
+    assert.equal(await suggestCommand(typed.split(' ')), undefined, typed);
+});

@@ -17,7 +17,14 @@ import { acceptedRecords } from '../input/accepted-records.ts';
 import { parseOffsetRanges } from '../input/offset-ranges.ts';
 import { parseOffsetRange } from '../input/start-offset.ts';
 import { unknownNames } from '../input/suggest.ts';
-import { formatterProperties, formatWriter, jsonWriter, kafkaWriter, type RecordWriter } from '../output/record-format.ts';
+import {
+  formatterProperties,
+  formatWriter,
+  jsonWriter,
+  kafkaWriter,
+  terminalWriter,
+  type RecordWriter,
+} from '../output/record-format.ts';
 import { registryOption } from '../schema/registry-client.ts';
 import { SchemaDecoder } from '../schema/schema-decoder.ts';
 
@@ -28,7 +35,7 @@ export const command = defineCommand({
       .option('topic', repeated('Topic to read, as in kafka-console-consumer'))
       .option('include', text('include', 'Read all topics that match this regular expression'))
       .option('from-beginning', flag('Start at the earliest offset'))
-      .option('offset', text('offset', 'start, end, N, +N, -N, @time, @time:@time'))
+      .option('offset', text('offset', 'start, end, N, +N, -N, @time, @time:@time; a time can be relative, as in @-1h'))
       .option('partition', { ...repeated('Read only this partition; can be repeated'), alias: 'p' })
       .option('group', { ...text('group', 'Consume as a member of this group'), alias: 'g' })
       .option('share', flag('Join the group as a share group'))
@@ -49,6 +56,7 @@ export const command = defineCommand({
         ...text('isolation-level', 'read_uncommitted or read_committed'),
         default: 'read_uncommitted',
       })
+      .option('raw', flag('Print the stored bytes: do not decode schemas, or escape control characters on a terminal'))
       .option('schema-registry', registryOption)
       .option('formatter-property', { ...repeated('print.key=true, print.offset=true, key.separator=…'), alias: 'property' }),
   run: async (args, context) => {
@@ -74,11 +82,13 @@ export const command = defineCommand({
       return args.group === undefined ? openPartitions(setup) : openGroup(setup, args.group);
     };
     const decoder = new SchemaDecoder(context, args['schema-registry']);
-    const source = decoder.source(await (ranges === null ? open() : openRanges(setup, ranges)));
+    const stored = await (ranges === null ? open() : openRanges(setup, ranges));
+    const source = args.raw && filter === undefined ? stored : decoder.source(stored);
     for (const warning of source.warnings) context.out.warn(warning);
-    const write = recordWriter(context, { format: args.format, properties: args['formatter-property'] ?? [], decoder });
+    const plain = recordWriter(context, { format: args.format, properties: args['formatter-property'] ?? [], decoder });
+    const write = context.out.isTerminal ? terminalWriter(plain) : plain;
     const printer = {
-      write: (record: ConsumedRecord) => write(decoder.shown(record)),
+      write: args.raw ? plain : (record: ConsumedRecord) => write(decoder.shown(record)),
       filter: filter && ((records: readonly ConsumedRecord[]) => filter(records.map(decoder.shown))),
     };
     const ends = source.ends ?? (args.exit ? await endOffsets(setup, source.partitions) : undefined);

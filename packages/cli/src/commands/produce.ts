@@ -5,9 +5,10 @@ import { createReadStream } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { CompressionName, Delivery, ProducerOptions, ProducerRecord } from '@jackdaw/client';
 import { defineCommand, type Context } from '../command.ts';
-import { CommandError, exitCodes, MissingName, UsageError, type ExitCode } from '../failure.ts';
+import { CommandError, describeFailure, exitCodes, MissingName, UsageError, type ExitCode } from '../failure.ts';
 import { expectTarget } from '../find-topic.ts';
 import { duration, flag, integer, repeated, text } from '../input/options.ts';
+import { jsonRecordParser, type JsonRecord } from '../input/json-records.ts';
 import { eachLine } from '../input/lines.ts';
 import { readerOptions, type ReaderOptions } from '../input/reader-options.ts';
 import { lineParser, parseHeader } from '../input/record-reader.ts';
@@ -34,7 +35,8 @@ export const command = defineCommand({
         default: 'none',
       })
       .option('acks', { ...text('acks', 'all, 1 or 0'), alias: 'request-required-acks', default: 'all' })
-      .option('format', { ...text('format', 'The input line format, such as "%k %v"'), alias: 'f' })
+      .option('format', { ...text('format', 'json, or a line format such as "%k %v"'), alias: 'f' })
+      .option('repartition', flag("With -f json: partition by key, instead of keeping each record's partition"))
       .option('key-separator', {
         ...text('key-separator', 'The separator between the key and the value on each line'),
         alias: 'K',
@@ -63,6 +65,7 @@ export const command = defineCommand({
   run: async (args, context) => {
     const topic = args.topic;
     if (topic === undefined) throw new MissingName('topic');
+    expectFormatOptions(args);
     const cluster = await context.connect({ withCodecs: args.compression !== 'none' });
     await expectTarget(cluster, { topic, partition: args.partition }, ({ partitions }) =>
       context.out.note(`topic "${topic}" was auto-created with ${partitions.length} partition(s)`),
@@ -77,6 +80,7 @@ export const command = defineCommand({
     const source = records(context, {
       encode,
       ...reader,
+      partitionCount: args.repartition || args.partition !== undefined ? null : (await cluster.topic(topic)).partitions.length,
       file: args.file,
       fixedKey: args.key,
       fixedHeaders: (args.header ?? []).map(parseHeader),
@@ -86,6 +90,18 @@ export const command = defineCommand({
     return sendAll(context, producer, { source, base, isSync: args.sync, rate: args.rate });
   },
 });
+
+/** Rejects the options that the input format would ignore. */
+function expectFormatOptions(args: Readonly<Record<string, unknown>>): void {
+  const isGiven = (name: string): boolean => args[name] !== undefined && args[name] !== false;
+  if (args['format'] !== 'json') {
+    if (isGiven('repartition')) throw new UsageError('--repartition requires -f json');
+    return;
+  }
+  const names = ['value', 'tombstone', 'count', 'key-separator', 'null-marker', 'reader-property'];
+  const other = names.find(isGiven);
+  if (other !== undefined) throw new UsageError(`--${other} cannot be combined with -f json, whose lines describe whole records`);
+}
 
 function producerOptions(compression: string, acks: string, times: { lingerMs: number; timeoutMs: number }): ProducerOptions {
   const names: readonly CompressionName[] = ['none', 'gzip', 'snappy', 'lz4', 'zstd'];
@@ -110,6 +126,8 @@ function producerOptions(compression: string, acks: string, times: { lingerMs: n
 interface Source extends ReaderOptions {
   /** Serializes records with a schema. Null if the bytes are sent unchanged. */
   readonly encode: Encode | null;
+  /** The topic's partition count, or null if the partitions in JSON lines are ignored. */
+  readonly partitionCount: number | null;
   readonly file: string | undefined;
   readonly fixedKey: string | undefined;
   readonly fixedHeaders: readonly { readonly key: string; readonly value: string }[];
@@ -118,7 +136,7 @@ interface Source extends ReaderOptions {
   readonly count: number | undefined;
 }
 
-type LineOrValue = Pick<ProducerRecord, 'key' | 'value' | 'headers'>;
+type LineOrValue = Omit<ProducerRecord, 'topic'>;
 
 async function* records(context: Context, source: Source): AsyncGenerator<LineOrValue, void> {
   const encode: Encode = source.encode ?? ((record) => record);
@@ -127,7 +145,8 @@ async function* records(context: Context, source: Source): AsyncGenerator<LineOr
     for (let i = 0; i < (source.count ?? 1) && !context.signal.aborted; i++) yield record;
     return;
   }
-  const parse = lineParser(source);
+  const parse: (line: Buffer) => JsonRecord =
+    source.format === 'json' ? jsonRecordParser(source.partitionCount) : lineParser(source);
   if (source.file === undefined && context.stdin.isTTY) context.out.note('type one record per line; press Ctrl-D to finish');
   const input = source.file === undefined ? context.stdin : createReadStream(source.file);
   const hasParts = [source.keySeparator, source.format, source.headers, source.encode ?? undefined].some(
@@ -139,8 +158,8 @@ async function* records(context: Context, source: Source): AsyncGenerator<LineOr
     // Skip empty lines, which often end a file, when lines must be parsed for a key, headers or JSON.
     if (line.length === 0 && hasParts) continue;
     yield atLine(number, () => {
-      const { headers, key, value } = parse(line);
-      return encode({ headers: [...source.fixedHeaders, ...headers], key: source.fixedKey ?? key, value });
+      const { headers, key, value, ...position } = parse(line);
+      return { ...position, ...encode({ headers: [...source.fixedHeaders, ...headers], key: source.fixedKey ?? key, value }) };
     });
   }
 }
@@ -166,7 +185,7 @@ function atLine<T>(number: number, parse: () => T): T {
 
 interface Sending {
   readonly source: AsyncIterable<LineOrValue>;
-  readonly base: Omit<ProducerRecord, keyof LineOrValue>;
+  readonly base: Pick<ProducerRecord, 'topic' | 'partition'>;
   readonly isSync: boolean;
   readonly rate: number | undefined;
 }
@@ -187,7 +206,7 @@ async function sendAll(context: Context, producer: ProduceSink, { source, base, 
     for await (const record of source) {
       const sending = producer
         .send({ ...base, ...record })
-        .then(onDelivered, (error: Error) => void (tally.failure ??= error))
+        .then(onDelivered, (error: Error) => void (tally.failure ??= explainDenial(error, base.topic)))
         .finally(() => tally.outstanding--);
       tally.sent++;
       tally.outstanding++;
@@ -217,6 +236,14 @@ async function sendAll(context: Context, producer: ProduceSink, { source, base, 
   const ending = isInterrupted ? ', and was interrupted' : '';
   if (context.out.isHumanReadable) context.out.note(`produced ${tally.delivered} record(s) to ${base.topic}${ending}`);
   return isInterrupted ? exitCodes.interrupted : exitCodes.done;
+}
+
+/** A producer that may write to no topic is denied its producer id, with an error that only mentions the cluster. */
+function explainDenial(error: Error, topic: string): Error {
+  const { code } = describeFailure(error);
+  if (code !== 'CLUSTER_AUTHORIZATION_FAILED' && code !== 'TOPIC_AUTHORIZATION_FAILED') return error;
+  const hint = `an administrator can allow it with: acl allow USER write --topic ${topic}`;
+  return new CommandError(code, `not authorized to write to topic "${topic}"`, { hint, cause: error });
 }
 
 /** Builds the error for an aborted transaction. Nothing was committed, so the whole input can be sent again. */

@@ -13,9 +13,12 @@ export function parseDuration(text: string, option: string): number {
   return durationMs;
 }
 
-/** Parses epoch milliseconds or a timestamp. A time without a zone is UTC, as in Kafka's tools. */
+/** Parses epoch milliseconds, a timestamp, `now`, or a time such as `-1h`. A time without a zone is UTC, as in Kafka's tools. */
 export function parseTimestamp(text: string, option: string): number {
   if (/^\d+$/.test(text)) return Number(text);
+  if (text === 'now') return Date.now();
+  if (/^-\d+$/.test(text)) throw new UsageError(`${option}: "${text}" has no unit`, `for example ${text}h, or ${text}d`);
+  if (text.startsWith('-')) return Math.max(0, Date.now() - parseDuration(text.slice(1), option));
   const time = parseTimestampText(text, { isUtcByDefault: true });
   if (typeof time === 'string') throw new UsageError(`${option}: ${time}`);
   return time;
@@ -67,6 +70,8 @@ const byteUnits: Readonly<Record<string, number>> = {
   kib: 2 ** 10,
   mib: 2 ** 20,
   gib: 2 ** 30,
+  tb: 1e12,
+  tib: 2 ** 40,
 };
 
 /** Parses a size such as "10MB", "512KiB" or "500k", or a plain number of bytes. A trailing "/s" is allowed. */

@@ -6,7 +6,7 @@
  */
 import { UsageError } from '../failure.ts';
 
-export function nearestName(typed: string, names: Iterable<string>): string | undefined {
+export function nearestName(typed: string, names: Iterable<string>, maxDistance = Infinity): string | undefined {
   let best: string | undefined;
   let bestDistance = Infinity;
   for (const name of names) {
@@ -16,7 +16,7 @@ export function nearestName(typed: string, names: Iterable<string>): string | un
       bestDistance = distance;
     }
   }
-  return bestDistance <= Math.max(1, Math.floor(typed.length / 2 - 0.5)) ? best : undefined;
+  return bestDistance <= Math.min(maxDistance, Math.max(1, Math.floor(typed.length / 2 - 0.5))) ? best : undefined;
 }
 
 /**

@@ -1,11 +1,12 @@
 /**
  * Formats consumed records: with a template such as `%t[%p]@%o %k=%v`, as JSON, or like Kafka's console consumer.
  *
- * Outside JSON, keys and values are written byte for byte, whatever their encoding, and control characters are not escaped.
+ * Outside JSON, keys and values are written byte for byte, whatever their encoding, except by `terminalWriter`.
  */
 import { recordData, type ConsumedRecord } from '@jackdaw/client';
 import { unescapeText } from '../input/record-reader.ts';
 import { UsageError } from '../failure.ts';
+import { escapeControlsInLines } from './table.ts';
 
 export type RecordWriter = (record: ConsumedRecord) => Uint8Array;
 
@@ -89,8 +90,16 @@ export function jsonWriter(isJson: (data: Uint8Array | null) => boolean = () => 
       const data = name === 'key' || name === 'value' ? record[name] : null;
       return `${JSON.stringify(name)}:${isJson(data) ? String(data) : JSON.stringify(value)}`;
     });
+    // A decoded string looks like plain text, so `produce -f json` needs this mark to avoid writing different bytes.
+    const decoded = (['key', 'value'] as const).filter((name) => isJson(record[name]));
+    if (decoded.length > 0) fields.push(`"decoded":${JSON.stringify(decoded)}`);
     return Buffer.from(`{${fields.join(',')}}\n`);
   };
+}
+
+/** Wraps a writer for a terminal, which a record must not be able to control. */
+export function terminalWriter(write: RecordWriter): RecordWriter {
+  return (record) => Buffer.from(escapeControlsInLines(Buffer.from(write(record)).toString()));
 }
 
 interface HeaderMarks {

@@ -74,6 +74,13 @@ export function escapeControls(text: string): string {
   return text.replace(controlCharacters, (character) => `\\x${character.charCodeAt(0).toString(16).padStart(2, '0')}`);
 }
 
+/** Like {@link escapeControls}, for text of several lines: it keeps line breaks and tabs. */
+export function escapeControlsInLines(text: string): string {
+  return text.replace(/[^\t\n]+/g, (run, at: number) =>
+    run.endsWith('\r') && text[at + run.length] === '\n' ? `${escapeControls(run.slice(0, -1))}\r` : escapeControls(run),
+  );
+}
+
 const controlCharacters = new RegExp('[\\u0000-\\u001f\\u007f-\\u009f]', 'g');
 
 /** Returns the text's width in terminal cells. Combining marks count as 0, and East Asian wide characters and emoji as 2. */

@@ -118,9 +118,13 @@ export interface LogDirDescription {
   })[];
 }
 
-export async function describeLogDirs(cluster: Cluster, nodeId: number): Promise<LogDirDescription[]> {
+export async function describeLogDirs(
+  cluster: Cluster,
+  nodeId: number,
+  options: { readonly deadlineMs?: number } = {},
+): Promise<LogDirDescription[]> {
   const what = `describe the log directories of broker ${nodeId}`;
-  return (await cluster.retrying(() => storageOf(cluster, nodeId), { what })).directories;
+  return (await cluster.retrying(() => storageOf(cluster, nodeId), { what, ...options })).directories;
 }
 
 /** A broker's log directories and its current reassignment throttle. */

@@ -15,6 +15,7 @@ import {
 } from '@jackdaw/client';
 import { defineCommand } from '../../command.ts';
 import { CommandError, exitCodes, MissingName, UsageError } from '../../failure.ts';
+import { selectPartitions } from '../../find-topic.ts';
 import { flag, integer, repeated, text } from '../../input/options.ts';
 import { reportFailures } from '../../outcomes.ts';
 import { planOffsets, readPlanFile, type ResetTarget } from '../../offset-plan.ts';
@@ -31,7 +32,7 @@ export const command = defineCommand({
       .option('to-current', flag('Keep the current offsets; useful with --export'))
       .option('to-offset', integer('to-offset', 'Reset to this offset', { min: 0 }))
       .option('shift-by', integer('shift-by', 'Shift by this many records; a negative value moves back'))
-      .option('to-datetime', text('to-datetime', 'Reset to the first record at or after this time (UTC)'))
+      .option('to-datetime', text('to-datetime', 'Reset to the first record at or after this time (UTC), such as -1h'))
       .option('by-duration', text('by-duration', 'Reset to this long ago, such as PT1H30M or 90m'))
       .option('from-file', text('from-file', 'A CSV file of topic,partition,offset'))
       .option('to-group', text('to-group', 'Copy the offsets of another group'))
@@ -56,6 +57,8 @@ export const command = defineCommand({
     }
     const partitions = await partitionsOf(cluster, { ...args, group });
     const plan = await planOffsets(cluster, group, { partitions, target });
+    if (state === 'Dead' && !args.export)
+      context.out.warn(`group "${group}" does not exist; ${args.execute ? 'it is being' : 'it would be'} created`);
     if (args.export) {
       for (const row of plan) context.out.line(`"${row.topic}",${row.partition},${row.newOffset}`);
     } else {
@@ -132,29 +135,21 @@ async function partitionsOf(
     readonly 'from-file': string | undefined;
   },
 ): Promise<TopicPartition[]> {
-  if (args['from-file'] !== undefined && args.topic === undefined) return [...readPlanFile(args['from-file']).values()];
+  if (args['from-file'] !== undefined && args.topic === undefined) {
+    const planned = [...readPlanFile(args['from-file']).values()];
+    for (const { topic, partition } of planned) await selectPartitions(cluster, `${topic}:${partition}`);
+    return planned;
+  }
   if (args['all-topics']) {
     const committed = await fetchGroupPositions(cluster, args.group);
     const topics = [...new Set(committed.map((one) => one.topic))];
-    return (await Promise.all(topics.map((topic) => allPartitions(cluster, topic)))).flat();
+    return (await Promise.all(topics.map((topic) => selectPartitions(cluster, topic)))).flat();
   }
   if (args.topic === undefined || args.topic.length === 0)
     throw new UsageError('which topics?', 'specify --topic NAME, --topic NAME:0,1 or --all-topics');
   const found = new Map<string, TopicPartition>();
   for (const given of args.topic) {
-    const [name, numbers] = given.split(':') as [string, string | undefined];
-    const all = await allPartitions(cluster, name);
-    const requested =
-      numbers === undefined ? all : numbers.split(',').map((number) => ({ topic: name, partition: Number(number) }));
-    for (const one of requested) {
-      if (!all.some((candidate) => candidate.partition === one.partition))
-        throw new UsageError(`--topic: ${name} has no partition ${String(one.partition)}`);
-      found.set(partitionKey(one.topic, one.partition), one);
-    }
+    for (const one of await selectPartitions(cluster, given)) found.set(partitionKey(one.topic, one.partition), one);
   }
   return [...found.values()];
-}
-
-async function allPartitions(cluster: Cluster, topic: string): Promise<TopicPartition[]> {
-  return (await cluster.topic(topic)).partitions.map(({ partition }) => ({ topic, partition }));
 }

@@ -4,6 +4,7 @@
 import { defineCommand } from '../../command.ts';
 import { UsageError } from '../../failure.ts';
 import { integer } from '../../input/options.ts';
+import { escapeControlsInLines } from '../../output/table.ts';
 import { indentedJson } from '../../schema/indented-json.ts';
 import { registryOf, registryOption, type RegistryClient } from '../../schema/registry-client.ts';
 import { pathOf, type DescribedSchema } from '../../schema/schema-version.ts';
@@ -23,11 +24,12 @@ export const command = defineCommand({
     }
     const registry = await registryOf(context, url);
     const found = id === undefined ? await ofSubject(registry, subject ?? '', version) : await withId(registry, id);
+    const shown = (text: string): string => (context.out.isTerminal ? escapeControlsInLines(text) : text);
     await context.out.sheet({
       data: found,
       name: String(found.id),
-      lines: () => [readable(found)],
-      kafka: () => [found.schema],
+      lines: () => [shown(readable(found))],
+      kafka: () => [shown(found.schema)],
     });
   },
 });

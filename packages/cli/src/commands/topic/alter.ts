@@ -2,10 +2,10 @@
  * `jackdaw topic alter`: adds partitions, then sets and removes configs.
  */
 import { alterConfigs, createPartitions, describeTopics, type Cluster, type ConfigChange, type Outcome } from '@jackdaw/client';
+import { parseConfigs } from '../../input/config-values.ts';
 import { defineCommand } from '../../command.ts';
 import { UsageError } from '../../failure.ts';
 import { expectNames, flag, integer, repeated } from '../../input/options.ts';
-import { parsePairs } from '../../input/quantities.ts';
 import { printOutcomes } from '../../outcomes.ts';
 
 export const command = defineCommand({
@@ -42,7 +42,7 @@ export const command = defineCommand({
 });
 
 export function changesOf(sets: readonly string[], deletes: readonly string[]): ConfigChange[] {
-  const set = [...parsePairs(sets, '--config')].map(([key, value]) => ({ key, operation: 'set' as const, value }));
+  const set = [...parseConfigs(sets, '--config')].map(([key, value]) => ({ key, operation: 'set' as const, value }));
   const removed = deletes
     .flatMap((list) => list.split(','))
     .map((key) => ({ key: key.trim(), operation: 'delete' as const, value: null }));

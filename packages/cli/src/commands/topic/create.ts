@@ -2,10 +2,10 @@
  * `jackdaw topic create`: creates the topics in one request and reports the result for each.
  */
 import { createTopics, listTopics, type CreatedTopic, type NewTopic } from '@jackdaw/client';
+import { parseConfigs } from '../../input/config-values.ts';
 import { defineCommand } from '../../command.ts';
 import { exitCodes, UsageError } from '../../failure.ts';
 import { expectNames, flag, integer, repeated, text } from '../../input/options.ts';
-import { parsePairs } from '../../input/quantities.ts';
 import { printOutcomes } from '../../outcomes.ts';
 
 export const command = defineCommand({
@@ -34,7 +34,7 @@ export const command = defineCommand({
     if (assignments !== undefined && (args.partitions !== undefined || args['replication-factor'] !== undefined)) {
       throw new UsageError('--replica-assignment cannot be combined with --partitions or --replication-factor');
     }
-    const configs = parsePairs(args.config ?? [], '--config');
+    const configs = parseConfigs(args.config ?? [], '--config');
     const topics: NewTopic[] = names.map((name) => ({
       name,
       configs,

@@ -1,5 +1,5 @@
 /**
- * `jackdaw topic describe`: shows each partition's leader, replicas and ISR, and the non-default configs.
+ * `jackdaw topic describe`: shows each partition's leader, replicas, ISR, offsets and size, and the non-default configs.
  *
  * With `--watch`, the output is refreshed every second, in place on a terminal.
  */
@@ -8,6 +8,7 @@ import {
   describeConfigs,
   describeTopics,
   listTopics,
+  partitionKey,
   type Cluster,
   type ConfigEntry,
   type PartitionMetadata,
@@ -16,11 +17,14 @@ import {
 import { defineCommand, type Context } from '../../command.ts';
 import { exitCodes, type ExitCode } from '../../failure.ts';
 import { duration, flag, namesFrom, repeated } from '../../input/options.ts';
+import { readableValue } from '../../input/config-values.ts';
+import { formatBytes } from '../../input/quantities.ts';
 import { addingReplicasOf, missingReplicas, replicationFactor, type AddingReplicas } from '../../moves/adding-replicas.ts';
 import { whileMoving } from '../../moves/moving-topics.ts';
 import { exitCodeOfOutcomes, reportFailures } from '../../outcomes.ts';
+import { readUsage, unknownUsage, type PartitionUsage } from '../../partition-usage.ts';
 import { noTopics } from './list.ts';
-import { renderTable, type Column } from '../../output/table.ts';
+import { escapeControls, renderTable, type Column } from '../../output/table.ts';
 import type { Paint } from '../../output/style.ts';
 import { sheetLines } from '../../output/output.ts';
 import { watch } from '../../output/watch.ts';
@@ -32,7 +36,7 @@ interface DescribedTopic {
   readonly replicationFactor: number;
 }
 
-interface DescribedPartition extends PartitionMetadata {
+interface DescribedPartition extends PartitionMetadata, PartitionUsage {
   /** The out-of-sync replicas, excluding those that a reassignment is still adding. */
   readonly missing: readonly number[];
 }
@@ -62,6 +66,7 @@ export const command = defineCommand({
       withConfigs: !args.partitions && !filters.hasPartitionFilter,
       withPartitions: !args.configs && !args['topics-with-overrides'],
       withDefaults: args.all,
+      usageTimeoutMs: Math.min(args.watch ? 500 : 3_000, context.timeoutMs),
       onlyOverridden: args['topics-with-overrides'],
     };
     if (args.watch) {
@@ -95,6 +100,8 @@ interface View {
   readonly withPartitions: boolean;
   readonly withDefaults: boolean;
   readonly onlyOverridden: boolean;
+  /** How long to wait for offsets and sizes. */
+  readonly usageTimeoutMs: number;
 }
 
 function filtersOf(args: {
@@ -131,16 +138,18 @@ async function describeLines(
     found.map((topic) => ({ type: 'topic' as const, name: topic.name })),
   );
   const arriving = addingReplicasOf(ongoing);
+  const { out } = to.context;
+  const hasUsage = view.withPartitions && out.format !== 'name' && out.format !== 'kafka';
+  const usage = await readUsage(cluster, hasUsage ? found : [], view.usageTimeoutMs);
   const topics = found
     .map((topic, i) => ({
       topic,
       configs: configs[i]?.entries ?? [],
-      partitions: keptPartitions(topic, { configs: configs[i]?.entries ?? [], view, arriving }),
+      partitions: keptPartitions(topic, { configs: configs[i]?.entries ?? [], view, arriving, usage }),
       replicationFactor: replicationFactor(topic, arriving),
     }))
     .filter((item) => !view.onlyOverridden || item.configs.some((entry) => entry.source === 'topic'))
     .filter((item) => !view.filters.hasPartitionFilter || item.partitions.length > 0);
-  const { out } = to.context;
   reportFailures(out, described);
   const sheet = {
     data: topics.map((item) => toData(item, view)),
@@ -156,13 +165,21 @@ async function describeLines(
   return { lines, code: exitCodeOfOutcomes(described) };
 }
 
-function keptPartitions(
-  topic: TopicMetadata,
-  { configs, view, arriving }: { configs: readonly ConfigEntry[]; view: View; arriving: AddingReplicas },
-): DescribedPartition[] {
+interface TopicDetails {
+  readonly configs: readonly ConfigEntry[];
+  readonly view: View;
+  readonly arriving: AddingReplicas;
+  readonly usage: ReadonlyMap<string, PartitionUsage>;
+}
+
+function keptPartitions(topic: TopicMetadata, { configs, view, arriving, usage }: TopicDetails): DescribedPartition[] {
   const minIsr = Number(configs.find((entry) => entry.name === 'min.insync.replicas')?.value ?? 1);
   return topic.partitions
-    .map((partition) => ({ ...partition, missing: missingReplicas(topic.name, partition, arriving) }))
+    .map((partition) => ({
+      ...partition,
+      ...(usage.get(partitionKey(topic.name, partition.partition)) ?? unknownUsage),
+      missing: missingReplicas(topic.name, partition, arriving),
+    }))
     .filter((partition) => view.filters.keep(partition, minIsr));
 }
 
@@ -184,6 +201,9 @@ function toData({ topic, configs, partitions, replicationFactor: factor }: Descr
           offlineReplicas: one.offlineReplicas,
           elr: one.elr,
           lastKnownElr: one.lastKnownElr,
+          startOffset: one.startOffset,
+          endOffset: one.endOffset,
+          sizeBytes: one.sizeBytes,
         }))
       : [],
   };
@@ -201,7 +221,10 @@ function humanLines(item: DescribedTopic, view: View, { paint, isWide }: { paint
   ];
   if (view.withConfigs) {
     const shown = shownConfigs(item.configs, view);
-    for (const entry of shown) lines.push(`  ${entry.name}=${entry.value ?? '(secret)'}  ${paint('dim', `(${entry.source})`)}`);
+    for (const { name, value, source } of shown) {
+      const notes = [readableValue(name, value) ?? [], source].flat().join(', ');
+      lines.push(`  ${name}=${escapeControls(value ?? '(secret)')}  ${paint('dim', `(${notes})`)}`);
+    }
   }
   if (view.withPartitions) pushAll(lines, renderTable(item.partitions, partitionColumns, { wide: isWide, paint }));
   return lines;
@@ -214,6 +237,9 @@ const partitionColumns: readonly Column<DescribedPartition>[] = [
   { header: 'REPLICAS', value: (one) => one.replicas.join(',') },
   { header: 'ISR', value: (one) => one.isr.join(','), tone: (one) => (one.missing.length > 0 ? 'warn' : 'good') },
   { header: 'OUT OF SYNC', value: (one) => one.missing.join(','), tone: () => 'warn' },
+  { header: 'START', align: 'right', value: (one) => one.startOffset },
+  { header: 'END', align: 'right', value: (one) => one.endOffset },
+  { header: 'SIZE', align: 'right', value: ({ sizeBytes }) => (sizeBytes === null ? null : formatBytes(sizeBytes)) },
   { header: 'ELR', value: (one) => one.elr?.join(','), wide: true },
   { header: 'LAST KNOWN ELR', value: (one) => one.lastKnownElr?.join(','), wide: true },
   { header: 'OFFLINE', value: (one) => one.offlineReplicas.join(','), tone: () => 'bad', wide: true },

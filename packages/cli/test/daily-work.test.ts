@@ -1,0 +1,110 @@
+/** Tests the commands for everyday administration against a cluster: export and import, trimming, configs and elections. */
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, before, test } from 'node:test';
+import { startCluster, type TestCluster } from '@jackdaw/testing';
+import { jackdaw } from './jackdaw-process.ts';
+
+let cluster: TestCluster;
+before(async () => {
+  cluster = await startCluster({ brokers: 3, config: { 'auto.leader.rebalance.enable': false, 'schema.registry.port': 0 } });
+});
+after(() => cluster.stop());
+
+const run = (line: string, input = '') => jackdaw([...line.split(' '), '-b', cluster.bootstrapServers], { input });
+
+async function succeed(line: string, input = ''): Promise<string> {
+  const { code, stdout, stderr } = await run(line, input);
+  assert.equal(code, 0, stderr);
+  return stdout;
+}
+
+async function contentOf(topic: string) {
+  const records = await cluster.messages(topic);
+  const content = records.map(({ partition, timestamp, key, value, headers }) => ({ partition, timestamp, key, value, headers }));
+  return content.toSorted((a, b) => a.partition - b.partition);
+}
+
+test('produce restores what consume exports, including records with a schema', async () => {
+  for (const name of ['source', 'copy']) await cluster.createTopic(name, { partitions: 3 });
+  await cluster.produce('source', [
+    { partition: 2, key: Uint8Array.of(0xff, 0), value: null, timestamp: Date.now() - 5_000 },
+    { partition: 0, value: 'two\nlines', headers: [{ key: 'h', value: Uint8Array.of(0x80) }] },
+  ]);
+  const registry = `--schema-registry ${cluster.schemaRegistryUrl}`;
+  await succeed(`produce source -p 1 --value-schema {"type":"string"} --schema-type avro ${registry}`, '"text"');
+  await succeed('topic produce copy -f json', await succeed('topic consume source --from-beginning --exit -f json --raw'));
+  assert.deepEqual(await contentOf('copy'), await contentOf('source'));
+
+  const decoded = await succeed(`consume source -p 1 --from-beginning --exit -f json ${registry}`);
+  assert.match((await run('produce copy -f json', decoded)).stderr, /line 1: the record was decoded[^]*--raw/);
+});
+
+test('trim deletes by time, by offset or everything, and only when confirmed', async () => {
+  await cluster.createTopic('trimmed');
+  const hoursAgo = [5, 4, 3, 1];
+  await cluster.produce(
+    'trimmed',
+    hoursAgo.map((hours) => ({ value: String(hours), timestamp: Date.now() - hours * 3_600_000 })),
+  );
+  assert.match((await run('topic trim trimmed --all')).stderr, /about 4 record.*requires confirmation/);
+  assert.match((await run('topic trim trimmed --before-offset 5 --yes')).stderr, /ends at offset 4/);
+  await succeed('topic trim trimmed --all --dry-run');
+  await succeed('topic trim trimmed:0 --before-offset 1 --yes');
+  assert.deepEqual(await cluster.values('trimmed'), ['4', '3', '1']);
+  assert.equal(await succeed('consume trimmed --offset @-210m:@-2h --exit'), '3\n');
+  await succeed('topic trim trimmed --before -2h --yes');
+  assert.deepEqual(await cluster.values('trimmed'), ['1']);
+  assert.match(await succeed('topic describe trimmed'), /START +END +SIZE\n.* 3 +4 +\d+ B/);
+  await succeed('topic trim trimmed --all --yes');
+  assert.deepEqual(await cluster.values('trimmed'), []);
+
+  await cluster.createTopic('table', { configs: { 'cleanup.policy': 'compact' } });
+  await cluster.produce('table', [{ key: 'k', value: 'v' }]);
+  const { code, stderr } = await run('topic trim table --all --yes');
+  assert.deepEqual([code, /cleanup\.policy includes delete/.test(stderr)], [1, true]);
+});
+
+test('configs of topics and brokers take units', async () => {
+  await succeed('topic create weekly -c retention.ms=7d');
+  assert.match(await succeed('topic describe weekly'), /retention\.ms=604800000 +\(7d, topic\)/);
+  await succeed('broker config set default log.retention.ms=3d');
+  await cluster.waitFor('the default', async () => /log\.retention\.ms +259200000/.test(await succeed('broker config get 2')));
+  assert.match(await succeed('broker config get default'), /log\.retention\.ms +259200000 +dynamic-default +3d/);
+  await succeed('broker config unset default log.retention.ms');
+  assert.match((await run('broker config set 2 node.id=7')).stderr, /INVALID_(REQUEST|CONFIG).*node\.id/);
+  assert.match((await run('broker config get 9')).stderr, /broker 9 does not exist/);
+});
+
+test('reset-offsets rejects a plan with an unknown topic or partition, and warns of a new group', async (context) => {
+  await cluster.createTopic('planned');
+  const directory = mkdtempSync(join(tmpdir(), 'jackdaw-plan-'));
+  context.after(() => rmSync(directory, { recursive: true, force: true }));
+  const reset = async (plan: string) => {
+    writeFileSync(join(directory, 'plan.csv'), plan);
+    const args = ['group', 'reset-offsets', 'biling', '--from-file', 'plan.csv', '-b', cluster.bootstrapServers];
+    return (await jackdaw(args, { cwd: directory })).stderr;
+  };
+  assert.match(await reset('Planned,0,0'), /^error: UNKNOWN_TOPIC_OR_PARTITION/);
+  assert.match(await reset('planned,1,0'), /planned has no partition 1/);
+  assert.match(await reset('planned,0,0'), /group "biling" does not exist; it would be created/);
+});
+
+test("help lists a command's own options first", async () => {
+  assert.match(await succeed('topic trim --help'), /--before-offset[^]*--bootstrap-server/);
+});
+
+test('a partition without a leader has no offsets, and elect restores the preferred leader', async () => {
+  await succeed('topic create alone --replica-assignment 2');
+  await succeed('topic create shared --replica-assignment 2:1:3');
+  await cluster.broker(2).stop();
+  const [{ partitions }] = JSON.parse(await succeed('topic describe alone -o json')) as [{ partitions: [object] }];
+  assert.deepEqual(partitions[0], { ...partitions[0], startOffset: null, endOffset: null, sizeBytes: null });
+  assert.match((await run('partition elect shared')).stderr, /PREFERRED_LEADER_NOT_AVAILABLE/);
+  await cluster.broker(2).start();
+  await cluster.waitFor('the election', async () => (await run('partition elect shared')).code === 0);
+  assert.equal(await cluster.waitForLeader('shared', 0, { not: 1 }), 2);
+  assert.match((await run('partition elect shared:0')).stderr, /already lead/);
+});
