@@ -62,5 +62,5 @@ export { TailCacheBudget } from './reading/tail-cache.ts';
 export { TopicIdMismatchError } from './manager/topic-id-mismatch.ts';
 export type { Verification, VerificationAttempt } from './producers/verification.ts';
 export type { Gap } from './files/gap-markers.ts';
-export { setAsideUnconfirmedBatch } from './partition/unconfirmed-batch.ts';
+export { setAsideFromEpoch } from './partition/corrupt-epochs.ts';
 export { maxOrdinaryBatchBytes } from './reading/batch-buffer.ts';

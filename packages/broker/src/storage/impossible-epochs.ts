@@ -1,43 +1,40 @@
 /**
- * Checks at startup that no log ends in a leader epoch that this broker had not heard of when it crashed (B3).
+ * Checks at startup that no log ends in a leader epoch that this broker had not heard of when it stopped (B3).
  *
- * A batch's CRC does not cover its epoch, and after a crash nothing else confirms the last one. If an uncommitted batch got the
- * epoch of the batch that replaced it on the other replicas, the logs would seem to match, and this replica would serve the wrong
+ * A batch's CRC does not cover its epoch, and after a crash nothing else confirms the last one. If uncommitted batches got the
+ * epoch of those that replaced them on the other replicas, the logs would seem to match, and this replica would serve the wrong
  * records. A node stores metadata before it acts on it, so its own copy bounds the epochs that it can have written.
  */
-import { parsePartitionDirectory, setAsideUnconfirmedBatch, type LogManager, type PartitionLog } from '@jackdaw/log';
+import { parsePartitionDirectory, setAsideFromEpoch, type LogManager } from '@jackdaw/log';
 import { decodeRecordBatch, MetadataImage } from '@jackdaw/metadata';
 import type { QuorumDriver } from '../quorum/quorum-driver.ts';
 
 export interface EpochCheck {
-  /** The metadata log as the crash left it, so the quorum must not have started. */
+  /** The metadata log as the last run left it, so the quorum must not have started. */
   readonly metadata: QuorumDriver['storage'];
   /** Called before a log is truncated. */
   readonly onDamage: () => void;
 }
 
-/** Treats each last batch with an impossible epoch as corrupt. Rejects with StorageError. */
+/** Treats the batches with an impossible epoch as corrupt. Rejects with StorageError. */
 export async function removeImpossibleEpochs(logs: LogManager, { metadata, onDamage }: EpochCheck): Promise<void> {
-  const suspects = [...logs.logs()].filter(endsUnconfirmed);
+  const suspects = [...logs.logs()].filter((log) => !log.isOffline && log.current.unconfirmedRaises.length > 0);
   if (suspects.length === 0) return;
   const image = latestStoredImage(metadata);
   for (const log of suspects) {
-    const epoch = log.latestEpoch() ?? -1;
     const state = image.partition(log.topicId, parsePartitionDirectory(log.name)?.partition ?? -1);
     // A sole replica has no other log to diverge from. Its epochs are repaired in place if they are ahead of the metadata.
-    if (state === null || state.replicas.length === 1 || epoch <= state.leaderEpoch) continue;
+    if (state === null || state.replicas.length === 1) continue;
+    const raise = log.current.unconfirmedRaises.find(({ epoch }) => epoch > state.leaderEpoch);
+    if (raise === undefined || raise.baseOffset >= log.logEndOffset) continue;
     onDamage();
     logs.reportDamagedFile({
       path: log.directory,
-      problem: `the last batch has leader epoch ${epoch}, but this broker had only seen epoch ${state.leaderEpoch}`,
-      consequence: 'the batch is set aside, and the replica must catch up before it can lead',
+      problem: `offset ${raise.baseOffset} has leader epoch ${raise.epoch}, but this broker had only seen epoch ${state.leaderEpoch}`,
+      consequence: 'the batches from there on are set aside, and the replica must catch up before it can lead',
     });
-    await setAsideUnconfirmedBatch(log);
+    await setAsideFromEpoch(log, raise);
   }
-}
-
-function endsUnconfirmed(log: PartitionLog): boolean {
-  return !log.isOffline && log.current.unconfirmedBatch?.epoch === log.latestEpoch();
 }
 
 /** Applies every stored entry, because the stored commit index may be behind what the node had applied. */

@@ -77,7 +77,7 @@ function restore(log: PartitionLog, entries: readonly JournalEntry[]): JournalEn
  * cover the field.
  */
 function followsUnconfirmedEpoch(log: PartitionLog, { batches, to }: JournalEntry): boolean {
-  const unconfirmedEpoch = log.current.unconfirmedBatch?.epoch ?? null;
+  const { unconfirmedEpoch } = log.current;
   if (unconfirmedEpoch === null || unconfirmedEpoch !== log.latestEpoch() || to <= log.logEndOffset) return false;
   for (let start = 0; start < batches.length; start = endOfBatch(batches, start)) {
     if (batchBaseOffset(batches, start) === log.logEndOffset) return batchLeaderEpoch(batches, start) < unconfirmedEpoch;

@@ -58,7 +58,8 @@ export class OpenLog {
   /** The checkpointed recovery point at the time this log was opened. */
   readonly recoveryPointAtOpen: Offset;
   /** See `LoadedLog`. */
-  readonly unconfirmedBatch: LoadedLog['unconfirmedBatch'];
+  readonly unconfirmedEpoch: LoadedLog['unconfirmedEpoch'];
+  readonly unconfirmedRaises: LoadedLog['unconfirmedRaises'];
   /** True while the log has the marker of `files/recreated-marker.ts`. */
   isRecreated: boolean;
   /** True if recovery left salvage files in the log's directory. */
@@ -83,7 +84,8 @@ export class OpenLog {
     this.codecs = options.codecs ?? null;
     this.config = options.config;
     this.recoveryPointAtOpen = options.recoveryPoint;
-    this.unconfirmedBatch = loaded.unconfirmedBatch;
+    this.unconfirmedEpoch = loaded.unconfirmedEpoch;
+    this.unconfirmedRaises = loaded.unconfirmedRaises;
     this.isRecreated = loaded.isRecreated;
     this.hasSalvage = loaded.hasSalvage;
     this.gap = loaded.gap;

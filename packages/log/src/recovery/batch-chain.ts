@@ -29,6 +29,8 @@ export class BatchChain {
   #epoch: LeaderEpoch;
   /** The last batch and the previous epoch, if that batch raised the epoch. */
   #raise: (EpochRaise & { readonly from: LeaderEpoch }) | null = null;
+  /** The first batch of each epoch, in order. */
+  readonly raises: EpochRaise[] = [];
   /** The location of the last batch, if it follows an offset gap and no later batch has confirmed it. */
   gap: BatchLocation | null = null;
   /** The location of an earlier accepted batch that the latest rejected batch shows to be invalid. */
@@ -74,6 +76,7 @@ export class BatchChain {
     if (isLower) return false;
     this.gap = isGap ? location : null;
     this.#raise = epoch > this.#epoch ? { location, baseOffset, epoch, from: this.#epoch } : null;
+    if (this.#raise !== null) this.raises.push(this.#raise);
     this.#epoch = Math.max(epoch, this.#epoch);
     this.#nextOffset = batchLastOffset(bytes, position) + 1;
     return true;

@@ -14,7 +14,7 @@
  */
 
 import { sometimes } from '@jackdaw/base';
-import type { BytePosition, Clock, Offset } from '@jackdaw/base';
+import type { BytePosition, Clock, LeaderEpoch, Offset } from '@jackdaw/base';
 import { batchBaseOffset, batchLastOffset, batchLeaderEpoch } from '@jackdaw/protocol';
 import { dirname, join } from 'node:path';
 import { BatchChain, type BatchLocation, type EpochRaise } from './batch-chain.ts';
@@ -95,8 +95,10 @@ export interface LoadedLog {
   epochs: LeaderEpochCache;
   producers: ProducerState;
   report: RecoveryReport;
-  /** The last batch, if neither an earlier batch nor the epoch file confirms its epoch. */
-  unconfirmedBatch: EpochRaise | null;
+  /** The first batches of the recovered epochs that the epoch file does not confirm. */
+  unconfirmedRaises: readonly EpochRaise[];
+  /** The epoch of the last batch, if neither an earlier batch nor the epoch file confirms it. */
+  unconfirmedEpoch: LeaderEpoch | null;
   hasSalvage: boolean;
   gap: Gap | null;
   isRecreated: boolean;
@@ -130,7 +132,8 @@ class Loader {
   /** The log reached this offset before a clean shutdown. Set only if there is no recovery point to show that. */
   #closedEndOffset: Offset = 0;
   #epochsInFile: readonly EpochEntry[] = [];
-  #unconfirmed: EpochRaise | null = null;
+  #unconfirmedRaises: readonly EpochRaise[] = [];
+  #unconfirmedEpoch: LeaderEpoch | null = null;
   #hasSalvage = false;
   #gap: Gap | null = null;
 
@@ -209,7 +212,8 @@ class Loader {
       epochs: this.#epochs,
       producers: this.#producers,
       report: this.#report,
-      unconfirmedBatch: this.#unconfirmed,
+      unconfirmedRaises: this.#unconfirmedRaises,
+      unconfirmedEpoch: this.#unconfirmedEpoch,
       hasSalvage: this.#hasSalvage,
       gap: this.#gap,
       isRecreated: isMarkedRecreated(fs, directory.path),
@@ -473,11 +477,12 @@ class Loader {
   }
 
   /** Returns the last batch's location if its epoch is corrupt. Only the epoch checkpoint of a clean shutdown can prove that. */
-  #checkLastEpoch({ lastRaise, nextOffset }: BatchChain): BatchLocation | null {
+  #checkLastEpoch({ raises, lastRaise, nextOffset }: BatchChain): BatchLocation | null {
     const { hadCleanShutdown, recoveryPoint } = this.#options;
     const inFile = this.#epochsInFile.findLast(({ startOffset }) => startOffset < nextOffset);
-    this.#unconfirmed = lastRaise?.epoch === inFile?.epoch ? null : lastRaise;
-    const isDamaged = this.#unconfirmed !== null && inFile !== undefined && hadCleanShutdown && nextOffset === recoveryPoint;
+    this.#unconfirmedRaises = raises.filter(({ epoch }) => !this.#epochsInFile.some((entry) => entry.epoch === epoch));
+    this.#unconfirmedEpoch = lastRaise === null || lastRaise.epoch === inFile?.epoch ? null : lastRaise.epoch;
+    const isDamaged = this.#unconfirmedEpoch !== null && inFile !== undefined && hadCleanShutdown && nextOffset === recoveryPoint;
     return isDamaged ? (lastRaise?.location ?? null) : null;
   }
 

@@ -460,8 +460,8 @@ test('A20: a corrupt leader epoch is not rewritten while a stopped replica has t
     for (const id of [1, 2, 3]) assert.deepEqual(Uint8Array.from(cluster.node(id).disk.contentOf(segment) ?? []), original);
   }));
 
-/** Leader 1 crashes with an uncommitted batch, whose epoch then changes to that of the batch that replaces it on the others. */
-function forgeEpochOfReplacedBatch(sweep: SweepCluster, uncommittedRecords: number): void {
+/** Leader 1 crashes with uncommitted batches, whose epoch then changes to that of the batch that replaces them on the others. */
+function forgeEpochOfReplacedBatch(sweep: SweepCluster, batchSizes: number[]): void {
   const { cluster, victim } = sweep;
   const { disk } = victim;
   const lastBatchIn = (node: { disk: MemoryFs }) => batchesIn(node.disk, segment).at(-1) ?? 0;
@@ -470,8 +470,8 @@ function forgeEpochOfReplacedBatch(sweep: SweepCluster, uncommittedRecords: numb
     await producer.send({ ...target, key: null, value: 'fetches the metadata' });
     await new Producer(connection).send({ ...target, key: null, value: 'committed' });
     for (const id of [2, 3]) cluster.node(id).kill('killed', 'processOnly');
-    const records = Array.from({ length: uncommittedRecords }, () => ({ ...target, key: null, value: 'uncommitted' }));
-    await Promise.all(records.map((record) => producer.send(record)));
+    for (const length of batchSizes)
+      await Promise.all(Array.from({ length }, () => producer.send({ ...target, key: null, value: 'uncommitted' })));
   });
   victim.kill('killed', 'processOnly');
   startInOrder(sweep, [2, 3]);
@@ -479,25 +479,28 @@ function forgeEpochOfReplacedBatch(sweep: SweepCluster, uncommittedRecords: numb
   produce(sweep, ['acknowledged']);
   const other = cluster.node(2);
   const epoch = other.disk.contentOf(segment)?.subarray(lastBatchIn(other) + 12, lastBatchIn(other) + 16) ?? [];
-  const position = lastBatchIn(victim);
+  const positions = batchesIn(disk, segment).slice(-batchSizes.length);
   rewrite(disk, (bytes) => {
-    bytes.set(epoch, position + 12);
+    for (const position of positions) bytes.set(epoch, position + 12);
     return bytes;
   });
 }
 
-test('B3: an uncommitted batch is dropped although its corrupt epoch matches the batch that replaced it', () =>
-  withCluster(2, (sweep) => {
-    forgeEpochOfReplacedBatch(sweep, 1);
-    sweep.victim.start();
-    sweep.until('the damaged broker leads again', () => sweep.isLedByVictim);
-    assert.deepEqual(readAll(sweep).slice(-1), ['acknowledged']);
-    assert.ok(sweep.lines.some((line) => line.includes('this broker had only seen epoch')));
-  }));
+test('B3: uncommitted batches are dropped although their corrupt epoch matches the batch that replaced them', async () => {
+  for (const batchSizes of [[1], [1, 1], [1, 2, 1]]) {
+    await withCluster(2, (sweep) => {
+      forgeEpochOfReplacedBatch(sweep, batchSizes);
+      sweep.victim.start();
+      sweep.until('the damaged broker leads again', () => sweep.isLedByVictim);
+      assert.deepEqual(readAll(sweep).slice(-2), ['committed', 'acknowledged']);
+      assert.ok(sweep.lines.some((line) => line.includes('this broker had only seen epoch')));
+    });
+  }
+});
 
 test('A30: an uncommitted batch with a corrupt epoch does not win an election', () =>
   withCluster(2, (sweep) => {
-    forgeEpochOfReplacedBatch(sweep, 5);
+    forgeEpochOfReplacedBatch(sweep, [5]);
     crashAll(sweep);
     startInOrder(sweep, [4, 1, 2, 3]);
     sweep.until('the damaged broker leads again', () => sweep.isLedByVictim);
