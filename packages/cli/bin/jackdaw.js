@@ -30,10 +30,23 @@ async function run() {
 
 /** `npm run coverage` needs the modules, because the bundle has no source map. An installed package has only the bundle. */
 function isMeasuringCoverage() {
-  return Boolean(process.env.NODE_V8_COVERAGE) && require('node:fs').existsSync(`${__dirname}/../dist/src/main.js`);
+  return Boolean(process.env.NODE_V8_COVERAGE) && hasModules();
+}
+
+function hasModules() {
+  return require('node:fs').existsSync(`${__dirname}/../dist/src/main.js`);
+}
+
+/** A clone has no compiled code until `npm ci` has run, which a user of Docker Compose may never have needed. */
+function expectBuilt() {
+  if (hasModules()) return;
+  process.stderr.write(`error: NOT_BUILT: this copy of jackdaw has not been built
+hint: run \`npm ci\` in the clone. With Docker Compose, use \`docker-compose exec broker-1 jackdaw\` instead\n`);
+  process.exit(1);
 }
 
 function loadModules() {
+  expectBuilt();
   if ('enableCompileCache' in nodeModule && typeof nodeModule.enableCompileCache === 'function') nodeModule.enableCompileCache();
   return import('../dist/src/main.js');
 }

@@ -2,7 +2,7 @@
  * Tests that the single-file bundle behaves like the individual modules (docs/decisions/0010-one-file-to-start.md).
  */
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { cpSync, mkdtempSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -21,6 +21,16 @@ test('the bundle exists and is at least as new as the compiled modules', () => {
   const made = statSync(new URL('../dist/jackdaw.cjs', binaries)).mtimeMs;
   const compiled = statSync(new URL('../dist/src.tsbuildinfo', binaries)).mtimeMs;
   assert.ok(made >= compiled, 'run npm run build');
+});
+
+test('in a clone that has not been built, the command says how to build it', (context) => {
+  const clone = mkdtempSync(join(tmpdir(), 'jackdaw-unbuilt-'));
+  context.after(() => rmSync(clone, { recursive: true }));
+  const copy = join(clone, 'packages/cli/bin');
+  cpSync(fileURLToPath(binaries), copy, { recursive: true });
+  const { status, stderr } = spawnSync(process.execPath, [join(copy, 'jackdaw.js'), 'topic', 'list'], { encoding: 'utf8' });
+  assert.equal(status, 1);
+  assert.match(stderr, /^error: NOT_BUILT: .*\nhint: run `npm ci` .*docker-compose exec.*\n$/);
 });
 
 /** Loads the bundle from the given directory in a new process, and returns whether its bytecode cache was used. */
