@@ -55,6 +55,7 @@ make_base_image() {
 #!/bin/sh
 set -e
 install -m 755 "$work/node/bin/node" "\$1/usr/local/bin/node"
+install -m 644 "$work/node/LICENSE" "\$1/usr/local/LICENSE"
 mkdir -p "\$1/usr/local/lib/node_modules"
 cp -r "$work/npm" "\$1/usr/local/lib/node_modules/npm"
 ln -s ../lib/node_modules/npm/bin/npm-cli.js "\$1/usr/local/bin/npm"
@@ -71,10 +72,15 @@ make_plain_image() {
   mmdebstrap --quiet --variant=minbase "$release" - | docker import --change 'CMD ["bash"]' - "$plain" >/dev/null
 }
 
+# deploy/Dockerfile needs the license of Node.js, so an image without it is rebuilt.
+has_base_image() {
+  docker image inspect "$image" >/dev/null 2>&1 && docker run --rm --network none "$image" test -f /usr/local/LICENSE
+}
+
 up() {
   install_packages
   start_engine
-  docker image inspect "$image" >/dev/null 2>&1 || make_base_image
+  has_base_image || make_base_image
   docker image inspect "$plain" >/dev/null 2>&1 || make_plain_image
   echo "Docker $(docker version --format '{{.Server.Version}}') runs and has $image and $plain"
 }

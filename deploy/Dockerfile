@@ -14,6 +14,8 @@ COPY packages packages
 RUN find packages -type f ! -name package.json -delete && find packages -type d -empty -delete
 
 FROM node:${NODE_MAJOR}-bookworm-slim AS build
+RUN test -f /usr/local/LICENSE \
+  || { echo "The base image lacks Node's license. If it is a substitute, rebuild it: .ci/docker-engine.sh up" >&2; exit 1; }
 WORKDIR /app
 COPY --from=manifests /app ./
 RUN npm ci --ignore-scripts
@@ -21,7 +23,8 @@ COPY tsconfig.base.json tsconfig.node.json LICENSE ./
 COPY packages packages
 COPY protos protos
 COPY deploy/healthcheck.mjs deploy/
-COPY scripts/bundle.mjs scripts/bundle-queue.mjs scripts/code-cache.mjs scripts/licenses.mjs scripts/link-packages.mjs scripts/pages.mjs scripts/
+COPY scripts/bundle.mjs scripts/bundle-queue.mjs scripts/code-cache.mjs scripts/licenses.mjs scripts/link-packages.mjs scripts/pages.mjs \
+  scripts/sbom.mjs scripts/
 # The image runs the same files as the npm package: the bundle, its bytecode cache (docs/decisions/0010-one-file-to-start.md) and
 # LevelDB. The cache is created by briefly running a broker with the image's Node.js version.
 RUN npx tsc -b packages/cli packages/queue packages/testing \
@@ -29,6 +32,7 @@ RUN npx tsc -b packages/cli packages/queue packages/testing \
   && node scripts/bundle.mjs \
   && mkdir /package \
   && tar -xzf "$(npm pack --silent --ignore-scripts)" -C /package --strip-components 1 \
+  && node scripts/sbom.mjs > /package/sbom.json \
   && cd /package/packages/cli/dist/prebuilds \
   && find . -mindepth 1 -maxdepth 1 ! -name "linux-$(node -p process.arch)" -exec rm -r {} + \
   && cp "$(command -v node)" /node
@@ -41,8 +45,7 @@ RUN npx esbuild deploy/healthcheck.mjs --bundle --minify --legal-comments=none -
 FROM node:${NODE_MAJOR}-bookworm-slim AS dependencies
 WORKDIR /app
 COPY --from=manifests /app ./
-RUN npm sbom --sbom-format cyclonedx --omit dev --package-lock-only > sbom.json \
-  && npm ci --ignore-scripts --omit=dev --workspaces=false \
+RUN npm ci --ignore-scripts --omit=dev --workspaces=false \
   && find node_modules -type f \( -name '*.map' -o -name '*.d.ts' -o -name '*.md' \) -delete
 
 FROM debian:bookworm-slim
@@ -61,8 +64,8 @@ ENV NODE_ENV=production \
   JACKDAW_ADMIN_HOST=0.0.0.0
 WORKDIR /app
 COPY --from=build /node /usr/local/bin/node
+COPY --from=build /usr/local/LICENSE /usr/local/share/doc/node/LICENSE
 COPY --from=dependencies /app/node_modules node_modules
-COPY --from=dependencies /app/sbom.json ./
 COPY --from=build /package ./
 RUN groupadd --gid 1000 node \
   && useradd --uid 1000 --gid node --create-home node \

@@ -157,12 +157,12 @@ async function bundled() {
 }
 
 /**
- * Bundles a worker thread separately, so that it loads little code and starts quickly.
+ * Bundles a worker thread separately, so that it loads little code and starts quickly. Returns its input files.
  * @param {string} outfile
  * @param {string} entryPoint
  */
 async function buildThread(outfile, entryPoint) {
-  const { outputFiles } = await build({
+  const { outputFiles, metafile } = await build({
     entryPoints: [entryPoint],
     outfile,
     write: false,
@@ -175,9 +175,11 @@ async function buildThread(outfile, entryPoint) {
     banner: { js: `const __oneFile = __filename;\n${prologue}` },
     legalComments: 'none',
     logLevel: 'warning',
+    metafile: true,
     absWorkingDir: root,
   });
   write(outfile, textOf(outputFiles));
+  return Object.keys(metafile.inputs).map((path) => join(root, path));
 }
 
 /** @param {import('esbuild').OutputFile[]} outputFiles */
@@ -267,11 +269,11 @@ if (!isBundleFresh()) {
   removeFile(codeCache);
   /** @type {string[]} */
   const ofPages = existsSync(pagesInputs) ? JSON.parse(readFileSync(pagesInputs, 'utf8')) : [];
-  write(licenses, licensesOf([...inputs, ...ofPages.map((path) => join(root, path))]));
   copyTree(join(root, 'node_modules/classic-level/prebuilds'), prebuilds);
   writeTypes();
   await bundleQueue();
-  for (const [outfile, entryPoint] of threads) await buildThread(join(root, outfile), join(root, entryPoint));
+  for (const [outfile, entryPoint] of threads) inputs.push(...(await buildThread(join(root, outfile), join(root, entryPoint))));
+  write(licenses, licensesOf([...inputs, ...ofPages.map((path) => join(root, path))]));
   write(bundle, source);
   // The code cache is optional and only speeds up startup.
   const { status } = spawnSync(process.execPath, [cacheMaker], { stdio: ['ignore', 'ignore', 'inherit'] });

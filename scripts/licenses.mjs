@@ -2,6 +2,8 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
+const separator = `\n${'-'.repeat(80)}\n\n`;
+
 /**
  * Returns the license texts of the packages that contain the bundled files `inputs`, in alphabetical order. LevelDB and snappy
  * are included because they are linked into classic-level's binaries.
@@ -18,5 +20,13 @@ export function licensesOf(inputs) {
     const texts = [...files.slice(0, 1), ...more].map((file) => readFileSync(join(directory, file), 'utf8').trim());
     return `${name} ${version}\n\n${texts.length === 0 ? `License: ${license}` : texts.join('\n\n')}\n`;
   });
-  return ['This file holds code of the following packages.\n', ...texts.toSorted()].join(`\n${'-'.repeat(80)}\n\n`);
+  return ['This file holds code of the following packages.\n', ...texts.toSorted()].join(separator);
+}
+
+/**
+ * Returns the packages in the output of {@link licensesOf}, as `name@version`.
+ * @param {string} licenses
+ */
+export function packagesIn(licenses) {
+  return licenses.split(separator).flatMap((section) => /^(\S+) (\d\S*)\n\n/.exec(section)?.slice(1).join('@') ?? []);
 }

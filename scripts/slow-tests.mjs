@@ -7,6 +7,7 @@ export const slowTests = [
   'dist/test/security/password-reset',
   'dist/test/security/password-rotation',
   'dist/test/clients/',
+  'dist/test/install/',
   'dist/test/console/pages',
   'dist/test/console/actions',
   'dist/test/console/real-brokers',

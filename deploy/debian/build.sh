@@ -12,6 +12,17 @@ root=$work/root
 version=${VERSION:-$(node -p "require('./package.json').version")}
 architecture=$(dpkg --print-architecture)
 
+node=$(node -p process.execPath)
+# The archives of nodejs.org have the license above bin, and distributions put it with their documentation.
+prefix=$(dirname "$(dirname "$node")")
+for node_license in "$prefix"/{LICENSE,share/doc/nodejs/LICENSE,share/doc/nodejs/copyright} ''; do
+  ! grep -qs Node.js "$node_license" || break
+done
+if [[ -z $node_license ]]; then
+  echo "error: the license of $node is not in $prefix/LICENSE; use a complete Node.js installation" >&2
+  exit 1
+fi
+
 install -d "$root/DEBIAN" "$root"/usr/{bin,lib/jackdaw,share/doc/jackdaw} "$root/usr/lib/systemd/system" "$root/etc/jackdaw"
 package=$(npm pack --silent --ignore-scripts --pack-destination "$work")
 npm install --silent --no-audit --no-fund --ignore-scripts --omit=dev --prefix "$root/usr/lib/jackdaw" "$work/$package"
@@ -19,7 +30,7 @@ rm -f "$root"/usr/lib/jackdaw/package*.json
 find "$root/usr/lib/jackdaw" -type f \( -name '*.map' -o -name '*.d.ts' \) -delete
 find "$root/usr/lib/jackdaw" -mindepth 1 -path '*/prebuilds/*' -type d ! -name "linux-$(node -p process.arch)*" -prune \
   -exec rm -r {} +
-install -m 0755 "$(node -p process.execPath)" "$root/usr/lib/jackdaw/node"
+install -m 0755 "$node" "$root/usr/lib/jackdaw/node"
 strip --strip-debug "$root/usr/lib/jackdaw/node" 2>/dev/null || true
 
 cat >"$root/usr/bin/jackdaw" <<'TEXT'
@@ -29,8 +40,14 @@ TEXT
 chmod 0755 "$root/usr/bin/jackdaw"
 install -m 0644 deploy/debian/jackdaw{,@}.service "$root/usr/lib/systemd/system"
 install -m 0640 deploy/debian/server.properties "$root/etc/jackdaw"
-install -m 0644 README.md CHANGELOG.md "$root/usr/share/doc/jackdaw"
-install -m 0644 LICENSE "$root/usr/share/doc/jackdaw/copyright"
+doc=$root/usr/share/doc/jackdaw
+# Error messages refer to pages of the manual.
+cp -r ./*.md docs "$doc"
+cp LICENSE "$doc/copyright"
+cp "$node_license" "$doc/LICENSE.node"
+cp packages/cli/dist/licenses.txt "$doc/LICENSE.bundled"
+node scripts/sbom.mjs >"$doc/sbom.json"
+chmod -R u=rwX,go=rX "$doc"
 install -m 0755 deploy/debian/{postinst,prerm,postrm} "$root/DEBIAN"
 echo /etc/jackdaw/server.properties >"$root/DEBIAN/conffiles"
 cat >"$root/DEBIAN/control" <<TEXT

@@ -60,16 +60,31 @@ configure() {
   address=127.0.0.1:$port
   printf 'listeners=PLAINTEXT://%s,CONTROLLER://127.0.0.1:%d\nadmin.port=0\n' "$address" $((port + 1)) \
     >>"$work/debian/etc/jackdaw/server.properties"
+  # Only a broker that has an authorizer or requires a login accepts password resets.
+  printf 'authorizer.class.name=StandardAuthorizer\nsuper.users=User:ANONYMOUS\n' >>"$work/debian/etc/jackdaw/server.properties"
 }
 
 inside dpkg -i /packages/jackdaw_1.0.0_"$(dpkg --print-architecture)".deb
 [[ $(stat -c %a "$work/debian/etc/jackdaw/server.properties") == 640 ]]
+doc=$work/debian/usr/share/doc/jackdaw
+grep -q 'Node.js is licensed for use' "$doc/LICENSE.node"
+for page in $(grep -oE 'docs/[a-z/-]+\.md' packages/cli/dist/jackdaw.cjs | sort -u); do
+  [[ -f $doc/$page ]] || { echo "the package lacks $page" && exit 1; }
+done
+echo 'ok    the package has the license of Node.js, and the pages that messages refer to'
 configure
 start jackdaw@.service
 inside jackdaw -b "$address" topic create orders >/dev/null
 echo 'before the upgrade' | inside jackdaw -b "$address" produce orders
-stop
 echo 'ok    the package installs, and the configured broker starts and accepts a record'
+
+reset=(jackdaw server reset-password admin --data-dir /var/lib/jackdaw/data --mechanism SCRAM-SHA-512 --password-file -)
+[[ $(echo secret | inside runuser -u nobody -- "${reset[@]}" 2>&1) == *PERMISSION_DENIED* ]]
+[[ -z $(inside jackdaw -b "$address" user list -o name) ]]
+echo secret | inside "${reset[@]}" >/dev/null
+[[ $(inside jackdaw -b "$address" user list -o name) == admin ]]
+stop
+echo 'ok    root can reset a password, and another OS user cannot'
 
 inside dpkg -i /packages/jackdaw_1.1.0_"$(dpkg --print-architecture)".deb
 grep -q "$address" "$work/debian/etc/jackdaw/server.properties"
@@ -79,10 +94,18 @@ start jackdaw.service
 stop
 echo 'ok    an upgrade preserves the configuration and the data, and jackdaw.service adds a broker to them'
 
+# Create the links that `systemctl enable` would, and one of another package.
+wants=$work/debian/etc/systemd/system/multi-user.target.wants
+mkdir -p "$wants"
+ln -s /lib/systemd/system/jackdaw.service "$wants/jackdaw.service"
+ln -s /lib/systemd/system/jackdaw@.service "$wants/jackdaw@2.service"
+ln -s /lib/systemd/system/other.service "$wants/other.service"
 inside dpkg --remove jackdaw
+[[ -L $wants/jackdaw.service ]]
 [[ ! -e $work/debian/usr/bin/jackdaw && -f $work/debian/etc/jackdaw/server.properties ]]
 inside dpkg --purge jackdaw
 [[ ! -e $work/debian/etc/jackdaw/server.properties && -d $work/debian/var/lib/jackdaw/data/orders-0 ]]
+[[ ! -L $wants/jackdaw.service && ! -L $wants/jackdaw@2.service && -L $wants/other.service ]]
 echo 'ok    purging the package leaves only the data'
 
 if command -v systemd-analyze >/dev/null; then
