@@ -23,6 +23,12 @@ export const elsewhere: readonly Elsewhere[] = [
   { command: /^npm run test:slow$/, step: 'tests: the slow ones', file: '.ci/steps.sh', words: 'run-tests.mjs --slow' },
   { command: /^npm run lint$/, step: 'lint and format', file: '.ci/steps.sh', words: 'npm run --silent lint' },
   { command: /^node \S+sweep\/main\.js/, step: 'bit flips: log directories', file: '.ci/steps.sh', words: 'sweep/main.js' },
+  {
+    command: /^scripts\/release\.sh$/,
+    step: 'a release from a clean checkout',
+    file: 'test/install/release.sh',
+    words: 'scripts/release.sh --image',
+  },
   { command: /^npm pack$/, step: 'installation', file: 'test/install/run.sh', words: 'npm pack --silent' },
   {
     command: /^docker-compose (up -d broker-4|stop|rm|exec|kill) ?/,
