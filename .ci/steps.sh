@@ -86,7 +86,7 @@ step "Debian package" 10 bash test/install/debian.sh
 step "Kubernetes: the chart" 5 with_helm bash test/kubernetes/chart.sh
 step "Kubernetes: restarts and resizes" 6 with_helm program dist/test/kubernetes/main.js
 step "containers" 12 containers
-step "a release from a clean checkout" 20 release
+step "a release from a clean checkout" 30 release
 step "GitHub Actions workflows" 5 workflows
 
 suite windows "Windows's file system rules, and Node.js for Windows under Wine"

@@ -19,11 +19,11 @@ finish() {
 }
 trap finish EXIT
 
-VERSION=1.0.0 deploy/debian/build.sh "$work"
+DPKG_DEB_COMPRESSOR_LEVEL=0 VERSION=1.0.0 deploy/debian/build.sh "$work"
 # Repackage with a higher version, so that dpkg performs an upgrade.
 dpkg-deb -R "$work"/jackdaw_1.0.0_*.deb "$work/next"
 sed -i 's/^Version: .*/Version: 1.1.0/' "$work/next/DEBIAN/control"
-dpkg-deb --build --root-owner-group -Zgzip "$work/next" "$work/jackdaw_1.1.0_$(dpkg --print-architecture).deb" >/dev/null
+dpkg-deb --build --root-owner-group -Znone "$work/next" "$work/jackdaw_1.1.0_$(dpkg --print-architecture).deb" >/dev/null
 debootstrap --variant=minbase bookworm "$work/debian" >"$work/debootstrap.log" 2>&1 ||
   skip "debootstrap failed: $(tail -n 1 "$work/debootstrap.log")"
 mount -t proc proc "$work/debian/proc"
