@@ -36,33 +36,13 @@ install_fault_tools() {
 
 install_browser() { command -v chromium >/dev/null || apt_install chromium; }
 
-# Starts a container engine for the rest of the step, unless one is running.
-need_engine() {
+# with_docker COMMAND...: starts a container engine for the command if none is running.
+with_docker() {
   if ! docker info >/dev/null 2>&1 && can_install; then
     trap '.ci/docker-engine.sh down' EXIT
     .ci/docker-engine.sh up || skip 'no container engine is available'
   fi
-}
-
-containers() {
-  need_engine
-  bash deploy/smoke-test.sh
-}
-
-release() {
-  need_engine
-  with_helm bash test/install/release.sh
-}
-
-# actionlint uses shellcheck for the scripts inside workflows.
-workflows() {
-  local tools=${XDG_CACHE_HOME:-$HOME/.cache}/jackdaw/actionlint
-  if ! command -v actionlint >/dev/null; then
-    [[ -x $tools/bin/actionlint ]] || micromamba create -y -q -p "$tools" -c conda-forge actionlint shellcheck >/dev/null ||
-      skip 'actionlint is not available'
-    export PATH=$PATH:$tools/bin
-  fi
-  actionlint .github/workflows/*.yml
+  "$@"
 }
 
 # Compares our message definitions with those in Kafka's jars, which the earlier steps of the suite download.
@@ -82,4 +62,15 @@ with_helm() {
     export PATH=$PATH:$helm/bin
   fi
   "$@"
+}
+
+# actionlint uses shellcheck for the scripts inside workflows.
+workflows() {
+  local tools=${XDG_CACHE_HOME:-$HOME/.cache}/jackdaw/actionlint
+  if ! command -v actionlint >/dev/null; then
+    [[ -x $tools/bin/actionlint ]] || micromamba create -y -q -p "$tools" -c conda-forge actionlint shellcheck >/dev/null ||
+      skip 'actionlint is not available'
+    export PATH=$PATH:$tools/bin
+  fi
+  actionlint .github/workflows/*.yml
 }

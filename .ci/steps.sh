@@ -82,12 +82,12 @@ suite packaging 'npm packages, the Debian package, the container image and the H
 step "installation" 10 bash test/install/run.sh 20 24
 step "installation of the test cluster" 8 bash test/install/testing.sh 20 24
 step "installation of the queue library" 8 bash test/install/queue.sh 20 24
+step "GitHub Actions workflows" 5 workflows
+step "a release from a clean checkout" 30 with_docker with_helm bash test/install/release.sh
 step "Debian package" 10 bash test/install/debian.sh
 step "Kubernetes: the chart" 5 with_helm bash test/kubernetes/chart.sh
 step "Kubernetes: restarts and resizes" 6 with_helm program dist/test/kubernetes/main.js
-step "containers" 12 containers
-step "a release from a clean checkout" 30 release
-step "GitHub Actions workflows" 5 workflows
+step "containers" 12 with_docker bash deploy/smoke-test.sh
 
 suite windows "Windows's file system rules, and Node.js for Windows under Wine"
 step "Windows: file system rules" 8 program dist/test/windows/main.js

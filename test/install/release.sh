@@ -55,7 +55,9 @@ in_image grep -q 'Node.js is licensed for use' /usr/local/share/doc/node/LICENSE
 echo "ok    the image loads and runs, and has the license of Node.js"
 
 dpkg-deb -x jackdaw_"$version"_*.deb "$work/deb"
-nodes_in() { node -p "require('$1').components.filter(({ name }) => name === 'node').map(({ version }) => 'v' + version).join()"; }
+nodes_in() {
+  node -p "require('$1').components.filter(({ name }) => name === 'node').map(({ version }) => 'v' + version).join()"
+}
 node_version=$(nodes_in "$PWD/jackdaw-$version.cdx.json")
 [[ $node_version == "$(in_image node --version)" && $node_version == "$("$work/deb/usr/lib/jackdaw/node" --version)" ]]
 [[ $node_version == "$(nodes_in "$work/deb/usr/share/doc/jackdaw/sbom.json")" ]]
