@@ -23,8 +23,8 @@ COPY tsconfig.base.json tsconfig.node.json LICENSE ./
 COPY packages packages
 COPY protos protos
 COPY deploy/healthcheck.mjs deploy/
-COPY scripts/bundle.mjs scripts/bundle-queue.mjs scripts/code-cache.mjs scripts/licenses.mjs scripts/link-packages.mjs scripts/pages.mjs \
-  scripts/sbom.mjs scripts/
+COPY scripts/bundle.mjs scripts/bundle-queue.mjs scripts/code-cache.mjs scripts/licenses.mjs \
+  scripts/link-packages.mjs scripts/pages.mjs scripts/sbom.mjs scripts/
 # The image runs the same files as the npm package: the bundle, its bytecode cache (docs/decisions/0010-one-file-to-start.md) and
 # LevelDB. The cache is created by briefly running a broker with the image's Node.js version.
 RUN npx tsc -b packages/cli packages/queue packages/testing \

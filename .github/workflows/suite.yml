@@ -30,7 +30,8 @@ jobs:
           node-version: ${{ inputs.node }}
       - name: Install micromamba, with which steps get tools from conda-forge
         run: |
-          "$CONDA/bin/conda" create --yes --quiet --prefix "$RUNNER_TEMP/micromamba" --override-channels --channel conda-forge micromamba
+          "$CONDA/bin/conda" create --yes --quiet --prefix "$RUNNER_TEMP/micromamba" \
+            --override-channels --channel conda-forge micromamba
           sudo ln -s "$RUNNER_TEMP/micromamba/bin/micromamba" /usr/local/bin/micromamba
       # Steps install packages, and fault injection needs network namespaces and mounts.
       - name: Run the suite as root
