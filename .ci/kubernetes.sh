@@ -110,7 +110,7 @@ isolate_node() {
   [[ -e $path ]] || install -D /dev/null "$path"
   mount --bind "$dir/resolv.conf" "$path"
   # The kubelet writes these kernel parameters, which no namespace covers. It gets scratch files instead.
-  for path in /proc/sys/{vm/{overcommit_memory,panic_on_oom},kernel/{panic,panic_on_oops,keys/root_maxkeys,keys/root_maxbytes}}; do
+  for path in /proc/sys/{vm/{overcommit_memory,panic_on_oom},kernel/{panic,panic_on_oops,keys/root_max{keys,bytes}}}; do
     cp "$path" "/run/${path##*/}"
     mount --bind "/run/${path##*/}" "$path"
   done

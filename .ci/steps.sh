@@ -86,8 +86,10 @@ step "GitHub Actions workflows" 5 workflows
 step "a release from a clean checkout" 30 with_docker with_helm bash test/install/release.sh
 step "Debian package" 10 bash test/install/debian.sh
 step "Kubernetes: the chart" 5 with_helm bash test/kubernetes/chart.sh
-step "Kubernetes: restarts and resizes" 6 with_helm program dist/test/kubernetes/main.js
 step "containers" 12 with_docker bash deploy/smoke-test.sh
+
+suite kubernetes 'Helm operations under write load, on a real single-node Kubernetes'
+step "Kubernetes: Helm operations" 90 with_docker bash test/kubernetes/run.sh
 
 suite windows "Windows's file system rules, and Node.js for Windows under Wine"
 step "Windows: file system rules" 8 program dist/test/windows/main.js

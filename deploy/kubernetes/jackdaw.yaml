@@ -1,98 +1,171 @@
-# Three brokers without Helm: kubectl apply -n kafka -f jackdaw.yaml
+# Three brokers without Helm, in any namespace: kubectl apply -n NAMESPACE -f jackdaw.yaml
 # Generated from deploy/helm/jackdaw by test/kubernetes/chart.sh --write. See docs/kubernetes.md.
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
-  name: jackdaw
+  name: "jackdaw"
   labels:
-    app.kubernetes.io/name: jackdaw
     app.kubernetes.io/instance: jackdaw
-    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: kubectl
+    app.kubernetes.io/name: jackdaw
+    app.kubernetes.io/version: 0.4.0
 spec:
   maxUnavailable: 1
   selector:
     matchLabels:
       app.kubernetes.io/name: jackdaw
-      app.kubernetes.io/instance: jackdaw
+      app.kubernetes.io/instance: "jackdaw"
 
 ---
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: jackdaw
+  name: "jackdaw"
   labels:
-    app.kubernetes.io/name: jackdaw
     app.kubernetes.io/instance: jackdaw
-    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: kubectl
+    app.kubernetes.io/name: jackdaw
+    app.kubernetes.io/version: 0.4.0
 automountServiceAccountToken: false
+
 ---
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: jackdaw
+  name: "jackdaw"
   labels:
-    app.kubernetes.io/name: jackdaw
     app.kubernetes.io/instance: jackdaw
-    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: kubectl
+    app.kubernetes.io/name: jackdaw
+    app.kubernetes.io/version: 0.4.0
 data:
   server.properties: |
     admin.host=0.0.0.0
     controller.listener.names=CONTROLLER
     default.replication.factor=3
     inter.broker.listener.name=CLIENT
-    jackdaw.console.command=kubectl exec -n kafka jackdaw-0 -- jackdaw
+    jackdaw.console.command=kubectl exec -n ${env:POD_NAMESPACE} jackdaw-0 -- jackdaw
     jackdaw.ready.settled.timeout.ms=300000
     listener.security.protocol.map=CLIENT:PLAINTEXT,CONTROLLER:PLAINTEXT
     listeners=CLIENT://:9092,CONTROLLER://:9093
-    log.dirs=/var/lib/jackdaw/data
+    log.dirs=/var/lib/jackdaw
     min.insync.replicas=2
     offsets.topic.replication.factor=3
     process.roles=broker,controller
     transaction.state.log.replication.factor=3
-  # A broker's ID is its pod's ordinal. The first brokers form the quorum, and the others bootstrap from them.
   start.sh: |
     set -eu
+    # A broker's ID is its pod's ordinal. The first pods are the voters.
     id=${POD_NAME##*-}
-    name=${POD_NAME%-*}
-    domain=jackdaw-brokers.kafka.svc.cluster.local
-    voters='' members=''
-    i=0
-    while [ "$i" -lt 3 ]; do
-      voters=$voters,$i@$name-$i.$domain:9093
-      members=$members,$name-$i.$domain:9093
-      i=$((i + 1))
+    domain=jackdaw-brokers.$POD_NAMESPACE.svc.cluster.local
+    servers='' others='' is_voter=false
+    for voter in 0 1 2; do
+      host=${POD_NAME%-*}-$voter.$domain
+      servers=$servers,$host:9093
+      if [ "$voter" = "$id" ]; then is_voter=true; else others="$others $host"; fi
     done
-    if [ "$id" -lt 3 ]; then
-      quorum=controller.quorum.voters=${voters#,}
-    else
-      quorum=controller.quorum.bootstrap.servers=${members#,}
-    fi
     advertised=CLIENT://$POD_NAME.$domain:9092,CONTROLLER://$POD_NAME.$domain:9093
-    exec jackdaw server start --config /etc/jackdaw/server.properties --node-id "$id" --set "$quorum" --advertised-listeners "$advertised"
-  # Client config for the CLI inside the pods.
+    set -- --config /etc/jackdaw/server.properties --node-id "$id" --advertised-listeners "$advertised" \
+      --set "controller.quorum.bootstrap.servers=${servers#,}" --set "controller.quorum.auto.join.enable=$is_voter"
+    data=${JACKDAW_LOG_DIRS:-/var/lib/jackdaw}
+    if [ ! -e "${data%%,*}/meta.properties" ]; then
+      # The container's first process ignores SIGTERM unless it has a handler, which runs only during `wait`.
+      trap 'exit 143' TERM
+      node /etc/jackdaw/await-voters.mjs "$id" $others &
+      status=0
+      wait $! || status=$?
+      case $status in
+        0) ;;
+        10) jackdaw server format "$@" --standalone ;;
+        *) exit "$status" ;;
+      esac
+    fi
+    exec jackdaw server start "$@"
+  await-voters.mjs: |
+    // Decides what a pod with an empty volume does. Exit code 0 means that it joins the cluster, and 10 that it forms a new one.
+    //
+    // It joins as soon as a voter runs a broker. Only the first pod may form a new cluster, and only when every other voter reports
+    // that its volume is empty too. A voter that is down may have data, so the pod waits for it.
+    //
+    //   node await-voters.mjs POD-ORDINAL OTHER-VOTER-HOST...
+    import http from 'node:http';
+    import https from 'node:https';
+    import { setTimeout as sleep } from 'node:timers/promises';
+
+    const adminPort = 9644;
+    /** A pod responds on this port only while it waits here. */
+    const emptyPort = 9645;
+    const timeoutMs = 2_000;
+    const intervalMs = 500;
+    const attemptsPerReport = 20;
+
+    const [ordinal, ...hosts] = process.argv.slice(2);
+    http.createServer((_request, response) => response.end()).listen(emptyPort);
+    process.exit((await decide()) === 'form' ? 10 : 0);
+
+    async function decide() {
+      for (let attempt = 0; ; attempt++) {
+        const states = await Promise.all(hosts.map(stateOf));
+        if (states.includes('running')) return 'join';
+        if (ordinal === '0' && states.every((state) => state === 'empty')) return 'form';
+        if (attempt % attemptsPerReport === 0) {
+          const voters = hosts.map((host, i) => `${host} is ${states[i]}`).join(', ');
+          console.error(`this volume is empty; waiting until a voter is running, or all are empty: ${voters}`);
+        }
+        await sleep(intervalMs);
+      }
+    }
+
+    /** @param {string} host */
+    async function stateOf(host) {
+      if (await isOk(http, { host, port: emptyPort })) return 'empty';
+      // The other voters may or may not have TLS yet. The broker authenticates them when it joins.
+      const live = { host, port: adminPort, path: '/health/live', rejectUnauthorized: false };
+      return (await isOk(https, live)) || (await isOk(http, live)) ? 'running' : 'unreachable';
+    }
+
+    /**
+     * @param {typeof http | typeof https} protocol
+     * @param {https.RequestOptions} options
+     * @returns {Promise<boolean>}
+     */
+    function isOk(protocol, options) {
+      return new Promise((resolve) => {
+        protocol
+          .get({ ...options, agent: false, signal: AbortSignal.timeout(timeoutMs) }, (response) => {
+            response.resume();
+            resolve(response.statusCode === 200);
+          })
+          .on('error', () => resolve(false));
+      });
+    }
+  # Client configs for the CLI inside the pods.
   cluster.properties: |
-    bootstrap.servers=jackdaw.kafka.svc.cluster.local:9092
+    bootstrap.servers=jackdaw.${env:POD_NAMESPACE}.svc.cluster.local:9092
     security.protocol=PLAINTEXT
+  # The next upgrade or rollback is checked against these.
+  installed.sh: |
+    installed_replicas=3
+    installed_voters=3
+    installed_links=none
+    installed_storage='size=21474836480 storageClass= accessModes=ReadWriteOnce'
 
 ---
 # The bootstrap service for clients.
 apiVersion: v1
 kind: Service
 metadata:
-  name: jackdaw
+  name: "jackdaw"
   labels:
-    app.kubernetes.io/name: jackdaw
     app.kubernetes.io/instance: jackdaw
-    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: kubectl
+    app.kubernetes.io/name: jackdaw
+    app.kubernetes.io/version: 0.4.0
 spec:
   selector:
     app.kubernetes.io/name: jackdaw
-    app.kubernetes.io/instance: jackdaw
+    app.kubernetes.io/instance: "jackdaw"
   ports:
     - { name: kafka, port: 9092, targetPort: client }
     - { name: admin, port: 9644, targetPort: admin }
@@ -101,19 +174,19 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  name: jackdaw-brokers
+  name: "jackdaw-brokers"
   labels:
-    app.kubernetes.io/name: jackdaw
-    app.kubernetes.io/instance: jackdaw
-    app.kubernetes.io/version: "0.4.0"
-    app.kubernetes.io/managed-by: kubectl
     app.kubernetes.io/component: brokers
+    app.kubernetes.io/instance: jackdaw
+    app.kubernetes.io/managed-by: kubectl
+    app.kubernetes.io/name: jackdaw
+    app.kubernetes.io/version: 0.4.0
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
   selector:
     app.kubernetes.io/name: jackdaw
-    app.kubernetes.io/instance: jackdaw
+    app.kubernetes.io/instance: "jackdaw"
   ports:
     - { name: kafka, port: 9092, targetPort: client }
     - { name: controller, port: 9093, targetPort: controller }
@@ -123,42 +196,42 @@ spec:
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: jackdaw
+  name: "jackdaw"
   labels:
-    app.kubernetes.io/name: jackdaw
     app.kubernetes.io/instance: jackdaw
-    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: kubectl
+    app.kubernetes.io/name: jackdaw
+    app.kubernetes.io/version: 0.4.0
 spec:
   serviceName: jackdaw-brokers
   replicas: 3
-  # A majority of the voters must start together. Updates still roll one pod at a time.
+  # The voters must start together. Updates still roll one pod at a time.
   podManagementPolicy: Parallel
   updateStrategy:
     type: RollingUpdate
   selector:
     matchLabels:
       app.kubernetes.io/name: jackdaw
-      app.kubernetes.io/instance: jackdaw
+      app.kubernetes.io/instance: "jackdaw"
   template:
     metadata:
       labels:
-        app.kubernetes.io/name: jackdaw
         app.kubernetes.io/instance: jackdaw
+        app.kubernetes.io/name: jackdaw
       annotations:
-        checksum/config: da846c03563abc2ddfec9aaafc8fcfb3f095bcd1dededbb7fa86d26499c207c2
+        checksum/config: bc97369ac56da214f10b47231d4850a3a5939f3bd286a423812aa75b2f5f9540
     spec:
-      serviceAccountName: jackdaw
       automountServiceAccountToken: false
-      terminationGracePeriodSeconds: 60
       securityContext:
+        fsGroup: 1000
+        fsGroupChangePolicy: OnRootMismatch
+        runAsGroup: 1000
         runAsNonRoot: true
         runAsUser: 1000
-        runAsGroup: 1000
-        fsGroup: 1000
-        # Otherwise, every start changes the ownership of all files in the volume.
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: { type: RuntimeDefault }
+        seccompProfile:
+          type: RuntimeDefault
+      serviceAccountName: "jackdaw"
+      terminationGracePeriodSeconds: 60
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: topology.kubernetes.io/zone
@@ -166,18 +239,24 @@ spec:
           labelSelector:
             matchLabels:
               app.kubernetes.io/name: jackdaw
-              app.kubernetes.io/instance: jackdaw
+              app.kubernetes.io/instance: "jackdaw"
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
             matchLabels:
               app.kubernetes.io/name: jackdaw
-              app.kubernetes.io/instance: jackdaw
+              app.kubernetes.io/instance: "jackdaw"
       containers:
         - name: broker
           image: jackdaw:0.4.0
           imagePullPolicy: IfNotPresent
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities:
+              drop:
+              - ALL
+            readOnlyRootFilesystem: true
           command: [sh, /etc/jackdaw/start.sh]
           env:
             - name: POD_NAME
@@ -188,6 +267,10 @@ spec:
             # The CLI in this pod finds the cluster through /etc/jackdaw/cluster.properties.
             - { name: XDG_CONFIG_HOME, value: /etc }
             - { name: JACKDAW_PROFILE, value: cluster }
+            - name: POD_NAMESPACE
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.namespace
           ports:
             - { name: client, containerPort: 9092 }
             - { name: controller, containerPort: 9093 }
@@ -206,10 +289,6 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: { drop: [ALL] }
           resources:
             limits:
               memory: 1Gi
@@ -220,7 +299,7 @@ spec:
             - { name: data, mountPath: /var/lib/jackdaw }
             - { name: config, mountPath: /etc/jackdaw }
       volumes:
-        - { name: config, configMap: { name: jackdaw } }
+        - { name: config, configMap: { name: "jackdaw" } }
   persistentVolumeClaimRetentionPolicy:
     whenDeleted: Retain
     whenScaled: Retain
@@ -232,4 +311,4 @@ spec:
           - ReadWriteOnce
         resources:
           requests:
-            storage: 20Gi
+            storage: "20Gi"

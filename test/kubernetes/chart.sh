@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# Checks the Helm chart with realistic values: lints it, validates the output against several Kubernetes versions' schemas, and
-# verifies that deploy/kubernetes/jackdaw.yaml is up to date. Requires helm, and Python for the schemas.
+# Checks the Helm chart without a cluster: lints it with realistic values, runs rendering.ts, validates the output against several
+# Kubernetes versions' schemas, and verifies that deploy/kubernetes/jackdaw.yaml is up to date. Requires helm, and Python for the
+# schemas.
 #
 #   test/kubernetes/chart.sh            checks
 #   test/kubernetes/chart.sh --write    writes deploy/kubernetes/jackdaw.yaml
@@ -14,14 +15,16 @@ trap 'rm -rf "$work"' EXIT
 
 command -v helm >/dev/null || { echo 'SKIPPED: the command helm is not here'; exit 77; }
 
-# Hooks are omitted, because only Helm can run them.
+# Hooks are omitted, because only Helm can run them. The pods read their namespace from the environment.
 plain() {
   cat <<'TEXT'
-# Three brokers without Helm: kubectl apply -n kafka -f jackdaw.yaml
+# Three brokers without Helm, in any namespace: kubectl apply -n NAMESPACE -f jackdaw.yaml
 # Generated from deploy/helm/jackdaw by test/kubernetes/chart.sh --write. See docs/kubernetes.md.
 TEXT
-  helm template jackdaw "$chart" --namespace kafka --no-hooks |
-    sed '/^# Source: /d; /helm.sh\/chart/d; s/managed-by: Helm/managed-by: kubectl/'
+  helm template jackdaw "$chart" --namespace placeholder --no-hooks \
+    --set 'extraEnv[0].name=POD_NAMESPACE,extraEnv[0].valueFrom.fieldRef.fieldPath=metadata.namespace' |
+    sed '/^# Source: /d; /helm.sh\/chart/d; s/managed-by: Helm/managed-by: kubectl/; /^  namespace: /d; s/ *$//
+      /domain=/s/placeholder/$POD_NAMESPACE/; s/placeholder/${env:POD_NAMESPACE}/' | cat -s
 }
 
 if [[ ${1:-} == --write ]]; then
@@ -37,25 +40,12 @@ plain | diff -u "$manifests" - || {
 
 for values in test/kubernetes/values/*.yaml; do
   name=$(basename "$values" .yaml)
-  helm lint --strict --quiet "$chart" -f "$values"
-  helm template demo "$chart" -f "$values" >"$work/$name.yaml"
+  helm lint --strict --quiet "$chart" -f "$values" --set auth.existingSecret=logins
+  helm template demo "$chart" -f "$values" --set auth.existingSecret=logins >"$work/$name.yaml"
 done
 echo "templates made from $(ls "$work" | wc -l) files of values"
 
-# Invalid values must be rejected with a remedy.
-refuses() {
-  local expected=$1 output
-  shift
-  if output=$(helm template demo "$chart" "$@" 2>&1) || [[ $output != *"$expected"* ]]; then
-    echo "helm template $* should say \"$expected\": $output" >&2
-    exit 1
-  fi
-}
-refuses "additional properties 'replicas' not allowed" --set replicas=5
-refuses 'set voters as well when you install' --set replicaCount=1
-refuses 'set tls.secretName or tls.issuerRef' --set listeners.client.protocol=SASL_SSL
-refuses 'external.nodePorts has 1 ports for 3 brokers' \
-  --set 'external.enabled=true,external.domain=example.com,external.nodePorts[0]=30001'
+node dist/test/kubernetes/rendering.js
 
 python3 -m venv "$work/python" 2>/dev/null &&
   "$work/python/bin/pip" install --quiet --disable-pip-version-check kubernetes-validate || {

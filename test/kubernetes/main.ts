@@ -1,132 +1,86 @@
 /**
- * Tests a rolling restart and a resize from 3 to 5 to 3 brokers under client load, as the Helm chart would have Kubernetes do
- * them.
+ * Runs Helm operations on a real Kubernetes under write load, and prints the records lost and the longest wait for a write.
+ * run.sh starts the cluster, loads the images and calls this program on the node.
  *
- * Kubernetes is simulated: real brokers get the chart's command, environment, files, probes and names, and are started and
- * stopped in StatefulSet order. Needs Linux, root, helm and about a minute.
+ *   main.js [--only NAME,…] [--jobs N] [--slack FACTOR] [--keep]
  *
- *   node dist/test/kubernetes/main.js
+ * --jobs runs scenarios concurrently, --slack multiplies the limit for a write's wait, and --keep leaves a failed
+ * scenario running.
  */
-import { spawn, spawnSync } from 'node:child_process';
-import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
-import { text } from 'node:stream/consumers';
-import { whyNoNamespaces } from '../faults/network/namespaces.ts';
-import { waitFor } from '../faults/wait.ts';
-import { render, whyNoHelm, type Release } from './chart.ts';
-import type { ClientReport } from './client.ts';
-import { Machines } from './machines.ts';
-import { StatefulSet } from './stateful-set.ts';
+import { parseArgs } from 'node:util';
+import { Release } from './release.ts';
+import { changeValues } from './scenarios/change-values.ts';
+import { growQuorum } from './scenarios/grow-quorum.ts';
+import { resize } from './scenarios/resize.ts';
+import { rotatePassword } from './scenarios/rotate-password.ts';
+import { secure } from './scenarios/secure.ts';
+import { upgradeOldChart } from './scenarios/upgrade-old-chart.ts';
+import { applyPlainManifest, applyTemplates } from './scenarios/without-helm.ts';
+import { Trial, type Row } from './trial.ts';
 
-const root = resolve(import.meta.dirname, '../../..');
-const skipped = 77;
-const topic = 'orders';
-const rejectionTimeoutMs = 60_000;
-const common = [`topics[0].name=${topic}`, 'topics[0].partitions=6'];
+const scenarios = new Map<string, (trial: Trial) => Promise<void>>([
+  ['values', changeValues],
+  ['secure', secure],
+  ['old-chart', upgradeOldChart],
+  ['rotation', rotatePassword],
+  ['resize', resize],
+  ['quorum', growQuorum],
+  ['template', applyTemplates],
+  ['manifest', applyPlainManifest],
+]);
 
-class Rehearsal {
-  readonly #directory = mkdtempSync(join(tmpdir(), 'jackdaw-kubernetes-'));
-  readonly #machines = new Machines(this.#directory, { size: 5, command: join(root, 'packages/cli/bin/jackdaw.js') });
-  readonly #pods = new StatefulSet({
-    machines: this.#machines,
-    directory: this.#directory,
-    onCrash: ({ name, reason }) => this.#crashes.push(`${name}: ${reason}`),
-  });
-  readonly #crashes: string[] = [];
-  #release: Release | null = null;
+const { values: flags } = parseArgs({
+  options: {
+    only: { type: 'string', default: [...scenarios.keys()].join(',') },
+    jobs: { type: 'string', default: '1' },
+    slack: { type: 'string', default: '1' },
+    keep: { type: 'boolean', default: false },
+  },
+});
+const maxWaitMs = 2_000 * Number(flags.slack);
+const queue = flags.only.split(',');
+const table = new Map(queue.map((name): [string, string[]] => [name, []]));
+const failures: string[] = [];
 
-  /** Simulates `helm install` or `helm upgrade`, including the hooks. */
-  async upgrade(what: string, ...values: readonly string[]): Promise<void> {
-    const startMs = performance.now();
-    const next = render(join(root, 'deploy/helm/jackdaw'), [...common, ...values]);
-    const before = this.#release;
-    if (before !== null) this.#expectDone(this.#job(next, 'pre-upgrade', before));
-    await this.#pods.apply(next);
-    this.#release = next;
-    this.#expectDone(this.#job(next, before === null ? 'post-install' : 'post-upgrade', next));
-    if (this.#crashes.length > 0) throw new Error(`brokers have ended by themselves: ${this.#crashes.join(', ')}`);
-    console.log(`${what}: ${((performance.now() - startMs) / 1000).toFixed(1)} s`);
-  }
+if (queue.some((name) => !scenarios.has(name)) || !(maxWaitMs > 0) || !(Number(flags.jobs) >= 1)) {
+  console.error(`--only takes ${[...scenarios.keys()].join(', ')}; --jobs and --slack take positive numbers`);
+  process.exit(2);
+}
 
-  /** Checks that the pre-upgrade hook rejects an upgrade. Retries until the new brokers have been assigned replicas. */
-  async expectRejected(expected: RegExp, ...values: readonly string[]): Promise<void> {
-    const next = render(join(root, 'deploy/helm/jackdaw'), [...common, ...values]);
-    const checkRejected = async (): Promise<string | undefined> => {
-      const { status, output } = this.#job(next, 'pre-upgrade', this.#expectRelease());
-      return status !== 0 && expected.test(output) ? output : undefined;
-    };
-    const output = await waitFor('the upgrade to be rejected', checkRejected, rejectionTimeoutMs);
-    console.log(`refused: ${output.trim().split('\n')[0]}`);
-  }
+await Promise.all(
+  Array.from({ length: Number(flags.jobs) }, async () => {
+    for (let name = queue.shift(); name !== undefined; name = queue.shift()) await runScenario(name);
+  }),
+);
+console.log('\n| scenario | operation | result | records written | lost | longest wait |\n|---|---|---|---:|---:|---:|');
+console.log([...table.values()].flat().join('\n'));
+for (const failure of failures) console.error(`FAILED ${failure}`);
+process.exit(failures.length === 0 ? 0 : 1);
 
-  /** Starts the client. The returned function stops it and returns its report. */
-  startClient(): () => Promise<ClientReport> {
-    const release = this.#expectRelease();
-    const command = [
-      process.execPath,
-      join(import.meta.dirname, 'client.js'),
-      `${release.name}.default.svc.cluster.local:9092`,
-      topic,
-    ];
-    const { file, args, env } = this.#machines.launch({ command, env: [] }, { release });
-    const child = spawn(file, args, { env, stdio: ['pipe', 'pipe', 'inherit'] });
-    const output = text(child.stdout);
-    return async () => {
-      child.stdin.end();
-      await once(child, 'exit');
-      return JSON.parse(await output) as ClientReport;
-    };
-  }
-
-  async close(): Promise<void> {
-    if (this.#release !== null) await this.#pods.close(this.#release);
-    this.#machines.close();
-    rmSync(this.#directory, { recursive: true, force: true });
-  }
-
-  /** Runs a hook's job from `release`, with the config files of `configured`, which is the release currently installed. */
-  #job(release: Release, hook: string, configured: Release): { status: number | null; output: string } {
-    const job = release.jobs.get(hook);
-    if (job === undefined) throw new Error(`the chart has no job for ${hook}`);
-    const { file, args, env } = this.#machines.launch(job, { release: configured });
-    const { status, stdout, stderr } = spawnSync(file, args, { env, encoding: 'utf8' });
-    return { status, output: `${stderr}${stdout}` };
-  }
-
-  #expectDone({ status, output }: { status: number | null; output: string }): void {
-    if (status !== 0) throw new Error(`a job of the chart failed: ${output}`);
-  }
-
-  #expectRelease(): Release {
-    if (this.#release === null) throw new Error('nothing is installed yet');
-    return this.#release;
+async function runScenario(name: string): Promise<void> {
+  const release = new Release(`${name}-${Date.now().toString(36)}`);
+  const trial = new Trial(release, (row) => record(name, row));
+  let isKept = false;
+  try {
+    await release.createNamespace();
+    await scenarios.get(name)?.(trial);
+  } catch (error) {
+    console.error(`${name} failed:`, error, `\n${await release.describe()}`);
+    failures.push(`${name}: ${String(error).split('\n')[0]}`);
+    isKept = flags.keep;
+  } finally {
+    await trial.close();
+    if (!isKept) await release.kubectl('delete', 'namespace', release.namespace, '--wait=false');
   }
 }
 
-function check({ sent, received, different, errors, longestWaitMs }: ClientReport): void {
-  console.log(`the client: ${sent} records sent, ${different} read, ${errors.length} errors, longest wait ${longestWaitMs} ms`);
-  if (errors.length > 0) throw new Error(`the client has met errors: ${errors.slice(0, 5).join('\n')}`);
-  if (different !== sent || sent === 0) throw new Error(`${sent} records were sent, and ${different} of them read`);
-  // Duplicates are allowed: a group may reread uncommitted records after a rebalance.
-  if (received < different) throw new Error('fewer records than values');
-}
-
-const reason = whyNoHelm() ?? whyNoNamespaces();
-if (reason !== undefined) {
-  console.log(`SKIPPED: ${reason}`);
-  process.exit(skipped);
-}
-const rehearsal = new Rehearsal();
-try {
-  await rehearsal.upgrade('install three brokers');
-  const report = rehearsal.startClient();
-  await rehearsal.upgrade('rolling restart', 'config.num\\.partitions=3');
-  await rehearsal.upgrade('three to five brokers', 'config.num\\.partitions=3', 'replicaCount=5');
-  await rehearsal.expectRejected(/These brokers still have replicas: 3 4/, 'config.num\\.partitions=3');
-  await rehearsal.upgrade('five to three brokers', 'config.num\\.partitions=3', 'scaleDown.drain=true');
-  check(await report());
-} finally {
-  await rehearsal.close();
+function record(name: string, { operation, kind, written, lost, duplicated, errors, longestWaitMs }: Row): void {
+  const line = `| ${name} | ${operation} | ${kind} | ${written} | ${lost} | ${(longestWaitMs / 1_000).toFixed(1)} s |`;
+  console.log(line);
+  table.get(name)?.push(line);
+  const fail = (problem: string): void => void failures.push(`${name}, ${operation}: ${problem}`);
+  if (written === 0) fail('nothing was written');
+  if (lost > 0 || duplicated > 0) fail(`${lost} records were lost, and ${duplicated} duplicated`);
+  if (errors.length > 0) fail(`${errors.length} writes failed: ${errors[0]}`);
+  if (kind !== 'downtime' && longestWaitMs > maxWaitMs) fail(`a write waited for more than ${maxWaitMs} ms`);
 }

@@ -10,32 +10,42 @@ clusterDomain: cluster.local
 image:
   registry: ''
   repository: jackdaw
-  # Defaults to the chart's appVersion.
+  # Defaults to the chart's appVersion. Put it in quotes.
   tag: ''
+  # Such as sha256:1a2b…. It takes precedence over the tag.
+  digest: ''
   pullPolicy: IfNotPresent
   # Names of image pull secrets.
   pullSecrets: []
 
 # Number of brokers. Brokers must be drained before it is reduced; see scaleDown.
 replicaCount: 3
-# Number of brokers that are also controllers: 1, 3 or 5. It cannot be changed later.
+# Number of brokers that are also controllers: 1, 3 or 5. It can be raised later, but not lowered.
 voters: 3
 
 # Broker configs for server.properties. A change triggers a rolling restart.
 config: {}
 #  log.retention.hours: 72
 #  message.max.bytes: 2097152
+#  schema.registry.port: 8081
 
 # A secret whose entries the config can reference as ${directory:/run/secrets/jackdaw/own:KEY}.
 existingSecret: ''
 
 listeners:
   client:
-    # PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL. SASL requires `auth`, and SSL requires `tls`.
+    # PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL. SSL requires `tls`. To change it later, see docs/kubernetes.md.
     protocol: PLAINTEXT
+  extra:
+    # SSL, SASL_PLAINTEXT or SASL_SSL adds a second listener on port 9094, for moving clients to another protocol.
+    protocol: ''
+  interBroker:
+    # SASL_PLAINTEXT (a shared password) or SSL (certificates). Both encrypt the traffic. Defaults to the client protocol.
+    protocol: ''
 
 auth:
   # A secret with the keys admin-password and broker-password. By default, the chart generates random passwords.
+  # Required with `helm template` and Argo CD.
   existingSecret: ''
 
 tls:
@@ -59,6 +69,7 @@ external:
   port: 9095
   annotations: {}
 
+# Only whenDeleted and whenScaled can simply be changed later. docs/kubernetes.md explains how to grow the volumes.
 persistence:
   enabled: true
   size: 20Gi
@@ -75,6 +86,13 @@ resources:
     memory: 512Mi
   limits:
     memory: 1Gi
+
+# The pods that check an upgrade, create topics and users, and run `helm test`.
+jobs:
+  # By default, they request 50m CPU and 128Mi, and are limited to 1 CPU and 512Mi.
+  resources: {}
+  podLabels: {}
+  podAnnotations: {}
 
 # Without `drain`, reducing replicaCount fails while the brokers to be removed still have replicas.
 scaleDown:
@@ -107,6 +125,10 @@ metrics:
     enabled: false
     interval: 30s
     labels: {}
+  # The alerts of docs/metrics.md, for the series that the ServiceMonitor collects.
+  prometheusRule:
+    enabled: false
+    labels: {}
   # A Grafana dashboard in a ConfigMap, which Grafana's sidecar finds by these labels.
   dashboards:
     enabled: false
@@ -114,7 +136,7 @@ metrics:
 
 networkPolicy:
   enabled: false
-  # Peers that may reach the client listener. Defaults to all pods.
+  # Peers that may reach the client, admin and registry ports; include Prometheus. Defaults to all pods.
   clients: []
 
 console:
@@ -125,6 +147,13 @@ serviceAccount:
   create: true
   name: ''
   annotations: {}
+
+# All pods meet the "restricted" Pod Security Standard, and run as user and group 1000. On OpenShift, set this to leave the IDs to
+# the platform.
+openshift: false
+# Fields that are added to, or replace, those of the pods' and the containers' security contexts.
+podSecurityContext: {}
+containerSecurityContext: {}
 
 podAnnotations: {}
 podLabels: {}

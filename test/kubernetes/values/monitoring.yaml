@@ -1,4 +1,5 @@
 metrics:
   serviceMonitor: { enabled: true, interval: 15s, labels: { release: kube-prometheus-stack } }
+  prometheusRule: { enabled: true, labels: { release: kube-prometheus-stack } }
   dashboards: { enabled: true }
 console: { mode: read-only }

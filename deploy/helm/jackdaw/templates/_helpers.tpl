@@ -1,15 +1,33 @@
-{{/* These names are part of the selector and of the brokers' addresses, so they must never change. */}}
-{{- define "jackdaw.fullname" -}}
-{{- if .Values.fullnameOverride -}}
-{{- .Values.fullnameOverride | trunc 40 | trimSuffix "-" -}}
-{{- else -}}
+{{/*
+Names, labels and the parts that all pods share.
+
+`helm upgrade --reuse-values` does not add the defaults of a newer chart, so templates must allow for missing values that older
+charts lacked.
+*/}}
+
+{{- define "jackdaw.longName" -}}
 {{- $name := default .Chart.Name .Values.nameOverride -}}
-{{- if contains $name .Release.Name -}}
-{{- .Release.Name | trunc 40 | trimSuffix "-" -}}
-{{- else -}}
-{{- printf "%s-%s" .Release.Name $name | trunc 40 | trimSuffix "-" -}}
+{{- .Values.fullnameOverride | default (ternary .Release.Name (printf "%s-%s" .Release.Name $name) (contains $name .Release.Name)) -}}
+{{- end -}}
+
+{{- define "jackdaw.truncatedName" -}}
+{{ include "jackdaw.longName" . | trunc 40 | trimSuffix "-" }}
+{{- end -}}
+
+{{/*
+The name of the StatefulSet, which is part of the names of its volumes. A long name ends in a hash, unless the release already has
+a StatefulSet or a volume under the plain truncated name.
+*/}}
+{{- define "jackdaw.fullname" -}}
+{{- $long := include "jackdaw.longName" . -}}
+{{- $name := include "jackdaw.truncatedName" . -}}
+{{- if and (gt (len $long) 40) (not .Values.fullnameOverride) -}}
+{{- $existing := or (lookup "apps/v1" "StatefulSet" .Release.Namespace $name) (lookup "v1" "PersistentVolumeClaim" .Release.Namespace (printf "data-%s-0" $name)) -}}
+{{- if ne (dig "metadata" "labels" "app.kubernetes.io/instance" "" $existing) .Release.Name -}}
+{{- $name = printf "%s-%s" (trunc 33 $long | trimSuffix "-") (sha256sum $long | trunc 6) -}}
 {{- end -}}
 {{- end -}}
+{{- $name -}}
 {{- end -}}
 
 {{- define "jackdaw.headless" -}}
@@ -21,232 +39,142 @@
 {{ include "jackdaw.headless" . }}.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
 {{- end -}}
 
-{{- define "jackdaw.selector" -}}
-app.kubernetes.io/name: jackdaw
-app.kubernetes.io/instance: {{ .Release.Name }}
-{{- end -}}
-
-{{/* Labels for every object. */}}
-{{- define "jackdaw.metadata" -}}
-labels:
-  {{- include "jackdaw.selector" . | nindent 2 }}
-  app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
-  app.kubernetes.io/managed-by: {{ .Release.Service }}
-  helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
-  {{- with .Values.commonLabels }}
-  {{- toYaml . | nindent 2 }}
-  {{- end }}
-{{- with .Values.commonAnnotations }}
-annotations:
-  {{- toYaml . | nindent 2 }}
-{{- end }}
-{{- end -}}
-
-{{- define "jackdaw.image" -}}
-{{- $tag := .Values.image.tag | default .Chart.AppVersion -}}
-{{- with .Values.image.registry }}{{ . }}/{{ end }}{{ .Values.image.repository }}:{{ $tag }}
-{{- end -}}
-
-{{- define "jackdaw.serviceAccount" -}}
-{{- if .Values.serviceAccount.create -}}
-{{ default (include "jackdaw.fullname" .) .Values.serviceAccount.name }}
-{{- else -}}
-{{ default "default" .Values.serviceAccount.name }}
-{{- end -}}
-{{- end -}}
-
-{{- define "jackdaw.hasLogins" -}}
-{{- if hasPrefix "SASL_" .Values.listeners.client.protocol }}yes{{ end -}}
-{{- end -}}
-
-{{- define "jackdaw.hasTls" -}}
-{{- if hasSuffix "SSL" .Values.listeners.client.protocol }}yes{{ end -}}
-{{- end -}}
-
-{{/* The URL scheme of the admin port, for probes and Prometheus. */}}
-{{- define "jackdaw.scheme" -}}
-{{- if include "jackdaw.hasTls" . }}HTTPS{{ else }}HTTP{{ end -}}
+{{/* The DNS name of the service for clients. */}}
+{{- define "jackdaw.host" -}}
+{{ include "jackdaw.fullname" . }}.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
 {{- end -}}
 
 {{- define "jackdaw.authSecret" -}}
 {{ default (printf "%s-logins" (include "jackdaw.fullname" .)) .Values.auth.existingSecret }}
 {{- end -}}
 
+{{/* The passwords of the secret that the chart manages, if any, as JSON. They are cached, so that all templates get the same. */}}
+{{- define "jackdaw.generatedPasswords" -}}
+{{- if not (hasKey .Values "generatedPasswords") -}}
+{{- $passwords := dict -}}
+{{- if and (include "jackdaw.hasLogins" .) (not .Values.auth.existingSecret) -}}
+{{- $secret := lookup "v1" "Secret" .Release.Namespace (include "jackdaw.authSecret" .) -}}
+{{- range list "admin-password" "broker-password" }}{{ $_ := set $passwords . (dig "data" . "" $secret | b64dec | default (randAlphaNum 32)) }}{{ end -}}
+{{- end -}}
+{{- $_ := set .Values "generatedPasswords" $passwords -}}
+{{- end -}}
+{{- toJson .Values.generatedPasswords -}}
+{{- end -}}
+
 {{- define "jackdaw.tlsSecret" -}}
 {{ default (printf "%s-tls" (include "jackdaw.fullname" .)) .Values.tls.secretName }}
 {{- end -}}
 
-{{/* The bootstrap address for clients inside the Kubernetes cluster. */}}
-{{- define "jackdaw.bootstrap" -}}
-{{ include "jackdaw.fullname" . }}.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}:9092
+{{- define "jackdaw.serviceAccount" -}}
+{{ .Values.serviceAccount.name | default (ternary (include "jackdaw.fullname" .) "default" .Values.serviceAccount.create) }}
 {{- end -}}
 
-{{/* Formats a YAML value for a properties file: numbers without an exponent, and strings with escapes where needed. */}}
-{{- define "jackdaw.property" -}}
-{{- if and (kindIs "float64" .) (eq (float64 (int64 .)) .) -}}
-{{ int64 . }}
-{{- else if kindIs "slice" . -}}
-{{ join "," . }}
-{{- else -}}
-{{ toString . | replace "\\" "\\\\" | replace "\r" "\\r" | replace "\n" "\\n" }}
-{{- end -}}
+{{/* Empty under `helm template`, where `lookup` returns nothing, not even an empty list. */}}
+{{- define "jackdaw.canLookUp" -}}
+{{- if lookup "apps/v1" "StatefulSet" .Release.Namespace "" }}yes{{ end -}}
 {{- end -}}
 
-{{/* server.properties: the chart's defaults, overridden by the values. It does not depend on replicaCount. */}}
-{{- define "jackdaw.properties" -}}
-{{- $client := .Values.listeners.client.protocol -}}
-{{- $map := printf "CLIENT:%s,CONTROLLER:%s" $client $client -}}
-{{- $listeners := "CLIENT://:9092,CONTROLLER://:9093" -}}
-{{- if .Values.external.enabled -}}
-{{- $map = printf "%s,EXTERNAL:%s" $map $client -}}
-{{- $listeners = printf "%s,EXTERNAL://:%d" $listeners (int64 .Values.external.port) -}}
+{{/* Selects the brokers. Kubernetes does not allow it to change. */}}
+{{- define "jackdaw.selector" -}}
+app.kubernetes.io/name: jackdaw
+app.kubernetes.io/instance: {{ quote .Release.Name }}
 {{- end -}}
-{{- $voters := int64 .Values.voters -}}
-{{- $own := dict
-  "process.roles" "broker,controller"
-  "listeners" $listeners
-  "controller.listener.names" "CONTROLLER"
-  "inter.broker.listener.name" "CLIENT"
-  "listener.security.protocol.map" $map
-  "default.replication.factor" (min 3 $voters)
-  "min.insync.replicas" (ternary 2 1 (ge $voters 3))
-  "offsets.topic.replication.factor" (min 3 $voters)
-  "transaction.state.log.replication.factor" (min 3 $voters)
-  "log.dirs" "/var/lib/jackdaw/data"
-  "admin.host" "0.0.0.0"
-  "jackdaw.ready.settled.timeout.ms" 300000
-  "jackdaw.console.command" (printf "kubectl exec -n %s %s-0 -- jackdaw" .Release.Namespace (include "jackdaw.fullname" .))
+
+{{/* Merges a list of maps into one map of strings. Later maps take precedence, and null removes a key. */}}
+{{- define "jackdaw.strings" -}}
+{{- $all := dict -}}
+{{- range $map := . }}
+{{- range $key, $value := $map }}
+{{- if kindIs "invalid" $value }}{{ $_ := unset $all $key }}{{ else }}{{ $_ := set $all $key (include "jackdaw.text" $value) }}{{ end }}
+{{- end }}
+{{- end }}
+{{- with $all }}{{ toYaml . }}{{ end -}}
+{{- end -}}
+
+{{/* An object's metadata. Takes `root`, and optionally a `name`, `labels` and `annotations`. */}}
+{{- define "jackdaw.metadata" -}}
+{{- $root := .root -}}
+{{- $release := dict
+  "app.kubernetes.io/version" $root.Chart.AppVersion
+  "app.kubernetes.io/managed-by" $root.Release.Service
+  "helm.sh/chart" (printf "%s-%s" $root.Chart.Name $root.Chart.Version | replace "+" "_")
 -}}
-{{- with .Values.console.mode }}{{ $_ := set $own "jackdaw.console" . }}{{ end -}}
-{{- if include "jackdaw.hasLogins" . -}}
-{{- $secret := "/run/secrets/jackdaw/logins" -}}
-{{- $login := printf "username=\"broker\" password=\"${directory:%s:broker-password}\" user_admin=\"${directory:%s:admin-password}\"" $secret $secret -}}
-{{- $jaas := printf "org.apache.kafka.common.security.scram.ScramLoginModule required %s;" $login -}}
-{{- $_ := set $own "sasl.enabled.mechanisms" "SCRAM-SHA-512" -}}
-{{- $_ := set $own "sasl.mechanism.inter.broker.protocol" "SCRAM-SHA-512" -}}
-{{- $_ := set $own "listener.name.client.scram-sha-512.sasl.jaas.config" $jaas -}}
-{{- if .Values.external.enabled }}{{ $_ := set $own "listener.name.external.scram-sha-512.sasl.jaas.config" $jaas }}{{ end -}}
-{{- $_ := set $own "authorizer.class.name" "StandardAuthorizer" -}}
-{{- $_ := set $own "super.users" "User:admin" -}}
-{{- end -}}
-{{- if include "jackdaw.hasTls" . -}}
-{{- $_ := set $own "ssl.keystore.location" "/run/secrets/jackdaw/tls" -}}
-{{- $_ := set $own "ssl.truststore.location" "/run/secrets/jackdaw/tls/ca.crt" -}}
-{{- /* The console receives passwords, so it needs TLS. Probes have no client certificate, so none is required. */}}
-{{- $_ := set $own "admin.security.protocol" "SSL" -}}
-{{- $_ := set $own "listener.name.admin.ssl.client.auth" "none" -}}
-{{- end -}}
-{{- range $key, $value := merge (deepCopy .Values.config) $own }}
-{{ $key }}={{ include "jackdaw.property" $value }}
-{{- end -}}
-{{- end -}}
-
-{{/* Config and secret volumes, for brokers and for jobs that run the CLI. */}}
-{{- define "jackdaw.mounts" -}}
-- { name: config, mountPath: /etc/jackdaw }
-{{- if include "jackdaw.hasLogins" . }}
-- { name: logins, mountPath: /run/secrets/jackdaw/logins }
-{{- end }}
-{{- if include "jackdaw.hasTls" . }}
-- { name: tls, mountPath: /run/secrets/jackdaw/tls }
+name: {{ .name | default (include "jackdaw.fullname" $root) | quote }}
+namespace: {{ quote $root.Release.Namespace }}
+labels:
+  {{- include "jackdaw.strings" (list $release $root.Values.commonLabels (include "jackdaw.selector" $root | fromYaml) .labels) | nindent 2 }}
+{{- with include "jackdaw.strings" (list $root.Values.commonAnnotations .annotations) }}
+annotations:
+  {{- . | nindent 2 }}
 {{- end }}
 {{- end -}}
 
-{{/* Secrets are optional for pre-upgrade jobs, because the previous release may not have created them. */}}
-{{- define "jackdaw.volumes" -}}
-{{- $optional := ternary ", optional: true" "" .optional -}}
-{{- with .root -}}
-- { name: config, configMap: { name: {{ include "jackdaw.fullname" . }} } }
-{{- if include "jackdaw.hasLogins" . }}
-- { name: logins, secret: { secretName: {{ include "jackdaw.authSecret" . }}{{ $optional }} } }
+{{- define "jackdaw.image" -}}
+{{- $image := .Values.image -}}
+{{- with $image.registry }}{{ . }}/{{ end }}{{ $image.repository }}
+{{- if $image.digest }}@{{ $image.digest }}{{ else }}:{{ include "jackdaw.text" ($image.tag | default .Chart.AppVersion) }}{{ end }}
+{{- end -}}
+
+{{/* The fields of a pod's spec that are the same for brokers and jobs. */}}
+{{- define "jackdaw.podSpec" -}}
+{{- $context := dict "runAsNonRoot" true "seccompProfile" (dict "type" "RuntimeDefault") "fsGroupChangePolicy" "OnRootMismatch" -}}
+{{- if not .Values.openshift }}{{ $context = merge $context (dict "runAsUser" 1000 "runAsGroup" 1000 "fsGroup" 1000) }}{{ end -}}
+automountServiceAccountToken: false
+securityContext:
+  {{- mergeOverwrite $context (.Values.podSecurityContext | default dict) | toYaml | nindent 2 }}
+{{- with .Values.image.pullSecrets }}
+imagePullSecrets:
+  {{- range . }}
+  - name: {{ quote . }}
+  {{- end }}
 {{- end }}
-{{- if include "jackdaw.hasTls" . }}
-- { name: tls, secret: { secretName: {{ include "jackdaw.tlsSecret" . }}{{ $optional }} } }
+{{- with include "jackdaw.strings" (list .Values.nodeSelector) }}
+nodeSelector:
+  {{- . | nindent 2 }}
 {{- end }}
+{{- with .Values.tolerations }}
+tolerations:
+  {{- toYaml . | nindent 2 }}
+{{- end }}
+{{- end -}}
+
+{{/* The fields of a container that are the same for brokers and jobs. */}}
+{{- define "jackdaw.container" -}}
+{{- $context := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) -}}
+image: {{ include "jackdaw.image" . }}
+imagePullPolicy: {{ .Values.image.pullPolicy }}
+securityContext:
+  {{- mergeOverwrite $context (.Values.containerSecurityContext | default dict) | toYaml | nindent 2 }}
+{{- end -}}
+
+{{/* Formats a YAML value as text. Helm reads every number in a file as a float, which would be printed with an exponent. */}}
+{{- define "jackdaw.text" -}}
+{{- if kindIs "slice" . -}}
+{{- range $i, $item := . }}{{ if $i }},{{ end }}{{ include "jackdaw.text" $item }}{{ end -}}
+{{- else if not (kindIs "float64" .) -}}
+{{ toString . }}
+{{- else if eq . 9223372036854775807.0 -}}
+9223372036854775807
+{{- else if or (ge . 9007199254740992.0) (le . -9007199254740992.0) -}}
+{{ fail (printf "the number %.0f has lost digits, because Helm keeps at most 15: put it in quotes" .) }}
+{{- else if eq (floor .) . -}}
+{{ int64 . }}
+{{- else -}}
+{{ toString . }}
 {{- end -}}
 {{- end -}}
 
-{{/* Quotes a string as a single shell word. */}}
-{{- define "jackdaw.word" -}}
-'{{ include "jackdaw.property" . | replace "\\\\" "\\" | replace "'" "'\\''" }}'
+{{/* Quotes a value as a single shell argument. */}}
+{{- define "jackdaw.shellQuote" -}}
+'{{ include "jackdaw.text" . | replace "'" "'\\''" }}'
 {{- end -}}
 
-{{/* A job that runs the CLI. Its labels differ from the brokers', so that services do not route clients to it. */}}
-{{- define "jackdaw.job" -}}
-apiVersion: batch/v1
-kind: Job
-metadata:
-  name: {{ include "jackdaw.fullname" .root }}-{{ .name }}
-  labels:
-    app.kubernetes.io/name: jackdaw-{{ .name }}
-    app.kubernetes.io/instance: {{ .root.Release.Name }}
-  annotations:
-    helm.sh/hook: {{ .hooks }}
-    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
-spec:
-  backoffLimit: {{ .tries }}
-  activeDeadlineSeconds: {{ int64 .seconds }}
-  template:
-    metadata:
-      labels:
-        app.kubernetes.io/name: jackdaw-{{ .name }}
-        app.kubernetes.io/instance: {{ .root.Release.Name }}
-    spec:
-      restartPolicy: Never
-      automountServiceAccountToken: false
-      {{- with .root.Values.image.pullSecrets }}
-      imagePullSecrets:
-        {{- range . }}
-        - name: {{ . }}
-        {{- end }}
-      {{- end }}
-      securityContext: { runAsNonRoot: true, runAsUser: 1000, seccompProfile: { type: RuntimeDefault } }
-      {{- with .root.Values.tolerations }}
-      tolerations:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      containers:
-        - name: jackdaw
-          image: {{ include "jackdaw.image" .root }}
-          imagePullPolicy: {{ .root.Values.image.pullPolicy }}
-          command: [sh, -euc]
-          args:
-            - |
-              {{- .script | trim | nindent 14 }}
-          env:
-            - { name: XDG_CONFIG_HOME, value: /etc }
-            - { name: JACKDAW_PROFILE, value: cluster }
-          securityContext: { allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: { drop: [ALL] } }
-          volumeMounts:
-            {{- include "jackdaw.mounts" .root | nindent 12 }}
-            {{- range $i, $user := .users }}
-            - { name: user-{{ $i }}, mountPath: /run/secrets/jackdaw/users/{{ $i }} }
-            {{- end }}
-      volumes:
-        {{- include "jackdaw.volumes" (dict "root" .root "optional" true) | nindent 8 }}
-        {{- range $i, $user := .users }}
-        - name: user-{{ $i }}
-          secret: { secretName: {{ $user.passwordSecret.name }}, items: [{ key: {{ $user.passwordSecret.key }}, path: password }] }
-        {{- end }}
-{{- end -}}
-
-{{/* Fails the installation on conflicting values, with a message that says what to change. */}}
-{{- define "jackdaw.checks" -}}
-{{- $voters := int .Values.voters -}}
-{{- if not (has $voters (list 1 3 5)) }}{{ fail (printf "voters is %d; it can be 1, 3 or 5" $voters) }}{{ end -}}
-{{- if lt (int .Values.replicaCount) $voters }}
-{{- fail (printf "replicaCount is %d, and the cluster has %d voters, which must all run: set voters as well when you install" (int .Values.replicaCount) $voters) }}
-{{- end -}}
-{{- if and (include "jackdaw.hasTls" .) (not .Values.tls.secretName) (not .Values.tls.issuerRef) }}
-{{- fail (printf "listeners.client.protocol=%s needs a certificate: set tls.secretName or tls.issuerRef" .Values.listeners.client.protocol) }}
-{{- end -}}
-{{- if .Values.external.enabled }}
-{{- $count := int .Values.replicaCount }}
-{{- if and (not .Values.external.domain) (lt (len .Values.external.hosts) $count) }}
-{{- fail (printf "external.hosts has %d names for %d brokers: name one for each, or set external.domain" (len .Values.external.hosts) $count) }}
+{{/* Converts a Kubernetes quantity, such as 20Gi, to bytes. */}}
+{{- define "jackdaw.bytes" -}}
+{{- $unit := regexFind "[A-Za-z]+$" . -}}
+{{- $bytes := float64 (trimSuffix $unit .) -}}
+{{- range until (get (dict "k" 1 "K" 1 "M" 2 "G" 3 "T" 4 "P" 5) (trunc 1 $unit) | int) }}
+{{- $bytes = mulf $bytes (ternary 1024 1000 (hasSuffix "i" $unit)) }}
 {{- end }}
-{{- if and (eq .Values.external.type "NodePort") (lt (len .Values.external.nodePorts) $count) }}
-{{- fail (printf "external.nodePorts has %d ports for %d brokers: name one for each" (len .Values.external.nodePorts) $count) }}
-{{- end }}
-{{- end -}}
+{{- int64 $bytes -}}
 {{- end -}}

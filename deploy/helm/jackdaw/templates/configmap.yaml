@@ -1,55 +1,68 @@
-{{- include "jackdaw.checks" . -}}
+{{- define "jackdaw.start" -}}
+set -eu
+# A broker's ID is its pod's ordinal. The first pods are the voters.
+id=${POD_NAME##*-}
+domain={{ include "jackdaw.domain" . }}
+servers='' others='' is_voter=false
+for voter in {{ until (int .Values.voters) | join " " }}; do
+  host=${POD_NAME%-*}-$voter.$domain
+  servers=$servers,$host:9093
+  if [ "$voter" = "$id" ]; then is_voter=true; else others="$others $host"; fi
+done
+advertised=CLIENT://$POD_NAME.$domain:9092,CONTROLLER://$POD_NAME.$domain:9093
+{{- if include "jackdaw.extraProtocol" . }}
+advertised=$advertised,EXTRA://$POD_NAME.$domain:9094
+{{- end }}
+{{- if .Values.external.enabled }}
+advertised=$advertised,EXTERNAL://$(sed -n "$((id + 1))p" /etc/jackdaw-external/addresses)
+{{- end }}
+set -- --config /etc/jackdaw/server.properties --node-id "$id" --advertised-listeners "$advertised" \
+  --set "controller.quorum.bootstrap.servers=${servers#,}" --set "controller.quorum.auto.join.enable=$is_voter"
+data=${JACKDAW_LOG_DIRS:-/var/lib/jackdaw}
+if [ ! -e "${data%%,*}/meta.properties" ]; then
+  # The container's first process ignores SIGTERM unless it has a handler, which runs only during `wait`.
+  trap 'exit 143' TERM
+  node /etc/jackdaw/await-voters.mjs "$id" $others &
+  status=0
+  wait $! || status=$?
+  case $status in
+    0) ;;
+    10) jackdaw server format "$@" --standalone ;;
+    *) exit "$status" ;;
+  esac
+fi
+exec jackdaw server start "$@"
+{{- end -}}
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: {{ include "jackdaw.fullname" . }}
-  {{- include "jackdaw.metadata" . | nindent 2 }}
+  {{- include "jackdaw.metadata" (dict "root" .) | nindent 2 }}
 data:
   server.properties: |
     {{- include "jackdaw.properties" . | trim | nindent 4 }}
-  # A broker's ID is its pod's ordinal. The first brokers form the quorum, and the others bootstrap from them.
   start.sh: |
-    set -eu
-    id=${POD_NAME##*-}
-    name=${POD_NAME%-*}
-    domain={{ include "jackdaw.domain" . }}
-    voters='' members=''
-    i=0
-    while [ "$i" -lt {{ int64 .Values.voters }} ]; do
-      voters=$voters,$i@$name-$i.$domain:9093
-      members=$members,$name-$i.$domain:9093
-      i=$((i + 1))
-    done
-    if [ "$id" -lt {{ int64 .Values.voters }} ]; then
-      quorum=controller.quorum.voters=${voters#,}
-    else
-      quorum=controller.quorum.bootstrap.servers=${members#,}
-    fi
-    advertised=CLIENT://$POD_NAME.$domain:9092,CONTROLLER://$POD_NAME.$domain:9093
-    {{- if .Values.external.enabled }}
-    advertised=$advertised,EXTERNAL://$(sed -n "$((id + 1))p" /etc/jackdaw-external/addresses)
-    {{- end }}
-    exec jackdaw server start --config /etc/jackdaw/server.properties --node-id "$id" --set "$quorum" --advertised-listeners "$advertised"
-  # Client config for the CLI inside the pods.
+    {{- include "jackdaw.start" . | nindent 4 }}
+  await-voters.mjs: |
+    {{- .Files.Get "files/await-voters.mjs" | trim | nindent 4 }}
+  # Client configs for the CLI inside the pods.
   cluster.properties: |
-    bootstrap.servers={{ include "jackdaw.bootstrap" . }}
-    security.protocol={{ .Values.listeners.client.protocol }}
-    {{- if include "jackdaw.hasLogins" . }}
-    sasl.mechanism=SCRAM-SHA-512
-    sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required username="admin" password="${directory:/run/secrets/jackdaw/logins:admin-password}";
-    {{- end }}
-    {{- if include "jackdaw.hasTls" . }}
-    ssl.truststore.type=PEM
-    ssl.truststore.location=/run/secrets/jackdaw/tls/ca.crt
-    {{- end }}
+    {{- include "jackdaw.profile" (dict "root" . "user" "admin") | nindent 4 }}
+  {{- if hasPrefix "SASL_" .Values.listeners.client.protocol }}
+  broker.properties: |
+    {{- include "jackdaw.profile" (dict "root" . "user" "broker") | nindent 4 }}
+  {{- end }}
+  # The next upgrade or rollback is checked against these.
+  installed.sh: |
+    installed_replicas={{ int .Values.replicaCount }}
+    installed_voters={{ int .Values.voters }}
+    installed_links={{ include "jackdaw.links" . }}
+    installed_storage={{ include "jackdaw.shellQuote" (include "jackdaw.storage" .) | indent 4 | trim }}
 {{- if .Values.external.enabled }}
 ---
-# A separate ConfigMap, so that adding a broker does not restart the others.
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: {{ include "jackdaw.fullname" . }}-external
-  {{- include "jackdaw.metadata" . | nindent 2 }}
+  {{- include "jackdaw.metadata" (dict "root" . "name" (printf "%s-external" (include "jackdaw.fullname" .))) | nindent 2 }}
 data:
   addresses: |
     {{- range $i := until (int .Values.replicaCount) }}

@@ -1,16 +1,12 @@
-{{- include "jackdaw.checks" . -}}
-{{- if and (include "jackdaw.hasLogins" .) (not .Values.auth.existingSecret) }}
-{{- $name := include "jackdaw.authSecret" . }}
-{{- $old := (lookup "v1" "Secret" .Release.Namespace $name).data | default dict }}
-# Passwords are generated once. Upgrades keep the existing ones.
+{{- with include "jackdaw.generatedPasswords" . | fromJson }}
+# Passwords are generated once. Like the volumes, which hold their hashes, they outlive the release.
 apiVersion: v1
 kind: Secret
 metadata:
-  name: {{ $name }}
-  {{- include "jackdaw.metadata" . | nindent 2 }}
+  {{- include "jackdaw.metadata" (dict "root" $ "name" (include "jackdaw.authSecret" $) "annotations" (dict "helm.sh/resource-policy" "keep")) | nindent 2 }}
 type: Opaque
 data:
-  {{- range list "admin-password" "broker-password" }}
-  {{ . }}: {{ get $old . | default (randAlphaNum 32 | b64enc) }}
+  {{- range $key, $password := . }}
+  {{ $key }}: {{ b64enc $password | quote }}
   {{- end }}
 {{- end }}

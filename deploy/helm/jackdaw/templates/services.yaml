@@ -1,23 +1,26 @@
-{{- include "jackdaw.checks" . -}}
 # The bootstrap service for clients.
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ include "jackdaw.fullname" . }}
-  {{- include "jackdaw.metadata" . | nindent 2 }}
+  {{- include "jackdaw.metadata" (dict "root" .) | nindent 2 }}
 spec:
   selector:
     {{- include "jackdaw.selector" . | nindent 4 }}
   ports:
     - { name: kafka, port: 9092, targetPort: client }
     - { name: admin, port: 9644, targetPort: admin }
+    {{- if include "jackdaw.extraProtocol" . }}
+    - { name: extra, port: 9094, targetPort: extra }
+    {{- end }}
+    {{- with include "jackdaw.registryPort" . }}
+    - { name: registry, port: {{ . }}, targetPort: registry }
+    {{- end }}
 ---
 # The headless service gives each broker a DNS name, which must resolve before the broker is ready.
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ include "jackdaw.headless" . }}
-  {{- include "jackdaw.metadata" (dict "Values" (merge (dict "commonLabels" (merge (dict "app.kubernetes.io/component" "brokers") .Values.commonLabels)) .Values) "Chart" .Chart "Release" .Release) | nindent 2 }}
+  {{- include "jackdaw.metadata" (dict "root" . "name" (include "jackdaw.headless" .) "labels" (dict "app.kubernetes.io/component" "brokers")) | nindent 2 }}
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -33,8 +36,7 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ include "jackdaw.fullname" $ }}-{{ $i }}-external
-  {{- include "jackdaw.metadata" (dict "Values" (merge (dict "commonAnnotations" (merge (deepCopy $.Values.external.annotations) $.Values.commonAnnotations)) $.Values) "Chart" $.Chart "Release" $.Release) | nindent 2 }}
+  {{- include "jackdaw.metadata" (dict "root" $ "name" (printf "%s-%d-external" (include "jackdaw.fullname" $) $i) "annotations" $.Values.external.annotations) | nindent 2 }}
 spec:
   type: {{ $.Values.external.type }}
   publishNotReadyAddresses: true

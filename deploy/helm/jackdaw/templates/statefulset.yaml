@@ -1,13 +1,14 @@
-{{- include "jackdaw.checks" . -}}
+{{- /* A change to anything that a broker reads at startup must restart it. */}}
+{{- $startup := list (include "jackdaw.properties" .) (include "jackdaw.start" .) }}
+{{- if .Values.external.enabled }}{{ $startup = append $startup (pick .Values.external "type" "domain" "hosts" "nodePorts") }}{{ end -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: {{ include "jackdaw.fullname" . }}
-  {{- include "jackdaw.metadata" . | nindent 2 }}
+  {{- include "jackdaw.metadata" (dict "root" .) | nindent 2 }}
 spec:
   serviceName: {{ include "jackdaw.headless" . }}
   replicas: {{ int64 .Values.replicaCount }}
-  # A majority of the voters must start together. Updates still roll one pod at a time.
+  # The voters must start together. Updates still roll one pod at a time.
   podManagementPolicy: Parallel
   updateStrategy:
     type: RollingUpdate
@@ -17,43 +18,15 @@ spec:
   template:
     metadata:
       labels:
-        {{- include "jackdaw.selector" . | nindent 8 }}
-        {{- with .Values.podLabels }}
-        {{- toYaml . | nindent 8 }}
-        {{- end }}
+        {{- include "jackdaw.strings" (list .Values.commonLabels .Values.podLabels (include "jackdaw.selector" . | fromYaml)) | nindent 8 }}
       annotations:
-        checksum/config: {{ include "jackdaw.properties" . | sha256sum }}
-        {{- with .Values.podAnnotations }}
-        {{- toYaml . | nindent 8 }}
-        {{- end }}
+        {{- include "jackdaw.strings" (list .Values.commonAnnotations .Values.podAnnotations (dict "checksum/config" (toJson $startup | sha256sum))) | nindent 8 }}
     spec:
-      {{- with .Values.image.pullSecrets }}
-      imagePullSecrets:
-        {{- range . }}
-        - name: {{ . }}
-        {{- end }}
-      {{- end }}
-      serviceAccountName: {{ include "jackdaw.serviceAccount" . }}
-      automountServiceAccountToken: false
+      {{- include "jackdaw.podSpec" . | nindent 6 }}
+      serviceAccountName: {{ include "jackdaw.serviceAccount" . | quote }}
       terminationGracePeriodSeconds: {{ int64 .Values.terminationGracePeriodSeconds }}
-      securityContext:
-        runAsNonRoot: true
-        runAsUser: 1000
-        runAsGroup: 1000
-        fsGroup: 1000
-        # Otherwise, every start changes the ownership of all files in the volume.
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: { type: RuntimeDefault }
       {{- with .Values.priorityClassName }}
       priorityClassName: {{ . }}
-      {{- end }}
-      {{- with .Values.nodeSelector }}
-      nodeSelector:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with .Values.tolerations }}
-      tolerations:
-        {{- toYaml . | nindent 8 }}
       {{- end }}
       {{- with .Values.affinity }}
       affinity:
@@ -74,8 +47,7 @@ spec:
         {{- end }}
       containers:
         - name: broker
-          image: {{ include "jackdaw.image" . }}
-          imagePullPolicy: {{ .Values.image.pullPolicy }}
+          {{- include "jackdaw.container" . | nindent 10 }}
           command: [sh, /etc/jackdaw/start.sh]
           env:
             - name: POD_NAME
@@ -86,6 +58,11 @@ spec:
             # The CLI in this pod finds the cluster through /etc/jackdaw/cluster.properties.
             - { name: XDG_CONFIG_HOME, value: /etc }
             - { name: JACKDAW_PROFILE, value: cluster }
+            {{- if hasPrefix "password" (include "jackdaw.links" .) }}
+            # The secret has this key only during a rotation.
+            - name: JACKDAW_INTER_BROKER_PREVIOUS_PASSWORD
+              valueFrom: { secretKeyRef: { name: {{ include "jackdaw.authSecret" . | quote }}, key: previous-broker-password, optional: true } }
+            {{- end }}
             {{- if .Values.rack.enabled }}
             - name: JACKDAW_BROKER_RACK
               valueFrom: { fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" } }
@@ -97,6 +74,12 @@ spec:
             - { name: client, containerPort: 9092 }
             - { name: controller, containerPort: 9093 }
             - { name: admin, containerPort: 9644 }
+            {{- if include "jackdaw.extraProtocol" . }}
+            - { name: extra, containerPort: 9094 }
+            {{- end }}
+            {{- with include "jackdaw.registryPort" . }}
+            - { name: registry, containerPort: {{ . }} }
+            {{- end }}
             {{- if .Values.external.enabled }}
             - { name: external, containerPort: {{ int64 .Values.external.port }} }
             {{- end }}
@@ -114,17 +97,19 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: { drop: [ALL] }
           {{- with .Values.resources }}
           resources:
             {{- toYaml . | nindent 12 }}
           {{- end }}
           volumeMounts:
             - { name: data, mountPath: /var/lib/jackdaw }
-            {{- include "jackdaw.mounts" . | nindent 12 }}
+            - { name: config, mountPath: /etc/jackdaw }
+            {{- if include "jackdaw.hasLogins" . }}
+            - { name: logins, mountPath: /run/secrets/jackdaw/logins }
+            {{- end }}
+            {{- if include "jackdaw.hasTls" . }}
+            - { name: tls, mountPath: /run/secrets/jackdaw/tls }
+            {{- end }}
             {{- if .Values.external.enabled }}
             - { name: external, mountPath: /etc/jackdaw-external }
             {{- end }}
@@ -135,12 +120,18 @@ spec:
             {{- toYaml . | nindent 12 }}
             {{- end }}
       volumes:
-        {{- include "jackdaw.volumes" (dict "root" . "optional" false) | nindent 8 }}
+        - { name: config, configMap: { name: {{ include "jackdaw.fullname" . | quote }} } }
+        {{- if include "jackdaw.hasLogins" . }}
+        - { name: logins, secret: { secretName: {{ include "jackdaw.authSecret" . | quote }} } }
+        {{- end }}
+        {{- if include "jackdaw.hasTls" . }}
+        - { name: tls, secret: { secretName: {{ include "jackdaw.tlsSecret" . | quote }} } }
+        {{- end }}
         {{- if .Values.external.enabled }}
         - { name: external, configMap: { name: {{ include "jackdaw.fullname" . }}-external } }
         {{- end }}
         {{- with .Values.existingSecret }}
-        - { name: own, secret: { secretName: {{ . }} } }
+        - { name: own, secret: { secretName: {{ quote . }} } }
         {{- end }}
         {{- if not .Values.persistence.enabled }}
         - { name: data, emptyDir: {} }
@@ -153,19 +144,5 @@ spec:
     whenDeleted: {{ .Values.persistence.whenDeleted }}
     whenScaled: {{ .Values.persistence.whenScaled }}
   volumeClaimTemplates:
-    - metadata:
-        name: data
-        {{- with .Values.persistence.annotations }}
-        annotations:
-          {{- toYaml . | nindent 10 }}
-        {{- end }}
-      spec:
-        accessModes:
-          {{- toYaml .Values.persistence.accessModes | nindent 10 }}
-        {{- with .Values.persistence.storageClass }}
-        storageClassName: {{ . }}
-        {{- end }}
-        resources:
-          requests:
-            storage: {{ .Values.persistence.size }}
+    - {{ include "jackdaw.claim" . | indent 6 | trim }}
   {{- end }}

@@ -1,0 +1,57 @@
+// Decides what a pod with an empty volume does. Exit code 0 means that it joins the cluster, and 10 that it forms a new one.
+//
+// It joins as soon as a voter runs a broker. Only the first pod may form a new cluster, and only when every other voter reports
+// that its volume is empty too. A voter that is down may have data, so the pod waits for it.
+//
+//   node await-voters.mjs POD-ORDINAL OTHER-VOTER-HOST...
+import http from 'node:http';
+import https from 'node:https';
+import { setTimeout as sleep } from 'node:timers/promises';
+
+const adminPort = 9644;
+/** A pod responds on this port only while it waits here. */
+const emptyPort = 9645;
+const timeoutMs = 2_000;
+const intervalMs = 500;
+const attemptsPerReport = 20;
+
+const [ordinal, ...hosts] = process.argv.slice(2);
+http.createServer((_request, response) => response.end()).listen(emptyPort);
+process.exit((await decide()) === 'form' ? 10 : 0);
+
+async function decide() {
+  for (let attempt = 0; ; attempt++) {
+    const states = await Promise.all(hosts.map(stateOf));
+    if (states.includes('running')) return 'join';
+    if (ordinal === '0' && states.every((state) => state === 'empty')) return 'form';
+    if (attempt % attemptsPerReport === 0) {
+      const voters = hosts.map((host, i) => `${host} is ${states[i]}`).join(', ');
+      console.error(`this volume is empty; waiting until a voter is running, or all are empty: ${voters}`);
+    }
+    await sleep(intervalMs);
+  }
+}
+
+/** @param {string} host */
+async function stateOf(host) {
+  if (await isOk(http, { host, port: emptyPort })) return 'empty';
+  // The other voters may or may not have TLS yet. The broker authenticates them when it joins.
+  const live = { host, port: adminPort, path: '/health/live', rejectUnauthorized: false };
+  return (await isOk(https, live)) || (await isOk(http, live)) ? 'running' : 'unreachable';
+}
+
+/**
+ * @param {typeof http | typeof https} protocol
+ * @param {https.RequestOptions} options
+ * @returns {Promise<boolean>}
+ */
+function isOk(protocol, options) {
+  return new Promise((resolve) => {
+    protocol
+      .get({ ...options, agent: false, signal: AbortSignal.timeout(timeoutMs) }, (response) => {
+        response.resume();
+        resolve(response.statusCode === 200);
+      })
+      .on('error', () => resolve(false));
+  });
+}

@@ -1,0 +1,176 @@
+{{/* The brokers' configuration, and what follows from the listeners' protocols. */}}
+
+{{/* The protocol of the second client listener, if there is one. */}}
+{{- define "jackdaw.extraProtocol" -}}
+{{ dig "extra" "protocol" "" .Values.listeners }}
+{{- end -}}
+
+{{- define "jackdaw.interBrokerProtocol" -}}
+{{- $client := .Values.listeners.client.protocol -}}
+{{- $default := ternary (include "jackdaw.extraProtocol" . | default $client) $client (eq $client "PLAINTEXT") -}}
+{{ dig "interBroker" "protocol" "" .Values.listeners | default $default }}
+{{- end -}}
+
+{{/*
+How brokers authenticate each other: none, password or certificates. With the suffix -optional, they also accept brokers that
+do not authenticate.
+*/}}
+{{- define "jackdaw.links" -}}
+{{- get (dict "PLAINTEXT" "none" "SASL_PLAINTEXT" "password") (include "jackdaw.interBrokerProtocol" .) | default "certificates" -}}
+{{- if and (eq .Values.listeners.client.protocol "PLAINTEXT") (include "jackdaw.extraProtocol" .) }}-optional{{ end -}}
+{{- end -}}
+
+{{- define "jackdaw.protocols" -}}
+{{ .Values.listeners.client.protocol }} {{ include "jackdaw.extraProtocol" . }} {{ include "jackdaw.interBrokerProtocol" . }}
+{{- end -}}
+
+{{- define "jackdaw.hasLogins" -}}
+{{- if contains "SASL_" (include "jackdaw.protocols" .) }}yes{{ end -}}
+{{- end -}}
+
+{{- define "jackdaw.hasTls" -}}
+{{- if contains "SSL" (include "jackdaw.protocols" .) }}yes{{ end -}}
+{{- end -}}
+
+{{/* The URL scheme of the admin port, for probes and Prometheus. */}}
+{{- define "jackdaw.scheme" -}}
+{{- if include "jackdaw.hasTls" . }}HTTPS{{ else }}HTTP{{ end -}}
+{{- end -}}
+
+{{/* Converts configs to a JSON map of strings. `--set config.a.b=1` produces nested maps, whose keys are joined with dots. */}}
+{{- define "jackdaw.flatten" -}}
+{{- $flat := dict -}}
+{{- range $key, $value := . }}
+{{- if kindIs "map" $value }}
+{{- range $rest, $text := include "jackdaw.flatten" $value | fromJson }}{{ $_ := set $flat (printf "%s.%s" $key $rest) $text }}{{ end }}
+{{- else if not (kindIs "invalid" $value) }}
+{{- $text := include "jackdaw.text" $value }}
+{{- if ne (get $flat $key | default $text) $text }}
+{{- fail (printf "the config %s is set both with dots and as nested keys: use --set 'config.%s=VALUE'" $key (replace "." "\\." $key)) }}
+{{- end }}
+{{- $_ := set $flat $key $text }}
+{{- end }}
+{{- end }}
+{{- toJson $flat -}}
+{{- end -}}
+
+{{- define "jackdaw.registryPort" -}}
+{{- $port := get (include "jackdaw.flatten" .Values.config | fromJson) "schema.registry.port" | int -}}
+{{- if gt $port 0 }}{{ $port }}{{ end -}}
+{{- end -}}
+
+{{/* server.properties: the chart's defaults, overridden by `config`. It does not depend on replicaCount. */}}
+{{- define "jackdaw.properties" -}}
+{{- $config := include "jackdaw.flatten" .Values.config | fromJson -}}
+{{- $client := .Values.listeners.client.protocol -}}
+{{- $interBroker := include "jackdaw.interBrokerProtocol" . -}}
+{{- $protocols := dict "CLIENT" $client "CONTROLLER" $interBroker -}}
+{{- $listeners := list "CLIENT://:9092" "CONTROLLER://:9093" -}}
+{{- with include "jackdaw.extraProtocol" . -}}
+{{- $_ := set $protocols "EXTRA" . -}}
+{{- $listeners = append $listeners "EXTRA://:9094" -}}
+{{- end -}}
+{{- if .Values.external.enabled -}}
+{{- $_ := set $protocols "EXTERNAL" $client -}}
+{{- $listeners = append $listeners (printf "EXTERNAL://:%d" (int64 .Values.external.port)) -}}
+{{- end -}}
+{{- $map := list -}}
+{{- range $name, $protocol := $protocols }}{{ $map = append $map (printf "%s:%s" $name $protocol) }}{{ end -}}
+{{- $voters := int64 .Values.voters -}}
+{{- $all := dict
+  "process.roles" "broker,controller"
+  "listeners" $listeners
+  "controller.listener.names" "CONTROLLER"
+  "listener.security.protocol.map" $map
+  "default.replication.factor" (min 3 $voters)
+  "min.insync.replicas" (ternary 2 1 (ge $voters 3))
+  "offsets.topic.replication.factor" (min 3 $voters)
+  "transaction.state.log.replication.factor" (min 3 $voters)
+  "log.dirs" "/var/lib/jackdaw"
+  "admin.host" "0.0.0.0"
+  "jackdaw.ready.settled.timeout.ms" 300000
+  "jackdaw.console.command" (printf "kubectl exec -n %s %s-0 -- jackdaw" .Release.Namespace (include "jackdaw.fullname" .))
+-}}
+{{- /* Naming a listener with another protocol would override the controller listener's. */}}
+{{- if eq $interBroker $client }}{{ $_ := set $all "inter.broker.listener.name" "CLIENT" }}{{ end -}}
+{{- if hasSuffix "-optional" (include "jackdaw.links" .) }}{{ $_ := set $all "jackdaw.plaintext.brokers.allowed" true }}{{ end -}}
+{{- /* YAML reads an unquoted on or off as a boolean. */}}
+{{- $mode := .Values.console.mode -}}
+{{- if kindIs "bool" $mode }}{{ $mode = ternary "on" "off" $mode }}{{ end -}}
+{{- with $mode }}{{ $_ := set $all "jackdaw.console" . }}{{ end -}}
+{{- if include "jackdaw.hasLogins" . -}}
+{{- $secret := "/run/secrets/jackdaw/logins" -}}
+{{- $login := printf "username=\"broker\" password=\"${directory:%s:broker-password}\" user_admin=\"${directory:%s:admin-password}\"" $secret $secret -}}
+{{- $jaas := printf "org.apache.kafka.common.security.scram.ScramLoginModule required %s;" $login -}}
+{{- $_ := set $all "sasl.enabled.mechanisms" "SCRAM-SHA-512" -}}
+{{- $_ := set $all "sasl.mechanism.inter.broker.protocol" "SCRAM-SHA-512" -}}
+{{- range $name, $protocol := $protocols -}}
+{{- if hasPrefix "SASL_" $protocol }}{{ $_ := set $all (printf "listener.name.%s.scram-sha-512.sasl.jaas.config" (lower $name)) $jaas }}{{ end -}}
+{{- end -}}
+{{- end -}}
+{{- if hasPrefix "SASL_" $client -}}
+{{- $_ := set $all "authorizer.class.name" "StandardAuthorizer" -}}
+{{- /* The chart's jobs authenticate as one of these users. */}}
+{{- $superUsers := concat (list "User:admin" "User:broker") (get $config "super.users" | splitList ";") -}}
+{{- $_ := set $config "super.users" ($superUsers | compact | uniq | join ";") -}}
+{{- end -}}
+{{- if include "jackdaw.hasTls" . -}}
+{{- $_ := set $all "ssl.keystore.location" "/run/secrets/jackdaw/tls" -}}
+{{- $_ := set $all "ssl.truststore.location" "/run/secrets/jackdaw/tls/ca.crt" -}}
+{{- /* The HTTP ports receive passwords, so they need TLS. Probes have no client certificate, so none is required. */}}
+{{- $_ := set $all "admin.security.protocol" "SSL" -}}
+{{- $_ := set $all "listener.name.admin.ssl.client.auth" "none" -}}
+{{- if include "jackdaw.registryPort" . }}{{ $_ := set $all "schema.registry.security.protocol" "SSL" }}{{ end -}}
+{{- end -}}
+{{- range $key, $value := $config }}{{ $_ := set $all $key $value }}{{ end -}}
+{{- range $key, $value := $all }}
+{{ $key }}={{ include "jackdaw.text" $value | replace "\\" "\\\\" | replace "\r" "\\r" | replace "\n" "\\n" }}
+{{- end -}}
+{{- end -}}
+
+{{/* A client config for the CLI in the pods. Takes `root` and `user`. */}}
+{{- define "jackdaw.profile" -}}
+{{- $protocol := .root.Values.listeners.client.protocol -}}
+bootstrap.servers={{ include "jackdaw.host" .root }}:9092
+security.protocol={{ $protocol }}
+{{- if hasPrefix "SASL_" $protocol }}
+sasl.mechanism=SCRAM-SHA-512
+sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required username="{{ .user }}" password="${directory:/run/secrets/jackdaw/logins:{{ .user }}-password}";
+{{- end }}
+{{- if hasSuffix "SSL" $protocol }}
+ssl.truststore.type=PEM
+ssl.truststore.location=/run/secrets/jackdaw/tls/ca.crt
+{{- if contains "ssl.client.auth=required" (include "jackdaw.properties" .root) }}
+ssl.certificate.location=/run/secrets/jackdaw/tls/tls.crt
+ssl.key.location=/run/secrets/jackdaw/tls/tls.key
+{{- end }}
+{{- end }}
+{{- end -}}
+
+{{/* Describes a volume claim template in one line, so that two can be compared. Takes `spec` and `metadata`. */}}
+{{- define "jackdaw.describeClaim" -}}
+size={{ include "jackdaw.bytes" .spec.resources.requests.storage }} storageClass={{ .spec.storageClassName | default "" }} accessModes={{ join "," .spec.accessModes }}
+{{- range $key, $value := .metadata.annotations }} {{ $key }}={{ $value }}{{ end }}
+{{- end -}}
+
+{{- define "jackdaw.claim" -}}
+metadata:
+  name: data
+  {{- with include "jackdaw.strings" (list .Values.persistence.annotations) }}
+  annotations:
+    {{- . | nindent 4 }}
+  {{- end }}
+spec:
+  accessModes:
+    {{- toYaml .Values.persistence.accessModes | nindent 4 }}
+  {{- with .Values.persistence.storageClass }}
+  storageClassName: {{ quote . }}
+  {{- end }}
+  resources:
+    requests:
+      storage: {{ quote .Values.persistence.size }}
+{{- end -}}
+
+{{- define "jackdaw.storage" -}}
+{{- if .Values.persistence.enabled }}{{ include "jackdaw.describeClaim" (include "jackdaw.claim" . | fromYaml) }}{{ else }}disabled{{ end -}}
+{{- end -}}

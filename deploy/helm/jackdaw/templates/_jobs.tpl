@@ -1,0 +1,264 @@
+{{/*
+A hook that runs a shell script with the CLI. Takes `root`, `name`, `hooks`, `script` and `seconds`, and optionally `users`, whose
+passwords it mounts. Its name label differs from the brokers', so that services do not route clients to it.
+*/}}
+{{- define "jackdaw.hook" -}}
+{{- $root := .root -}}
+{{- $jobs := $root.Values.jobs | default dict -}}
+{{- $labels := dict "app.kubernetes.io/name" (printf "jackdaw-%s" .name) "app.kubernetes.io/component" "job" -}}
+{{- $annotations := dict
+  "helm.sh/hook" .hooks
+  "helm.sh/hook-delete-policy" (ternary "before-hook-creation" "before-hook-creation,hook-succeeded" (eq .hooks "test"))
+  "helm.sh/hook-output-log-policy" "hook-failed"
+-}}
+{{- $name := printf "%s-%s" (include "jackdaw.fullname" $root) .name -}}
+{{- $podLabels := include "jackdaw.strings" (list $root.Values.commonLabels $jobs.podLabels (include "jackdaw.selector" $root | fromYaml) $labels) -}}
+{{- if eq .hooks "test" -}}
+{{- /* `helm test --logs` works only with a pod. */ -}}
+apiVersion: v1
+kind: Pod
+metadata:
+  {{- include "jackdaw.metadata" (dict "root" $root "name" $name "labels" (fromYaml $podLabels) "annotations" (merge $annotations ($jobs.podAnnotations | default dict))) | nindent 2 }}
+spec:
+  activeDeadlineSeconds: {{ int64 .seconds }}
+  {{- include "jackdaw.hookPodSpec" . | nindent 2 }}
+{{- else -}}
+apiVersion: batch/v1
+kind: Job
+metadata:
+  {{- include "jackdaw.metadata" (dict "root" $root "name" $name "labels" $labels "annotations" $annotations) | nindent 2 }}
+spec:
+  backoffLimit: 0
+  activeDeadlineSeconds: {{ int64 .seconds }}
+  template:
+    metadata:
+      labels:
+        {{- $podLabels | nindent 8 }}
+      {{- with include "jackdaw.strings" (list $root.Values.commonAnnotations $jobs.podAnnotations) }}
+      annotations:
+        {{- . | nindent 8 }}
+      {{- end }}
+    spec:
+      {{- include "jackdaw.hookPodSpec" . | nindent 6 }}
+{{- end -}}
+{{- end -}}
+
+{{- define "jackdaw.hookPodSpec" -}}
+{{- $root := .root -}}
+{{- $resources := dict "requests" (dict "cpu" "50m" "memory" "128Mi") "limits" (dict "cpu" "1" "memory" "512Mi") -}}
+restartPolicy: Never
+{{ include "jackdaw.podSpec" $root }}
+containers:
+  - name: jackdaw
+    {{- include "jackdaw.container" $root | nindent 4 }}
+    command: [sh, -euc]
+    args:
+      - |
+        {{- /* Kubernetes expands $$ to $. */}}
+        {{- .script | trim | replace "$$" "$$$$" | nindent 8 }}
+    env:
+      - { name: XDG_CONFIG_HOME, value: /etc }
+      - { name: JACKDAW_PROFILE, value: cluster }
+    resources:
+      {{- ($root.Values.jobs | default dict).resources | default $resources | toYaml | nindent 6 }}
+    volumeMounts:
+      - { name: config, mountPath: /etc/jackdaw }
+      - { name: logins, mountPath: /run/secrets/jackdaw/logins }
+      - { name: tls, mountPath: /run/secrets/jackdaw/tls }
+      {{- range $i, $user := .users }}
+      - { name: user-{{ $i }}, mountPath: /run/secrets/jackdaw/users/{{ $i }} }
+      {{- end }}
+{{- /* Before an installation or an upgrade, these are the installed release's, or do not exist yet. */}}
+volumes:
+  - { name: config, configMap: { name: {{ include "jackdaw.fullname" $root | quote }}, optional: true } }
+  - { name: logins, secret: { secretName: {{ include "jackdaw.authSecret" $root | quote }}, optional: true } }
+  - { name: tls, secret: { secretName: {{ include "jackdaw.tlsSecret" $root | quote }}, optional: true } }
+  {{- range $i, $user := .users }}
+  - name: user-{{ $i }}
+    secret: { secretName: {{ quote $user.passwordSecret.name }}, items: [{ key: {{ quote $user.passwordSecret.key }}, path: password }] }
+  {{- end }}
+{{- end -}}
+
+{{/* A shell function that connects to the cluster. It falls back on the user broker, because admin's password may have changed. */}}
+{{- define "jackdaw.connect" -}}
+connect() {
+  jackdaw cluster info --timeout 10s > /dev/null && return
+  [ -f /etc/jackdaw/broker.properties ] && jackdaw --profile broker cluster info --timeout 10s > /dev/null || return 1
+  export JACKDAW_PROFILE=broker
+}
+{{- end -}}
+
+{{/*
+Rejects an installation, upgrade or rollback before it changes anything. Unlike validate.yaml, this also runs under Argo CD and
+before a rollback. It needs a running cluster only to remove brokers, so that an upgrade can repair a broken config.
+*/}}
+{{- define "jackdaw.check" -}}
+{{- $name := include "jackdaw.fullname" . -}}
+{{- $count := int .Values.replicaCount -}}
+{{- $voters := int .Values.voters -}}
+reject() {
+  echo "Rejected, and nothing was changed: $*" >&2
+  {{- if .isRollback }}
+  echo 'Helm leaves a rejected rollback pending, which blocks upgrades. Clear it with:' \
+    'kubectl delete secret -n {{ .Release.Namespace }} -l owner=helm,name={{ .Release.Name }},status=pending-rollback' >&2
+  {{- end }}
+  exit 1
+}
+{{ include "jackdaw.connect" . }}
+
+if [ -n "${KUBERNETES_SERVICE_HOST:-}" ] && ! getent hosts kubernetes.default.svc.{{ .Values.clusterDomain }} > /dev/null; then
+  reject "names in clusterDomain={{ .Values.clusterDomain }} do not resolve. This pod has: $(grep ^search /etc/resolv.conf)"
+fi
+{{- $truncated := include "jackdaw.truncatedName" . }}
+{{- if and (ne $truncated $name) (not (include "jackdaw.canLookUp" .)) }}
+if getent hosts {{ $truncated }}-brokers.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }} > /dev/null; then
+  reject 'a cluster named {{ $truncated }} exists. Set fullnameOverride to that name to keep it, or to {{ $name }} for a new one.'
+fi
+{{- end }}
+
+{{- /* Configs that depend on the listeners, on files or on secrets can be checked only in a broker's pod. */}}
+{{- $configs := list }}
+{{- range $key, $value := include "jackdaw.flatten" .Values.config | fromJson }}
+{{- if not (or (regexMatch "ssl|sasl|jaas|listener|security|quorum|roles|providers|password" $key) (regexMatch "^/|\\$\\{" $value)) }}
+{{- $configs = append $configs (include "jackdaw.shellQuote" (printf "%s=%s" $key $value)) }}
+{{- end }}
+{{- end }}
+{{- with $configs }}
+env -i PATH="$PATH" jackdaw -q server check-config --data-dir /var/lib/jackdaw --set {{ join " --set " . }} ||
+  reject 'config is invalid.'
+{{- end }}
+
+installed_replicas=0 installed_voters=0 installed_links='' installed_storage=''
+if [ -f /etc/jackdaw/installed.sh ]; then
+  . /etc/jackdaw/installed.sh
+elif [ -f /etc/jackdaw/start.sh ]; then
+  # The chart of Jackdaw 0.3.0 has no installed.sh.
+  installed_voters=$(sed -n 's/^while .* -lt \([0-9]*\) .*/\1/p' /etc/jackdaw/start.sh)
+  case $(sed -n 's/^security.protocol=//p' /etc/jackdaw/cluster.properties) in
+    PLAINTEXT) installed_links=none ;;
+    SASL_PLAINTEXT) installed_links=password ;;
+    *) installed_links=certificates ;;
+  esac
+fi
+{{- if .isRollback }}
+
+storage={{ include "jackdaw.shellQuote" (include "jackdaw.storage" .) }}
+[ "${installed_storage:-$storage}" = "$storage" ] ||
+  reject "Kubernetes cannot change a StatefulSet's volumes from ($installed_storage) to ($storage). Use helm upgrade instead."
+{{- with include "jackdaw.generatedPasswords" . | fromJson }}
+logins=/run/secrets/jackdaw/logins
+[ ! -f $logins/admin-password ] ||
+  cat $logins/admin-password $logins/broker-password | sha256sum | grep -q {{ print (get . "admin-password") (get . "broker-password") | sha256sum }} ||
+  reject 'this revision would put outdated passwords into the secret. Use helm upgrade instead.'
+{{- end }}
+{{- end }}
+
+# During the rolling restart, old and new brokers must accept each other.
+links={{ include "jackdaw.links" . }}
+case ${installed_links:-$links}:$links in
+  "$links:$links" | none:*-optional | *-optional:none | "${links%-optional}:$links") ;;
+  "$links-optional:$links")
+    for id in $(seq 0 $((installed_replicas - 1))); do
+      timeout 10 bash -c ": < /dev/tcp/{{ $name }}-$id.{{ include "jackdaw.domain" . }}/9094" ||
+        reject "{{ $name }}-$id does not have the extra listener yet. Wait until the previous upgrade has restarted all brokers."
+    done
+    ;;
+  *)
+    reject "authentication between brokers cannot change from $installed_links to $links in one step." \
+      'See "Secure a running cluster" in docs/kubernetes.md.'
+    ;;
+esac
+
+if ! connect; then
+  if [ "$installed_replicas" -gt {{ $count }} ] || getent hosts {{ $name }}-{{ $count }}.{{ include "jackdaw.domain" . }} > /dev/null; then
+    reject 'the cluster does not respond, so the brokers to be removed may have replicas. Repair it before you lower replicaCount.'
+  fi
+  exit 0
+fi
+
+# Command output is assigned to variables first, because the shell ignores errors inside a test or a list.
+brokers=$(jackdaw broker list -o name)
+leaving=''
+for id in $brokers; do
+  [ "$id" -lt {{ $count }} ] || leaving="$leaving $id"
+done
+[ -n "$leaving" ] || [ "$installed_voters" -gt {{ $voters }} ] || exit 0
+
+quorum=$(jackdaw quorum status -o kafka)
+for id in $(echo "$quorum" | grep ^CurrentVoters | grep -o '"id": [0-9]*' | cut -d' ' -f2); do
+  [ "$id" -lt {{ $count }} ] || reject "broker $id is a voter, so replicaCount must be at least $((id + 1))."
+  [ "$id" -lt {{ $voters }} ] || [ "$installed_voters" -le {{ $voters }} ] ||
+    reject "voters cannot be lowered from $installed_voters to {{ $voters }}."
+done
+[ -n "$leaving" ] || exit 0
+{{- if .Values.scaleDown.drain }}
+jackdaw broker drain $leaving --watch
+{{- end }}
+moves=$(jackdaw -q broker drain $leaving --dry-run -o name) || reject "these brokers cannot be drained:$leaving."
+[ -z "$moves" ] || reject "these brokers still have replicas:$leaving. Set scaleDown.drain=true, or run:" \
+  "kubectl exec -n {{ .Release.Namespace }} {{ $name }}-0 -- jackdaw broker drain$leaving --watch"
+{{- end -}}
+
+{{/* Unregisters removed brokers, and creates topics and users. Brokers may be restarting, so every command is retried. */}}
+{{- define "jackdaw.setup" -}}
+{{- $count := int .Values.replicaCount -}}
+{{ include "jackdaw.connect" . }}
+retry() {
+  for attempt in $(seq 60); do
+    "$@" && return
+    sleep 2
+    connect || true
+  done
+  return 1
+}
+# Topics that are created before all brokers have registered would use only some of them.
+has_all_brokers() {
+  brokers=$(jackdaw broker list -o name) || return
+  for id in $(seq 0 {{ sub $count 1 }}); do
+    echo "$brokers" | grep -qx "$id" || { echo "waiting for broker $id" && return 1; }
+  done
+}
+create_user() {
+  users=$(jackdaw user list -o name) || return
+  echo "$users" | grep -qxF -- "$1" || jackdaw user create "$1" --password-file "$2"
+}
+
+until connect && has_all_brokers; do sleep 2; done
+for id in $brokers; do
+  [ "$id" -lt {{ $count }} ] || retry jackdaw broker remove "$id" --yes
+done
+{{- if and (hasPrefix "SASL_" (include "jackdaw.extraProtocol" .)) (not (hasPrefix "SASL_" .Values.listeners.client.protocol)) }}
+# Brokers do not import these users into a cluster from which a user has been deleted.
+retry create_user admin /run/secrets/jackdaw/logins/admin-password
+retry create_user broker /run/secrets/jackdaw/logins/broker-password
+{{- end }}
+{{- range .Values.topics }}
+retry jackdaw topic create {{ include "jackdaw.shellQuote" .name }} --if-not-exists
+  {{- with .partitions }} --partitions {{ int64 . }}{{ end }}
+  {{- with .replicationFactor }} --replication-factor {{ int64 . }}{{ end }}
+  {{- range $key, $value := include "jackdaw.flatten" .config | fromJson }} --config {{ include "jackdaw.shellQuote" (printf "%s=%s" $key $value) }}{{ end }}
+{{- end }}
+{{- range $i, $user := .Values.users }}
+{{- $name := include "jackdaw.shellQuote" $user.name }}
+retry create_user {{ $name }} /run/secrets/jackdaw/users/{{ $i }}/password
+{{- range $user.produce }}
+retry jackdaw acl allow {{ $name }} produce --topic {{ include "jackdaw.shellQuote" . }}
+{{- end }}
+{{- range $user.consume }}
+retry jackdaw acl allow {{ $name }} consume --topic {{ include "jackdaw.shellQuote" .topic }} --group {{ include "jackdaw.shellQuote" .group }}
+{{- end }}
+{{- end }}
+{{- end -}}
+
+{{/* `helm test`: checks the cluster's health, and writes and reads a record in a temporary topic. */}}
+{{- define "jackdaw.test" -}}
+{{ include "jackdaw.connect" . }}
+connect
+jackdaw cluster health --exit-code
+topic=helm-test-$(date +%s)
+jackdaw topic create "$topic" --partitions 1
+trap 'jackdaw topic delete "$topic" --yes' EXIT
+jackdaw produce "$topic" --value "$topic"
+value=$(jackdaw consume "$topic" --from-beginning -n 1)
+[ "$value" = "$topic" ] || { echo "wrote $topic, but read $value" >&2 && exit 1; }
+{{- end -}}

@@ -1,0 +1,62 @@
+{{- $metrics := .Values.metrics }}
+{{- if $metrics.serviceMonitor.enabled }}
+apiVersion: monitoring.coreos.com/v1
+kind: ServiceMonitor
+metadata:
+  {{- include "jackdaw.metadata" (dict "root" . "labels" $metrics.serviceMonitor.labels) | nindent 2 }}
+spec:
+  # Scrape the service that lists each broker exactly once. Its name becomes the job label.
+  selector:
+    matchLabels:
+      {{- include "jackdaw.selector" . | nindent 6 }}
+      app.kubernetes.io/component: brokers
+  endpoints:
+    - port: admin
+      interval: {{ $metrics.serviceMonitor.interval }}
+      scheme: {{ include "jackdaw.scheme" . | lower }}
+      {{- if include "jackdaw.hasTls" . }}
+      tlsConfig:
+        ca: { secret: { name: {{ include "jackdaw.tlsSecret" . | quote }}, key: ca.crt } }
+        serverName: {{ include "jackdaw.host" . }}
+      {{- end }}
+{{- end }}
+{{- if dig "prometheusRule" "enabled" false $metrics }}
+{{- /* Restrict every query to this release's brokers, so that the clusters of one Prometheus are not added up. */}}
+{{- $scope := printf "namespace=%q,job=%q" .Release.Namespace (include "jackdaw.headless" .) }}
+{{- $rules := (first (.Files.Get "files/alerts.yml" | fromYaml).groups).rules }}
+{{- range $rules }}
+{{- $expr := regexReplaceAll "\\b((?:kafka|jackdaw)_[a-z_]+)" .expr (printf "${1}{%s}" $scope) }}
+{{- $_ := set . "expr" ($expr | replace "}{" "," | replace "job=\"jackdaw\"" $scope) }}
+{{- end }}
+{{- /* A pod that cannot be scheduled is not a target, so BrokerDown does not cover it. */}}
+{{- $rules = append $rules (dict
+  "alert" "BrokersMissing"
+  "expr" (printf "(count(up{%s}) or vector(0)) < %d" $scope (int .Values.replicaCount))
+  "for" "5m"
+  "annotations" (dict "summary" (printf "Only {{ $value }} of %d brokers have a running pod" (int .Values.replicaCount)))
+) }}
+{{- range $i, $rule := $rules }}
+{{- $_ := set $rule "labels" (dict "severity" (ternary "critical" "warning" (lt $i 4)) "namespace" $.Release.Namespace "job" (include "jackdaw.headless" $)) }}
+{{- end }}
+---
+apiVersion: monitoring.coreos.com/v1
+kind: PrometheusRule
+metadata:
+  {{- include "jackdaw.metadata" (dict "root" . "labels" $metrics.prometheusRule.labels) | nindent 2 }}
+spec:
+  groups:
+    - name: jackdaw
+      rules:
+        {{- toYaml $rules | nindent 8 }}
+{{- end }}
+{{- if $metrics.dashboards.enabled }}
+---
+# Grafana's sidecar imports ConfigMaps with this label.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  {{- include "jackdaw.metadata" (dict "root" . "name" (printf "%s-dashboards" (include "jackdaw.fullname" .)) "labels" $metrics.dashboards.labels) | nindent 2 }}
+data:
+  jackdaw.json: |
+    {{- .Files.Get "dashboards/jackdaw.json" | nindent 4 }}
+{{- end }}

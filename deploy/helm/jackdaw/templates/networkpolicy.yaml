@@ -1,0 +1,37 @@
+{{- if .Values.networkPolicy.enabled }}
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  {{- include "jackdaw.metadata" (dict "root" .) | nindent 2 }}
+spec:
+  podSelector:
+    matchLabels:
+      {{- include "jackdaw.selector" . | nindent 6 }}
+  policyTypes: [Ingress]
+  ingress:
+    # Only this release's brokers may reach the inter-broker ports.
+    - from:
+        - podSelector:
+            matchLabels:
+              {{- include "jackdaw.selector" . | nindent 14 }}
+    - ports:
+        - port: client
+        - port: admin
+        {{- if include "jackdaw.extraProtocol" . }}
+        - port: extra
+        {{- end }}
+        {{- if include "jackdaw.registryPort" . }}
+        - port: registry
+        {{- end }}
+        {{- if .Values.external.enabled }}
+        - port: external
+        {{- end }}
+      {{- with .Values.networkPolicy.clients }}
+      from:
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/instance: {{ quote $.Release.Name }}
+              app.kubernetes.io/component: job
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
+{{- end }}

@@ -1,0 +1,80 @@
+{{- /* Rejects values that conflict with each other, or with the installed release. Each message says what to change. */ -}}
+{{- $name := include "jackdaw.fullname" . }}
+{{- $count := int .Values.replicaCount }}
+
+{{- if lt $count (int .Values.voters) }}
+{{- fail (printf "replicaCount is %d, and the cluster has %d voters, which must all run: set voters as well when you install" $count (int .Values.voters)) }}
+{{- end }}
+
+{{- /* YAML reads 1.10 as 1.1, and 1.0 as 1. A large whole number is a date or a build number. */}}
+{{- $tag := .Values.image.tag }}
+{{- if and (kindIs "float64" $tag) (or (lt $tag 100.0) (ne (floor $tag) $tag)) }}
+{{- fail (printf "image.tag was read as the number %v, which may have lost zeros: put it in quotes" $tag) }}
+{{- end }}
+
+{{- if and (include "jackdaw.hasTls" .) (not .Values.tls.secretName) (not .Values.tls.issuerRef) }}
+{{- fail "SSL and SASL_SSL need a certificate: set tls.secretName or tls.issuerRef" }}
+{{- end }}
+
+{{- if and (include "jackdaw.hasLogins" .) (not .Values.auth.existingSecret) (not (include "jackdaw.canLookUp" .)) }}
+{{- fail "without access to the cluster, as with helm template or Argo CD, every run would generate new passwords: set auth.existingSecret to a secret with the keys admin-password and broker-password, or use --dry-run=server" }}
+{{- end }}
+
+{{- if .Values.external.enabled }}
+{{- if and (not .Values.external.domain) (lt (len .Values.external.hosts) $count) }}
+{{- fail (printf "external.hosts has %d names for %d brokers: name one for each, or set external.domain" (len .Values.external.hosts) $count) }}
+{{- end }}
+{{- if and (eq .Values.external.type "NodePort") (lt (len .Values.external.nodePorts) $count) }}
+{{- fail (printf "external.nodePorts has %d ports for %d brokers: name one for each" (len .Values.external.nodePorts) $count) }}
+{{- end }}
+{{- end }}
+
+{{- $ports := list "9092" "9093" "9644" "9645" (include "jackdaw.registryPort" .) }}
+{{- if include "jackdaw.extraProtocol" . }}{{ $ports = append $ports "9094" }}{{ end }}
+{{- if .Values.external.enabled }}{{ $ports = append $ports (include "jackdaw.text" .Values.external.port) }}{{ end }}
+{{- if ne (len $ports) (len (uniq $ports)) }}
+{{- fail (printf "a port is used twice in %s: change external.port or schema.registry.port" (compact $ports | join ", ")) }}
+{{- end }}
+
+{{- if hasKey (include "jackdaw.flatten" .Values.config | fromJson) "controller.quorum.voters" }}
+{{- fail "config sets controller.quorum.voters, with which new pods could form a second cluster: remove it, and set voters" }}
+{{- end }}
+
+{{- range .Values.topics }}
+{{- if gt (int .replicationFactor) $count }}
+{{- fail (printf "the topic %s has replicationFactor %d, but replicaCount is %d" .name (int .replicationFactor) $count) }}
+{{- end }}
+{{- end }}
+
+{{- range (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items }}
+{{- if eq (toJson .spec.selector.matchLabels) (include "jackdaw.selector" $ | fromYaml | toJson) }}
+
+{{- if ne .metadata.name $name }}
+{{- fail (printf "renaming %s to %s would replace the cluster with an empty one: restore nameOverride and fullnameOverride" .metadata.name $name) }}
+{{- end }}
+
+{{- $storage := "disabled" }}
+{{- range .spec.volumeClaimTemplates }}{{ $storage = include "jackdaw.describeClaim" . }}{{ end }}
+{{- if ne $storage (include "jackdaw.storage" $) }}
+{{- fail (printf "Kubernetes cannot change a StatefulSet's volumes from (%s) to (%s): restore the persistence values, or see \"Grow the volumes\" in docs/kubernetes.md" $storage (include "jackdaw.storage" $)) }}
+{{- end }}
+
+{{- /* A restarted broker must still trust the others. A cluster that is down may get any secret. */}}
+{{- if .status.readyReplicas }}
+{{- range .spec.template.spec.volumes }}
+{{- $secret := get (dict "logins" (include "jackdaw.authSecret" $) "tls" (include "jackdaw.tlsSecret" $)) .name }}
+{{- if and $secret (ne $secret .secret.secretName) }}
+{{- $key := ternary "ca.crt" "broker-password" (eq .name "tls") }}
+{{- $old := lookup "v1" "Secret" $.Release.Namespace .secret.secretName | dig "data" $key "" | b64dec | trim }}
+{{- $new := lookup "v1" "Secret" $.Release.Namespace $secret | dig "data" $key "" | b64dec | trim }}
+{{- if and (eq .name "logins") (eq (include "jackdaw.links" $) "password") (ne $old $new) }}
+{{- fail (printf "the secret %s must have the same broker-password as %s, or restarted brokers could not reach the others" $secret .secret.secretName) }}
+{{- else if and (eq .name "tls") (include "jackdaw.hasTls" $) $new (not (contains $old $new)) (not (contains $new $old)) }}
+{{- fail (printf "the secrets %s and %s have different CAs, so restarted brokers could not reach the others: first put both CAs into ca.crt of both secrets" $secret .secret.secretName) }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- end }}
+{{- end }}

@@ -1,0 +1,162 @@
+/** Tests what `helm template` makes of values as people write them. It needs helm, so chart.sh runs it instead of `npm test`. */
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { parse, parseAllDocuments } from 'yaml';
+import { chart, root, run } from './release.ts';
+
+type Labels = Readonly<Record<string, string>>;
+
+interface Pod {
+  readonly metadata: { readonly labels: Labels };
+  readonly spec: {
+    readonly securityContext: Readonly<Record<string, unknown>>;
+    readonly containers: readonly { readonly image: string; readonly resources?: object }[];
+  };
+}
+
+interface Manifest {
+  readonly kind: string;
+  readonly metadata: { readonly name: string; readonly labels: Labels };
+  readonly data?: Labels;
+  readonly spec?: unknown;
+}
+
+interface Rule {
+  readonly alert: string;
+  readonly expr: string;
+}
+
+const sasl = 'listeners: { client: { protocol: SASL_SSL } }\ntls: { secretName: tls }\nauth: { existingSecret: logins }\n';
+
+const rejected: readonly (readonly [values: string, message: RegExp])[] = [
+  ['replicas: 5', /additional properties 'replicas' not allowed/],
+  ['replicaCount: 1', /set voters as well when you install/],
+  ['listeners: { client: { protocol: SSL } }', /set tls.secretName or tls.issuerRef/],
+  ['listeners: { extra: { protocol: SASL_PLAINTEXT } }', /set auth.existingSecret/],
+  ['external: { enabled: true, domain: example.com, nodePorts: [30001] }', /external.nodePorts has 1 ports for 3 brokers/],
+  ['image: { tag: 1.10 }', /image.tag was read as the number 1.1/],
+  ['image: { tag: 1.0 }', /image.tag was read as the number 1,/],
+  ['config: { log.retention.bytes: 9007199254740993 }', /has lost digits/],
+  ['config: { num.partitions: 1, num: { partitions: 2 } }', /both with dots and as nested keys/],
+  ['config: { schema.registry.port: 9644 }', /a port is used twice/],
+  ['config: { controller.quorum.voters: "0@host:9093" }', /could form a second cluster/],
+  ['topics: [{ name: orders, replicationFactor: 4 }]', /replicationFactor 4, but replicaCount is 3/],
+];
+
+for (const [values, message] of rejected) test(`rejects ${values}`, () => assert.rejects(render(values), message));
+
+const properties: readonly (readonly [values: string, key: string, expected: string | undefined])[] = [
+  ['config: { log.flush.interval.messages: 9223372036854775807 }', 'log.flush.interval.messages', '9223372036854775807'],
+  ['config: { log.retention.bytes: 107374182400 }', 'log.retention.bytes', '107374182400'],
+  ['config: { log.cleaner.min.cleanable.ratio: 0.25 }', 'log.cleaner.min.cleanable.ratio', '0.25'],
+  ['config: { log.retention.hours: null }', 'log.retention.hours', undefined],
+  ['config: { log: { retention: { hours: 72 } } }', 'log.retention.hours', '72'],
+  ['config: { jackdaw.ready.settled.timeout.ms: 0 }', 'jackdaw.ready.settled.timeout.ms', '0'],
+  ['console: { mode: off }', 'jackdaw.console', 'off'],
+  [`${sasl}config: { super.users: "User:ops" }`, 'super.users', 'User:admin;User:broker;User:ops'],
+  [`${sasl}config: { schema.registry.port: 8081 }`, 'schema.registry.security.protocol', 'SSL'],
+];
+
+for (const [values, key, expected] of properties) {
+  test(`${values.split('\n').at(-1)} sets ${key} to ${expected}`, async () => {
+    const lines = find(await render(values), 'ConfigMap').data?.['server.properties']?.split('\n');
+    assert.equal(lines?.find((line) => line.startsWith(`${key}=`))?.slice(key.length + 1), expected);
+  });
+}
+
+test('every pod uses a numeric tag or a digest as it was written', async () => {
+  const imagesOf = async (values: string): Promise<Set<unknown>> =>
+    new Set(podsOf(await render(values)).map(({ spec }) => spec.containers[0]?.image));
+  const digest = `sha256:${'a'.repeat(64)}`;
+  assert.deepEqual(await imagesOf('image: { tag: 20261226 }'), new Set(['jackdaw:20261226']));
+  assert.deepEqual(await imagesOf(`image: { digest: "${digest}" }`), new Set([`jackdaw@${digest}`]));
+});
+
+test('every object and pod has the common labels as strings, and every pod has resources', async () => {
+  const manifests = await render('commonLabels: { cost: 4711 }', '2026');
+  for (const { metadata } of [...manifests, ...podsOf(manifests)]) {
+    assert.deepEqual([metadata.labels['cost'], metadata.labels['app.kubernetes.io/instance']], ['4711', '2026']);
+  }
+  for (const { spec } of podsOf(manifests)) assert.ok(spec.containers[0]?.resources);
+});
+
+test('on OpenShift, no pod has a user or group ID', async () => {
+  for (const { spec } of podsOf(await render('openshift: true'))) {
+    assert.deepEqual(Object.keys(spec.securityContext), ['fsGroupChangePolicy', 'runAsNonRoot', 'seccompProfile']);
+  }
+});
+
+test('long release names that differ only at the end get different objects', async () => {
+  const nameOf = async (suffix: string): Promise<string> =>
+    find(await render('{}', `platform-eventstreaming-production-eu-west-1${suffix}`), 'StatefulSet').metadata.name;
+  assert.notEqual(await nameOf('a'), await nameOf('b'));
+});
+
+test('changing an external address restarts the brokers, and adding a broker does not', async () => {
+  const templateOf = async (domain: string, count: number): Promise<unknown> =>
+    podsOf([
+      find(
+        await render(`replicaCount: ${count}\nexternal: { enabled: true, type: ClusterIP, domain: ${domain} }`),
+        'StatefulSet',
+      ),
+    ]);
+  assert.notDeepEqual(await templateOf('a.example', 3), await templateOf('b.example', 3));
+  assert.deepEqual(await templateOf('a.example', 3), await templateOf('a.example', 4));
+});
+
+test("a network policy that names the clients admits the chart's jobs, and covers the registry", async () => {
+  const manifests = await render(
+    'config: { schema.registry.port: 8081 }\nnetworkPolicy: { enabled: true, clients: [podSelector: { matchLabels: { a: b } }] }',
+  );
+  const { ingress } = find(manifests, 'NetworkPolicy').spec as {
+    ingress: { ports?: { port: string }[]; from: { podSelector: { matchLabels: Labels } }[] }[];
+  };
+  for (const port of ['client', 'registry']) {
+    const peers = ingress.filter(({ ports }) => ports?.some((one) => one.port === port) ?? true).flatMap(({ from }) => from);
+    for (const { metadata } of podsOf(manifests)) {
+      const matches = (labels: Labels): boolean => Object.entries(labels).every(([key, value]) => metadata.labels[key] === value);
+      assert.ok(
+        peers.some(({ podSelector }) => matches(podSelector.matchLabels)),
+        `${port}: ${JSON.stringify(metadata.labels)}`,
+      );
+    }
+  }
+});
+
+test("the PrometheusRule has the manual's alerts, restricted to the job of the release's ServiceMonitor", async () => {
+  const manifests = await render('metrics: { prometheusRule: { enabled: true } }');
+  const rulesOf = (file: unknown): Rule[] => (file as { groups: { rules: Rule[] }[] }).groups.flatMap(({ rules }) => rules);
+  const page = readFileSync(join(root, 'docs/metrics.md'), 'utf8');
+  const [, documented = ''] = /# jackdaw-alerts.yml\n(.*?)```/s.exec(page) ?? [];
+  assert.equal(readFileSync(join(chart, 'files/alerts.yml'), 'utf8'), documented, 'copy the alerts from docs/metrics.md');
+
+  // Prometheus Operator names the job after the service that it scrapes.
+  const service = manifests.find(({ metadata }) => metadata.labels['app.kubernetes.io/component'] === 'brokers');
+  const rules = rulesOf(find(manifests, 'PrometheusRule').spec);
+  assert.equal(rules.length, rulesOf(parse(documented)).length + 1);
+  for (const { alert, expr } of rules) {
+    const selectors = [...expr.matchAll(/\b(?:up\b|(?:kafka|jackdaw)_\w+)(\{.*?\})?/g)].map(([, labels]) => labels ?? '');
+    assert.notEqual(selectors.length, 0, alert);
+    for (const labels of selectors) assert.ok(labels.startsWith(`{namespace="events",job="${service?.metadata.name}"`), expr);
+  }
+});
+
+async function render(values: string, release = 'demo'): Promise<Manifest[]> {
+  const output = await run('helm', ['template', release, chart, '-n', 'events', '-f', '-'], values);
+  return parseAllDocuments(output).flatMap((document) => (document.toJS() ?? []) as Manifest | []);
+}
+
+function find(manifests: readonly Manifest[], kind: string): Manifest {
+  return manifests.find((manifest) => manifest.kind === kind) ?? assert.fail(`no ${kind}`);
+}
+
+function podsOf(manifests: readonly Manifest[]): Pod[] {
+  const pods = manifests.flatMap(({ kind, metadata, spec }) => {
+    if (kind === 'Pod') return [{ metadata, spec } as Pod];
+    return kind === 'Job' || kind === 'StatefulSet' ? [(spec as { template: Pod }).template] : [];
+  });
+  assert.notEqual(pods.length, 0);
+  return pods;
+}

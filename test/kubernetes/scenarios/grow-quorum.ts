@@ -1,0 +1,27 @@
+/** Grows a single broker into a cluster with three voters, and then five. New pods must never form a second cluster. */
+import { topic } from '../load.ts';
+import { topics, type Trial } from '../trial.ts';
+
+export async function growQuorum(trial: Trial): Promise<void> {
+  const { release } = trial;
+  await release.install({ topics, replicaCount: 1, voters: 1 });
+  await trial.writeTo();
+
+  await trial.withDowntime('1 to 3 voters', async () => {
+    await release.upgrade({ replicaCount: 3, voters: 3 });
+    await release.awaitVoters(3);
+    await release.jackdaw('partition', 'move', topic, '--to', '0,1,2', '--replace', '--watch');
+    await release.jackdaw('topic', 'alter', topic, '-c', 'min.insync.replicas=2');
+  });
+  await trial.rejected('roll back to 1 voter', /broker [12] is a voter/, () => release.tryRollback(1));
+
+  await trial.online('lose the volume of pod 0', async () => {
+    await release.loseVolume(0);
+    await release.awaitRollout();
+  });
+
+  await trial.online('3 to 5 voters', async () => {
+    await release.upgrade({ replicaCount: 5, voters: 5 });
+    await release.awaitVoters(5);
+  });
+}

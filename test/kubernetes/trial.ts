@@ -1,0 +1,74 @@
+/** Runs operations on a release under write load, and records one row of the result table for each. */
+import assert from 'node:assert/strict';
+import type { ClientOptions } from '@jackdaw/client';
+import { clientSecurity } from '@jackdaw/client/security';
+import { Load, partitionCount, topic, type LoadReport } from './load.ts';
+import type { Release } from './release.ts';
+
+/** The value that makes the chart create the load's topic. */
+export const topics = [{ name: topic, partitions: partitionCount }];
+
+export interface Row extends LoadReport {
+  readonly operation: string;
+  /** `online` operations must not make a write wait long. `downtime` is expected where a partition's only replica stops. */
+  readonly kind: 'online' | 'downtime' | 'rejected';
+}
+
+export interface Listener {
+  readonly port?: number;
+  readonly login?: readonly [user: string, password: string];
+  /** The CA certificate, if the listener uses TLS. */
+  readonly authority?: string;
+}
+
+export class Trial {
+  readonly release: Release;
+  readonly #load = new Load();
+  readonly #onRow: (row: Row) => void;
+
+  constructor(release: Release, onRow: (row: Row) => void) {
+    this.release = release;
+    this.#onRow = onRow;
+  }
+
+  /** Starts the load, or moves it to another listener. */
+  async writeTo(listener: Listener = {}): Promise<void> {
+    await this.#load.connect(clientOptions(this.release.host, listener));
+  }
+
+  async online(operation: string, action: () => Promise<unknown>): Promise<void> {
+    await action();
+    await this.#record(operation, 'online');
+  }
+
+  async withDowntime(operation: string, action: () => Promise<unknown>): Promise<void> {
+    await action();
+    await this.#record(operation, 'downtime');
+  }
+
+  /** Expects the action to fail with this message, without changing the release's objects. */
+  async rejected(operation: string, message: RegExp, action: () => Promise<unknown>): Promise<void> {
+    const before = await this.release.fingerprint();
+    await assert.rejects(action, message);
+    assert.equal(await this.release.fingerprint(), before, `${operation} changed the release`);
+    await this.#record(operation, 'rejected');
+  }
+
+  close(): Promise<void> {
+    return this.#load.close();
+  }
+
+  async #record(operation: string, kind: Row['kind']): Promise<void> {
+    this.#onRow({ operation, kind, ...(await this.#load.report()) });
+  }
+}
+
+function clientOptions(host: string, { port = 9092, login, authority }: Listener): ClientOptions {
+  const protocol = `${login === undefined ? '' : 'SASL_'}${authority === undefined ? 'PLAINTEXT' : 'SSL'}`;
+  const properties = new Map([['security.protocol', protocol]]);
+  if (authority !== undefined) properties.set('ssl.truststore.certificates', authority);
+  if (login !== undefined) {
+    properties.set('sasl.mechanism', 'SCRAM-SHA-512').set('sasl.username', login[0]).set('sasl.password', login[1]);
+  }
+  return { bootstrapServers: `${host}:${port}`, ...clientSecurity(properties) };
+}

@@ -1,0 +1,4 @@
+listeners: { extra: { protocol: SASL_SSL } }
+tls: { secretName: kafka-tls }
+config: { schema.registry.port: 8081 }
+networkPolicy: { enabled: true }
