@@ -23,7 +23,8 @@ function problemOf(record: unknown): string | null {
   const { key = null, value, headers = [] } = record as Partial<Record<string, unknown>>;
   if (value === undefined) {
     const hasOtherFields = Object.keys(record).some((name) => !fields.includes(name));
-    return `has no value; ${hasOtherFields ? 'to send an object, pass it to JSON.stringify' : 'for a tombstone, set value to null'}`;
+    const remedy = hasOtherFields ? 'to send an object, pass it to JSON.stringify' : 'for a tombstone, set value to null';
+    return `has no value; ${remedy}`;
   }
   if (!isData(key)) return 'has a key that is not a string, bytes or null; convert it with String or JSON.stringify';
   if (!isData(value)) return 'has a value that is not a string, bytes or null; convert it with JSON.stringify';

@@ -91,6 +91,7 @@ export function heartbeatBody(brokerId: number, brokerEpoch: number): object {
     wantShutDown: false,
     recoveryFlags: 0,
     logPositions: [],
+    unreachedBrokers: [],
     offlineLogDirs: [],
     cordonedLogDirs: null,
     machine: null,

@@ -30,7 +30,7 @@ export async function removeImpossibleEpochs(logs: LogManager, { metadata, onDam
     onDamage();
     logs.reportDamagedFile({
       path: log.directory,
-      problem: `offset ${raise.baseOffset} has leader epoch ${raise.epoch}, but this broker had only seen epoch ${state.leaderEpoch}`,
+      problem: `offset ${raise.baseOffset} has epoch ${raise.epoch}, but this broker had only seen epoch ${state.leaderEpoch}`,
       consequence: 'the batches from there on are set aside, and the replica must catch up before it can lead',
     });
     await setAsideFromEpoch(log, raise);

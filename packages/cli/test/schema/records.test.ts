@@ -126,7 +126,7 @@ test('consume fails if it was given a registry and cannot decode a value', async
 test('a topic’s context selects its schemas for produce, validation and consume', async () => {
   await cluster.createTopic('baskets');
   assert.equal((await run(['schema', 'register', 'baskets-value', '-', '--type', 'avro'], '"long"')).code, 0);
-  const configs = ['confluent.value.schema.validation=true', 'confluent.schema.validation.context.name=.shop'];
+  const configs = ['confluent.value.schema.validation=true', 'confluent.schema.validation.context.name=.cart'];
   assert.equal((await run(['topic', 'config', 'set', 'baskets', ...configs])).code, 0);
   for (const schema of ['string', 'latest']) {
     const { code, stderr } = await run(['produce', 'baskets', '--value-schema', schema], '"a"\n');
@@ -135,6 +135,6 @@ test('a topic’s context selects its schemas for produce, validation and consum
   assert.equal(await consumed('baskets'), '"a"\n"a"\n');
   await assert.rejects(
     cluster.produce('baskets', [{ value: Uint8Array.of(0, 0, 0, 0, 2, 0) }]),
-    /schema 2, which is not registered for baskets-value in context \.shop/,
+    /schema 2, which is not registered for baskets-value in context \.cart/,
   );
 });

@@ -32,7 +32,8 @@ export const command = defineCommand({
     const count = plan.reduce((sum, trim) => sum + countOf(trim), 0);
     const topic = plan[0]?.topic ?? args.topic;
     if (count > 0 && !args['dry-run']) {
-      const warning = `about ${count} record(s) of topic "${topic}" at ${describeTarget(context, cluster)} will be permanently deleted`;
+      const target = describeTarget(context, cluster);
+      const warning = `about ${count} record(s) of topic "${topic}" at ${target} will be permanently deleted`;
       await confirm(context, { warning, answer: topic, withoutTerminal: 'refuse' });
     }
     const rows: (Trim & { readonly name: string; readonly error: KafkaError | undefined })[] = [];
