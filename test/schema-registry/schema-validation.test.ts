@@ -24,7 +24,7 @@ before(async () => {
       open: {},
     },
   });
-  for (const subject of ['orders-value', 'events-com.example.Order']) {
+  for (const subject of ['orders-value', 'events-Order']) {
     const { body } = await requestRegistry(cluster, ['POST', `/subjects/${subject}/versions`], { body: recordWith(1) });
     ({ id } = body as { readonly id: number });
   }
@@ -54,11 +54,19 @@ test('records without a registered schema are rejected with INVALID_RECORD and a
   await cluster.produce('open', ['plain text']);
 });
 
+test('the record name of a large schema is found too', async () => {
+  const { body } = await requestRegistry(cluster, ['POST', '/subjects/events-Large/versions'], {
+    body: recordWith(500, 'Large'),
+  });
+  await cluster.produce('events', [{ value: withSchema((body as { readonly id: number }).id) }]);
+  assert.equal((await cluster.messages('events')).length, 2);
+});
+
 test('a schema that is registered for another topic is rejected', async () => {
   const { body } = await requestRegistry(cluster, ['POST', '/subjects/other-value/versions'], { body: recordWith(1, 'Other') });
   const other = withSchema((body as { readonly id: number }).id);
   await assert.rejects(cluster.produce('orders', [{ value: other }]), /not registered for orders-value/);
-  await assert.rejects(cluster.produce('events', [{ value: other }]), /not registered for events-value/);
+  await assert.rejects(cluster.produce('events', [{ value: other }]), /not registered for events-<its record name>/);
 });
 
 test('a newly registered schema is accepted by every broker, and so are tombstones', async () => {

@@ -14,7 +14,7 @@ test('a fallback or a miss is cached only until more records arrive, and an exac
   let [nowMs, lookups] = [0, 0];
   const schemaOf = (): Promise<StoredSchema | null> => Promise.resolve(results[lookups++] ?? null);
   const codecs = new SchemaCodecs({
-    schemas: { schemaOf, aclVersion: () => 0, versionOf: unused, idFor: unused },
+    schemas: { schemaOf, aclVersion: () => 0, topicContextOf: () => null, versionOf: unused, idFor: unused },
     clock: { monotonicMs: () => nowMs++, wallMs: () => 0 },
     convertLarge: unused,
   }).forUser(user);
@@ -24,4 +24,18 @@ test('a fallback or a miss is cached only until more records arrive, and an exac
     codecs.onRecordsReceived();
   }
   assert.equal(lookups, 3);
+});
+
+test('a cached schema is not used once its topic names another context', async () => {
+  const unused = (): never => assert.fail('not part of this test');
+  let context = '.a';
+  const versionOf = (): Promise<StoredSchema> => Promise.resolve({ ...exact, subject: `:${context}:t-value` });
+  const codecs = new SchemaCodecs({
+    schemas: { versionOf, aclVersion: () => 0, topicContextOf: () => context, schemaOf: unused, idFor: unused },
+    clock: { monotonicMs: () => 0, wallMs: () => 0 },
+    convertLarge: unused,
+  }).forUser(user);
+  assert.equal((await codecs.versionOf('t-value', 'latest'))?.subject, ':.a:t-value');
+  context = '.b';
+  assert.equal((await codecs.versionOf('t-value', 'latest'))?.subject, ':.b:t-value');
 });

@@ -106,6 +106,10 @@ class DeferredSchema implements ParsedSchema {
     return this.#textOf('normalized');
   }
 
+  recordNames(): string {
+    return this.#textOf('recordNames');
+  }
+
   serialized(): string {
     return this.#textOf('serialized');
   }

@@ -43,7 +43,7 @@ export interface RegistryHost extends EventLoop {
   /** The limit on `RegistryState.sizeBytes`. If omitted, there is no limit. */
   readonly maxSizeBytes?: number;
   /** Runs expensive work on a worker thread. If omitted, the work runs on the event loop. */
-  work?(work: SchemaWork, caller: Caller): Promise<WorkResult>;
+  work?(work: SchemaWork, caller: Caller | null): Promise<WorkResult>;
   onError(error: unknown): void;
 }
 

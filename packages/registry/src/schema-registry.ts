@@ -196,14 +196,16 @@ export class SchemaRegistry {
    * Checks whether the schema with this id or GUID is registered for a topic. Every schema that was registered before the
    * monotonic time `asOfMs` is found, so lookups with the same time share one read of the topic.
    */
-  async statusOf(schema: number | string, { subject, matchesName }: TopicSubjects, asOfMs: number): Promise<SchemaStatus> {
-    const scope = topicScopeOf(this.#host, subject);
-    const check = (state: RegistryState): SchemaStatus => schemaStatusOf(state, schema, scope, matchesName);
-    await this.#refresher.whenFresh();
-    const { known, syncedAtMs } = this.#log;
-    if (known === null || syncedAtMs === null) return this.#log.read(check);
-    const cached = check(known);
-    return cached === 'registered' || syncedAtMs > asOfMs ? cached : this.#log.read(check);
+  statusOf(schema: number | string, subjects: TopicSubjects, asOfMs: number): Promise<SchemaStatus> {
+    const scope = topicScopeOf(this.#host, subjects.subject);
+    const check = (state: RegistryState): SchemaStatus => schemaStatusOf(state, schema, scope, subjects);
+    return this.#withWork(null, async () => {
+      await this.#refresher.whenFresh();
+      const { known, syncedAtMs } = this.#log;
+      if (known === null || syncedAtMs === null) return this.#log.read(check);
+      const cached = check(known);
+      return cached === 'registered' || syncedAtMs > asOfMs ? cached : this.#log.read(check);
+    });
   }
 
   /**
@@ -246,7 +248,7 @@ export class SchemaRegistry {
   }
 
   /** Runs `attempt`. Whenever it needs a result from the worker thread, computes that result and retries. */
-  async #withWork<Result>(caller: Caller, attempt: () => Promise<Result>): Promise<Result> {
+  async #withWork<Result>(caller: Caller | null, attempt: () => Promise<Result>): Promise<Result> {
     const endMs = this.#host.clock.monotonicMs() + maxWorkMs;
     for (;;) {
       try {

@@ -26,6 +26,7 @@ export type TextKind =
   | 'confluentIdentity'
   | 'confluentNormalIdentity'
   | 'normalized'
+  | 'recordNames'
   | 'serialized'
   | 'resolved';
 

@@ -4,9 +4,12 @@
  */
 import {
   aliasTarget,
+  defaultContext,
+  expectSameSchema,
   idsOfGuid,
   inAnyContext,
   normalSubject,
+  onlyInContexts,
   parseSubject,
   versionWithId,
   type RegistryState,
@@ -57,20 +60,28 @@ export function matchId(state: RegistryState, id: number, { subject, topicContex
 
 /**
  * A GUID covers the names of a schema's references but not their contents, so it can denote a different schema in each context.
- * The subject in `scope` then selects the context. Otherwise a version that the caller may read is preferred.
+ * The subject in `scope` then selects the context. Otherwise a version that the caller may read is preferred. Throws if a
+ * subject is given, and the contexts that it could mean disagree.
  */
 export function matchGuid(state: RegistryState, guid: string, scope: string, caller: Caller): Match | null {
   const { content, ids } = idsOfGuid(state, guid);
   if (content === null) return null;
   const hasReferences = content.references.length > 0;
+  const { context: ownContext, name } = parseSubject(scope);
   const ofSubject = (subject: string): SchemaVersion | null =>
     state.versions(subject).findLast((version) => version.content === content) ?? null;
   const ofAnySubject = (): SchemaVersion | null => {
-    const inScope = hasReferences ? ids.filter(({ context }) => context === parseSubject(scope).context) : [];
+    const inScope = hasReferences ? ids.filter(({ context }) => context === ownContext) : [];
+    if (hasReferences && inScope.length === 0 && name !== '') {
+      const candidates = ids.flatMap(({ context, id }) => state.withId(context, id).slice(0, 1));
+      expectSameSchema(state, candidates, `Schema ${guid}`);
+    }
     const versions = (inScope.length > 0 ? inScope : ids).flatMap(({ context, id }) => state.withId(context, id));
     return versions.find(({ subject }) => caller.may('read', subject)) ?? versions[0] ?? null;
   };
-  const version = (hasReferences ? inAnyContext(state, scope, ofSubject) : null) ?? ofAnySubject();
+  const elsewhere = (): SchemaVersion | null =>
+    ownContext === defaultContext ? onlyInContexts(state, guid, name, ofSubject) : null;
+  const version = (hasReferences ? (ofSubject(scope) ?? elsewhere()) : null) ?? ofAnySubject();
   return version === null ? null : { version, isFallback: hasReferences && isOtherSubject(version, scope) };
 }
 

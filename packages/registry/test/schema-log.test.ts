@@ -7,7 +7,7 @@ interface Registered {
   readonly id: number;
 }
 
-const anySubject = { subject: 't-value', matchesName: () => true };
+const topicSubjects = { subject: 's', recordPrefix: null };
 
 async function withBrokers(count: number, use: (brokers: MemoryBrokers) => Promise<void>): Promise<void> {
   const brokers = await MemoryBrokers.start(count);
@@ -166,7 +166,7 @@ test('every kind of lookup by id sees a permanent deletion through another broke
     await brokers.send('POST', '/subjects/s/versions', { schema: 'a' });
     const lookUp = async (): Promise<boolean[]> => [
       (await brokers.get('/schemas/ids/1', { broker: 1 })) !== 40403,
-      (await brokers.registry(2).statusOf(1, anySubject, brokers.advance(0))) === 'registered',
+      (await brokers.registry(2).statusOf(1, topicSubjects, brokers.advance(0))) === 'registered',
       (await brokers.registry(3).schemaOf(1, brokers.caller)) !== null,
     ];
     assert.deepEqual(await lookUp(), [true, true, true]);
@@ -184,7 +184,7 @@ test('cached ids are still served while reads of the topic fail or hang', async 
       brokers.outage = outage;
       brokers.advance(60_000);
       assert.equal(await brokers.get('/schemas/ids/1/schema'), 'a');
-      assert.equal(await brokers.registry(0).statusOf(1, anySubject, brokers.advance(0)), 'registered');
+      assert.equal(await brokers.registry(0).statusOf(1, topicSubjects, brokers.advance(0)), 'registered');
     }
   });
 });
@@ -193,9 +193,10 @@ test('the unknown ids of one request share a read of the topic, and a later requ
   await withBrokers(1, async (brokers) => {
     const requestMs = brokers.advance(0);
     brokers.advance(1);
-    for (let id = 1; id <= 100; id++) assert.equal(await brokers.registry(0).statusOf(id, anySubject, requestMs), 'unregistered');
+    for (let id = 1; id <= 100; id++)
+      assert.equal(await brokers.registry(0).statusOf(id, topicSubjects, requestMs), 'unregistered');
     assert.equal(brokers.calls.read, 1);
     brokers.append(schemaRecord('s', 7));
-    assert.equal(await brokers.registry(0).statusOf(7, anySubject, brokers.advance(0)), 'registered');
+    assert.equal(await brokers.registry(0).statusOf(7, topicSubjects, brokers.advance(0)), 'registered');
   });
 });

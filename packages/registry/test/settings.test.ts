@@ -119,7 +119,7 @@ test('an alias redirects requests, and needs the permission on both subjects', a
   );
   const registry = brokers.registry(0);
   assert.equal((await registry.versionOf('other', 'latest', brokers.caller))?.id, 2);
-  assert.equal(await registry.statusOf(2, { subject: 'other', matchesName: (name) => name === 'other' }, 0), 'registered');
+  assert.equal(await registry.statusOf(2, { subject: 'other', recordPrefix: null }, 0), 'registered');
 
   for (const allowed of ['other', 'real']) {
     brokers.caller = { may: (_, subject) => subject === allowed };

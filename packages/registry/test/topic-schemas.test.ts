@@ -11,10 +11,10 @@ const order = {
   references: [{ name: 'Money', subject: 'money', version: 1 }],
 };
 const money = (size: number): object => ({ schema: JSON.stringify({ type: 'fixed', name: 'Money', size }) });
-const byTopic = (name: string): boolean => name === 't-value';
+const record = (name: string, more = {}): object => ({ schema: JSON.stringify({ type: 'record', name, fields: [], ...more }) });
 
-function statusOf(brokers: MemoryBrokers, id: number | string, matchesName = byTopic): Promise<string> {
-  return brokers.registry(0).statusOf(id, { subject: 't-value', matchesName }, brokers.advance(0));
+function statusOf(brokers: MemoryBrokers, id: number | string, recordPrefix: string | null = null): Promise<string> {
+  return brokers.registry(0).statusOf(id, { subject: 't-value', recordPrefix }, brokers.advance(0));
 }
 
 /** Returns the schema that the gateway and the console find for a record of topic `t`, after checking that the CLI agrees. */
@@ -76,9 +76,9 @@ test('the topic’s context replaces the default one, except for serializers', a
   const registry = brokers.registry(0);
   await register(brokers, 't-value', int);
   const outside = await guidOf(brokers, 't-value', long);
-  const inside = await guidOf(brokers, ':.sales:Note', string);
+  const inside = await guidOf(brokers, ':.sales:string', string);
   brokers.topicContexts.set('t', '.sales');
-  const byRecord = (): boolean => true;
+  const byRecord = '';
   for (const id of [1, inside]) {
     assert.deepEqual([await statusOf(brokers, id), await statusOf(brokers, id, byRecord)], ['unregistered', 'registered']);
     assert.equal(await readAs(brokers, id), '"string"');
@@ -112,4 +112,55 @@ test('a context that lacks a schema’s references does not hide the one that ha
   await register(brokers, ':.b:money', money(4));
   await register(brokers, ':.b:t-value', order);
   assert.equal((await post(brokers, '/subjects/t-value', order)).subject, ':.b:t-value');
+});
+
+test('the record name strategies require the subject that the schema’s own name gives', async (context) => {
+  const brokers = await startRegistry(context);
+  const proto = (name: string, more = ''): object => ({
+    schemaType: 'PROTOBUF',
+    schema: `syntax = "proto3"; package q; message First {} message ${name} { message Inner {} ${more} }`,
+  });
+  const manyFields = Array.from({ length: 400 }, (_, i) => `int32 field${i} = ${i + 1};`).join(' ');
+  const cases = [
+    ['t-shop.Order', record('Order', { namespace: 'shop' }), 't-'],
+    ['shop.Refund', record('Refund', { namespace: 'shop' }), ''],
+    ['t-Note', { schemaType: 'JSON', schema: '{"title":"Note"}' }, 't-'],
+    ['t-q.Outer.Inner', proto('Outer'), 't-'],
+    ['q.Large', proto('Large', manyFields), ''],
+    ['t-eu-value', record('Eu'), null],
+    ['t-audit-Audit', record('Audit'), null],
+    ['t-key', record('Key'), null],
+    ['t-q.Missing', proto('Other'), null],
+    ['t-Untitled', { schemaType: 'JSON', schema: 'true' }, null],
+  ] as const;
+  for (const [subject, body, validPrefix] of cases) {
+    const { id } = await register(brokers, subject, body);
+    for (const prefix of ['t-', ''])
+      assert.equal(await statusOf(brokers, id, prefix), prefix === validPrefix ? 'registered' : 'unregistered', subject);
+  }
+});
+
+for (const subject of ['t-value', 'other']) {
+  test(`a GUID whose references differ between contexts is ambiguous under ${subject}`, async (context) => {
+    const brokers = await startRegistry(context);
+    await register(brokers, ':.a:money', money(4));
+    await register(brokers, ':.b:money', money(8));
+    const guid = await guidOf(brokers, `:.a:${subject}`, order);
+    assert.equal(await readAs(brokers, guid), order.schema);
+    await register(brokers, `:.b:${subject}`, order);
+    assert.equal(await statusOf(brokers, guid), 'ambiguous');
+    await assert.rejects(readAs(brokers, guid), /ambiguous/);
+    brokers.topicContexts.set('t', '.b');
+    assert.match((await brokers.registry(0).schemaOf(guid, brokers.caller, 't-value'))?.references[0]?.text ?? '', /8/);
+  });
+}
+
+test('an alias never changes the schema of a subject’s existing records', async (context) => {
+  const brokers = await startRegistry(context);
+  await register(brokers, 'unrelated', int);
+  await register(brokers, ':.c:t-value', string);
+  await register(brokers, ':.c:renamed', long);
+  await brokers.send('PUT', '/config/:.c:t-value', { alias: 'renamed' });
+  assert.deepEqual([await readAs(brokers, 1), await readAs(brokers, 2)], ['"string"', '"long"']);
+  assert.equal(await brokers.send('PUT', '/config/:.c:t-value', { alias: ':.:unrelated' }), 42205);
 });

@@ -37,6 +37,8 @@ export interface ParsedSchema {
   serialized?(): string;
   /** Avro only. Returns the text with the referenced types inlined. */
   resolved?(): string;
+  /** Returns the names that the record name strategies can use in a subject, as a JSON array. */
+  recordNames?(): string;
   /** Returns the canonical text that `normalize=true` stores. Equivalent schemas have the same one. */
   normalized(): string;
   /**

@@ -21,7 +21,9 @@ export type { Md5 } from './registry/guid.ts';
 export { objectOrNull } from './registry/parsed-record.ts';
 export {
   idsOfGuid,
+  expectSameSchema,
   inAnyContext,
+  onlyInContexts,
   latestWith,
   prefixMatcher,
   subjectsWith,

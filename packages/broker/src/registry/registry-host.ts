@@ -85,8 +85,8 @@ class BrokerRegistryHost implements RegistryHost {
     options.onClose(() => this.#thread.close());
   }
 
-  work(work: SchemaWork, caller: Caller): Promise<WorkResult> {
-    return this.#thread.run(work, ownerOf(this.#options.userOf(caller)));
+  work(work: SchemaWork, caller: Caller | null): Promise<WorkResult> {
+    return this.#thread.run(work, caller === null ? 'schema validation' : ownerOf(this.#options.userOf(caller)));
   }
 
   leadership(): 'here' | 'elsewhere' | null {

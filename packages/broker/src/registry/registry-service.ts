@@ -3,7 +3,7 @@
  * because many brokers have no API port and do not lead `_schemas`.
  */
 import { expectDefined, type EventLoop, type NodeId, type Timers } from '@jackdaw/base';
-import type { MetadataImage, TopicConfig } from '@jackdaw/metadata';
+import { configResourceTypes, schemaContextOf, type MetadataImage, type TopicConfig } from '@jackdaw/metadata';
 import type {
   Codecs,
   ForwardToRegistryRequest,
@@ -76,6 +76,12 @@ export class RegistryService implements BrokerFeature {
     this.#loaded?.refresh();
     const stats = this.#loaded?.stats() ?? null;
     return { bounded: stats === null ? [] : registryFamilies(stats) };
+  }
+
+  /** If the subject is `TOPIC-key` or `TOPIC-value`, returns the context that the topic's config names, if any. */
+  topicContextOf(subject: string): string | null {
+    const topic = /^(.+)-(?:key|value)$/.exec(subject)?.[1];
+    return topic === undefined ? null : schemaContextOf(this.#options.image().overridesOf(configResourceTypes.topic, topic));
   }
 
   callerOf(user: RegistryUser): Caller {

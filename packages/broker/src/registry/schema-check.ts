@@ -63,7 +63,7 @@ export async function checkSchemas(
           if (slices.isOver) await new Promise<void>(slices.next);
         }
         if (status === 'registered') continue;
-        errors.push({ batchIndex, message: `the ${name} uses schema ${schema}, ${problemOf(status, subjects.subject, config)}` });
+        errors.push({ batchIndex, message: `the ${name} uses schema ${schema}, ${problemOf(status, subjects, config)}` });
       }
       if (errors.length >= maxRecordErrors || unknownSchemas >= maxUnknownSchemas) break;
     }
@@ -77,11 +77,13 @@ export async function checkSchemas(
   }
 }
 
-function problemOf(status: Exclude<SchemaStatus, 'registered'>, subject: string, { schemaContext }: TopicConfig): string {
+function problemOf(status: Exclude<SchemaStatus, 'registered'>, subjects: TopicSubjects, { schemaContext }: TopicConfig): string {
+  const { subject, recordPrefix } = subjects;
   if (status === 'ambiguous') {
     return `but ${subject} has different schemas with this id in several contexts; choose one with ${schemaContextKey}`;
   }
-  return `which is not registered for ${subject}${schemaContext === null ? '' : ` in context ${schemaContext}`}`;
+  const expected = recordPrefix === null ? subject : `${recordPrefix}<its record name>`;
+  return `which is not registered for ${expected}${schemaContext === null ? '' : ` in context ${schemaContext}`}`;
 }
 
 interface CheckedPart {
@@ -91,10 +93,9 @@ interface CheckedPart {
 
 function partsChecked(topic: string, config: TopicConfig): CheckedPart[] {
   const part = (name: CheckedPart['name'], strategy: string): CheckedPart => {
-    const subject = `${topic}-${name}`;
     const prefix = strategy.endsWith('.TopicRecordNameStrategy') ? `${topic}-` : '';
-    const isByTopic = strategy.endsWith('.TopicNameStrategy');
-    return { name, subjects: { subject, matchesName: (other) => (isByTopic ? other === subject : other.startsWith(prefix)) } };
+    const recordPrefix = strategy.endsWith('.TopicNameStrategy') ? null : prefix;
+    return { name, subjects: { subject: `${topic}-${name}`, recordPrefix } };
   };
   return [
     ...(config.areKeySchemasChecked ? [part('key', config.keySubjectStrategy)] : []),

@@ -83,12 +83,14 @@ export class SchemaCodecs {
    * the schema.
    */
   withId(id: number | string, subject: string): Promise<StoredSchema | null> {
-    return this.#lookUp(`id ${id} ${keyOf(subject)}`, (user) => this.#host.schemas.schemaOf(id, subject, user, this.#asOfMs));
+    return this.#lookUp(`id ${id} ${this.#subjectKey(subject)}`, (user) =>
+      this.#host.schemas.schemaOf(id, subject, user, this.#asOfMs),
+    );
   }
 
   async withText({ subject, type, text }: SchemaText): Promise<StoredSchema> {
     const { schemas, clock } = this.#host;
-    const schema = await this.#lookUp(`text ${type} ${keyOf(text)} ${keyOf(subject)}`, async (user) => {
+    const schema = await this.#lookUp(`text ${type} ${keyOf(text)} ${this.#subjectKey(subject)}`, async (user) => {
       const id = await schemas.idFor(subject, { type, text, references: [] }, user);
       // The request's further lookups must see this registration.
       this.#asOfMs = clock.monotonicMs();
@@ -99,7 +101,9 @@ export class SchemaCodecs {
 
   /** Returns null if the subject has no such version. */
   versionOf(subject: string, version: number | 'latest'): Promise<StoredSchema | null> {
-    return this.#lookUp(`version ${version} ${keyOf(subject)}`, (user) => this.#host.schemas.versionOf(subject, version, user));
+    return this.#lookUp(`version ${version} ${this.#subjectKey(subject)}`, (user) =>
+      this.#host.schemas.versionOf(subject, version, user),
+    );
   }
 
   /** Throws the error that `toError` builds unless the topic's readers would find this schema under its id. */
@@ -131,6 +135,11 @@ export class SchemaCodecs {
     const { bytes, problem, isOfSchema } = converter.convert(task) ?? (await this.#host.convertLarge(task, owner));
     if (bytes !== null) return bytes;
     throw isOfSchema ? toSchemaError(problem) : toError(problem);
+  }
+
+  /** A topic's config selects the context of its subjects, and can change. */
+  #subjectKey(subject: string): string {
+    return `${keyOf(subject)} ${this.#host.schemas.topicContextOf(subject) ?? ''}`;
   }
 
   /** Runs a lookup through the cache. */

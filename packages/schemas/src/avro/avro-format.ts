@@ -4,6 +4,7 @@
  * New schemas must satisfy all of Avro's rules. Stored schemas may predate some of them, so the lenient variant accepts names
  * with non-ASCII letters and invalid defaults.
  */
+import { labelOf } from '../data/avro-encode.ts';
 import { differOnlyIn } from '../documentation.ts';
 import type { Imports, ParsedSchema, SchemaFormat } from '../format.ts';
 import { InvalidSchemaError } from '../invalid-schema-error.ts';
@@ -102,6 +103,11 @@ class ParsedAvro implements ParsedSchema {
 
   resolved(): string {
     return schemaText(this.#schema, { written: new Set(), isNormal: false, budget: new Budget('the text of the schema') });
+  }
+
+  /** Some serializers name a primitive schema by its type. */
+  recordNames(): string {
+    return JSON.stringify([labelOf(this.#schema)]);
   }
 
   normalized(): string {

@@ -46,6 +46,11 @@ class JsonSchema implements ParsedSchema {
     return jsonWithCanonicalDecimals(this.text);
   }
 
+  recordNames(): string {
+    const { title } = Object(JSON.parse(this.text)) as { readonly title?: unknown };
+    return JSON.stringify(typeof title === 'string' ? [title] : []);
+  }
+
   normalized(): string {
     return sortedJson(this.text);
   }

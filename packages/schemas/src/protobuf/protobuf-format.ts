@@ -13,10 +13,10 @@ import { describeDifference, isAllowed } from './differences.ts';
 import { identityForm } from './identity-form.ts';
 import { importedFiles, visibilityIn, type ImportedFile } from './imported-files.ts';
 import { hasProtoName } from './literals.ts';
-import { namesIn } from './names.ts';
+import { joined, namesIn } from './names.ts';
 import { OptionTypes } from './option-types.ts';
+import { isMapEntry, type ProtoMessage, type ProtoFile } from './proto-file.ts';
 import { printFile } from './print-file.ts';
-import type { ProtoFile, ProtoMessage } from './proto-file.ts';
 import { readText } from './read-text.ts';
 import { resolveFile, type Resolving } from './resolve-file.ts';
 import { sortFile } from './sort-file.ts';
@@ -78,6 +78,11 @@ class ParsedFile implements ProtobufSchema {
 
   confluentNormalIdentity(): string {
     return this.#identityOf(inConfluentNormalOrder(this.#named.file));
+  }
+
+  recordNames(): string {
+    const { file } = this.#named;
+    return JSON.stringify(messageNames(file.package ?? '', file.messageType));
   }
 
   normalized(): string {
@@ -181,4 +186,14 @@ let own: OptionTypes | undefined;
 /** Returns the types of Protobuf's built-in options. */
 function builtInOptions(): OptionTypes {
   return (own ??= new OptionTypes([]));
+}
+
+/** Every name repeats its scope, so without a limit the list could be far larger than the file. */
+const maxRecordNameLength = 1_000;
+
+function messageNames(scope: string, messages: readonly ProtoMessage[]): string[] {
+  return messages.flatMap((message) => {
+    const name = joined(scope, message.name);
+    return name.length > maxRecordNameLength || isMapEntry(message) ? [] : [name, ...messageNames(name, message.nestedType)];
+  });
 }

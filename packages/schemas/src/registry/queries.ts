@@ -41,16 +41,33 @@ export function versionWithId(state: RegistryState, id: number, scope: string): 
     state.withId(parseSubject(subject).context, id).findLast((version) => version.subject === subject) ?? null;
   const own = ofSubject(scope);
   if (own !== null || context !== defaultContext) return own;
-  const [found, ...others] = state.sortedContexts.flatMap((other) => {
-    const subject = subjectIn(other, name);
-    return ofSubject(aliasTarget(state, subject) ?? subject) ?? [];
+  return onlyInContexts(state, id, name, ofSubject) ?? first();
+}
+
+/**
+ * Searches the subject `name` in the named contexts, for the version that `find` selects. An alias's own versions count too,
+ * because older records may use them. Throws if the contexts disagree.
+ */
+export function onlyInContexts(
+  state: RegistryState,
+  id: number | string,
+  name: string,
+  find: (subject: string) => SchemaVersion | null,
+): SchemaVersion | null {
+  const found = state.sortedContexts.flatMap((context) => {
+    const subject = subjectIn(context, name);
+    const target = aliasTarget(state, subject);
+    return (target === null ? null : find(target)) ?? find(subject) ?? [];
   });
-  // Equal texts can differ through their references, which are resolved in each context.
-  if (found !== undefined && others.some((other) => !isSameInContext(state, found, other))) {
-    const problem = `Schema ${id} of subject ${name} is ambiguous: several contexts have different schemas with this id`;
-    throw registryErrors.notPermitted(`${problem}. Name the context in the subject, or use distinct subjects or ids`);
-  }
-  return found ?? first();
+  expectSameSchema(state, found, `Schema ${id} of subject ${name}`);
+  return found[0] ?? null;
+}
+
+/** Throws unless all versions have the same schema. Equal texts can differ through references, which depend on the context. */
+export function expectSameSchema(state: RegistryState, [first, ...others]: readonly SchemaVersion[], what: string): void {
+  if (first === undefined || others.every((other) => isSameInContext(state, first, other))) return;
+  const problem = `${what} is ambiguous: several contexts have different schemas with this id`;
+  throw registryErrors.notPermitted(`${problem}. Name the context in the subject, or use distinct subjects or ids`);
 }
 
 /** Whether two versions have the same content, and so do the versions that their references lead to. */

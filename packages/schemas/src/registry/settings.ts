@@ -90,11 +90,24 @@ export function setConfig(state: RegistryState, scope: Scope, change: ConfigChan
   if (typeof alias === 'string' && alias !== '') {
     if (scope === null || parseSubject(scope).name === '') throw registryErrors.notPermitted('Only a subject can have an alias');
     expectSubject(alias);
+    if (alias !== state.configs.get(scope)?.['alias']) expectOwnIdsKept(state, scope, aliasedSubject(scope, alias));
   }
   if (scope !== null) expectNoSettingOnAlias(state, scope, { fields, change });
   const value = JSON.stringify({ ...named(scope), ...fields });
   const records = state.withStrayKeys({ key: settingKey('CONFIG', scope), value });
   return { records, result: configIn(fields) };
+}
+
+/** Each context has its own ids, so records with the subject's ids would be decoded with the other context's schemas. */
+function expectOwnIdsKept(state: RegistryState, subject: string, target: string): void {
+  const { context } = parseSubject(target);
+  if (context === parseSubject(subject).context) return;
+  const lost = state.versions(subject).find(({ id, content }) => state.idOf(context, content) !== id);
+  if (lost === undefined) return;
+  throw registryErrors.notPermitted(
+    `Subject ${subject} has schema ${lost.id}, which would no longer be found in the context of ${target}. Import its versions ` +
+      'there with the same ids, or delete the subject permanently if no record uses them',
+  );
 }
 
 /** Requests for an alias use its target's config. A client may repeat the target's values, but any other would have no effect. */
