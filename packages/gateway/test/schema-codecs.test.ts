@@ -1,7 +1,7 @@
 /** Tests how long the gateway's cache keeps the result of a schema lookup. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { StoredSchema } from '@jackdaw/schemas';
+import { errorCodes, RegistryError, type StoredSchema } from '@jackdaw/schemas';
 import { SchemaCodecs } from '../src/records/schema-codecs.ts';
 
 const user = { principal: { type: 'User', name: 'anna', isTokenAuthenticated: false }, address: '127.0.0.1' };
@@ -38,4 +38,15 @@ test('a cached schema is not used once its topic names another context', async (
   assert.equal((await codecs.versionOf('t-value', 'latest'))?.subject, ':.a:t-value');
   context = '.b';
   assert.equal((await codecs.versionOf('t-value', 'latest'))?.subject, ':.b:t-value');
+});
+
+test('an unavailable registry is reported as such, not as an internal error', async () => {
+  const unused = (): never => assert.fail('not part of this test');
+  const versionOf = () => Promise.reject(new RegistryError(errorCodes.store, 'The topic _schemas is unavailable'));
+  const codecs = new SchemaCodecs({
+    schemas: { versionOf, aclVersion: () => 0, topicContextOf: () => null, schemaOf: unused, idFor: unused },
+    clock: { monotonicMs: () => 0, wallMs: () => 0 },
+    convertLarge: unused,
+  }).forUser(user);
+  await assert.rejects(codecs.versionOf('t-value', 'latest'), { status: 503, message: /_schemas is unavailable/ });
 });

@@ -21,9 +21,12 @@ export interface SchemaArguments {
 
 /** Fills in missing schema options from `--property`, like kafka-avro-console-producer. */
 export function schemaArguments(args: SchemaArguments, properties: ReadonlyMap<string, string>): SchemaArguments {
-  const ofPart = (part: 'key' | 'value'): string | undefined =>
-    args[`${part}-schema`] ??
-    ['schema', 'schema.file', 'schema.id'].map((name) => properties.get(`${part}.${name}`)).find((text) => text !== undefined);
+  const ofPart = (part: 'key' | 'value'): string | undefined => {
+    const names = ['schema', 'schema.file', 'schema.id'].map((name) => `${part}.${name}`).filter((name) => properties.has(name));
+    const [first, second] = args[`${part}-schema`] === undefined ? names : [`--${part}-schema`, ...names];
+    if (second !== undefined) throw new UsageError(`${first} and ${second} both name the ${part}'s schema`, 'remove one of them');
+    return args[`${part}-schema`] ?? properties.get(first ?? '');
+  };
   return {
     'schema-registry': args['schema-registry'] ?? properties.get('schema.registry.url'),
     'schema-type': args['schema-type'],

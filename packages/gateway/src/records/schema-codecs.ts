@@ -8,7 +8,7 @@
 import { createHash } from 'node:crypto';
 import { expectDefined } from '@jackdaw/base';
 import type { RecordPart } from '@jackdaw/client';
-import { ApiError, ownerOf, type HttpUser } from '@jackdaw/http';
+import { ApiError, ownerOf, unavailable, type HttpUser } from '@jackdaw/http';
 import { checkReadersFind, errorCodes, RegistryError, type SchemaType, type StoredSchema } from '@jackdaw/schemas';
 import { restCodes, RestError } from '../http/rest-error.ts';
 import type { GatewayHost } from '../host.ts';
@@ -166,6 +166,7 @@ export class SchemaCodecs {
       if (cache.get(key) === entry) cache.delete(key);
       // The id is ambiguous.
       if (error instanceof RegistryError && error.code === errorCodes.notPermitted) throw invalidSchema(error.message);
+      if (error instanceof RegistryError && error.code >= errorCodes.store) throw unavailable(error.message);
       if (!(error instanceof ApiError) || error.status !== 403) throw error;
       put(this.#denied, key, { ...entry, expiresMs: nowMs + deniedRecheckMs });
       throw new RestError(restCodes.forbidden, error.message);
