@@ -99,17 +99,18 @@ export async function repairOnlyCopy(replica: Partition, events: OnlyCopyEvents)
 }
 
 /**
- * Whether the leader should wait for another replica to take over, rather than drop the batch at `offset`. A replica that is down
- * may have the batch. One that is being added, or whose log ends before the batch, can never catch up while the batch is there.
+ * Whether the leader should wait for another replica to take over, rather than drop the batch at `offset`. Any replica that is
+ * down may have the batch, even one that is being added. One whose log ends before the batch cannot catch up while it is there.
  */
 function mayHaveOtherCopy({ desired, gapGuard }: Partition, leader: PartitionLeader, offset: Offset): boolean {
   const { replicas, adding = [], leader: leaderId } = desired.state;
-  const others = replicas.filter((id) => id !== leaderId && (!adding.includes(id) || leader.maximalIsr.has(id)));
-  if (others.length === 0) return false;
-  // A gap does not block followers. An uncommitted batch must stay, or its producer would get an acknowledgement for it.
-  if (gapGuard !== null || offset >= leader.highWatermark) return true;
-  return others.some((id) => {
+  const others = replicas.filter((id) => id !== leaderId);
+  const mayHaveBatch = (id: NodeId): boolean => {
     const follower = leader.follower(id);
     return follower?.hasReported !== true || follower.fetchOffset > offset;
-  });
+  };
+  if (others.some(mayHaveBatch)) return true;
+  // A gap does not block followers. An uncommitted batch must stay, or its producer would get an acknowledgement for it.
+  const isReplicated = others.some((id) => !adding.includes(id) || leader.maximalIsr.has(id));
+  return isReplicated && (gapGuard !== null || offset >= leader.highWatermark);
 }

@@ -171,6 +171,22 @@ for (const replicas of [[2], [1, 2, 3]]) {
     }));
 }
 
+test('B3: a corrupt batch is not dropped while a stopped replica of a pending reassignment has it', () =>
+  withCluster(3, (sweep) => {
+    create(sweep, 'events', 1);
+    produce(sweep, values(5));
+    stop(sweep, 3);
+    sweep.withClient('reassign', (connection) => alterReassignments(connection, [{ ...target, replicas: [1, 2, 3] }]));
+    sweep.until('broker 2 is in sync', () => partitionOf(sweep)?.isr.length === 2);
+    stop(sweep, 2);
+    restartWithDamage(sweep, 'events', 'value-2.');
+    sweep.cluster.node(3).start();
+    sweep.run(10_000);
+    assert.ok(hasLogged(sweep, 'reads stop at the corrupt batch'));
+    sweep.cluster.node(2).start();
+    assert.deepEqual(readUntil(sweep, 'value-4.'), values(5));
+  }));
+
 test('B3: records that only the corrupt replica has survive, although they are above its saved high watermark', () =>
   withCluster(3, (sweep) => {
     create(sweep, 'events', 3, { 'segment.ms': '600000' });
