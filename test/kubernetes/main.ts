@@ -14,7 +14,7 @@ import { growQuorum } from './scenarios/grow-quorum.ts';
 import { resize } from './scenarios/resize.ts';
 import { rotatePassword } from './scenarios/rotate-password.ts';
 import { secure } from './scenarios/secure.ts';
-import { upgradeOldChart } from './scenarios/upgrade-old-chart.ts';
+import { keepTruncatedName, upgradeOldChart } from './scenarios/upgrade-old-chart.ts';
 import { applyPlainManifest, applyTemplates } from './scenarios/without-helm.ts';
 import { Trial, type Row } from './trial.ts';
 
@@ -22,6 +22,7 @@ const scenarios = new Map<string, (trial: Trial) => Promise<void>>([
   ['values', changeValues],
   ['secure', secure],
   ['old-chart', upgradeOldChart],
+  ['long-name', keepTruncatedName],
   ['rotation', rotatePassword],
   ['resize', resize],
   ['quorum', growQuorum],

@@ -99,5 +99,6 @@ export async function changeValues(trial: Trial): Promise<void> {
     await release.kubectl('delete', 'statefulset', release.name, '--cascade=orphan');
     await release.upgrade({ persistence: { size: '30Gi' } });
   });
-  await trial.rejected('roll back to smaller volumes', /cannot change a StatefulSet's volumes/, () => release.tryRollback(1));
+  // Revision 0 means the previous one.
+  await trial.rejected('roll back to smaller volumes', /cannot change a StatefulSet's volumes/, () => release.tryRollback(0));
 }

@@ -1,4 +1,5 @@
 /** Rotates the password with which brokers authenticate each other, in the manual's steps. */
+import assert from 'node:assert/strict';
 import { topics, type Trial } from '../trial.ts';
 
 export async function rotatePassword(trial: Trial): Promise<void> {
@@ -6,8 +7,10 @@ export async function rotatePassword(trial: Trial): Promise<void> {
   await release.install({ topics, listeners: { client: { protocol: 'SASL_PLAINTEXT' } } });
   await trial.writeTo({ login: ['admin', await release.generatedPassword('admin')] });
   await trial.online('upgrade and roll back without a change', async () => {
+    const before = await release.fingerprint();
     await release.upgrade({});
     await release.rollback(1);
+    assert.equal(await release.fingerprint(), before);
   });
 
   await release.createSecret('other', { 'admin-password': 'first', 'broker-password': 'second' });

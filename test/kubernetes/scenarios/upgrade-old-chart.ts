@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { root, run } from '../release.ts';
+import { chart, root, run } from '../release.ts';
 import { topics, type Trial } from '../trial.ts';
 
 /** run.sh builds the image jackdaw:0.3.0 from this commit. */
@@ -11,13 +11,8 @@ const oldCommit = '488844ea';
 
 export async function upgradeOldChart(trial: Trial): Promise<void> {
   const { release } = trial;
-  const oldChart = mkdtempSync(join(tmpdir(), 'jackdaw-chart-'));
-  try {
-    await run('sh', ['-c', `git -C "$0" archive ${oldCommit}:deploy/helm/jackdaw | tar -x -C "$1"`, root, oldChart]);
-    await release.install({ topics, image: { tag: '0.3.0' }, listeners: { client: { protocol: 'SASL_PLAINTEXT' } } }, oldChart);
-  } finally {
-    rmSync(oldChart, { recursive: true });
-  }
+  const values = { topics, image: { tag: '0.3.0' }, listeners: { client: { protocol: 'SASL_PLAINTEXT' } } };
+  await withOldChart((oldChart) => release.install(values, oldChart));
   const login = ['admin', await release.generatedPassword('admin')] as const;
   await trial.writeTo({ login });
 
@@ -43,4 +38,33 @@ export async function upgradeOldChart(trial: Trial): Promise<void> {
     await release.upgrade({ listeners: { client: { protocol: 'SASL_SSL' } } });
     await trial.writeTo({ login, authority });
   });
+}
+
+/** The old chart truncated long names without a hash. Such a release must keep its name, and so its volumes. */
+export async function keepTruncatedName({ release }: Trial): Promise<void> {
+  const name = 'platform-eventstreaming-production-eu-west-1';
+  const helm = (command: string, ...args: readonly string[]): Promise<string> =>
+    run('helm', [command, name, '-n', release.namespace, '--no-hooks', ...args]);
+  // The pods need not run.
+  const values = '--set=replicaCount=1,voters=1,image.tag=missing,image.pullPolicy=Never';
+  const expectName = async (): Promise<void> =>
+    assert.equal(await release.kubectl('get', 'statefulset', '-o', 'jsonpath={.items[*].metadata.name}'), name.slice(0, 40));
+
+  await withOldChart((oldChart) => helm('install', oldChart, values));
+  await release.kubectl('wait', `pvc/data-${name.slice(0, 40)}-0`, '--for=create');
+  await helm('upgrade', chart, '--reuse-values');
+  await expectName();
+  await helm('uninstall', '--wait');
+  await helm('install', chart, values);
+  await expectName();
+}
+
+async function withOldChart(use: (directory: string) => Promise<unknown>): Promise<void> {
+  const directory = mkdtempSync(join(tmpdir(), 'jackdaw-chart-'));
+  try {
+    await run('sh', ['-c', `git -C "$0" archive ${oldCommit}:deploy/helm/jackdaw | tar -x -C "$1"`, root, directory]);
+    await use(directory);
+  } finally {
+    rmSync(directory, { recursive: true });
+  }
 }
