@@ -13,6 +13,7 @@ import { CommandError, describeFailure, exitCodes, failureLines, MissingName, Us
 import { nearestName } from './input/suggest.ts';
 import { parseDuration } from './input/quantities.ts';
 import { outputFormats, Output, type OutputFormat } from './output/output.ts';
+import { expectValidEncoding } from './input/argument-encoding.ts';
 import { wantsColor } from './output/style.ts';
 import { ParseFailure, parseCommandLine, type Selection } from './parser.ts';
 import { connectionSettings } from './settings.ts';
@@ -22,6 +23,7 @@ export async function run(argv: readonly string[]): Promise<number> {
   let args: GlobalArgs | undefined;
   let open: OpenContext | undefined;
   try {
+    expectValidEncoding(argv);
     const selection = await parseCommandLine(argv);
     if (selection === undefined) return exitCodes.done;
     args = selection.args;

@@ -42,7 +42,7 @@ export function consoleSchemas(broker: Broker, conversions: ConversionThread): S
       if (latest === null) return null;
       const problem = (await import('@jackdaw/schemas')).checkNoSchemaHeader(headers, part);
       if (problem !== null) throw badRequest(problem);
-      await codecs.expectFoundByReaders(latest, { topic, part }, badRequest);
+      await codecs.expectFoundByReaders(latest, { topic, part }, badRequest).catch(asBadRequest);
       const toError = (reason: string): Error => badRequest(`the data does not match the schema of ${subject}: ${reason}`);
       const schema = message === undefined ? latest : { ...latest, message };
       return { schemaId: schema.id, bytes: await codecs.convert({ schema, to: 'write', bytes: json }, toError, toError) };
@@ -55,6 +55,11 @@ async function loadCodecs({ features, access, clock }: Broker, conversions: Conv
   // Denials are not audited, because the user did not request the schema and the bytes may only resemble a schema id.
   const schemas = schemaSourceOf(features.registry, access, { isAudited: false });
   return new gateway.SchemaCodecs({ schemas, clock, convertLarge: (task, owner) => conversions.run(task, owner) });
+}
+
+/** The gateway's errors, such as an ambiguous schema id, would otherwise count as internal ones. */
+function asBadRequest(error: unknown): never {
+  throw error instanceof Error && error.name === 'RestError' ? badRequest(error.message) : error;
 }
 
 async function nullIfForbidden(error: unknown): Promise<null> {

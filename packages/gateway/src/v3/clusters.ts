@@ -132,9 +132,12 @@ function newTopicOf(fields: Fields): NewTopic {
     const entry = knownFields(config, ['name', 'value'], 'a config');
     return [textOf(entry, 'name'), configValueOf(entry)];
   });
+  const values = new Map(entries);
+  const [conflicting] = entries.find(([name, value]) => values.get(name) !== value) ?? [];
+  if (conflicting !== undefined) throw new RestError(restCodes.badRequest, `configs has two values for ${conflicting.slice(0, 100)}`);
   return {
     name: textOf(fields, 'topic_name'),
-    configs: new Map(entries),
+    configs: values,
     ...('partitions_count' in fields && { partitions: integerOf(fields, 'partitions_count', partitionCounts) }),
     ...('replication_factor' in fields && { replicationFactor: integerOf(fields, 'replication_factor', { min: 1, max: 1_000 }) }),
     ...(assignments !== undefined && { assignments: assignmentsOf(fieldsOf(assignments, 'replicas_assignments')) }),

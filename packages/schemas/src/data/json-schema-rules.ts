@@ -42,6 +42,7 @@ const laterKeywords: ReadonlySet<string> = new Set([
   'dependentRequired',
   'dependentSchemas',
 ]);
+const conditionalKeywords: ReadonlySet<string> = new Set(['if', 'then', 'else']);
 /** The constraints of drafts 0 to 3 that later drafts have dropped or renamed. */
 const obsoleteKeywords = 'divisibleBy extends disallow optional requires maxDecimal minimumCanEqual maximumCanEqual'.split(' ');
 
@@ -67,7 +68,7 @@ export class SchemaRules {
     let rules = cache.get(schema);
     if (rules !== undefined) return rules;
     cache.set(schema, (rules = readRules(schema, this.#references, keywords)));
-    this.usesLaterKeywords ||= !rules.dialect.isModern && Object.keys(schema).some((keyword) => laterKeywords.has(keyword));
+    this.usesLaterKeywords ||= Object.keys(schema).some((keyword) => isLaterKeyword(keyword, rules.dialect));
     return rules;
   }
 
@@ -98,16 +99,21 @@ function parseExactSchema(name: string, text: string): Json {
   }
 }
 
+function isLaterKeyword(keyword: string, { name, isModern }: { readonly name: string; readonly isModern: boolean }): boolean {
+  if (name === '4' && keyword === 'const') return true;
+  return (name === '6' && conditionalKeywords.has(keyword)) || (!isModern && laterKeywords.has(keyword));
+}
+
 function readRules(schema: JsonObject, references: References, keywords: Keywords) {
   const { dialect, resource, document } = references.scopeOf(schema);
   expectNoObsoleteKeyword(schema, document);
-  const ignoresLater = keywords === 'ownDraft' && !dialect.isModern;
+  const ignoresLater = keywords === 'ownDraft';
   const isDraft4 = dialect.name === '4';
   // Before draft 2019-09, keywords next to `$ref` are ignored.
   const isOnlyReference = !dialect.isModern && typeof schema['$ref'] === 'string';
   const read = <T>(keyword: string, isValid: (value: unknown) => value is T): T | undefined => {
     const isIgnored = (isOnlyReference && keyword !== '$ref') || (isDraft4 && unknownInDraft4.has(keyword));
-    if (isIgnored || (ignoresLater && laterKeywords.has(keyword)) || !Object.hasOwn(schema, keyword)) return undefined;
+    if (isIgnored || (ignoresLater && isLaterKeyword(keyword, dialect)) || !Object.hasOwn(schema, keyword)) return undefined;
     const value: unknown = schema[keyword];
     if (isValid(value)) return value;
     throw unusable(`"${keyword}" cannot be ${excerptOf(value)}`);

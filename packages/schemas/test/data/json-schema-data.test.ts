@@ -232,6 +232,10 @@ describe('keywords of other JSON Schema drafts', () => {
     loosened.encode(['a']);
     assert.throws(() => codec({ not: { dependentRequired: { a: ['b'] } } }).encode({ a: 1 }), InvalidDataError);
     assert.throws(() => codec({ dependentRequired: { a: ['b'] } }).encode({ a: 1 }), InvalidDataError);
+    const draft = (number: number) => `http://json-schema.org/draft-0${number}/schema#`;
+    assert.throws(() => codec({ $schema: draft(4), not: { const: 1 } }).encode(2), InvalidDataError);
+    assert.throws(() => codec({ $schema: draft(6), not: { if: false, else: false } }).encode(1), InvalidDataError);
+    codec({ $schema: draft(6), not: { const: 1 } }).encode(2);
   });
 
   it('are not skipped in a draft before 4', () => {

@@ -1,0 +1,26 @@
+/**
+ * Rejects arguments that are not valid UTF-8. Node replaces such bytes with U+FFFD, which would silently change a record, a
+ * password or a name.
+ */
+import { isUtf8 } from 'node:buffer';
+import { readFileSync } from 'node:fs';
+import { UsageError } from '../failure.ts';
+
+export function expectValidEncoding(argv: readonly string[]): void {
+  const index = argv.findIndex((word) => word.includes('\ufffd'));
+  if (index < 0 || isTypedAsShown()) return;
+  throw new UsageError(
+    `argument ${index + 1} is not valid UTF-8`,
+    "set the terminal's encoding to UTF-8. To produce other bytes, pass them on standard input",
+  );
+}
+
+/** Whether the arguments really contain U+FFFD. Windows passes them as UTF-16, and only Linux shows the original bytes. */
+function isTypedAsShown(): boolean {
+  if (process.platform === 'win32') return true;
+  try {
+    return isUtf8(readFileSync('/proc/self/cmdline'));
+  } catch {
+    return false;
+  }
+}
