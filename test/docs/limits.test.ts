@@ -44,6 +44,7 @@ const constants: readonly (readonly [limit: RegExp, constant: string])[] = [
   [/^requests that wait for one transactional id/, 'coordinator/maxWaitingRequests'],
   [/^size of a ListTransactions pattern/, 'broker/maxMatchSteps'],
   [/^different partition numbers/, 'protocol/maxLargeNumbers'],
+  [/^length of a name or id in a request/, 'protocol/maxNameLength'],
   [/^comparisons of a filter with an ACL/, 'metadata/maxAclComparisons'],
   [/^ACLs that match again/, 'metadata/maxRepeatedAclMatches'],
   [/^topics of a CreatePartitions request/, 'metadata/maxExtensionsAtOnce'],

@@ -14,7 +14,7 @@ type Add = (connection: RawConnection, id: string) => Promise<number>;
 
 const options = { skip: skipUnlessLinux };
 const longNames = Array.from({ length: 3_000 }, (_, i) => `${i}`.padStart(240, 't'));
-const padding = 'x'.repeat(30_000);
+const padding = 'x'.repeat(9_900);
 
 async function start(t: TestContext, settings: string[] = []): Promise<CappedBroker> {
   const timeouts = ['group.consumer', 'group.share'].flatMap((kind) =>

@@ -47,7 +47,7 @@ async function send(wide: WideCase, filling: Pick<Filling, 'count' | 'isDistinct
 for (const wide of wideCases()) {
   test(`${wide.api.name} v${wide.version} ${wide.path.join('.')}`, options, async (t) => {
     await send(wide, { count: 1_500, isDistinct: true, name: 'x'.repeat(32_000) });
-    await send(wide, { count: 3_000, isDistinct: true, name: 'x'.repeat(15_000) });
+    await send(wide, { count: 3_000, isDistinct: true, name: 'x'.repeat(9_900) });
     const repeated = await send(wide, { count: largestCount, isDistinct: false });
     const tenth = await send(wide, { count: largestCount / 10, isDistinct: true });
     const whole = await send(wide, { count: largestCount, isDistinct: true });

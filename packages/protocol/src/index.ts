@@ -45,6 +45,9 @@ export {
   longNameBytes,
   MessageLimitError,
   repeatedNameElements,
+  expectShortNames,
+  LongNameError,
+  maxNameLength,
 } from './request-limits.ts';
 export { referenceBytes, Writer } from './writer.ts';
 export { int32Max, int64Max, type Body, type Draft, type MessageInfo, type MessageSchema } from './schema.ts';

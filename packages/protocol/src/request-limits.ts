@@ -47,15 +47,32 @@ export function repeatedNameElements(value: unknown, inherited = 0): number {
   }
   const fields = Object.values(value);
   let weight = inherited;
-  for (const field of fields) if (typeof field === 'string') weight += weightOfName(field);
+  for (const field of fields) if (typeof field === 'string') weight += Math.floor(field.length / longNameBytes);
   for (const field of fields) total += repeatedNameElements(field, weight);
   return total;
 }
 
-function weightOfName({ length }: string): number {
-  const weight = Math.floor(length / longNameBytes);
-  // V8 hashes strings of 16,384 characters and more by their length alone, so keys made from such a name collide in a Map.
-  return length > 16_000 ? 16 * weight : weight;
+/**
+ * V8 hashes a string of 16,384 characters or more by its length alone, so such names collide in a Map, and every lookup compares
+ * all of them. The margin is for keys that add to a name.
+ */
+export const maxNameLength = 10_000;
+
+/** A request exceeds {@link maxNameLength}, which no config raises. */
+export class LongNameError extends MessageLimitError {
+  override readonly name = 'LongNameError';
+}
+
+/** The string fields that are not names or ids, and are never used as keys. */
+const textFields: ReadonlySet<string> = new Set(['value', 'committedMetadata', 'reason', 'errorMessage', 'subscribedTopicRegex']);
+
+/** Throws {@link LongNameError} if a decoded request or header has a name or id above {@link maxNameLength}. */
+export function expectShortNames(value: unknown, field = ''): void {
+  if (typeof value === 'string' && value.length > maxNameLength && !textFields.has(field))
+    throw new LongNameError(`${field} has ${value.length} characters, but the limit is ${maxNameLength}: use a shorter one`);
+  if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return;
+  if (Array.isArray(value)) for (const element of value) expectShortNames(element, field);
+  else for (const [name, inner] of Object.entries(value)) expectShortNames(inner, name);
 }
 
 /** A response with only an error, for a request that was not decoded. Null if this version has no top-level error code. */

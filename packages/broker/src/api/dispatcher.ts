@@ -14,7 +14,9 @@ import {
   ErrorCode,
   errorName,
   errorOnlyResponse,
+  expectShortNames,
   LargeNumbersError,
+  LongNameError,
   MessageLimitError,
   ProtocolError,
   Reader,
@@ -186,6 +188,7 @@ export class Dispatcher implements ConnectionHandler {
       slot.send(encodeResponseFrame({ schema: handler.response, header: { ...header, apiVersion: 0 }, body }));
       return;
     }
+    if (reader.hasLongName) expectShortNames(header.clientId, 'clientId');
     const context: RequestContext = {
       connection,
       header,
@@ -199,7 +202,10 @@ export class Dispatcher implements ConnectionHandler {
     const outer = beginWork(definition.name);
     try {
       const body = decodeBody(handler.request, header.apiVersion, reader);
-      if (reader.hasLongName) reader.addElements(repeatedNameElements(body));
+      if (reader.hasLongName) {
+        expectShortNames(body);
+        reader.addElements(repeatedNameElements(body));
+      }
       const admitted = request.isAdmitted ? slot : this.#admit(connection, request, body);
       if (admitted === null) return;
       const call = (): void => this.#call(handler, body, { context, slot: admitted, frameBytes: frame.length });
@@ -234,7 +240,8 @@ export class Dispatcher implements ConnectionHandler {
   /** The request was not decoded, so only a response with a top-level error code can report the error. */
   #rejectTooLarge(connection: Connection, request: { header: RequestHeader | null; slot: ResponseSlot }, error: Error): void {
     const { header, slot } = request;
-    const remedy = error instanceof LargeNumbersError ? '' : ': split the request, or raise jackdaw.max.request.elements';
+    const isFixedLimit = error instanceof LargeNumbersError || error instanceof LongNameError;
+    const remedy = isFixedLimit ? '' : ': split the request, or raise jackdaw.max.request.elements';
     const errorMessage = error.message + remedy;
     const schema = this.#handlers.get(header?.apiKey ?? -1)?.response;
     const rejection = { errorCode: ErrorCode.INVALID_REQUEST, errorMessage };

@@ -31,7 +31,9 @@ export class RegistryError extends CommandError {
   readonly registryCode: number;
 
   constructor(registryCode: number, message: string) {
-    super(message.includes(' is ambiguous: ') ? 'AMBIGUOUS_SCHEMA' : errorNameOf(registryCode), message, { ...hintOf(registryCode) });
+    super(message.includes(' is ambiguous: ') ? 'AMBIGUOUS_SCHEMA' : errorNameOf(registryCode), message, {
+      ...hintOf(registryCode),
+    });
     this.registryCode = registryCode;
   }
 }

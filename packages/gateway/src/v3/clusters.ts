@@ -134,7 +134,8 @@ function newTopicOf(fields: Fields): NewTopic {
   });
   const values = new Map(entries);
   const [conflicting] = entries.find(([name, value]) => values.get(name) !== value) ?? [];
-  if (conflicting !== undefined) throw new RestError(restCodes.badRequest, `configs has two values for ${conflicting.slice(0, 100)}`);
+  if (conflicting !== undefined)
+    throw new RestError(restCodes.badRequest, `configs has two values for ${conflicting.slice(0, 100)}`);
   return {
     name: textOf(fields, 'topic_name'),
     configs: values,
