@@ -87,8 +87,16 @@ test('large batches are searched concurrently in both directions', async () => {
   await Promise.all(records.map((record) => producer.send({ topic: 'large', ...record })));
   await producer.close();
   const found = async (query: string): Promise<unknown[]> => {
-    const { messages, scanned, next } = await api.get<MessagePage>(`/topics/large/messages?${query}`);
-    return [messages.map(idOf), scanned, next];
+    let page = await api.get<MessagePage>(`/topics/large/messages?${query}`);
+    const ids = page.messages.map(idOf);
+    let { scanned } = page;
+    // A search that runs out of time returns a cursor.
+    while (page.next !== null && !query.includes('limit')) {
+      page = await api.get<MessagePage>(`/topics/large/messages?${query}&cursor=${page.next}`);
+      ids.push(...page.messages.map(idOf));
+      scanned += page.scanned;
+    }
+    return [ids, scanned, page.next];
   };
   const [forward, backward, nothing, newest] = await Promise.all([
     found('from=start&where=id=29999'),

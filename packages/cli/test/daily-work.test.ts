@@ -92,6 +92,12 @@ test('reset-offsets rejects a plan with an unknown topic or partition, and warns
   assert.match(await reset('planned,0,0'), /group "biling" does not exist; it would be created/);
 });
 
+test('a topic with fewer replicas than min.insync.replicas accepts writes, and is healthy', async () => {
+  await cluster.createTopic('single', { replicationFactor: 1, configs: { 'min.insync.replicas': '2' } });
+  await cluster.produce('single', ['accepted']);
+  await succeed('cluster health --exit-code');
+});
+
 test("help lists a command's own options first", async () => {
   assert.match(await succeed('topic trim --help'), /--before-offset[^]*--bootstrap-server/);
 });

@@ -47,7 +47,7 @@ class JsonSchema implements ParsedSchema {
   }
 
   recordNames(): string {
-    const { title } = Object(JSON.parse(this.text)) as { readonly title?: unknown };
+    const { title } = JSON.parse(this.text) as { readonly title?: unknown };
     return JSON.stringify(typeof title === 'string' ? [title] : []);
   }
 

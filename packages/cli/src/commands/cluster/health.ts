@@ -30,7 +30,7 @@ import { defineCommand } from '../../command.ts';
 import { exitCodes } from '../../failure.ts';
 import { duration, flag } from '../../input/options.ts';
 import { partitionsSharingMachines, sharedMachineWarnings, votersSharingMachines, type VotersOnMachine } from '../../machines.ts';
-import { addingReplicasOf, missingReplicas } from '../../moves/adding-replicas.ts';
+import { addingReplicasOf, missingReplicas, replicationFactor } from '../../moves/adding-replicas.ts';
 import { readMovingTopics } from '../../moves/moving-topics.ts';
 import { sheetLines, type Sheet } from '../../output/output.ts';
 import { renderFacts } from '../../output/table.ts';
@@ -112,7 +112,8 @@ async function readHealth(cluster: Cluster): Promise<Health> {
     topic.partitions.map((one) => ({
       ...one,
       name: `${topic.name}-${one.partition}`,
-      minIsr: minima.get(topic.name) ?? 1,
+      // Brokers cap min.insync.replicas at the replication factor.
+      minIsr: Math.min(minima.get(topic.name) ?? 1, replicationFactor(topic, arriving)),
       missing: missingReplicas(topic.name, one, arriving),
       targetReplicas: one.replicas.filter((id) => removing.get(partitionKey(topic.name, one.partition))?.includes(id) !== true),
     })),
