@@ -102,12 +102,14 @@ export async function repairOnlyCopy(replica: Partition, events: OnlyCopyEvents)
  * Whether the leader should wait for another replica to take over, rather than drop the batch at `offset`. Any replica that is
  * down may have the batch, even one that is being added. One whose log ends before the batch cannot catch up while it is there.
  */
-function mayHaveOtherCopy({ desired, gapGuard }: Partition, leader: PartitionLeader, offset: Offset): boolean {
+function mayHaveOtherCopy({ desired, gapGuard, log }: Partition, leader: PartitionLeader, offset: Offset): boolean {
   const { replicas, adding = [], leader: leaderId } = desired.state;
   const others = replicas.filter((id) => id !== leaderId);
+  // An empty follower starts at the log start offset, which DeleteRecords can put in the middle of the batch.
+  const firstNeeded = Math.max(offset, log?.logStartOffset ?? 0);
   const mayHaveBatch = (id: NodeId): boolean => {
     const follower = leader.follower(id);
-    return follower?.hasReported !== true || follower.fetchOffset > offset;
+    return follower?.hasReported !== true || follower.fetchOffset > firstNeeded;
   };
   if (others.some(mayHaveBatch)) return true;
   // A gap does not block followers. An uncommitted batch must stay, or its producer would get an acknowledgement for it.

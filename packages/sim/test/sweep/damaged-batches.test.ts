@@ -4,7 +4,15 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { alterReassignments, Consumer, createTopics, listOffsets, Producer, type ProducerRecord } from '@jackdaw/client';
+import {
+  alterReassignments,
+  Consumer,
+  createTopics,
+  deleteRecords,
+  listOffsets,
+  Producer,
+  type ProducerRecord,
+} from '@jackdaw/client';
 import type { MemoryFs } from '@jackdaw/log';
 import { inOwnTurn, SweepCluster } from '../../src/sweep/sweep-cluster.ts';
 
@@ -170,6 +178,22 @@ for (const replicas of [[2], [1, 2, 3]]) {
       assert.ok(hasLogged(sweep, 'offsets 2-2 are lost'));
     }));
 }
+
+test('B3: a sole replica can be reassigned although its log starts in the middle of a corrupt batch', () =>
+  withCluster(3, (sweep) => {
+    create(sweep, 'events', 1);
+    sweep.withClient('produce one batch', async (connection, client) => {
+      const producer = new Producer(connection);
+      await Promise.all(values(3).map((value) => producer.send({ ...target, value })));
+      await client.sleep(200);
+    });
+    produce(sweep, values(2, 3));
+    sweep.withClient('delete', (connection) => deleteRecords(connection, [{ ...target, beforeOffset: 1 }]));
+    restartWithDamage(sweep, 'events', 'value-2.');
+    sweep.withClient('reassign', (connection) => alterReassignments(connection, [{ ...target, replicas: [1, 2, 3] }]));
+    sweep.until('the reassignment ends', () => partitionOf(sweep)?.isr.length === 3);
+    assert.deepEqual(readUntil(sweep, 'value-4.'), values(2, 3));
+  }));
 
 test('B3: a corrupt batch is not dropped while a stopped replica of a pending reassignment has it', () =>
   withCluster(3, (sweep) => {
