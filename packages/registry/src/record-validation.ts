@@ -3,7 +3,7 @@
  * is never accepted on account of one schema and then decoded with another.
  */
 import {
-  idsOfGuid,
+  idsOfContent,
   InvalidSchemaError,
   parseSubject,
   RegistryError,
@@ -80,7 +80,7 @@ function versionsFound(
     if (typeof schema === 'number') return usesOf(state, found, 'with');
     // Without references, a GUID denotes the same schema in every context.
     if (found.content.references.length > 0) return usesOf(state, found, 'with');
-    return idsOfGuid(state, schema).ids.flatMap(({ context, id }) => state.withId(context, id));
+    return idsOfContent(state, found.content).flatMap(({ context, id }) => state.withId(context, id));
   } catch (error) {
     if (error instanceof RegistryError) return 'ambiguous';
     throw error;

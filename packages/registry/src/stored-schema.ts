@@ -6,11 +6,12 @@ import {
   aliasTarget,
   defaultContext,
   expectSameSchema,
-  idsOfGuid,
+  idsOfContent,
   inAnyContext,
   normalSubject,
   onlyInContexts,
   parseSubject,
+  registryErrors,
   versionWithId,
   type RegistryState,
   type SchemaType,
@@ -64,8 +65,9 @@ export function matchId(state: RegistryState, id: number, { subject, topicContex
  * subject is given, and the contexts that it could mean disagree.
  */
 export function matchGuid(state: RegistryState, guid: string, scope: string, caller: Caller): Match | null {
-  const { content, ids } = idsOfGuid(state, guid);
+  const content = contentWithGuid(state, guid, scope, caller);
   if (content === null) return null;
+  const ids = idsOfContent(state, content);
   const hasReferences = content.references.length > 0;
   const { context: ownContext, name } = parseSubject(scope);
   const ofSubject = (subject: string): SchemaVersion | null =>
@@ -83,6 +85,26 @@ export function matchGuid(state: RegistryState, guid: string, scope: string, cal
     ownContext === defaultContext ? onlyInContexts(state, guid, name, ofSubject) : null;
   const version = (hasReferences ? (ofSubject(scope) ?? elsewhere()) : null) ?? ofAnySubject();
   return version === null ? null : { version, isFallback: hasReferences && isOtherSubject(version, scope) };
+}
+
+/** Chooses among the schemas that share a GUID: the subject's, or else one that the caller may read. */
+function contentWithGuid(state: RegistryState, guid: string, scope: string, caller: Caller): SchemaVersion['content'] | null {
+  const all = state.contents.withGuid(guid.toLowerCase());
+  if (all.length < 2) return all[0] ?? null;
+  const ofSubject = (subject: string): typeof all | null => {
+    const contents = new Set(state.versions(subject).map(({ content }) => content));
+    const found = all.filter((content) => contents.has(content));
+    return found.length === 0 ? null : found;
+  };
+  const isReadable = (content: SchemaVersion['content']): boolean =>
+    idsOfContent(state, content).some(({ context, id }) =>
+      state.withId(context, id).some(({ subject }) => caller.may('read', subject)),
+    );
+  const [first, other] = inAnyContext(state, scope, ofSubject) ?? all.filter(isReadable);
+  if (other === undefined || parseSubject(scope).name === '') return first ?? all[0] ?? null;
+  throw registryErrors.notPermitted(
+    `Schema ${guid} is ambiguous: several schemas have this GUID. Register only the right one under ${scope}, or use schema ids`,
+  );
 }
 
 /** Finds an undeleted version. As in the REST API, a subject that the default context lacks is searched in the others. */

@@ -164,3 +164,16 @@ test('an alias never changes the schema of a subject’s existing records', asyn
   assert.deepEqual([await readAs(brokers, 1), await readAs(brokers, 2)], ['"string"', '"long"']);
   assert.equal(await brokers.send('PUT', '/config/:.c:t-value', { alias: ':.:unrelated' }), 42205);
 });
+
+test('a schema of another type with the same text does not take over a GUID', async (context) => {
+  const brokers = await startRegistry(context);
+  const schema = '{"type":"string","title":"Item"}';
+  const typeUnder = async (subject: string) => (await brokers.registry(0).schemaOf(guid, brokers.caller, subject))?.type;
+  const guid = await guidOf(brokers, 't-value', { schema });
+  assert.equal(await guidOf(brokers, 'other-value', { schema, schemaType: 'JSON' }), guid);
+  assert.deepEqual([await typeUnder('t-value'), await typeUnder('other-value'), await typeUnder('')], ['AVRO', 'JSON', 'AVRO']);
+  assert.equal(await statusOf(brokers, guid), 'registered');
+  await assert.rejects(typeUnder('third-value'), /ambiguous/);
+  for (const query of ['', '?permanent=true']) await brokers.send('DELETE', `/subjects/other-value${query}`);
+  assert.equal(await typeUnder('third-value'), 'AVRO');
+});

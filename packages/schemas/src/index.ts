@@ -20,6 +20,7 @@ export { deleteSubject, deleteVersion } from './registry/delete.ts';
 export type { Md5 } from './registry/guid.ts';
 export { objectOrNull } from './registry/parsed-record.ts';
 export {
+  idsOfContent,
   idsOfGuid,
   expectSameSchema,
   inAnyContext,

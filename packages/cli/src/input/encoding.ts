@@ -4,6 +4,7 @@
  * The byte-order mark is dropped and UTF-16 is converted to UTF-8. UTF-32 and unmarked UTF-16 are rejected with an error that
  * names the encoding.
  */
+import { isUtf8 } from 'node:buffer';
 import { readFileSync } from 'node:fs';
 import { TextDecoder } from 'node:util';
 import { UsageError } from '../failure.ts';
@@ -51,6 +52,18 @@ export function decodeText(bytes: Buffer): string {
   } catch {
     return text.toString('latin1');
   }
+}
+
+/** Like {@link decodeText}, but throws if the text is visibly in another code page, because a schema must not change. */
+export function decodeSchema(bytes: Buffer): string {
+  const text = decodeText(bytes);
+  // Latin-1 has only control characters in this range. Windows code pages have € and typographic quotes.
+  const at = isUtf8(bytes) || encodingOf(bytes).markBytes === 2 ? -1 : text.search(/[\u0080-\u009f]/);
+  if (at < 0) return text;
+  throw new UsageError(
+    `the schema is neither UTF-8 nor Latin-1, at byte ${at + 1}`,
+    'convert it to UTF-8, for example with iconv',
+  );
 }
 
 function decodedBy(decoder: TextDecoder | undefined, bytes: Buffer): Buffer {

@@ -1,11 +1,11 @@
 /**
  * Resolves `--value-schema` and `--key-schema`, which accept `latest`, a schema id, a file name or the schema text.
  */
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import type { RecordPart } from '@jackdaw/client';
 import type { DataCodec, SchemaType, StoredSchema } from '@jackdaw/schemas';
 import { CommandError, UsageError } from '../failure.ts';
-import { readTextFile } from '../input/encoding.ts';
+import { decodeSchema } from '../input/encoding.ts';
 import type { NewSchema, StoredSchemas } from './stored-schemas.ts';
 
 export interface SchemaChoice {
@@ -69,7 +69,7 @@ export function newSchema({ option, text, type }: SchemaChoice): NewSchema {
   if (!isText && !existsSync(text)) {
     throw new UsageError(`${option}: file not found: ${text}`, 'expected latest, an id, a file or an inline schema');
   }
-  const schema = isText ? text : readTextFile(text);
+  const schema = isText ? text : decodeSchema(readFileSync(text));
   const known = type === undefined ? typeOf(schema, isText ? '' : text) : types.get(type.toLowerCase());
   if (known !== undefined) return { type: known, text: schema };
   throw new UsageError(`--schema-type: unknown type "${type}"`, 'one of avro, json, protobuf');

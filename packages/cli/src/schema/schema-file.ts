@@ -1,11 +1,12 @@
 /**
  * Reads a schema from a file or standard input, together with its type and references.
  */
+import { readFileSync } from 'node:fs';
 import { extname } from 'node:path';
 import type { Argv } from 'yargs';
 import type { Context } from '../command.ts';
 import { UsageError } from '../failure.ts';
-import { decodeText, readTextFile } from '../input/encoding.ts';
+import { decodeSchema } from '../input/encoding.ts';
 import { flag, repeated, text } from '../input/options.ts';
 import { registryOption } from './registry-client.ts';
 
@@ -76,8 +77,9 @@ function referenceIn(given: string): SentSchema['references'][number] {
 
 function readFile(file: string): string {
   try {
-    return readTextFile(file);
+    return decodeSchema(readFileSync(file));
   } catch (error) {
+    if (error instanceof UsageError) throw error;
     throw new UsageError(`${file} cannot be read: ${error instanceof Error ? error.message : String(error)}`);
   }
 }
@@ -85,5 +87,5 @@ function readFile(file: string): string {
 async function readAll(input: AsyncIterable<Buffer>): Promise<string> {
   const chunks: Buffer[] = [];
   for await (const chunk of input) chunks.push(chunk);
-  return decodeText(Buffer.concat(chunks));
+  return decodeSchema(Buffer.concat(chunks));
 }

@@ -150,7 +150,8 @@ function assignmentsOf(fields: Fields): number[][] {
   const count = Object.keys(fields).length;
   return Array.from({ length: count }, (_, partition) => {
     const replicas = fields[String(partition)];
-    if (Array.isArray(replicas) && replicas.every((id: unknown) => Number.isSafeInteger(id))) return replicas as number[];
+    if (Array.isArray(replicas) && replicas.every((id: unknown) => typeof id === 'number' && id === (id | 0)))
+      return replicas as number[];
     throw new RestError(restCodes.badRequest, 'replicas_assignments must name brokers for each partition: {"0": [1, 2]}');
   });
 }

@@ -31,7 +31,9 @@ export class Contents {
   readonly #md5: Md5;
   /** Schemas by text. One text has several entries if their references or rules differ. */
   readonly #byText = new Map<string, Counted[]>();
-  readonly #byGuid = new Map<string, Counted>();
+  /** Oldest first. A GUID does not cover the schema's type or the phase of a rule, so different schemas can share one. */
+  readonly #byGuid = new Map<string, Counted[]>();
+  #count = 0;
   readonly #byFingerprint = new NumberMap<Counted[]>();
 
   constructor(md5: Md5) {
@@ -39,7 +41,7 @@ export class Contents {
   }
 
   get size(): number {
-    return this.#byGuid.size;
+    return this.#count;
   }
 
   /** Returns the registered schema that equals `fields`, or null if there is none. */
@@ -47,8 +49,9 @@ export class Contents {
     return this.#byText.get(fields.text)?.find((content) => isSame(content, fields)) ?? null;
   }
 
-  withGuid(guid: string): SchemaContent | null {
-    return this.#byGuid.get(guid) ?? null;
+  /** Returns the schemas with this GUID, oldest first. */
+  withGuid(guid: string): readonly SchemaContent[] {
+    return this.#byGuid.get(guid) ?? [];
   }
 
   /** Returns the schemas with this fingerprint, oldest first. */
@@ -100,7 +103,10 @@ export class Contents {
       this.sizeBytes += content.sizeBytes;
       if (same === undefined) this.#byText.set(text, [content]);
       else same.push(content);
-      this.#byGuid.set(content.guid, content);
+      this.#count++;
+      const sharing = this.#byGuid.get(content.guid);
+      if (sharing === undefined) this.#byGuid.set(content.guid, [content]);
+      else sharing.push(content);
       const similar = this.#byFingerprint.get(content.fingerprint);
       if (similar === undefined) this.#byFingerprint.set(content.fingerprint, [content]);
       else similar.push(content);
@@ -119,7 +125,10 @@ export class Contents {
     const similar = this.#byFingerprint.get(counted.fingerprint) ?? [];
     similar.splice(similar.lastIndexOf(counted), 1);
     if (similar.length === 0) this.#byFingerprint.delete(counted.fingerprint);
-    if (this.#byGuid.get(content.guid) === counted) this.#byGuid.delete(content.guid);
+    const sharing = this.#byGuid.get(counted.guid) ?? [];
+    sharing.splice(sharing.indexOf(counted), 1);
+    if (sharing.length === 0) this.#byGuid.delete(counted.guid);
+    this.#count--;
   }
 }
 

@@ -102,18 +102,21 @@ export interface ContextId {
   readonly id: number;
 }
 
-/** Returns the schema with this GUID and its id in each context, starting with the default context. */
+/** Returns the oldest schema with this GUID, and its ids. */
 export function idsOfGuid(
   state: RegistryState,
   guid: string,
 ): { readonly content: SchemaContent | null; readonly ids: ContextId[] } {
-  const content = state.contents.withGuid(guid.toLowerCase());
-  if (content === null) return { content, ids: [] };
-  const ids = [defaultContext, ...state.sortedContexts].flatMap((context) => {
+  const [content = null] = state.contents.withGuid(guid.toLowerCase());
+  return { content, ids: content === null ? [] : idsOfContent(state, content) };
+}
+
+/** Returns the schema's id in each context, starting with the default context. */
+export function idsOfContent(state: RegistryState, content: SchemaContent): ContextId[] {
+  return [defaultContext, ...state.sortedContexts].flatMap((context) => {
     const id = state.idOf(context, content);
     return id === null ? [] : [{ context, id }];
   });
-  return { content, ids };
 }
 
 /** Returns a test for subjects that start with the prefix. `:.sales:ord` matches in one context, and `:*:ord` in all. */
