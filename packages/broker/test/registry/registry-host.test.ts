@@ -36,7 +36,7 @@ function registryAt(level: number, { hasBacklog = false, lostResponses = 0 } = {
     clock: systemPlatform.clock,
     scheduler: systemPlatform.scheduler,
     timers: systemPlatform.scheduler,
-    image: () => ({ features: new Map([['jackdaw.version', level]]) }),
+    image: () => ({ features: new Map([['jackdaw.version', level]]), overridesOf: () => new Map() }),
     topic: {
       image: { id: 'topic', partitions: new Map() },
       leaderId: 2,

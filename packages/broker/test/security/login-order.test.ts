@@ -139,8 +139,8 @@ test('no request order is served before authentication', { timeout: 60_000 }, as
 
 test('frames are limited to 64 KiB before authentication, but not after', async (context) => {
   const { broker } = await startSecured(context, settings);
-  const large = 'x'.repeat(30_000);
-  const topics = Array.from({ length: 3 }, (_, i) => ({ name: `${i}${large}` }));
+  const large = 'x'.repeat(9_000);
+  const topics = Array.from({ length: 10 }, (_, i) => ({ name: `${i}${large}` }));
   const outsider = await RawClient.open(broker.port);
   outsider.sendBytes(Buffer.of(0, 1, 0, 1));
   assert.equal((await outsider.rest()).length, 0);
@@ -150,6 +150,6 @@ test('frames are limited to 64 KiB before authentication, but not after', async 
     assert.equal(await codeOf(client, step), ErrorCode.NONE);
   }
   client.send({ schema: metadataRequest, version: 9, body: { topics, allowAutoTopicCreation: false } });
-  assert.equal((await client.next(metadataResponse, 9))?.topics.length, 3);
+  assert.equal((await client.next(metadataResponse, 9))?.topics.length, 10);
   client.close();
 });
