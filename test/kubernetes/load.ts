@@ -11,7 +11,7 @@ const partitions = Array.from({ length: partitionCount }, (_, partition) => ({ t
 export interface LoadReport {
   /** Acknowledged since the previous report. */
   readonly written: number;
-  /** Of all records so far, those that were acknowledged but cannot be read. */
+  /** The number of records acknowledged since the load started that cannot be read back. */
   readonly lost: number;
   readonly duplicated: number;
   /** Writes that failed since the previous report, although the producer retries. */

@@ -132,6 +132,8 @@ export class CappedBroker {
   /** Runs `work` while a second client polls. Returns the most event loop CPU time that one of its requests waited for. */
   async longestStallMs(work: () => Promise<unknown>): Promise<number> {
     const other = await this.open();
+    // Node accepts one connection per event-loop turn, so an unused connection could wait many turns for its first response.
+    await other.request({ ...apis.apiVersions, version: 0, body: {}, timeoutMs: 120_000 });
     const progress = { isDone: false };
     const working = work().finally(() => (progress.isDone = true));
     working.catch(() => undefined);
