@@ -187,6 +187,16 @@ test('schema_version and subject_name_strategy select the schema', async () => {
   }
 });
 
+test('the record name strategies register in the topic’s context', async () => {
+  await cluster.createTopic('scoped', { configs: { 'confluent.schema.validation.context.name': '.sales' } });
+  const fields = { type: 'AVRO', schema: record('Quote', 'q'), data: { q: 1 } };
+  const subjectOf = async (strategy: string) =>
+    (await produce('scoped', { ...fields, subject_name_strategy: strategy })).value?.subject;
+  assert.equal(await subjectOf('RECORD_NAME'), ':.sales:shop.Quote');
+  assert.equal(await subjectOf('TOPIC_RECORD_NAME'), ':.sales:scoped-shop.Quote');
+  assert.deepEqual(await gatewayValues('scoped'), [{ q: 1 }, { q: 1 }]);
+});
+
 test('fields that would have no effect are rejected', async () => {
   const records = [{ value: 1 }];
   const messageOf = async (path: string, body: object, type = plainJson) =>

@@ -26,8 +26,8 @@ export interface SchemaSource {
   schemaOf(id: number | string, subject: string, user: HttpUser, asOfMs: number): Promise<StoredSchema | null>;
   /** Returns null if the subject has no such version. */
   versionOf(subject: string, version: number | 'latest', user: HttpUser): Promise<StoredSchema | null>;
-  /** If the subject is `TOPIC-key` or `TOPIC-value`, returns the context that the topic's config names, if any. */
-  topicContextOf(subject: string): string | null;
+  /** Returns the schema context that the topic's config names, if any. */
+  contextOfTopic(topic: string): string | null;
   /** Returns a counter that increases whenever an ACL changes. */
   aclVersion(): number;
   /**

@@ -3,7 +3,7 @@
  * the gateway and the console always apply it. The REST API applies it only with `useTopicContext=true`, which the CLI sends,
  * because a serializer chooses its own context.
  */
-import { defaultContext, parseSubject, subjectIn } from '@jackdaw/schemas';
+import { parseSubject, subjectIn, topicOfSubject } from '@jackdaw/schemas';
 import type { RegistryHost } from './host.ts';
 
 /** Where to look up a record's schema id or GUID. */
@@ -16,8 +16,7 @@ export interface LookupScope {
 
 /** Qualifies `TOPIC-key` or `TOPIC-value` with the topic's context. Any other subject is returned unchanged. */
 export function topicScopeOf(host: Pick<RegistryHost, 'contextOfTopic'>, subject: string): LookupScope {
-  const { context, name } = parseSubject(subject);
-  const topic = context === defaultContext ? /^(.+)-(?:key|value)$/.exec(name)?.[1] : undefined;
-  const topicContext = topic === undefined ? null : host.contextOfTopic(topic);
-  return { subject: topicContext === null ? subject : subjectIn(topicContext, name), topicContext };
+  const topic = topicOfSubject(subject);
+  const topicContext = topic === null ? null : host.contextOfTopic(topic);
+  return { subject: topicContext === null ? subject : subjectIn(topicContext, parseSubject(subject).name), topicContext };
 }

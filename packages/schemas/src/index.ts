@@ -64,6 +64,7 @@ export {
   parseSubject,
   referredSubject,
   subjectIn,
+  topicOfSubject,
 } from './registry/subject-name.ts';
 export { jsonSchemaFormat, storedJsonSchemaFormat } from './json-schema/json-schema-format.ts';
 export { protobufFormat, storedProtobufFormat, type ProtobufSchema } from './protobuf/protobuf-format.ts';

@@ -18,7 +18,7 @@ export function schemaSourceOf(
   return {
     schemaOf: async (id, subject, user, asOfMs) => (await registry.get()).schemaOf(id, readerOf(user), subject, asOfMs),
     versionOf: async (subject, version, user) => (await registry.get()).versionOf(subject, version, readerOf(user)),
-    topicContextOf: (subject) => registry.topicContextOf(subject),
+    contextOfTopic: (topic) => registry.contextOfTopic(topic),
     aclVersion: () => access.aclVersion,
     idFor: async (subject, schema, user) => (await registry.get()).idFor(subject, schema, registry.callerOf(user)),
   };

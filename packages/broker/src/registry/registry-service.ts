@@ -78,10 +78,9 @@ export class RegistryService implements BrokerFeature {
     return { bounded: stats === null ? [] : registryFamilies(stats) };
   }
 
-  /** If the subject is `TOPIC-key` or `TOPIC-value`, returns the context that the topic's config names, if any. */
-  topicContextOf(subject: string): string | null {
-    const topic = /^(.+)-(?:key|value)$/.exec(subject)?.[1];
-    return topic === undefined ? null : schemaContextOf(this.#options.image().overridesOf(configResourceTypes.topic, topic));
+  /** Returns the schema context that the topic's config names, if any. */
+  contextOfTopic(topic: string): string | null {
+    return schemaContextOf(this.#options.image().overridesOf(configResourceTypes.topic, topic));
   }
 
   callerOf(user: RegistryUser): Caller {

@@ -120,7 +120,7 @@ async function subjectOf({ fields, topic, part, schemas }: SchemaQuery, schema: 
   if (strategy === 'TOPIC_NAME') return optionalName(fields, 'subject') ?? `${topic}-${part}`;
   if (schema === null) throw badRequest(`${strategy} takes the subject from the schema; send schema or schema_id, or a subject`);
   const recordName = await schemas.recordNameOf(withMessage(schema, fields));
-  return strategy === 'RECORD_NAME' ? recordName : `${topic}-${recordName}`;
+  return schemas.inContextOf(topic, strategy === 'RECORD_NAME' ? recordName : `${topic}-${recordName}`);
 }
 
 function withMessage(schema: StoredSchema, fields: DataFields): StoredSchema {

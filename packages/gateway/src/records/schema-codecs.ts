@@ -9,7 +9,15 @@ import { createHash } from 'node:crypto';
 import { expectDefined } from '@jackdaw/base';
 import type { RecordPart } from '@jackdaw/client';
 import { ApiError, ownerOf, unavailable, type HttpUser } from '@jackdaw/http';
-import { checkReadersFind, errorCodes, RegistryError, type SchemaType, type StoredSchema } from '@jackdaw/schemas';
+import {
+  checkReadersFind,
+  errorCodes,
+  RegistryError,
+  subjectIn,
+  topicOfSubject,
+  type SchemaType,
+  type StoredSchema,
+} from '@jackdaw/schemas';
 import { restCodes, RestError } from '../http/rest-error.ts';
 import type { GatewayHost } from '../host.ts';
 import { DataConverter, textOf, type ConversionTask } from './data-conversion.ts';
@@ -116,6 +124,12 @@ export class SchemaCodecs {
     if (problem !== null) throw toError(problem);
   }
 
+  /** Qualifies a subject name with the context that the topic's config names, if any. */
+  inContextOf(topic: string, name: string): string {
+    const context = this.#host.schemas.contextOfTopic(topic);
+    return context === null ? name : subjectIn(context, name);
+  }
+
   /** Returns the name that RecordNameStrategy uses as the subject. */
   async recordNameOf(schema: StoredSchema): Promise<string> {
     return textOf(await this.convert({ schema, to: 'name', bytes: new Uint8Array(0) }, invalidSchema, invalidSchema));
@@ -139,7 +153,8 @@ export class SchemaCodecs {
 
   /** A topic's config selects the context of its subjects, and can change. */
   #subjectKey(subject: string): string {
-    return `${keyOf(subject)} ${this.#host.schemas.topicContextOf(subject) ?? ''}`;
+    const topic = topicOfSubject(subject);
+    return `${keyOf(subject)} ${(topic === null ? null : this.#host.schemas.contextOfTopic(topic)) ?? ''}`;
   }
 
   /** Runs a lookup through the cache. */

@@ -39,6 +39,12 @@ export function normalSubject(subject: string): string {
   return subjectIn(context, name);
 }
 
+/** Returns the topic of the subject `TOPIC-key` or `TOPIC-value`. Returns null for other names, and for other contexts. */
+export function topicOfSubject(subject: string): string | null {
+  const { context, name } = parseSubject(subject);
+  return context === defaultContext ? (/^(.+)-(?:key|value)$/.exec(name)?.[1] ?? null) : null;
+}
+
 /** Resolves a subject referenced from `referrer`. An unqualified name is in the referrer's context. */
 export function referredSubject(referrer: string, subject: string): string {
   const own = parseSubject(subject);
