@@ -121,6 +121,29 @@ test('a broker failure is one incident, from the last contact until its last rep
   ]);
 });
 
+test('a broker’s failure precedes its effects when the fencing record arrives after them', () => {
+  const cluster = new Cluster(9);
+  cluster.silent.set(2, cluster.now);
+  cluster.now += 40;
+  cluster.alter(without(2));
+  cluster.now += 243;
+  cluster.fence(2, true);
+  cluster.now += 5_000;
+  cluster.fence(2, false);
+  assert.deepEqual(cluster.lines, [
+    '1 +40 broker 2 is offline',
+    '1 +40 3 leaders moved from broker 2',
+    '1 +40 ISR shrank for 9 partitions',
+    '1 +5283 broker 2 is back',
+  ]);
+});
+
+test('a reachable broker that loses its leaderships is not reported offline', () => {
+  const cluster = new Cluster(9);
+  cluster.alter(without(2));
+  assert.deepEqual(cluster.lines, ['1 +0 3 leaders moved from broker 2', '1 +0 ISR shrank for 9 partitions']);
+});
+
 test('losing the controller starts the incident for its broker', () => {
   const cluster = new Cluster(3);
   cluster.timeline.onQuorum({ leaderId: null });

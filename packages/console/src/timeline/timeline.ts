@@ -56,6 +56,8 @@ export class Timeline {
   /** The previous controller, while there is no active one. */
   #lostControllerId: number | null = null;
   #beganIndex: number | null = null;
+  /** The brokers that were reported offline before their fencing record arrived, with the time of the report. */
+  readonly #reportedOfflineAt = new Map<number, number>();
 
   constructor(options: TimelineOptions) {
     this.#options = options;
@@ -132,6 +134,7 @@ export class Timeline {
     const changes = this.#partitionHealth.onChange(change, cluster.brokers);
     if (this.#beganIndex === null) return;
     for (const [id, { before, after }] of change.changedBrokers) this.#onBroker(id, before, after);
+    this.#reportOfflineLeaders(changes);
     this.#onLosses(changes);
     this.#onMoves(movingBefore);
     for (const name of change.createdTopics.values()) this.#record({ kind: 'topic-created', text: `topic ${name} was created` });
@@ -151,10 +154,33 @@ export class Timeline {
       this.#record({ kind, cause: causeOf(brokerId), brokerId, text: `broker ${brokerId} ${what}` });
     if (after === null) return record('broker-removed', 'is no longer part of the cluster');
     if (before === null) return record('broker-registered', 'has joined the cluster');
-    if (!before.fenced && after.fenced)
-      return record('broker-fenced', before.inControlledShutdown ? 'has stopped' : 'is offline');
+    if (!before.fenced && after.fenced) {
+      if (!this.#wasReportedOffline(brokerId))
+        record('broker-fenced', before.inControlledShutdown ? 'has stopped' : 'is offline');
+      this.#reportedOfflineAt.delete(brokerId);
+      return;
+    }
     const wasGone = this.#recorded.some(({ event }) => event.kind === 'broker-fenced' && event.brokerId === brokerId);
     if (before.fenced && !after.fenced) record('broker-unfenced', wasGone ? 'is back' : 'has started');
+  }
+
+  /**
+   * The controller moves a failed broker's leaderships before it fences the broker, and the two can arrive in separate changes.
+   * Report the failure with the first of them, so that it precedes its effects.
+   */
+  #reportOfflineLeaders({ moved, offline }: PartitionUpdate): void {
+    const formerLeaders = [...moved.flatMap(({ from, cause }) => (from === cause ? [from] : [])), ...offline.keys()];
+    for (const brokerId of formerLeaders) {
+      const broker = this.#brokers.get(brokerId);
+      if (broker === undefined || broker.fenced || broker.inControlledShutdown) continue;
+      if (this.#firstSignOf(brokerId) === null || this.#wasReportedOffline(brokerId)) continue;
+      this.#reportedOfflineAt.set(brokerId, this.#options.wallMs());
+      this.#record({ kind: 'broker-fenced', cause: causeOf(brokerId), brokerId, text: `broker ${brokerId} is offline` });
+    }
+  }
+
+  #wasReportedOffline(brokerId: number): boolean {
+    return this.#options.wallMs() - (this.#reportedOfflineAt.get(brokerId) ?? -Infinity) < maxDetectionDelayMs;
   }
 
   #onLosses({ moved, shrunk, offline, online }: PartitionUpdate): void {
