@@ -1,0 +1,100 @@
+/** Consumer groups and share groups. */
+
+export interface GroupRow {
+  readonly id: string;
+  readonly state: string;
+  readonly members: number;
+  readonly topics: number;
+  readonly lag: number;
+  /** The number of non-empty partitions with no committed offset. All their records count as lag. */
+  readonly uncommitted: number;
+  /** In the list of groups, the number of partitions that have no leader. Their lag is unknown, so `lag` may be too low. */
+  readonly offline?: number;
+  readonly coordinator: number;
+  /** True for a share group (KIP-932), whose `lag` is the number of unfinished records. */
+  readonly isShare: boolean;
+}
+
+export interface GroupDetail extends Omit<GroupRow, 'lag'> {
+  /** Null if the lag of a partition is unknown. */
+  readonly lag: number | null;
+  /** The group protocol. With `consumer`, the coordinator assigns partitions (KIP-848); with `classic`, a member does. */
+  readonly type: 'classic' | 'consumer' | 'share';
+  /** The name of the partition assignor. */
+  readonly protocol: string;
+  /** The group epoch and the assignment epoch. Null unless the type is `consumer`. */
+  readonly epochs: { readonly group: number; readonly assignment: number } | null;
+  readonly rights: readonly ('read' | 'delete')[];
+  readonly memberList: readonly {
+    readonly id: string;
+    readonly clientId: string;
+    readonly host: string;
+    readonly partitions: readonly { readonly topic: string; readonly partition: number }[];
+    /** The member's epoch and target assignment. Null unless the group's type is `consumer`. */
+    readonly target: {
+      readonly epoch: number;
+      readonly partitions: readonly { readonly topic: string; readonly partition: number }[];
+    } | null;
+  }[];
+  readonly offsets: readonly {
+    readonly topic: string;
+    readonly partition: number;
+    /**
+     * The committed offset, or a share group's start offset. If null, nothing is committed and all the partition's records
+     * count as lag.
+     */
+    readonly committed: number | null;
+    readonly start: number;
+    readonly end: number;
+    /** Null if a share partition's lag is unknown, for example because it has no leader. */
+    readonly lag: number | null;
+    readonly memberId: string | null;
+  }[];
+  /** Null unless this is a share group. */
+  readonly share: ShareDetail | null;
+}
+
+/** A share group's in-flight records. */
+export interface ShareDetail {
+  /** The dead-letter topic, which other groups may share. Null if none is configured. */
+  readonly deadLetters: { readonly topic: string; readonly records: number } | null;
+  /** Partitions with active members. The counts below include records that were finished before earlier ones. */
+  readonly partitions: readonly {
+    readonly topic: string;
+    readonly partition: number;
+    /** The offset after the last record that was ever delivered. */
+    readonly handedOut: number;
+    readonly acquired: number;
+    /** The number of records awaiting redelivery after a release or a lock timeout. */
+    readonly released: number;
+    /** The number of records that were rejected or reached the delivery limit. */
+    readonly archived: number;
+    /** How many of the archived records are still being written to the dead-letter topic. */
+    readonly archiving: number;
+    readonly mostDeliveries: number;
+  }[];
+  /** The ranges of records that members have acquired, limited to a few hundred. */
+  readonly locks: readonly {
+    readonly topic: string;
+    readonly partition: number;
+    readonly first: number;
+    readonly last: number;
+    readonly memberId: string;
+    readonly until: number;
+    readonly deliveries: number;
+  }[];
+}
+
+export interface OffsetReset {
+  readonly topic?: string;
+  readonly partitions?: readonly number[];
+  /** The reset target: `start`, `end`, an offset, `@` followed by a time, or a shift (`+N` or `-N`). */
+  readonly to: string;
+}
+
+export interface OffsetChange {
+  readonly topic: string;
+  readonly partition: number;
+  readonly before: number | null;
+  readonly after: number;
+}

@@ -1,0 +1,59 @@
+/** Transactions, reassignments and mirrors. */
+import type { Page } from './common.ts';
+
+export interface TransactionRow {
+  readonly id: string;
+  readonly state: string;
+  readonly producerId: number;
+  readonly coordinator: number;
+  readonly startedAt: number | null;
+  readonly timeoutMs: number;
+  readonly partitions: readonly { readonly topic: string; readonly partition: number }[];
+}
+
+export interface Moves {
+  readonly isPaused: boolean;
+  readonly moves: readonly {
+    readonly topic: string;
+    readonly partition: number;
+    readonly from: readonly number[];
+    readonly to: readonly number[];
+    readonly copied: number;
+    readonly total: number;
+  }[];
+}
+
+export interface MirrorRow {
+  readonly name: string;
+  /** The source cluster's `bootstrap.servers`. */
+  readonly source: string;
+  readonly isPaused: boolean;
+  /** The number of topics being mirrored. */
+  readonly topics: number;
+  /** Whether a promotion is in progress that can still be cancelled. */
+  readonly canCancel: boolean;
+  /** What the mirror should copy and cannot, apart from the problems of single topics. Null if that is unknown. */
+  readonly problems: readonly string[] | null;
+}
+
+export interface MirroredTopicRow {
+  readonly topic: string;
+  readonly mirror: string;
+  /** `mirroring`, `finishing` (promoted once the last record is copied) or `promoting` (promoted without waiting). */
+  readonly state: string;
+  readonly partitions: number;
+  /** The mirror lag in offsets, or null if unknown. */
+  readonly missing: number | null;
+  /** How far the copy is behind the source, or null if unknown. */
+  readonly lagMs: number | null;
+  /** The time since the source last responded for every partition, or null if unknown. */
+  readonly lastContactAgeMs: number | null;
+  /** The sum of the partitions' log end offsets. Clients compute the copy rate from successive responses. */
+  readonly copied: number;
+  /** The error that is stopping a partition from being mirrored, if any. */
+  readonly problem: string | null;
+}
+
+export interface Mirrors extends Page<MirroredTopicRow> {
+  readonly mirrors: readonly MirrorRow[];
+}

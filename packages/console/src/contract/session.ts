@@ -1,0 +1,37 @@
+/** Logins and what a user may do. */
+
+export interface Session {
+  readonly isLoginRequired: boolean;
+  /** True if this user needs no login on other brokers' consoles. */
+  readonly isKnownEverywhere: boolean;
+  /** For example `User:anna`. Null before login, and `User:ANONYMOUS` if the cluster has no authentication. */
+  readonly principal: string | null;
+  readonly clusterId: string;
+  /** The broker that serves this console. */
+  readonly nodeId: number;
+  readonly version: string;
+  /** True if the console is configured to reject all changes. */
+  readonly isReadOnly: boolean;
+  /** How the CLI is invoked in this installation, such as `npx jackdaw`. */
+  readonly command: string;
+  /** The options that make a command such as `dev kill 2` target this cluster. Null unless `jackdaw dev up` started it. */
+  readonly devOptions: string | null;
+  /** True if this broker serves a schema registry. */
+  readonly hasSchemas: boolean;
+  /**
+   * The user's cluster-level permissions, which pages use to hide actions. Topic and group permissions are returned with those
+   * resources.
+   */
+  readonly rights: {
+    readonly describeCluster: boolean;
+    readonly alterCluster: boolean;
+    readonly createTopics: boolean;
+    readonly describeConfigs: boolean;
+    readonly alterConfigs: boolean;
+  };
+}
+
+export interface Login {
+  readonly user: string;
+  readonly password: string;
+}

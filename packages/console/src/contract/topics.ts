@@ -1,0 +1,129 @@
+/** Topics, with their configs, dead letters and pending records. */
+import type { Rates } from './cluster.ts';
+
+export interface TopicRow {
+  readonly name: string;
+  readonly isInternal: boolean;
+  readonly partitions: number;
+  readonly replicationFactor: number;
+  readonly records: number;
+  readonly bytes: number;
+  readonly rates: Rates;
+  /** The lag of the slowest group, or null if no group consumes the topic. */
+  readonly lag: number | null;
+  readonly state: 'ok' | 'under-replicated' | 'under-min-isr' | 'offline';
+  readonly retention: string;
+}
+
+export interface TopicDetail extends TopicRow {
+  readonly id: string;
+  readonly rights: readonly ('read' | 'write' | 'create' | 'delete' | 'alter' | 'describe-configs' | 'alter-configs')[];
+  readonly partitionList: readonly {
+    readonly partition: number;
+    readonly leader: number;
+    readonly replicas: readonly number[];
+    readonly isr: readonly number[];
+    readonly start: number;
+    readonly end: number;
+    readonly bytes: number;
+  }[];
+  readonly groups: readonly { readonly id: string; readonly lag: number; readonly uncommitted: number }[];
+  /** True for a schedule topic, which holds records until they are due. */
+  readonly isSchedule: boolean;
+  /** True if the topic accepts dead letters. */
+  readonly isDeadLetterTopic: boolean;
+}
+
+export interface DeadLetterList {
+  /** The number of dead letters that have been neither redriven nor discarded. */
+  readonly count: number;
+  /** The first 100 of them. */
+  readonly records: readonly {
+    readonly partition: number;
+    readonly offset: number;
+    readonly timestamp: number;
+    /** The position of the original record. Null if this record lacks a dead letter's headers. */
+    readonly source: { readonly topic: string; readonly partition: number; readonly offset: number } | null;
+    readonly groupId: string | null;
+    readonly deliveryCount: number | null;
+    readonly reason: string;
+    /** The start of the value, as text. */
+    readonly preview: string | null;
+  }[];
+}
+
+export interface RedriveRequest {
+  /** Half-open offset ranges of the dead-letter topic. The default is all. A request covers at most 10,000 dead letters. */
+  readonly ranges?: readonly { readonly partition: number; readonly from: number; readonly to: number }[];
+  /** If set, a dead letter that would go to another topic fails. */
+  readonly topics?: readonly string[];
+}
+
+export interface RedriveResult {
+  /** The number of records that were sent, or would be in a dry run. */
+  readonly sent: number;
+  /** How many of those lack their headers, because they are older dead letters whose original is gone. */
+  readonly withoutHeaders: number;
+  /** The number of dead letters that have no payload, and whose original is gone. */
+  readonly gone: number;
+  readonly failed: number;
+  /** `otherGroups` receive the records too, although they may have processed them before. */
+  readonly targets: readonly { readonly topic: string; readonly count: number; readonly otherGroups: readonly string[] }[];
+  /** The first 100 dead letters that are gone or have failed. */
+  readonly problems: readonly {
+    readonly partition: number;
+    readonly offset: number;
+    readonly kind: 'gone' | 'failed';
+    readonly reason: string;
+  }[];
+  /** The dead letters that the request covered. Sending them back confirms a dry run, and leaves out newer dead letters. */
+  readonly ranges: NonNullable<RedriveRequest['ranges']>;
+  /** True if the request selected more dead letters than it covered. */
+  readonly hasMore: boolean;
+}
+
+export interface WaitingRecord {
+  readonly partition: number;
+  readonly offset: number;
+  readonly dueMs: number;
+  /** The target topic. Empty if delivery failed and the record is waiting for a dead-letter topic. */
+  readonly target: string;
+  readonly deliverId: string | null;
+  /** The bytes of an id that is not printable text, in hexadecimal. */
+  readonly deliverIdHex: string | null;
+  /** The number of the upcoming retry, or 0 in topics without retries. */
+  readonly attempt: number;
+  readonly sizeInBytes: number;
+  /** Why the record was not delivered when it was due. For a record that will be retried, `dueMs` is the next attempt. */
+  readonly stuckReason: string | null;
+}
+
+export interface WaitingRecords {
+  readonly records: readonly WaitingRecord[];
+  /** The partitions with due records that are not being delivered. `isListed` is false if `records` omits the partition. */
+  readonly stuck: readonly { readonly partition: number; readonly reason: string; readonly isListed: boolean }[];
+}
+
+export interface NewTopic {
+  readonly name: string;
+  /** Defaults to the cluster's setting. */
+  readonly partitions?: number;
+  readonly replicationFactor?: number;
+  readonly configs?: Readonly<Record<string, string>>;
+}
+
+export interface ConfigEntry {
+  readonly name: string;
+  /** Null if the config is sensitive. */
+  readonly value: string | null;
+  readonly defaultValue: string | null;
+  readonly source: 'default' | 'file' | 'cluster' | 'broker' | 'topic';
+  readonly isReadOnly: boolean;
+  readonly documentation: string;
+  readonly type: string;
+}
+
+export interface ConfigPatch {
+  readonly set?: Readonly<Record<string, string>>;
+  readonly reset?: readonly string[];
+}
