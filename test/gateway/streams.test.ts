@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { request } from 'node:http';
 import { after, before, test } from 'node:test';
+import { TransactionalProducer } from '@jackdaw/client';
 import { startCluster, type TestCluster } from '@jackdaw/testing';
 import { HttpClient, plainJson, type ServerEvent } from './http-client.ts';
 
@@ -185,6 +186,24 @@ test('an event stream starts at the requested position and uses the requested fo
   }
 });
 
+test('a partition is read without aborted records if the request asks for that', async () => {
+  await cluster.createTopic('isolated', { partitions: 1 });
+  const producer = await TransactionalProducer.open(await cluster.client(), { transactionalId: 'isolated' });
+  for (const value of ['aborted', 'committed']) {
+    producer.begin();
+    await producer.send({ topic: 'isolated', value });
+    await (value === 'aborted' ? producer.abort() : producer.commit());
+  }
+  await producer.close();
+  assert.deepEqual(await cluster.values('isolated'), ['committed']);
+  const offsetsOf = async (isolation: string): Promise<number[]> => {
+    const path = `/topics/isolated/partitions/0/records?timeout=10000&isolation=${isolation}`;
+    return ((await HttpClient.of(cluster).request('GET', path)).json as { offset: number }[]).map(({ offset }) => offset);
+  };
+  assert.deepEqual(await offsetsOf('read_committed'), [2]);
+  assert.deepEqual(await offsetsOf('read_uncommitted'), [0, 2]);
+});
+
 test('a misspelled query parameter is rejected with the intended name, and other unknown ones are ignored', async () => {
   await cluster.createTopic('typos', { partitions: 1 });
   await cluster.produce('typos', [{ value: '1' }, { value: '2' }]);
@@ -192,6 +211,9 @@ test('a misspelled query parameter is rejected with the intended name, and other
   const typos = {
     '/topics/typos/events?partitions=0': 'partition',
     '/topics/typos/events?keyFormat=binary': 'key_format',
+    '/topics/typos/events?isolation.level=read_committed': 'isolation',
+    '/topics/typos/events?offset=5': 'last-event-id',
+    '/topics/typos/partitions/0/records?isolationLevel=read_committed': 'isolation',
     '/topics/typos/partitions/0/records?ofset=1': 'offset',
     '/consumers/g/instances/c/records?maxBytes=1': 'max_bytes',
   };

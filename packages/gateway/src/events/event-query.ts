@@ -4,6 +4,7 @@
 import type { IncomingMessage } from 'node:http';
 import type { TopicState } from '@jackdaw/http';
 import { timeOf, validTimes } from '../http/times.ts';
+import { isolationIn, oneOf, type IsolationLevel } from '../http/query-choices.ts';
 import { queryNameCheck } from '../http/query-names.ts';
 import { restCodes, RestError } from '../http/rest-error.ts';
 import { dataFormats, type DataFormat } from '../records/data-formats.ts';
@@ -21,7 +22,7 @@ export interface EventQuery {
   readonly after: Offsets | null;
   readonly value: DataFormat;
   readonly key: DataFormat;
-  readonly isolationLevel: 'read_uncommitted' | 'read_committed';
+  readonly isolationLevel: IsolationLevel;
 }
 
 export function eventQueryOf(query: URLSearchParams, { headers }: IncomingMessage, topic: TopicState): EventQuery {
@@ -41,7 +42,7 @@ export function eventQueryOf(query: URLSearchParams, { headers }: IncomingMessag
     after: last === '' ? null : offsetsIn(last, topic),
     value: formatIn(query, 'format', 'json'),
     key: formatIn(query, 'key_format', 'text'),
-    isolationLevel: oneOf(query, 'isolation', ['read_uncommitted', 'read_committed']),
+    isolationLevel: isolationIn(query),
   };
 }
 
@@ -61,12 +62,4 @@ export function startIn(text: string): EventQuery['from'] {
 
 function formatIn(query: URLSearchParams, name: string, fallback: DataFormat): DataFormat {
   return query.has(name) ? oneOf(query, name, dataFormats) : fallback;
-}
-
-/** Reads an enum parameter that defaults to the first choice. */
-function oneOf<Choice extends string>(query: URLSearchParams, name: string, choices: readonly Choice[]): Choice {
-  const text = query.get(name) ?? choices[0];
-  const choice = choices.find((one) => one === text);
-  if (choice !== undefined) return choice;
-  throw new RestError(restCodes.badRequest, `invalid ${name}=${(text ?? '').slice(0, 40)}; use ${choices.join(' or ')}`);
 }

@@ -1,14 +1,27 @@
 /**
- * Rejects misspelled query parameters. Other unknown names are ignored, because browsers and proxies add their own.
+ * Checks the query parameters of the routes that read records. Misspelled and misplaced names are rejected. Other unknown names
+ * are ignored, because browsers and proxies add their own.
  */
 import { typoFinder } from '@jackdaw/base';
 import { restCodes, RestError } from './rest-error.ts';
 
+/** Names that Kafka's clients or another route use, with the parameter that has the same purpose. */
+const synonyms: ReadonlyMap<string, string> = new Map([
+  ['isolation.level', 'isolation'],
+  ['isolation_level', 'isolation'],
+  ['isolationLevel', 'isolation'],
+  ['value_format', 'format'],
+  ['offset', 'last-event-id'],
+  ['from', 'offset'],
+]);
+
 /** Returns a check for a route that has these parameters. */
 export function queryNameCheck(...names: readonly string[]): (query: URLSearchParams) => void {
   const findTypo = typoFinder(names);
+  const misplaced = [...synonyms].filter(([name, intended]) => !names.includes(name) && names.includes(intended));
   return (query) => {
-    const typo = findTypo(query.keys());
+    const [name, intended] = misplaced.find(([one]) => query.has(one)) ?? [];
+    const typo = name === undefined ? findTypo(query.keys()) : { name, intended };
     if (typo === null) return;
     throw new RestError(restCodes.badRequest, `unknown query parameter ${typo.name}; did you mean ${typo.intended}?`);
   };

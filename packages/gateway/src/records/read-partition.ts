@@ -6,12 +6,13 @@ import { fetchBatches, KafkaError, listOffsets, sleepUnlessAborted, type Cluster
 import { wholeIn } from '@jackdaw/http';
 import { type RouteResponse, type Call, type Route } from '../http/call.ts';
 import { acceptedFormat } from '../http/media-types.ts';
+import { isolationIn, type IsolationLevel } from '../http/query-choices.ts';
 import { queryNameCheck } from '../http/query-names.ts';
 import { restCodes, RestError } from '../http/rest-error.ts';
 import { partitionIn, topicOf } from '../topics/find-topic.ts';
 import { rowsOf } from './record-rows.ts';
 
-const expectQueryNames = queryNameCheck('offset', 'timeout', 'max_bytes');
+const expectQueryNames = queryNameCheck('offset', 'timeout', 'max_bytes', 'isolation');
 
 const defaultBytes = 1024 * 1024;
 export const maxResponseBytes = 4 * 1024 * 1024;
@@ -33,6 +34,7 @@ interface ReadParams {
   readonly offset: number;
   readonly maxBytes: number;
   readonly timeoutMs: number;
+  readonly isolationLevel: IsolationLevel;
 }
 
 async function readPartition(call: Call): Promise<RouteResponse> {
@@ -46,6 +48,7 @@ async function readPartition(call: Call): Promise<RouteResponse> {
     offset: wholeIn(query, 'offset', { min: 0, max: Number.MAX_SAFE_INTEGER, fallback: 0 }),
     maxBytes: wholeIn(query, 'max_bytes', { min: 1, max: 2 ** 31 - 1, fallback: defaultBytes }),
     timeoutMs: wholeIn(query, 'timeout', { min: 0, max: maxTimeoutMs, fallback: 0 }),
+    isolationLevel: isolationIn(query),
   };
   const records = await withClient((cluster) => readFrom(call, cluster, params));
   return (await rowsOf(call, records, format)).response;
@@ -53,19 +56,14 @@ async function readPartition(call: Call): Promise<RouteResponse> {
 
 async function readFrom(call: Call, cluster: Cluster, params: ReadParams): Promise<ConsumedRecord[]> {
   const { host, decoder, scope } = call;
-  const { topic, partition, timeoutMs } = params;
+  const { topic, partition, timeoutMs, isolationLevel } = params;
   const endMs = host.clock.monotonicMs() + timeoutMs;
   const expectWanted = (): void => scope.signal.throwIfAborted();
   let { offset } = params;
   const maxBytes = Math.min(params.maxBytes, maxResponseBytes);
   for (;;) {
     const fetchBytes = Math.min(maxBytes, maxFetchBytes);
-    const fetchParams = {
-      topic,
-      from: [{ partition, offset }],
-      isolationLevel: 'read_uncommitted',
-      maxBytes: fetchBytes,
-    } as const;
+    const fetchParams = { topic, from: [{ partition, offset }], isolationLevel, maxBytes: fetchBytes };
     // The size of the response is not known until it is in memory.
     await scope.admit(readCostBytes);
     const [found] = await fetchBatches(cluster, fetchParams);
@@ -81,26 +79,26 @@ async function readFrom(call: Call, cluster: Cluster, params: ReadParams): Promi
       const { records, nextOffset } = await decoder.decode(fetched, { owner: scope.owner, reserve, cluster, expectWanted });
       scope.tryReserveAhead(Math.min(2 * reservedBytes, Math.max(0, readCostBytes - reservedBytes)));
       if (records.length > 0) return within(records, maxBytes);
-      // The fetch held only transaction markers or batches emptied by compaction.
+      // The fetch held only transaction markers, aborted records or batches emptied by compaction.
       offset = nextOffset;
       scope.release(reservedBytes);
       continue;
     }
     scope.tryReserveAhead(0);
-    if (!(await waitForRecords(call, cluster, { topic, partition, offset, endMs }))) return [];
+    if (!(await waitForRecords(call, cluster, { ...params, offset, endMs }))) return [];
   }
 }
 
-/** Waits for the log end offset to advance, without reserving memory for records. Returns false if it has not by `endMs`. */
+/** Waits for the end offset to advance, without reserving memory for records. Returns false if it has not by `endMs`. */
 async function waitForRecords(
   { host, signal }: Call,
   cluster: Cluster,
-  { topic, partition, offset, endMs }: Pick<ReadParams, 'topic' | 'partition' | 'offset'> & { readonly endMs: number },
+  { topic, partition, offset, isolationLevel, endMs }: ReadParams & { readonly endMs: number },
 ): Promise<boolean> {
   while (host.clock.monotonicMs() < endMs) {
     await sleepUnlessAborted(host.scheduler, pollIntervalMs, signal).catch(() => undefined);
     signal.throwIfAborted();
-    const [end] = await listOffsets(cluster, [{ topic, partition, at: 'latest' }], { isolationLevel: 'read_uncommitted' });
+    const [end] = await listOffsets(cluster, [{ topic, partition, at: 'latest' }], { isolationLevel });
     if (end?.offset !== offset) return true;
   }
   return false;
