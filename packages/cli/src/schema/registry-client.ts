@@ -75,6 +75,8 @@ interface RequestSettings {
 }
 
 function parsedUrl(given: string): URL {
+  if (given === 'off')
+    throw new UsageError('this command needs the schema registry', 'omit --schema-registry off, or give a URL');
   const withProtocol = /^https?:\/\//.test(given) ? given : `http://${given}`;
   if (URL.canParse(withProtocol)) return new URL(withProtocol);
   throw new UsageError(`--schema-registry: "${given}" is not a URL`, 'for example http://localhost:8081');

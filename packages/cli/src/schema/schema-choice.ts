@@ -31,12 +31,15 @@ const avroTypes: readonly unknown[] = [...avroPrimitives, 'record', 'enum', 'arr
 /** Returns the codec for the chosen schema, registering the schema first if it is new. */
 export async function codecFor(
   schemas: StoredSchemas,
-  { topic, part }: { readonly topic: string; readonly part: RecordPart },
+  { topic, part, warn }: { readonly topic: string; readonly part: RecordPart; readonly warn: (text: string) => void },
   choice: SchemaChoice,
 ): Promise<DataCodec> {
   const { checkReadersFind, dataCodecOf } = await import('@jackdaw/schemas');
   const subject = `${topic}-${part}`;
   const schema = await schemaFor(schemas, subject, choice);
+  if (choice.type !== undefined && isStored(choice) && typeNamed(choice.type) !== schema.type) {
+    warn(`--schema-type does not apply to ${choice.option} ${choice.text}, which has the type ${schema.type.toLowerCase()}`);
+  }
   // The gateway, the console and other readers know only the topic, not the context in this command's registry URL.
   const found = await schemas.withId(schema.id, subject, { isWithoutContext: true });
   const problem = checkReadersFind(schema, found, { topic, part });
@@ -47,6 +50,10 @@ export async function codecFor(
     if (!(error instanceof Error) || error.name !== 'InvalidSchemaError') throw error;
     throw new CommandError('SCHEMA', `${choice.option}: ${error.message}`);
   }
+}
+
+function isStored({ text }: SchemaChoice): boolean {
+  return text === 'latest' || /^\d+$/.test(text);
 }
 
 async function schemaFor(schemas: StoredSchemas, subject: string, choice: SchemaChoice): Promise<StoredSchema> {
@@ -70,8 +77,12 @@ export function newSchema({ option, text, type }: SchemaChoice): NewSchema {
     throw new UsageError(`${option}: file not found: ${text}`, 'expected latest, an id, a file or an inline schema');
   }
   const schema = isText ? text : decodeSchema(readFileSync(text));
-  const known = type === undefined ? typeOf(schema, isText ? '' : text) : types.get(type.toLowerCase());
-  if (known !== undefined) return { type: known, text: schema };
+  return { type: type === undefined ? typeOf(schema, isText ? '' : text) : typeNamed(type), text: schema };
+}
+
+function typeNamed(type: string): SchemaType {
+  const known = types.get(type.toLowerCase());
+  if (known !== undefined) return known;
   throw new UsageError(`--schema-type: unknown type "${type}"`, 'one of avro, json, protobuf');
 }
 

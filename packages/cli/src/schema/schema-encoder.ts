@@ -65,9 +65,10 @@ export async function schemaEncoder(context: Context, topic: string, args: Schem
   });
   if (choices.every((choice) => choice === null)) return null;
   const schemas = new StoredSchemas(await registryOf(context, args['schema-registry']));
+  const warn = (text: string): void => context.out.warn(text);
   const codecs: (DataCodec | null)[] = [];
   for (const [i, choice] of choices.entries()) {
-    codecs.push(choice === null ? null : await codecFor(schemas, { topic, part: i === 0 ? 'key' : 'value' }, choice));
+    codecs.push(choice === null ? null : await codecFor(schemas, { topic, part: i === 0 ? 'key' : 'value', warn }, choice));
   }
   const { checkNoSchemaHeader, parseExactJson } = await import('@jackdaw/schemas');
   const encode = (codec: DataCodec | null | undefined, part: RecordPart, record: InputRecord): Data => {

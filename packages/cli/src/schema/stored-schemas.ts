@@ -43,7 +43,12 @@ export class StoredSchemas {
   async withId(id: number | string, subject: string, request: RegistryRequest = {}): Promise<StoredSchema | null> {
     const path = `/schemas/${typeof id === 'string' ? 'guids' : 'ids'}/${id}`;
     const found = await this.#find(`${path}?subject=${encodeURIComponent(subject)}&${asGateway}`, request);
-    if (found === null) return null;
+    if (found === null) {
+      // A URL with a context confines the lookup to the subject, but the record name strategies use other subjects.
+      const isConfined = subject !== '' && request.isWithoutContext !== true && /\/contexts\/[^/]+$/.test(this.#registry.url);
+      const inContext = isConfined ? await this.withId(id, '', request) : null;
+      return inContext === null ? null : { ...inContext, isFallback: true };
+    }
     if (found.resolved !== undefined) return found.resolved;
     if (typeof id === 'number') return this.#resolve({ id, subject, ...found }, request);
     const hasReferences = (found.references ?? []).length > 0;

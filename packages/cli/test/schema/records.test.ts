@@ -138,3 +138,19 @@ test('a topic’s context selects its schemas for produce, validation and consum
     /schema 2, which is not registered for baskets-value in context \.cart/,
   );
 });
+
+test('a context in the registry URL decodes records whose subject is a record name', async () => {
+  await cluster.createTopic('named');
+  const registry = ['--schema-registry', `127.0.0.1:${cluster.broker(1).broker?.registryPort}/contexts/.named`];
+  assert.equal((await run(['schema', 'register', 'shop.Flag', '-', '--type', 'avro', ...registry], '"boolean"')).code, 0);
+  await cluster.produce('named', [{ value: Uint8Array.of(0, 0, 0, 0, 1, 1) }]);
+  assert.equal(await consumed('named', ...registry), 'true\n');
+});
+
+test('produce reports schema options that cannot apply', async () => {
+  const args = ['produce', 'baskets', '--value-schema', 'latest'];
+  assert.match((await run([...args, '--schema-type', 'json'], '"b"\n')).stderr, /does not apply .* the type avro/);
+  const { code, stderr } = await run([...args, '--schema-registry', 'off'], '"b"\n');
+  assert.equal(code, 2);
+  assert.match(stderr, /needs the schema registry/);
+});

@@ -48,7 +48,11 @@ test('produce rejects a context’s schema if readers would find another one und
     'root/schemas/ids/1?subject=t-value&withReferences=true&useTopicContext=true': { schema: '"string"' },
   });
   await assert.rejects(
-    codecFor(schemas, { topic: 't', part: 'value' }, { option: '--value-schema', text: 'latest', type: undefined }),
+    codecFor(
+      schemas,
+      { topic: 't', part: 'value', warn: assert.fail },
+      { option: '--value-schema', text: 'latest', type: undefined },
+    ),
     /readers of topic t would find another schema under id 1/,
   );
 });
