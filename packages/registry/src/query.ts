@@ -56,3 +56,9 @@ export function checkedQuery(given: URLSearchParams): URLSearchParams {
   expectSingleValues(query, ['key', 'value']);
   return query;
 }
+
+/** Rejects a write that names its target in the query. Ignoring the parameter would apply the write to a wider scope. */
+export function expectTargetInPath(query: URLSearchParams): void {
+  const name = ['subject', 'context', 'version'].find((one) => query.has(one));
+  if (name !== undefined) throw badRequest(`this request takes no query parameter ${name}; put the ${name} into the path`);
+}

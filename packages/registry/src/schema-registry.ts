@@ -34,7 +34,7 @@ import { DeferredSchemas, WorkNeededError } from './deferred-schemas.ts';
 import { PlainText, subjectOf, type Call, type ReadRoute, type Route, type WriteRoute } from './call.ts';
 import type { Caller, RegistryResponse, RegistryHost, RegistryRequest } from './host.ts';
 import { parsePath } from './paths.ts';
-import { checkedQuery } from './query.ts';
+import { checkedQuery, expectTargetInPath } from './query.ts';
 import { schemaStatusOf, type SchemaStatus, type TopicSubjects } from './record-validation.ts';
 import { schemaRoutes } from './routes/schemas.ts';
 import { settingRoutes } from './routes/settings.ts';
@@ -236,6 +236,7 @@ export class SchemaRegistry {
     if ('read' in route) {
       return successResponse(await audited(caller, () => this.#withWork(caller, () => this.#read(route, call, scope))));
     }
+    if (route.method !== 'POST') expectTargetInPath(query);
     const forward = async (): Promise<RegistryResponse> => {
       if (mayForward) await this.#host.prepareWrite();
       if (mayForward && this.#host.leadership() !== null) return this.#host.forward(request, caller);

@@ -20,6 +20,18 @@ test('a misspelled query parameter is rejected with the intended name', async (c
   assert.deepEqual(await brokers.get('/subjects'), []);
 });
 
+test('a change whose target is in the query is rejected, and so is a setting for the context wildcard', async (context) => {
+  const brokers = await startRegistry(context);
+  await register(brokers, 's', { schema });
+  const body = { compatibility: 'NONE' };
+  assert.equal((await brokers.request('PUT', '/config?subject=s', { body })).status, 400);
+  assert.equal((await brokers.request('DELETE', '/subjects/s?version=2')).status, 400);
+  assert.equal((await brokers.request('PUT', '/config/:*:', { body })).status, 422);
+  assert.equal((await brokers.request('PUT', '/mode/:*:s', { body: { mode: 'READONLY' } })).status, 422);
+  assert.deepEqual(await brokers.get('/subjects/s/versions'), [1]);
+  assert.deepEqual(await brokers.get('/config'), { compatibilityLevel: 'BACKWARD' });
+});
+
 test('other unknown query parameters are ignored', async (context) => {
   const brokers = await startRegistry(context);
   assert.equal((await post(brokers, '/subjects/s/versions?_=1&page=2&includeSchemas=true&tenant=a', { schema })).id, 1);

@@ -68,7 +68,8 @@ export function expectSubject(subject: string): void {
 /** Throws unless the name is a valid scope for settings: a subject or a context. */
 export function expectScope(subject: string): void {
   const { name } = parseSubject(subject);
-  if (name === '__GLOBAL' || name === '__EMPTY' || hasControlCharacter(subject)) throw registryErrors.invalidSubject(subject);
+  const isReserved = name === '__GLOBAL' || name === '__EMPTY' || subject.startsWith(anyContext);
+  if (isReserved || hasControlCharacter(subject)) throw registryErrors.invalidSubject(subject);
 }
 
 function hasControlCharacter(text: string): boolean {
