@@ -11,7 +11,7 @@ export * from './observability/exports.ts';
 export type { BoundServer, ClientSocket, ListenOptions, SocketNetwork } from './platform/socket-network.ts';
 export type { Platform } from './platform/platform.ts';
 export { allowHeapGrowth, machineMemoryBytes } from './platform/memory-limit.ts';
-export { platformForOneOf, whileBusy } from './platform/system-platform.ts';
+export { platformForOneOf, systemPlatform, whileBusy } from './platform/system-platform.ts';
 export type { Database, DatabaseOperation } from './database/database.ts';
 export type { BrokerServices } from './api/broker-services.ts';
 export type { CredentialStore, ScramCredential, ScramMechanism, TokenCredential } from './security/credentials.ts';

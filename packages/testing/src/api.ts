@@ -73,6 +73,13 @@ export interface TestCluster {
   values(topic: string, options?: ReadOptions): Promise<(string | null)[]>;
   /** Waits until a consumer group has committed all records that are now in the topic, apart from aborted ones. */
   waitForGroup(group: string, topic: string): Promise<void>;
+  /**
+   * Moves the brokers' clock forward by milliseconds or by a duration such as `'10m'`. Delayed and scheduled records that are
+   * then due are delivered within about a second. Retention uses the same clock.
+   */
+  advanceTime(duration: number | string): void;
+  /** Returns the brokers' current time in milliseconds since the Unix epoch, including any `advanceTime`. */
+  now(): number;
   /** Waits for an active controller and returns its id. */
   controller(): Promise<number>;
   /** Waits until all running brokers agree on the partition's leader, and returns its id. `not` excludes a former leader. */
@@ -120,7 +127,7 @@ export interface NewRecord {
   readonly key?: Uint8Array | string | null;
   readonly value: Uint8Array | string | null;
   readonly headers?: readonly { readonly key: string; readonly value: Uint8Array | string | null }[];
-  /** Milliseconds since the Unix epoch. Defaults to the current time. */
+  /** Milliseconds since the Unix epoch. Defaults to the cluster's `now()`. */
   readonly timestamp?: number;
 }
 

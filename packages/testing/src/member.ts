@@ -1,7 +1,8 @@
 /**
  * One broker of a test cluster. It can be stopped, killed and restarted with the same data and ports.
  */
-import { createLogger, loadConfig, startBroker, type Broker, type BrokerServices } from '@jackdaw/broker';
+import type { Clock } from '@jackdaw/base';
+import { createLogger, loadConfig, startBroker, systemPlatform, type Broker, type BrokerServices } from '@jackdaw/broker';
 import type { ClusterBroker } from './cluster-options.ts';
 import type { LogTail } from './log-tail.ts';
 
@@ -13,6 +14,7 @@ interface MemberOptions {
   readonly address: string;
   readonly settings: Readonly<Record<string, string>>;
   readonly log: LogTail;
+  readonly clock: Clock;
 }
 
 export class Member implements ClusterBroker {
@@ -20,6 +22,7 @@ export class Member implements ClusterBroker {
   readonly address: string;
   readonly log: LogTail;
   readonly #settings: Readonly<Record<string, string>>;
+  readonly #clock: Clock;
   #broker: Broker | null = null;
   /** The running broker's services. They are set during startup, before it is serving. */
   #services: BrokerServices | null = null;
@@ -29,6 +32,7 @@ export class Member implements ClusterBroker {
     this.address = options.address;
     this.log = options.log;
     this.#settings = options.settings;
+    this.#clock = options.clock;
   }
 
   get broker(): Broker | null {
@@ -49,6 +53,7 @@ export class Member implements ClusterBroker {
     try {
       this.#broker = await startBroker(loaded.config, {
         logger,
+        platform: { ...systemPlatform, clock: this.#clock },
         includeProcessMetrics: false,
         onAssembled: (services) => (this.#services = services),
       });

@@ -24,6 +24,7 @@ import { LogTail, readable } from './log-tail.ts';
 import { Member, type Image } from './member.ts';
 import { newRecordsOf } from './new-records.ts';
 import { securedCluster, type SecuredCluster } from './secured-cluster.ts';
+import { TestClock } from './test-clock.ts';
 import { endOffsets, hasCaughtUp, readTopic } from './topic-reads.ts';
 
 /** The default timeout of the `waitFor…` methods. */
@@ -36,6 +37,7 @@ export class TestCluster implements AnyTestCluster {
   readonly #options: ClusterOptions;
   readonly #ports: ClaimedPorts;
   readonly #members: readonly Member[];
+  readonly #clock = new TestClock();
   #client: Promise<Cluster> | null = null;
   #stopping: Promise<void> | null = null;
 
@@ -46,7 +48,7 @@ export class TestCluster implements AnyTestCluster {
     const bootstrapServers = resources.ports.ports.slice(0, options.brokers ?? 1).map((port) => `127.0.0.1:${port}`);
     const secured = options.secure === true ? securedCluster(bootstrapServers.join(',')) : null;
     this.login = secured?.login ?? null;
-    this.#members = membersOf(options, resources, secured);
+    this.#members = membersOf(options, resources, secured, this.#clock);
   }
 
   static async start(options: ClusterOptions = {}): Promise<TestCluster> {
@@ -127,7 +129,7 @@ export class TestCluster implements AnyTestCluster {
     const sent = newRecordsOf(records);
     const producer = new Producer(await this.client());
     try {
-      await Promise.all(sent.map((record) => producer.send({ ...record, topic })));
+      await Promise.all(sent.map((record) => producer.send({ ...record, timestamp: record.timestamp ?? this.now(), topic })));
     } finally {
       await producer.close();
     }
@@ -146,6 +148,14 @@ export class TestCluster implements AnyTestCluster {
     const client = await this.client();
     const ends = (await endOffsets(client, topic, 'read_uncommitted')).filter(({ offset }) => offset > 0);
     await this.waitFor(`group ${group} to catch up on ${topic}`, () => hasCaughtUp(client, group, ends));
+  }
+
+  now(): number {
+    return this.#clock.wallMs();
+  }
+
+  advanceTime(duration: number | string): void {
+    this.#clock.advance(duration);
   }
 
   async controller(): Promise<number> {
@@ -233,6 +243,7 @@ function membersOf(
   options: ClusterOptions,
   { directory, ports }: { directory: string; ports: ClaimedPorts },
   secured: SecuredCluster | null,
+  clock: TestClock,
 ): Member[] {
   const ids = Array.from({ length: options.brokers ?? 1 }, (_, i) => i + 1);
   const portOf = (id: number): number => ports.ports[id - 1] as number;
@@ -249,6 +260,6 @@ function membersOf(
       'controller.quorum.voters': ids.map((voter) => `${voter}@127.0.0.1:${controllerPortOf(voter)}`).join(','),
       ...(Object.fromEntries(own) as Record<string, string>),
     };
-    return new Member({ id, address: `127.0.0.1:${portOf(id)}`, settings, log: new LogTail(options.log ?? 'silent') });
+    return new Member({ id, address: `127.0.0.1:${portOf(id)}`, settings, clock, log: new LogTail(options.log ?? 'silent') });
   });
 }
