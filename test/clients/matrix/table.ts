@@ -3,7 +3,7 @@ import type { Client } from './client.ts';
 import { connect, flink, mirrorMaker, spark, spring, streams } from './clients/applications.ts';
 import { franz, kafkaGo, sarama } from './clients/go.ts';
 import { java } from './clients/java.ts';
-import { kafkajs, nodeRdkafka, platformatic } from './clients/node.ts';
+import { confluentJavascript, kafkajs, nodeRdkafka, platformatic } from './clients/node.ts';
 import { aiokafka, confluent, kafkaPython } from './clients/python.ts';
 import { rdkafka } from './clients/rust.ts';
 import type { ProgramOptions } from './options.ts';
@@ -16,6 +16,7 @@ export const clients: readonly Client[] = [
   kafkajs,
   platformatic,
   nodeRdkafka,
+  confluentJavascript,
   franz,
   sarama,
   kafkaGo,

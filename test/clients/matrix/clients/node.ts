@@ -1,15 +1,16 @@
 /** The JavaScript clients in the matrix. They run on the current Node.js. */
+import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { cached } from '../cache.ts';
 import { failsWithKafkaToo, type Client, type Command } from '../client.ts';
-import { plainFeatures } from '../features.ts';
+import { assignedGroups, plainFeatures } from '../features.ts';
 import { install } from '../run-program.ts';
 
 export const kafkajs: Client = {
   name: 'kafkajs',
   title: 'Node.js: kafkajs',
   features: plainFeatures,
-  install: (version) => installPackages(`kafkajs@${version}`, '../drivers/kafkajs.js', ['kafkajs-snappy@1.1.0']),
+  install: (version) => installPackages(`kafkajs@${version}`, '../drivers/kafkajs.js', { extras: ['kafkajs-snappy@1.1.0'] }),
   versions: [
     { version: '1.11.0', year: 2019, lacks: { zstd: 'it marks such batches as not compressed' } },
     { version: '1.15.0', year: 2020, isInSlice: true },
@@ -42,6 +43,22 @@ export const nodeRdkafka: Client = {
   versions: [{ version: '3.6.1', year: 2026, lacks: { zstd: 'only where it is compiled beside the headers of libzstd' } }],
 };
 
+/** Compiles the bundled librdkafka with the system's libraries, because the prebuilt binaries are not in the npm registry. */
+const sourceBuild = [
+  'npm_config_build_from_source=true',
+  `npm_config_nodedir=${dirname(dirname(process.execPath))}`,
+  'CKJS_LINKING=dynamic',
+];
+
+export const confluentJavascript: Client = {
+  name: 'confluent-javascript',
+  title: 'Node.js: @confluentinc/kafka-javascript',
+  features: [...plainFeatures, assignedGroups],
+  install: (version) =>
+    installPackages(`@confluentinc/kafka-javascript@${version}`, '../drivers/confluent-javascript.js', { env: sourceBuild }),
+  versions: [{ version: '1.11.1', year: 2026 }],
+};
+
 /** Installs Confluent's schema registry client. It is not in the matrix, because it only talks to the registry. */
 export function installConfluentRegistry(version: string): Promise<Command> {
   return installPackages(`@confluentinc/schemaregistry@${version}`, '../drivers/confluent-registry.js');
@@ -52,9 +69,22 @@ export function installConfluentProtobuf(version: string): Promise<Command> {
   return installPackages(`@confluentinc/schemaregistry@${version}`, '../drivers/public-protos.js');
 }
 
-async function installPackages(packageSpec: string, driver: string, extras: readonly string[] = []): Promise<Command> {
+interface InstallOptions {
+  /** Further packages to install. */
+  readonly extras?: readonly string[];
+  /** Environment variables for npm, as NAME=value. */
+  readonly env?: readonly string[];
+}
+
+async function installPackages(
+  packageSpec: string,
+  driver: string,
+  { extras = [], env = [] }: InstallOptions = {},
+): Promise<Command> {
   const directory = await cached(`node/${packageSpec.replace('/', '-')}`, (prefix) =>
     install(packageSpec, [
+      'env',
+      ...env,
       'npm',
       'install',
       '--prefix',
