@@ -1,6 +1,7 @@
 /**
  * Converts between config values and their readable forms, such as `7d` for `retention.ms` or `10GiB` for `retention.bytes`.
  */
+import { configQuantityOf } from '@jackdaw/client';
 import { formatBytes, formatDuration, parseBytes, parseDuration, parsePairs } from './quantities.ts';
 
 const durationKey = /\.ms$/;
@@ -12,10 +13,9 @@ export function parseConfigs(pairs: readonly string[], option: string): Map<stri
 }
 
 function plainValue(key: string, value: string): string {
-  // Anything else, including a config provider's reference, is for the broker to validate.
-  const hasUnit = /^(P\d|PT|\d[\d.]* ?\p{L})/iu.test(value);
-  if (hasUnit && durationKey.test(key)) return String(parseDuration(value, key));
-  return hasUnit && sizeKey.test(key) ? String(parseBytes(value, key)) : value;
+  const quantity = configQuantityOf(key, value);
+  if (quantity === null) return value;
+  return String(quantity === 'duration' ? parseDuration(value, key) : parseBytes(value, key));
 }
 
 /** Returns a duration or size with units, or null if that would not be easier to read. */

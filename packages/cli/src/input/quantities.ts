@@ -4,6 +4,7 @@
  * Every parser throws a UsageError that names the option, so that the user knows what to correct.
  */
 import { parseDuration as parseDurationText, parseTimestamp as parseTimestampText } from '@jackdaw/base';
+import { sizeInBytes } from '@jackdaw/client';
 import { UsageError } from '../failure.ts';
 
 /** Parses a duration such as "30s", "1h30m" or "PT5M". A plain number is milliseconds, and may have a fraction. */
@@ -58,29 +59,12 @@ export function parsePairs(pairs: readonly string[], option: string): Map<string
   return result;
 }
 
-const byteUnits: Readonly<Record<string, number>> = {
-  '': 1,
-  b: 1,
-  k: 1e3,
-  m: 1e6,
-  g: 1e9,
-  kb: 1e3,
-  mb: 1e6,
-  gb: 1e9,
-  kib: 2 ** 10,
-  mib: 2 ** 20,
-  gib: 2 ** 30,
-  tb: 1e12,
-  tib: 2 ** 40,
-};
-
 /** Parses a size such as "10MB", "512KiB" or "500k", or a plain number of bytes. A trailing "/s" is allowed. */
 export function parseBytes(text: string, option: string): number {
-  const [, number = '', unit = ''] = /^(\d+(?:\.\d+)?) ?([a-z]*)(?:\/s)?$/i.exec(text) ?? [];
-  const factor = byteUnits[unit.toLowerCase()];
-  if (number === '' || factor === undefined || !Object.hasOwn(byteUnits, unit.toLowerCase()))
+  const bytes = sizeInBytes(text);
+  if (bytes === null)
     throw new UsageError(`${option}: "${text}" is not a number of bytes`, 'for example 10MB, 512KiB or 1048576');
-  return Math.round(Number(number) * factor);
+  return bytes;
 }
 
 /** Formats a byte count in binary units, such as "1.5 KiB" for 1536. */

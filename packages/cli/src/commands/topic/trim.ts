@@ -1,7 +1,7 @@
 /**
  * `jackdaw topic trim`: deletes a topic's oldest records, or all of them. The topic, its configs and its offsets stay.
  */
-import { deleteRecords, KafkaError, listOffsets, type Cluster, type OffsetSpec, type TopicPartition } from '@jackdaw/client';
+import { applyTrim, planTrims, type KafkaError, type Trim, type TrimBoundary } from '@jackdaw/client';
 import { defineCommand } from '../../command.ts';
 import { exitCodes, UsageError } from '../../failure.ts';
 import { selectPartitions } from '../../find-topic.ts';
@@ -9,13 +9,6 @@ import { confirm, describeTarget } from '../../input/confirm.ts';
 import { flag, integer, text } from '../../input/options.ts';
 import { parseTimestamp } from '../../input/quantities.ts';
 import { exitCodeOfOutcomes, printDone } from '../../outcomes.ts';
-
-interface Trim extends TopicPartition {
-  readonly startOffset: number;
-  readonly newStartOffset: number;
-}
-
-type Boundary = 'latest' | { readonly timestamp: number } | { readonly offset: number };
 
 export const command = defineCommand({
   build: (yargs) =>
@@ -29,6 +22,7 @@ export const command = defineCommand({
     const boundary = boundaryOf(args.all, args.before, args['before-offset']);
     const cluster = await context.connect();
     const plan = await planTrims(cluster, await selectPartitions(cluster, args.topic), boundary);
+    for (const trim of plan) expectWithinLog(trim);
     const count = plan.reduce((sum, trim) => sum + countOf(trim), 0);
     const topic = plan[0]?.topic ?? args.topic;
     if (count > 0 && !args['dry-run']) {
@@ -50,7 +44,7 @@ export const command = defineCommand({
         { header: 'NEW START', align: 'right', value: (row) => row.newStartOffset, tone: () => 'accent' },
       ],
       name: (row) => row.name,
-      data: ({ name: _name, error, ...trim }) => ({
+      data: ({ name: _name, endOffset: _endOffset, error, ...trim }) => ({
         ...trim,
         ok: error === undefined,
         ...(error === undefined ? {} : { newStartOffset: trim.startOffset, error: error.codeName, message: error.message }),
@@ -66,8 +60,8 @@ export const command = defineCommand({
   },
 });
 
-function boundaryOf(isAll: boolean, before: string | undefined, offset: number | undefined): Boundary {
-  const given: Boundary[] = [
+function boundaryOf(isAll: boolean, before: string | undefined, offset: number | undefined): TrimBoundary {
+  const given: TrimBoundary[] = [
     ...(isAll ? ['latest' as const] : []),
     ...(before === undefined ? [] : [{ timestamp: parseTimestamp(before, '--before') }]),
     ...(offset === undefined ? [] : [{ offset }]),
@@ -77,40 +71,14 @@ function boundaryOf(isAll: boolean, before: string | undefined, offset: number |
   throw new UsageError('specify exactly one of --all, --before and --before-offset', 'for example --before -7d');
 }
 
-async function planTrims(cluster: Cluster, partitions: readonly TopicPartition[], boundary: Boundary): Promise<Trim[]> {
-  const offsetsAt = async (at: OffsetSpec): Promise<number[]> => {
-    const queries = partitions.map((partition) => ({ ...partition, at }));
-    return (await listOffsets(cluster, queries)).map(({ offset }) => offset);
-  };
-  const starts = await offsetsAt('earliest');
-  // Read the ends first, so that a record which arrives after the search by time is not deleted.
-  const ends = await offsetsAt('latest');
-  const found = typeof boundary === 'object' && 'timestamp' in boundary ? await offsetsAt(boundary) : [];
-  return partitions.map(({ topic, partition }, i) => {
-    const [startOffset = 0, end = 0, atTime = -1] = [starts[i], ends[i], found[i]];
-    const offset =
-      typeof boundary === 'object' && 'offset' in boundary ? boundary.offset : atTime < 0 ? end : Math.min(atTime, end);
-    if (offset > end) {
-      throw new UsageError(
-        `--before-offset: ${topic}-${partition} ends at offset ${end}, before ${offset}`,
-        `select partitions as in ${topic}:0,1, or use --all`,
-      );
-    }
-    return { topic, partition, startOffset, newStartOffset: Math.max(startOffset, offset) };
-  });
+function expectWithinLog({ topic, partition, newStartOffset, endOffset }: Trim): void {
+  if (newStartOffset <= endOffset) return;
+  throw new UsageError(
+    `--before-offset: ${topic}-${partition} ends at offset ${endOffset}, before ${newStartOffset}`,
+    `select partitions as in ${topic}:0,1, or use --all`,
+  );
 }
 
 function countOf({ startOffset, newStartOffset }: Trim): number {
   return newStartOffset - startOffset;
-}
-
-async function applyTrim(cluster: Cluster, { topic, partition, newStartOffset }: Trim): Promise<KafkaError | undefined> {
-  try {
-    await deleteRecords(cluster, [{ topic, partition, beforeOffset: newStartOffset }]);
-    return undefined;
-  } catch (error) {
-    if (!(error instanceof KafkaError)) throw error;
-    if (error.codeName !== 'POLICY_VIOLATION') return error;
-    return new KafkaError(error.code, "records can be deleted only if the topic's cleanup.policy includes delete");
-  }
 }
