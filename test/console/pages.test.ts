@@ -68,12 +68,28 @@ for (const route of routes) {
       await page.getByRole('heading').first().waitFor();
       await page.waitForFunction(() => document.querySelector('.skeleton') === null);
       assert.equal(await page.evaluate(() => document.documentElement.scrollWidth - innerWidth), 0, 'it scrolls sideways');
+      assert.deepEqual(await clippedTables(page), []);
       assert.equal(await page.evaluate(() => 'hasRun' in window), false);
       assert.deepEqual(await seriousFaults(page), []);
       assert.ok(server.requests.length > 2);
     });
   });
 }
+
+/** Returns the labels of the tables that are wider than their frames. */
+function clippedTables(page: Page): Promise<(string | null)[]> {
+  return page
+    .locator('.table-frame')
+    .evaluateAll((frames) => frames.filter((one) => one.scrollWidth > one.clientWidth).map((one) => one.ariaLabel));
+}
+
+browserTest('a note in a table starts below its value', async () => {
+  await withPage({ route: 'groups/billing-reader-7' }, async (page) => {
+    const cell = page.locator('td:has(.note)').first();
+    const [outer, note] = [await cell.boundingBox(), await cell.locator('.note').first().boundingBox()];
+    assert.ok(outer !== null && note !== null && note.y > outer.y + 20, JSON.stringify({ outer, note }));
+  });
+});
 
 browserTest('a hidden tab stops polling and resumes when it becomes visible', async () => {
   await withPage({ topics: 9, route: 'topics/orders?live=1' }, async (page, server) => {

@@ -25,14 +25,18 @@ export interface TableProps<Row> {
   readonly sort?: { readonly by: string; readonly isDescending: boolean; readonly onSort: (by: string) => void };
 }
 
+/** On a phone, a table with more columns shows each row as a block of labeled values. */
+const maxPhoneColumns = 3;
+
 export function Table<Row>({ label, columns, rows, keyOf, error = null, empty, sort }: TableProps<Row>) {
   if (rows === null) return error === null ? <Skeleton /> : <Problem text={error} />;
   if (rows.length === 0) return <Empty>{empty ?? 'Nothing here.'}</Empty>;
+  const major = columns.filter(({ isMinor }) => isMinor !== true);
   return (
     <>
       {error !== null && <Problem text={error} />}
       <div class="table-frame" role="region" aria-label={label} tabIndex={0}>
-        <table aria-label={label}>
+        <table aria-label={label} class={major.length > maxPhoneColumns ? 'stacked' : undefined}>
           <thead>
             <tr>
               {columns.map((column) => (
@@ -44,7 +48,7 @@ export function Table<Row>({ label, columns, rows, keyOf, error = null, empty, s
             {rows.map((row) => (
               <tr key={keyOf(row)}>
                 {columns.map((column) => (
-                  <td key={column.id} class={classOf(column)}>
+                  <td key={column.id} class={`${classOf(column)}${column === major[0] ? ' lead' : ''}`} data-title={column.title}>
                     {column.cell(row)}
                   </td>
                 ))}
