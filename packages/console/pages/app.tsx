@@ -2,9 +2,10 @@
 import type { ComponentChild } from 'preact';
 import { duration, visibleLine } from './format.ts';
 import { LostConnection } from './parts/lost-connection.tsx';
+import { ChangePassword } from './parts/password-dialog.tsx';
 import { overview } from './state/live.ts';
 import { linkTo, route } from './state/route.ts';
-import { isLoginMissing, logOut, session } from './state/session.ts';
+import { can, isLoginMissing, logOut, session } from './state/session.ts';
 import { Access } from './views/access.tsx';
 import { Broker } from './views/broker.tsx';
 import { Brokers } from './views/brokers.tsx';
@@ -121,6 +122,11 @@ function Side({ current }: { current: string }) {
                 Log out
               </button>
             </p>
+          )}
+          {user.isLoginRequired && user.principal !== null && !user.isKnownEverywhere && can('alterCluster') && (
+            <div>
+              <ChangePassword user={user.principal.replace(/^User:/, '')} look="link" />
+            </div>
           )}
           {user.isReadOnly && <p title="jackdaw.console=read-only">Read-only</p>}
           <p title={`Cluster ${user.clusterId}`}>Served by broker {user.nodeId}</p>

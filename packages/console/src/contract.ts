@@ -3,6 +3,7 @@
  * routes. Offsets, sizes and times (milliseconds since 1970) are numbers.
  */
 export type * from './contract/access.ts';
+export type * from './contract/administration.ts';
 export type * from './contract/cluster.ts';
 export type * from './contract/common.ts';
 export type * from './contract/groups.ts';

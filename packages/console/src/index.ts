@@ -27,6 +27,7 @@ export type {
   ConfigEntry,
   ConfigPatch,
   DeadLetterList,
+  ElectionResult,
   RedriveResult,
   ConsoleEvent,
   GroupDetail,
@@ -67,6 +68,7 @@ export type {
   WaitingRecords,
   TopicRow,
   TransactionRow,
+  TrimmedPartition,
   UserRow,
   Verdict,
 } from './contract.ts';

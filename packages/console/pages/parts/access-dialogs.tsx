@@ -100,7 +100,7 @@ export function UserDialog({ onClose, reload }: FormProps) {
         label="Name"
         value={name}
         onText={setName}
-        hint="If the user already exists, the password is replaced and the user must log in to the console again."
+        hint="For an existing user, this sets only the selected mechanism. Use Change password to replace all."
       />
       <Field label="Password" type="password" value={password} onText={setPassword} autoComplete="new-password" />
       <Select label="Mechanism" value={mechanism} choices={choices('SCRAM-SHA-512', 'SCRAM-SHA-256')} onText={setMechanism} />

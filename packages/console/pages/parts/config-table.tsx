@@ -5,7 +5,7 @@ import { bytes, count, duration, visibleLine } from '../format.ts';
 import { call } from '../state/api.ts';
 import { useApi } from '../state/query.ts';
 import { Dialog, useAction } from './dialog.tsx';
-import { Field } from './fields.tsx';
+import { Field, Select } from './fields.tsx';
 import { Table, type Column } from './table.tsx';
 import { Badge, Problem } from './texts.tsx';
 
@@ -83,9 +83,8 @@ function columnsFor(mayChange: boolean, onEdit: (entry: ConfigEntry) => void): r
       title: 'Value',
       cell: ({ name, type, value, defaultValue, source }) => (
         <div class="config-value">
-          <code class={source === 'default' ? 'quiet' : ''}>
-            {valueText(value, type)} <small>{meaningOf(name, value)}</small>
-          </code>
+          <code class={source === 'default' ? 'quiet' : ''}>{valueText(value, type)}</code>
+          {meaningOf(name, value) !== '' && <small>= {meaningOf(name, value)}</small>}
           {defaultValue !== value && defaultValue !== null && <small>default {valueText(defaultValue, type)}</small>}
         </div>
       ),
@@ -132,26 +131,42 @@ interface EditProps {
   readonly onClose: () => void;
 }
 
+const scopes = [
+  { value: 'broker', text: 'This broker' },
+  { value: 'cluster', text: 'All brokers' },
+];
+
 function EditDialog({ entry, path, reload, onClose }: EditProps) {
   const { name, documentation, type, defaultValue, source } = entry;
+  const isBroker = path[0] === 'brokers';
   const [value, setValue] = useState(entry.value ?? '');
-  const isOwn = source === 'topic' || source === 'broker';
+  const [scope, setScope] = useState<string>(isBroker ? (source === 'cluster' ? 'cluster' : 'broker') : 'topic');
   async function patch(body: ConfigPatch): Promise<void> {
-    await call(path, { method: 'PATCH', body });
+    await call(scope === 'cluster' ? ['brokers', 'default', 'config'] : path, { method: 'PATCH', body });
     reload();
   }
   return (
     <Dialog
       title={name}
       action="Save"
-      isReady={value !== entry.value}
+      isReady={value !== entry.value || (isBroker && scope !== source)}
       onConfirm={() => patch({ set: { [name]: value } })}
       onClose={onClose}
     >
       <p>{documentation}</p>
-      <Field label={`Value (${type})`} value={value} onText={setValue} hint={`Default: ${valueText(defaultValue, type)}`} />
-      {isOwn && (
+      <Field
+        label={`Value (${type})`}
+        value={value}
+        onText={setValue}
+        hint={`Default: ${valueText(defaultValue, type)}${unitHint(name)}`}
+      />
+      {isBroker && <Select label="Apply to" value={scope} choices={scopes} onText={setScope} />}
+      {scope === 'cluster' && source === 'broker' && (
+        <p class="note warn">This broker's override takes precedence until you remove it.</p>
+      )}
+      {scope === source && (
         <ResetButton
+          text={scope === 'cluster' ? 'Remove this cluster-wide value' : 'Remove this override and use the cluster default'}
           reset={async () => {
             await patch({ reset: [name] });
             onClose();
@@ -162,13 +177,18 @@ function EditDialog({ entry, path, reload, onClose }: EditProps) {
   );
 }
 
-function ResetButton({ reset }: { reset: () => Promise<void> }) {
+function unitHint(name: string): string {
+  if (name.endsWith('.ms')) return '. Accepts a duration such as 7d or 1h30m.';
+  return name.endsWith('.bytes') ? '. Accepts a size such as 10GB or 512MiB.' : '';
+}
+
+function ResetButton({ text, reset }: { text: string; reset: () => Promise<void> }) {
   const { run, isBusy, error } = useAction();
   return (
     <>
       <p>
         <button type="button" class="link" disabled={isBusy} onClick={() => void run(reset)}>
-          Remove this override and use the cluster default
+          {text}
         </button>
       </p>
       {error !== null && <Problem text={error} />}

@@ -12,6 +12,7 @@ const strategies = [
   { value: 'start', text: 'Earliest offset' },
   { value: 'end', text: 'Latest offset (skip all records)' },
   { value: 'time', text: 'Timestamp' },
+  { value: 'age', text: 'Time ago' },
   { value: 'offset', text: 'Specific offset' },
   { value: 'shift', text: 'Shift by' },
 ];
@@ -103,6 +104,7 @@ function Preview({ changes }: { changes: readonly OffsetChange[] }) {
 
 function Detail({ way: strategy, value, onText }: { way: string; value: string; onText: (text: string) => void }) {
   if (strategy === 'time') return <Field label="Time" type="datetime-local" value={value} onText={onText} />;
+  if (strategy === 'age') return <Field label="Duration" value={value} onText={onText} placeholder="1h or 2d" />;
   if (strategy === 'offset') return <Field label="Offset" inputMode="numeric" value={value} onText={onText} />;
   if (strategy === 'shift') return <Field label="Records" value={value} onText={onText} placeholder="-100 or +100" />;
   return null;
@@ -112,6 +114,7 @@ function Detail({ way: strategy, value, onText }: { way: string; value: string; 
 function targetOf(strategy: string, detail: string): string | null {
   if (strategy === 'start' || strategy === 'end') return strategy;
   if (strategy === 'time') return Number.isFinite(Date.parse(detail)) ? `@${Date.parse(detail)}` : null;
+  if (strategy === 'age') return detail === '' ? null : `@-${detail.replace(/^-/, '')}`;
   if (strategy === 'offset') return /^\d+$/.test(detail) ? detail : null;
   if (!/^[+-]?\d+$/.test(detail)) return null;
   return /^[+-]/.test(detail) ? detail : `+${detail}`;

@@ -5,6 +5,7 @@ import { useState } from 'preact/hooks';
 import { bytes, count, visibleLine } from '../format.ts';
 import { Dialog } from '../parts/dialog.tsx';
 import { Tabs } from '../parts/fields.tsx';
+import { ChangePassword } from '../parts/password-dialog.tsx';
 import { Table, type Column } from '../parts/table.tsx';
 import { Badge, Empty, Name } from '../parts/texts.tsx';
 import { call } from '../state/api.ts';
@@ -36,13 +37,15 @@ interface ListProps<Row> {
   readonly keyOf: (row: Row) => string;
   /** Builds the body of the DELETE request for a row. */
   readonly bodyOf: (row: Row) => unknown;
+  /** Renders a row's actions other than Remove. */
+  readonly actionsOf?: (row: Row) => preact.ComponentChild;
   readonly add: string;
   readonly empty: string;
   readonly dialog: (props: { onClose: () => void; reload: () => void }) => preact.ComponentChild;
 }
 
 /** The list shared by ACLs, users and quotas, which differ only in their columns and dialog. */
-function List<Row>({ kind, columns, keyOf, bodyOf, add, empty, dialog }: ListProps<Row>) {
+function List<Row>({ kind, columns, keyOf, bodyOf, actionsOf, add, empty, dialog }: ListProps<Row>) {
   const { data, error, reload } = useApi<Readonly<Record<string, readonly Row[]>>>([kind]);
   const [search, setSearch] = useState('');
   const [removed, setRemoved] = useState<Row | null>(null);
@@ -54,9 +57,12 @@ function List<Row>({ kind, columns, keyOf, bodyOf, add, empty, dialog }: ListPro
     id: 'remove',
     title: '',
     cell: (row) => (
-      <button type="button" class="small danger-quiet" onClick={() => setRemoved(row)}>
-        Remove
-      </button>
+      <div class="actions">
+        {actionsOf?.(row)}
+        <button type="button" class="small danger-quiet" onClick={() => setRemoved(row)}>
+          Remove
+        </button>
+      </div>
     ),
   };
   return (
@@ -154,10 +160,11 @@ function Users() {
       kind="users"
       columns={[
         { id: 'name', title: 'User', cell: ({ name }) => <Name text={name} /> },
-        { id: 'mechanisms', title: 'SCRAM mechanisms', cell: ({ mechanisms }) => mechanisms.join(', ') },
+        { id: 'mechanisms', title: 'SCRAM mechanisms', isMinor: true, cell: ({ mechanisms }) => mechanisms.join(', ') },
       ]}
       keyOf={({ name }) => name}
       bodyOf={({ name }) => ({ name })}
+      actionsOf={({ name }) => <ChangePassword user={name} look="small" />}
       add="Add a user"
       empty="There are no SCRAM users."
       dialog={(props) => <UserDialog {...props} />}

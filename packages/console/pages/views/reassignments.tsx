@@ -1,8 +1,9 @@
-// The Reassignments page: running partition reassignments and the balancer's controls.
+// The Reassignments page: running partition reassignments, the balancer's controls and leader elections.
 import { useState } from 'preact/hooks';
-import type { Moves as MovesData, TopicDetail } from '../../src/contract.ts';
+import type { ElectionResult, Moves as MovesData, TopicDetail } from '../../src/contract.ts';
 import { bytes, plural, visibleLine } from '../format.ts';
 import { Dialog, useAction } from '../parts/dialog.tsx';
+import { ElectionSummary, ElectLeaders } from '../parts/election-dialog.tsx';
 import { Field } from '../parts/fields.tsx';
 import { Table, type Column } from '../parts/table.tsx';
 import { Badge, Bar, Problem } from '../parts/texts.tsx';
@@ -17,6 +18,7 @@ const refreshMs = 1500;
 export function Moves() {
   const { data, error, reload } = useApi<MovesData>(['moves'], { everyMs: refreshMs });
   const [isMoving, setIsMoving] = useState(false);
+  const [election, setElection] = useState<ElectionResult | null>(null);
   const { run, isBusy, error: failure } = useAction();
   const mayAlter = can('alterCluster');
   const change = (action: () => Promise<unknown>) => void run(action).then(reload);
@@ -41,6 +43,7 @@ export function Moves() {
             <button type="button" onClick={() => setIsMoving(true)}>
               Reassign partitions
             </button>
+            <ElectLeaders onResult={setElection} />
             {data.moves.length > 0 && (
               <button
                 type="button"
@@ -54,6 +57,7 @@ export function Moves() {
           </div>
         )}
       </header>
+      {election !== null && <ElectionSummary result={election} />}
       {failure !== null && <Problem text={failure} />}
       <Table
         label="Reassignments"

@@ -7,6 +7,7 @@ import { DeleteDialog, Dialog } from '../parts/dialog.tsx';
 import { Field, Tabs } from '../parts/fields.tsx';
 import { Table, type Column } from '../parts/table.tsx';
 import { Badge, Name, Problem } from '../parts/texts.tsx';
+import { TrimTopic } from '../parts/trim-dialog.tsx';
 import { call } from '../state/api.ts';
 import { overview } from '../state/live.ts';
 import { useApi } from '../state/query.ts';
@@ -154,6 +155,7 @@ function Actions({ topic, reload }: { topic: TopicDetail; reload: () => void }) 
           Add partitions
         </button>
       )}
+      {usable(topic.rights).includes('delete') && <TrimTopic topic={name} reload={reload} />}
       {usable(topic.rights).includes('delete') && (
         <button type="button" class="danger-quiet" onClick={() => setOpen('delete')}>
           Delete

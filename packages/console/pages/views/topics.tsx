@@ -150,7 +150,7 @@ function CreateTopic({ onClose }: { onClose: () => void }) {
         <textarea
           rows={3}
           spellcheck={false}
-          placeholder={'retention.ms=86400000\ncleanup.policy=compact'}
+          placeholder={'retention.ms=7d\ncleanup.policy=compact'}
           value={configs}
           onInput={(event) => setConfigs(event.currentTarget.value)}
         />

@@ -15,7 +15,13 @@ export interface UserRow {
   readonly mechanisms: readonly string[];
 }
 
-/** Creates a user, or changes an existing user's password. */
+/** Changes an existing user's password for all of the user's mechanisms. */
+export interface PasswordChange {
+  readonly name: string;
+  readonly password: string;
+}
+
+/** Creates a user, or sets an existing user's password for one mechanism. */
 export interface NewUser {
   readonly name: string;
   /** `SCRAM-SHA-256` or `SCRAM-SHA-512` (the default). */

@@ -1,6 +1,7 @@
 /**
  * Parses the query parameters that select records.
  */
+import { parseDuration } from '@jackdaw/base';
 import { recordSearch, type SearchTerms } from '@jackdaw/client';
 import { badRequest, wholeIn } from '@jackdaw/http';
 
@@ -42,10 +43,19 @@ function startOf(text: string): StartPosition {
   return { timestamp: timeOf(text) };
 }
 
-/** Parses a time such as `@1730000000000` or `@2026-01-31T12:00:00Z`. */
+/** Parses a time such as `@1730000000000`, `@2026-01-31T12:00:00Z`, `@now` or `@-1h`. */
 export function timeOf(text: string): number {
+  if (text === '@now') return Date.now();
+  if (text.startsWith('@-')) return Math.max(0, Date.now() - ageOf(text.slice(2)));
   const time = text.slice(1);
   const ms = /^\d+$/.test(time) ? Number(time) : Date.parse(time);
   if (text.startsWith('@') && Number.isSafeInteger(ms)) return ms;
   throw badRequest(`invalid position "${text.slice(0, 60)}"; use start, end, an offset, or a time such as @2026-01-31T12:00Z`);
+}
+
+function ageOf(text: string): number {
+  if (/^\d{1,20}$/.test(text)) throw badRequest(`the age ${text} has no unit; use a value such as ${text}h or ${text}d`);
+  const ms = parseDuration(text);
+  if (typeof ms === 'string') throw badRequest(`invalid relative time: ${ms}`);
+  return ms;
 }

@@ -1,6 +1,7 @@
 /**
  * Routes for ACLs, users and quotas. Enum values use the CLI's lowercase spelling.
  */
+import { maxOf } from '@jackdaw/base';
 import {
   alterQuotas,
   createAcls,
@@ -15,9 +16,9 @@ import {
   type QuotaEntity,
 } from '@jackdaw/client';
 import { AclOperation, AclResource, type AclOperationName, type AclResourceName } from '@jackdaw/protocol';
-import { badRequest, type Fields, fieldsOf, notFound, optionalText, secretOf, textOf } from '@jackdaw/http';
+import { badRequest, type Fields, fieldsOf, notFound, optionalText, secretOf, textOf, writeJson } from '@jackdaw/http';
 import type { AclRow, QuotaRow, UserRow } from '../contract.ts';
-import type { Route } from '../http/call.ts';
+import { responseSent, type Call, type Route } from '../http/call.ts';
 import { expectSuccess } from './topics.ts';
 
 /** The SCRAM iteration count for new passwords. */
@@ -74,6 +75,7 @@ export const accessRoutes: readonly Route[] = [
       return { name, mechanisms: [mechanism] };
     },
   },
+  { method: 'POST', path: '/users/password', fields: ['name', 'password'], handle: changePassword },
   {
     method: 'DELETE',
     path: '/users',
@@ -125,6 +127,30 @@ export const accessRoutes: readonly Route[] = [
     },
   },
 ];
+
+/**
+ * Changes the password for all of the user's mechanisms, so that the old one stops working. As in Kafka, this requires ALTER on
+ * the cluster even for the caller's own password.
+ */
+async function changePassword({ rights, withClient, clients, user: caller, body, request, response }: Call): Promise<symbol> {
+  rights.expectOnCluster('ALTER');
+  const fields = fieldsOf(body);
+  const [name, password] = [textOf(fields, 'name'), secretOf(fields, 'password')];
+  const [user] = await withClient((cluster) => listUsers(cluster, [name]));
+  if (user === undefined) {
+    throw notFound(
+      `${name.slice(0, 100)} is not a SCRAM user; add the user, or change a PLAIN password in the listener's JAAS config`,
+    );
+  }
+  const mechanisms = scramMechanismNames.filter((mechanism) => mechanism in user.mechanisms);
+  // Never lower the iteration count, because that would make the password easier to brute-force.
+  const given = { password, mechanisms, iterations: maxOf(Object.values(user.mechanisms), iterations) };
+  // Changing the caller's own password aborts this request after the first mechanism. The other mechanism and the response must
+  // therefore not depend on the request's scope.
+  await clients.with(caller, (cluster) => setPassword(cluster, name, given));
+  writeJson(request, response, { status: 200, body: { name, mechanisms } satisfies UserRow });
+  return responseSent;
+}
 
 /** `DESCRIBE_CONFIGS` → `describe-configs` */
 function kebabCaseOf(name: string): string {

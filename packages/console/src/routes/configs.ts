@@ -1,15 +1,19 @@
 /**
- * Routes that describe and alter topic and broker configs.
+ * Routes that describe and alter topic and broker configs. The broker `default` stands for the cluster-wide dynamic defaults.
  */
 import { alterConfigs, describeConfigs, type ConfigChange, type ConfigResource, type ConfigSource } from '@jackdaw/client';
-import { ApiError, badRequest, fieldsOf, isOn, notFound, textsOf } from '@jackdaw/http';
+import { ApiError, badRequest, fieldsOf, isOn, notFound } from '@jackdaw/http';
 import type { ConfigEntry } from '../contract.ts';
 import type { Call, Route } from '../http/call.ts';
+import { configsOf } from './config-units.ts';
 import { expectSuccess } from './topics.ts';
 
 export const configRoutes: readonly Route[] = [
   ...routesFor('/topics/:name/config', (call) => ({ type: 'topic', name: topicNameOf(call) })),
-  ...routesFor('/brokers/:name/config', (call) => ({ type: 'broker', name: String(brokerIdOf(call)) })),
+  ...routesFor('/brokers/:name/config', (call) => ({
+    type: 'broker',
+    name: call.name === 'default' ? '' : String(brokerIdOf(call)),
+  })),
 ];
 
 /** Throws 404 for a missing topic, which the Kafka client would retry until it times out. The broker rejects other users. */
@@ -34,7 +38,7 @@ function routesFor(path: string, resourceOf: (call: Call) => ConfigResource): Ro
 
 async function read({ withClient, host }: Call, resource: ConfigResource): Promise<{ entries: ConfigEntry[] }> {
   // Only the broker itself knows its static config. Fail fast if it is fenced, instead of waiting for a timeout.
-  if (resource.type === 'broker' && host.cluster().brokers.get(Number(resource.name))?.fenced === true) {
+  if (resource.type === 'broker' && resource.name !== '' && host.cluster().brokers.get(Number(resource.name))?.fenced === true) {
     const message = `broker ${resource.name} is offline, so its configuration cannot be read`;
     throw new ApiError(503, 'BROKER_NOT_AVAILABLE', message);
   }
@@ -75,7 +79,7 @@ async function change(call: Call, resource: ConfigResource): Promise<{ entries: 
     throw badRequest('reset must be a list of names');
   }
   const changes: ConfigChange[] = [
-    ...Array.from(textsOf(fields, 'set'), ([key, value]) => ({ key, operation: 'set' as const, value })),
+    ...Array.from(configsOf(fields, 'set'), ([key, value]) => ({ key, operation: 'set' as const, value })),
     ...reset.map((key) => ({ key, operation: 'delete' as const, value: null })),
   ];
   if (changes.length === 0) throw badRequest('set and reset are both empty; nothing was changed');

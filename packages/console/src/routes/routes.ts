@@ -5,6 +5,7 @@ import type { Route } from '../http/call.ts';
 import { accessRoutes } from './access.ts';
 import { configRoutes } from './configs.ts';
 import { deadLetterRoutes } from './dead-letters.ts';
+import { electionRoutes } from './elections.ts';
 import { eventRoutes } from './events.ts';
 import { groupRoutes } from './groups.ts';
 import { messageRoutes } from './messages.ts';
@@ -16,6 +17,7 @@ import { schemaRoutes } from './schemas.ts';
 import { sessionRoutes } from './session.ts';
 import { topicRoutes } from './topics.ts';
 import { transactionRoutes } from './transactions.ts';
+import { trimRoutes } from './trim.ts';
 
 export const routes: readonly Route[] = [
   ...sessionRoutes,
@@ -23,6 +25,7 @@ export const routes: readonly Route[] = [
   ...eventRoutes,
   ...partitionRoutes,
   ...topicRoutes,
+  ...trimRoutes,
   ...configRoutes,
   ...messageRoutes,
   ...deadLetterRoutes,
@@ -30,6 +33,7 @@ export const routes: readonly Route[] = [
   ...schemaRoutes,
   ...transactionRoutes,
   ...reassignmentRoutes,
+  ...electionRoutes,
   ...mirrorRoutes,
   ...accessRoutes,
 ];

@@ -10,22 +10,12 @@ import {
   listScheduledRecords,
   type Outcome,
 } from '@jackdaw/client';
-import {
-  ApiError,
-  badRequest,
-  fieldsOf,
-  isOn,
-  optionalWhole,
-  pageOf,
-  textOf,
-  textsOf,
-  wholeOf,
-  type TopicState,
-} from '@jackdaw/http';
+import { ApiError, badRequest, fieldsOf, isOn, optionalWhole, pageOf, textOf, wholeOf, type TopicState } from '@jackdaw/http';
 import type { TopicDetail, TopicRow, WaitingRecords } from '../contract.ts';
 import type { ClusterStats } from '../stats/cluster-stats.ts';
 import type { ConsoleHost, TopicSettings } from '../host.ts';
 import type { Call, Route } from '../http/call.ts';
+import { configsOf } from './config-units.ts';
 import { retentionText } from './retention.ts';
 import { visibleTopics } from './partitions.ts';
 
@@ -84,7 +74,7 @@ export const topicRoutes: readonly Route[] = [
       const replicationFactor = optionalWhole(fields, 'replicationFactor', replicaCounts);
       const topic = {
         name,
-        configs: textsOf(fields, 'configs'),
+        configs: configsOf(fields, 'configs'),
         ...(partitions !== undefined && { partitions }),
         ...(replicationFactor !== undefined && { replicationFactor }),
       };

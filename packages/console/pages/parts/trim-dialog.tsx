@@ -1,0 +1,125 @@
+// The dialog for emptying or trimming a topic. The user must preview the deletion and type the topic's name.
+import { useState } from 'preact/hooks';
+import type { TrimmedPartition, TrimRequest } from '../../src/contract.ts';
+import { count, plural, visibleLine } from '../format.ts';
+import { call } from '../state/api.ts';
+import { Dialog, useAction } from './dialog.tsx';
+import { Field, Select } from './fields.tsx';
+import { Table, type Column } from './table.tsx';
+import { Problem } from './texts.tsx';
+
+interface TrimProps {
+  readonly topic: string;
+  readonly reload: () => void;
+}
+
+export function TrimTopic(props: TrimProps) {
+  const [isOpen, setIsOpen] = useState(false);
+  return (
+    <>
+      <button type="button" class="danger-quiet" onClick={() => setIsOpen(true)}>
+        Delete records
+      </button>
+      {isOpen && <TrimDialog {...props} onClose={() => setIsOpen(false)} />}
+    </>
+  );
+}
+
+const boundaries = [
+  { value: 'age', text: 'Older than' },
+  { value: 'time', text: 'Before a time' },
+  { value: 'offset', text: 'Before an offset' },
+  { value: 'end', text: 'All (empty the topic)' },
+];
+
+const columns: readonly Column<TrimmedPartition>[] = [
+  { id: 'partition', title: 'Partition', cell: ({ partition }) => partition },
+  { id: 'start', title: 'New start offset', isNumber: true, cell: ({ newStartOffset }) => count(newStartOffset) },
+  { id: 'deleted', title: 'Deleted', isNumber: true, cell: (row) => count(deletedIn(row)) },
+];
+
+function TrimDialog({ topic, reload, onClose }: TrimProps & { onClose: () => void }) {
+  const [boundary, setBoundary] = useState('age');
+  const [detail, setDetail] = useState('');
+  const [partition, setPartition] = useState('');
+  const [typed, setTyped] = useState('');
+  const [preview, setPreview] = useState<{ request: string; rows: readonly TrimmedPartition[] } | null>(null);
+  const { run, isBusy, error } = useAction();
+  const before = beforeOf(boundary, detail.trim());
+  const body: TrimRequest = { name: topic, before: before ?? '', ...(partition !== '' && { partitions: [Number(partition)] }) };
+  const request = JSON.stringify(body);
+  // A preview is valid only for the input that it was made for.
+  const rows = preview?.request === request ? preview.rows : null;
+  const total = rows?.reduce((sum, row) => sum + deletedIn(row), 0) ?? 0;
+  const send = (dryRun: boolean) =>
+    call<{ partitions: readonly TrimmedPartition[] }>(['topics', topic, 'trim'], { method: 'POST', body, query: { dryRun } });
+  return (
+    <Dialog
+      title={`Delete records of ${visibleLine(topic)}`}
+      action="Delete"
+      isDangerous
+      isReady={total > 0 && typed === topic}
+      onClose={onClose}
+      onConfirm={async () => {
+        await send(false);
+        reload();
+      }}
+    >
+      <div class="pair">
+        <Select
+          label="Records"
+          value={boundary}
+          choices={boundaries}
+          onText={(value) => {
+            setBoundary(value);
+            setDetail('');
+          }}
+        />
+        {boundary === 'age' && <Field label="Age" value={detail} onText={setDetail} placeholder="7d or 1h30m" />}
+        {boundary === 'time' && <Field label="Time" type="datetime-local" value={detail} onText={setDetail} />}
+        {boundary === 'offset' && <Field label="Offset" inputMode="numeric" value={detail} onText={setDetail} />}
+      </div>
+      <Field label="Partition" inputMode="numeric" value={partition} onText={setPartition} placeholder="all" />
+      <p>
+        <button
+          type="button"
+          class={rows === null ? 'primary' : ''}
+          disabled={before === null || !/^\d*$/.test(partition) || isBusy}
+          onClick={() => void run(async () => setPreview({ request, rows: (await send(true)).partitions }))}
+        >
+          Preview
+        </button>
+      </p>
+      {error !== null && <Problem text={error} />}
+      {rows !== null && (
+        <div class="preview">
+          <Table
+            label="Records to delete"
+            columns={columns}
+            rows={rows.filter((row) => deletedIn(row) > 0)}
+            keyOf={(row) => row.partition}
+            empty="There is nothing to delete."
+          />
+        </div>
+      )}
+      {total > 0 && (
+        <>
+          <p class="note warn">About {plural(total, 'record')} will be permanently deleted.</p>
+          <Field label="Type the topic's name to confirm" value={typed} onText={setTyped} />
+        </>
+      )}
+    </Dialog>
+  );
+}
+
+function deletedIn({ startOffset, newStartOffset }: TrimmedPartition): number {
+  return newStartOffset - startOffset;
+}
+
+/** Returns the boundary in the API's format, or null if the input is incomplete. */
+function beforeOf(boundary: string, detail: string): string | null {
+  if (boundary === 'end') return 'end';
+  if (boundary === 'time') return Number.isFinite(Date.parse(detail)) ? `@${Date.parse(detail)}` : null;
+  if (boundary === 'offset') return /^\d+$/.test(detail) ? detail : null;
+  return detail === '' ? null : `@-${detail.replace(/^-/, '')}`;
+}

@@ -1,0 +1,179 @@
+/** Tests the console's routes for passwords, trimming, configs with units, relative times and leader elections. */
+import assert from 'node:assert/strict';
+import { after, before, test } from 'node:test';
+import { createAcls, listUsers, setPassword } from '@jackdaw/client';
+import type { ConfigEntry, ElectionResult, MessagePage, OffsetChange, TrimmedPartition } from '@jackdaw/console';
+import { startCluster, type TestCluster } from '@jackdaw/testing';
+import { ApiClient } from './api-client.ts';
+
+const mechanisms = ['SCRAM-SHA-256', 'SCRAM-SHA-512'] as const;
+const hourMs = 3_600_000;
+let cluster: TestCluster;
+let boss: ApiClient;
+let anna: ApiClient;
+
+before(async () => {
+  cluster = await startCluster({
+    brokers: 3,
+    topics: ['orders'],
+    config: {
+      'admin.port': 0,
+      'admin.host': '127.0.0.1',
+      'authorizer.class.name': 'StandardAuthorizer',
+      'super.users': 'User:ANONYMOUS;User:boss;User:deputy',
+      'auto.leader.rebalance.enable': false,
+      'connection.failed.authentication.delay.ms': 0,
+    },
+  });
+  const client = await cluster.client();
+  const acl = { host: '*', permission: 'ALLOW', patternType: 'LITERAL', resourceType: 'TOPIC', resourceName: 'orders' } as const;
+  await createAcls(client, [{ ...acl, principal: 'User:anna', operation: 'READ' }]);
+  for (const name of ['boss', 'deputy', 'anna', 'carl'])
+    await setPassword(client, name, { password: 'old', mechanisms, iterations: name === 'carl' ? 10_000 : 4_096 });
+  await settle();
+  [boss, anna] = await Promise.all([loggedIn('boss'), loggedIn('anna')]);
+});
+after(() => cluster.stop());
+
+/** Waits until all running brokers have the same metadata. */
+const settle = () => cluster.waitForLeader('orders', 0);
+
+async function loggedIn(user: string, brokerId = 1): Promise<ApiClient> {
+  const api = ApiClient.of(cluster, brokerId);
+  assert.equal(await api.logIn(user, 'old'), 200);
+  return api;
+}
+
+async function messageOf(method: string, path: string, body: unknown): Promise<string> {
+  const response = await boss.request<{ error?: { message: string } }>(`/api/v1${path}`, { method, body });
+  return `${response.status} ${response.body.error?.message}`;
+}
+
+for (const [title, name, caller] of [
+  ["another user's password", 'carl', 'boss'],
+  ["the caller's own password", 'deputy', 'deputy'],
+] as const) {
+  test(`changing ${title} replaces it for both mechanisms, and ends the sessions on all brokers`, async () => {
+    const sessions = [await loggedIn(name, 1), await loggedIn(name, 3)];
+    const api = await loggedIn(caller);
+    assert.deepEqual(await api.send('POST', '/users/password', { name, password: 'new' }), { name, mechanisms });
+    await settle();
+    for (const session of sessions) {
+      assert.equal(await session.errorOf('GET', '/topics'), '401 LOGIN_REQUIRED');
+      assert.deepEqual([await session.logIn(name, 'old'), await session.logIn(name, 'new')], [401, 200]);
+    }
+    const [user] = await listUsers(await cluster.client(), [name]);
+    assert.deepEqual(Object.values(user?.mechanisms ?? {}), name === 'carl' ? [10_000, 10_000] : [8_192, 8_192]);
+  });
+}
+
+test('a password change does not create a user', async () => {
+  assert.match(await messageOf('POST', '/users/password', { name: 'nobody', password: 'x' }), /^404 nobody is not a SCRAM user/);
+  assert.match(await messageOf('POST', '/users/password', { name: 'anna', password: '' }), /^400 password/);
+});
+
+test('a user who may only read a topic is denied every change, including to their own password', async () => {
+  const denied = '403 CLUSTER_AUTHORIZATION_FAILED';
+  assert.equal(await anna.errorOf('POST', '/users/password', { name: 'anna', password: 'new' }), denied);
+  assert.equal(await anna.errorOf('POST', '/elections', {}), denied);
+  assert.equal(await anna.errorOf('PATCH', '/brokers/default/config', { set: { 'log.retention.ms': '1h' } }), denied);
+  for (const path of ['/topics/orders/trim', '/topics/orders/trim?dryRun=1'])
+    assert.equal(await anna.errorOf('POST', path, { name: 'orders', before: 'end' }), '403 TOPIC_AUTHORIZATION_FAILED');
+});
+
+test('a topic is trimmed by age, by offset and completely, and a dry run deletes nothing', async () => {
+  await cluster.createTopic('events', { partitions: 2 });
+  for (const partition of [0, 1]) {
+    const records = [5, 3, 1].map((hours) => ({
+      partition,
+      value: `${partition}:${hours}h`,
+      timestamp: Date.now() - hours * hourMs,
+    }));
+    await cluster.produce('events', records);
+  }
+  const trim = (body: object, query = '') =>
+    boss.send<{ partitions: TrimmedPartition[] }>('POST', `/topics/events/trim${query}`, { name: 'events', ...body });
+  const remaining = async () => (await cluster.values('events')).map(String).toSorted().join(' ');
+  assert.deepEqual(await trim({ before: 'end', partitions: [1] }, '?dryRun=1'), {
+    partitions: [{ partition: 1, startOffset: 0, newStartOffset: 3 }],
+  });
+  await trim({ before: '@-4h' });
+  assert.equal(await remaining(), '0:1h 0:3h 1:1h 1:3h');
+  await trim({ before: '2', partitions: [0] });
+  for (const [body, message] of [
+    [{ before: '4' }, /^400 events-0 ends at offset 3, before 4/],
+    [{ before: '@-7' }, /^400 the age 7 has no unit/],
+    [{ before: '@-1M' }, /^400 .*is ambiguous/],
+    [{ before: '-1' }, /^400 before is "-1"; use end/],
+    [{ before: 'end', partitions: [2] }, /^400 partitions is 2; it must be a whole number from 0 to 1/],
+    [{ before: 'end', partitions: [] }, /^400 partitions is empty/],
+    [{ before: 'end', name: 'orders' }, /^400 .*does not match the path/],
+  ] as const) {
+    assert.match(await messageOf('POST', '/topics/events/trim', { name: 'events', ...body }), message);
+  }
+  assert.equal(await remaining(), '0:1h 1:1h 1:3h');
+  await trim({ before: 'end' });
+  assert.equal(await remaining(), '');
+});
+
+test('trimming a compacted topic fails with the reason', async () => {
+  await cluster.createTopic('state', { configs: { 'cleanup.policy': 'compact' } });
+  await cluster.produce('state', [{ key: 'k', value: 'v' }]);
+  const message = await messageOf('POST', '/topics/state/trim', { name: 'state', before: 'end' });
+  assert.match(message, /^400 state-0: .*cleanup.policy includes delete.*0 of 1 partitions were trimmed/);
+});
+
+test('browsing and offset resets accept a relative time', async () => {
+  const records = [3, 1].map((hours) => ({ value: 'x', timestamp: Date.now() - hours * hourMs }));
+  await cluster.produce('orders', records);
+  const { messages } = await boss.get<MessagePage>('/topics/orders/messages?from=@-2h');
+  assert.deepEqual(
+    messages.map(({ offset }) => offset),
+    [1],
+  );
+  const reset = { topic: 'orders', to: '@-2h' };
+  const { changes } = await boss.send<{ changes: OffsetChange[] }>('POST', '/groups/billing/offsets?dryRun=1', reset);
+  assert.equal(changes[0]?.after, 1);
+});
+
+async function configOf(path: string, key: string): Promise<string> {
+  await settle();
+  const entry = (await boss.get<{ entries: ConfigEntry[] }>(`${path}/config`)).entries.find(({ name }) => name === key);
+  return `${entry?.value} from ${entry?.source}`;
+}
+
+test('topic configs accept durations and sizes with units', async () => {
+  await boss.send('POST', '/topics', { name: 'units', configs: { 'retention.ms': '2d' } });
+  assert.equal(await configOf('/topics/units', 'retention.ms'), '172800000 from topic');
+  await boss.send('PATCH', '/topics/units/config', { set: { 'retention.bytes': '1.5GiB', 'retention.ms': '-1' } });
+  assert.equal(await configOf('/topics/units', 'retention.bytes'), '1610612736 from topic');
+  const patch = (set: object) => messageOf('PATCH', '/topics/units/config', { set });
+  assert.match(await patch({ 'retention.ms': '1 month' }), /^400 retention.ms: '1 month' is ambiguous/);
+  assert.match(await patch({ 'retention.bytes': '7d' }), /^400 retention.bytes: '7d' is not a size/);
+});
+
+test('a broker config is set and removed for all brokers', async () => {
+  await boss.send('PATCH', '/brokers/default/config', { set: { 'log.retention.ms': '3d' } });
+  for (const id of ['default', 2]) assert.equal(await configOf(`/brokers/${id}`, 'log.retention.ms'), '259200000 from cluster');
+  await boss.send('PATCH', '/brokers/default/config', { reset: ['log.retention.ms'] });
+  assert.match(await configOf('/brokers/2', 'log.retention.ms'), /from default$/);
+});
+
+test('an election reports an unavailable preferred replica, and restores it once it is in sync', async () => {
+  await cluster.createTopic('spread', { partitions: 3 });
+  const elect = () => boss.send<ElectionResult>('POST', '/elections', { topic: 'spread' });
+  assert.deepEqual(await elect(), { elected: [], failed: [] });
+  const { partitions } = await (await cluster.client()).topic('spread', { isFresh: true });
+  const { partition } = partitions.find(({ replicas }) => replicas[0] === 2) ?? assert.fail();
+  await cluster.broker(2).stop();
+  await cluster.waitForLeader('spread', partition, { not: 2 });
+  assert.deepEqual(
+    (await elect()).failed.map(({ name, code }) => `${name} ${code}`),
+    [`spread-${partition} PREFERRED_LEADER_NOT_AVAILABLE`],
+  );
+  await cluster.broker(2).start();
+  await cluster.waitFor('the election', async () => (await elect()).elected.includes(`spread-${partition}`));
+  assert.equal(await cluster.waitForLeader('spread', partition), 2);
+  assert.deepEqual((await boss.send<ElectionResult>('POST', '/elections')).elected.includes(`spread-${partition}`), false);
+  assert.equal(await boss.errorOf('POST', '/elections', { topic: 'none' }), '404 UNKNOWN_TOPIC_OR_PARTITION');
+});

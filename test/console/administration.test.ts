@@ -1,0 +1,95 @@
+/** Tests the console's dialogs for everyday administration in a browser, against a real broker. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { describeConfigs, setPassword } from '@jackdaw/client';
+import { startCluster } from '@jackdaw/testing';
+import { noBrowser, openPage, startBrowser } from './browser.ts';
+
+test('an administrator trims a topic, changes configs and passwords, and elects leaders', { skip: noBrowser }, async (t) => {
+  const cluster = await startCluster({
+    topics: ['orders'],
+    config: {
+      'admin.port': 0,
+      'admin.host': '127.0.0.1',
+      'authorizer.class.name': 'StandardAuthorizer',
+      'super.users': 'User:ANONYMOUS;User:boss',
+    },
+  });
+  t.after(() => cluster.stop());
+  const client = await cluster.client();
+  for (const name of ['boss', 'anna'])
+    await setPassword(client, name, { password: 'old', mechanisms: ['SCRAM-SHA-256', 'SCRAM-SHA-512'], iterations: 4_096 });
+  await cluster.produce('orders', [{ value: 'old', timestamp: Date.now() - 7_200_000 }, 'new']);
+  const browser = await startBrowser();
+  t.after(() => browser.close());
+  const url = `http://127.0.0.1:${cluster.broker(1).broker?.adminPort}/`;
+  const { page, faults } = await openPage(browser, url);
+  const dialog = page.getByRole('dialog');
+  const click = (name: string) => page.getByRole('button', { name, exact: true }).click();
+  const dialogButton = (name: string) => dialog.getByRole('button', { name, exact: true });
+  const confirm = async (name: string): Promise<void> => {
+    await dialogButton(name).click();
+    await dialog.waitFor({ state: 'detached' });
+  };
+  const logIn = async (user: string, password: string): Promise<void> => {
+    await page.getByLabel('User', { exact: true }).fill(user);
+    await page.getByLabel('Password', { exact: true }).fill(password);
+    await click('Log in');
+    await page.getByRole('button', { name: 'Log out' }).waitFor();
+  };
+  await logIn('boss', 'old');
+
+  await t.test('records are deleted only after a current preview and the typed name', async () => {
+    await page.goto(`${url}#/topics/orders/partitions`);
+    await click('Delete records');
+    await dialog.getByLabel('Age', { exact: true }).fill('1h');
+    await click('Preview');
+    await dialog.getByText(/^About 1 record will/).waitFor();
+    assert.ok(await dialogButton('Delete').isDisabled());
+    await dialog.getByLabel("Type the topic's name").fill('orders');
+    await dialog.getByLabel('Age', { exact: true }).fill('90m');
+    assert.ok(await dialogButton('Delete').isDisabled());
+    await click('Preview');
+    await confirm('Delete');
+    assert.deepEqual(await cluster.values('orders'), ['new']);
+  });
+
+  await t.test('a duration is set for all brokers, and removed again', async () => {
+    const defaults = async () => (await describeConfigs(client, [{ type: 'broker', name: '' }]))[0]?.entries ?? [];
+    await page.goto(`${url}#/brokers/1`);
+    await click('Change log.retention.ms');
+    await dialog.getByRole('textbox').fill('3d');
+    await dialog.getByLabel('Apply to').selectOption('cluster');
+    await confirm('Save');
+    await page.getByText('= 3 d', { exact: true }).waitFor();
+    assert.equal((await defaults()).find(({ name }) => name === 'log.retention.ms')?.value, '259200000');
+    await click('Change log.retention.ms');
+    await confirm('Remove this cluster-wide value');
+    assert.ok((await defaults()).every(({ name }) => name !== 'log.retention.ms'));
+  });
+
+  await t.test('an election shows its result', async () => {
+    await page.goto(`${url}#/moves`);
+    await click('Elect preferred leaders');
+    await confirm('Elect');
+    await page.getByText('The preferred replicas already lead.').waitFor();
+  });
+
+  await t.test("passwords are changed, and changing one's own leads to the login page", async () => {
+    await page.goto(`${url}#/access/users`);
+    for (const place of [page.getByRole('row', { name: /^anna/ }), page.locator('.about')]) {
+      await place.getByRole('button', { name: 'Change password' }).click();
+      await dialog.getByLabel('New password').fill('new');
+      await dialog.getByLabel('Repeat the password').fill('mew');
+      assert.ok(await dialogButton('Change').isDisabled());
+      await dialog.getByLabel('Repeat the password').fill('new');
+      await confirm('Change');
+    }
+    await logIn('anna', 'new');
+    assert.equal(await page.getByRole('button', { name: 'Change password' }).count(), 0);
+    await click('Log out');
+    await logIn('boss', 'new');
+  });
+
+  assert.deepEqual(faults, []);
+});
