@@ -65,7 +65,8 @@ write(inputsFile, `${JSON.stringify(Object.keys(metafile.inputs), null, 2)}\n`);
 async function writeAll(name, content) {
   const brotliOptions = { params: { [constants.BROTLI_PARAM_SIZE_HINT]: content.length } };
   const [zipped, packed] = await Promise.all([
-    promisify(gzip)(content, { level: 9 }),
+    // A lower memLevel makes the blocks shorter, so that each block's Huffman codes fit its content better.
+    promisify(gzip)(content, { level: 9, memLevel: 7 }),
     promisify(brotliCompress)(content, brotliOptions),
   ]);
   write(join(to, name), content);

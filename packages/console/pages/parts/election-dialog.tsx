@@ -22,7 +22,7 @@ export function ElectLeaders({ onResult }: { onResult: (result: ElectionResult) 
           onClose={() => setIsOpen(false)}
           onConfirm={async () => onResult(await call<ElectionResult>(['elections'], { method: 'POST', body }))}
         >
-          <p>The first replica of each partition becomes its leader, if it is in sync. No data is moved.</p>
+          <p>The first replica of each partition becomes its leader, if it is in sync.</p>
           <Field label="Topic" value={topic} onText={setTopic} placeholder="all topics" />
         </Dialog>
       )}

@@ -45,8 +45,7 @@ function PasswordDialog({ user, onClose }: { user: string; onClose: () => void }
         hint={password.startsWith(repeated) ? '' : 'The passwords differ.'}
       />
       <p class="quiet">
-        {isOwn ? 'You' : 'The user'} will be logged out of the console on all brokers. Kafka clients stay connected, and need the
-        new password when they next authenticate.
+        {isOwn ? 'You' : 'The user'} will be logged out of the console. Kafka clients need the new password when they reconnect.
       </p>
     </Dialog>
   );

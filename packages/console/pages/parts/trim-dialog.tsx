@@ -75,7 +75,7 @@ function TrimDialog({ topic, reload, onClose }: TrimProps & { onClose: () => voi
             setDetail('');
           }}
         />
-        {boundary === 'age' && <Field label="Age" value={detail} onText={setDetail} placeholder="7d or 1h30m" />}
+        {boundary === 'age' && <Field label="Age" value={detail} onText={setDetail} placeholder="1h or 2d" />}
         {boundary === 'time' && <Field label="Time" type="datetime-local" value={detail} onText={setDetail} />}
         {boundary === 'offset' && <Field label="Offset" inputMode="numeric" value={detail} onText={setDetail} />}
       </div>
