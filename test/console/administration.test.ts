@@ -35,7 +35,7 @@ test('an administrator trims a topic, changes configs and passwords, and elects 
     await page.getByLabel('User', { exact: true }).fill(user);
     await page.getByLabel('Password', { exact: true }).fill(password);
     await click('Log in');
-    await page.getByRole('button', { name: 'Log out' }).waitFor();
+    await page.getByRole('button', { name: 'Log out', exact: true }).waitFor();
   };
   await logIn('boss', 'old');
 
@@ -61,7 +61,7 @@ test('an administrator trims a topic, changes configs and passwords, and elects 
     await dialog.getByRole('textbox').fill('3d');
     await dialog.getByLabel('Apply to').selectOption('cluster');
     await confirm('Save');
-    await page.getByText('= 3 d', { exact: true }).waitFor();
+    await page.getByText('3 d', { exact: true }).waitFor();
     assert.equal((await defaults()).find(({ name }) => name === 'log.retention.ms')?.value, '259200000');
     await click('Change log.retention.ms');
     await confirm('Remove this cluster-wide value');
@@ -78,7 +78,7 @@ test('an administrator trims a topic, changes configs and passwords, and elects 
   await t.test("passwords are changed, and changing one's own leads to the login page", async () => {
     await page.goto(`${url}#/access/users`);
     for (const place of [page.getByRole('row', { name: /^anna/ }), page.locator('.about')]) {
-      await place.getByRole('button', { name: 'Change password' }).click();
+      await place.getByRole('button', { name: 'Change password', exact: true }).click();
       await dialog.getByLabel('New password').fill('new');
       await dialog.getByLabel('Repeat the password').fill('mew');
       assert.ok(await dialogButton('Change').isDisabled());
@@ -86,7 +86,7 @@ test('an administrator trims a topic, changes configs and passwords, and elects 
       await confirm('Change');
     }
     await logIn('anna', 'new');
-    assert.equal(await page.getByRole('button', { name: 'Change password' }).count(), 0);
+    assert.equal(await page.getByRole('button', { name: 'Change password', exact: true }).count(), 0);
     await click('Log out');
     await logIn('boss', 'new');
   });

@@ -33,9 +33,9 @@ for major in ${*:-20 22 24}; do
   (
     with_node "$major"
     project "node-$major-project" "$package" kafkajs@2.2.4
-    cp "$work/node-test/"* "$work/authentication/"* .
+    cp "$work/node-test/"* "$work/authentication/"* "$work/delays and schedules/"* .
     quietly node --test
-  grep -q 'pass 2$' "$work/output"
+  grep -q 'pass 3$' "$work/output"
     node -e "require('@jackdaw/testing').startCluster().then((cluster) => cluster.stop())"
     echo "ok    Node $(node -p process.versions.node): the node:test examples pass, and both import and require work"
   )

@@ -84,7 +84,7 @@ function columnsFor(mayChange: boolean, onEdit: (entry: ConfigEntry) => void): r
       cell: ({ name, type, value, defaultValue, source }) => (
         <div class="config-value">
           <code class={source === 'default' ? 'quiet' : ''}>{valueText(value, type)}</code>
-          {meaningOf(name, value) !== '' && <small>= {meaningOf(name, value)}</small>}
+          {meaningOf(name, value) !== '' && <small>{meaningOf(name, value)}</small>}
           {defaultValue !== value && defaultValue !== null && <small>default {valueText(defaultValue, type)}</small>}
         </div>
       ),
