@@ -28,6 +28,19 @@ const withoutChartTextStyles = {
     }),
 };
 
+/**
+ * The charts draw only straight lines. uPlot assigns its other path builders and its table join to static properties, which
+ * keeps them in the bundle. This drops those assignments.
+ * @type {import('esbuild').Plugin}
+ */
+const withoutUnusedChartCode = {
+  name: 'without-unused-chart-code',
+  setup: (bundler) =>
+    bundler.onLoad({ filter: /uPlot\.esm\.js$/ }, ({ path }) => ({
+      contents: readFileSync(path, 'utf8').replaceAll(/^\t(?:\(paths\.(?:stepped|bars|spline) |uPlot\.join ).*/gm, ''),
+    })),
+};
+
 const { outputFiles, metafile } = await build({
   entryPoints: { app: join(from, 'main.tsx'), style: join(from, 'styles/app.css') },
   outdir: to,
@@ -41,7 +54,7 @@ const { outputFiles, metafile } = await build({
   jsxFactory: 'createElement',
   jsxFragment: 'Fragment',
   inject: [join(from, 'jsx-factory.ts')],
-  plugins: [withoutChartTextStyles],
+  plugins: [withoutChartTextStyles, withoutUnusedChartCode],
   legalComments: 'none',
   logLevel: 'warning',
   metafile: true,
