@@ -95,6 +95,19 @@ for (const kind of [Root, Type, Enum]) kind.prototype.toDescriptor = () => none;
 };
 
 /**
+ * Escapes the micro sign in one of cel-js's regular expressions. The bundle must be ASCII, and esbuild does not escape these.
+ * @type {import('esbuild').Plugin}
+ */
+const asciiCel = {
+  name: 'cel-js in ASCII',
+  setup(builder) {
+    builder.onLoad({ filter: /cel-js[/\\]lib[/\\]functions\.js$/, namespace: 'file' }, ({ path }) => ({
+      contents: readFileSync(path, 'utf8').replaceAll('\u00b5', String.raw`\u00b5`),
+    }));
+  },
+};
+
+/**
  * Makes classic-level load its native binary from next to the bundle, so that an installed command needs neither that package
  * nor its install script. On a platform without a prebuilt binary, a clone falls back to the one that was compiled locally.
  * @type {import('esbuild').Plugin}
@@ -143,7 +156,7 @@ async function bundled() {
     platform: 'node',
     format: 'cjs',
     target: 'node20',
-    plugins: [ownPlace(bundle), lateStringWidth, noReflection, nativeLevel],
+    plugins: [ownPlace(bundle), lateStringWidth, noReflection, asciiCel, nativeLevel],
     banner: { js: prologue },
     legalComments: 'inline',
     logLevel: 'warning',

@@ -174,6 +174,8 @@ export const partExceptions: ReadonlyMap<string, string> = new Map();
 /** The subpath exports that may be imported, each with the reason. */
 export const subpathExports: ReadonlyMap<string, string> = new Map([
   ['@jackdaw/broker/codecs', 'the queue library and commands that read records need the codecs without the whole broker'],
+  ['@jackdaw/client/csv', 'only exports of records need the CSV library'],
+  ['@jackdaw/client/expression', 'the CEL library is slow to load, and only searches with an expression need it'],
   ['@jackdaw/client/security', 'the broker needs JAAS, SCRAM and config providers, and not the client'],
   ['@jackdaw/log/system-files', 'commands for development clusters and tests need these few functions without the whole log'],
 ]);
@@ -195,6 +197,8 @@ export const thirdPartyEdges: ReadonlyMap<string, readonly string[]> = new Map([
   ['prom-client', ['broker']],
   ['@bokuweb/zstd-wasm', ['broker']],
   ['@node-rs/crc32', ['broker']],
+  ['@marcbachmann/cel-js', ['client']],
+  ['csv-stringify', ['client']],
   ['preact', ['console']],
   ['@preact/signals', ['console']],
   ['uplot', ['console']],
@@ -224,6 +228,7 @@ export const machinePathPattern = new RegExp(['/wo' + 'rk/', '/ro' + 'ot/', '/ho
 export const programs: readonly RegExp[] = [
   /^packages\/[a-z]+\/src\/index\.ts$/,
   /^packages\/client\/src\/security\/exports\.ts$/,
+  /^packages\/client\/src\/(record-csv|expression\/expression)\.ts$/,
   /^packages\/cli\/src\/main\.ts$/,
   /^packages\/testing\/src\/installed\.ts$/,
   /^packages\/sim\/src\/(main|batch\/worker-main|(sweep|mirror)\/main)\.ts$/,

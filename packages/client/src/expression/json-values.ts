@@ -1,0 +1,84 @@
+/**
+ * Parses a record's JSON into CEL values. `JSON.parse` would round integers above 2^53, and CEL cannot read a plain object that
+ * has a field named `constructor`, so integers become bigints and objects become maps.
+ */
+import { endOfJsonScalar, JsonByte, skipJsonSpace } from '@jackdaw/base';
+import { numberIn } from './numeric-strings.ts';
+
+export type JsonValue = null | boolean | string | bigint | number | JsonValue[] | Map<string, JsonValue>;
+
+/** The parsed values must fit in the scanning thread's heap. */
+const maxExpressionValues = 100_000;
+const maxExpressionLevels = 500;
+
+/** Returns undefined if the UTF-8 bytes are not JSON. Throws RangeError if the JSON exceeds a limit. */
+export function parseJsonValue(bytes: Buffer): JsonValue | undefined {
+  return new JsonReader(bytes).readAll();
+}
+
+/** Each method returns undefined at a syntax error. Exceptions would be slow for a topic of plain text. */
+class JsonReader {
+  readonly #bytes: Buffer;
+  #position = 0;
+  #valueCount = 0;
+
+  constructor(bytes: Buffer) {
+    this.#bytes = bytes;
+  }
+
+  readAll(): JsonValue | undefined {
+    const value = this.#readValue(0);
+    return skipJsonSpace(this.#bytes, this.#position) === this.#bytes.length ? value : undefined;
+  }
+
+  #readValue(level: number): JsonValue | undefined {
+    if (++this.#valueCount > maxExpressionValues) throw new RangeError(`the JSON has more than ${maxExpressionValues} values`);
+    if (level > maxExpressionLevels) throw new RangeError(`the JSON has more than ${maxExpressionLevels} levels`);
+    if (this.#accept(JsonByte.openBrace)) return this.#readObject(level + 1);
+    if (this.#accept(JsonByte.openBracket)) return this.#readArray(level + 1);
+    return this.#readScalar();
+  }
+
+  #readObject(level: number): JsonValue | undefined {
+    const fields = new Map<string, JsonValue>();
+    if (this.#accept(JsonByte.closeBrace)) return fields;
+    do {
+      const name = this.#readScalar();
+      if (typeof name !== 'string' || !this.#accept(JsonByte.colon)) return undefined;
+      const value = this.#readValue(level);
+      if (value === undefined) return undefined;
+      fields.set(name, value);
+    } while (this.#accept(JsonByte.comma));
+    return this.#accept(JsonByte.closeBrace) ? fields : undefined;
+  }
+
+  #readArray(level: number): JsonValue | undefined {
+    const items: JsonValue[] = [];
+    if (this.#accept(JsonByte.closeBracket)) return items;
+    do {
+      const item = this.#readValue(level);
+      if (item === undefined) return undefined;
+      items.push(item);
+    } while (this.#accept(JsonByte.comma));
+    return this.#accept(JsonByte.closeBracket) ? items : undefined;
+  }
+
+  #readScalar(): JsonValue | undefined {
+    const start = skipJsonSpace(this.#bytes, this.#position);
+    const end = endOfJsonScalar(this.#bytes, start);
+    if (end < 0) return undefined;
+    this.#position = end;
+    const token = this.#bytes.toString('utf8', start, end);
+    if (token.startsWith('"')) return token.includes('\\') ? (JSON.parse(token) as string) : token.slice(1, -1);
+    if (token === 'null') return null;
+    if (token === 'true' || token === 'false') return token === 'true';
+    return numberIn(token) ?? Number(token);
+  }
+
+  #accept(byte: number): boolean {
+    this.#position = skipJsonSpace(this.#bytes, this.#position);
+    if (this.#bytes[this.#position] !== byte) return false;
+    this.#position++;
+    return true;
+  }
+}
