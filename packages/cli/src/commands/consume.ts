@@ -6,6 +6,7 @@
  */
 import { listOffsets, listTopics, partitionKey, type Cluster, type ConsumedRecord, type TopicPartition } from '@jackdaw/client';
 import { defineCommand, type Context } from '../command.ts';
+import { ExpressionFilter } from '../consume/expression-filter.ts';
 import { printRecords } from '../consume/print-records.ts';
 import { openRanges } from '../consume/range-source.ts';
 import { openGroup, openPartitions, type RecordSource, type SourceOptions } from '../consume/record-source.ts';
@@ -44,7 +45,11 @@ export const command = defineCommand({
       .option('max-messages', { ...integer('max-messages', 'Exit after this many records', { min: 1 }), alias: 'n' })
       .option('exit', { ...flag('Exit at the current end of the log'), alias: 'e' })
       .option('timeout-ms', integer('timeout-ms', 'Exit if no record arrives for this long', { min: 1 }))
-      .option('format', { ...text('format', 'json, or a format string such as "%t[%p]@%o %k=%v"'), alias: 'f' })
+      .option('format', { ...text('format', 'json, csv, or a format string such as "%t[%p]@%o %k=%v"'), alias: 'f' })
+      .option(
+        'match',
+        text('match', 'Only records for which this expression is true, such as \'json.amount > 100 && key != "a"\''),
+      )
       .option(
         'filter',
         text('filter', 'A JavaScript expression that can use topic, partition, offset, timestamp, key, value, headers and json'),
@@ -70,6 +75,9 @@ export const command = defineCommand({
       throw new UsageError('--isolation-level must be read_uncommitted or read_committed');
     const ranges = parseOffsetRanges(args);
     const filter = acceptedRecords(args);
+    const expression =
+      args.match === undefined ? null : await ExpressionFilter.compile(args.match, (text) => context.out.warn(text));
+    const csv = args.format === 'csv' ? await loadCsv(context) : null;
     const range = parseOffsetRange(args.offset ?? (args['from-beginning'] ? 'start' : 'end'));
     const cluster = await context.connect({ withCodecs: true });
     const topics = await topicNames(cluster, names, args.include);
@@ -83,13 +91,15 @@ export const command = defineCommand({
     };
     const decoder = new SchemaDecoder(context, args['schema-registry']);
     const stored = await (ranges === null ? open() : openRanges(setup, ranges));
-    const source = args.raw && filter === undefined ? stored : decoder.source(stored);
+    const source = args.raw && filter === undefined && expression === null ? stored : decoder.source(stored);
     for (const warning of source.warnings) context.out.warn(warning);
-    const plain = recordWriter(context, { format: args.format, properties: args['formatter-property'] ?? [], decoder });
+    const plain =
+      csv?.write ?? recordWriter(context, { format: args.format, properties: args['formatter-property'] ?? [], decoder });
     const write = context.out.isTerminal ? terminalWriter(plain) : plain;
     const printer = {
       write: args.raw ? plain : (record: ConsumedRecord) => write(decoder.shown(record)),
       filter: filter && ((records: readonly ConsumedRecord[]) => filter(records.map(decoder.shown))),
+      matches: (record: ConsumedRecord) => expression?.matches(decoder.shown(record)) ?? true,
     };
     const ends = source.ends ?? (args.exit ? await endOffsets(setup, source.partitions) : undefined);
     const limits = {
@@ -99,9 +109,12 @@ export const command = defineCommand({
       until: range.untilTimestamp,
     };
     const whenWaiting = waitingText({ group: args.group, isFromEnd: range.start === 'latest' && ranges === null });
+    if (csv !== null) context.out.raw(csv.header);
     const count = await printRecords(context, { source, printer, limits, whenWaiting });
+    expression?.reportTotal();
     if (context.out.format === 'kafka') context.out.note(`Processed a total of ${count} messages`);
-    return decoder.isIncomplete ? exitCodes.failed : exitCodes.done;
+    if (decoder.isIncomplete) return exitCodes.failed;
+    return expression?.isIncomplete === true ? exitCodes.partial : exitCodes.done;
   },
 });
 
@@ -131,6 +144,13 @@ function partitionNumbers(given: readonly string[] | undefined): number[] | unde
     });
 }
 
+async function loadCsv({ out }: Context): Promise<{ readonly header: string; readonly write: RecordWriter }> {
+  if (out.format === 'json' || out.format === 'ndjson')
+    throw new UsageError(`--format csv cannot be combined with --output ${out.format}`, 'remove one of them');
+  const { csvHeader, csvRowOf } = await import('@jackdaw/client/csv');
+  return { header: csvHeader, write: (record) => Buffer.from(csvRowOf(record)) };
+}
+
 interface WriterChoice {
   readonly format: string | undefined;
   readonly properties: readonly string[];
@@ -138,7 +158,8 @@ interface WriterChoice {
 }
 
 function recordWriter(context: Context, { format, properties, decoder }: WriterChoice): RecordWriter {
-  if (format === 'json' || ['json', 'ndjson'].includes(context.out.format)) return jsonWriter(decoder.isJson);
+  if (format === 'json' || format === 'ndjson' || ['json', 'ndjson'].includes(context.out.format))
+    return jsonWriter(decoder.isJson);
   if (format !== undefined) return formatWriter(format);
   const given = parsePairs(properties, '--formatter-property');
   for (const warning of unknownNames(given.keys(), formatterProperties, '--formatter-property')) context.out.warn(warning);

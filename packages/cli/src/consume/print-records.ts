@@ -14,7 +14,12 @@ export interface Printing {
   /** The message shown on a terminal when no records arrive. */
   readonly whenWaiting: string;
   readonly source: RecordSource;
-  readonly printer: { readonly write: RecordWriter; readonly filter: RecordFilter | undefined };
+  readonly printer: {
+    readonly write: RecordWriter;
+    readonly filter: RecordFilter | undefined;
+    /** Called once for each record within the limits that has passed `filter`. */
+    readonly matches: (record: ConsumedRecord) => boolean;
+  };
   readonly limits: {
     readonly maxMessages: number;
     readonly timeoutMs: number;
@@ -59,7 +64,7 @@ export async function printRecords(context: Context, { source, printer, limits, 
           const shouldPrint = !isPastLimit(record, limits, finished) && (passesFilter === null || (await passesFilter(i)));
           // Ctrl-C may have arrived while the filter was running.
           if (end.aborted) break;
-          if (shouldPrint) {
+          if (shouldPrint && printer.matches(record)) {
             out.raw(printer.write(record));
             if (out.isPending) await out.flush(end);
             if (out.isPending || out.failure !== undefined) break;

@@ -31,6 +31,10 @@ function parseRecord(line: Uint8Array): JsonRecord {
   const fields = parseObject(line);
   if (fields['decoded'] !== undefined)
     throw new UsageError('the record was decoded with its schema, so its bytes are lost', 'add --raw to the consume command');
+  if (typeof fields['error'] === 'string') {
+    const problem = `the download reports missing records: ${fields['error'].slice(0, 400)}`;
+    throw new UsageError(problem, 'to go without them, remove the lines that have an "error" field');
+  }
   const unknown = Object.keys(fields).find((name) => !usedFields.includes(name) && !sourceFields.includes(name));
   if (unknown !== undefined) throw new UsageError(`unknown field ${JSON.stringify(unknown.slice(0, 80))}`, example);
   const { key = null, value, headers = [], partition, timestamp } = fields;
