@@ -131,7 +131,7 @@ export interface ConsoleHost {
   brokerAt(host: string): number | null;
   /**
    * Scans records on a worker thread (`Scanner`), so that the event loop is not blocked. Rejects with an ApiError if the
-   * records are corrupt or the scan times out.
+   * filter expression is invalid, the records are corrupt or the scan times out.
    */
   scan(request: ScanRequest, owner: string): Promise<ScannedPart[]>;
   readonly largeBatches: LargeBatches;

@@ -29,6 +29,8 @@ export type {
   DeadLetterList,
   ElectionResult,
   RedriveResult,
+  ResendRequest,
+  ResendResult,
   ConsoleEvent,
   GroupDetail,
   GroupRow,

@@ -5,6 +5,7 @@ import { readFileSync } from 'node:fs';
 import { MessageChannel, parentPort } from 'node:worker_threads';
 import { errorMessageOf } from '@jackdaw/base';
 import { withIdPrefix, type SchemaFrame } from '@jackdaw/client';
+import { compileExpression, ExpressionError } from '@jackdaw/client/expression';
 import { DecompressedTooLargeError } from '@jackdaw/protocol';
 import { Scanner, type ScannedPart, type ScanRequest } from '@jackdaw/console';
 import { DataConverter, type ConversionTask } from '@jackdaw/gateway';
@@ -16,13 +17,13 @@ export interface ScanResult {
   /** The reason why the scan failed, or null on success. */
   readonly error: string | null;
   /** The HTTP status for `error`. */
-  readonly status?: number;
+  readonly status?: 400 | 422;
   /** The CPU time that the scan used. */
   readonly busyMs: number;
 }
 
 installNodeRsCrc32c();
-const scanner = new Scanner(nodeCodecs, release, decode, () => performance.now());
+const scanner = new Scanner(nodeCodecs, release, decode, () => performance.now(), compileExpression);
 const converter = new DataConverter('full');
 const { port1: nowhere, port2: closed } = new MessageChannel();
 closed.close();
@@ -66,6 +67,7 @@ function runScan(request: ScanRequest): Omit<ScanResult, 'busyMs'> {
   try {
     return { parts: scanner.scan(request), error: null };
   } catch (error) {
+    if (error instanceof ExpressionError) return { parts: [], error: error.message, status: 400 };
     if (error instanceof DecompressedTooLargeError) {
       const problem =
         error.reason === 'output'

@@ -22,6 +22,7 @@ const program = new URL('../../scan-thread.cjs', import.meta.url);
 /** After each request, the thread idles for this multiple of the CPU time that it used. */
 const restFactor = 3;
 const defaultTimeoutMs = 10_000;
+const errorCodes = { 400: 'BAD_REQUEST', 422: 'MESSAGE_TOO_LARGE', 500: 'CORRUPT_MESSAGE' } as const;
 
 export class ScanThread {
   readonly #thread: TaskThread<ScanRequest, ScanResult>;
@@ -42,7 +43,7 @@ export class ScanThread {
 
   async scan(request: ScanRequest, owner: string): Promise<ScannedPart[]> {
     const { parts, error, status = 500 } = await this.#thread.run(request, owner);
-    if (error !== null) throw new ApiError(status, status === 500 ? 'CORRUPT_MESSAGE' : 'MESSAGE_TOO_LARGE', error);
+    if (error !== null) throw new ApiError(status, errorCodes[status], error);
     return parts;
   }
 

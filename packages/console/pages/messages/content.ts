@@ -49,7 +49,7 @@ function hexOf(part: Uint8Array): string {
   return Array.from(part, (byte) => byte.toString(16).padStart(2, '0')).join(' ');
 }
 
-export function keyOfMessage({ partition, offset }: Message): string {
+export function keyOfMessage({ partition, offset }: Pick<Message, 'partition' | 'offset'>): string {
   return `${partition}:${offset}`;
 }
 
@@ -62,13 +62,14 @@ export interface ConsumeOptions {
 
 /** Builds the `jackdaw consume` arguments that print the same messages. */
 export function consumeArguments({ topic, query, messages }: ConsumeOptions): string {
-  const { partition, contains = '', where = '', isolation } = query;
+  const { partition, contains = '', where = '', match = '', isolation } = query;
   const args = ['consume', ...(topic.startsWith('-') ? [`--topic=${topic}`] : [topic])];
   if (messages !== null) args.push(`--range=${rangesOf(messages)}`);
   else if (partition !== undefined) args.push(`--partition=${partition}`);
   // The `--flag=value` form allows a value that starts with a hyphen.
   if (contains !== '') args.push(`--contains=${contains}`);
   if (where !== '') args.push(`--where=${where}`);
+  if (match !== '') args.push(`--match=${match}`);
   if (isolation === 'read_committed') args.push('--isolation-level=read_committed');
   return args.map(quoted).join(' ');
 }

@@ -7,6 +7,7 @@ import { apiUrl } from '../state/api.ts';
 import { clusterCommand } from '../state/command.ts';
 import { consumeArguments, hexDump, jsonOf, keyOfMessage, preview } from './content.ts';
 import { JsonTree } from './json-tree.tsx';
+import { ResendButton } from './resend-dialog.tsx';
 
 interface ListProps {
   readonly topic: string;
@@ -18,6 +19,14 @@ export function MessageList({ topic, messages, onOpen }: ListProps) {
   const [open, setOpen] = useState<string | null>(null);
   return (
     <ul class="messages" aria-label="Messages">
+      {messages.length > 0 && (
+        <li class="message-headings" aria-hidden="true">
+          <span>Time</span>
+          <span>Partition:offset</span>
+          <span>Key</span>
+          <span>Value</span>
+        </li>
+      )}
       {messages.map((message) => {
         const key = keyOfMessage(message);
         const isOpen = key === open;
@@ -79,6 +88,7 @@ function Details({ topic, message }: { topic: string; message: Message }) {
         >
           Download
         </a>
+        <ResendButton title="Resend" topic={topic} query={{}} ranges={[{ partition, from: offset, to: offset + 1 }]} />
         <Copy
           text={() => clusterCommand(consumeArguments({ topic, query: {}, messages: [message] }))}
           label="for this message"

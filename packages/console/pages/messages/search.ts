@@ -3,7 +3,7 @@
  * number of records scanned, because an empty result may only mean that the scan is incomplete.
  */
 import { useEffect, useRef, useState } from 'preact/hooks';
-import type { Message, MessagePage, MessageQuery } from '../../src/contract.ts';
+import type { Message, MessagePage, MessageQuery, Unevaluated } from '../../src/contract.ts';
 import { call, messageOf } from '../state/api.ts';
 
 export interface Found {
@@ -11,6 +11,7 @@ export interface Found {
   readonly scanned: number;
   readonly next: string | null;
   readonly offlinePartitions: readonly number[];
+  readonly unevaluated?: Unevaluated | undefined;
   readonly isRunning: boolean;
   readonly error: string | null;
 }
@@ -27,7 +28,7 @@ export function useMessages(topic: string, query: MessageQuery | null): Found & 
     aborter.current.abort();
     const controller = new AbortController();
     aborter.current = controller;
-    const isFiltered = (query?.contains ?? '') !== '' || (query?.where ?? '') !== '';
+    const isFiltered = query !== null && hasFilter(query);
     const targetCount = start.messages.length + pageLength;
     let state: Found = { ...start, isRunning: true, error: null };
     setFound(state);
@@ -37,7 +38,8 @@ export function useMessages(topic: string, query: MessageQuery | null): Found & 
         const page = await call<MessagePage>(['topics', topic, 'messages'], { query: parameters, signal: controller.signal });
         const messages = [...state.messages, ...ordered(page.messages, query?.from)];
         const { offlinePartitions = state.offlinePartitions } = page;
-        state = { ...state, messages, offlinePartitions, scanned: state.scanned + page.scanned, next: page.next };
+        const unevaluated = sumOfUnevaluated(state.unevaluated, page.unevaluated);
+        state = { ...state, messages, offlinePartitions, unevaluated, scanned: state.scanned + page.scanned, next: page.next };
         setFound(state);
       } while (isFiltered && state.next !== null && state.messages.length < targetCount);
       setFound({ ...state, isRunning: false });
@@ -60,6 +62,14 @@ export function useMessages(topic: string, query: MessageQuery | null): Found & 
       setFound((before) => ({ ...before, isRunning: false }));
     },
   };
+}
+
+export function hasFilter({ contains = '', where = '', match = '' }: MessageQuery): boolean {
+  return contains !== '' || where !== '' || match !== '';
+}
+
+export function sumOfUnevaluated(a: Unevaluated | undefined, b: Unevaluated | undefined): Unevaluated | undefined {
+  return a === undefined || b === undefined ? (a ?? b) : { count: a.count + b.count, first: a.first };
 }
 
 /** Sorts newest first when reading from the end of the log, and oldest first otherwise. */

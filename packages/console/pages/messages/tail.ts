@@ -3,7 +3,7 @@
  * once per animation frame, regardless of the message rate.
  */
 import { useEffect, useRef, useState } from 'preact/hooks';
-import type { Message, MessageQuery, TailProgress } from '../../src/contract.ts';
+import type { Message, MessageQuery, TailProgress, Unevaluated } from '../../src/contract.ts';
 import { apiUrl } from '../state/api.ts';
 
 export interface Tail {
@@ -15,6 +15,7 @@ export interface Tail {
   readonly scanned: number;
   /** The number of messages that the broker skipped because they arrived too fast to display. */
   readonly skipped: number;
+  readonly unevaluated?: Unevaluated;
   readonly isConnected: boolean;
 }
 

@@ -4,12 +4,15 @@ import type { MessageQuery } from '../../src/contract.ts';
 import { count } from '../format.ts';
 import { consumeArguments, type ConsumeOptions } from '../messages/content.ts';
 import { MessageList } from '../messages/message-list.tsx';
-import { useMessages } from '../messages/search.ts';
+import { ResendButton } from '../messages/resend-dialog.tsx';
+import { hasFilter, useMessages } from '../messages/search.ts';
 import { maxBufferedMessages, useTail } from '../messages/tail.ts';
+import { UnevaluatedNote } from '../messages/unevaluated-note.tsx';
 import { Field, Select } from '../parts/fields.tsx';
 import { Command, Copy, Empty, Problem } from '../parts/texts.tsx';
 import { apiUrl } from '../state/api.ts';
 import { clusterCommand, quoted } from '../state/command.ts';
+import { useApi } from '../state/query.ts';
 import { changeQuery, linkTo, route } from '../state/route.ts';
 
 interface MessagesProps {
@@ -34,17 +37,20 @@ function queryOf(address: ReadonlyMap<string, string>): MessageQuery {
   const partition = address.get('partition');
   const contains = address.get('contains');
   const where = address.get('where');
+  const match = address.get('match');
   const from = address.get('from');
   return {
     ...(partition === undefined ? {} : { partition: Number(partition) }),
     ...(contains === undefined ? {} : { contains }),
     ...(where === undefined ? {} : { where }),
+    ...(match === undefined ? {} : { match }),
     ...(from === undefined ? {} : { from }),
     ...(address.get('committed') === '1' ? { isolation: 'read_committed' as const } : {}),
   };
 }
 
 const typingMs = 300;
+const exampleExpression = 'json.amount > 100 && (key == "a" || headers.source != "web") && timestamp > time("2026-01-31")';
 const starts = [
   { value: 'end', text: 'Newest' },
   { value: 'start', text: 'Oldest' },
@@ -116,6 +122,9 @@ function Toolbar({ partitions, isLive, query }: ToolbarProps) {
         />
         Committed only
       </label>
+      <div class="expression">
+        <DebouncedField label="Expression" name="match" placeholder={exampleExpression} value={query.match} />
+      </div>
     </div>
   );
 }
@@ -162,13 +171,17 @@ function localTime(at: number): string {
   return new Date(at - new Date(at).getTimezoneOffset() * 60_000).toISOString().slice(0, 19);
 }
 
-/** Buttons that download the displayed messages or copy the equivalent CLI command. */
+/** Buttons that download or resend the search result, or copy the equivalent CLI command. */
 function ExportButtons({ topic, query, messages }: ConsumeOptions) {
   return (
     <span class="buttons">
       <a class="button small" href={apiUrl(['topics', topic, 'download'], { ...query })} download={`${topic}.ndjson`}>
         Download
       </a>
+      <a class="button small" href={apiUrl(['topics', topic, 'download'], { ...query, format: 'csv' })} download={`${topic}.csv`}>
+        Download CSV
+      </a>
+      {messages !== null && messages.length > 0 && <ResendButton title="Resend all" topic={topic} query={query} />}
       {messages?.length !== 0 && (
         <Copy
           text={() => clusterCommand(consumeArguments({ topic, query, messages }))}
@@ -181,9 +194,9 @@ function ExportButtons({ topic, query, messages }: ConsumeOptions) {
 }
 
 function FoundMessages({ topic, query, mayWrite }: { topic: string; query: MessageQuery; mayWrite: boolean }) {
-  const { messages, scanned, next, offlinePartitions, isRunning, error, more, stop } = useMessages(topic, query);
-  const isFiltered = query.contains !== undefined || query.where !== undefined;
-  const ending = isRunning ? '…' : next === null ? ' (search complete)' : '';
+  const { messages, scanned, next, offlinePartitions, unevaluated, isRunning, error, more, stop } = useMessages(topic, query);
+  const isFiltered = hasFilter(query);
+  const ending = isRunning ? '…' : next === null && error === null ? ' (search complete)' : '';
   return (
     <>
       <p class="status">
@@ -203,6 +216,7 @@ function FoundMessages({ topic, query, mayWrite }: { topic: string; query: Messa
       {offlinePartitions.length > 0 && (
         <Problem text={`These partitions have no leader, so their messages are missing: ${offlinePartitions.join(', ')}.`} />
       )}
+      <UnevaluatedNote topic={topic} unevaluated={unevaluated} />
       <MessageList topic={topic} messages={messages} />
       {messages.length === 0 && !isRunning && error === null && (
         <Empty>
@@ -237,8 +251,16 @@ function LiveMessages({ topic, query }: { topic: string; query: MessageQuery }) 
   const [isHeld, setIsHeld] = useState(false);
   const [limit, setLimit] = useState(firstShown);
   const { from: _from, ...rest } = query;
-  const tail = useTail({ topic, query: rest, isOn: true, isHeld });
-  const { messages, waiting, arrived, skipped, scanned, isConnected } = tail;
+  // An event stream does not reveal why it failed, so a separate request checks the filters.
+  const { error } = useApi(query.match === undefined && query.where === undefined ? null : ['topics', topic, 'filter'], {
+    query: { ...rest },
+  });
+  const { messages, waiting, arrived, skipped, scanned, unevaluated, isConnected } = useTail({
+    topic,
+    query: rest,
+    isOn: true,
+    isHeld,
+  });
   return (
     <>
       <p class="status live-status">
@@ -253,6 +275,8 @@ function LiveMessages({ topic, query }: { topic: string; query: MessageQuery }) 
         </span>
         <ExportButtons topic={topic} query={rest} messages={null} />
       </p>
+      {error !== null && !isConnected && <Problem text={error} />}
+      <UnevaluatedNote topic={topic} unevaluated={unevaluated} />
       <MessageList topic={topic} messages={messages.slice(0, limit)} onOpen={() => setIsHeld(true)} />
       {messages.length === 0 && <Empty>Waiting for messages. New messages are buffered while the list is paused.</Empty>}
       {messages.length > limit && (

@@ -1,6 +1,6 @@
-/** Reading, searching and producing records. */
+/** Reading, searching, producing and resending records. */
 
-/** Query parameters of `messages`, `tail` and `download`. */
+/** Query parameters of `messages`, `tail`, `download` and `resend`. */
 export interface MessageQuery {
   /** If omitted, all partitions are read. */
   readonly partition?: number;
@@ -15,6 +15,8 @@ export interface MessageQuery {
   readonly contains?: string;
   /** Matches messages whose JSON value has the given value at a path, such as `order.country=DE`. */
   readonly where?: string;
+  /** Matches messages for which this expression is true, such as `json.amount > 100 && key != "test"`. */
+  readonly match?: string;
   /** The `next` value of the previous page. */
   readonly cursor?: string;
   readonly isolation?: 'read_uncommitted' | 'read_committed';
@@ -28,6 +30,13 @@ export interface MessagePage {
   readonly next: string | null;
   /** Set on the first page if partitions have no leader. This page and the following ones leave them out. */
   readonly offlinePartitions?: readonly number[];
+  readonly unevaluated?: Unevaluated;
+}
+
+/** The records that were left out because the expression has no result for them, for example because a field is missing. */
+export interface Unevaluated {
+  readonly count: number;
+  readonly first: { readonly partition: number; readonly offset: number; readonly reason: string };
 }
 
 export interface Bytes {
@@ -56,6 +65,7 @@ export interface TailProgress {
   readonly scanned: number;
   /** The number of messages skipped because they arrived too fast to display. */
   readonly skipped: number;
+  readonly unevaluated?: Unevaluated;
 }
 
 export interface NewMessage {
@@ -76,4 +86,45 @@ export interface ProducedMessage {
   /** Set if the text was serialized with a schema. */
   readonly keySchemaId?: number;
   readonly valueSchemaId?: number;
+}
+
+/** The offsets [from, to) of a partition. */
+export interface OffsetSpan {
+  readonly partition: number;
+  readonly from: number;
+  readonly to: number;
+}
+
+/** The URL's {@link MessageQuery} selects the records. */
+export interface ResendRequest {
+  /** The destination topic. */
+  readonly to: string;
+  /** Replaces the query's `partition` and `from`. Each partition has at most one range. */
+  readonly ranges?: readonly OffsetSpan[];
+  /** By default, a record's key chooses its partition. */
+  readonly keepPartitions?: boolean;
+  /** By default, records get the current time, so that retention does not delete them early. */
+  readonly keepTimestamps?: boolean;
+}
+
+export interface ResendResult {
+  /** The number of records that were sent, or would be in a dry run. */
+  readonly sent: number;
+  /** Every match in `ranges` that was not sent. */
+  readonly problems: readonly ResendProblem[];
+  /** Covers the matches that this request has handled. After a dry run, these ranges send the same records. */
+  readonly ranges: readonly OffsetSpan[];
+  /** The offsets that this request did not reach. To continue, pass them as `ranges`. */
+  readonly remaining: readonly OffsetSpan[];
+  readonly unevaluated?: Unevaluated;
+  /** Set if the source could no longer be read after some records had been sent. */
+  readonly error?: string;
+}
+
+export interface ResendProblem {
+  readonly partition: number;
+  readonly offset: number;
+  readonly reason: string;
+  /** True if the destination may have the record anyway, as after a timeout. */
+  readonly mayBeWritten: boolean;
 }

@@ -1,18 +1,25 @@
 /**
- * Streams complete records as newline-delimited JSON, up to the current log end offset, with backpressure.
+ * Streams complete records as newline-delimited JSON or CSV, up to the current log end offset, with backpressure.
  */
 import type { Cluster } from '@jackdaw/client';
+import { csvErrorRowOf, csvHeader, type RecordPosition } from '@jackdaw/client/csv';
 import { writeAndDrain, writeCostOf, type RequestScope } from '@jackdaw/http';
+import type { Unevaluated } from '../contract.ts';
 import { unreadFirst, type LogReader, type SchemaLookup } from './log-reader.ts';
 import type { Positions, OffsetRange } from './positions.ts';
 import type { RecordQuery } from './query.ts';
+import { maxCsvRecordBytes } from './record-forms.ts';
 import type { FoundRecord } from './scan.ts';
+import { addUnevaluated } from './unevaluated.ts';
+
+export type DownloadFormat = 'ndjson' | 'csv';
 
 export interface DownloadRequest {
   readonly topic: string;
   readonly query: RecordQuery;
   readonly schemaOf: SchemaLookup | undefined;
   readonly positions: Positions;
+  readonly format: DownloadFormat;
   /** The maximum number of records, or Infinity for all. */
   readonly limit: number;
   readonly scope: RequestScope;
@@ -22,19 +29,25 @@ export interface DownloadRequest {
 const maxText = 1024 * 1024;
 /** The maximum length of one record as JSON, in characters. */
 const maxDownloadedRecordText = 12 * 1024 * 1024;
+const contentTypes = { ndjson: 'application/x-ndjson; charset=utf-8', csv: 'text/csv; charset=utf-8' } as const;
+/** Excel reads a CSV file as UTF-8 only if it starts with this mark. */
+const byteOrderMark = '\ufeff';
 
 export async function download(cluster: Cluster, logs: LogReader, request: DownloadRequest): Promise<void> {
-  const { topic, query, positions, limit, scope, schemaOf } = request;
+  const { topic, query, positions, limit, scope, schemaOf, format } = request;
   const { response, signal, owner } = scope;
   const { terms, isCommittedOnly } = query;
   response.writeHead(200, {
-    'content-type': 'application/x-ndjson; charset=utf-8',
-    'content-disposition': `attachment; filename="${topic}.ndjson"`,
+    'content-type': contentTypes[format],
+    'content-disposition': `attachment; filename="${topic}.${format}"`,
     'cache-control': 'no-store',
   });
-  const step = { topic, terms, isCommittedOnly, isBackward: false, form: 'line', maxText, signal, owner } as const;
+  if (format === 'csv') response.write(byteOrderMark + csvHeader);
+  const form = format === 'csv' ? 'csv' : 'line';
+  const step = { topic, terms, isCommittedOnly, isBackward: false, form, maxText, signal, owner } as const;
   let open: readonly OffsetRange[] = positions.stretches;
   let left = scope.request.method === 'HEAD' ? 0 : limit;
+  let unevaluated: Unevaluated | undefined;
   while (left > 0) {
     const unread = open.filter(({ from, to }) => from < to).map((stretch) => ({ ...stretch, offset: stretch.from }));
     if (unread.length === 0) break;
@@ -46,7 +59,10 @@ export async function download(cluster: Cluster, logs: LogReader, request: Downl
       limit: Math.min(left, Number.MAX_SAFE_INTEGER),
     });
     const rest = unreadFirst(parts).map(({ partition, from, to }) => ({ partition, from, to }));
-    const lines = parts.flatMap(({ partition, found }) => found.map((record) => lineOf(topic, partition, record))).slice(0, left);
+    const lines = parts
+      .flatMap(({ partition, found }) => found.map((record) => lineOf(request, partition, record)))
+      .slice(0, left);
+    const unevaluatedSoFar = parts.reduce((total, part) => addUnevaluated(total, part.unevaluated, part), unevaluated);
     // Only the text is kept while the client is slow.
     parts.length = 0;
     const cost = lines.reduce((sum, line) => sum + writeCostOf(line), 0);
@@ -57,14 +73,26 @@ export async function download(cluster: Cluster, logs: LogReader, request: Downl
       continue;
     }
     open = rest;
+    unevaluated = unevaluatedSoFar;
     left -= lines.length;
     if (lines.length > 0) await writeAndDrain(scope, lines.splice(0).join(''));
   }
-  response.end();
+  // The status was sent long ago, so the file itself has to say that records are missing.
+  response.end(unevaluated === undefined ? undefined : unevaluatedLineOf(request, unevaluated));
 }
 
-function lineOf(topic: string, partition: number, { offset, timestamp, json }: FoundRecord): string {
-  if (json !== '') return `${json}\n`;
-  const error = `the record exceeds ${maxDownloadedRecordText} characters as JSON or has too many headers; use a Kafka client`;
-  return `${JSON.stringify({ topic, partition, offset, timestamp, error })}\n`;
+function lineOf({ topic, format }: DownloadRequest, partition: number, { offset, timestamp, json }: FoundRecord): string {
+  if (json !== '') return json;
+  const limit = format === 'csv' ? `${maxCsvRecordBytes} bytes` : `${maxDownloadedRecordText} characters as JSON`;
+  const position = { topic, partition, offset, timestamp };
+  return errorLineOf(format, position, `the record exceeds ${limit} or has too many headers; use a Kafka client`);
+}
+
+function unevaluatedLineOf({ topic, format }: DownloadRequest, { count, first }: Unevaluated): string {
+  const error = `${count} record(s) were left out because the expression has no result for them. For this one, ${first.reason}`;
+  return errorLineOf(format, { topic, partition: first.partition, offset: first.offset }, error);
+}
+
+function errorLineOf(format: DownloadFormat, position: RecordPosition, error: string): string {
+  return format === 'csv' ? csvErrorRowOf(position, error) : `${JSON.stringify({ ...position, error })}\n`;
 }

@@ -2,8 +2,9 @@
  * Parses the query parameters that select records.
  */
 import { parseDuration } from '@jackdaw/base';
-import { recordSearch, type SearchTerms } from '@jackdaw/client';
+import { recordSearch } from '@jackdaw/client';
 import { badRequest, wholeIn } from '@jackdaw/http';
+import type { Filters } from './scan.ts';
 
 /** A start position in the form that `Consumer` accepts. */
 export type StartPosition = number | 'earliest' | 'latest' | { readonly timestamp: number };
@@ -14,7 +15,7 @@ export interface RecordQuery {
   /** `latest` selects the most recent records, newest first. */
   readonly from: StartPosition;
   readonly isCommittedOnly: boolean;
-  readonly terms: SearchTerms;
+  readonly terms: Filters;
 }
 
 const maxPartition = 1_000_000;
@@ -24,7 +25,8 @@ export function recordQueryOf(query: URLSearchParams): RecordQuery {
   if (isolation !== 'read_uncommitted' && isolation !== 'read_committed') {
     throw badRequest(`invalid isolation=${isolation.slice(0, 40)}; use read_uncommitted or read_committed`);
   }
-  const terms = { contains: query.get('contains') ?? '', where: query.get('where') ?? '' };
+  const match = query.get('match') ?? '';
+  const terms = { contains: query.get('contains') ?? '', where: query.get('where') ?? '', ...(match !== '' && { match }) };
   // Called only to validate the search terms. It throws if they are invalid.
   recordSearch(terms);
   const isAll = (query.get('partition') ?? '') === '';

@@ -5,17 +5,19 @@
  * also ends after a maximum number of records or a timeout. This bounds its memory and time for any log contents.
  */
 import type { Clock } from '@jackdaw/base';
-import type { Cluster, SearchTerms } from '@jackdaw/client';
+import type { Cluster } from '@jackdaw/client';
 import type { RequestScope } from '@jackdaw/http';
+import type { Unevaluated } from '../contract.ts';
 import { foundLengthOf, type LogReader, type RequestedRange, type SchemaLookup } from './log-reader.ts';
 import { cursorOf, type Positions, type OffsetRange } from './positions.ts';
-import type { FoundRecord, ScannedPart } from './scan.ts';
+import type { Filters, FoundRecord, ScannedPart } from './scan.ts';
+import { addUnevaluated, type UnevaluatedOffsets } from './unevaluated.ts';
 
 export interface PageRequest {
   readonly topic: string;
   readonly positions: Positions;
   readonly isCommittedOnly: boolean;
-  readonly terms: SearchTerms;
+  readonly terms: Filters;
   readonly schemaOf: SchemaLookup | undefined;
   readonly limit: number;
   readonly clock: Clock;
@@ -27,6 +29,7 @@ export interface JsonPage {
   readonly messages: readonly string[];
   readonly scanned: number;
   readonly next: string | null;
+  readonly unevaluated: Unevaluated | undefined;
 }
 
 /** The maximum number of records scanned for one page. */
@@ -48,18 +51,21 @@ interface PartitionScan {
    * partitions.
    */
   served: number;
+  /** The unevaluated records of each step. */
+  readonly unevaluated: UnevaluatedOffsets[];
 }
 
 export async function readPage(cluster: Cluster, logs: LogReader, request: PageRequest): Promise<JsonPage> {
   const { positions, limit, clock } = request;
   const { isBackward, stretches } = positions;
-  const isFiltered = request.terms.contains !== '' || request.terms.where !== '';
+  const isFiltered = request.terms.contains !== '' || request.terms.where !== '' || request.terms.match !== undefined;
   const first = Math.ceil((2 * limit) / Math.max(1, stretches.length)) + 5;
   const scans = stretches.map((rest): PartitionScan => ({
     rest,
     found: [],
     offset: Math.max(rest.from, rest.to - first),
     served: 0,
+    unevaluated: [],
   }));
   const page = new Page(scans, { isBackward, limit });
   const beganMs = clock.monotonicMs();
@@ -78,6 +84,7 @@ export async function readPage(cluster: Cluster, logs: LogReader, request: PageR
       scanned += part.scanned;
       scan.rest = { partition: part.partition, from: part.from, to: part.to };
       scan.found = part.found;
+      if (part.unevaluated !== undefined) scan.unevaluated.push(part.unevaluated);
       if (part.bytesPerOffset > 0) scan.served++;
       const records = isFiltered && part.bytesPerOffset > 0 ? Math.floor(backwardBytes / part.bytesPerOffset) : first;
       scan.offset = part.missingFrom ?? Math.max(part.from, part.to - Math.max(1, records));
@@ -85,7 +92,12 @@ export async function readPage(cluster: Cluster, logs: LogReader, request: PageR
     page.merge(false);
   }
   page.merge(true);
-  return { messages: page.messages, scanned, next: cursorOf({ isBackward, stretches: page.rest }) };
+  const { messages, rest } = page;
+  let unevaluated: Unevaluated | undefined;
+  for (const [i, unread] of rest.entries()) {
+    for (const offsets of scans[i]?.unevaluated ?? []) unevaluated = addUnevaluated(unevaluated, offsets, unread);
+  }
+  return { messages, scanned, next: cursorOf({ isBackward, stretches: rest }), unevaluated };
 }
 
 function stepOf({ topic, positions, isCommittedOnly, terms, schemaOf, limit, scope }: PageRequest) {

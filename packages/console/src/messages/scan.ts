@@ -1,12 +1,12 @@
 /**
- * Scans record batches for a page, download or tail, and returns the matches as serialized JSON.
+ * Scans record batches for a page, download, tail or resend, and returns the matches as text.
  *
  * Decompressing, decoding and matching would block the event loop for too long, so the broker runs this on a worker thread
  * (`ScanThread`). This module does no I/O.
  */
+import { isUtf8 } from 'node:buffer';
 import {
   eachFetchedBatch,
-  recordData,
   recordSearch,
   type AbortedTransaction,
   type ConsumedRecord,
@@ -15,10 +15,18 @@ import {
   type SearchedRecord,
   type SearchTerms,
 } from '@jackdaw/client';
-import { readHeaders, RecordCursor, uncompressedRecords, type Codecs } from '@jackdaw/protocol';
+import type { RecordExpression, Verdict } from '@jackdaw/client/expression';
+import { readHeaders, readVarint, RecordCursor, uncompressedRecords, type Codecs } from '@jackdaw/protocol';
 import { FilterTime } from './filter-time.ts';
+import { wholeTextOf, type WholeForm } from './record-forms.ts';
 import { ScanSchemas, type DecodeFrame, type KnownSchemas, type SchemaName } from './scan-schemas.ts';
 import { shownMessage } from './shown-message.ts';
+import type { UnevaluatedOffsets } from './unevaluated.ts';
+
+export interface Filters extends SearchTerms {
+  /** A filter expression. A record must pass all filters. */
+  readonly match?: string;
+}
 
 /** A partition's offset range to scan, [from, to), and the batches fetched for it. */
 export interface ScanPart {
@@ -35,11 +43,11 @@ export interface ScanPart {
 export interface ScanRequest {
   readonly topic: string;
   readonly parts: readonly ScanPart[];
-  readonly terms: SearchTerms;
+  readonly terms: Filters;
   /** True to scan each range from its end to its start. */
   readonly isBackward: boolean;
-  /** The output format: `message` for the console's pages, or `line` for the CLI's JSON format. */
-  readonly form: 'message' | 'line';
+  /** The output format: `message` for the console's pages, or a form that has the whole record. */
+  readonly form: 'message' | WholeForm;
   /** The maximum number of records to return per partition. */
   readonly limit: number;
   /**
@@ -51,13 +59,14 @@ export interface ScanRequest {
   readonly maxRecordText?: number;
   /** True to keep scanning after the limit, in order to count the matches. */
   readonly isCounting?: boolean;
-  /** If set, the filter matches the decoded JSON of records with one of these schemas. */
+  /** If set, filters and CSV use the decoded JSON of records with one of these schemas. */
   readonly schemas?: KnownSchemas;
 }
 
 export interface FoundRecord {
   readonly offset: number;
   readonly timestamp: number;
+  /** The record in the requested form. */
   readonly json: string;
 }
 
@@ -78,6 +87,8 @@ export interface ScannedPart {
   readonly missingFrom: number | null;
   /** The average stored size of the batches per offset. */
   readonly bytesPerOffset: number;
+  /** The scanned records for which the expression has no result. */
+  readonly unevaluated?: UnevaluatedOffsets;
   /** The schemas that records named, and that the request lacks. Only the first part has them, for the whole scan. */
   readonly missingSchemas?: readonly SchemaName[];
 }
@@ -114,31 +125,45 @@ export class Scanner {
   readonly #codecs: Codecs;
   readonly #decode: DecodeFrame;
   readonly #nowMs: () => number;
+  readonly #compile: (source: string) => RecordExpression;
   readonly #release: (bytes: Buffer) => void;
   /** An LRU cache of decompressed batches. The most recently used one is last and is kept regardless of its size. */
   readonly #decompressed = new Map<string, Buffer>();
   #decompressedBytes = 0;
 
-  /** `release` is called with each buffer that is evicted from the cache. `nowMs` limits the time of a filter. */
+  /**
+   * `release` is called with each buffer that is evicted from the cache. `nowMs` limits the time of a filter. `compile` is passed
+   * in so that the broker's main thread does not load the expression library.
+   */
   constructor(
     codecs: Codecs,
     release: (bytes: Buffer) => void = () => undefined,
     decode: DecodeFrame = () => null,
     nowMs: () => number = () => 0,
+    compile: (source: string) => RecordExpression = () => () => ({ reason: 'expressions are not available' }),
   ) {
+    this.#compile = compile;
     this.#nowMs = nowMs;
     this.#decode = decode;
     this.#codecs = codecs;
     this.#release = release;
   }
 
-  /** Throws CorruptRecordError or a codec's error. */
+  /** Throws ExpressionError, CorruptRecordError or a codec's error. */
   scan(request: ScanRequest): ScannedPart[] {
     const search = recordSearch(request.terms);
     const room = { text: request.maxText, inflatedBytes: maxDecompressedPerScan };
-    const schemas = search === null || request.schemas === undefined ? null : new ScanSchemas(request.schemas, this.#decode);
-    const filterTime = new FilterTime(this.#nowMs);
-    const parts = request.parts.map((part) => this.#scanPart(part, { request, search, room, schemas, filterTime }));
+    const expression = request.terms.match === undefined ? null : this.#compile(request.terms.match);
+    const isDecoding = search !== null || expression !== null || request.form === 'csv';
+    const schemas = isDecoding && request.schemas !== undefined ? new ScanSchemas(request.schemas, this.#decode) : null;
+    const [filterTime, rowTime] = [new FilterTime(this.#nowMs), new FilterTime(this.#nowMs)];
+    const parts = request.parts.map((part): ScannedPart => {
+      const unevaluated: Scan['unevaluated'] = { offsets: [], reason: '' };
+      const scanned = this.#scanPart(part, { request, search, expression, room, schemas, filterTime, rowTime, unevaluated });
+      // The filter looks ahead, so the last records that it examined may be scanned again.
+      const offsets = unevaluated.offsets.filter((offset) => offset < scanned.from || offset >= scanned.to);
+      return offsets.length === 0 ? scanned : { ...scanned, unevaluated: { offsets, reason: unevaluated.reason } };
+    });
     const missingSchemas = schemas?.missing ?? [];
     return parts.map((part, i) => (i === 0 && missingSchemas.length > 0 ? { ...part, missingSchemas } : part));
   }
@@ -200,14 +225,19 @@ export class Scanner {
 interface Scan {
   readonly request: ScanRequest;
   readonly search: RecordSearch | null;
+  readonly expression: RecordExpression | null;
+  /** Collects the unevaluated records of the current partition. */
+  readonly unevaluated: { readonly offsets: number[]; reason: string };
   readonly schemas: ScanSchemas | null;
   readonly filterTime: FilterTime;
+  /** Limits the time for CSV rows, which are decoded too. It is separate, so that a slow filter leaves time for its matches. */
+  readonly rowTime: FilterTime;
   /** The remaining allowance of output characters and decompressed bytes. */
   readonly room: { text: number; inflatedBytes: number };
 }
 
-function isExhausted({ room, filterTime }: Scan): boolean {
-  return filterTime.isOver || room.inflatedBytes <= 0 || room.text < -maxExtraText;
+function isExhausted({ room, filterTime, rowTime }: Scan): boolean {
+  return filterTime.isOver || rowTime.isOver || room.inflatedBytes <= 0 || room.text < -maxExtraText;
 }
 
 interface Batches {
@@ -251,9 +281,10 @@ function scanBatch(
   for (const position of positions) {
     const isFull = result.found.length >= limit || (room.text <= 0 && result.found.length > 0);
     if (isFull && isCounting) break;
-    if (isFull) return stopAt(position);
+    const isLate = request.form === 'csv' && !scan.rowTime.mayExamine();
+    if (isFull || isLate) return stopAt(position);
     const { record, cursor } = recordAt(batch, position.start, { topic: request.topic, partition: part.partition });
-    const json = request.form === 'message' ? JSON.stringify(shownMessage(record)) : lineOf(record, cursor, request);
+    const json = textOf(record, cursor, scan);
     room.text -= json.length;
     result.found.push({ offset: record.offset, timestamp: record.timestamp, json });
   }
@@ -263,24 +294,26 @@ function scanBatch(
   return null;
 }
 
-/**
- * Serializes a record, or returns '' if it is too large. The size is checked first, because a huge string would crash the
- * process.
- */
-function lineOf(record: ConsumedRecord, cursor: RecordCursor, { maxRecordText = Infinity }: ScanRequest): string {
-  const { bytes, recordStart, recordEnd } = cursor;
-  if (!hasReadableHeaders(cursor) || recordEnd - recordStart > maxRecordText) return '';
-  const mayBeTooLong = 6 * (recordEnd - recordStart) > maxRecordText;
-  if (mayBeTooLong && escapedLengthOf(bytes.subarray(recordStart, recordEnd)) > maxRecordText) return '';
-  const json = JSON.stringify(recordData(record));
-  return json.length > maxRecordText ? '' : json;
+/** Serializes a record, or returns '' if the form needs the whole record and cannot have it. */
+function textOf(record: ConsumedRecord, cursor: RecordCursor, { request, schemas }: Scan): string {
+  const { form, maxRecordText = Infinity } = request;
+  if (form === 'message') return JSON.stringify(shownMessage(record));
+  if (!hasReadableHeaders(cursor) || (form === 'stored' && !hasExactHeaderKeys(record, cursor))) return '';
+  return wholeTextOf(form === 'csv' ? { ...record, ...schemas?.decoded(record) } : record, form, maxRecordText);
 }
 
-/** An upper bound for the length of the bytes as a JSON string. */
-function escapedLengthOf(bytes: Uint8Array): number {
-  let length = bytes.length;
-  for (const byte of bytes) length += byte < 0x20 ? 5 : byte === 0x22 || byte === 0x5c ? 1 : 0;
-  return length;
+/** Reading a header's key replaces invalid UTF-8, which would change the record when it is sent again. */
+function hasExactHeaderKeys({ headers }: ConsumedRecord, { bytes, headersPosition, recordEnd }: RecordCursor): boolean {
+  if (!headers.some(({ key }) => key.includes('\ufffd'))) return true;
+  const reader = { bytes, position: headersPosition, end: recordEnd };
+  return headers.every(() => {
+    const keyEnd = readVarint(reader) + reader.position;
+    const key = bytes.subarray(reader.position, keyEnd);
+    reader.position = keyEnd;
+    const valueLength = readVarint(reader);
+    reader.position += Math.max(0, valueLength);
+    return isUtf8(key);
+  });
 }
 
 function hasReadableHeaders({ headersCount, headersPosition, recordEnd }: RecordCursor): boolean {
@@ -298,24 +331,25 @@ interface Matches {
 
 function matchesIn(batch: Batch, scan: Scan & { readonly part: ScanPart }, requestedCount: number): Matches {
   const { header, records } = batch;
-  const { request, search, schemas, filterTime } = scan;
-  const { isBackward, isCounting = false, topic } = request;
+  const { request, search, expression, filterTime, unevaluated } = scan;
+  const { isBackward, isCounting = false } = request;
+  const isFiltered = search !== null || expression !== null;
   const maxMatches = Math.max(0, requestedCount) + 1;
   const matchPositions: MatchPosition[] = [];
   let matched = 0;
   let unexamined: MatchPosition | null = null;
-  const isMatch = (cursor: RecordCursor): boolean => {
-    if (search === null) return true;
-    const record = { topic, key: cursor.key(), value: cursor.value(), headers: headersOf(cursor) };
-    return search.matches(searched(schemas?.decoded(record) ?? record));
-  };
   const examine: VisitRecord = (cursor, ordinal) => {
     const position = { start: cursor.recordStart, offset: header.baseOffset + cursor.offsetDelta, ordinal };
-    if (search !== null && !filterTime.mayExamine()) {
+    if (isFiltered && !filterTime.mayExamine()) {
       unexamined = position;
       return false;
     }
-    if (!isMatch(cursor)) return true;
+    const verdict = !isFiltered || verdictOf(header, cursor, scan);
+    if (typeof verdict === 'object') {
+      if (unevaluated.offsets.length === 0) unevaluated.reason = verdict.reason;
+      unevaluated.offsets.push(position.offset);
+    }
+    if (verdict !== true) return true;
     matched++;
     if (matchPositions.length < maxMatches) matchPositions.push(position);
     return isCounting || matchPositions.length < maxMatches;
@@ -338,6 +372,27 @@ function matchesIn(batch: Batch, scan: Scan & { readonly part: ScanPart }, reque
     if (!examine(cursor, candidates[at + 1] as number)) break;
   }
   return { matchPositions, matched, scanned, unexamined };
+}
+
+function verdictOf(header: Batch['header'], cursor: RecordCursor, scan: Scan & { readonly part: ScanPart }): Verdict {
+  const { request, part, search, expression, schemas } = scan;
+  const stored = { topic: request.topic, key: cursor.key(), value: cursor.value(), headers: headersOf(cursor) };
+  const record = schemas?.decoded(stored) ?? stored;
+  if (search !== null && !search.matches(searched(record))) return false;
+  if (expression === null) return true;
+  return expression({
+    topic: record.topic,
+    partition: part.partition,
+    offset: header.baseOffset + cursor.offsetDelta,
+    timestamp: timestampOf(header, cursor),
+    key: record.key,
+    value: record.value,
+    headers: hasReadableHeaders(cursor) ? record.headers : null,
+  });
+}
+
+function timestampOf(header: Batch['header'], cursor: RecordCursor): number {
+  return header.timestampType === 'LogAppendTime' ? header.maxTimestamp : header.baseTimestamp + cursor.timestampDelta;
 }
 
 /** Returns false to stop. `ordinal` is the number of records in the range before this one. */
@@ -390,11 +445,10 @@ function recordAt(
 ): { readonly record: ConsumedRecord; readonly cursor: RecordCursor } {
   const cursor = new RecordCursor(records, start);
   cursor.advance();
-  const isTimeOfLog = header.timestampType === 'LogAppendTime';
   const record = {
     ...position,
     offset: header.baseOffset + cursor.offsetDelta,
-    timestamp: isTimeOfLog ? header.maxTimestamp : header.baseTimestamp + cursor.timestampDelta,
+    timestamp: timestampOf(header, cursor),
     timestampType: header.timestampType,
     leaderEpoch: header.leaderEpoch,
     key: cursor.key(),

@@ -8,6 +8,7 @@ import type { TailProgress } from '../contract.ts';
 import { foundLengthOf, unreadFirst, type LogReader, type SchemaLookup } from './log-reader.ts';
 import { firstPositions } from './positions.ts';
 import type { RecordQuery } from './query.ts';
+import { addUnevaluated } from './unevaluated.ts';
 
 export interface TailRequest {
   readonly topic: string;
@@ -46,14 +47,17 @@ export async function tail(cluster: Cluster, logs: LogReader, request: TailReque
     const readAtMs = clock.monotonicMs();
     const foundLength = foundLengthOf(parts);
     scope.reserve(foundLength);
-    for (const { found, matched, scanned } of parts) {
+    for (const part of parts) {
+      const { found, matched, scanned } = part;
       let sent = 0;
       for (const { json } of found) {
         if (signal.aborted || second.sent >= maxPerSecond || !stream.sendText('message', await shown(json, readAtMs))) continue;
         second.sent++;
         sent++;
       }
-      progress = { scanned: progress.scanned + scanned, skipped: progress.skipped + matched - sent };
+      const unevaluated = addUnevaluated(progress.unevaluated, part.unevaluated, part);
+      const counts = { scanned: progress.scanned + scanned, skipped: progress.skipped + matched - sent };
+      progress = unevaluated === undefined ? counts : { ...counts, unevaluated };
     }
     scope.release(foundLength);
     const isBehind = parts.some(({ from, end }) => end > from);

@@ -16,11 +16,11 @@ import {
 } from '@jackdaw/http';
 import type { ProducedMessage } from '../contract.ts';
 import { responseSent, JsonText, type Call, type Route } from '../http/call.ts';
-import { download } from '../messages/download.ts';
+import { download, type DownloadFormat } from '../messages/download.ts';
 import type { SchemaLookup } from '../messages/log-reader.ts';
 import { expectOnline, skippedPartitionsOf } from '../messages/offline-partitions.ts';
 import { firstPositions, positionsOfCursor } from '../messages/positions.ts';
-import { recordQueryOf } from '../messages/query.ts';
+import { recordQueryOf, type RecordQuery } from '../messages/query.ts';
 import { readPage } from '../messages/read-page.ts';
 import { tail } from '../messages/tail.ts';
 import { withSchemas } from '../schemas/decoded-messages.ts';
@@ -35,6 +35,7 @@ export const messageRoutes: readonly Route[] = [
   { method: 'GET', path: '/topics/:name/messages', handle: pageOfMessages },
   { method: 'POST', path: '/topics/:name/messages', fields: ['key', 'value', 'headers', 'partition', 'isRaw'], handle: produce },
   { method: 'GET', path: '/topics/:name/tail', handle: follow },
+  { method: 'GET', path: '/topics/:name/filter', handle: checkFilters },
   {
     method: 'GET',
     path: '/topics/:name/download',
@@ -42,33 +43,67 @@ export const messageRoutes: readonly Route[] = [
       const { withClient, query, scope, logs } = call;
       const state = topicOf(call, call.name);
       const topic = state.name;
-      const recordQuery = recordQueryOf(query);
+      const format = formatOf(query);
       const limit = wholeIn(query, 'limit', { min: 1, max: Number.MAX_SAFE_INTEGER, fallback: Number.POSITIVE_INFINITY });
       // Authorize now. The status is sent before the first Fetch, so a later denial could only close the connection.
-      if (!call.rights.authorize('TOPIC', topic, 'READ')) {
-        throw new ApiError(403, 'TOPIC_AUTHORIZATION_FAILED', `not authorized to read topic ${topic}`);
-      }
+      expectAuthorized(call, topic, 'READ');
+      const recordQuery = await checkedQueryOf(call, topic);
       expectOnline(state, recordQuery);
       // A download always reads forward, so a query for the newest records downloads the whole log.
       const from = recordQuery.from === 'latest' ? 'earliest' : recordQuery.from;
       await withClient(async (cluster) => {
         const positions = await firstPositions(cluster, topic, { ...recordQuery, from });
-        await download(cluster, logs, { topic, query: recordQuery, positions, limit, scope, schemaOf: schemaLookupOf(call) });
+        await download(cluster, logs, {
+          topic,
+          query: recordQuery,
+          positions,
+          format,
+          limit,
+          scope,
+          schemaOf: schemaLookupOf(call),
+        });
       });
       return responseSent;
     },
   },
 ];
 
+/** Parses the query, and has the scanning thread compile its expression, so that an invalid one fails even on an empty topic. */
+export async function checkedQueryOf({ query, host, scope }: Call, topic: string): Promise<RecordQuery> {
+  const recordQuery = recordQueryOf(query);
+  const { terms } = recordQuery;
+  if (terms.match === undefined) return recordQuery;
+  const request = { topic, parts: [], terms, isBackward: false, form: 'message', limit: 0, maxText: 0 } as const;
+  await scope.resumeAfter(host.scan(request, scope.owner));
+  scope.signal.throwIfAborted();
+  return recordQuery;
+}
+
+export function expectAuthorized({ rights }: Call, topic: string, operation: 'READ' | 'WRITE'): void {
+  if (rights.authorize('TOPIC', topic, operation)) return;
+  throw new ApiError(403, 'TOPIC_AUTHORIZATION_FAILED', `not authorized to ${operation.toLowerCase()} topic ${topic}`);
+}
+
+/** Only validates the query. A page cannot read the error of an event stream, so it asks here when it starts a tail. */
+async function checkFilters(call: Call): Promise<void> {
+  await checkedQueryOf(call, topicOf(call, call.name).name);
+}
+
+function formatOf(query: URLSearchParams): DownloadFormat {
+  const format = query.get('format') ?? 'ndjson';
+  if (format === 'ndjson' || format === 'csv') return format;
+  throw badRequest(`invalid format=${format.slice(0, 40)}; use ndjson or csv`);
+}
+
 async function pageOfMessages(call: Call): Promise<JsonText> {
   const { withClient, query, host, logs, scope } = call;
   const state = topicOf(call, call.name);
   const topic = state.name;
-  const recordQuery = recordQueryOf(query);
+  const recordQuery = await checkedQueryOf(call, topic);
   const limit = wholeIn(query, 'limit', { min: 1, max: maxPage, fallback: 50 });
   const cursor = query.get('cursor') ?? '';
   const skipped = cursor === '' ? skippedPartitionsOf(state, recordQuery) : [];
-  const { messages, scanned, next } = await withClient(async (cluster) => {
+  const { messages, scanned, next, unevaluated } = await withClient(async (cluster) => {
     const positions =
       cursor === '' ? await firstPositions(cluster, topic, recordQuery, new Set(skipped)) : positionsOfCursor(cursor);
     return await readPage(cluster, logs, {
@@ -95,14 +130,14 @@ async function pageOfMessages(call: Call): Promise<JsonText> {
     decodedLength += growth;
     shown.push(json);
   }
-  const offline = skipped.length === 0 ? '' : `,"offlinePartitions":${JSON.stringify(skipped)}`;
-  return new JsonText(`{"messages":[${shown.join(',')}],"scanned":${scanned},"next":${JSON.stringify(next)}${offline}}`);
+  const rest = { scanned, next, ...(skipped.length > 0 && { offlinePartitions: skipped }), unevaluated };
+  return new JsonText(`{"messages":[${shown.join(',')}],${JSON.stringify(rest).slice(1)}`);
 }
 
-function follow(call: Call): typeof responseSent {
-  const { withClient, query, host, streams, request, scope, user, logs } = call;
+async function follow(call: Call): Promise<typeof responseSent> {
+  const { withClient, host, streams, request, scope, user, logs } = call;
   const { name: topic } = topicOf(call, call.name);
-  const recordQuery = recordQueryOf(query);
+  const recordQuery = await checkedQueryOf(call, topic);
   const stream = streams.open(scope);
   if (request.method === 'HEAD') return responseSent;
   const { clock, scheduler: timers } = host;
@@ -123,7 +158,7 @@ function follow(call: Call): typeof responseSent {
   return responseSent;
 }
 
-function schemaLookupOf({ host: { schemas }, user }: Call): SchemaLookup | undefined {
+export function schemaLookupOf({ host: { schemas }, user }: Call): SchemaLookup | undefined {
   return schemas === null ? undefined : (name) => schemas.schemaOf(name, user);
 }
 

@@ -11,6 +11,7 @@ import { groupRoutes } from './groups.ts';
 import { messageRoutes } from './messages.ts';
 import { mirrorRoutes } from './mirrors.ts';
 import { reassignmentRoutes } from './reassignments.ts';
+import { resendRoutes } from './resend.ts';
 import { overviewRoutes } from './overview.ts';
 import { partitionRoutes } from './partitions.ts';
 import { schemaRoutes } from './schemas.ts';
@@ -28,6 +29,7 @@ export const routes: readonly Route[] = [
   ...trimRoutes,
   ...configRoutes,
   ...messageRoutes,
+  ...resendRoutes,
   ...deadLetterRoutes,
   ...groupRoutes,
   ...schemaRoutes,

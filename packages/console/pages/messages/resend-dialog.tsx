@@ -1,0 +1,199 @@
+// The dialog that resends one message or a search result: choose a topic, preview, send, and read the report.
+import { useEffect, useId, useRef, useState } from 'preact/hooks';
+import type { MessageQuery, OffsetSpan, ResendProblem } from '../../src/contract.ts';
+import { count, plural, visibleLine } from '../format.ts';
+import { useAction } from '../parts/dialog.tsx';
+import { Field } from '../parts/fields.tsx';
+import { Name, Problem } from '../parts/texts.tsx';
+import { session } from '../state/session.ts';
+import { keyOfMessage } from './content.ts';
+import { RecordLink } from './record-link.tsx';
+import { previewResend, runResend, withFailuresRetried, type Plan, type Report, type Resend } from './resend.ts';
+import { UnevaluatedNote } from './unevaluated-note.tsx';
+
+interface ResendProps {
+  readonly topic: string;
+  readonly query: MessageQuery;
+  /** If set, only these offsets are sent. */
+  readonly ranges?: readonly OffsetSpan[];
+}
+
+export function ResendButton({ title, ...props }: ResendProps & { title: string }) {
+  const [isOpen, setIsOpen] = useState(false);
+  if (session.value?.isReadOnly !== false) return null;
+  return (
+    <>
+      <button type="button" class="small" onClick={() => setIsOpen(true)}>
+        {title}
+      </button>
+      {isOpen && <ResendDialog {...props} onClose={() => setIsOpen(false)} />}
+    </>
+  );
+}
+
+function ResendDialog({ topic, query, ranges, onClose }: ResendProps & { onClose: () => void }) {
+  const element = useRef<HTMLDialogElement>(null);
+  const aborter = useRef(new AbortController());
+  const id = useId();
+  const { run, isBusy, error } = useAction();
+  const [choice, setChoice] = useState({ to: topic, keepPartitions: false, keepTimestamps: false });
+  const [found, setFound] = useState(0);
+  const [plan, setPlan] = useState<Plan | null>(null);
+  const [report, setReport] = useState<Report | null>(null);
+  useEffect(() => {
+    element.current?.showModal();
+    return () => aborter.current.abort();
+  }, []);
+  function change(changes: Partial<typeof choice>): void {
+    setChoice({ ...choice, ...changes });
+    setPlan(null);
+  }
+  async function proceed(previous: Report | null): Promise<void> {
+    aborter.current = new AbortController();
+    const request = { ...choice, to: choice.to.trim(), ...(ranges !== undefined && { ranges }) };
+    const resend: Resend = { topic, query, request, signal: aborter.current.signal };
+    if (plan === null) {
+      setFound(0);
+      setPlan(await previewResend(resend, setFound));
+      return;
+    }
+    const start = { sent: 0, problems: [], parts: plan.parts, ...previous, error: undefined };
+    setReport(start);
+    await runResend(resend, plan, start, setReport);
+  }
+  const isSending = isBusy && report !== null;
+  const action = plan === null ? 'Preview' : report === null ? `Resend ${plural(plan.count, 'record')}` : 'Send the rest';
+  return (
+    <dialog
+      ref={element}
+      class="resend"
+      aria-labelledby={id}
+      onClose={onClose}
+      onCancel={(event) => {
+        // Escape stops a running resend, and leaves its report on the screen.
+        if (isSending) event.preventDefault();
+        aborter.current.abort();
+      }}
+    >
+      <form
+        onSubmit={(event) => {
+          event.preventDefault();
+          void run(() => proceed(report));
+        }}
+      >
+        <h2 id={id}>{ranges === undefined ? 'Resend all messages of this search' : 'Resend this message'}</h2>
+        <fieldset disabled={isBusy || report !== null}>
+          <Field label="To topic" value={choice.to} onText={(to) => change({ to })} />
+          {options.map(([name, label]) => (
+            <label key={name} class="check">
+              <input
+                type="checkbox"
+                checked={choice[name]}
+                onChange={(event) => change({ [name]: event.currentTarget.checked })}
+              />
+              {label}
+            </label>
+          ))}
+        </fieldset>
+        {isBusy && plan === null && <p role="status">Searching… {count(found)} found</p>}
+        {plan !== null && report === null && <Preview topic={topic} to={choice.to.trim()} plan={plan} />}
+        {plan !== null && report !== null && <Outcome topic={topic} plan={plan} report={report} isSending={isSending} />}
+        {error !== null && <Problem text={error} />}
+        <div class="actions">
+          <button type="button" onClick={isSending ? () => aborter.current.abort() : onClose}>
+            {isSending ? 'Stop' : report === null ? 'Cancel' : 'Close'}
+          </button>
+          {report !== null && report.problems.length > 0 && (
+            <button type="button" disabled={isBusy} onClick={() => void run(() => proceed(withFailuresRetried(report)))}>
+              {report.parts.length === 0 ? 'Retry one by one' : 'Retry one by one, then continue'}
+            </button>
+          )}
+          {report?.parts.length !== 0 && (
+            <button type="submit" class="primary" disabled={isBusy || choice.to.trim() === '' || plan?.count === 0}>
+              {action}
+            </button>
+          )}
+        </div>
+      </form>
+    </dialog>
+  );
+}
+
+const options = [
+  ['keepPartitions', 'Keep partitions, instead of partitioning by key'],
+  ['keepTimestamps', 'Keep timestamps, instead of using the current time'],
+] as const;
+
+const maxListedPartitions = 10;
+
+function Preview({ topic, to, plan }: { topic: string; to: string; plan: Plan }) {
+  const spans = new Map<number, readonly [first: number, last: number]>();
+  for (const span of plan.parts.flat()) spans.set(span.partition, [spans.get(span.partition)?.[0] ?? span.from, span.to - 1]);
+  const listed = [...spans]
+    .toSorted(([a], [b]) => a - b)
+    .slice(0, maxListedPartitions)
+    .map(([partition, [first, last]]) => `${partition}:${first}${last === first ? '' : `-${last}`}`);
+  return (
+    <>
+      <p role="status">
+        {plural(plan.count, 'record')} will be sent to <Name text={to} />, with the same keys, values and headers.
+      </p>
+      {listed.length > 0 && (
+        <p class="quiet">
+          Found at {listed.join(', ')}
+          {spans.size > listed.length && ', …'}
+        </p>
+      )}
+      {to === topic && plan.count > 0 && <p class="note warn">Every consumer of this topic receives them again.</p>}
+      <UnevaluatedNote topic={topic} unevaluated={plan.unevaluated} />
+      <Problems topic={topic} problems={plan.problems} outcome="cannot be sent" />
+    </>
+  );
+}
+
+function Outcome({ topic, plan, report, isSending }: { topic: string; plan: Plan; report: Report; isSending: boolean }) {
+  const { sent, problems, parts, error } = report;
+  const rest = plan.count - sent - problems.length;
+  const fate = parts.length > 0 ? 'not sent yet' : 'no longer found in the topic';
+  return (
+    <>
+      <p role="status">
+        Sent {count(sent)} of {plural(plan.count, 'record')}
+        {isSending ? '…' : rest > 0 ? `; ${count(rest)} ${fate}.` : '.'}
+      </p>
+      <Problems topic={topic} problems={problems} outcome="failed" />
+      <Problems topic={topic} problems={plan.problems} outcome="left out" />
+      {error !== undefined && <Problem text={error} />}
+    </>
+  );
+}
+
+function Problems({ topic, problems, outcome }: { topic: string; problems: readonly ResendProblem[]; outcome: string }) {
+  if (problems.length === 0) return null;
+  const byReason = new Map<string, ResendProblem[]>();
+  for (const problem of problems) {
+    const reason = `${problem.reason}${problem.mayBeWritten ? ' (may have been written)' : ''}`;
+    const group = byReason.get(reason) ?? [];
+    group.push(problem);
+    byReason.set(reason, group);
+  }
+  return (
+    <>
+      <p class="note warn">
+        {plural(problems.length, 'record')} {outcome}:
+      </p>
+      <ul class="preview">
+        {Array.from(byReason, ([reason, group]) => (
+          <li key={reason}>
+            <p>{visibleLine(reason)}</p>
+            {group.map((problem) => (
+              <span key={keyOfMessage(problem)}>
+                <RecordLink topic={topic} record={problem} />{' '}
+              </span>
+            ))}
+          </li>
+        ))}
+      </ul>
+    </>
+  );
+}
