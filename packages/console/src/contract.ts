@@ -5,7 +5,7 @@
 export type * from './contract/access.ts';
 export type * from './contract/administration.ts';
 export type * from './contract/cluster.ts';
-export type * from './contract/common.ts';
+export type * from './contract/envelopes.ts';
 export type * from './contract/groups.ts';
 export type * from './contract/history.ts';
 export type * from './contract/messages.ts';

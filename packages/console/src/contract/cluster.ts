@@ -1,5 +1,5 @@
 /** The overview, the timeline and the partition map. */
-import type { HistoryPoint } from './history.ts';
+import type { HistoryPoint, Rates } from './history.ts';
 
 export type Verdict = 'healthy' | 'degraded' | 'unavailable';
 
@@ -23,13 +23,6 @@ export interface Overview {
   readonly rates: Rates;
   readonly bytes: number;
   readonly isBalancePaused: boolean;
-}
-
-export interface Rates {
-  readonly bytesIn: number;
-  readonly bytesOut: number;
-  readonly recordsIn: number;
-  readonly requests: number;
 }
 
 export interface BrokerRow {

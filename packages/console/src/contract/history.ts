@@ -1,5 +1,11 @@
 /** The time series behind the charts. */
-import type { Rates } from './cluster.ts';
+
+export interface Rates {
+  readonly bytesIn: number;
+  readonly bytesOut: number;
+  readonly recordsIn: number;
+  readonly requests: number;
+}
 
 export interface HistoryPoint extends Rates {
   readonly at: number;

@@ -1,5 +1,5 @@
 /** Transactions, reassignments and mirrors. */
-import type { Page } from './common.ts';
+import type { Page } from './envelopes.ts';
 
 export interface TransactionRow {
   readonly id: string;

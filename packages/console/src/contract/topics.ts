@@ -1,5 +1,5 @@
 /** Topics, with their configs, dead letters and pending records. */
-import type { Rates } from './cluster.ts';
+import type { Rates } from './history.ts';
 
 export interface TopicRow {
   readonly name: string;
