@@ -180,6 +180,24 @@ export const httpRows: Rows = {
     await cluster.waitFor('the end of the tail', () => Promise.resolve(tail.isOver));
   },
 
+  'Resend records in the console': async (tenants) => {
+    const { red, blue, grant, revoke, settle } = tenants;
+    const read = await topicOfBlue(tenants, 'blue.resend');
+    assert.equal(await red.createTopic('red.resend'), 'NONE');
+    await red.produce('red.resend', '"own"');
+    await settle();
+    await grant(allow('red', 'DESCRIBE', 'TOPIC:blue.resend'));
+    const denied = '403 TOPIC_AUTHORIZATION_FAILED';
+    assert.equal(await red.console.errorOf('POST', '/topics/blue.resend/resend', { to: 'red.resend' }), denied);
+    assert.equal(await red.console.errorOf('POST', '/topics/red.resend/resend', { to: 'blue.resend' }), denied);
+    await grant(read);
+    const { sent } = await red.console.send<{ sent: number }>('POST', '/topics/blue.resend/resend', { to: 'red.resend' });
+    assert.equal(sent, 1);
+    await revoke(read);
+    assert.equal(await red.console.errorOf('POST', '/topics/blue.resend/resend', { to: 'red.resend' }), denied);
+    assert.doesNotMatch(JSON.stringify(await blue.console.get('/topics/blue.resend/messages?from=start')), /own/);
+  },
+
   'Show metadata, lag and live events in the console': async (tenants) => {
     const { red, blue, cluster, grant, revoke } = tenants;
     const read = await topicOfBlue(tenants, 'blue.lag');
