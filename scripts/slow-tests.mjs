@@ -73,6 +73,7 @@ export const slowTests = [
   'packages/pki/dist/test/key-store',
   'packages/schemas/dist/test/protobuf/meaning',
   'packages/log/dist/test/recovery/damaged-pairs',
+  'packages/log/dist/test/recovery/corrupt-base-offsets',
   'packages/broker/dist/test/security/identities',
   'packages/broker/dist/test/security/configured-users',
   'packages/broker/dist/test/security/many-logins',

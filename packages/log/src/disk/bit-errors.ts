@@ -45,3 +45,9 @@ export function hasUnwrittenSector(bytes: Uint8Array, filePosition: BytePosition
   }
   return false;
 }
+
+/** Compares two whole numbers as 64-bit values. */
+export function differsInOneBit(a: number | bigint, b: number | bigint): boolean {
+  const difference = BigInt.asUintN(64, BigInt(a) ^ BigInt(b));
+  return difference !== 0n && (difference & (difference - 1n)) === 0n;
+}

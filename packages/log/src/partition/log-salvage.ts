@@ -47,14 +47,14 @@ export async function salvageLog(log: MaintainedLog, leaderEpoch: LeaderEpoch, i
   const lost = resumeLosses(log);
   const unusable: FilePart[] = [];
   const aborted = readSavedTransactions(fs, directory.path);
-  for await (const [batch, next] of withNext(recoverableBatches(log, unusable))) {
+  for await (const [{ bytes: batch }, next] of withNext(recoverableBatches(log, unusable))) {
     if (log.current.status.isClosed) throw log.current.status.offlineError();
     if (batchLastOffset(batch, 0) < log.logEndOffset) continue;
     if (batchBaseOffset(batch, 0) < log.logEndOffset && log.logEndOffset > log.logStartOffset) continue;
     await skipTo(log, batchBaseOffset(batch, 0), { lost, aborted, isReplicated });
     // The CRC does not cover the epoch. One that does not fit between its neighbors is replaced with the previous one.
     const previous = log.latestEpoch() ?? 0;
-    const following = next === undefined ? -1 : batchLeaderEpoch(next, 0);
+    const following = next === undefined ? -1 : batchLeaderEpoch(next.bytes, 0);
     const highest = following >= previous ? Math.min(following, leaderEpoch - 1) : leaderEpoch - 1;
     const epoch = batchLeaderEpoch(batch, 0);
     if (epoch < previous || epoch > highest) new DataView(batch.buffer, batch.byteOffset).setInt32(leaderEpochPosition, previous);
@@ -70,10 +70,16 @@ export async function salvageLog(log: MaintainedLog, leaderEpoch: LeaderEpoch, i
   return { lost };
 }
 
-/** The offset after the last batch that `salvageLog` would recover. Rejects with StorageError. */
+/**
+ * The offset after the last batch that `salvageLog` would recover. An election compares it with other replicas' logs, so it
+ * counts an unconfirmed base offset only up to the synced offset. Rejects with StorageError.
+ */
 export async function salvageableEndOffset(log: MaintainedLog): Promise<Offset> {
   let endOffset = log.logEndOffset;
-  for await (const batch of recoverableBatches(log, [])) endOffset = Math.max(endOffset, batchLastOffset(batch, 0) + 1);
+  for await (const { bytes, isUnconfirmed } of recoverableBatches(log, [])) {
+    const limit = isUnconfirmed === true ? syncedOffsetOf(log) : Infinity;
+    endOffset = Math.max(endOffset, Math.min(batchLastOffset(bytes, 0) + 1, limit));
+  }
   return endOffset;
 }
 
@@ -94,7 +100,7 @@ function endOfDamagedTail(logEndOffset: Offset, unusable: readonly FilePart[]): 
 }
 
 /** Merges the batches of the salvaged segments with the journal's, in offset order. Duplicates are possible. */
-async function* recoverableBatches(log: MaintainedLog, unusable: FilePart[]): AsyncGenerator<Uint8Array, void> {
+async function* recoverableBatches(log: MaintainedLog, unusable: FilePart[]): AsyncGenerator<FilePart, void> {
   const { fs, directory } = log.current.segments.context;
   const journaled = readJournalBatches(fs, directory.path);
   const lastJournaled = journaled.at(-1);
@@ -115,22 +121,25 @@ async function* recoverableBatches(log: MaintainedLog, unusable: FilePart[]): As
     for (let batch = journaled[nextJournaled]; batch !== undefined; batch = journaled[++nextJournaled]) {
       if (batchBaseOffset(batch, 0) > baseOffset) break;
       nextOffset = Math.max(nextOffset, batchLastOffset(batch, 0) + 1);
-      yield batch;
+      yield { kind: 'batch', bytes: batch };
     }
     if (baseOffset > Math.max(nextOffset, syncedOffset) && !followsDamage) break;
     nextOffset = Math.max(nextOffset, batchLastOffset(bytes, 0) + 1);
     followsDamage = false;
-    yield bytes;
+    yield part;
   }
-  yield* journaled.slice(nextJournaled);
+  for (const bytes of journaled.slice(nextJournaled)) yield { kind: 'batch', bytes };
 }
 
 async function* salvagedParts(fs: Fs, directory: string, syncedOffset: Offset): AsyncGenerator<FilePart, void> {
-  for (const origin of listSalvagedSegments(fs, directory)) {
+  const origins = listSalvagedSegments(fs, directory);
+  for (const [i, origin] of origins.entries()) {
+    const next = origins[i + 1];
+    const endOffset = next?.originalPosition === 0 && next.baseOffset > origin.baseOffset ? next.baseOffset : undefined;
     const offsetIndex = readSavedOffsetIndex(fs, directory, origin.baseOffset);
     const file = fs.open(salvagePath(directory, origin), 'read');
     try {
-      yield* readIntactBatches({ fs, file, sizeBytes: fs.size(file), offsetIndex, syncedOffset, ...origin });
+      yield* readIntactBatches({ fs, file, sizeBytes: fs.size(file), offsetIndex, syncedOffset, endOffset, ...origin });
     } finally {
       fs.close(file);
     }

@@ -17,6 +17,7 @@ import {
   incrementSequence,
   isControlBatch,
 } from '@jackdaw/protocol';
+import { differsInOneBit } from '../disk/bit-errors.ts';
 import { isInSequence } from '../producers/producer-entry.ts';
 import type { ActiveProducer } from '../producers/producer-state.ts';
 import { readSegments, type ReadableLog } from '../reading/log-read.ts';
@@ -73,8 +74,7 @@ function isLikelyInPlace(batch: Uint8Array, stored: bigint, last: LastBatch | un
     // A jump forward proves nothing, because compaction removes batches.
     if (baseSequence <= last.lastSequence) return false;
   }
-  const difference = stored ^ BigInt(batchBaseOffset(batch, 0));
-  return (difference & (difference - 1n)) === 0n;
+  return differsInOneBit(stored, batchBaseOffset(batch, 0));
 }
 
 /** Whether the log or the damaged files have a batch with the same CRC at `offset`. */

@@ -100,7 +100,7 @@ async function copyIntactBatches(log: OpenLog, segment: Segment, file: Compacted
     const saved = readSmallFile(segment.context.fs, segment.path(offsetIndexSuffix));
     const offsetIndex = saved === null ? null : new OffsetIndex(segment.baseOffset, saved);
     const parts = withoutMisplacedBatches(log, replayed.activeProducers(), () =>
-      readIntactBatches({ ...segment.indexedLog(), offsetIndex }),
+      readIntactBatches({ ...segment.indexedLog(), offsetIndex, endOffset }),
     );
     for await (const { kind, bytes } of parts) {
       if (kind !== 'batch' || batchLastOffset(bytes, 0) >= endOffset) {

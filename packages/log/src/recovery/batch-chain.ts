@@ -33,6 +33,8 @@ export class BatchChain {
   readonly raises: EpochRaise[] = [];
   /** The location of the last batch, if it follows an offset gap and no later batch has confirmed it. */
   gap: BatchLocation | null = null;
+  /** The segment's last offset gap, even if it was confirmed. */
+  #lastGap: { readonly location: BatchLocation; readonly size: number } | null = null;
   /** The location of an earlier accepted batch that the latest rejected batch shows to be invalid. */
   suspect: BatchLocation | null = null;
 
@@ -55,19 +57,20 @@ export class BatchChain {
   /** Whether the segment's base offset continues the previous segment. Only a compacted log may have gaps between segments. */
   canContinueWith(segment: Segment): boolean {
     const isGap = segment.baseOffset > this.#nextOffset;
-    if (segment.baseOffset < this.#nextOffset) this.suspect = this.gap;
+    if (segment.baseOffset < this.#nextOffset) this.suspect = this.#causeOfOverlap(segment.baseOffset);
     if (segment.baseOffset < this.#nextOffset || (isGap && !this.#isCompact)) return false;
     this.gap = null;
+    this.#lastGap = null;
     this.#nextOffset = segment.baseOffset;
     return true;
   }
 
-  /** Adds the next batch. Returns false if the log must end before it, or before the batch in `doubt` if that is set. */
+  /** Adds the next batch. Returns false if the log must end before it, or before the batch in `suspect` if that is set. */
   add(bytes: Uint8Array, position: number, location: BatchLocation): boolean {
     const baseOffset = batchBaseOffset(bytes, position);
     const epoch = batchLeaderEpoch(bytes, position);
     const isGap = baseOffset > this.#nextOffset;
-    if (baseOffset < this.#nextOffset) this.suspect = this.gap;
+    if (baseOffset < this.#nextOffset) this.suspect = this.#causeOfOverlap(baseOffset);
     if (baseOffset < this.#nextOffset || (isGap && !this.#isCompact)) return false;
     // The batch that raised the epoch is corrupt, or was written after a truncation that a crash undid. Either way it can be
     // dropped.
@@ -75,10 +78,16 @@ export class BatchChain {
     if (isLower && this.#raise !== null && epoch >= this.#raise.from) this.suspect = this.#raise.location;
     if (isLower) return false;
     this.gap = isGap ? location : null;
+    if (isGap) this.#lastGap = { location, size: baseOffset - this.#nextOffset };
     this.#raise = epoch > this.#epoch ? { location, baseOffset, epoch, from: this.#epoch } : null;
     if (this.#raise !== null) this.raises.push(this.#raise);
     this.#epoch = Math.max(epoch, this.#epoch);
     this.#nextOffset = batchLastOffset(bytes, position) + 1;
     return true;
+  }
+
+  /** A gap is suspect if nothing has confirmed it, or if `offset` would continue the log without it. */
+  #causeOfOverlap(offset: Offset): BatchLocation | null {
+    return this.#nextOffset - offset === this.#lastGap?.size ? this.#lastGap.location : this.gap;
   }
 }

@@ -64,8 +64,9 @@ export async function rebuildEpochs(epochs: LeaderEpochCache, segments: readonly
     const end = await segment.whilePinned(() =>
       scanBatches(segment.context.fs, segment.file(), range, (bytes, position) => {
         const epoch = batchLeaderEpoch(bytes, position);
-        const startOffset = batchBaseOffset(bytes, position);
         if (raise !== null && epoch >= raise.epoch) epochs.assign(raise.epoch, raise.startOffset);
+        // A corrupt first batch must be covered by an entry too, or reads would not check its epoch.
+        const startOffset = (epochs.entries.length === 0 ? raise?.startOffset : null) ?? batchBaseOffset(bytes, position);
         raise = epoch > (epochs.latestEpoch() ?? -1) && segment.canHold(startOffset) ? { epoch, startOffset } : null;
         return true;
       }),

@@ -433,7 +433,9 @@ class Loader {
       }
       this.#takeSnapshotAt(index);
       const end = await segment.whilePinned(() => this.#walk(segment, chain));
-      if (end < segment.sizeBytes && chain.suspect !== null) return chain.suspect;
+      // A gap that no batch confirms must go first, because the salvage file is named after the offset at which the log ends.
+      const suspect = chain.suspect ?? chain.gap;
+      if (end < segment.sizeBytes && suspect !== null) return suspect;
       if (end === segment.sizeBytes && this.#emptied.includes(segment)) {
         await this.#cutAtEmptied(index);
         break;
@@ -545,7 +547,9 @@ class Loader {
       segment.file(),
       { start: 0, end: segment.sizeBytes, verifyCrc: true },
       (bytes, position, filePosition) => {
-        if (filePosition >= limit || !indexes.canAdd(bytes, position)) return false;
+        // The chain must see an overlapping batch, because it may disprove an earlier one.
+        const overlaps = batchBaseOffset(bytes, position) < chain.nextOffset;
+        if (filePosition >= limit || (!overlaps && !indexes.canAdd(bytes, position))) return false;
         if (!chain.add(bytes, position, { segment, position: filePosition })) return false;
         const leaderEpoch = batchLeaderEpoch(bytes, position);
         if (leaderEpoch > (this.#epochs.latestEpoch() ?? -1)) this.#epochs.assign(leaderEpoch, batchBaseOffset(bytes, position));

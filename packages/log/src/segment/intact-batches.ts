@@ -2,16 +2,16 @@
  * Reads everything that is still usable from a damaged segment file: unlike `scanBatches`, it continues after a bad batch.
  *
  * Every batch that it yields has a valid CRC, and offsets only rise. The CRC does not cover the base offset, so that field is
- * checked against the neighboring batches, and corrected if they agree with each other. A batch that the disk wrote to the wrong
+ * checked against the neighboring batches, and corrected if necessary (`base-offsets.ts`). A batch that the disk wrote to the wrong
  * place looks the same, so a caller that keeps the records must confirm the correction (`partition/misplaced-batches.ts`).
  */
 import type { BytePosition, Offset } from '@jackdaw/base';
 import { batchBaseOffset, batchLastOffsetDelta, batchSizeInBytes } from '@jackdaw/protocol';
 import { readFully } from '../disk/fs.ts';
+import { offsetCountsOf, placeBatch, type Placement } from './base-offsets.ts';
 import { scanBatches } from './batch-scanner.ts';
 import { examineDamage } from './damage-search.ts';
-import type { BatchFile } from './next-batch.ts';
-import { maxRelativeOffset } from './offset-index.ts';
+import { storedBaseOffset, type BatchFile } from './next-batch.ts';
 
 export interface FilePart {
   /** `damaged` and `torn` bytes hold no usable batch. The caller may change the bytes of a `batch`. */
@@ -19,51 +19,53 @@ export interface FilePart {
   readonly bytes: Uint8Array;
   /** Set if the base offset on disk contradicts the neighboring batches. */
   readonly correction?: { readonly stored: bigint; readonly baseOffset: Offset };
+  /** Set if nothing but the batch's own header gives its base offset. */
+  readonly isUnconfirmed?: true;
 }
 
 const readBytes = 1 << 20;
+/** The number of later parts that can confirm a base offset. */
+const lookAhead = 4;
 
 /** Rejects with StorageError. */
 export async function* readIntactBatches(source: BatchFile): AsyncGenerator<FilePart, void> {
-  let expectedOffset = source.baseOffset;
-  let followsBatch = true;
-  for await (const [part, next] of withNext(readParts(source))) {
-    const baseOffset: Offset | null = part.kind === 'batch' ? trueBaseOffset(part, { expectedOffset, followsBatch, next }) : null;
-    followsBatch = baseOffset !== null;
-    if (baseOffset === null) {
-      yield part.kind === 'batch' ? { kind: 'damaged', bytes: part.bytes } : part;
+  const parts = readParts(source);
+  const following: FilePart[] = [];
+  /** Returns false if the file ends first. */
+  const readAhead = async (count: number): Promise<boolean> => {
+    while (following.length < count) {
+      const next = await parts.next();
+      if (next.done === true) return false;
+      following.push(next.value);
+    }
+    return true;
+  };
+  let minOffset = source.baseOffset;
+  let expected = [minOffset];
+  while (await readAhead(1)) {
+    const part = following.shift() as FilePart;
+    const { kind, bytes } = part;
+    let placement: Placement | null = null;
+    if (kind === 'batch' && expected.length === 1 && expected[0] === batchBaseOffset(bytes, 0)) {
+      placement = { baseOffset: batchBaseOffset(bytes, 0), isConfirmed: true };
+    } else if (kind === 'batch') {
+      const isAtEnd = !(await readAhead(lookAhead));
+      placement = placeBatch(bytes, { ...source, minOffset, expected, following, isAtEnd });
+    }
+    if (placement === null) {
+      // Keep the number of candidates small, however many damaged batches follow each other.
+      expected = expected.flatMap((offset) => offsetCountsOf(part).map((count) => offset + count)).slice(0, lookAhead);
+      yield kind === 'batch' ? { kind: 'damaged', bytes } : part;
       continue;
     }
-    const stored = viewOf(part.bytes).getBigUint64(0);
-    viewOf(part.bytes).setBigInt64(0, BigInt(baseOffset));
-    expectedOffset = baseOffset + batchLastOffsetDelta(part.bytes, 0) + 1;
-    yield stored === BigInt(baseOffset) ? part : { ...part, correction: { stored, baseOffset } };
+    const { baseOffset, isConfirmed } = placement;
+    const stored = storedBaseOffset(bytes, 0);
+    new DataView(bytes.buffer, bytes.byteOffset).setBigInt64(0, BigInt(baseOffset));
+    minOffset = baseOffset + batchLastOffsetDelta(bytes, 0) + 1;
+    expected = [minOffset];
+    if (stored !== BigInt(baseOffset)) yield { ...part, correction: { stored, baseOffset } };
+    else yield isConfirmed ? part : { ...part, isUnconfirmed: true };
   }
-}
-
-interface Neighbors {
-  /** The offset after the last accepted batch. */
-  readonly expectedOffset: Offset;
-  /** True if no bytes were skipped since the last accepted batch. */
-  readonly followsBatch: boolean;
-  readonly next: FilePart | undefined;
-}
-
-/** Returns the batch's base offset, corrected from its neighbors if necessary, or null if the batch does not belong here. */
-function trueBaseOffset({ bytes }: FilePart, { expectedOffset, followsBatch, next }: Neighbors): Offset | null {
-  const claimed = batchBaseOffset(bytes, 0);
-  if (claimed === expectedOffset) return claimed;
-  const isPossibleGap = claimed > expectedOffset && claimed - expectedOffset <= maxRelativeOffset;
-  if (!followsBatch) return isPossibleGap ? claimed : null;
-  if (next?.kind !== 'batch') {
-    // A lower offset could also be an old batch that the disk wrote to the wrong place.
-    const difference = viewOf(bytes).getBigUint64(0) ^ BigInt(expectedOffset);
-    return claimed > expectedOffset || (difference & (difference - 1n)) === 0n ? expectedOffset : null;
-  }
-  const impliedByNext = batchBaseOffset(next.bytes, 0) - batchLastOffsetDelta(bytes, 0) - 1;
-  if (impliedByNext === expectedOffset) return expectedOffset;
-  // Kafka's log cleaner leaves gaps.
-  return isPossibleGap && impliedByNext >= claimed ? claimed : null;
 }
 
 async function* readParts(source: BatchFile): AsyncGenerator<FilePart, void> {
@@ -96,8 +98,4 @@ export async function* withNext<T>(items: AsyncIterable<T>): AsyncGenerator<read
     previous = item;
   }
   if (previous !== undefined) yield [previous, undefined];
-}
-
-function viewOf(bytes: Uint8Array): DataView {
-  return new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
 }

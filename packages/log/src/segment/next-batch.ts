@@ -8,7 +8,8 @@
  */
 
 import type { BytePosition, Offset } from '@jackdaw/base';
-import { batchBaseOffset, batchLastOffset, batchSizeInBytes } from '@jackdaw/protocol';
+import { batchBaseOffset, batchLastOffset, batchLastOffsetDelta, batchSizeInBytes } from '@jackdaw/protocol';
+import { differsInOneBit } from '../disk/bit-errors.ts';
 import { readFully, type FileHandle, type Fs } from '../disk/fs.ts';
 import { isPlausible, scanBatches } from './batch-scanner.ts';
 import { maxRelativeOffset, type OffsetIndex } from './offset-index.ts';
@@ -27,6 +28,8 @@ export interface BatchFile {
   readonly offsetIndex?: OffsetIndex | null;
   /** A checkpointed offset at which one of the log's batches ends. */
   readonly syncedOffset?: Offset;
+  /** The base offset of the next segment, if there is one. */
+  readonly endOffset?: Offset | undefined;
 }
 
 export interface NextBatch {
@@ -96,10 +99,14 @@ async function findConfirmedRun(source: BatchFile, from: BytePosition): Promise<
 async function followRun(source: BatchFile, start: BytePosition): Promise<Run> {
   const { fs, file, sizeBytes, offsetIndex, originalPosition = 0 } = source;
   const run = { start, last: start, baseOffset: -1, endOffset: -1, isConfirmed: false, hasSyncedOffset: false };
+  let wasCorrupt = false;
   const end = await scanBatches(fs, file, { start, end: sizeBytes, verifyCrc: false }, (bytes, at, position) => {
-    if (position === start) run.baseOffset = batchBaseOffset(bytes, at);
-    else if (batchBaseOffset(bytes, at) !== run.endOffset) return false;
-    const lastOffset = batchLastOffset(bytes, at);
+    if (position === start) run.baseOffset = run.endOffset = batchBaseOffset(bytes, at);
+    // One flipped bit in a base offset does not end the run.
+    const isCorrupt = batchBaseOffset(bytes, at) !== run.endOffset;
+    if (isCorrupt && (wasCorrupt || !differsInOneBit(storedBaseOffset(bytes, at), run.endOffset))) return false;
+    wasCorrupt = isCorrupt;
+    const lastOffset = run.endOffset + batchLastOffsetDelta(bytes, at);
     const entry = offsetIndex?.lookup(lastOffset);
     run.last = position;
     run.endOffset = lastOffset + 1;
@@ -115,6 +122,11 @@ async function endsInTornWrite(source: BatchFile, { last, end, endOffset }: Run)
   if (!(await isValidBatchAt(source, last))) return true;
   const header = await readHeader(source, end);
   return header.length >= baseOffsetBytes && (startsAt(header, endOffset) || header.every((byte) => byte === 0));
+}
+
+/** Returns all 64 bits, because a number cannot hold an offset whose high bits are wrong. */
+export function storedBaseOffset(bytes: Uint8Array, at: number): bigint {
+  return new DataView(bytes.buffer, bytes.byteOffset, bytes.length).getBigUint64(at);
 }
 
 function startsAt(header: Uint8Array, offset: Offset): boolean {

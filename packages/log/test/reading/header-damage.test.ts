@@ -227,3 +227,11 @@ test('B3: a stray valid batch with a lower offset at the log end does not cause 
   assert.equal(again.logEndOffset, endOffset + 1);
   assert.deepEqual((await readAll(again)).subarray(0, whole.length), whole);
 });
+
+test('B3: a raised epoch in the first batch is not served after the epochs are rebuilt', async () => {
+  const image = await makeImage();
+  image.fs.flipBit(image.at[0]?.file ?? assert.fail(), 13 * 8 + 4);
+  image.fs.unlink(`${directory}/leader-epoch-checkpoint`);
+  const { log } = await openTestLog(image.fs, options());
+  assert.equal((await readUntilDamage(log, 0)).bytes.length, 0);
+});
