@@ -102,3 +102,26 @@ test('CreateTopics with 150,000 topics gets an error for each', options, async (
   const response = await (await broker.open()).request({ ...apis.createTopics, version: 5, body, timeoutMs: 120_000 });
   assert.equal(response.topics.filter(({ errorCode }) => errorCode === ErrorCode.POLICY_VIOLATION).length, 150_000);
 });
+
+const costlyNames = {
+  distinct: (i: number) => `t${i}`,
+  'differ only in case': (i: number) => i.toString(2).padStart(12, '0').replaceAll('0', 'a').replaceAll('1', 'A'),
+};
+for (const [kind, nameOf] of Object.entries(costlyNames)) {
+  test(`validating 1,500 retry topics does not stall other clients (names: ${kind})`, options, async (t) => {
+    const broker = await start(t);
+    const configs = [
+      { name: 'jackdaw.retry.to', value: 'steady' },
+      { name: 'jackdaw.retry.delays', value: Array.from({ length: 100 }, () => '1 day 1 hour 1 min 1 s').join(',') },
+    ];
+    const shape = { numPartitions: 1, replicationFactor: 1, assignments: [], configs };
+    const topics = Array.from({ length: 1_500 }, (_, i) => ({ name: nameOf(i), ...shape }));
+    const body = { topics, timeoutMs: 120_000, validateOnly: true };
+    const connection = await broker.open();
+    const stallMs = await broker.longestStallMs(async () => {
+      const response = await connection.request({ ...apis.createTopics, version: 5, body, timeoutMs: 120_000 });
+      assert.deepEqual(new Set(response.topics.map(({ errorCode }) => errorCode)), new Set([ErrorCode.NONE]));
+    });
+    assert.ok(stallMs < 2_000, `another client waited for ${stallMs} ms`);
+  });
+}

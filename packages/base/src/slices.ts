@@ -102,6 +102,7 @@ class SliceQueue {
   readonly #others = new RoundRobinQueue<Slices | string, () => void>();
   #isScheduled = false;
   #wasUrgent = false;
+  #hasBegunInThisTurn = false;
   #endMs = Number.NEGATIVE_INFINITY;
 
   constructor(scheduler: EventLoop['scheduler']) {
@@ -114,11 +115,16 @@ class SliceQueue {
   }
 
   /**
-   * Returns the deadline for a task's first slice, which is not queued. If another slice ran just before, the two are assumed
-   * to be in the same turn and share one deadline.
+   * Returns the deadline for a task's first slice, which is not queued. Tasks share one deadline if they start in the same turn,
+   * or right after each other. Otherwise a chain of tasks, each with one long step, would never yield.
    */
   endOfSlice(nowMs: number): number {
-    return nowMs < this.#endMs + sliceMs ? this.#endMs : this.beginSlice(nowMs);
+    if (this.#hasBegunInThisTurn || nowMs < this.#endMs + sliceMs) return this.#endMs;
+    this.#hasBegunInThisTurn = true;
+    this.#scheduler.defer(() => {
+      this.#hasBegunInThisTurn = false;
+    });
+    return this.beginSlice(nowMs);
   }
 
   add(slices: Slices, begin: () => void): void {

@@ -65,3 +65,24 @@ test('tasks are served round-robin, and urgent tasks get every second turn', asy
     'directories',
   ]);
 });
+
+test('a chain of tasks yields after each long step', async () => {
+  const loop = manualLoop();
+  let steps = 0;
+  const chain = async (): Promise<void> => {
+    for (let i = 0; i < 10; i++) {
+      const slices = new Slices('part', loop);
+      if (slices.isOver) await new Promise<void>(slices.next);
+      loop.clock.advance(100);
+      steps++;
+    }
+  };
+  const done = chain();
+  const stepsPerTurn: number[] = [];
+  do {
+    stepsPerTurn.push(steps);
+    steps = 0;
+  } while (await loop.turn());
+  await done;
+  assert.ok(Math.max(...stepsPerTurn) <= 2, String(stepsPerTurn));
+});

@@ -58,8 +58,11 @@ export const creationInParts: RequestSplitter<CreateTopicsRequest, CreateTopicsR
     const total = request.topics.reduce((sum, topic) => sum + countOf(topic), 0);
     // Do not split a request that exceeds the partition limit, so that it is rejected as a whole.
     if (total > maxPartitionsPerRequest) return [request];
-    // Keep duplicate and colliding names in the same part, so that the conflict is detected.
-    const keyOf = ({ name }: { name: string }): string => unifyCollisionChars(name).toLowerCase();
+    // Keep duplicate and colliding names in the same part, so that validation detects the conflict, unless they overfill it.
+    const unified = ({ name }: { name: string }): string => unifyCollisionChars(name).toLowerCase();
+    const namesakes = groupBy(request.topics, unified);
+    const keyOf = (topic: { name: string }): string =>
+      (namesakes.get(unified(topic))?.length ?? 0) > maxTopicsAtOnce ? topic.name : unified(topic);
     const weightOf = (topic: CreateTopicsRequest['topics'][number]): number =>
       Math.max(1, countOf(topic)) + weightOfConfigs(topic.configs);
     return inParts(request.topics, { keyOf, weightOf, maxWeight: maxTopicsAtOnce }).map((topics) => ({
@@ -149,29 +152,31 @@ interface Measures<Item> {
   readonly maxWeight: number;
 }
 
-/** Splits items into parts, in order. Items with duplicate keys all go into the first part. */
+/** Splits items into parts, in order, except that items with the same key stay together. */
 function inParts<Item>(items: readonly Item[], { keyOf, weightOf, maxWeight }: Measures<Item>): Item[][] {
   if (items.reduce((sum, item) => sum + weightOf(item), 0) <= maxWeight) return [[...items]];
-  const repeated = repeatedOf(items.map(keyOf));
-  const parts = [items.filter((_item, i) => repeated[i])];
-  let weight = 0;
-  for (const [i, item] of items.entries()) {
-    if (repeated[i] === true) continue;
-    if (weight >= maxWeight) parts.push([]);
-    if (weight >= maxWeight) weight = 0;
-    parts.at(-1)?.push(item);
-    weight += Math.max(1, weightOf(item));
+  const parts: Item[][] = [];
+  let weight = maxWeight;
+  for (const group of groupBy(items, keyOf).values()) {
+    if (weight >= maxWeight) {
+      parts.push([]);
+      weight = 0;
+    }
+    for (const item of group) {
+      parts.at(-1)?.push(item);
+      weight += Math.max(1, weightOf(item));
+    }
   }
   return parts;
 }
 
-/** Returns, for each key, whether it occurs more than once. */
-function repeatedOf(keys: readonly string[]): boolean[] {
-  const seen = new Set<string>();
-  const repeated = new Set<string>();
-  for (const key of keys) {
-    if (seen.has(key)) repeated.add(key);
-    seen.add(key);
+function groupBy<Item>(items: readonly Item[], keyOf: (item: Item) => string): Map<string, Item[]> {
+  const groups = new Map<string, Item[]>();
+  for (const item of items) {
+    const key = keyOf(item);
+    const group = groups.get(key);
+    if (group === undefined) groups.set(key, [item]);
+    else group.push(item);
   }
-  return keys.map((key) => repeated.has(key));
+  return groups;
 }
