@@ -150,6 +150,8 @@ test('topic configs accept durations and sizes with units', async () => {
   const patch = (set: object) => messageOf('PATCH', '/topics/units/config', { set });
   assert.match(await patch({ 'retention.ms': '1 month' }), /^400 retention.ms: '1 month' is ambiguous/);
   assert.match(await patch({ 'retention.bytes': '7d' }), /^400 retention.bytes: '7d' is not a size/);
+  assert.match(await patch({ ['k'.repeat(30_000)]: '1' }), /^400 the config name k+… has 30000 characters; the limit is 10000/);
+  assert.match(await patch({ 'cleanup.policy': 'x'.repeat(100_000) }), /^400 cleanup.policy: the value has 100000 bytes/);
 });
 
 test('a broker config is set and removed for all brokers', async () => {

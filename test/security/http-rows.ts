@@ -208,6 +208,9 @@ export const httpRows: Rows = {
     assert.match(cluster.logs(), /denied: User:red .*kafka\.authorizer\.logger/);
     assert.equal(await red.console.errorOf('POST', '/brokers/1/drain', {}), '403 CLUSTER_AUTHORIZATION_FAILED');
     await grant(read);
+    const retentionOf = async (topic: string) => (await red.console.get<{ retention: string }>(`/topics/${topic}`)).retention;
+    assert.equal(await retentionOf('blue.lag'), 'hidden');
+    assert.match(await retentionOf('red.watched'), /^7 d/);
     await commitOffsets(red.kafka, 'red.lag', { offsets: [{ topic: 'blue.lag', partition: 0, offset: 0 }] });
     const lagOf = async (): Promise<number | undefined> => {
       const { items } = await red.console.get<{ items: { id: string; lag: number }[] }>('/groups');

@@ -12,6 +12,7 @@ export interface TopicRow {
   /** The lag of the slowest group, or null if no group consumes the topic. */
   readonly lag: number | null;
   readonly state: 'ok' | 'under-replicated' | 'under-min-isr' | 'offline';
+  /** Text for people. It is `hidden` without `DESCRIBE_CONFIGS` on the topic. */
   readonly retention: string;
 }
 
@@ -28,7 +29,7 @@ export interface TopicDetail extends TopicRow {
     readonly bytes: number;
   }[];
   readonly groups: readonly { readonly id: string; readonly lag: number; readonly uncommitted: number }[];
-  /** True for a schedule topic, which holds records until they are due. */
+  /** True for a schedule topic, which holds records until they are due. This and the next flag need `READ` or `DESCRIBE_CONFIGS`. */
   readonly isSchedule: boolean;
   /** True if the topic accepts dead letters. */
   readonly isDeadLetterTopic: boolean;

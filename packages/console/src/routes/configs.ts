@@ -5,7 +5,7 @@ import { alterConfigs, describeConfigs, type ConfigChange, type ConfigResource, 
 import { ApiError, badRequest, fieldsOf, isOn, notFound } from '@jackdaw/http';
 import type { ConfigEntry } from '../contract.ts';
 import type { Call, Route } from '../http/call.ts';
-import { configsOf } from './config-units.ts';
+import { configName, configsOf } from './config-units.ts';
 import { expectSuccess } from './topics.ts';
 
 export const configRoutes: readonly Route[] = [
@@ -80,7 +80,7 @@ async function change(call: Call, resource: ConfigResource): Promise<{ entries: 
   }
   const changes: ConfigChange[] = [
     ...Array.from(configsOf(fields, 'set'), ([key, value]) => ({ key, operation: 'set' as const, value })),
-    ...reset.map((key) => ({ key, operation: 'delete' as const, value: null })),
+    ...reset.map((key) => ({ key: configName(key), operation: 'delete' as const, value: null })),
   ];
   if (changes.length === 0) throw badRequest('set and reset are both empty; nothing was changed');
   const validateOnly = isOn(call.query, 'dryRun');

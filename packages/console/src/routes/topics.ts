@@ -12,8 +12,7 @@ import {
 } from '@jackdaw/client';
 import { ApiError, badRequest, fieldsOf, isOn, optionalWhole, pageOf, textOf, wholeOf, type TopicState } from '@jackdaw/http';
 import type { TopicDetail, TopicRow, WaitingRecords } from '../contract.ts';
-import type { ClusterStats } from '../stats/cluster-stats.ts';
-import type { ConsoleHost, TopicSettings } from '../host.ts';
+import type { TopicSettings } from '../host.ts';
 import type { Call, Route } from '../http/call.ts';
 import { configsOf } from './config-units.ts';
 import { retentionText } from './retention.ts';
@@ -59,7 +58,7 @@ export const topicRoutes: readonly Route[] = [
           recordsIn: ({ name }) => topics.ratesOf(name).recordsIn,
           state: (topic) => states.indexOf(stateOf(topic, host.topicSettings(topic.name))),
         },
-        rowOf: (topic) => rowOf(host, stats, topic),
+        rowOf: (topic) => rowOf({ host, stats, rights }, topic),
       });
     },
   },
@@ -129,7 +128,7 @@ export function topicOf({ host, rights }: Pick<Call, 'host' | 'rights'>, name: s
   throw new ApiError(404, 'UNKNOWN_TOPIC_OR_PARTITION', `topic ${name} does not exist, or you are not authorized to describe it`);
 }
 
-function rowOf(host: ConsoleHost, stats: ClusterStats, topic: TopicState): TopicRow {
+function rowOf({ host, stats, rights }: Pick<Call, 'host' | 'stats' | 'rights'>, topic: TopicState): TopicRow {
   const { name, partitions } = topic;
   const settings = host.topicSettings(name);
   return {
@@ -140,7 +139,7 @@ function rowOf(host: ConsoleHost, stats: ClusterStats, topic: TopicState): Topic
     ...stats.topics.totalsOf(name),
     rates: stats.topics.ratesOf(name),
     state: stateOf(topic, settings),
-    retention: retentionText(settings),
+    retention: rights.on('TOPIC', name, 'DESCRIBE_CONFIGS') ? retentionText(settings) : 'hidden',
   };
 }
 
@@ -202,8 +201,10 @@ async function detailOf(call: Call): Promise<TopicDetail> {
   const topic = topicOf(call, name);
   await stats.whenListed();
   const known = stats.topics.partitionsOf(name);
+  // The records' headers show a reader what kind of topic it is anyway.
+  const showsKind = rights.on('TOPIC', name, 'DESCRIBE_CONFIGS') || rights.on('TOPIC', name, 'READ');
   return {
-    ...rowOf(host, stats, topic),
+    ...rowOf(call, topic),
     id: topic.id,
     rights: (Object.keys(rightsOfTopic) as (keyof typeof rightsOfTopic)[]).filter((right) =>
       rights.on('TOPIC', name, rightsOfTopic[right]),
@@ -212,7 +213,7 @@ async function detailOf(call: Call): Promise<TopicDetail> {
       return { partition, leader, replicas, isr, ...(known.get(partition) ?? { start: 0, end: 0, bytes: 0 }) };
     }),
     groups: stats.topics.groupsOf(name).filter(({ id }) => rights.on('GROUP', id, 'DESCRIBE')),
-    isSchedule: host.topicSettings(name).isSchedule,
-    isDeadLetterTopic: host.topicSettings(name).isDeadLetterTopic,
+    isSchedule: showsKind && host.topicSettings(name).isSchedule,
+    isDeadLetterTopic: showsKind && host.topicSettings(name).isDeadLetterTopic,
   };
 }
