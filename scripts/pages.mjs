@@ -1,5 +1,5 @@
-// Builds the console into packages/console/dist/pages: one script and one style sheet. Every file also gets a gzip and a Brotli
-// version, so that brokers never compress at run time. Runs with every build, in under a second.
+// Builds the console into packages/console/dist/pages: its scripts and one style sheet. The chart library is loaded on demand.
+// Every file also gets a gzip and a Brotli version, so that brokers never compress at run time. Runs with every build.
 import { build } from 'esbuild';
 import { minify } from 'terser';
 import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
@@ -46,6 +46,9 @@ const { outputFiles, metafile } = await build({
   outdir: to,
   write: false,
   bundle: true,
+  splitting: true,
+  // The hash keeps a page that was opened before an upgrade from loading another version's code.
+  chunkNames: 'chunk-[hash]',
   minify: true,
   format: 'esm',
   target: ['chrome115', 'firefox115', 'safari16.4'],
@@ -62,8 +65,11 @@ const { outputFiles, metafile } = await build({
 });
 const files = new Map(outputFiles.map(({ path, contents }) => [relative(to, path), Buffer.from(contents)]));
 // Terser's choice of variable names compresses 4 % better than esbuild's. Its other optimizations gain little and are slow.
-const { code = '' } = await minify(String(files.get('app.js')), { module: true, compress: false });
-files.set('app.js', Buffer.from(code));
+for (const [name, content] of files) {
+  if (!name.endsWith('.js')) continue;
+  const { code = '' } = await minify(String(content), { module: true, compress: false });
+  files.set(name, Buffer.from(code));
+}
 for (const name of ['index.html', 'favicon.svg']) files.set(name, readFileSync(join(from, name)));
 
 mkdirSync(to, { recursive: true });

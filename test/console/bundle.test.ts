@@ -13,15 +13,26 @@ const built = `${root}packages/console/dist/pages/`;
 const kibibyte = 1024;
 const largestBrotli = 60 * kibibyte;
 const largestGzip = 69 * kibibyte;
+const largestOnDemandGzip = 21 * kibibyte;
 
-function sizeOf(ending: string): number {
-  const files = readdirSync(built).filter((name) => name.endsWith(ending));
+/** The files that the script imports only when it needs them. All others are loaded before the first page is shown. */
+const onDemand = Array.from(readFileSync(`${built}app.js`, 'utf8').matchAll(/import\("\.\/([^"]+)"\)/g), ([, name]) => name);
+
+function sizeOf(ending: string, isOnDemand = false): number {
+  const files = readdirSync(built).filter(
+    (name) => name.endsWith(ending) && onDemand.includes(name.slice(0, -ending.length)) === isOnDemand,
+  );
   return files.reduce((sum, name) => sum + readFileSync(built + name).length, 0);
 }
 
-test('the compressed bundle is within its size limits', () => {
+test('the files that every page needs are within their size limits', () => {
   assert.ok(sizeOf('.br') < largestBrotli, `${sizeOf('.br')} bytes with Brotli`);
   assert.ok(sizeOf('.gz') < largestGzip, `${sizeOf('.gz')} bytes with gzip`);
+});
+
+test('the chart library is the only file that is loaded on demand, and is within its size limit', () => {
+  assert.equal(onDemand.length, 1);
+  assert.ok(sizeOf('.gz', true) < largestOnDemandGzip, `${sizeOf('.gz', true)} bytes with gzip`);
 });
 
 test('compressed files decompress to the original contents', () => {

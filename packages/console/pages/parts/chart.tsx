@@ -1,40 +1,57 @@
 // A chart with a title and the latest values. Screen readers announce those values instead of the plot.
-import { useEffect, useRef } from 'preact/hooks';
-import type { HistoryPoint } from '../../src/contract.ts';
-import { lineChart, type Line, type LineChart } from './line-chart.ts';
+import { useEffect, useRef, useState } from 'preact/hooks';
+import { lineChart, loadPlotter, type Line, type LineChart, type LineChartOptions } from './line-chart.ts';
 
-interface ChartLine extends Line {
-  readonly value: (point: HistoryPoint) => number | null;
+interface ChartLine<Point> extends Line {
+  readonly value: (point: Point) => number | null;
 }
 
-interface ChartProps {
+export interface ChartProps<Point> extends LineChartOptions {
   readonly title: string;
-  readonly lines: readonly ChartLine[];
-  readonly format: (value: number) => string;
-  readonly points: readonly HistoryPoint[];
+  readonly lines: readonly ChartLine<Point>[];
+  readonly points: readonly Point[];
+  /** The time that the x axis covers. By default it fits the points. */
+  readonly spanMs?: number | undefined;
   /** The text shown when there is no data. */
   readonly empty: string;
 }
 
 const darkTheme = matchMedia('(prefers-color-scheme: dark)');
 
-export function Chart({ title, lines, format, points, empty }: ChartProps) {
+export function Chart<Point extends { readonly at: number }>({
+  title,
+  lines,
+  format,
+  points,
+  empty,
+  steps,
+  spanMs,
+}: ChartProps<Point>) {
   const element = useRef<HTMLDivElement>(null);
   const chart = useRef<LineChart | null>(null);
+  const [hasFailed, setHasFailed] = useState(false);
   const latest = points.at(-1);
+  const hasData = points.some((point) => lines.some(({ value }) => value(point) !== null));
   function show(): void {
     chart.current?.show(
       points.map(({ at }) => at),
       lines.map(({ value }) => points.map(value)),
+      spanMs,
     );
   }
   const showNow = useRef(show);
   showNow.current = show;
   useEffect(() => {
     function draw(): void {
-      chart.current?.destroy();
-      chart.current = element.current === null ? null : lineChart(element.current, lines, format);
-      showNow.current();
+      loadPlotter().then(
+        (Plotter) => {
+          chart.current?.destroy();
+          // The element is null if the chart was removed while uPlot was loading.
+          chart.current = element.current === null ? null : lineChart(Plotter, element.current, { lines, format, steps });
+          return showNow.current();
+        },
+        () => setHasFailed(true),
+      );
     }
     draw();
     darkTheme.addEventListener('change', draw);
@@ -44,7 +61,7 @@ export function Chart({ title, lines, format, points, empty }: ChartProps) {
       chart.current = null;
     };
   }, []);
-  useEffect(show, [points]);
+  useEffect(show, [points, spanMs]);
   return (
     <figure class="chart">
       <figcaption>
@@ -60,7 +77,7 @@ export function Chart({ title, lines, format, points, empty }: ChartProps) {
         })}
       </figcaption>
       <div class="plot" ref={element} aria-hidden="true" />
-      {!points.some((point) => lines.some(({ value }) => value(point) !== null)) && <p class="no-data">{empty}</p>}
+      {(hasFailed || !hasData) && <p class="no-data">{hasFailed ? 'Reload the page to see this chart.' : empty}</p>}
     </figure>
   );
 }

@@ -1,7 +1,7 @@
 /**
  * A time series chart, drawn by uPlot in the page's colors. Its size stays fixed as data arrives.
  */
-import uPlot from 'uplot';
+import type uPlot from 'uplot';
 
 export interface Line {
   readonly title: string;
@@ -10,17 +10,48 @@ export interface Line {
 }
 
 export interface LineChart {
-  show(times: readonly number[], values: readonly (readonly (number | null)[])[]): void;
+  show(times: readonly number[], values: readonly (readonly (number | null)[])[], spanMs?: number): void;
   destroy(): void;
 }
 
 const height = 150;
 const axisWidth = 68;
 /** Grid line intervals: whole minutes on the x axis, and powers of two on the y axis, which suit both bytes and milliseconds. */
-const minutes = [60, 120, 300, 600];
-const steps = [0.1, 0.2, 0.5, ...Array.from({ length: 50 }, (_none, power) => 2 ** power)];
+const minutes = [60, 120, 300, 600, 1800, 3600, 7200];
+const binarySteps = [0.1, 0.2, 0.5, ...Array.from({ length: 50 }, (_none, power) => 2 ** power)];
+/** Intervals for counts, and for durations in seconds. */
+export const decimalSteps = Array.from({ length: 16 }, (_none, power) => [1, 2, 5].map((digit) => digit * 10 ** power)).flat();
+export const timeSteps = [
+  0.5,
+  1,
+  2,
+  5,
+  10,
+  20,
+  ...minutes,
+  21_600,
+  43_200,
+  ...decimalSteps.slice(0, 15).map((days) => days * 86_400),
+];
 
-export function lineChart(element: HTMLElement, lines: readonly Line[], format: (value: number) => string): LineChart {
+export interface LineChartOptions {
+  readonly lines: readonly Line[];
+  readonly format: (value: number) => string;
+  /** The possible intervals between grid lines. Defaults to powers of two. */
+  readonly steps?: readonly number[] | undefined;
+}
+
+/** uPlot is a third of the console's code, so it is a separate file that the first chart loads. */
+export async function loadPlotter(): Promise<typeof uPlot> {
+  return (await import('uplot')).default;
+}
+
+export function lineChart(
+  Plotter: typeof uPlot,
+  element: HTMLElement,
+  { lines, format, steps = binarySteps }: LineChartOptions,
+): LineChart {
+  let spanSeconds = 0;
   const style = getComputedStyle(element);
   const color = (name: string) => style.getPropertyValue(name).trim();
   const axis = {
@@ -29,17 +60,23 @@ export function lineChart(element: HTMLElement, lines: readonly Line[], format: 
     grid: { stroke: color('--line'), width: 1 },
     ticks: { show: false },
   };
-  const plot = new uPlot(
+  const plot = new Plotter(
     {
       width: Math.max(200, element.clientWidth),
       height,
       padding: [8, 4, 0, 0],
       cursor: { points: { size: 6 }, drag: { x: false, y: false } },
       legend: { show: false },
-      scales: { y: { range: (_plot, _low, high) => [0, high > 0 ? high * 1.15 : 1] } },
+      scales: {
+        x: {
+          range: ({ data: [times] }, first, last) =>
+            spanSeconds === 0 || times.length === 0 ? [first, last] : endingAt(times[times.length - 1] ?? last, spanSeconds),
+        },
+        y: { range: (_plot, _low, high) => [0, high > 0 ? high * 1.15 : 1] },
+      },
       axes: [
         { ...axis, size: 24, space: 70, incrs: minutes, values: (_plot, splits) => splits.map(minuteOf) },
-        { ...axis, size: axisWidth, space: 32, incrs: steps, values: (_plot, splits) => splits.map(format) },
+        { ...axis, size: axisWidth, space: 32, incrs: [...steps], values: (_plot, splits) => splits.map(format) },
       ],
       series: [
         {},
@@ -47,7 +84,7 @@ export function lineChart(element: HTMLElement, lines: readonly Line[], format: 
           label: title,
           stroke: color(name),
           width: 1.5,
-          points: { show: false },
+          points: { show: false, size: 4, fill: color(name), filter: isolatedPoints },
           ...(index === 0 ? { fill: color('--accent-faint') } : {}),
         })),
       ],
@@ -60,12 +97,25 @@ export function lineChart(element: HTMLElement, lines: readonly Line[], format: 
   });
   observer.observe(element);
   return {
-    show: (times, values) => plot.setData([times.map((at) => at / 1000), ...values.map((one) => [...one])]),
+    show: (times, values, spanMs = 0) => {
+      spanSeconds = spanMs / 1000;
+      plot.setData([times.map((at) => at / 1000), ...values.map((one) => [...one])]);
+    },
     destroy: () => {
       observer.disconnect();
       plot.destroy();
     },
   };
+}
+
+function endingAt(last: number, span: number): [number, number] {
+  return [last - span, last];
+}
+
+/** A value between two gaps has no line, so it is drawn as a dot. */
+function isolatedPoints(plot: uPlot, series: number): number[] {
+  const values = Array.from(plot.data[series] ?? [], (value) => typeof value === 'number');
+  return values.flatMap((isKnown, i) => (isKnown && values[i - 1] !== true && values[i + 1] !== true ? [i] : []));
 }
 
 function minuteOf(seconds: number): string {
