@@ -64,3 +64,5 @@ export type { Verification, VerificationAttempt } from './producers/verification
 export type { Gap } from './files/gap-markers.ts';
 export { setAsideFromEpoch } from './partition/corrupt-epochs.ts';
 export { maxOrdinaryBatchBytes } from './reading/batch-buffer.ts';
+export type { RetentionOutlook } from './partition/retention-outlook.ts';
+export type { FirstRecord } from './reading/first-record.ts';

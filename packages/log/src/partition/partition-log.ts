@@ -17,6 +17,8 @@ import type { LogConfig } from '../log-config.ts';
 import { producersAtStart, type ProducersAtStart } from '../producers/producer-handover.ts';
 import type { ActiveProducer } from '../producers/producer-state.ts';
 import type { Verification, VerificationAttempt } from '../producers/verification.ts';
+import { firstRecordInMemory, firstRecordOnDisk, type FirstRecord } from '../reading/first-record.ts';
+import { retentionOutlook, type RetentionOutlook } from './retention-outlook.ts';
 import { findByTimestamp, findMaxTimestamp, maxLookupInflateBytes, type TimestampOffset } from '../reading/log-lookup.ts';
 import { abortedTransactions, readDisk, readMemory, type ReadOptions, type ReadResult } from '../reading/log-read.ts';
 import type { RecoveryReport } from '../recovery/recovery-report.ts';
@@ -195,6 +197,21 @@ export class PartitionLog implements Flushable {
     const { status } = this.current;
     if (status.isOffline) return Promise.reject(status.offlineError());
     return readMemory(this.current, options) ?? this.#readDisk(options);
+  }
+
+  /** Finds the first record that a consumer would receive from `from`, if the tail cache has it. */
+  firstRecordInMemory(from: Offset, end: Offset): FirstRecord {
+    return firstRecordInMemory(this.current, from, end);
+  }
+
+  /** Like `firstRecordInMemory`, but reads the segments. Rejects with StorageError. */
+  firstRecordOnDisk(from: Offset, end: Offset): Promise<FirstRecord> {
+    return this.#retryIfMoved((log) => firstRecordOnDisk(log, from, end));
+  }
+
+  /** How close retention is to deleting the record at this offset. */
+  retentionOutlook(offset: Offset, limits: { readonly nowMs: number; readonly cleanupLimit: Offset }): RetentionOutlook {
+    return retentionOutlook(this.current, offset, limits);
   }
 
   async #readDisk(options: ReadOptions): Promise<ReadResult> {

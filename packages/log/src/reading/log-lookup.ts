@@ -174,7 +174,8 @@ async function readBatch(segment: Segment, batch: FoundBatch): Promise<Uint8Arra
   return bytes;
 }
 
-function recordIn(
+/** Returns the first record in the batch that matches, or null. */
+export function recordIn(
   { codecs, segments }: SearchedLog,
   batch: Uint8Array,
   maxDecompressedBytes: number,
