@@ -99,6 +99,7 @@ export const partEdges: ReadonlyMap<string, ReadonlyMap<string, readonly string[
       'registry',
       'mirror',
       'schedule',
+      'lag',
       'api',
       'observability',
       'console',

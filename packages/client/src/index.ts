@@ -22,6 +22,7 @@ export { fetchBatches, type FetchBatchesParams, type FetchedRange } from './fetc
 export {
   eachFetchedBatch,
   maxDecompressedBytes,
+  readFetched,
   type AbortedTransaction,
   type FetchedBatch,
   type FetchedBytes,
@@ -242,6 +243,16 @@ export {
   type RedriveTarget,
   type SendRecord,
 } from './redrive/redrive.ts';
+export {
+  describeGroupLag,
+  groupLagHistory,
+  listGroupLags,
+  topicLagHistories,
+  type GroupLag,
+  type LagPoint,
+  type LagStatus,
+} from './admin/group-lag.ts';
+export { ageOfRecord, catchUpMsOf, type LagTrend, type LagWarning } from './admin/lag-assessment.ts';
 export { describeShareBacklog, type ShareBacklog } from './admin/share-backlog.ts';
 export { countScheduledRecords } from './admin/count-scheduled-records.ts';
 export { ShareMembership } from './share-membership.ts';

@@ -339,6 +339,11 @@ export class GroupShard implements GroupShardApi {
     return this.#phase === 'active' ? this.#state.groups.values() : [];
   }
 
+  /** Returns null if the group does not exist or the shard is not active. */
+  group(groupId: string): GroupView | null {
+    return this.#phase === 'active' ? (this.#state.groups.get(groupId) ?? null) : null;
+  }
+
   /** Estimated bytes of memory that the request would add. */
   growthOf(growth: GroupGrowth): number {
     return this.#phase === 'active' ? growthOf(this.#state, growth) : 0;

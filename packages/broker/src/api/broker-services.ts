@@ -20,6 +20,7 @@ import type { ControllerClient } from '../quorum/controller-client.ts';
 import type { QuorumDriver } from '../quorum/quorum-driver.ts';
 import type { RegistryService } from '../registry/registry-service.ts';
 import type { DirectoryMoves } from '../replica/directory-moves.ts';
+import type { LagService } from '../lag/lag-service.ts';
 import type { MirrorService } from '../mirror/mirror-service.ts';
 import type { ReplicaManager } from '../replica/replica-manager.ts';
 import type { TopicConfigs } from '../replica/topic-configs.ts';
@@ -59,6 +60,8 @@ export type BrokerFeatures = {
   readonly mirrors: MirrorService;
   /** Delivers scheduled records when they are due. */
   readonly schedules: ScheduleService;
+  /** Measures the lag of groups, and keeps the history for charts. */
+  readonly lag: LagService;
 };
 
 export interface BrokerServices extends EventLoop {

@@ -69,6 +69,7 @@ import { importUsersHandler } from './import-users.ts';
 import { describeMirrorSourceHandler, fetchMirrorSourceHandler } from './mirror-source.ts';
 import { alterMirrorTopicsHandler, describeMirrorsHandler } from './mirrors.ts';
 import { alterScheduledRecordsHandler, listScheduledRecordsHandler } from './scheduled-records.ts';
+import { describeGroupLagHandler, describeLagHistoryHandler } from './group-lag.ts';
 import { describeShareBacklogHandler } from './share-backlog.ts';
 import { saslHandshakeHandler, saslAuthenticateHandler } from './sasl.ts';
 import type { ApiHandler } from './handler.ts';
@@ -164,6 +165,8 @@ export const handlers: readonly ApiHandler[] = [
   alterMirrorTopicsHandler,
   describeMirrorSourceHandler,
   fetchMirrorSourceHandler,
+  describeGroupLagHandler,
+  describeLagHistoryHandler,
 ];
 
 /** The API keys that ApiVersions advertises. */

@@ -1,7 +1,7 @@
 /**
  * Handles requests from other brokers: writing transaction markers, adding partitions to transactions, and storing share group
  * state and dead-letter records. It also serves end offsets, group descriptions, what mirrors need, counts of pending
- * scheduled records, and requests for the leader of `_schemas`.
+ * scheduled records, what lag measurement needs, and requests for the leader of `_schemas`.
  */
 import { produceForBroker } from './00-produce.ts';
 import { listOffsets } from './02-list-offsets.ts';
@@ -16,6 +16,8 @@ import { alterShareOffsetsForBroker } from './share-group-offsets.ts';
 import { writeMarkers } from '../transactions/write-markers.ts';
 import { resumeDeadLetters } from '../share/dead-letter-reminder.ts';
 import { deleteStates, initializeStates, readStates, summarizeStates, writeStates } from '../share-state/share-state-requests.ts';
+import { measureOffsets } from '../lag/measure-offsets.ts';
+import { readSharePositions } from '../lag/share-positions.ts';
 import { peerApis } from '../peers/peer-apis.ts';
 import { peerHandler, PeerService } from '../peers/peer-service.ts';
 
@@ -51,6 +53,8 @@ export function peerServiceOf(broker: BrokerServices, onError: (error: unknown, 
       peerHandler(peerApis.alterShareGroupOffsets, (request) =>
         alterShareOffsetsForBroker(broker, request, peerApis.alterShareGroupOffsets.apiVersion),
       ),
+      peerHandler(peerApis.measureOffsets, (request) => measureOffsets(broker, request)),
+      peerHandler(peerApis.readSharePositions, ({ groupIds }) => readSharePositions(broker.features.lag.broker, groupIds)),
     ],
     onError,
   });

@@ -36,19 +36,27 @@ const noTopics: ReadonlySet<string> = new Set();
 export function* groupPositions(shards: Iterable<GroupShard>, image: Topics): Generator<GroupPositions> {
   for (const shard of shards) {
     const ids = new Set<string>();
-    const positionsOf = (id: string, group: GroupView | null): GroupPositions => ({
-      id,
-      state: group?.state ?? 'Empty',
-      members: group?.members.size ?? 0,
-      isShare: isShareGroup(group),
-      topics: () => topicsOf(shard.offsetsByTopic(id), group, image),
-    });
     for (const group of shard.groups()) {
       ids.add(group.groupId);
-      yield positionsOf(group.groupId, group);
+      yield positionsOf(shard, group.groupId, group, image);
     }
-    for (const id of shard.groupIdsWithOffsets()) if (!ids.has(id)) yield positionsOf(id, null);
+    for (const id of shard.groupIdsWithOffsets()) if (!ids.has(id)) yield positionsOf(shard, id, null, image);
   }
+}
+
+/** A group that does not exist is empty and has no topics. */
+export function positionsOfGroup(shard: GroupShard, id: string, image: Topics): GroupPositions {
+  return positionsOf(shard, id, shard.group(id), image);
+}
+
+function positionsOf(shard: GroupShard, id: string, group: GroupView | null, image: Topics): GroupPositions {
+  return {
+    id,
+    state: group?.state ?? 'Empty',
+    members: group?.members.size ?? 0,
+    isShare: isShareGroup(group),
+    topics: () => topicsOf(shard.offsetsByTopic(id), group, image),
+  };
 }
 
 function* topicsOf(

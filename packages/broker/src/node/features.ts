@@ -6,6 +6,7 @@ import { clientHost } from '@jackdaw/metadata';
 import type { BrokerFeatures, BrokerServices } from '../api/broker-services.ts';
 import { nodeCodecs } from '../codecs/codecs.ts';
 import { maxShareSessions, shareGroupConfigOf } from '../groups/share-groups.ts';
+import { LagService } from '../lag/lag-service.ts';
 import { MirrorService } from '../mirror/mirror-service.ts';
 import { memoryTotalsOf } from '../platform/memory-totals.ts';
 import { memoryLimitOf } from '../platform/platform.ts';
@@ -23,7 +24,7 @@ import type { NodeEnvironment } from './environment.ts';
 
 export interface FeatureDependencies extends Pick<
   BrokerServices,
-  'image' | 'replicas' | 'topicConfigs' | 'controller' | 'peers' | 'producerIds' | 'topicCreation' | 'access'
+  'image' | 'replicas' | 'topicConfigs' | 'controller' | 'peers' | 'producerIds' | 'topicCreation' | 'access' | 'traffic'
 > {
   readonly environment: NodeEnvironment;
   readonly coordinators: Coordinators;
@@ -45,7 +46,37 @@ export function createFeatures(dependencies: FeatureDependencies): BrokerFeature
     registry: createRegistry(dependencies),
     mirrors: createMirrors(dependencies),
     schedules: createSchedules(dependencies, copier),
+    lag: createLag(dependencies),
   };
+}
+
+function createLag({
+  environment,
+  coordinators,
+  image,
+  replicas,
+  topicConfigs,
+  peers,
+  traffic,
+}: FeatureDependencies): LagService {
+  const { config, platform, timers, log } = environment;
+  const lag = new LagService({
+    nodeId: config.nodeId,
+    clock: platform.clock,
+    scheduler: platform.scheduler,
+    timers,
+    image,
+    replicas,
+    topicConfigs,
+    traffic,
+    peers,
+    groups: coordinators.groups,
+    shareStates: coordinators.shareStates,
+    shareOffsetResetOf: (groupId) => shareGroupConfigOf(groupId, image(), config.view).autoOffsetReset,
+    onError: (error) => log.error(error, 'failed to measure the lag of groups'),
+  });
+  if (config.admin !== null && config.roles.broker) lag.start();
+  return lag;
 }
 
 function createShares(dependencies: FeatureDependencies, copier: RecordCopier): ShareService {

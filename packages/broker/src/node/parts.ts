@@ -260,6 +260,7 @@ export class NodeParts {
       peers,
       producerIds,
       topicCreation,
+      traffic,
       access: security.access,
       largeBatches: appendQueues.largeBatches,
     });

@@ -10,10 +10,16 @@ import {
   forwardToRegistryKey,
   forwardToRegistryRequest,
   forwardToRegistryResponse,
+  measureOffsetsKey,
+  measureOffsetsRequest,
+  measureOffsetsResponse,
   type MessageSchema,
   readSchemaLogKey,
   readSchemaLogRequest,
   readSchemaLogResponse,
+  readSharePositionsKey,
+  readSharePositionsRequest,
+  readSharePositionsResponse,
 } from '@jackdaw/protocol';
 
 /** One inter-broker API: the schemas of a Kafka API, and the version that is sent. */
@@ -65,4 +71,6 @@ export const peerApis = {
   describeMirrors: ofKafka(apis.describeMirrors),
   offsetFetch: ofKafka(apis.offsetFetch),
   alterShareGroupOffsets: ofKafka(apis.alterShareGroupOffsets),
+  measureOffsets: api(measureOffsetsKey, measureOffsetsRequest, measureOffsetsResponse),
+  readSharePositions: api(readSharePositionsKey, readSharePositionsRequest, readSharePositionsResponse),
 };

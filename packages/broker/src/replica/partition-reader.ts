@@ -9,9 +9,11 @@ import { sometimes, type LeaderEpoch, type Offset } from '@jackdaw/base';
 import {
   CorruptBatchError,
   StorageError,
+  type FirstRecord,
   type PartitionLog,
   type ReadOptions,
   type ReadResult,
+  type RetentionOutlook,
   type TimestampOffset,
 } from '@jackdaw/log';
 import { batchBaseOffset, batchMaxTimestamp, batchRecordsCount, ErrorCode, isError } from '@jackdaw/protocol';
@@ -85,6 +87,20 @@ export class PartitionReader {
       end = Math.min(end - 1, batchBaseOffset(batch, 0));
     }
     return null;
+  }
+
+  /** Finds the first record that a consumer would receive between two offsets, without disk I/O. */
+  firstRecordInMemory(from: Offset, end: Offset): FirstRecord {
+    return this.#replica.log?.firstRecordInMemory(from, end) ?? { kind: 'unread' };
+  }
+
+  async firstRecordOnDisk(role: ReaderRole, from: Offset, end: Offset): Promise<FirstRecord | ErrorCode> {
+    return await this.#underRole(role, (log) => log.firstRecordOnDisk(from, end));
+  }
+
+  /** How close retention is to deleting the record at this offset. Null until the log is open. */
+  retentionOutlook(offset: Offset, limits: { readonly nowMs: number; readonly cleanupLimit: Offset }): RetentionOutlook | null {
+    return this.#replica.log?.retentionOutlook(offset, limits) ?? null;
   }
 
   /** Returns where the leader epoch ends in this log. Both values are −1 if the epoch is unknown (KIP-320). */

@@ -43,6 +43,11 @@ export class TrafficCounters {
     return this.#topics.get(topicName) ?? none;
   }
 
+  /** False if the topic's traffic is counted together with that of other topics. */
+  isCounted(topicName: string): boolean {
+    return this.#topics.size < maxTopics || this.#topics.has(topicName);
+  }
+
   forget(topicName: string): void {
     const traffic = this.#topics.get(topicName);
     if (traffic === undefined) return;

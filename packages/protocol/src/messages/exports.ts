@@ -80,6 +80,7 @@ export * from './91-alter-share-group-offsets.ts';
 export * from './92-delete-share-group-offsets.ts';
 export * from './94-unregister-controller.ts';
 export * from './own-first-users.ts';
+export * from './own-group-lag.ts';
 export * from './own-imported-users.ts';
 export * from './own-mirror-source.ts';
 export * from './own-mirrors.ts';

@@ -1,0 +1,117 @@
+/**
+ * DescribeGroupLag v0 and DescribeLagHistory v0, which are Jackdaw-specific: the lag of the groups that this broker coordinates.
+ * Groups and topics that the client may not describe are left out, also from the totals.
+ */
+import { Slices } from '@jackdaw/base';
+import { apis, ErrorCode, isError, type DescribeGroupLagResponse } from '@jackdaw/protocol';
+import { unknownTrend, type Trend } from '../lag/lag-trend.ts';
+import type { MeasuredGroup } from '../lag/measure-groups.ts';
+import { addLag, noLag, unknownLag } from '../lag/partition-lag.ts';
+import { to } from '../security/access-guard.ts';
+import { describeTopic } from './described-groups.ts';
+import { defineHandler, type RequestContext } from './handler.ts';
+
+type Group = DescribeGroupLagResponse['groups'][number];
+
+const describeGroup = to('DESCRIBE', 'GROUP');
+
+export const describeGroupLagHandler = defineHandler({
+  api: apis.describeGroupLag,
+  access: ({ allOf, checkedByHandler }) => allOf(checkedByHandler(describeGroup), checkedByHandler(describeTopic)),
+  handle: async (broker, { groupId, topic }, context) => {
+    const { lag } = broker.features;
+    const respond = (errorCode: ErrorCode, groups: Group[] = []) => ({ throttleTimeMs: 0, errorCode, groups });
+    const error = checkAccess(context, groupId, topic);
+    if (error !== ErrorCode.NONE) return respond(error);
+    if (!lag.isSupported) return respond(ErrorCode.UNSUPPORTED_VERSION);
+    lag.start();
+    const slices = new Slices('DescribeGroupLag', broker, { owner: context.connection.owner });
+    const isCounted = topicFilter(context, topic);
+    if (groupId !== null) {
+      const shard = broker.groups.shardOf(groupId);
+      if (isError(shard)) return respond(shard);
+      const measured = await lag.measure(shard, groupId, slices);
+      const trend = lag.groups.get(groupId)?.trend ?? unknownTrend;
+      const unknown = { groupId, hasMembers: false, ...unknownLag, ...unknownTrend, partitions: [] };
+      return respond(ErrorCode.NONE, [measured === null ? unknown : describe(measured, trend, isCounted, true)]);
+    }
+    await lag.refresh();
+    const groups: Group[] = [];
+    for (const { measured, trend } of [...lag.groups.values()]) {
+      if (slices.isOver) await new Promise<void>(slices.next);
+      if (topic !== null && !measured.partitions.some((one) => one.topic === topic)) continue;
+      if (context.access.wouldAllow(describeGroup, measured.id)) groups.push(describe(measured, trend, isCounted, false));
+    }
+    return respond(ErrorCode.NONE, groups);
+  },
+  errorResponse: (_request, { errorCode }) => ({ throttleTimeMs: 0, errorCode, groups: [] }),
+});
+
+export const describeLagHistoryHandler = defineHandler({
+  api: apis.describeLagHistory,
+  access: ({ allOf, checkedByHandler }) => allOf(checkedByHandler(describeGroup), checkedByHandler(describeTopic)),
+  handle: async (broker, { groupId, topic, isLong }, context) => {
+    const { lag } = broker.features;
+    const failed = (errorCode: ErrorCode) => ({ throttleTimeMs: 0, errorCode, points: [] });
+    const error = checkAccess(context, groupId, topic);
+    if (error !== ErrorCode.NONE) return failed(error);
+    if (!lag.isSupported) return failed(ErrorCode.UNSUPPORTED_VERSION);
+    const shard = groupId === null ? null : broker.groups.shardOf(groupId);
+    if (isError(shard)) return failed(shard);
+    lag.start();
+    const slices = new Slices('DescribeLagHistory', broker, { owner: context.connection.owner });
+    const isCounted = topicFilter(context, topic);
+    const points = new Map<number, { atMs: number; lagRecords: number; lagMs: number; consumeRate: number }>();
+    for (const id of groupId === null ? [...lag.groups.keys()] : [groupId]) {
+      if (slices.isOver) await new Promise<void>(slices.next);
+      const group = lag.groups.get(id);
+      if (group === undefined || !context.access.wouldAllow(describeGroup, id)) continue;
+      // A total that lacks a topic would be too low.
+      const isComplete = group.measured.partitions.every((one) => group.series.has(one.topic) || !isCounted(one.topic));
+      if (!isComplete && groupId !== null) break;
+      for (const [name, series] of group.series) {
+        if (!isCounted(name)) continue;
+        for (const { atMs, values } of lag.historyOf(series, isLong)) {
+          const [lagRecords = Number.NaN, lagMs = Number.NaN, consumeRate = Number.NaN] = values;
+          const point = points.get(atMs) ?? { atMs, lagRecords: 0, lagMs: 0, consumeRate: 0 };
+          points.set(atMs, point);
+          point.lagRecords = groupId === null ? Math.max(point.lagRecords, lagRecords) : point.lagRecords + lagRecords;
+          point.lagMs = Math.max(point.lagMs, lagMs);
+          point.consumeRate += consumeRate;
+        }
+        if (slices.isOver) await new Promise<void>(slices.next);
+      }
+    }
+    return { throttleTimeMs: 0, errorCode: ErrorCode.NONE, points: [...points.values()].sort((a, b) => a.atMs - b.atMs) };
+  },
+  errorResponse: (_request, { errorCode }) => ({ throttleTimeMs: 0, errorCode, points: [] }),
+});
+
+function checkAccess({ access }: RequestContext, groupId: string | null, topic: string | null): ErrorCode {
+  if (groupId !== null && !access.allows(describeGroup, groupId)) return ErrorCode.GROUP_AUTHORIZATION_FAILED;
+  return topic === null || access.allows(describeTopic, topic) ? ErrorCode.NONE : ErrorCode.TOPIC_AUTHORIZATION_FAILED;
+}
+
+/** Selects the requested topic, or all that the client may describe. The last decision is cached for a topic's partitions. */
+function topicFilter({ access }: RequestContext, requested: string | null): (topic: string) => boolean {
+  if (requested !== null) return (topic) => topic === requested;
+  let last = { topic: '', isAllowed: false };
+  return (topic) => {
+    if (topic !== last.topic) last = { topic, isAllowed: access.wouldAllow(describeTopic, topic) };
+    return last.isAllowed;
+  };
+}
+
+function describe(group: MeasuredGroup, trend: Trend, isCounted: (topic: string) => boolean, withPartitions: boolean): Group {
+  const counted = group.partitions.filter(({ topic }) => isCounted(topic));
+  // If the client may describe none of the group's topics, a total of zero would look like a healthy group.
+  const isHidden = counted.length === 0 && group.partitions.length > 0;
+  return {
+    groupId: group.id,
+    hasMembers: group.hasMembers,
+    ...(isHidden ? unknownLag : counted.reduce((total, one) => addLag(total, one.lag(group)), noLag)),
+    // The trend covers all of the group's topics, so it would reveal the traffic of the others.
+    ...(counted.length === group.partitions.length ? trend : unknownTrend),
+    partitions: withPartitions ? counted.map((one) => ({ topic: one.topic, partition: one.partition, ...one.lag(group) })) : [],
+  };
+}

@@ -1,0 +1,26 @@
+/** The parts of the broker that lag measurement and the chart history need. */
+import type { NodeId, Timers } from '@jackdaw/base';
+import type { MetadataImage } from '@jackdaw/metadata';
+import type { GroupService } from '../groups/group-service.ts';
+import type { PeerClient } from '../peers/peer-client.ts';
+import type { ReplicaManager } from '../replica/replica-manager.ts';
+import type { TrafficCounters } from '../replica/traffic-counters.ts';
+import type { ShareStateService } from '../share-state/share-state-service.ts';
+import type { MeasuringBroker } from './measure-offsets.ts';
+
+export interface LagBroker extends MeasuringBroker {
+  readonly nodeId: NodeId;
+  readonly timers: Timers;
+  readonly image: () => MetadataImage;
+  readonly replicas: Pick<ReplicaManager, 'get' | 'partitions'>;
+  readonly traffic: Pick<TrafficCounters, 'seenOf' | 'isCounted' | 'total'>;
+  readonly groups: Pick<GroupService, 'shards' | 'now'>;
+  readonly shareStates: Pick<ShareStateService, 'positions'>;
+  readonly peers: Pick<PeerClient, 'call'>;
+  /** Returns a share group's `share.auto.offset.reset`. */
+  readonly shareOffsetResetOf: (groupId: string) => string;
+  readonly onError: (error: unknown) => void;
+}
+
+/** The timeout of a request to another broker. The partitions that it covers then have an unknown lag. */
+export const peerTimeoutMs = 3_000;

@@ -1,0 +1,37 @@
+/** Metric families for the lag of the groups that this broker coordinates, as of the last sample. */
+import { catchUpMsOf } from '@jackdaw/client';
+import type { Family, Sample } from '../metrics/family.ts';
+import { groupLabel } from '../metrics/group-label.ts';
+import type { Lag } from './partition-lag.ts';
+import type { TrackedGroup } from './tracked-group.ts';
+
+type Row = readonly [name: string, help: string, read: (lag: Lag, group: TrackedGroup) => number];
+
+const rows: readonly Row[] = [
+  ['lag_records', 'Unread records in all partitions of the group', ({ lagRecords }) => lagRecords],
+  ['lag_seconds', "Age of the group's oldest unread record", ({ lagMs }) => lagMs / 1_000],
+  ['lag_growth_rate', 'Change of the lag in records per second', (_lag, { trend }) => trend.growthRate],
+  [
+    'catch_up_seconds',
+    'Estimated time until the group has caught up, or +Inf if its lag is not shrinking',
+    (lag, { trend }) => catchUpMsOf({ ...lag, ...trend }) / 1_000,
+  ],
+  ['stalled_seconds', 'Longest time that a partition has had unread records without progress', (lag) => lag.stalledMs / 1_000],
+  ['retention_used_ratio', 'How close an unread record is to the retention limit, from 0 to 1', (lag) => lag.retentionUsed],
+  ['deleted_records', "Records between the group's offsets and the log start offsets", (lag) => lag.deletedRecords],
+];
+
+/** An unknown value is NaN, because a missing series would count as 0 in a sum. */
+export function lagFamilies(groups: ReadonlyMap<string, TrackedGroup>): Family[] {
+  function* samplesOf(read: Row[2]): Generator<Sample> {
+    for (const [id, group] of groups) {
+      if (group.sampled !== null) yield { labels: { group: groupLabel(id) }, value: read(group.sampled, group) };
+    }
+  }
+  return rows.map(([name, help, read]) => ({
+    name: `jackdaw_group_${name}`,
+    help,
+    type: 'gauge',
+    samples: () => samplesOf(read),
+  }));
+}

@@ -1,0 +1,148 @@
+/**
+ * A group's lag in one partition, and the totals over several partitions. Unknown values are NaN, as on the wire and in metrics,
+ * so that a sum or a maximum that includes one is unknown too.
+ */
+import { ageOfRecord } from '@jackdaw/client';
+import { ErrorCode, unreadTimestamps } from '@jackdaw/protocol';
+import type { MeasuredOffset } from './measure-offsets.ts';
+
+/** Where a group stands in a partition. */
+export interface Position {
+  readonly topic: string;
+  readonly partition: number;
+  /** The committed offset, or a share partition's start offset. −1 stands for the log start offset, and NaN is unknown. */
+  readonly offset: number;
+  /** The records after `offset` that a share group has finished. */
+  readonly finished: number;
+}
+
+export interface Lag {
+  readonly lagRecords: number;
+  readonly lagMs: number;
+  readonly stalledMs: number;
+  readonly retentionUsed: number;
+  readonly expiresInMs: number;
+  readonly deletedRecords: number;
+}
+
+export class PartitionLag implements Position {
+  readonly topic: string;
+  readonly partition: number;
+  readonly offset: number;
+  readonly finished: number;
+  /** The records that the group has finished since the last history sample. */
+  consumed = 0;
+  /** The monotonic time at which the timestamp was last read, or 0 if it never was. */
+  readAtMs = 0;
+  /** Whether the timestamp is missing or out of date, and can be found only on disk. */
+  needsDiskRead = false;
+  /** Null if the leader did not report. */
+  #measured: MeasuredOffset | null = null;
+  #timestampMs: number = unreadTimestamps.missing;
+  /** The offset from which `#timestampMs` was searched. If no record was found, the offset at which the search ended. */
+  #searchedOffset = -1;
+  /** The monotonic time since which there have been unread records and no progress. */
+  #stalledSinceMs: number | null = null;
+
+  /** `previous` is the last measurement of the same group and partition. */
+  constructor({ topic, partition, offset, finished }: Position, previous: PartitionLag | undefined) {
+    this.topic = topic;
+    this.partition = partition;
+    this.offset = offset;
+    this.finished = finished;
+    if (previous === undefined) return;
+    const progress = offset + finished - previous.offset - previous.finished;
+    this.consumed = previous.consumed + (progress > 0 && previous.offset >= 0 ? progress : 0);
+    if (progress === 0) this.#stalledSinceMs = previous.#stalledSinceMs;
+    // After an offset reset to an earlier record, the old timestamp would understate the lag.
+    if (offset < previous.offset) return;
+    this.#timestampMs = previous.#timestampMs;
+    this.#searchedOffset = previous.#searchedOffset;
+    this.readAtMs = previous.readAtMs;
+  }
+
+  /** Applies the leader's report. `nowMs` is monotonic. */
+  take(measured: MeasuredOffset, nowMs: number): void {
+    if (measured.errorCode !== ErrorCode.NONE) return;
+    this.#measured = measured;
+    const searchedOffset = (timestampMs: number): number =>
+      timestampMs === unreadTimestamps.noRecord ? measured.endOffset : Math.max(this.offset, measured.startOffset);
+    if (measured.timestampMs === unreadTimestamps.notInMemory) {
+      const isCurrent = this.#searchedOffset === searchedOffset(this.#timestampMs);
+      this.needsDiskRead = !isCurrent || nowMs - this.readAtMs > maxTimestampAgeMs;
+      // Until the next read, an earlier record's timestamp is an upper bound of the lag. "No record" would hide it.
+      if (!isCurrent && this.#timestampMs === unreadTimestamps.noRecord) {
+        this.#timestampMs = unreadTimestamps.missing;
+        this.#searchedOffset = -1;
+      }
+    } else {
+      this.#timestampMs = measured.timestampMs;
+      this.#searchedOffset = searchedOffset(measured.timestampMs);
+      this.readAtMs = Math.ceil(nowMs);
+      this.needsDiskRead = false;
+    }
+    this.#stalledSinceMs = this.#hasUnread(measured) ? (this.#stalledSinceMs ?? Math.floor(nowMs)) : null;
+  }
+
+  /** Returns the lag as of the measurement. A share group skips deleted records, so they do not count as its lag. */
+  lag({ isShare, wallMs, monotonicMs }: MeasurementContext): Lag {
+    const measured = this.#measured;
+    if (measured === null) return unknownLag;
+    const { startOffset, endOffset, retentionUsed, expiresInMs } = measured;
+    const position = this.offset + this.finished;
+    const lagRecords = Math.max(0, endOffset - (isShare || this.offset < 0 ? Math.max(startOffset, position) : position));
+    const deletedRecords = this.offset < 0 ? 0 : Math.max(0, startOffset - position);
+    if (!this.#hasUnread(measured)) return { ...noLag, lagRecords, deletedRecords };
+    return {
+      lagRecords,
+      lagMs: ageOfRecord(this.#timestampMs, wallMs) ?? Number.NaN,
+      stalledMs: Math.max(0, Math.round(monotonicMs - (this.#stalledSinceMs ?? monotonicMs))),
+      retentionUsed,
+      expiresInMs: expiresInMs < 0 ? Number.NaN : expiresInMs,
+      deletedRecords,
+    };
+  }
+
+  #hasUnread({ endOffset }: MeasuredOffset): boolean {
+    return this.#timestampMs !== unreadTimestamps.noRecord && this.offset + this.finished < endOffset;
+  }
+}
+
+export interface MeasurementContext {
+  readonly isShare: boolean;
+  readonly wallMs: number;
+  readonly monotonicMs: number;
+}
+
+/** A timestamp is read again after this long, because compaction may have removed its record. */
+const maxTimestampAgeMs = 600_000;
+
+export const noLag: Lag = { lagRecords: 0, lagMs: 0, stalledMs: 0, retentionUsed: 0, expiresInMs: Number.NaN, deletedRecords: 0 };
+
+export const unknownLag: Lag = {
+  lagRecords: Number.NaN,
+  lagMs: Number.NaN,
+  stalledMs: Number.NaN,
+  retentionUsed: Number.NaN,
+  expiresInMs: Number.NaN,
+  deletedRecords: Number.NaN,
+};
+
+/** Combines the lag of two sets of partitions. An unknown partition does not hide the reasons for a warning in another one. */
+export function addLag(a: Lag, b: Lag): Lag {
+  const nearer = b.retentionUsed > a.retentionUsed || Number.isNaN(a.retentionUsed) ? b : a;
+  return {
+    lagRecords: a.lagRecords + b.lagRecords,
+    lagMs: Math.max(a.lagMs, b.lagMs),
+    stalledMs: knownOr(Math.max(a.stalledMs, b.stalledMs), a.stalledMs, b.stalledMs),
+    retentionUsed: knownOr(Math.max(a.retentionUsed, b.retentionUsed), a.retentionUsed, b.retentionUsed),
+    expiresInMs: nearer.expiresInMs,
+    deletedRecords: knownOr(a.deletedRecords + b.deletedRecords, a.deletedRecords, b.deletedRecords),
+  };
+}
+
+/** If one operand is unknown, returns the other as a lower bound, unless that is zero. */
+function knownOr(combined: number, a: number, b: number): number {
+  if (!Number.isNaN(combined)) return combined;
+  return a > 0 ? a : b > 0 ? b : Number.NaN;
+}

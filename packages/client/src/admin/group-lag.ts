@@ -1,0 +1,172 @@
+/**
+ * Asks Jackdaw's group coordinators for the lag of groups and its history. Apache Kafka and clusters below `jackdaw.version` 3 do
+ * not measure lag, and the functions then return null.
+ */
+import { apis, ErrorCode, type DescribeGroupLagResponse } from '@jackdaw/protocol';
+import type { Cluster } from '../cluster.ts';
+import { expectSuccess, KafkaError, UnsupportedError } from '../errors.ts';
+import type { TopicPartition } from '../records.ts';
+import { askBrokers, type OnUnreachable } from './broker-fan-out.ts';
+import { catchUpMsOf, defaultStuckAfterMs, trendOf, warningsOf, type LagTrend, type LagWarning } from './lag-assessment.ts';
+
+/** The lag in one partition or in several. Null means unknown. */
+export interface LagStatus {
+  readonly lag: number | null;
+  /** The age of the oldest unread record. */
+  readonly lagSeconds: number | null;
+  /** How long there have been unread records without progress. */
+  readonly stalledSeconds: number | null;
+  /** How close an unread record is to the retention limit, from 0 to 1. */
+  readonly retentionUsed: number | null;
+  /** The time until that record expires. Null unless `retention.ms` is the nearer limit. */
+  readonly expiresInSeconds: number | null;
+  /** The records that were deleted before the group read them. */
+  readonly deletedRecords: number | null;
+  readonly warnings: readonly LagWarning[];
+}
+
+export interface GroupLag extends LagStatus {
+  readonly groupId: string;
+  readonly trend: LagTrend | null;
+  /** The change of the lag, in records per second. */
+  readonly growthRate: number | null;
+  /** Null unless the group is caught up or its lag is shrinking. */
+  readonly catchUpSeconds: number | null;
+  /** Empty in a list of groups. */
+  readonly partitions: readonly (TopicPartition & LagStatus)[];
+}
+
+export interface LagOptions {
+  /** How long a partition may go without progress before it gets a warning. */
+  readonly stuckAfterMs?: number | undefined;
+}
+
+export interface LagPoint {
+  readonly atMs: number;
+  /** NaN means unknown. */
+  readonly lagRecords: number;
+  readonly lagMs: number;
+  readonly consumeRate: number;
+}
+
+/** A coordinator that waits for a partition leader must not hold up the client's other requests. */
+const callOptions = { lane: 'group-lag', timeoutMs: 10_000 };
+
+/** Measures one group now, with the lag of each partition. */
+export async function describeGroupLag(cluster: Cluster, groupId: string, options: LagOptions = {}): Promise<GroupLag | null> {
+  const body = await callCoordinator(cluster, groupId, (nodeId) =>
+    cluster.callNode(nodeId, apis.describeGroupLag, { groupId, topic: null }, callOptions),
+  );
+  const group = body?.groups[0];
+  return group === undefined ? null : groupLagOf(group, options);
+}
+
+/** Returns the lag of all groups by id. With `topic`, only that topic counts. The groups of unreachable brokers are missing. */
+export async function listGroupLags(
+  cluster: Cluster,
+  { topic = null, ...options }: LagOptions & { readonly topic?: string | null } = {},
+): Promise<ReadonlyMap<string, GroupLag> | null> {
+  const bodies = await callAll(
+    cluster,
+    (nodeId) => cluster.callNode(nodeId, apis.describeGroupLag, { groupId: null, topic }, callOptions),
+    () => undefined,
+  );
+  return bodies && new Map(bodies.flatMap(({ groups }) => groups.map((group) => [group.groupId, groupLagOf(group, options)])));
+}
+
+/** Returns the last six hours if `isLong`, and otherwise the last 30 minutes. */
+export async function groupLagHistory(cluster: Cluster, groupId: string, isLong: boolean): Promise<readonly LagPoint[] | null> {
+  const body = await callCoordinator(cluster, groupId, (nodeId) =>
+    cluster.callNode(nodeId, apis.describeLagHistory, { groupId, topic: null, isLong }, callOptions),
+  );
+  return body?.points ?? null;
+}
+
+/** Returns the history of the highest lag on a topic, as one list for each broker that responds. */
+export async function topicLagHistories(
+  cluster: Cluster,
+  topic: string,
+  isLong: boolean,
+  onSilent: OnUnreachable,
+): Promise<(readonly LagPoint[])[] | null> {
+  const bodies = await callAll(
+    cluster,
+    (nodeId) => cluster.callNode(nodeId, apis.describeLagHistory, { groupId: null, topic, isLong }, callOptions),
+    onSilent,
+  );
+  return bodies?.map(({ points }) => points) ?? null;
+}
+
+type Call<Body> = (nodeId: number) => Promise<Body>;
+
+function callCoordinator<Body extends { errorCode: number }>(
+  cluster: Cluster,
+  groupId: string,
+  call: Call<Body>,
+): Promise<Body | null> {
+  const attempt = async (): Promise<Body> => {
+    try {
+      return await checked(call(await cluster.coordinatorOf('group', groupId)));
+    } catch (error) {
+      if (!isUnsupported(error)) cluster.forgetCoordinator('group', groupId);
+      throw error;
+    }
+  };
+  return unlessUnsupported(cluster.retrying(attempt, { what: `measure the lag of group ${groupId}` }));
+}
+
+async function callAll<Body extends { errorCode: number }>(
+  cluster: Cluster,
+  call: Call<Body>,
+  onSilent: OnUnreachable,
+): Promise<Body[] | null> {
+  await cluster.fetchMetadata([]);
+  const ask = (nodeId: number): Promise<Body> => checked(call(nodeId));
+  const bodies = await unlessUnsupported(
+    askBrokers(cluster, [...cluster.brokers.keys()], { ask, what: 'get the lag', onSilent }),
+  );
+  return bodies && [...bodies.values()];
+}
+
+async function checked<Body extends { errorCode: number }>(response: Promise<Body>): Promise<Body> {
+  const body = await response;
+  expectSuccess(body.errorCode);
+  return body;
+}
+
+function unlessUnsupported<T>(result: Promise<T>): Promise<T | null> {
+  return result.catch((error: unknown) => {
+    if (isUnsupported(error)) return null;
+    throw error;
+  });
+}
+
+function isUnsupported(error: unknown): boolean {
+  return error instanceof UnsupportedError || (error instanceof KafkaError && error.code === ErrorCode.UNSUPPORTED_VERSION);
+}
+
+type MeasuredGroup = DescribeGroupLagResponse['groups'][number];
+
+function groupLagOf(group: MeasuredGroup, { stuckAfterMs = defaultStuckAfterMs }: LagOptions): GroupLag {
+  const statusOf = (lag: Omit<MeasuredGroup['partitions'][number], 'topic' | 'partition'>): LagStatus => ({
+    lag: known(lag.lagRecords),
+    lagSeconds: known(lag.lagMs / 1_000),
+    stalledSeconds: known(lag.stalledMs / 1_000),
+    retentionUsed: known(lag.retentionUsed),
+    expiresInSeconds: known(lag.expiresInMs / 1_000),
+    deletedRecords: known(lag.deletedRecords),
+    warnings: warningsOf(lag, group.hasMembers, stuckAfterMs),
+  });
+  return {
+    groupId: group.groupId,
+    ...statusOf(group),
+    trend: trendOf(group),
+    growthRate: known(group.growthRate),
+    catchUpSeconds: known(catchUpMsOf(group) / 1_000),
+    partitions: group.partitions.map((one) => ({ topic: one.topic, partition: one.partition, ...statusOf(one) })),
+  };
+}
+
+function known(value: number): number | null {
+  return Number.isFinite(value) ? value : null;
+}

@@ -1,0 +1,65 @@
+/**
+ * Turns a group's measured lag into a trend, an estimate and warnings, so that the CLI, the console and the metrics agree.
+ */
+
+/** A group's lag as its coordinator measures it. NaN means unknown. */
+export interface LagMeasurement {
+  readonly lagRecords: number;
+  readonly lagMs: number;
+  /** The change of the lag, in records per second. */
+  readonly growthRate: number;
+  readonly consumeRate: number;
+  readonly trendWindowMs: number;
+}
+
+export type LagTrend = 'caught-up' | 'shrinking' | 'steady' | 'growing';
+
+/**
+ * `stuck`: the group has members, but makes no progress in a partition with unread records. `stopped`: the same without members.
+ * `retention`: unread records will soon be deleted. `deleted`: that has happened.
+ */
+export type LagWarning = 'stuck' | 'stopped' | 'retention' | 'deleted';
+
+/** The default of Kafka's `max.poll.interval.ms`, within which a healthy consumer makes progress. */
+export const defaultStuckAfterMs = 300_000;
+const retentionWarningRatio = 0.8;
+/** Consumers commit every five seconds by default, so a healthy group's lag varies by that much consumption. */
+const commitIntervalMs = 5_000;
+/** A timestamp up to this far in the future is put down to clock skew. */
+const maxClockSkewMs = 60_000;
+
+/** Returns null if the record has no timestamp, or one in the future. */
+export function ageOfRecord(timestampMs: number, nowMs: number): number | null {
+  return timestampMs < 0 || timestampMs > nowMs + maxClockSkewMs ? null : Math.max(0, Math.round(nowMs - timestampMs));
+}
+
+/** Returns null if the trend is unknown. */
+export function trendOf({ lagRecords, lagMs, growthRate, consumeRate, trendWindowMs }: LagMeasurement): LagTrend | null {
+  if (lagRecords === 0 || lagMs === 0) return 'caught-up';
+  if (Number.isNaN(lagRecords) || Number.isNaN(growthRate)) return null;
+  if (lagMs <= commitIntervalMs && consumeRate > 0) return 'caught-up';
+  if (Math.abs(growthRate) * trendWindowMs <= consumeRate * commitIntervalMs) return 'steady';
+  if (growthRate > 0) return 'growing';
+  // Without consumption, the lag shrinks only because records are deleted.
+  return consumeRate > 0 ? 'shrinking' : 'steady';
+}
+
+/** Returns Infinity if the lag is not shrinking, and NaN if the trend is unknown. */
+export function catchUpMsOf(measurement: LagMeasurement): number {
+  const trend = trendOf(measurement);
+  if (trend === null) return Number.NaN;
+  if (trend === 'caught-up') return 0;
+  return trend === 'shrinking' ? Math.round((measurement.lagRecords / -measurement.growthRate) * 1_000) : Infinity;
+}
+
+export function warningsOf(
+  { stalledMs, retentionUsed, deletedRecords }: Readonly<Record<'stalledMs' | 'retentionUsed' | 'deletedRecords', number>>,
+  hasMembers: boolean,
+  stuckAfterMs: number,
+): LagWarning[] {
+  const warnings: LagWarning[] = [];
+  if (stalledMs > 0 && stalledMs >= stuckAfterMs) warnings.push(hasMembers ? 'stuck' : 'stopped');
+  if (retentionUsed >= retentionWarningRatio) warnings.push('retention');
+  if (deletedRecords > 0) warnings.push('deleted');
+  return warnings;
+}

@@ -1,0 +1,136 @@
+/**
+ * Jackdaw-specific APIs for the lag of consumer groups and share groups. Clients send DescribeGroupLag and DescribeLagHistory to
+ * group coordinators. A coordinator gets its data from other brokers with MeasureOffsets and ReadSharePositions.
+ */
+import { api } from '../api.ts';
+import type { Body } from '../schema.ts';
+import { array, boolean, float64, int16, int32, int64, message, nullable, string } from '../schema.ts';
+
+const describeKey = 20_013;
+const historyKey = 20_014;
+export const measureOffsetsKey = 20_015;
+export const readSharePositionsKey = 20_016;
+
+/** The lag in one partition, or in all of a group's partitions. NaN means unknown. */
+const lagFields = {
+  lagRecords: float64,
+  /** The age of the oldest unread record. */
+  lagMs: float64,
+  /** How long the group has had unread records without making progress. */
+  stalledMs: float64,
+  /** How close the oldest unread record is to the topic's retention limit. At 1 it can be deleted. */
+  retentionUsed: float64,
+  /** The time until `retention.ms` expires that record. NaN unless that is the nearer limit. */
+  expiresInMs: float64,
+  /** The records between the committed offset and the log start offset. */
+  deletedRecords: float64,
+};
+
+export const describeGroupLagRequest = message(
+  { name: 'DescribeGroupLagRequest', key: describeKey, versions: [0, 0], flexibleFrom: 0 },
+  {
+    /** Null requests the totals of all groups that the broker coordinates. */
+    groupId: nullable(string),
+    /** If set, only this topic counts. */
+    topic: nullable(string),
+  },
+);
+
+export const describeGroupLagResponse = message(
+  { name: 'DescribeGroupLagResponse', key: describeKey, versions: [0, 0], flexibleFrom: 0 },
+  {
+    throttleTimeMs: int32,
+    errorCode: int16,
+    groups: array({
+      groupId: string,
+      hasMembers: boolean,
+      ...lagFields,
+      /** The recent change of the lag, in records per second. */
+      growthRate: float64,
+      /** The records per second that the group finished in the same period. */
+      consumeRate: float64,
+      /** The length of that period. */
+      trendWindowMs: float64,
+      /** Empty unless the request names the group. */
+      partitions: array({ topic: string, partition: int32, ...lagFields }),
+    }),
+  },
+);
+export type DescribeGroupLagResponse = Body<typeof describeGroupLagResponse>;
+
+export const describeGroupLagApi = api({ name: 'DescribeGroupLag', key: describeKey }, [
+  describeGroupLagRequest,
+  describeGroupLagResponse,
+]);
+
+export const describeLagHistoryRequest = message(
+  { name: 'DescribeLagHistoryRequest', key: historyKey, versions: [0, 0], flexibleFrom: 0 },
+  {
+    /** Null requests the highest lag among the groups that the broker coordinates. */
+    groupId: nullable(string),
+    /** If set, only this topic counts. */
+    topic: nullable(string),
+    /** True for the last six hours, and false for the last 30 minutes. */
+    isLong: boolean,
+  },
+);
+
+export const describeLagHistoryResponse = message(
+  { name: 'DescribeLagHistoryResponse', key: historyKey, versions: [0, 0], flexibleFrom: 0 },
+  {
+    throttleTimeMs: int32,
+    errorCode: int16,
+    /** Oldest first, without the steps that have no sample. NaN means unknown. */
+    points: array({ atMs: int64, lagRecords: float64, lagMs: float64, consumeRate: float64 }),
+  },
+);
+
+export const describeLagHistoryApi = api({ name: 'DescribeLagHistory', key: historyKey }, [
+  describeLagHistoryRequest,
+  describeLagHistoryResponse,
+]);
+
+export const measureOffsetsRequest = message(
+  { name: 'MeasureOffsetsRequest', key: measureOffsetsKey, versions: [0, 0], flexibleFrom: 0 },
+  {
+    /** Whether the leader may read from disk to find a record's timestamp. */
+    readsDisk: boolean,
+    positions: array({ topic: string, partition: int32, offset: int64 }),
+  },
+);
+export type MeasureOffsetsRequest = Body<typeof measureOffsetsRequest>;
+
+/** The values of `timestampMs` that are not times. */
+export const unreadTimestamps = { missing: -1, noRecord: -2, notInMemory: -3 } as const;
+
+export const measureOffsetsResponse = message(
+  { name: 'MeasureOffsetsResponse', key: measureOffsetsKey, versions: [0, 0], flexibleFrom: 0 },
+  {
+    /** In the order of the request's positions. */
+    results: array({
+      errorCode: int16,
+      startOffset: int64,
+      endOffset: int64,
+      /** The timestamp of the first record at or after the offset plus the delivery delay, or one of `unreadTimestamps`. */
+      timestampMs: int64,
+      retentionUsed: float64,
+      /** −1 unless `retention.ms` is the nearer limit. */
+      expiresInMs: int64,
+    }),
+  },
+);
+export type MeasureOffsetsResponse = Body<typeof measureOffsetsResponse>;
+
+export const readSharePositionsRequest = message(
+  { name: 'ReadSharePositionsRequest', key: readSharePositionsKey, versions: [0, 0], flexibleFrom: 0 },
+  { groupIds: array(string) },
+);
+
+export const readSharePositionsResponse = message(
+  { name: 'ReadSharePositionsResponse', key: readSharePositionsKey, versions: [0, 0], flexibleFrom: 0 },
+  {
+    /** The share partitions whose state the broker stores. `group` is an index into the request's `groupIds`. */
+    positions: array({ group: int32, topicId: string, partition: int32, startOffset: int64, deliveryCompleteCount: int32 }),
+  },
+);
+export type ReadSharePositionsResponse = Body<typeof readSharePositionsResponse>;
