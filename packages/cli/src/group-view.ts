@@ -23,6 +23,7 @@ export interface GroupRow extends TopicPartition {
   /** The committed offset, or null if the group has none for this partition. */
   readonly currentOffset: number | null;
   readonly leaderEpoch: number | null;
+  readonly logStartOffset: number | null;
   readonly logEndOffset: number | null;
   /** Null if the log end offset is unknown. Without a committed offset, all records in the partition count as lag. */
   readonly lag: number | null;
@@ -71,6 +72,7 @@ export async function viewGroup(cluster: Cluster, groupId: string): Promise<Grou
       partition,
       currentOffset: commit?.offset ?? null,
       leaderEpoch: commit === undefined || commit.leaderEpoch < 0 ? null : commit.leaderEpoch,
+      logStartOffset: log?.start ?? null,
       logEndOffset: log?.end ?? null,
       lag: log === undefined ? null : Math.max(0, log.end - (commit?.offset ?? log.start)),
       consumerId: member?.memberId ?? null,
@@ -91,8 +93,8 @@ async function viewShareGroup(cluster: Cluster, group: ShareGroupDescription): P
   const noMember = { consumerId: null, host: null, clientId: null };
   const rows = offsets.map(({ topic, partition, startOffset: currentOffset, leaderEpoch }, i) => {
     const lag = backlog[i]?.lag ?? null;
-    const logEndOffset = logs.get(partitionKey(topic, partition))?.end ?? null;
-    return { group: group.groupId, topic, partition, currentOffset, leaderEpoch, logEndOffset, lag, ...noMember };
+    const { start: logStartOffset = null, end: logEndOffset = null } = logs.get(partitionKey(topic, partition)) ?? {};
+    return { group: group.groupId, topic, partition, currentOffset, leaderEpoch, logStartOffset, logEndOffset, lag, ...noMember };
   });
   return sortedView(cluster, group, rows);
 }

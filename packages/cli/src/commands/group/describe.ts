@@ -1,11 +1,13 @@
 /**
  * `jackdaw group describe`: shows a group's offsets and lag per partition, its members, or its state.
  */
-import { listGroups, type Cluster } from '@jackdaw/client';
+import { listGroups, partitionKey, type Cluster, type GroupLag, type LagStatus } from '@jackdaw/client';
 import { defineCommand, type Context } from '../../command.ts';
 import { describeFailure, exitCodes, failureLines, type ExitCode } from '../../failure.ts';
 import { viewGroup, type GroupRow, type GroupView } from '../../group-view.ts';
 import { expectNames, flag, repeated } from '../../input/options.ts';
+import { describeLags, stuckAfterOption } from '../../lag/group-lags.ts';
+import { lagFieldsOf, noHistoryWarning, reportWarnings, secondsText, trendSentence } from '../../lag/lag-output.ts';
 import { kafkaGroupMembers, kafkaGroupOffsets, kafkaGroupState } from '../../output/kafka-groups.ts';
 import { kafkaShareMembers, kafkaShareOffsets, kafkaShareState } from '../../output/kafka-share-groups.ts';
 import { listingLines, type Listing } from '../../output/output.ts';
@@ -23,7 +25,8 @@ export const command = defineCommand({
       .option('offsets', flag('Offsets and lag by partition (the default)'))
       .option('members', flag('Members and their assignments'))
       .option('state', flag('Coordinator, assignor, state, number of members'))
-      .option('lag-only', flag('Only partitions with lag')),
+      .option('lag-only', flag('Only partitions with lag'))
+      .option('stuck-after', stuckAfterOption),
   run: async (args, context) => {
     const cluster = await context.connect();
     const silent = new SilentBrokers();
@@ -38,18 +41,21 @@ export const command = defineCommand({
       const view = await viewOrExplain(context, cluster, name);
       hadRows ||= view !== undefined && view.rows.length > 0;
       if (view === undefined) failures++;
-      else views.push(args['lag-only'] ? { ...view, rows: view.rows.filter((row) => mayLag(view, row)) } : view);
+      else views.push(args['lag-only'] ? { ...view, rows: view.rows.filter(mayLag) } : view);
     }
     const whenEmpty = hadRows ? 'no partition has lag' : 'no committed offsets or assigned partitions';
-    if (views.length > 0) await printViews(context, views, { aspect, whenEmpty });
+    const showsLag = aspect === 'offsets' && context.out.format !== 'name' && context.out.format !== 'kafka';
+    const { lags, isFromBrokers } = await describeLags(cluster, showsLag ? views : [], args['stuck-after']);
+    if (!isFromBrokers && args['stuck-after'] !== undefined) context.out.warn(noHistoryWarning);
+    if (views.length > 0) await printViews(context, views, { aspect, whenEmpty, lags });
     const code = exitCodeOf(failures, names.length);
     return code === exitCodes.done ? silent.report(context.out, 'the groups that they coordinate') : code;
   },
 });
 
-/** A share partition whose lag is unknown may have unfinished records. */
-function mayLag({ group }: GroupView, { lag }: GroupRow): boolean {
-  return lag === null ? group.type === 'share' : lag > 0;
+/** A partition whose lag is unknown may have unread records. */
+function mayLag({ lag }: GroupRow): boolean {
+  return lag !== 0;
 }
 
 function exitCodeOf(failures: number, total: number): ExitCode {
@@ -70,9 +76,10 @@ async function viewOrExplain(context: Context, cluster: Cluster, name: string): 
 interface Shown {
   readonly aspect: Aspect;
   readonly whenEmpty: string;
+  readonly lags: ReadonlyMap<string, GroupLag>;
 }
 
-async function printViews(context: Context, views: readonly GroupView[], { aspect, whenEmpty }: Shown): Promise<void> {
+async function printViews(context: Context, views: readonly GroupView[], { aspect, whenEmpty, lags }: Shown): Promise<void> {
   const { out } = context;
   if (out.format === 'kafka') {
     const write = { offsets: kafkaGroupOffsets, members: kafkaGroupMembers, state: kafkaGroupState }[aspect];
@@ -84,8 +91,13 @@ async function printViews(context: Context, views: readonly GroupView[], { aspec
     return;
   }
   if (aspect === 'offsets') {
-    await out.listing({ ...offsetsListing(views), whenEmpty });
+    await out.listing({ ...offsetsListing(views, lags), whenEmpty });
     for (const view of views) reportUncommitted(context, view);
+    for (const lag of lags.values()) {
+      const trend = trendSentence(lag);
+      if (trend !== null) out.note(trend);
+      reportWarnings(out, lag);
+    }
     return;
   }
   if (aspect === 'state') return out.listing(stateListing(views));
@@ -96,11 +108,9 @@ async function printViews(context: Context, views: readonly GroupView[], { aspec
 const maxNamedPartitions = 10;
 
 function reportUncommitted({ out }: Context, { group, rows }: GroupView): void {
-  if (group.type === 'share') {
-    const unknown = rows.filter(({ lag }) => lag === null).length;
-    if (unknown > 0) out.note(`the lag of ${group.groupId} is unknown in ${unknown} partition(s)`);
-    return;
-  }
+  const unknown = rows.filter(({ lag }) => lag === null).length;
+  if (unknown > 0) out.note(`the lag of ${group.groupId} is unknown in ${unknown} partition(s)`);
+  if (group.type === 'share') return;
   const names = rows
     .filter(({ currentOffset, lag }) => currentOffset === null && lag !== 0)
     .map(({ topic, partition }) => `${topic}-${partition}`);
@@ -113,9 +123,20 @@ function reportUncommitted({ out }: Context, { group, rows }: GroupView): void {
   );
 }
 
-function offsetsListing(views: readonly GroupView[]): Listing<GroupRow> {
+type OffsetRow = GroupRow & Pick<LagStatus, 'lagSeconds' | 'warnings'>;
+
+function withTimeLag(rows: readonly GroupRow[], lag: GroupLag | undefined): OffsetRow[] {
+  const partitions = new Map(lag?.partitions.map((one) => [partitionKey(one.topic, one.partition), one]));
+  return rows.map((row) => {
+    const { lagSeconds = null, warnings = [] } = partitions.get(partitionKey(row.topic, row.partition)) ?? {};
+    return { ...row, lagSeconds, warnings };
+  });
+}
+
+function offsetsListing(views: readonly GroupView[], lags: ReadonlyMap<string, GroupLag>): Listing<OffsetRow> {
+  const groups = views.map(({ group, rows }) => ({ group, rows: withTimeLag(rows, lags.get(group.groupId)) }));
   return {
-    rows: views.flatMap((view) => view.rows),
+    rows: groups.flatMap(({ rows }) => rows),
     columns: [
       { header: 'GROUP', value: (row) => row.group },
       { header: 'TOPIC', value: (row) => row.topic },
@@ -129,18 +150,22 @@ function offsetsListing(views: readonly GroupView[]): Listing<GroupRow> {
         value: (row) => row.lag,
         tone: (row) => (row.lag === null ? 'dim' : row.lag > 0 ? 'warn' : 'good'),
       },
+      {
+        header: 'TIME LAG',
+        align: 'right',
+        value: (row) => secondsText(row.lagSeconds),
+        tone: (row) => (row.warnings.length > 0 ? 'warn' : 'plain'),
+      },
       { header: 'CLIENT', value: (row) => row.clientId },
       { header: 'HOST', value: (row) => row.host },
       { header: 'MEMBER', value: (row) => row.consumerId, wide: true },
     ],
     name: (row) => `${row.topic}-${row.partition}`,
-    document: views.map(({ group, rows }) => ({
+    document: groups.map(({ group, rows }) => ({
       ...group,
       offsets: rows,
-      totalLag:
-        group.type === 'share' && rows.some(({ lag }) => lag === null)
-          ? null
-          : rows.reduce((sum, row) => sum + (row.lag ?? 0), 0),
+      totalLag: rows.some(({ lag }) => lag === null) ? null : rows.reduce((sum, row) => sum + (row.lag ?? 0), 0),
+      ...lagFieldsOf(lags.get(group.groupId)),
     })),
   };
 }

@@ -1,9 +1,11 @@
 /**
- * `jackdaw group list`: lists the groups of all coordinators.
+ * `jackdaw group list`: lists the groups of all coordinators, with their lag.
  */
 import { listGroups } from '@jackdaw/client';
 import { defineCommand } from '../../command.ts';
 import { repeatedOrBare } from '../../input/options.ts';
+import { listLags, stuckAfterOption } from '../../lag/group-lags.ts';
+import { lagFieldsOf, noHistoryWarning, secondsText } from '../../lag/lag-output.ts';
 import { kafkaGroupList } from '../../output/kafka-groups.ts';
 import { SilentBrokers } from '../../silent-brokers.ts';
 
@@ -11,12 +13,21 @@ export const command = defineCommand({
   build: (yargs) =>
     yargs
       .option('state', repeatedOrBare('Only groups in this state, such as Stable or Empty'))
-      .option('type', repeatedOrBare('Only groups of this type: classic, consumer, share, streams')),
+      .option('type', repeatedOrBare('Only groups of this type: classic, consumer, share, streams'))
+      .option('stuck-after', stuckAfterOption),
   run: async (args, context) => {
     const split = (list: readonly string[] | undefined): string[] => (list ?? []).flatMap((one) => one.split(','));
     const silent = new SilentBrokers();
     const filter = { states: split(args.state), types: split(args.type), onSilent: silent.onSilent };
-    const rows = await listGroups(await context.connect(), filter);
+    const cluster = await context.connect();
+    const groups = await listGroups(cluster, filter);
+    const showsLag = groups.length > 0 && context.out.format !== 'name' && context.out.format !== 'kafka';
+    const measured = showsLag ? await listLags(cluster, groups, args['stuck-after']) : null;
+    if (measured?.isFromBrokers === false && args['stuck-after'] !== undefined) context.out.warn(noHistoryWarning);
+    const rows = groups.map((group) => {
+      const lag = measured?.lags.get(group.groupId);
+      return { ...group, totalLag: lag?.lag ?? null, ...lagFieldsOf(lag) };
+    });
     await context.out.listing({
       rows,
       columns: [
@@ -25,6 +36,19 @@ export const command = defineCommand({
         { header: 'TYPE', value: (row) => row.type },
         { header: 'PROTOCOL', value: (row) => row.protocolType },
         { header: 'COORDINATOR', align: 'right', value: (row) => row.coordinatorId },
+        { header: 'LAG', align: 'right', value: (row) => row.totalLag },
+        { header: 'TIME LAG', align: 'right', value: (row) => secondsText(row.lagSeconds) },
+        { header: 'TREND', value: (row) => row.trend, tone: (row) => (row.trend === 'growing' ? 'warn' : 'plain') },
+        {
+          header: 'CATCH-UP',
+          align: 'right',
+          value: ({ trend, catchUpSeconds }) => (trend === 'shrinking' ? secondsText(Math.ceil(catchUpSeconds ?? 0)) : null),
+        },
+        {
+          header: 'WARNINGS',
+          value: (row) => row.warnings.join(','),
+          tone: (row) => (row.warnings.length > 0 ? 'warn' : 'plain'),
+        },
       ],
       name: (row) => row.groupId,
       kafka: () =>

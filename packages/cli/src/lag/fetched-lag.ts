@@ -1,0 +1,84 @@
+/**
+ * Measures a group's time lag by fetching its oldest unread records. This is for clusters whose coordinators do not measure lag,
+ * such as Apache Kafka. It needs READ on the topics, and one measurement yields no trend.
+ */
+import {
+  ageOfRecord,
+  fetchBatches,
+  readFetched,
+  type Cluster,
+  type FetchedRange,
+  type GroupLag,
+  type LagStatus,
+} from '@jackdaw/client';
+import type { Codecs } from '@jackdaw/protocol';
+import type { GroupRow, GroupView } from '../group-view.ts';
+
+/** Each fetch returns at least one batch, so this bounds the markers and aborted batches that are skipped in a partition. */
+const maxFetches = 20;
+const fetchBytes = 64 * 1024;
+const concurrentPartitions = 8;
+
+export async function fetchedLagOf(cluster: Cluster, { group, rows }: GroupView): Promise<GroupLag> {
+  const { nodeCodecs } = await import('@jackdaw/broker/codecs');
+  const ages = new Map<GroupRow, number | null>();
+  const waiting = rows.values();
+  const work = async (): Promise<void> => {
+    // A record that cannot be read or decoded, for example without the READ permission, has an unknown age.
+    for (const row of waiting) ages.set(row, await ageOfOldestUnread(cluster, row, nodeCodecs).catch(() => null));
+  };
+  await Promise.all(Array.from({ length: concurrentPartitions }, work));
+  const partitions = rows.map((row) => {
+    const { topic, partition, lag, currentOffset, logStartOffset } = row;
+    const deleted = logStartOffset === null ? null : Math.max(0, logStartOffset - (currentOffset ?? logStartOffset));
+    const ageMs = ages.get(row) ?? null;
+    return { topic, partition, ...statusOf(lag, ageMs === null ? null : ageMs / 1_000, deleted) };
+  });
+  const total = (field: 'lag' | 'lagSeconds' | 'deletedRecords', combine: (a: number, b: number) => number): number | null =>
+    partitions.reduce<number | null>(
+      (all, { [field]: value }) => (all === null || value === null ? null : combine(all, value)),
+      0,
+    );
+  const status = statusOf(
+    total('lag', (a, b) => a + b),
+    total('lagSeconds', Math.max),
+    total('deletedRecords', (a, b) => a + b),
+  );
+  const isCaughtUp = status.lagSeconds === 0;
+  return {
+    groupId: group.groupId,
+    ...status,
+    trend: isCaughtUp ? 'caught-up' : null,
+    growthRate: null,
+    catchUpSeconds: isCaughtUp ? 0 : null,
+    partitions,
+  };
+}
+
+function statusOf(lag: number | null, lagSeconds: number | null, deletedRecords: number | null): LagStatus {
+  const warnings = (deletedRecords ?? 0) > 0 ? ['deleted' as const] : [];
+  return { lag, lagSeconds, stalledSeconds: null, retentionUsed: null, expiresInSeconds: null, deletedRecords, warnings };
+}
+
+async function ageOfOldestUnread(cluster: Cluster, row: GroupRow, codecs: Codecs): Promise<number | null> {
+  const { topic, partition, lag, currentOffset, logStartOffset, logEndOffset } = row;
+  if (lag === 0) return 0;
+  if (lag === null || logStartOffset === null || logEndOffset === null) return null;
+  let offset = Math.max(currentOffset ?? 0, logStartOffset);
+  const fetchAs = async (isolationLevel: 'read_committed' | 'read_uncommitted'): Promise<FetchedRange | undefined> =>
+    (await fetchBatches(cluster, { topic, from: [{ partition, offset }], isolationLevel, maxBytes: fetchBytes }))[0];
+  for (let fetches = 0; offset < logEndOffset; fetches++) {
+    if (fetches === maxFetches) return null;
+    // Only read_committed identifies aborted records, and only read_uncommitted sees those of an open transaction.
+    let range = await fetchAs('read_committed');
+    if (range?.kind === 'empty') range = await fetchAs('read_uncommitted');
+    if (range?.kind !== 'data') return null;
+    const { records, nextOffset } = readFetched(
+      { topic, partition, bytes: range.bytes, fromOffset: offset, aborted: range.aborted },
+      codecs,
+    );
+    if (records[0] !== undefined) return ageOfRecord(records[0].timestamp, Date.now());
+    offset = nextOffset;
+  }
+  return 0;
+}

@@ -1,0 +1,65 @@
+/** Formats a group's time lag, trend and warnings for `group list` and `group describe`. */
+import type { GroupLag, LagStatus, LagWarning } from '@jackdaw/client';
+import { formatDuration } from '../input/quantities.ts';
+import type { Output } from '../output/output.ts';
+
+export type LagFields = Omit<GroupLag, 'groupId' | 'lag' | 'partitions'>;
+
+/** The fields for JSON and YAML. Null means unknown. */
+export function lagFieldsOf(lag: GroupLag | undefined): LagFields {
+  return {
+    lagSeconds: lag?.lagSeconds ?? null,
+    trend: lag?.trend ?? null,
+    growthRate: lag?.growthRate ?? null,
+    catchUpSeconds: lag?.catchUpSeconds ?? null,
+    stalledSeconds: lag?.stalledSeconds ?? null,
+    retentionUsed: lag?.retentionUsed ?? null,
+    expiresInSeconds: lag?.expiresInSeconds ?? null,
+    deletedRecords: lag?.deletedRecords ?? null,
+    warnings: lag?.warnings ?? [],
+  };
+}
+
+export function secondsText(seconds: number | null): string | null {
+  if (seconds === null) return null;
+  return seconds === 0 ? '0s' : formatDuration(seconds * 1_000);
+}
+
+/** Describes the trend in a sentence. Returns null if there is nothing to add to the table. */
+export function trendSentence({ groupId, trend, growthRate, catchUpSeconds }: GroupLag): string | null {
+  if (growthRate === null || trend === null || trend === 'caught-up') return null;
+  if (trend === 'steady') return `the lag of ${groupId} is steady, so the group is not catching up`;
+  const rate = Math.abs(growthRate);
+  const change = `the lag of ${groupId} is ${trend} by ${rate.toFixed(rate < 10 ? 1 : 0)} records/s`;
+  return catchUpSeconds === null
+    ? change
+    : `${change}; the group will catch up in about ${secondsText(Math.ceil(catchUpSeconds))}`;
+}
+
+/** The maximum number of partitions named in one warning. */
+const maxNamedPartitions = 5;
+
+export function reportWarnings(out: Output, lag: GroupLag): void {
+  for (const warning of lag.warnings) {
+    const names = lag.partitions.filter((one) => one.warnings.includes(warning)).map((one) => `${one.topic}-${one.partition}`);
+    const more = names.length > maxNamedPartitions ? ` and ${names.length - maxNamedPartitions} more` : '';
+    out.warn(warningText(warning, lag.groupId, `${names.slice(0, maxNamedPartitions).join(', ')}${more}`, lag));
+  }
+}
+
+function warningText(warning: LagWarning, group: string, partitions: string, lag: LagStatus): string {
+  const stalled = secondsText(lag.stalledSeconds);
+  if (warning === 'stuck') return `${group} is stuck: it has made no progress in ${partitions} for up to ${stalled}`;
+  if (warning === 'stopped') return `${group} has no members, and has made no progress in ${partitions} for up to ${stalled}`;
+  if (warning === 'deleted') return `${lag.deletedRecords} record(s) in ${partitions} were deleted before ${group} read them`;
+  const records = `records in ${partitions} that ${group} has not read`;
+  if (lag.expiresInSeconds === null) {
+    const percent = Math.floor((lag.retentionUsed ?? 0) * 100);
+    return `${records} will soon be deleted, because newer ones fill ${percent}% of retention.bytes`;
+  }
+  const when = lag.expiresInSeconds === 0 ? 'have expired' : `expire in ${secondsText(lag.expiresInSeconds)}`;
+  return `${records} ${when}; raise retention.ms to keep them`;
+}
+
+/** `--stuck-after` needs the coordinators' history, and must not be ignored silently. */
+export const noHistoryWarning = 'this cluster does not track the progress of groups, so --stuck-after has no effect';

@@ -1,0 +1,186 @@
+/**
+ * Tests the time lag in `group list` and `group describe`. Each case is also measured by fetching, as against Apache Kafka, and
+ * both methods must agree.
+ */
+import assert from 'node:assert/strict';
+import { after, before, test } from 'node:test';
+import {
+  alterShareOffsets,
+  commitOffsets,
+  deleteRecords,
+  describeGroupLag,
+  GroupConsumer,
+  TransactionalProducer,
+  updateFeatures,
+  type Cluster,
+  type GroupLag,
+} from '@jackdaw/client';
+import { jackdawVersionFeature, supportedFeatures } from '@jackdaw/metadata';
+import { startCluster, type TestCluster } from '@jackdaw/testing';
+import { viewGroup } from '../src/group-view.ts';
+import { fetchedLagOf } from '../src/lag/fetched-lag.ts';
+import { jackdaw } from './jackdaw-process.ts';
+
+const hourMs = 3_600_000;
+let cluster: TestCluster;
+let client: Cluster;
+
+before(async () => {
+  cluster = await startCluster({ brokers: 3 });
+  client = await cluster.client();
+});
+after(() => cluster.stop());
+
+const run = (line: string) => jackdaw([...line.split(' '), '-b', cluster.bootstrapServers]);
+
+/** Creates a topic with a record for each age, and a group of the same name that has committed the offset. */
+async function prepare(name: string, agesInHours: readonly number[], offset: number, configs = {}): Promise<void> {
+  await cluster.createTopic(name, { partitions: 1, configs });
+  await cluster.produce(
+    name,
+    agesInHours.map((hours) => ({ value: 'x', timestamp: Math.round(Date.now() - hours * hourMs) })),
+  );
+  await commit(name, offset);
+}
+
+async function commit(name: string, offset: number): Promise<void> {
+  const [outcome] = await commitOffsets(client, name, { offsets: [{ topic: name, partition: 0, offset }] });
+  assert.equal(outcome?.error, undefined);
+}
+
+async function expectLag(
+  group: string,
+  expected: { lag: number | null; hours: number | null; warnings?: string[] },
+): Promise<void> {
+  const summary = (found: GroupLag | null) => {
+    const seconds = found?.lagSeconds ?? null;
+    return { lag: found?.lag, hours: seconds === null ? null : Math.round(seconds / 3_600), warnings: found?.warnings };
+  };
+  assert.deepEqual(summary(await describeGroupLag(client, group)), { warnings: [], ...expected });
+  assert.deepEqual(summary(await fetchedLagOf(client, await viewGroup(client, group))), { warnings: [], ...expected });
+}
+
+test('the time lag is the age of the oldest unread record', async () => {
+  await prepare('orders', [5, 3, 1], 1);
+  await expectLag('orders', { lag: 2, hours: 3 });
+  assert.match((await run('group list')).stdout, /^orders .* 2 +3h(\dm)? /m);
+  assert.match((await run('group describe orders')).stdout, /^orders +orders +0 +1 +3 +2 +3h/m);
+  await commit('orders', 3);
+  await expectLag('orders', { lag: 0, hours: 0 });
+  const [row] = JSON.parse((await run('group describe orders -o json')).stdout) as (GroupLag & { totalLag: number })[];
+  assert.deepEqual([row?.totalLag, row?.lagSeconds, row?.trend, row?.catchUpSeconds], [0, 0, 'caught-up', 0]);
+});
+
+test('requests beyond the limit of concurrent measurements wait for their turn', async () => {
+  await prepare('popular', [2, 1], 1);
+  const lags = await Promise.all(Array.from({ length: 20 }, () => describeGroupLag(client, 'popular')));
+  assert.deepEqual(new Set(lags.map((found) => found?.lag)), new Set([1]));
+});
+
+test('a timestamp in the future makes the time lag unknown', async () => {
+  await prepare('future', [-0.5], 0);
+  await expectLag('future', { lag: 1, hours: null });
+});
+
+test('transaction markers and aborted records are not unread records', async () => {
+  await cluster.createTopic('payments', { partitions: 1 });
+  const producer = await TransactionalProducer.open(client, { transactionalId: 'payer' });
+  const write = async (hours: number, end: 'commit' | 'abort'): Promise<void> => {
+    producer.begin();
+    await producer.send({ topic: 'payments', value: 'x', timestamp: Date.now() - hours * hourMs });
+    await producer[end]();
+  };
+  await write(9, 'abort');
+  await write(4, 'commit');
+  await write(2, 'abort');
+  await producer.close();
+  await commit('payments', 0);
+  await cluster.waitFor('the last marker', async () => (await describeGroupLag(client, 'payments'))?.lag === 6);
+  await expectLag('payments', { lag: 6, hours: 4 });
+  await commit('payments', 3);
+  await expectLag('payments', { lag: 3, hours: 0 });
+  assert.equal((await describeGroupLag(client, 'payments'))?.lagSeconds, 0);
+});
+
+test('deleted records cause a warning, and the oldest remaining record counts', async () => {
+  await prepare('trimmed', [7, 6, 2], 0);
+  await deleteRecords(client, [{ topic: 'trimmed', partition: 0, beforeOffset: 2 }]);
+  await expectLag('trimmed', { lag: 3, hours: 2, warnings: ['deleted'] });
+});
+
+test('unread records near the end of their retention cause a warning', async () => {
+  await prepare('expiring', [9], 0, { 'retention.ms': String(10 * hourMs) });
+  const { stderr } = await run('group describe expiring');
+  assert.match(stderr, /warning: records in expiring-0 that expiring has not read expire in 5\dm/);
+  await commit('expiring', 1);
+  assert.deepEqual((await describeGroupLag(client, 'expiring'))?.warnings, []);
+});
+
+test('a delayed record counts from when it became due', async () => {
+  await cluster.createTopic('delayed', {
+    partitions: 1,
+    configs: { 'jackdaw.delivery.delay.ms': '1000', 'message.timestamp.type': 'LogAppendTime' },
+  });
+  const sentAt = Date.now();
+  await cluster.produce('delayed', ['x']);
+  await commit('delayed', 0);
+  await cluster.waitFor('the record', async () => (await describeGroupLag(client, 'delayed'))?.lag === 1);
+  const seconds = (await describeGroupLag(client, 'delayed'))?.lagSeconds ?? Infinity;
+  assert.ok(seconds * 1_000 <= Date.now() - sentAt - 1_000, String(seconds));
+});
+
+test("a share group's time lag starts at its oldest unfinished record", async () => {
+  await prepare('jobs', [8, 6, 1], 3);
+  await alterShareOffsets(client, 'workers', [{ topic: 'jobs', partition: 0, offset: 1 }]);
+  await expectLag('workers', { lag: 2, hours: 6 });
+});
+
+test('a group without progress is stuck if it has members, and stopped if it has none', async () => {
+  await prepare('poison', [1], 0);
+  const warningOf = async (): Promise<string | undefined> => {
+    const rows = JSON.parse((await run('group list --stuck-after 1ms -o json')).stdout) as GroupLag[];
+    return rows.find(({ groupId }) => groupId === 'poison')?.warnings[0];
+  };
+  await cluster.waitFor('a stopped group', async () => (await warningOf()) === 'stopped', 60_000);
+  const consumer = new GroupConsumer(client, { groupId: 'poison', topics: ['poison'], autoCommit: false });
+  try {
+    await cluster.waitFor('the record', async () => (await consumer.poll(200)).length > 0);
+    assert.match((await run('group describe poison --stuck-after 1ms')).stderr, /poison is stuck: .* in poison-0/);
+    assert.doesNotMatch((await run('group describe poison')).stderr, /stuck/);
+  } finally {
+    await consumer.close();
+  }
+});
+
+test('below jackdaw.version 3 the CLI measures the time lag, until the level is raised', async (context) => {
+  // A new cluster starts at the highest level that its brokers support.
+  const feature = supportedFeatures.find(({ name }) => name === jackdawVersionFeature) ?? assert.fail();
+  const original = { ...feature };
+  Object.assign(feature, { maxSupportedVersion: 2 });
+  const old = await startCluster({ topics: { orders: { partitions: 1 } } }).finally(() => Object.assign(feature, original));
+  context.after(() => old.stop());
+  const oldClient = await old.client();
+  await old.produce('orders', [{ value: 'x', timestamp: Date.now() - 3 * hourMs }]);
+  await commitOffsets(oldClient, 'billing', { offsets: [{ topic: 'orders', partition: 0, offset: 0 }] });
+  assert.equal(await describeGroupLag(oldClient, 'billing'), null);
+  const { stdout, stderr } = await jackdaw(['group', 'list', '--stuck-after', '1m', '-b', old.bootstrapServers]);
+  assert.match(stdout, /^billing .* 1 +3h/m);
+  assert.match(stderr, /--stuck-after has no effect/);
+  await old.broker(1).stop();
+  await old.broker(1).start();
+  await updateFeatures(oldClient, [{ name: jackdawVersionFeature, level: 3 }], {});
+  await old.waitFor('a measurement', async () => (await describeGroupLag(oldClient, 'billing'))?.lag === 1);
+});
+
+test('the lag of an offline partition is unknown, and so is the total', async () => {
+  await cluster.createTopic('lonely', { partitions: 1, replicationFactor: 1 });
+  await commit('lonely', 0);
+  await cluster.broker(await cluster.waitForLeader('lonely', 0)).stop();
+  await cluster.waitFor(
+    'no leader',
+    async () => (await client.fetchMetadata(['lonely'])).topics[0]?.partitions[0]?.leaderId === -1,
+  );
+  await expectLag('lonely', { lag: null, hours: null });
+  const [row] = JSON.parse((await run('group describe lonely --lag-only -o json')).stdout) as { totalLag: null; offsets: [] }[];
+  assert.deepEqual([row?.totalLag, row?.offsets.length], [null, 1]);
+});
