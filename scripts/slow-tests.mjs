@@ -17,6 +17,8 @@ export const slowTests = [
   'packages/cli/dist/test/denied-produce',
   'dist/test/console/dead-letters',
   'dist/test/queue/status',
+  'dist/test/console-api/lag',
+  'packages/cli/dist/test/group-lag',
   'dist/test/queue/redrive.',
   'dist/test/schema-registry/corrupt-topic',
   'dist/test/console/records',

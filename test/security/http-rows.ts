@@ -10,6 +10,9 @@ import {
   createPartitions,
   deleteUser,
   describeConfigs,
+  describeGroupLag,
+  groupLagHistory,
+  listGroupLags,
   listTopics,
   listUsers,
   setPassword,
@@ -228,6 +231,24 @@ export const httpRows: Rows = {
     await cluster.waitFor('the event', () => Promise.resolve(page.isOver || page.of('partitions').length > 0));
     page.close();
     assert.doesNotMatch(JSON.stringify(page.events), /blue/);
+  },
+
+  'Measure a group’s lag, or show its history': async (tenants) => {
+    const { red, blue, grant, revoke } = tenants;
+    await topicOfBlue(tenants, 'blue.age');
+    await commitOffsets(blue.kafka, 'blue.age', { offsets: [{ topic: 'blue.age', partition: 0, offset: 0 }] });
+    await assert.rejects(describeGroupLag(red.kafka, 'blue.age'), { codeName: 'GROUP_AUTHORIZATION_FAILED' });
+    await assert.rejects(groupLagHistory(red.kafka, 'blue.age', true), { codeName: 'GROUP_AUTHORIZATION_FAILED' });
+    assert.equal((await listGroupLags(red.kafka))?.has('blue.age'), false);
+    assert.equal(await red.console.errorOf('GET', '/brokers/1/history'), '403 CLUSTER_AUTHORIZATION_FAILED');
+    const [group, topic] = [allow('red', 'DESCRIBE', 'GROUP:blue.age'), allow('red', 'DESCRIBE', 'TOPIC:blue.age')];
+    await grant(group, topic);
+    const visible = await describeGroupLag(red.kafka, 'blue.age');
+    assert.deepEqual([visible?.lag, typeof visible?.lagSeconds], [1, 'number']);
+    await revoke(topic);
+    const hidden = await describeGroupLag(red.kafka, 'blue.age');
+    assert.deepEqual([hidden?.lag, hidden?.lagSeconds, hidden?.trend, hidden?.partitions], [null, null, null, []]);
+    await revoke(group);
   },
 
   'Serve metrics and health checks': async ({ cluster, red }) => {

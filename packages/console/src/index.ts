@@ -7,6 +7,7 @@
 export { Console, type ConsoleOptions } from './console.ts';
 export type {
   BrokerStats,
+  ChartStats,
   EventStats,
   GroupStats,
   HistoryStats,
@@ -24,6 +25,8 @@ export type {
   ApiProblem,
   BrokerRow,
   Bytes,
+  ChartHistory,
+  ChartPoint,
   ConfigEntry,
   ConfigPatch,
   DeadLetterList,
@@ -33,6 +36,7 @@ export type {
   ResendResult,
   ConsoleEvent,
   GroupDetail,
+  GroupProgress,
   GroupRow,
   History,
   HistoryPoint,

@@ -15,6 +15,7 @@ import type {
   TopicDetail,
   TopicRow,
 } from '@jackdaw/console';
+import { progressOf } from './lag.ts';
 import { hostile } from './hostile.ts';
 import { areas, nameOf, nouns } from './names.ts';
 import { seededRandom } from './random.ts';
@@ -76,6 +77,7 @@ export class MockCluster {
         uncommitted: index === 3 ? 2 : 0,
         coordinator,
         isShare: index % 10 === 9,
+        ...progressOf(index, lag),
       });
     }
     this.addEvent('topic-created', { text: 'topic orders created with 12 partitions', at: Date.now() - 1_500_000 });
@@ -309,6 +311,8 @@ export class MockCluster {
           start: 0,
           end: 2_000_000,
           lag,
+          lagSeconds: partition === 1 ? row.lagSeconds : 0,
+          warnings: partition === 1 ? row.warnings : [],
           memberId: memberId(partition),
         };
       }),

@@ -5,6 +5,7 @@ import type { AclRow, ConfigEntry, GroupRow, Message, OffsetChange, QuotaRow, To
 import { acls, quotas, users } from './access.ts';
 import type { MockCluster, MockTopic } from './cluster.ts';
 import { hostile } from './hostile.ts';
+import { chartHistory, topicLag } from './lag.ts';
 import { contains, endOffset, messageAt } from './messages.ts';
 import { mirroredTopics, mirrors, nameOfCopy, promotionWarnings } from './mirrors.ts';
 import { pendingRecordHandlers } from './pending-records.ts';
@@ -50,6 +51,10 @@ const handlers: ReadonlyMap<string, Handler> = new Map<string, Handler>([
   ['POST topics/*/messages', () => ({ partition: 0, offset: endOffset })],
   ...pendingRecordHandlers,
   ['GET groups', groups],
+  ['GET groups/*/history', (_cluster, { query }) => chartHistory(query, [])],
+  ['GET topics/*/history', (_cluster, { query }) => chartHistory(query, [2])],
+  ['GET brokers/*/history', (_cluster, { query }) => chartHistory(query, [])],
+  ['GET topics/*/lag', (cluster) => topicLag(cluster.groups.values())],
   ['GET groups/*', (cluster, request) => cluster.groupDetail(groupOf(cluster, request))],
   ['DELETE groups/*', (cluster, request) => ({ ok: cluster.groups.delete(groupOf(cluster, request).id) })],
   ['POST groups/*/offsets', moveOffsets],
@@ -125,6 +130,7 @@ function history(cluster: MockCluster): unknown {
 /** The sort keys that a real broker accepts, across all lists. */
 const sorts: ReadonlySet<string> = new Set([
   'name',
+  'lagSeconds',
   'partitions',
   'replicationFactor',
   'records',

@@ -23,5 +23,5 @@ export interface ConsoleBroker
       | 'credentials'
       | 'access'
     > {
-  readonly features: Pick<BrokerFeatures, 'shares' | 'registry'>;
+  readonly features: Pick<BrokerFeatures, 'shares' | 'registry' | 'lag'>;
 }

@@ -7,6 +7,7 @@
 import { Slices } from '@jackdaw/base';
 import type {
   BrokerStats,
+  ChartStats,
   GroupStats,
   HistoryStats,
   HistoryRing,
@@ -57,6 +58,12 @@ export class StatsReporter {
 
   historyOf(topic: string): readonly HistoryStats[] {
     return this.#sources.history.ofTopic(topic);
+  }
+
+  /** An empty topic name selects the broker's own chart. */
+  chartOf(topic: string, isLong: boolean): readonly ChartStats[] {
+    const { traffic } = this.#sources.broker.features.lag;
+    return topic === '' ? traffic.ofBroker(isLong) : traffic.ofTopic(topic, isLong);
   }
 
   sharePartitionsOf(groupId: string): readonly SharePartitionStats[] {

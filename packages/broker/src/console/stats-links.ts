@@ -2,7 +2,7 @@
  * Exchanges statistics between brokers. It serves other brokers' consoles and fetches statistics for the local one.
  */
 import { Slices, type NodeId, type Timers } from '@jackdaw/base';
-import type { BrokerStats, StatsSource, SeenEvents, SharePartitionStats } from '@jackdaw/console';
+import type { BrokerStats, ChartStats, StatsSource, SeenEvents, SharePartitionStats } from '@jackdaw/console';
 import { jackdawLevel, jackdawLevels, type MetadataImage } from '@jackdaw/metadata';
 import type { StatsRequestMessage } from '../rpc/messages.ts';
 import type { RpcNetwork, RpcStream, RpcStreamEvents } from '../rpc/rpc-network.ts';
@@ -48,9 +48,10 @@ export class StatsLinks {
       last = written.catch((error: unknown) => stream.cancel(error instanceof Error ? error : new Error(String(error))));
     };
     return {
-      onMessage: ({ clusterId, historyOfTopic, withoutLists, seenEvents, inPortions, shareGroup = '' }) => {
+      onMessage: ({ clusterId, historyOfTopic, withoutLists, seenEvents, inPortions, shareGroup = '', chart = null }) => {
         if (clusterId !== this.#options.clusterId()) stream.cancel(new Error('this broker belongs to another cluster'));
         else if (seenEvents === true) respond(() => ({ ...noStats, seen: toStats(this.#options.sources.seenEvents()) }));
+        else if (chart !== null) respond(() => ({ ...noStats, chart: reporter.chartOf(chart.topic, chart.isLong) }));
         else if (shareGroup !== '') respond(() => ({ ...noStats, sharePartitions: reporter.sharePartitionsOf(shareGroup) }));
         else if (historyOfTopic === '') respond(() => reporter.next(!withoutLists), inPortions);
         else respond(() => ({ ...noStats, history: reporter.historyOf(historyOfTopic) }));
@@ -66,6 +67,7 @@ export class StatsLinks {
     return {
       next: (hasLists) => reporter.next(hasLists),
       historyOf: (topic) => Promise.resolve(reporter.historyOf(topic)),
+      chartOf: (topic, isLong) => Promise.resolve(reporter.chartOf(topic, isLong)),
       seenEvents: () => Promise.resolve(sources.seenEvents()),
       sharePartitionsOf: (groupId) => Promise.resolve(reporter.sharePartitionsOf(groupId)),
       close: () => undefined,
@@ -98,6 +100,13 @@ class RemoteStats implements StatsSource {
 
   async historyOf(topic: string): Promise<BrokerStats['history']> {
     return (await this.#request({ historyOfTopic: topic, withoutLists: true })).history;
+  }
+
+  async chartOf(topic: string, isLong: boolean): Promise<readonly ChartStats[]> {
+    if (jackdawLevel(this.#options.image()) < jackdawLevels.since040) {
+      throw new Error(`broker ${this.#brokerId} may not support this request`);
+    }
+    return (await this.#request({ historyOfTopic: '', withoutLists: true, chart: { topic, isLong } })).chart ?? [];
   }
 
   async seenEvents(): Promise<SeenEvents> {

@@ -85,6 +85,7 @@ export interface StatsRequestMessage {
   seenEvents?: boolean;
   inPortions?: boolean;
   shareGroup?: string;
+  chart?: { topic: string; isLong: boolean } | null;
 }
 
 /** Messages of replication.proto. */

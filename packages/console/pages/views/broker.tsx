@@ -5,6 +5,7 @@ import { bytes, count, duration, plural, visibleLine } from '../format.ts';
 import { Disk } from '../parts/broker-table.tsx';
 import { ConfigTable } from '../parts/config-table.tsx';
 import { Dialog } from '../parts/dialog.tsx';
+import { HistoryCharts } from '../parts/history-charts.tsx';
 import { Badge, Empty, When } from '../parts/texts.tsx';
 import { call } from '../state/api.ts';
 import { overview } from '../state/live.ts';
@@ -35,6 +36,7 @@ export function Broker({ id }: { id: string }) {
       </header>
       {broker === undefined && overview.value !== null && <Empty>The cluster has no broker {visibleLine(id)}.</Empty>}
       {broker !== undefined && <Load broker={broker} />}
+      {broker !== undefined && <HistoryCharts subject="brokers" name={id} />}
       {broker !== undefined && can('describeConfigs') && (
         <>
           <h2>Configuration</h2>

@@ -4,6 +4,8 @@ import type { GroupDetail, ShareDetail } from '../../src/contract.ts';
 import { count, partitionRanges, plural, visibleLine } from '../format.ts';
 import { OffsetResetDialog } from '../parts/offset-reset.tsx';
 import { DeleteDialog } from '../parts/dialog.tsx';
+import { HistoryCharts } from '../parts/history-charts.tsx';
+import { LagSummary, TimeLag } from '../parts/lag.tsx';
 import { Table, type Column } from '../parts/table.tsx';
 import { Badge, Bar, Name, Problem } from '../parts/texts.tsx';
 import { call } from '../state/api.ts';
@@ -92,6 +94,8 @@ function Contents({ group }: { group: GroupDetail | null }) {
   const maxLag = Math.max(1, ...(offsets ?? []).map(({ lag }) => lag ?? 0));
   return (
     <>
+      {group !== null && <LagSummary group={group} />}
+      {group !== null && <HistoryCharts subject="groups" name={group.id} />}
       <h2>Partitions</h2>
       <Table
         label="Partitions"
@@ -139,10 +143,12 @@ function offsetColumns(maxLag: number, share: ShareDetail | null): readonly Colu
           </span>
         ),
     },
+    { id: 'time', title: 'Time lag', isNumber: true, cell: TimeLag },
     {
       id: 'committed',
       title: share === null ? 'Committed' : 'Start',
       isNumber: true,
+      isMinor: true,
       cell: ({ committed }) => (committed === null ? <span class="quiet">none</span> : count(committed)),
     },
     { id: 'end', title: 'End', isNumber: true, isMinor: true, cell: ({ end }) => count(end) },

@@ -1,6 +1,7 @@
 // The list of groups, sorted by descending lag by default.
 import type { GroupRow, Page } from '../../src/contract.ts';
 import { count, plural } from '../format.ts';
+import { TimeLag, Trend } from '../parts/lag.tsx';
 import { Paging, Search, Table, useListQuery, type Column } from '../parts/table.tsx';
 import { Badge, Command, Name, type Tone } from '../parts/texts.tsx';
 import { clusterCommand } from '../state/command.ts';
@@ -20,16 +21,26 @@ const columns: readonly Column<GroupRow>[] = [
     id: 'name',
     title: 'Group',
     isSortable: true,
-    cell: ({ id }) => (
-      <a href={linkTo(['groups', id])}>
-        <Name text={id} />
-      </a>
+    cell: ({ id, isShare }) => (
+      <>
+        <a href={linkTo(['groups', id])}>
+          <Name text={id} />
+        </a>
+        {isShare && <small class="quiet note">share group</small>}
+      </>
     ),
   },
-  { id: 'type', title: 'Type', isMinor: true, cell: ({ isShare }) => (isShare ? 'share group' : 'consumer group') },
-  { id: 'state', title: 'State', isSortable: true, cell: ({ state }) => <Badge tone={groupTone(state)}>{state}</Badge> },
+  {
+    id: 'state',
+    title: 'State',
+    isSortable: true,
+    isMinor: true,
+    cell: ({ state }) => <Badge tone={groupTone(state)}>{state}</Badge>,
+  },
   { id: 'lag', title: 'Lag', isNumber: true, isSortable: true, cell: GroupLag },
-  { id: 'members', title: 'Members', isNumber: true, isSortable: true, cell: ({ members }) => count(members) },
+  { id: 'lagSeconds', title: 'Time lag', isNumber: true, isSortable: true, cell: TimeLag },
+  { id: 'trend', title: 'Trend', isMinor: true, cell: Trend },
+  { id: 'members', title: 'Members', isNumber: true, isSortable: true, isMinor: true, cell: ({ members }) => count(members) },
   { id: 'topics', title: 'Topics', isNumber: true, isSortable: true, isMinor: true, cell: ({ topics }) => count(topics) },
   { id: 'coordinator', title: 'Coordinator', isMinor: true, cell: ({ coordinator }) => `broker ${coordinator}` },
 ];
@@ -43,7 +54,7 @@ export function GroupLag({
 }: Pick<GroupRow, 'lag' | 'uncommitted' | 'offline'> & { isShare?: boolean }) {
   return (
     <>
-      <Lag value={lag} />
+      {(lag > 0 || offline === 0) && <Lag value={lag} />}
       {offline > 0 && <small class="text-warn note"> unknown in {plural(offline, 'offline partition')}</small>}
       {uncommitted > 0 && (
         <small class="quiet note">

@@ -1,10 +1,12 @@
-// The page for one topic, with tabs for messages (the default), partitions, groups and configuration.
+// The page for one topic, with tabs for messages (the default), partitions, groups, history and configuration.
 import { useState } from 'preact/hooks';
-import type { TopicDetail } from '../../src/contract.ts';
+import type { PartitionProgress, TopicDetail, TopicLag } from '../../src/contract.ts';
 import { bytes, count, plural, visibleLine } from '../format.ts';
 import { ConfigTable } from '../parts/config-table.tsx';
 import { DeleteDialog, Dialog } from '../parts/dialog.tsx';
 import { Field, Tabs } from '../parts/fields.tsx';
+import { HistoryCharts } from '../parts/history-charts.tsx';
+import { TimeLag } from '../parts/lag.tsx';
 import { Table, type Column } from '../parts/table.tsx';
 import { Badge, Name, Problem } from '../parts/texts.tsx';
 import { TrimTopic } from '../parts/trim-dialog.tsx';
@@ -31,6 +33,7 @@ export function Topic({ name, part }: { name: string; part: string }) {
     ...(data?.isDeadLetterTopic === true || part === 'dead-letters' ? [{ value: 'dead-letters', text: 'Dead letters' }] : []),
     { value: 'partitions', text: 'Partitions' },
     { value: 'groups', text: 'Groups' },
+    { value: 'history', text: 'History' },
     { value: 'configuration', text: 'Configuration' },
   ].map((tab) => ({ ...tab, href: linkTo(['topics', name, tab.value]) }));
   return (
@@ -71,7 +74,9 @@ function Part({ name, part, topic }: { name: string; part: string; topic: TopicD
     case 'dead-letters':
       return <DeadLetterTab key={name} topic={name} canRedrive={topic !== null && session.value?.isReadOnly === false} />;
     case 'groups':
-      return <ReadingGroups topic={topic} />;
+      return <ReadingGroups name={name} topic={topic} />;
+    case 'history':
+      return <HistoryCharts subject="topics" name={name} />;
     case 'configuration':
       return <ConfigTable path={['topics', name, 'config']} mayChange={usable(topic?.rights).includes('alter-configs')} />;
     default:
@@ -119,7 +124,7 @@ function Partitions({ topic }: { topic: TopicDetail | null }) {
   );
 }
 
-const groupColumns: readonly Column<TopicDetail['groups'][number]>[] = [
+const groupColumns: readonly Column<TopicDetail['groups'][number] & PartitionProgress>[] = [
   {
     id: 'id',
     title: 'Group',
@@ -130,14 +135,18 @@ const groupColumns: readonly Column<TopicDetail['groups'][number]>[] = [
     ),
   },
   { id: 'lag', title: 'Lag', isNumber: true, cell: GroupLag },
+  { id: 'time', title: 'Time lag', isNumber: true, cell: TimeLag },
 ];
 
-function ReadingGroups({ topic }: { topic: TopicDetail | null }) {
+function ReadingGroups({ name, topic }: { name: string; topic: TopicDetail | null }) {
+  const { data } = useApi<TopicLag>(['topics', name, 'lag'], { everyMs: refreshMs });
+  const progress = new Map(data?.groups.map((group) => [group.id, group]));
+  const rows = topic?.groups.map((group) => ({ lagSeconds: null, warnings: [], ...progress.get(group.id), ...group }));
   return (
     <Table
       label="Groups"
       columns={groupColumns}
-      rows={topic?.groups ?? null}
+      rows={rows ?? null}
       keyOf={({ id }) => id}
       empty="No group consumes this topic."
     />

@@ -1,6 +1,34 @@
 /** Consumer groups and share groups. */
 
-export interface GroupRow {
+/** Null means unknown. docs/groups.md defines the terms. */
+export interface PartitionProgress {
+  /** The age of the oldest unread record. */
+  readonly lagSeconds: number | null;
+  readonly warnings: readonly ('stuck' | 'stopped' | 'retention' | 'deleted')[];
+}
+
+export interface GroupProgress extends PartitionProgress {
+  readonly trend: 'caught-up' | 'shrinking' | 'steady' | 'growing' | null;
+  /** The change of the lag, in records per second. */
+  readonly growthRate: number | null;
+  /** Null unless the group is caught up or its lag is shrinking. */
+  readonly catchUpSeconds: number | null;
+  /** The longest time that a partition has had unread records without progress. */
+  readonly stalledSeconds: number | null;
+  /** How close an unread record is to the retention limit, from 0 to 1. */
+  readonly retentionUsed: number | null;
+  /** The time until that record expires. Null unless `retention.ms` is the nearer limit. */
+  readonly expiresInSeconds: number | null;
+  /** The records that were deleted before the group read them. */
+  readonly deletedRecords: number | null;
+}
+
+/** The progress of the groups that read a topic, counting only that topic. */
+export interface TopicLag {
+  readonly groups: readonly (GroupProgress & { readonly id: string })[];
+}
+
+export interface GroupRow extends GroupProgress {
   readonly id: string;
   readonly state: string;
   readonly members: number;
@@ -36,7 +64,7 @@ export interface GroupDetail extends Omit<GroupRow, 'lag'> {
       readonly partitions: readonly { readonly topic: string; readonly partition: number }[];
     } | null;
   }[];
-  readonly offsets: readonly {
+  readonly offsets: readonly (PartitionProgress & {
     readonly topic: string;
     readonly partition: number;
     /**
@@ -46,10 +74,10 @@ export interface GroupDetail extends Omit<GroupRow, 'lag'> {
     readonly committed: number | null;
     readonly start: number;
     readonly end: number;
-    /** Null if a share partition's lag is unknown, for example because it has no leader. */
+    /** Null if the partition's lag is unknown, for example because it has no leader. */
     readonly lag: number | null;
     readonly memberId: string | null;
-  }[];
+  })[];
   /** Null unless this is a share group. */
   readonly share: ShareDetail | null;
 }

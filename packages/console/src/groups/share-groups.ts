@@ -6,13 +6,14 @@ import { describeShareBacklog, describeShareGroup, fetchShareOffsets, type Clust
 import type { GroupDetail, ShareDetail } from '../contract.ts';
 import type { SharePartitionStats } from '../stats/stats.ts';
 import type { TopicTable } from '../stats/topic-table.ts';
+import type { BasicDetail } from './group-progress.ts';
 
 /** Returns null if the group no longer exists. */
 export async function shareGroupOf(
   cluster: Cluster,
   id: string,
   topics: TopicTable,
-): Promise<Omit<GroupDetail, 'rights' | 'share'> | null> {
+): Promise<Omit<BasicDetail, 'rights' | 'share'> | null> {
   const group = await describeShareGroup(cluster, id);
   if (group === null) return null;
   const found = await fetchShareOffsets(cluster, id);
@@ -80,7 +81,7 @@ export function membersOf({ members }: { readonly members: readonly GroupMember[
 }
 
 /** Returns null if any lag is unknown. */
-function sumOf(offsets: readonly { readonly lag: number | null }[]): number | null {
+export function sumOf(offsets: readonly { readonly lag: number | null }[]): number | null {
   if (offsets.some(({ lag }) => lag === null)) return null;
   return offsets.reduce((sum, { lag }) => sum + (lag ?? 0), 0);
 }

@@ -24,12 +24,13 @@ import {
   wholesOf,
   type ClusterState,
 } from '@jackdaw/http';
-import type { GroupDetail, GroupRow, ShareDetail } from '../contract.ts';
+import type { GroupDetail, GroupProgress, GroupRow, ShareDetail } from '../contract.ts';
 import type { ClusterStats, KnownGroup } from '../stats/cluster-stats.ts';
 import type { Lag } from '../stats/topic-table.ts';
 import type { Call, Route } from '../http/call.ts';
+import { lagsOf, progressOf, withProgress, type BasicDetail } from '../groups/group-progress.ts';
 import { applyReset, planReset } from '../groups/offset-reset.ts';
-import { locksOf, membersOf, shareGroupOf } from '../groups/share-groups.ts';
+import { locksOf, membersOf, shareGroupOf, sumOf } from '../groups/share-groups.ts';
 import { expectSuccess } from './topics.ts';
 
 const maxPartition = { min: 0, max: 1_000_000 };
@@ -38,8 +39,9 @@ export const groupRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/groups',
-    handle: async ({ host, scope, stats, rights, query }) => {
-      await stats.whenListed();
+    handle: async (call) => {
+      const { host, scope, stats, rights, query } = call;
+      const [lags] = await Promise.all([lagsOf(call, null), stats.whenListed()]);
       await scope.nextTurn();
       const visible = [...stats.groups]
         .filter(([id]) => rights.on('GROUP', id, 'DESCRIBE'))
@@ -53,12 +55,17 @@ export const groupRoutes: readonly Route[] = [
           members: ([, { members }]) => members,
           topics: ([, { topics }]) => topics.length,
           lag: ([id, group]) => lagOf(stats, id, group).lag,
+          lagSeconds: ([id]) => lags.get(id)?.lagSeconds ?? -1,
         },
-        rowOf: ([id, group]) => ({ ...rowOf(stats, id, group), offline: countOffline(host.cluster(), group.topics) }),
+        rowOf: ([id, group]) => ({
+          ...rowOf(stats, id, group),
+          ...progressOf(lags.get(id)),
+          offline: countOffline(host.cluster(), group.topics),
+        }),
       });
     },
   },
-  { method: 'GET', path: '/groups/:name', handle: detailOf },
+  { method: 'GET', path: '/groups/:name', handle: async (call) => withProgress(call, await detailOf(call)) },
   {
     method: 'DELETE',
     path: '/groups/:name',
@@ -98,7 +105,7 @@ function lagOf({ topics: table }: ClusterStats, id: string, { topics }: KnownGro
   };
 }
 
-function rowOf(stats: ClusterStats, id: string, group: KnownGroup): GroupRow {
+function rowOf(stats: ClusterStats, id: string, group: KnownGroup): Omit<GroupRow, keyof GroupProgress> {
   const { state, members, isShare, topics, coordinator } = group;
   return { id, state, members, topics: topics.length, ...lagOf(stats, id, group), coordinator, isShare };
 }
@@ -111,7 +118,7 @@ function countOffline(cluster: ClusterState, topics: readonly string[]): number 
   return count;
 }
 
-async function detailOf(call: Call): Promise<GroupDetail> {
+async function detailOf(call: Call): Promise<BasicDetail> {
   const { withClient, host, stats, rights, name: id } = call;
   if (!rights.authorize('GROUP', id, 'DESCRIBE'))
     throw new ApiError(403, 'GROUP_AUTHORIZATION_FAILED', `not authorized to describe group ${id}`);
@@ -137,7 +144,7 @@ async function detailOf(call: Call): Promise<GroupDetail> {
     state: group.state,
     members: group.members.length,
     topics: new Set(offsets.map(({ topic }) => topic)).size,
-    lag: offsets.reduce((sum, { lag }) => sum + (lag ?? 0), 0),
+    lag: sumOf(offsets),
     uncommitted: offsets.filter(({ committed: offset, lag }) => offset === null && lag !== 0).length,
     coordinator: group.coordinatorId,
     isShare: false,
@@ -182,7 +189,7 @@ interface GroupParts {
  * Returns a row for each partition that is assigned or has a committed offset, and for the other partitions of subscribed
  * topics.
  */
-function offsetsOf({ topics, groups }: ClusterStats, { group, committed, cluster }: GroupParts): GroupDetail['offsets'] {
+function offsetsOf({ topics, groups }: ClusterStats, { group, committed, cluster }: GroupParts): BasicDetail['offsets'] {
   const commits = new Map(committed.map((one) => [partitionKey(one.topic, one.partition), one.offset]));
   const owners = new Map(
     group.members.flatMap(({ memberId, partitions }) =>
@@ -203,7 +210,8 @@ function offsetsOf({ topics, groups }: ClusterStats, { group, committed, cluster
     const offset = commits.get(key) ?? null;
     // The committed offset may be newer than the leader's last reported end offset.
     const { start, end } = topics.partitionsOf(topic).get(partition) ?? { start: 0, end: offset ?? 0 };
-    const lag = Math.max(0, end - (offset ?? start));
+    const isOffline = (cluster.topicByName(topic)?.partitions.get(partition)?.leader ?? 0) < 0;
+    const lag = isOffline ? null : Math.max(0, end - (offset ?? start));
     return {
       topic,
       partition,

@@ -3,6 +3,7 @@
  */
 import type { Route } from '../http/call.ts';
 import { accessRoutes } from './access.ts';
+import { chartRoutes } from './charts.ts';
 import { configRoutes } from './configs.ts';
 import { deadLetterRoutes } from './dead-letters.ts';
 import { electionRoutes } from './elections.ts';
@@ -32,6 +33,7 @@ export const routes: readonly Route[] = [
   ...resendRoutes,
   ...deadLetterRoutes,
   ...groupRoutes,
+  ...chartRoutes,
   ...schemaRoutes,
   ...transactionRoutes,
   ...reassignmentRoutes,

@@ -26,6 +26,8 @@ export interface BrokerStats {
   readonly shares?: readonly ShareGroupStats[];
   /** Present only if requested. */
   readonly sharePartitions?: readonly SharePartitionStats[];
+  /** Present only if requested. */
+  readonly chart?: readonly ChartStats[];
   /** The URL of this broker's console, or empty if it has none. */
   readonly consoleUrl: string;
   /** The broker's timeline events, if requested. Null if the broker does not support the request. */
@@ -118,6 +120,15 @@ export interface SharePartitionStats {
     /** The time until the lock expires or the records can be redelivered. */
     readonly leftMs: number;
   }[];
+}
+
+/**
+ * One step of a chart. The values are bytes in and out per second and the size in bytes. A broker's own chart adds the lag of the
+ * groups that it coordinates, in records and in milliseconds. NaN means unknown.
+ */
+export interface ChartStats {
+  readonly atMs: number;
+  readonly values: readonly number[];
 }
 
 /** One sample of the last 15 minutes. Traffic values are per-second rates. */

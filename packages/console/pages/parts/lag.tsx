@@ -1,0 +1,95 @@
+// A group's lag in time, its trend, and the warnings about it.
+import type { GroupProgress, PartitionProgress } from '../../src/contract.ts';
+import { count, duration, plural, short } from '../format.ts';
+import { Badge, type Tone } from './texts.tsx';
+
+type Warning = GroupProgress['warnings'][number];
+
+const badges: Readonly<Record<Warning, readonly [Tone, string]>> = {
+  stuck: ['bad', 'stuck'],
+  stopped: ['warn', 'stopped'],
+  retention: ['warn', 'near retention'],
+  deleted: ['bad', 'missed records'],
+};
+
+export function seconds(value: number): string {
+  if (value === 0) return '0 s';
+  return value < 60 ? `${Number(value.toFixed(value < 10 ? 1 : 0))} s` : duration(value * 1000);
+}
+
+export function TimeLag({ lagSeconds, warnings }: PartitionProgress) {
+  return (
+    <span class="time-lag">
+      {warnings.map((warning) => (
+        <Badge key={warning} tone={badges[warning][0]}>
+          {badges[warning][1]}
+        </Badge>
+      ))}
+      <span class={lagSeconds === null || lagSeconds === 0 ? 'quiet' : ''} title="The age of the oldest unread record">
+        {lagSeconds === null ? 'unknown' : seconds(lagSeconds)}
+      </span>
+    </span>
+  );
+}
+
+export function Trend({ trend, catchUpSeconds }: GroupProgress) {
+  if (trend === 'shrinking' && catchUpSeconds !== null) return <span>catches up in {seconds(Math.ceil(catchUpSeconds))}</span>;
+  return <span class={trend === 'growing' ? 'text-warn' : 'quiet'}>{trendText(trend)}</span>;
+}
+
+function trendText(trend: GroupProgress['trend']): string {
+  return trend === 'caught-up' ? 'caught up' : (trend ?? 'unknown');
+}
+
+/** The summary at the top of a group's page. */
+export function LagSummary({ group }: { group: GroupProgress & { readonly lag: number | null } }) {
+  const { lag, lagSeconds, trend, growthRate, catchUpSeconds, warnings } = group;
+  const isChanging = growthRate !== null && (trend === 'growing' || trend === 'shrinking');
+  const figures: readonly (readonly [title: string, value: string, note: string])[] = [
+    ['Time lag', lagSeconds === null ? 'unknown' : seconds(lagSeconds), 'age of the oldest unread record'],
+    ['Lag', lag === null ? 'unknown' : count(lag), 'records'],
+    ['Trend', trendText(trend), isChanging ? `by ${short(Math.abs(growthRate))} records/s` : 'last two minutes'],
+    ['Catches up', catchUpText(trend, catchUpSeconds), 'at the current rates'],
+  ];
+  return (
+    <div class="lag-summary">
+      {warnings.map((warning) => (
+        <p key={warning} class={badges[warning][0] === 'bad' ? 'problem' : 'note warn'} role="status">
+          {warningText(warning, group)}
+        </p>
+      ))}
+      <dl class="figures">
+        {figures.map(([title, value, note]) => (
+          <div key={title}>
+            <dt>{title}</dt>
+            <dd>
+              <b>{value}</b>
+              <small>{note}</small>
+            </dd>
+          </div>
+        ))}
+      </dl>
+    </div>
+  );
+}
+
+function catchUpText(trend: GroupProgress['trend'], catchUpSeconds: number | null): string {
+  if (trend === null) return 'unknown';
+  if (catchUpSeconds === null) return 'never';
+  return trend === 'caught-up' ? '–' : `in ${seconds(Math.ceil(catchUpSeconds))}`;
+}
+
+function warningText(
+  warning: Warning,
+  { stalledSeconds, expiresInSeconds, retentionUsed, deletedRecords }: GroupProgress,
+): string {
+  const stalled = seconds(stalledSeconds ?? 0);
+  if (warning === 'stuck') return `The group is stuck: a partition with unread records has made no progress for ${stalled}.`;
+  if (warning === 'stopped') return `The group has no members, and has made no progress for ${stalled}.`;
+  if (warning === 'deleted') return `The group missed ${plural(deletedRecords ?? 0, 'record')}, deleted before it read them.`;
+  if (expiresInSeconds === null) {
+    return `Unread records will soon be deleted: newer ones fill ${Math.floor((retentionUsed ?? 0) * 100)} % of retention.bytes.`;
+  }
+  const when = expiresInSeconds === 0 ? 'have expired' : `expire in ${seconds(expiresInSeconds)}`;
+  return `Unread records ${when}. Raise retention.ms to keep them.`;
+}

@@ -1,0 +1,94 @@
+/** Routes for the charts on the topic, group and broker pages, and for the time lag of a topic's groups. */
+import { groupLagHistory, topicLagHistories } from '@jackdaw/client';
+import { ApiError, badRequest, notFound, type TopicState } from '@jackdaw/http';
+import type { ChartHistory, TopicLag } from '../contract.ts';
+import { lagsOf, orUnknown, progressOf } from '../groups/group-progress.ts';
+import type { Call, Route } from '../http/call.ts';
+import { chartPoints } from '../stats/chart-points.ts';
+
+interface Range {
+  readonly isLong: boolean;
+  readonly stepMs: number;
+}
+
+const ranges: ReadonlyMap<string, Range> = new Map([
+  ['30m', { isLong: false, stepMs: 60_000 }],
+  ['6h', { isLong: true, stepMs: 300_000 }],
+]);
+
+export const chartRoutes: readonly Route[] = [
+  { method: 'GET', path: '/topics/:name/history', handle: topicHistory },
+  { method: 'GET', path: '/groups/:name/history', handle: groupHistory },
+  { method: 'GET', path: '/brokers/:name/history', handle: brokerHistory },
+  {
+    method: 'GET',
+    path: '/topics/:name/lag',
+    handle: async (call): Promise<TopicLag> => {
+      const lags = await lagsOf(call, topicOf(call).name);
+      return { groups: Array.from(lags, ([id, lag]) => ({ id, ...progressOf(lag) })) };
+    },
+  },
+];
+
+async function topicHistory(call: Call): Promise<ChartHistory> {
+  const { host, stats, withClient } = call;
+  const { isLong, stepMs } = rangeOf(call);
+  const { name, partitions } = topicOf(call);
+  await stats.whenKnown();
+  const incomplete = new Set<number>();
+  // Brokers that no longer have a replica may have led a partition earlier.
+  const [traffic, lag] = await Promise.all([
+    stats.chartsOf(host.cluster().brokers.keys(), name, isLong),
+    withClient((cluster) => orUnknown(topicLagHistories(cluster, name, isLong, (id) => incomplete.add(id)))),
+  ]);
+  const points = chartPoints({ traffic: traffic.values(), lag: lag ?? [] }, stepMs, host.clock.wallMs());
+  const firstStepEnd = (points[0]?.at ?? Infinity) + stepMs;
+  for (const { replicas } of partitions.values()) {
+    for (const id of replicas) {
+      if (!traffic.has(id) || (stats.brokers.get(id)?.stats.startedAt ?? 0) > firstStepEnd) incomplete.add(id);
+    }
+  }
+  return { stepMs, points, incompleteBrokers: [...incomplete].sort((a, b) => a - b) };
+}
+
+async function groupHistory(call: Call): Promise<ChartHistory> {
+  const { host, stats, rights, withClient, name: id } = call;
+  const { isLong, stepMs } = rangeOf(call);
+  if (!rights.authorize('GROUP', id, 'DESCRIBE')) {
+    throw new ApiError(403, 'GROUP_AUTHORIZATION_FAILED', `not authorized to describe group ${id}`);
+  }
+  const lag = (await withClient((cluster) => groupLagHistory(cluster, id, isLong))) ?? [];
+  if (lag.length === 0) {
+    await stats.whenListed();
+    if (!stats.groups.has(id)) throw notFound(`group ${id} not found`);
+  }
+  return { stepMs, points: chartPoints({ lag: [lag] }, stepMs, host.clock.wallMs()), incompleteBrokers: [] };
+}
+
+async function brokerHistory(call: Call): Promise<ChartHistory> {
+  const { host, stats, rights, name } = call;
+  const { isLong, stepMs } = rangeOf(call);
+  rights.expectOnCluster('DESCRIBE');
+  const id = Number(name);
+  if (String(id) !== name || !host.cluster().brokers.has(id)) throw notFound(`broker ${name} not found`);
+  await stats.whenKnown();
+  const traffic = await stats.chartsOf([id], '', isLong);
+  const points = chartPoints({ traffic: traffic.values() }, stepMs, host.clock.wallMs());
+  return { stepMs, points, incompleteBrokers: traffic.has(id) ? [] : [id] };
+}
+
+function rangeOf({ query }: Call): Range {
+  const name = query.get('range') ?? '6h';
+  const range = ranges.get(name);
+  if (range === undefined) throw badRequest(`invalid range=${name.slice(0, 40)}; use ${[...ranges.keys()].join(' or ')}`);
+  return range;
+}
+
+function topicOf({ host, rights, name }: Call): TopicState {
+  if (!rights.authorize('TOPIC', name, 'DESCRIBE')) {
+    throw new ApiError(403, 'TOPIC_AUTHORIZATION_FAILED', `not authorized to describe topic ${name}`);
+  }
+  const topic = host.cluster().topicByName(name);
+  if (topic === null) throw notFound(`topic ${name} not found`);
+  return topic;
+}
