@@ -60,6 +60,19 @@ async function findRecords(context: TestContext, page: Page, cluster: TestCluste
     assert.equal(await positionOf(0), '1:30');
   });
 
+  await context.test('messages are read from a relative time, which the address keeps', async () => {
+    const daysAgo = (at: number): string => `-${Math.ceil((Date.now() - at) / 86_400_000)}d`;
+    await page.getByLabel('From').selectOption('relative');
+    await page.getByLabel('Since').fill('-1');
+    await page.getByText('the age 1 has no unit').waitFor();
+    await page.getByLabel('Since').fill(daysAgo(Date.UTC(2026, 2, 1)));
+    await page.getByText('30 messages').waitFor();
+    await page.reload();
+    await page.getByText('30 messages').waitFor();
+    assert.match(await page.getByLabel('Since').inputValue(), /^-\d+d$/);
+    assert.equal(await positionOf(0), '1:30');
+  });
+
   await context.test('messages are filtered by a JSON field and by read_committed', async () => {
     await page.getByLabel('Partition').selectOption('');
     await page.getByLabel('From').selectOption('start');

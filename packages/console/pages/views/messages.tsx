@@ -56,10 +56,12 @@ const starts = [
   { value: 'start', text: 'Oldest' },
   { value: 'offset', text: 'Offset' },
   { value: 'time', text: 'Time' },
+  { value: 'relative', text: 'Relative' },
 ];
 
 function startOf(from = 'end'): string {
   if (from === 'end' || from === 'start') return from;
+  if (from.startsWith('@-')) return 'relative';
   return from.startsWith('@') ? 'time' : 'offset';
 }
 
@@ -106,6 +108,15 @@ function Toolbar({ partitions, isLive, query }: ToolbarProps) {
         />
       )}
       {!isLive && start === 'time' && <TimeField from={query.from ?? ''} />}
+      {!isLive && start === 'relative' && (
+        <DebouncedField
+          label="Since"
+          name="from"
+          placeholder="-1h or -2d"
+          value={startOf(query.from) === 'relative' ? query.from?.slice(1) : ''}
+          toParameter={(text) => (/^-?$/.test(text.trim()) ? '' : `@-${text.trim().replace(/^-/, '')}`)}
+        />
+      )}
       <Select
         label="Partition"
         value={query.partition === undefined ? '' : String(query.partition)}
@@ -135,14 +146,16 @@ interface DebouncedFieldProps {
   readonly value: string | undefined;
   readonly placeholder: string;
   readonly inputMode?: 'numeric';
+  /** Converts the text to the query parameter's value. */
+  readonly toParameter?: (text: string) => string;
 }
 
 /** A search field that updates the query after a pause in typing. */
-function DebouncedField({ label, name, value = '', ...rest }: DebouncedFieldProps) {
+function DebouncedField({ label, name, value = '', toParameter = String, ...rest }: DebouncedFieldProps) {
   const [text, setText] = useState(value);
   useEffect(() => {
     if (text === value) return undefined;
-    const timer = setTimeout(() => changeQuery({ [name]: text }), typingMs);
+    const timer = setTimeout(() => changeQuery({ [name]: toParameter(text) }), typingMs);
     return () => clearTimeout(timer);
   }, [text]);
   return <Field label={label} type="search" value={text} onText={setText} {...rest} />;
@@ -155,7 +168,6 @@ function TimeField({ from }: { from: string }) {
     <Field
       label="Since"
       type="datetime-local"
-
       value={text}
       onText={(next) => {
         setText(next);
