@@ -18,6 +18,7 @@ const routes = [
   'topics/orders/produce',
   'topics/orders/partitions',
   'topics/orders/groups',
+  'topics/orders/history',
   'topics/orders/waiting',
   'topics/orders/configuration',
   'groups',
@@ -63,7 +64,7 @@ browserTest('the partition map shows and labels 10,000 partitions', async () => 
 });
 
 for (const route of routes) {
-  browserTest(`#/${route} is accessible, escapes untrusted text, and fits a phone screen`, async () => {
+  browserTest(`#/${route} is accessible, escapes untrusted text, and fits a phone and a laptop`, async () => {
     await withPage({ route, context: { viewport: { width: 380, height: 800 } } }, async (page, server) => {
       await page.getByRole('heading').first().waitFor();
       await page.waitForFunction(() => document.querySelector('.skeleton') === null);
@@ -72,6 +73,8 @@ for (const route of routes) {
       assert.equal(await page.evaluate(() => 'hasRun' in window), false);
       assert.deepEqual(await seriousFaults(page), []);
       assert.ok(server.requests.length > 2);
+      await page.setViewportSize({ width: 1280, height: 800 });
+      assert.deepEqual(await clippedTables(page), []);
     });
   });
 }
@@ -88,6 +91,19 @@ browserTest('a note in a table starts below its value', async () => {
     const cell = page.locator('td:has(.note)').first();
     const [outer, note] = [await cell.boundingBox(), await cell.locator('.note').first().boundingBox()];
     assert.ok(outer !== null && note !== null && note.y > outer.y + 20, JSON.stringify({ outer, note }));
+  });
+});
+
+browserTest('a page loads the chart library only to draw a chart, and stays usable if that fails', async () => {
+  await withPage({ route: 'groups' }, async (page) => {
+    await page.locator('tbody tr').first().waitFor();
+    await page.route('**/chunk-*.js', (request) => request.abort());
+    await page.goto(`${page.url()}/billing-reader-7`);
+    await page.getByText('Reload the page to see this chart.').first().waitFor();
+    await page.getByRole('table', { name: 'Partitions', exact: true }).waitFor();
+    await page.unrouteAll();
+    await page.reload();
+    await page.locator('.plot canvas').first().waitFor();
   });
 });
 

@@ -199,7 +199,7 @@ function topicColumns(
       id: 'problem',
       title: 'Problem',
       isSortable: true,
-      cell: ({ problem }) => problem !== null && <span class="text-bad">{visibleLine(problem)}</span>,
+      cell: ({ problem }) => problem !== null && <span class="text-bad reason">{visibleLine(problem)}</span>,
     },
     ...(onPromote === null
       ? []
