@@ -62,8 +62,9 @@ export class StatsReporter {
 
   /** An empty topic name selects the broker's own chart. */
   chartOf(topic: string, isLong: boolean): readonly ChartStats[] {
-    const { traffic } = this.#sources.broker.features.lag;
-    return topic === '' ? traffic.ofBroker(isLong) : traffic.ofTopic(topic, isLong);
+    const { lag } = this.#sources.broker.features;
+    lag.start();
+    return topic === '' ? lag.traffic.ofBroker(isLong) : lag.traffic.ofTopic(topic, isLong);
   }
 
   sharePartitionsOf(groupId: string): readonly SharePartitionStats[] {

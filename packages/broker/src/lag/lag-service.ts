@@ -67,7 +67,7 @@ export class LagService implements BrokerFeature {
     return this.#partitionCount + this.traffic.replicaCount > manyPartitions ? longIntervalMs : usualIntervalMs;
   }
 
-  /** Starts sampling, unless it is running. A broker without an admin port starts at the first request for lag. */
+  /** Starts sampling, unless it is running. A broker without an admin port starts at the first request for lag or a chart. */
   start(): void {
     if (this.#isClosed) return;
     this.#timer ??= this.broker.timers.setTimer(this.intervalMs, () => {
