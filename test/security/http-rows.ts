@@ -233,7 +233,7 @@ export const httpRows: Rows = {
     assert.doesNotMatch(JSON.stringify(page.events), /blue/);
   },
 
-  'Measure a group’s lag, or show its history': async (tenants) => {
+  'Measure the lag of a group, or show its history': async (tenants) => {
     const { red, blue, grant, revoke } = tenants;
     await topicOfBlue(tenants, 'blue.age');
     await commitOffsets(blue.kafka, 'blue.age', { offsets: [{ topic: 'blue.age', partition: 0, offset: 0 }] });
@@ -245,6 +245,15 @@ export const httpRows: Rows = {
     await grant(group, topic);
     const visible = await describeGroupLag(red.kafka, 'blue.age');
     assert.deepEqual([visible?.lag, typeof visible?.lagSeconds], [1, 'number']);
+    assert.deepEqual([visible?.retentionUsed, visible?.expiresInSeconds], [null, null]);
+    assert.deepEqual(
+      visible?.partitions.map((one) => [one.retentionUsed, one.expiresInSeconds]),
+      [[null, null]],
+    );
+    const configs = allow('red', 'DESCRIBE_CONFIGS', 'TOPIC:blue.age');
+    await grant(configs);
+    assert.equal(typeof (await describeGroupLag(red.kafka, 'blue.age'))?.expiresInSeconds, 'number');
+    await revoke(configs);
     await revoke(topic);
     const hidden = await describeGroupLag(red.kafka, 'blue.age');
     assert.deepEqual([hidden?.lag, hidden?.lagSeconds, hidden?.trend, hidden?.partitions], [null, null, null, []]);

@@ -1,23 +1,33 @@
 /**
  * DescribeGroupLag v0 and DescribeLagHistory v0, which are Jackdaw-specific: the lag of the groups that this broker coordinates.
- * Groups and topics that the client may not describe are left out, also from the totals.
+ * Groups and topics that the client may not describe are left out, also from the totals. The retention outlook reveals a
+ * topic's retention settings, so it is unknown without DESCRIBE_CONFIGS on the topic.
  */
 import { Slices } from '@jackdaw/base';
 import { apis, ErrorCode, isError, type DescribeGroupLagResponse } from '@jackdaw/protocol';
 import { unknownTrend, type Trend } from '../lag/lag-trend.ts';
 import type { MeasuredGroup } from '../lag/measure-groups.ts';
-import { addLag, noLag, unknownLag } from '../lag/partition-lag.ts';
-import { to } from '../security/access-guard.ts';
+import { addLag, noLag, unknownLag, type Lag, type PartitionLag } from '../lag/partition-lag.ts';
+import { to, type AclAction } from '../security/access-guard.ts';
 import { describeTopic } from './described-groups.ts';
 import { defineHandler, type RequestContext } from './handler.ts';
 
 type Group = DescribeGroupLagResponse['groups'][number];
 
+type TopicTest = (topic: string) => boolean;
+
+interface Visibility {
+  readonly isCounted: TopicTest;
+  readonly showsRetention: TopicTest;
+}
+
 const describeGroup = to('DESCRIBE', 'GROUP');
+const describeConfigs = to('DESCRIBE_CONFIGS', 'TOPIC');
 
 export const describeGroupLagHandler = defineHandler({
   api: apis.describeGroupLag,
-  access: ({ allOf, checkedByHandler }) => allOf(checkedByHandler(describeGroup), checkedByHandler(describeTopic)),
+  access: ({ allOf, checkedByHandler }) =>
+    allOf(checkedByHandler(describeGroup), checkedByHandler(describeTopic, describeConfigs)),
   handle: async (broker, { groupId, topic }, context) => {
     const { lag } = broker.features;
     const respond = (errorCode: ErrorCode, groups: Group[] = []) => ({ throttleTimeMs: 0, errorCode, groups });
@@ -26,21 +36,21 @@ export const describeGroupLagHandler = defineHandler({
     if (!lag.isSupported) return respond(ErrorCode.UNSUPPORTED_VERSION);
     lag.start();
     const slices = new Slices('DescribeGroupLag', broker, { owner: context.connection.owner });
-    const isCounted = topicFilter(context, topic);
+    const visibility = { isCounted: topicFilter(context, topic), showsRetention: topicsAllowing(context, describeConfigs) };
     if (groupId !== null) {
       const shard = broker.groups.shardOf(groupId);
       if (isError(shard)) return respond(shard);
       const measured = await lag.measure(shard, groupId, slices);
       const trend = lag.groups.get(groupId)?.trend ?? unknownTrend;
       const unknown = { groupId, hasMembers: false, ...unknownLag, ...unknownTrend, partitions: [] };
-      return respond(ErrorCode.NONE, [measured === null ? unknown : describe(measured, trend, isCounted, true)]);
+      return respond(ErrorCode.NONE, [measured === null ? unknown : describe(measured, trend, visibility, true)]);
     }
     await lag.refresh();
     const groups: Group[] = [];
     for (const { measured, trend } of [...lag.groups.values()]) {
       if (slices.isOver) await new Promise<void>(slices.next);
       if (topic !== null && !measured.partitions.some((one) => one.topic === topic)) continue;
-      if (context.access.wouldAllow(describeGroup, measured.id)) groups.push(describe(measured, trend, isCounted, false));
+      if (context.access.wouldAllow(describeGroup, measured.id)) groups.push(describe(measured, trend, visibility, false));
     }
     return respond(ErrorCode.NONE, groups);
   },
@@ -92,26 +102,32 @@ function checkAccess({ access }: RequestContext, groupId: string | null, topic: 
   return topic === null || access.allows(describeTopic, topic) ? ErrorCode.NONE : ErrorCode.TOPIC_AUTHORIZATION_FAILED;
 }
 
-/** Selects the requested topic, or all that the client may describe. The last decision is cached for a topic's partitions. */
-function topicFilter({ access }: RequestContext, requested: string | null): (topic: string) => boolean {
-  if (requested !== null) return (topic) => topic === requested;
+/** Selects the requested topic, or all that the client may describe. */
+function topicFilter(context: RequestContext, requested: string | null): TopicTest {
+  return requested === null ? topicsAllowing(context, describeTopic) : (topic) => topic === requested;
+}
+
+/** Caches the last decision, because the partitions of a topic are adjacent. */
+function topicsAllowing({ access }: RequestContext, action: AclAction): TopicTest {
   let last = { topic: '', isAllowed: false };
   return (topic) => {
-    if (topic !== last.topic) last = { topic, isAllowed: access.wouldAllow(describeTopic, topic) };
+    if (topic !== last.topic) last = { topic, isAllowed: access.wouldAllow(action, topic) };
     return last.isAllowed;
   };
 }
 
-function describe(group: MeasuredGroup, trend: Trend, isCounted: (topic: string) => boolean, withPartitions: boolean): Group {
+function describe(group: MeasuredGroup, trend: Trend, { isCounted, showsRetention }: Visibility, withPartitions: boolean): Group {
+  const lagOf = (one: PartitionLag): Lag =>
+    showsRetention(one.topic) ? one.lag(group) : { ...one.lag(group), retentionUsed: Number.NaN, expiresInMs: Number.NaN };
   const counted = group.partitions.filter(({ topic }) => isCounted(topic));
   // If the client may describe none of the group's topics, a total of zero would look like a healthy group.
   const isHidden = counted.length === 0 && group.partitions.length > 0;
   return {
     groupId: group.id,
     hasMembers: group.hasMembers,
-    ...(isHidden ? unknownLag : counted.reduce((total, one) => addLag(total, one.lag(group)), noLag)),
+    ...(isHidden ? unknownLag : counted.reduce((total, one) => addLag(total, lagOf(one)), noLag)),
     // The trend covers all of the group's topics, so it would reveal the traffic of the others.
     ...(counted.length === group.partitions.length ? trend : unknownTrend),
-    partitions: withPartitions ? counted.map((one) => ({ topic: one.topic, partition: one.partition, ...one.lag(group) })) : [],
+    partitions: withPartitions ? counted.map((one) => ({ topic: one.topic, partition: one.partition, ...lagOf(one) })) : [],
   };
 }
