@@ -29,7 +29,10 @@ export interface TopicDetail extends TopicRow {
     readonly bytes: number;
   }[];
   readonly groups: readonly { readonly id: string; readonly lag: number; readonly uncommitted: number }[];
-  /** True for a schedule topic, which holds records until they are due. This and the next flag need `READ` or `DESCRIBE_CONFIGS`. */
+  /**
+   * True for a schedule topic, which holds records until they are due.
+   * This flag and the next need `READ` or `DESCRIBE_CONFIGS`.
+   */
   readonly isSchedule: boolean;
   /** True if the topic accepts dead letters. */
   readonly isDeadLetterTopic: boolean;

@@ -2,8 +2,8 @@
  * Reads everything that is still usable from a damaged segment file: unlike `scanBatches`, it continues after a bad batch.
  *
  * Every batch that it yields has a valid CRC, and offsets only rise. The CRC does not cover the base offset, so that field is
- * checked against the neighboring batches, and corrected if necessary (`base-offsets.ts`). A batch that the disk wrote to the wrong
- * place looks the same, so a caller that keeps the records must confirm the correction (`partition/misplaced-batches.ts`).
+ * checked against the neighboring batches, and corrected if necessary (`base-offsets.ts`). A batch that the disk wrote to the
+ * wrong place looks the same, so a caller that keeps the records must confirm the correction (`partition/misplaced-batches.ts`).
  */
 import type { BytePosition, Offset } from '@jackdaw/base';
 import { batchBaseOffset, batchLastOffsetDelta, batchSizeInBytes } from '@jackdaw/protocol';
