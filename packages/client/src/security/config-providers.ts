@@ -2,8 +2,8 @@
  * Config providers (KIP-297, KIP-421): `${provider:path:key}` in a value refers to an externally stored secret.
  *
  * Kafka's three providers are built in. They are available under the names in `config.providers`, and by default as `env`,
- * `file` and `directory`. A reference that cannot be resolved is an error. Kafka leaves it in place instead, where it silently
- * becomes the password.
+ * `file` and `directory`. `jaas` is Jackdaw's own: the directory provider, with the value escaped for a quoted JAAS string.
+ * A reference that cannot be resolved is an error. Kafka leaves it in place instead, where it silently becomes the password.
  */
 import { isAbsolute, normalize, sep } from 'node:path';
 import { errorMessageOf } from '@jackdaw/base';
@@ -29,6 +29,7 @@ const defaultClasses: ReadonlyMap<string, string> = new Map([
   ['env', `${kafkasPackage}EnvVarConfigProvider`],
   ['file', `${kafkasPackage}FileConfigProvider`],
   ['directory', `${kafkasPackage}DirectoryConfigProvider`],
+  ['jaas', `${kafkasPackage}DirectoryConfigProvider`],
 ]);
 
 /** Shorter values are not redacted from messages: they are usually numbers or words such as `true`, which occur there anyway. */
@@ -110,6 +111,9 @@ export class ConfigProviders {
       case defaultClasses.get('file'):
         return (argument) => fromFile(argument, this.#sources, param('allowed.paths'));
       case defaultClasses.get('directory'):
+        // A provider that the operator declares under this name behaves as in Kafka.
+        if (name === 'jaas' && !isDeclared)
+          return (argument) => escapeForJaas(fromDirectory(argument, this.#sources, param('allowed.paths')));
         return (argument) => fromDirectory(argument, this.#sources, param('allowed.paths'));
       default: {
         const remedy = 'write the secret to a file, and read it with FileConfigProvider or DirectoryConfigProvider';
@@ -194,6 +198,15 @@ function fromDirectory(argument: string, sources: ProviderSources, allowed: Para
     return readSecret({ what, path: `${path}/${key}` }, sources, allowed);
   });
   return firstGood(files);
+}
+
+function escapeForJaas(found: Found): Found {
+  if (!found.ok) return found;
+  const value = found.value
+    .replaceAll(/["'\\]/g, '\\$&')
+    .replaceAll('\n', '\\n')
+    .replaceAll('\r', '\\r');
+  return { ok: true, value };
 }
 
 interface PathAndKey {

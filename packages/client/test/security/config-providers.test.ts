@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ConfigProviders } from '../../src/security/config-providers.ts';
+import { parseJaasLine } from '../../src/security/jaas.ts';
 import { expandJavaProperties, javaProperties } from '../../src/security/java-properties.ts';
 
 const kafkas = 'org.apache.kafka.common.config.provider';
@@ -10,6 +11,7 @@ const files: Readonly<Record<string, string>> = {
   '/s/cert.pem': 'a\nb\n',
   '/p': 'user=me\npassword=p\\=w\na\\:b=c\n',
   '/odd:name': 'key=v',
+  '/s/symbols': 'a"b\'c\\td\r\n" user_x="$&\\\n',
 };
 const env = { HOST: 'b1.example', SECRET: '${env:HOST}', EMPTY: '' };
 
@@ -135,4 +137,12 @@ test('JAAS files expand the system properties set in KAFKA_OPTS and similar vari
   assert.equal(value('<${admin.password}> ${/} ${{a}} ${env:HOST} ${'), '<right> / ${{a}} b1.example ${');
   assert.match(value('${none}'), /refers to a Java system property that is not set; add -DNAME=… to KAFKA_OPTS/);
   assert.match(value('${vault:x}'), /unknown config provider vault/);
+});
+
+test('the jaas provider puts any password into a quoted JAAS string', () => {
+  const { options } = parseJaasLine(valueOf(`Module required a="\${jaas:/s:symbols}" b='\${jaas:/s:symbols}';`));
+  const password = valueOf('${directory:/s:symbols}');
+  assert.deepEqual(Object.fromEntries(options), { a: password, b: password });
+  const declared = { 'config.providers': 'jaas', 'config.providers.jaas.class': `${kafkas}.DirectoryConfigProvider` };
+  assert.equal(valueOf('${jaas:/s:symbols}', declared), password);
 });
