@@ -36,6 +36,8 @@ const rejected: readonly (readonly [values: string, message: RegExp])[] = [
   ['listeners: { client: { protocol: SSL } }', /set tls.secretName or tls.issuerRef/],
   ['listeners: { extra: { protocol: SASL_PLAINTEXT } }', /set auth.existingSecret/],
   ['external: { enabled: true, domain: example.com, nodePorts: [30001] }', /external.nodePorts has 1 ports for 3 brokers/],
+  ['resources: { limits: { memory: 32Mi }, requests: { memory: 32Mi } }', /cannot run with less than 128Mi/],
+  ['resources: { limits: { memory: 0.25Gi } }', /less than the request of 512Mi/],
   ['image: { tag: 1.10 }', /image.tag was read as the number 1.1/],
   ['image: { tag: 1.0 }', /image.tag was read as the number 1,/],
   ['config: { log.retention.bytes: 9007199254740993 }', /has lost digits/],

@@ -51,6 +51,8 @@ const rejectedChanges: readonly (readonly [string, RegExp, Values])[] = [
   ['change persistence.accessModes', /Grow the volumes/, { persistence: { accessModes: ['ReadWriteOncePod'] } }],
   ['change persistence.annotations', /Grow the volumes/, { persistence: { annotations: { backup: 'yes' } } }],
   ['disable persistence', /Grow the volumes/, { persistence: { enabled: false } }],
+  ['mount a missing secret', /has no such secret/, { existingSecret: 'own' }],
+  ['use a missing certificate', /has no such secret/, { listeners: { extra: { protocol: 'SSL' } }, tls: { secretName: 'tls' } }],
   ['lower voters', /voters cannot be lowered from 3 to 1/, { voters: 1 }],
   ['enable SASL in one step', /from none to password/, { listeners: { client: { protocol: 'SASL_PLAINTEXT' } } }],
 ];

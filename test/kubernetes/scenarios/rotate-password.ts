@@ -18,11 +18,16 @@ export async function rotatePassword(trial: Trial): Promise<void> {
     release.startUpgrade({ auth: { existingSecret: 'other' } }),
   );
 
+  await release.createSecret('partial', { 'broker-password': await release.generatedPassword('broker') });
+  await trial.rejected('switch to a secret without a key', /has no admin-password/, () =>
+    release.startUpgrade({ auth: { existingSecret: 'partial' } }),
+  );
+
   const patch = (change: object): Promise<string> =>
     release.kubectl('patch', 'secret', `${release.name}-logins`, '-p', JSON.stringify(change));
   await trial.online('rotate the broker password', async () => {
     await patch({
-      stringData: { 'broker-password': 'new', 'previous-broker-password': await release.generatedPassword('broker') },
+      stringData: { 'broker-password': 'n"e\\w', 'previous-broker-password': await release.generatedPassword('broker') },
     });
     await release.restart();
     await patch({ data: { 'previous-broker-password': null } });

@@ -9,7 +9,7 @@ import type { Trial } from '../trial.ts';
 export async function applyTemplates(trial: Trial): Promise<void> {
   const { release } = trial;
   const authority = await release.createTlsSecret('certificate');
-  await release.createSecret('logins', { 'admin-password': 'first', 'broker-password': 'second' });
+  await release.createSecret('logins', { 'admin-password': 'f"i\\rst', 'broker-password': 'second' });
   const single = {
     replicaCount: 1,
     voters: 1,
@@ -20,7 +20,7 @@ export async function applyTemplates(trial: Trial): Promise<void> {
   const three = { ...single, replicaCount: 3, voters: 3 };
   await release.applyTemplate(single);
   await createTopic(release);
-  await trial.writeTo({ login: ['admin', 'first'], authority });
+  await trial.writeTo({ login: ['admin', 'f"i\\rst'], authority });
 
   await trial.rejected('render without auth.existingSecret', /set auth.existingSecret/, () =>
     release.applyTemplate({ ...single, auth: {} }),
@@ -33,13 +33,13 @@ export async function applyTemplates(trial: Trial): Promise<void> {
 
   await trial.withDowntime('1 to 3 voters while pod 0 is down', async () => {
     // Without its secret, a pod that is recreated cannot start. The new pods use a copy.
-    await release.createSecret('copy', { 'admin-password': 'first', 'broker-password': 'second' });
+    await release.createSecret('copy', { 'admin-password': 'f"i\\rst', 'broker-password': 'second' });
     await release.kubectl('delete', 'secret', 'logins');
     await release.kubectl('delete', 'pod', `${release.name}-0`);
     await release.kubectl('wait', `pod/${release.name}-0`, '--for=create', `--timeout=${timeoutMs}ms`);
     await release.applyTemplate({ ...three, auth: { existingSecret: 'copy' } });
     for (const ordinal of [1, 2]) await release.awaitLog(ordinal, /-0\S+ is unreachable, \S+ is empty/);
-    await release.createSecret('logins', { 'admin-password': 'first', 'broker-password': 'second' });
+    await release.createSecret('logins', { 'admin-password': 'f"i\\rst', 'broker-password': 'second' });
     await release.applyTemplate(three);
     await release.awaitRollout();
     await release.awaitVoters(3);

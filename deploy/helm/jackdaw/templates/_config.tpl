@@ -100,7 +100,7 @@ do not authenticate.
 {{- with $mode }}{{ $_ := set $all "jackdaw.console" . }}{{ end -}}
 {{- if include "jackdaw.hasLogins" . -}}
 {{- $secret := "/run/secrets/jackdaw/logins" -}}
-{{- $login := printf "username=\"broker\" password=\"${directory:%s:broker-password}\" user_admin=\"${directory:%s:admin-password}\"" $secret $secret -}}
+{{- $login := printf "username=\"broker\" password=\"${jaas:%s:broker-password}\" user_admin=\"${jaas:%s:admin-password}\"" $secret $secret -}}
 {{- $jaas := printf "org.apache.kafka.common.security.scram.ScramLoginModule required %s;" $login -}}
 {{- $_ := set $all "sasl.enabled.mechanisms" "SCRAM-SHA-512" -}}
 {{- $_ := set $all "sasl.mechanism.inter.broker.protocol" "SCRAM-SHA-512" -}}
@@ -135,7 +135,8 @@ bootstrap.servers={{ include "jackdaw.host" .root }}:9092
 security.protocol={{ $protocol }}
 {{- if hasPrefix "SASL_" $protocol }}
 sasl.mechanism=SCRAM-SHA-512
-sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required username="{{ .user }}" password="${directory:/run/secrets/jackdaw/logins:{{ .user }}-password}";
+sasl.username={{ .user }}
+sasl.password=${directory:/run/secrets/jackdaw/logins:{{ .user }}-password}
 {{- end }}
 {{- if hasSuffix "SSL" $protocol }}
 ssl.truststore.type=PEM

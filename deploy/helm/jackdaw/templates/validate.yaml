@@ -12,6 +12,16 @@
 {{- fail (printf "image.tag was read as the number %v, which may have lost zeros: put it in quotes" $tag) }}
 {{- end }}
 
+{{- with dig "limits" "memory" "" (.Values.resources | default dict) }}
+{{- $limit := include "jackdaw.text" . }}
+{{- $request := dig "requests" "memory" 0 $.Values.resources | default 0 | include "jackdaw.text" }}
+{{- if lt (include "jackdaw.bytes" $limit | int64) 134217728 }}
+{{- fail (printf "resources.limits.memory is %s, and a broker cannot run with less than 128Mi: give it 256Mi or more" $limit) }}
+{{- else if lt (include "jackdaw.bytes" $limit | int64) (include "jackdaw.bytes" $request | int64) }}
+{{- fail (printf "resources.limits.memory is %s, which is less than the request of %s: lower resources.requests.memory too" $limit $request) }}
+{{- end }}
+{{- end }}
+
 {{- if and (include "jackdaw.hasTls" .) (not .Values.tls.secretName) (not .Values.tls.issuerRef) }}
 {{- fail "SSL and SASL_SSL need a certificate: set tls.secretName or tls.issuerRef" }}
 {{- end }}
@@ -59,8 +69,29 @@
 {{- fail (printf "Kubernetes cannot change a StatefulSet's volumes from (%s) to (%s): restore the persistence values, or see \"Grow the volumes\" in docs/kubernetes.md" $storage (include "jackdaw.storage" $)) }}
 {{- end }}
 
-{{- /* A restarted broker must still trust the others. A cluster that is down may get any secret. */}}
+{{- /* A restarted broker must find its secrets, and still trust the others. A cluster that is down may get any secret. */}}
 {{- if .status.readyReplicas }}
+{{- $needed := list (list "existingSecret" $.Values.existingSecret list) }}
+{{- if include "jackdaw.hasLogins" $ }}
+{{- $needed = append $needed (list "auth.existingSecret" $.Values.auth.existingSecret (list "admin-password" "broker-password")) }}
+{{- end }}
+{{- if and (include "jackdaw.hasTls" $) (not $.Values.tls.issuerRef) }}
+{{- $needed = append $needed (list "tls.secretName" $.Values.tls.secretName (list "tls.crt" "tls.key" "ca.crt")) }}
+{{- end }}
+{{- range $needed }}
+{{- $value := index . 0 }}
+{{- $secretName := index . 1 }}
+{{- if $secretName }}
+{{- $secret := lookup "v1" "Secret" $.Release.Namespace $secretName }}
+{{- if not $secret }}
+{{- fail (printf "%s is %s, but the namespace %s has no such secret: create it first" $value $secretName $.Release.Namespace) }}
+{{- end }}
+{{- range index . 2 }}
+{{- if not (dig "data" . "" $secret) }}{{ fail (printf "%s is %s, but that secret has no %s: add it first" $value $secretName .) }}{{ end }}
+{{- end }}
+{{- end }}
+{{- end }}
+
 {{- range .spec.template.spec.volumes }}
 {{- $secret := get (dict "logins" (include "jackdaw.authSecret" $) "tls" (include "jackdaw.tlsSecret" $)) .name }}
 {{- if and $secret (ne $secret .secret.secretName) }}
