@@ -61,23 +61,67 @@ export const manyPartitions: Workload = {
   },
 };
 
+/** Three brokers and the client saturate two cores at this rate. With one broker, the latency shows the journal's limit. */
+export const manyPartitionsOnOneBroker: Workload = {
+  name: 'many-partitions-one-broker',
+  title: '1,000 partitions on one broker, with 1 KiB records at 20 MB/s',
+  rows: ['P7'],
+  sides: shippedSides,
+  figures: [
+    { row: 'P7', key: 'oneBroker.p50', label: 'one broker: ack p50 at 20 MB/s', unit: 'ms', better: 'less' },
+    {
+      row: 'P7',
+      key: 'oneBroker.p99',
+      label: 'one broker: ack p99 at 20 MB/s',
+      unit: 'ms',
+      better: 'less',
+      goal: { value: 100 },
+    },
+    { row: 'P7', key: 'oneBroker.rate', label: 'one broker: reached', unit: 'records/s', better: 'neither' },
+    ...usageFigures({ row: 'P7', prefix: 'oneBroker', what: 'one broker, 20 MB/s' }),
+  ],
+  async run(context) {
+    const cluster = await context.own({ nodes: 1 });
+    const topics = await createTopics(context, cluster);
+    await cluster.whenQuiet();
+    // The warm-up is long enough for the JVM, and for the journal to fill several times.
+    await produceToTopics(context, { cluster, topics, prefix: 'oneBroker', warmupSeconds: secondsOf(context) });
+    await context.release(cluster);
+  },
+};
+
 async function manyTopics(context: WorkloadContext): Promise<void> {
   const cluster = await context.own({ nodes: 3 });
+  const topics = await createTopics(context, cluster);
+  await idle(context, cluster, 'topics');
+  await produceToTopics(context, { cluster, topics, prefix: 'topics', warmupSeconds: 3 });
+  await context.release(cluster);
+}
+
+async function createTopics(context: WorkloadContext, cluster: BenchCluster): Promise<string[]> {
   context.progress('creating 1,000 topics');
   const base = uniqueName('p7');
   const topics = Array.from({ length: partitions }, (_, i) => `${base}-${i}`);
   await cluster.createTopics(topics.map((name) => newTopic(cluster, { name, partitions: 1 })));
-  await idle(context, cluster, 'topics');
+  return topics;
+}
+
+interface TopicLoad {
+  readonly cluster: BenchCluster;
+  readonly topics: readonly string[];
+  readonly prefix: string;
+  readonly warmupSeconds: number;
+}
+
+async function produceToTopics(context: WorkloadContext, { cluster, topics, prefix, warmupSeconds }: TopicLoad): Promise<void> {
   context.progress('20 MB/s over 1,000 topics');
   const seconds = secondsOf(context);
-  const warmupSeconds = 3;
   const load = { bootstrap: cluster.bootstrap, topics, recordBytes, recordsPerSecond, seconds, warmupSeconds };
-  const { result, usage } = await context.measured(cluster, 'P7-topics', () => producePaced(load));
-  context.record('topics.p50', result.p50Ms);
-  context.record('topics.p99', result.p99Ms);
-  context.record('topics.rate', result.recordsPerSecond);
-  recordUsage(context, 'topics', { usage, bytes: recordsPerSecond * (seconds + warmupSeconds) * recordBytes });
-  await context.release(cluster);
+  const { result, usage } = await context.measured(cluster, `P7-${prefix}`, () => producePaced(load));
+  context.record(`${prefix}.p50`, result.p50Ms);
+  context.record(`${prefix}.p99`, result.p99Ms);
+  context.record(`${prefix}.rate`, result.recordsPerSecond);
+  recordUsage(context, prefix, { usage, bytes: recordsPerSecond * (seconds + warmupSeconds) * recordBytes });
 }
 
 async function oneTopic(context: WorkloadContext): Promise<void> {

@@ -10,7 +10,7 @@ import { produce100B } from './p03-produce-100b.ts';
 import { singleRecords } from './p04-single-records.ts';
 import { consume1Kib, consumeAfterRestart } from './p05-consume.ts';
 import { latency } from './p06-latency.ts';
-import { manyPartitions } from './p07-many-partitions.ts';
+import { manyPartitions, manyPartitionsOnOneBroker } from './p07-many-partitions.ts';
 import { startUp } from './p08-start.ts';
 import { crashRestart } from './p09-crash-restart.ts';
 import { failover } from './p10-failover.ts';
@@ -45,6 +45,7 @@ export const works: readonly Workload[] = [
   startUp,
   memory,
   manyPartitions,
+  manyPartitionsOnOneBroker,
   smallAppends,
   largeGroup,
   shareGroup,
