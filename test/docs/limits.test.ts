@@ -36,6 +36,8 @@ const constants: readonly (readonly [limit: RegExp, constant: string])[] = [
   [/^elements in the assignments/, 'client/maxAssignmentElements'],
   [/^topics in all subscriptions/, 'client/maxSubscriptionElements'],
   [/^length of a group id/, 'coordinator/maxMemberIdLength'],
+  [/^matches of a group with/, 'coordinator/maxDistinctMatches'],
+  [/^matches of such a group/, 'coordinator/maxMemberMatches'],
   [/^patterns of one user/, 'broker/maxPatternTasks'],
   [/^patterns of all users/, 'broker/maxTotalPatternTasks'],
   [/^partitions in all share sessions/, 'broker/maxShareSessionPartitions'],

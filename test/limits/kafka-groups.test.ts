@@ -125,6 +125,26 @@ for (const [what, expected, add, settings] of floods) {
   });
 }
 
+test('small groups cannot fill the memory when their topic is created later', options, async (t) => {
+  const broker = await start(t);
+  const connection = await broker.open('flood');
+  const epochs: number[] = [];
+  const join = (i: number) => heartbeat(connection, `group-${i}`, { subscribedTopicNames: ['late'] });
+  for (let i = 0; i < 3_000; i++) {
+    assert.equal(await settled(async () => (await join(i)).errorCode), ErrorCode.NONE);
+    epochs.push((await join(i)).memberEpoch);
+  }
+  await broker.createTopic('late', { partitions: 2_000 });
+  const errorCodes = new Set<number>();
+  for (const [i, memberEpoch] of epochs.entries()) {
+    errorCodes.add((await heartbeat(connection, `group-${i}`, { memberEpoch })).errorCode);
+  }
+  assert.deepEqual([...errorCodes], [ErrorCode.NONE, ErrorCode.GROUP_MAX_SIZE_REACHED]);
+  const alice = await broker.open('alice');
+  assert.equal((await heartbeat(alice, 'alice', { subscribedTopicNames: ['late'] })).errorCode, ErrorCode.NONE);
+  assert.ok(broker.peakRssBytes < 700 * mebibyte, `${broker.peakRssBytes} bytes`);
+});
+
 test('a group retains only member metadata, not the whole request buffer', options, async (t) => {
   const broker = await start(t);
   const connection = await broker.open('flood');

@@ -5,9 +5,11 @@
  */
 import { ClassicGroup } from './classic/group.ts';
 import { isConsumerGroup } from './consumer/group.ts';
+import { entryBytes, partitionBytes, sizeOfAssignment } from './modern/reservation.ts';
 import { offsetBytes, offsetWeight } from './offsets/offset-store.ts';
 import type { ShardState } from './shard-state.ts';
 import { isShareGroup } from './share/group.ts';
+import { sizeOfStatePartitions } from './share/state-partitions.ts';
 import type * as messages from './messages.ts';
 
 type Heartbeat = Pick<
@@ -28,12 +30,6 @@ const groupBytes = 3_000;
 const memberBytes = 1_500;
 const pendingMemberBytes = 400;
 const protocolBytes = 300;
-/** The estimated size of a set or map entry with a short key. */
-const entryBytes = 80;
-/** The estimated size of a topic in a member's current and target assignments. */
-const assignedTopicBytes = 800;
-/** The estimated size of an assigned partition, or of a share partition's stored state. */
-const partitionBytes = 200;
 /** A classic group keeps metadata and assignments in its members and in its last record. */
 const classicCopies = 2;
 
@@ -51,20 +47,20 @@ export function sizeOfGroup(state: ShardState, groupId: string): number {
     return bytes + entryBytes * (group.subscribedTopics?.size ?? 0);
   }
   if (isConsumerGroup(group)) {
-    for (const { memberId, profile, target } of group.members.values()) {
+    for (const { memberId, profile } of group.members.values()) {
       bytes += memberBytes + textBytes(memberId, profile.clientId, profile.instanceId, profile.rackId, profile.topicPattern);
-      bytes += sizeOfTopics(profile.topicNames) + sizeOfProtocols(profile.classic?.protocols ?? []) + sizeOfTarget(target);
+      bytes += sizeOfTopics(profile.topicNames) + sizeOfProtocols(profile.classic?.protocols ?? []);
     }
     for (const matcher of group.extension.matchers.values()) bytes += matcher.sizeBytes;
     for (const { topics } of group.extension.patterns.values()) bytes += entryBytes * topics.size;
+    bytes += sizeOfAssignment(group);
   } else if (isShareGroup(group)) {
-    for (const { memberId, profile, target } of group.members.values()) {
+    for (const { memberId, profile } of group.members.values()) {
       bytes += memberBytes + textBytes(memberId, profile.clientId, profile.rackId);
-      bytes += sizeOfTopics(profile.topicNames) + sizeOfTarget(target);
+      bytes += sizeOfTopics(profile.topicNames);
     }
-    for (const topics of [group.extension.statePartitions.initializing, group.extension.statePartitions.initialized]) {
-      for (const { partitions } of topics.values()) bytes += assignedTopicBytes + 3 * partitionBytes * partitions.size;
-    }
+    const { initializing, initialized } = group.extension.statePartitions;
+    bytes += sizeOfAssignment(group) + sizeOfStatePartitions(initializing) + sizeOfStatePartitions(initialized);
   }
   return bytes;
 }
@@ -173,11 +169,5 @@ function sizeOfTopics(topics: ReadonlySet<string> | readonly string[]): number {
   bytes = 0;
   for (const { length } of topics) bytes += entryBytes + length;
   topicSetSizes.set(topics, bytes);
-  return bytes;
-}
-
-function sizeOfTarget(target: ReadonlyMap<string, ReadonlySet<number>>): number {
-  let bytes = 0;
-  for (const { size } of target.values()) bytes += assignedTopicBytes + partitionBytes * size;
   return bytes;
 }

@@ -8,6 +8,10 @@
 export const maxGroups = 100_000;
 /** A hard limit on group size, regardless of `group.max.size`. Exceeding it returns GROUP_MAX_SIZE_REACHED. */
 export const maxMembersPerGroup = 10_000;
+/** The limit on regular expression matches, summed over a group's different subscriptions if it has several. */
+export const maxDistinctMatches = 500_000;
+/** The same, summed over the group's members. Exceeding either limit returns GROUP_MAX_SIZE_REACHED. */
+export const maxMemberMatches = 5_000_000;
 /** The limit on ids issued with MEMBER_ID_REQUIRED but not yet used. Exceeding it returns GROUP_MAX_SIZE_REACHED. */
 export const maxPendingMembersPerGroup = 10_000;
 /** The limit on a group's committed offsets. Further partitions get INVALID_COMMIT_OFFSET_SIZE. */

@@ -135,7 +135,12 @@ export interface RequestContext extends Now {
   readonly mayRead?: (topic: string) => boolean;
   /** If true, the request matches no regular expressions, and the caller does that with `GroupShard.continueMatching`. */
   readonly defersMatching?: boolean;
+  /** Charges the client for state that the group derives from topic metadata. If omitted, there is no limit. */
+  readonly tryGrow?: TryGrow;
 }
+
+/** Reserves memory and returns null, or returns the error message if there is not enough. */
+export type TryGrow = (bytes: number) => string | null;
 
 /** A record of `__consumer_offsets` in Kafka's own encoding; a null value is a tombstone. */
 export interface CoordinatorRecord {

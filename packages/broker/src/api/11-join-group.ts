@@ -5,10 +5,10 @@
  * group's partition returns NOT_COORDINATOR.
  */
 import { apis, isError, type ErrorCode, type JoinGroupResponseDraft } from '@jackdaw/protocol';
-import { awaitGroupResponse, coordinatorContext, managedShardOf } from './group-requests.ts';
+import { awaitGroupResponse, managedShardOf } from './group-requests.ts';
 import { to } from '../security/access-guard.ts';
 import { defineHandler } from './handler.ts';
-import { checkGroupGrowth } from './state-growth.ts';
+import { checkGroupGrowth, growingContext } from './state-growth.ts';
 
 /** From this version on, a missing protocol name is encoded as null instead of ''. */
 const nullProtocolVersion = 7;
@@ -24,7 +24,7 @@ export const joinGroupHandler = defineHandler({
     // Copy the metadata, because the group retains it and a view would keep the whole request buffer alive.
     const protocols = request.protocols.map(({ name, metadata }) => ({ name, metadata: new Uint8Array(metadata) }));
     return awaitGroupResponse<JoinGroupResponseDraft>(context, (reply) => {
-      shard.joinGroup({ ...request, protocols }, coordinatorContext(broker, context), reply);
+      shard.joinGroup({ ...request, protocols }, growingContext(broker, context, request.groupId), reply);
     });
   },
   errorResponse: (_request, { errorCode }, { version }) => joinGroupError(errorCode, { memberId: '', version }),

@@ -19,9 +19,8 @@ import { hasConsumerGroups } from '../groups/consumer-groups.ts';
 import { to } from '../security/access-guard.ts';
 import { tooManyPatternsMessage } from '../time/pattern-scheduler.ts';
 import type { BrokerServices } from './broker-services.ts';
-import { coordinatorContext } from './group-requests.ts';
 import { defineHandler, type RequestContext } from './handler.ts';
-import { checkGroupGrowth } from './state-growth.ts';
+import { checkGroupGrowth, growingContext } from './state-growth.ts';
 
 const readGroup = to('READ', 'GROUP');
 const describeTopic = to('DESCRIBE', 'TOPIC');
@@ -67,7 +66,7 @@ async function heartbeat(
   const error = checkGroupGrowth(broker, context, { kind: 'heartbeat', request, clientId: context.clientId });
   if (error !== null) return heartbeatError(error);
   const mayRead = (topic: string): boolean => access.wouldAllow(describeTopic, topic);
-  const call = { ...coordinatorContext(broker, context), defersMatching, ...(access.isOpen ? {} : { mayRead }) };
+  const call = { ...growingContext(broker, context, request.groupId), defersMatching, ...(access.isOpen ? {} : { mayRead }) };
   const response = await new Promise<ConsumerGroupHeartbeatResponseDraft>((resolve) => {
     shard.consumerGroupHeartbeat(request, call, resolve);
   });

@@ -7,9 +7,8 @@ import { apis, ErrorCode, authorizationErrorFor, isError, type ShareGroupHeartbe
 import { hasShareGroups } from '../groups/share-groups.ts';
 import { to } from '../security/access-guard.ts';
 import { describeTopic } from './described-groups.ts';
-import { coordinatorContext } from './group-requests.ts';
 import { defineHandler } from './handler.ts';
-import { checkGroupGrowth } from './state-growth.ts';
+import { checkGroupGrowth, growingContext } from './state-growth.ts';
 
 const unsupported = { errorCode: ErrorCode.UNSUPPORTED_VERSION };
 
@@ -31,7 +30,7 @@ export const shareGroupHeartbeatHandler = defineHandler({
     const error = checkGroupGrowth(broker, context, { kind: 'heartbeat', request, clientId: context.clientId });
     if (error !== null) return heartbeatError(error);
     return new Promise<ShareGroupHeartbeatResponseDraft>((resolve) => {
-      shard.shareGroupHeartbeat(request, coordinatorContext(broker, context), resolve);
+      shard.shareGroupHeartbeat(request, growingContext(broker, context, request.groupId), resolve);
     });
   },
   errorResponse: (_request, error) => heartbeatError(error),

@@ -1,9 +1,10 @@
 /**
  * Checks requests that add to a group against the broker's budget for coordinator state (`coordinators/state-budget.ts`).
  */
-import type { GroupGrowth } from '@jackdaw/coordinator';
+import type { GroupGrowth, RequestContext as CoordinatorContext } from '@jackdaw/coordinator';
 import { ErrorCode } from '@jackdaw/protocol';
 import type { BrokerServices } from './broker-services.ts';
+import { coordinatorContext } from './group-requests.ts';
 import type { RequestError, RequestContext } from './handler.ts';
 
 /** Returns an error if the request would exceed the budget, and otherwise null. */
@@ -17,6 +18,15 @@ export function checkGroupGrowth(
   const errorMessage = broker.stateBudget.tryGrow(connection.owner, { kind: 'group', id: groupId, bytes });
   if (errorMessage === null) return null;
   return { errorCode: errorCodes[growth.kind], errorMessage };
+}
+
+/** Returns the coordinator's context for a request that can make a group derive state from topic metadata. */
+export function growingContext(broker: BrokerServices, context: RequestContext, groupId: string): CoordinatorContext {
+  const { owner } = context.connection;
+  return {
+    ...coordinatorContext(broker, context),
+    tryGrow: (bytes) => broker.stateBudget.tryGrow(owner, { kind: 'group', id: groupId, bytes }),
+  };
 }
 
 const errorCodes: Readonly<Record<GroupGrowth['kind'], ErrorCode>> = {

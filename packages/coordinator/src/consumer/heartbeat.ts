@@ -10,7 +10,7 @@ import { ClassicGroup } from '../classic/group.ts';
 import { type GroupError, groupError, wrongGroupType } from '../group-error.ts';
 import type { ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse } from '../messages.ts';
 import { upgrade } from '../migration/upgrade.ts';
-import { GroupChange, submitChange } from '../modern/change.ts';
+import { GroupChange, GroupLimitError, submitChange } from '../modern/change.ts';
 import { ModernGroup } from '../modern/group.ts';
 import {
   heartbeatError,
@@ -80,7 +80,9 @@ function handleActiveMember(state: ShardState, change: ConsumerChange, call: Hea
   const { group } = change;
   const { request, reply } = call;
   const { memberId } = request;
-  const before = change.applyAtomically(() => applyHeartbeat(state, change, call));
+  const before = change.applyWithinLimits(() => applyHeartbeat(state, change, call));
+  if (before instanceof GroupLimitError)
+    return reply(heartbeatError(groupError(ErrorCode.GROUP_MAX_SIZE_REACHED, before.message)));
   const member = expectDefined(group.members.get(memberId), 'a heartbeat adds its member to the group');
   const response = buildResponse(state, group, { member, before, request });
   submitChange(state, change, {
@@ -100,8 +102,8 @@ function applyHeartbeat(state: ShardState, change: ConsumerChange, { request, co
   const { memberId } = request;
   if (request.memberEpoch === joinEpoch) maybeReplace(change, memberId, request.instanceId);
   const profile = profileAfter(change.group.members.get(memberId)?.profile ?? blankProfile, { request, context });
-  const { mayRead, defersMatching = false } = context;
-  return applyStep(state, change, { memberId, profile, owned: ownedIn(request), mayRead, defersMatching });
+  const { mayRead, defersMatching = false, tryGrow } = context;
+  return applyStep(state, change, { memberId, profile, owned: ownedIn(request), mayRead, defersMatching, tryGrow });
 }
 
 function ownedIn({ topicPartitions }: ConsumerGroupHeartbeatRequest): Partitions | null {

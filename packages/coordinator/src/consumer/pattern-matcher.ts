@@ -3,7 +3,7 @@
  *
  * ACLs are checked first, so a client cannot spend the broker's time on topics that it may not describe.
  */
-import type { TopicResolver } from '../types.ts';
+import type { TopicResolver, TryGrow } from '../types.ts';
 import type { PendingMatch, StepBudget } from './pattern-program.ts';
 import { compilePattern, type SubscriptionPattern } from './subscription-pattern.ts';
 
@@ -35,6 +35,7 @@ export class PatternMatcher {
   #requested: { readonly mayRead: MayRead } | null = null;
   #scan: Scan | null = null;
   #result: string[] | null = null;
+  #reservedTopics = 0;
 
   /** Without `compiled`, the pattern is compiled when it is first needed. */
   constructor(text: string, compiled: SubscriptionPattern | null = null) {
@@ -52,7 +53,15 @@ export class PatternMatcher {
 
   /** Estimated memory. */
   get sizeBytes(): number {
-    return (this.#pattern?.sizeBytes ?? 0) + bytesPerTopic * (this.#cache.size + (this.#scan?.remaining.length ?? 0));
+    return (this.#pattern?.sizeBytes ?? 0) + bytesPerTopic * Math.max(this.#cache.size, this.#reservedTopics);
+  }
+
+  /** Reserves the memory for a scan of this many topics. Returns null, or the error message from `tryGrow`. */
+  tryReserve(topics: number, tryGrow: TryGrow | undefined): string | null {
+    const bytes = bytesPerTopic * (topics - this.#reservedTopics);
+    const message = bytes > 0 ? (tryGrow?.(bytes) ?? null) : null;
+    if (message === null) this.#reservedTopics = topics;
+    return message;
   }
 
   requestScan(mayRead: MayRead): void {

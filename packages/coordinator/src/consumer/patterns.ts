@@ -10,7 +10,10 @@
  */
 import { ErrorCode } from '@jackdaw/protocol';
 import { type GroupError, groupError } from '../group-error.ts';
+import { GroupLimitError } from '../modern/change.ts';
+import { entryBytes, reserve } from '../modern/reservation.ts';
 import type { ShardState } from '../shard-state.ts';
+import type { TryGrow } from '../types.ts';
 import { type ConsumerGroup, type ConsumerChange, isConsumerGroup } from './group.ts';
 import { maxStepsPerCall, PatternMatcher, type MayRead } from './pattern-matcher.ts';
 import { compilePattern } from './subscription-pattern.ts';
@@ -19,6 +22,7 @@ export interface MatchingParams {
   readonly mayRead: MayRead;
   /** See `RequestContext.defersMatching`. */
   readonly defersMatching: boolean;
+  readonly tryGrow: TryGrow | undefined;
 }
 
 /** Whether a heartbeat with this pattern has to compile it. */
@@ -38,7 +42,7 @@ export function validatePattern(group: ConsumerGroup, pattern: string | null): G
 export function updatePatternMatches(
   state: ShardState,
   change: ConsumerChange,
-  { mayRead, defersMatching }: MatchingParams,
+  { mayRead, defersMatching, tryGrow }: MatchingParams,
 ): boolean {
   const { group } = change;
   let isChanged = false;
@@ -51,15 +55,22 @@ export function updatePatternMatches(
   for (const pattern of group.extension.matchers.keys())
     if (group.extension.patternCount(pattern) === 0) group.extension.matchers.delete(pattern);
   const budget = { steps: defersMatching ? 0 : maxStepsPerCall };
+  let topicCount: number | undefined;
   for (const pattern of group.extension.subscribedPatterns()) {
     const before = group.extension.patterns.get(pattern);
     let matcher = group.extension.matchers.get(pattern);
     if (matcher === undefined) group.extension.matchers.set(pattern, (matcher = new PatternMatcher(pattern)));
-    if (isOutdated || (before === undefined && matcher.isIdle)) matcher.requestScan(mayRead);
+    if (isOutdated || (before === undefined && matcher.isIdle)) {
+      const error = matcher.tryReserve((topicCount ??= [...state.topics.topicNames()].length), tryGrow);
+      if (error === null) matcher.requestScan(mayRead);
+      // A rescan is skipped instead, so that the creation of an unrelated topic cannot fail a running consumer.
+      else if (before === undefined) throw new GroupLimitError(error);
+    }
     matcher.advance(state.topics, budget);
     const topics = matcher.takeResult();
     if (topics === null) continue;
     if (before !== undefined && isSameList([...before.topics], topics)) continue;
+    reserve(tryGrow, entryBytes * (topics.length - (before?.topics.size ?? 0)));
     const value = { topics: new Set(topics), version: state.topics.version, timestampMs: state.wallMs };
     change.apply({ kind: 'pattern', pattern, value });
     isChanged = true;

@@ -3,14 +3,17 @@
  * subscriptions or topics changed, recomputes the target assignment if needed, and reconciles the member.
  */
 import { expectDefined } from '@jackdaw/base';
-import { maybeBumpEpoch } from '../modern/epochs.ts';
+import { isAssignmentDue, maybeBumpEpoch } from '../modern/epochs.ts';
+import { initReservation, reserveAssignment } from '../modern/reservation.ts';
 import type { ShardState } from '../shard-state.ts';
+import type { TryGrow } from '../types.ts';
 import type { Partitions } from './assignors/input.ts';
 import type { ConsumerChange } from './group.ts';
 import { blankProfile, type MemberProfile, type MemberProgress } from './member.ts';
 import { updatePatternMatches } from './patterns.ts';
 import { isSameProfile, isSameSubscription } from './profile.ts';
 import { nextProgress } from './reconcile.ts';
+import { checkSubscriptionLimits } from './subscription-limits.ts';
 import { isSubscribedTo } from './subscriptions.ts';
 import { maybeAssign } from './target.ts';
 
@@ -23,11 +26,14 @@ export interface Step {
   /** Checks whether the member is authorized for a topic. Undefined if it is authorized for all. */
   readonly mayRead: ((topic: string) => boolean) | undefined;
   readonly defersMatching: boolean;
+  readonly tryGrow: TryGrow | undefined;
 }
 
-/** Advances the group by one step. Returns the member's previous assignment state. */
+/** Advances the group by one step. Returns the member's previous assignment state, or throws a `GroupLimitError`. */
 export function applyStep(state: ShardState, change: ConsumerChange, step: Step): MemberProgress {
   const { group } = change;
+  const { epoch } = group;
+  initReservation(state, group);
   const { assignors } = state.consumerConfigOf(group.groupId);
   const assignor = group.extension.preferredAssignor(assignors);
   const hasNewSubscription = applyProfile(change, step);
@@ -36,6 +42,10 @@ export function applyStep(state: ShardState, change: ConsumerChange, step: Step)
   maybeBumpEpoch(state, change, { isForced: hasNewSubscription || hasNewMatches || hasNewAssignor });
   if (group.extension.hasOldTopics && group.seenTopicsVersion === state.topics.version)
     change.apply({ kind: 'old-topics', value: null });
+  if (group.epoch > epoch || isAssignmentDue(state, group)) {
+    checkSubscriptionLimits(group);
+    reserveAssignment(state, group, step.tryGrow);
+  }
   maybeAssign(state, change);
   return reconcile(state, change, { ...step, hasNewSubscription });
 }

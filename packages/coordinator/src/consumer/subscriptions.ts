@@ -18,6 +18,11 @@ function matchedTopics({ patterns }: Patterned, { topicPattern }: Subscription):
   return topicPattern === null ? noTopics : (patterns.get(topicPattern)?.topics ?? noTopics);
 }
 
+/** Returns a key that is equal for equal subscriptions. Clients may subscribe to invalid topic names, so the names are quoted. */
+export function subscriptionKey({ topicNames, topicPattern }: Subscription): string {
+  return JSON.stringify([topicPattern ?? '', ...topicNames]);
+}
+
 /** Resolves subscriptions to the ids of existing topics. Members with the same subscription share one set. */
 export class SubscribedIds {
   readonly #group: Patterned;
@@ -30,8 +35,7 @@ export class SubscribedIds {
   }
 
   of(profile: Subscription): ReadonlySet<string> {
-    // Topic names cannot contain spaces, so the key is unambiguous.
-    const key = `${[...profile.topicNames].join(' ')}  ${profile.topicPattern ?? ''}`;
+    const key = subscriptionKey(profile);
     let ids = this.#known.get(key);
     if (ids === undefined) {
       const names = [...profile.topicNames, ...matchedTopics(this.#group, profile)];

@@ -15,7 +15,7 @@ import { startRebalanceTimeout } from '../consumer/rebalance-timeout.ts';
 import { applyStep } from '../consumer/step.ts';
 import { maxMembersPerGroup } from '../limits.ts';
 import type { JoinGroupRequest } from '../messages.ts';
-import { GroupChange, submitChange } from '../modern/change.ts';
+import { GroupChange, GroupLimitError, submitChange } from '../modern/change.ts';
 import { restartSession } from '../modern/sessions.ts';
 import { joinGroupError } from '../responses.ts';
 import type { ShardState } from '../shard-state.ts';
@@ -101,17 +101,19 @@ function join(state: ShardState, group: ConsumerGroup, { call, subscription }: J
   const { request, context, reply } = call;
   const { memberId, groupInstanceId } = request;
   const change = new GroupChange(group);
-  change.applyAtomically(() => {
+  const outcome = change.applyWithinLimits(() => {
     maybeReplace(change, memberId, groupInstanceId);
-    applyStep(state, change, {
+    return applyStep(state, change, {
       memberId,
       profile: profileOf(call, subscription),
       // A member that uses eager rebalancing reports no owned partitions.
       owned: byTopicId(state.topics, subscription.subscription.ownedPartitions),
       mayRead: context.mayRead,
       defersMatching: context.defersMatching ?? false,
+      tryGrow: context.tryGrow,
     });
   });
+  if (outcome instanceof GroupLimitError) return reply(joinGroupError(ErrorCode.GROUP_MAX_SIZE_REACHED, memberId));
   const member = expectDefined(group.members.get(memberId), 'a join adds its member to the group');
   const { memberEpoch: generationId } = member.progress;
   submitChange(state, change, {

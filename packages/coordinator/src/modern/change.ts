@@ -15,6 +15,9 @@ import type { CoordinatorRecord } from '../types.ts';
 import type { ModernGroup } from './group.ts';
 import type { GroupSchema, RecordOf } from './schema.ts';
 
+/** Aborts a change that would make its group too large. */
+export class GroupLimitError extends Error {}
+
 export class GroupChange<S extends GroupSchema> {
   readonly group: ModernGroup<S>;
   readonly replaced: Group | null;
@@ -41,6 +44,16 @@ export class GroupChange<S extends GroupSchema> {
       return applyRecords();
     } catch (error) {
       this.rollBack();
+      throw error;
+    }
+  }
+
+  /** Like `applyAtomically`, but returns a `GroupLimitError` instead of throwing it. */
+  applyWithinLimits<T>(applyRecords: () => T): T | GroupLimitError {
+    try {
+      return this.applyAtomically(applyRecords);
+    } catch (error) {
+      if (error instanceof GroupLimitError) return error;
       throw error;
     }
   }

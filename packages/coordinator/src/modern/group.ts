@@ -28,6 +28,8 @@ export class ModernGroup<S extends GroupSchema> implements Group {
   seenTopicsVersion = -1;
   /** The time of the last target assignment on the shard's clock, or null if unknown. */
   assignedAtMs: number | null = null;
+  /** The memory reserved for the group's assignment, or null until the first request after loading. */
+  reservedBytes: number | null = 0;
   #group = firstEpoch;
   #target = firstTarget;
   readonly #members = new Map<string, ModernMember<S>>();
@@ -145,6 +147,7 @@ export class ModernGroup<S extends GroupSchema> implements Group {
     }
     this.forgetRemoved();
     this.isCommitted = true;
+    this.reservedBytes = null;
   }
 
   reopen(): void {
@@ -280,6 +283,8 @@ export interface GroupDefinition<S extends GroupSchema> extends MemberDefaults<S
   readonly activeState: (group: ModernGroup<S>) => string;
   /** Returns the names of all subscribed topics, whether they exist or not. The group caches the result. */
   readonly subscribedTopics: (group: ModernGroup<S>) => ReadonlySet<string>;
+  /** Returns an upper bound on the assignments of partitions that another member is also assigned. */
+  readonly maxSharedPartitions?: (group: ModernGroup<S>, existingTopics: number) => number;
   /** Removes members that have left or timed out, normally with `applyRemoval` and `submitRemoval`. */
   readonly removeMembers: (state: ShardState, group: ModernGroup<S>, departure: Departure<S>) => void;
   /** Returns the session timeout that the member chose, or undefined if the group's config applies. */

@@ -27,6 +27,12 @@ export const shareGroupDefinition: GroupDefinition<ShareSchema> = {
     for (const { profile } of members.values()) for (const name of profile.topicNames) all.add(name);
     return all;
   },
+  // If subscriptions differ, each member gets a partition of each of its topics. Otherwise its own size covers the one it shares.
+  maxSharedPartitions: ({ members, subscribedTopics }, existingTopics) => {
+    const sizes = Array.from(members.values(), ({ profile }) => profile.topicNames.size);
+    if (sizes.every((size) => size === subscribedTopics.size)) return 0;
+    return sizes.reduce((sum, size) => sum + Math.min(size, existingTopics), 0);
+  },
   // Partition leaders release a removed member's records independently.
   removeMembers: (state, group, { members, onDone }) => {
     const change = new GroupChange(group);

@@ -9,7 +9,7 @@ import { ErrorCode } from '@jackdaw/protocol';
 import { isSamePartitions, noPartitions } from '../consumer/member.ts';
 import { type GroupError, groupError, wrongGroupType } from '../group-error.ts';
 import type { ShareGroupHeartbeatRequest, ShareGroupHeartbeatResponse } from '../messages.ts';
-import { GroupChange, submitChange } from '../modern/change.ts';
+import { GroupChange, GroupLimitError, submitChange } from '../modern/change.ts';
 import {
   joinEpoch,
   leaveEpoch,
@@ -88,10 +88,12 @@ function handleActiveMember(state: ShardState, change: ShareChange, { request, c
   const { group } = change;
   const { memberId } = request;
   const before = group.members.get(memberId)?.progress.assigned ?? noPartitions;
-  const created = change.applyAtomically(() => {
+  const created = change.applyWithinLimits(() => {
     applyShareStep(state, change, { request, context });
-    return applyNewPartitions(state, change);
+    return applyNewPartitions(state, change, context.tryGrow);
   });
+  if (created instanceof GroupLimitError)
+    return reply(heartbeatError(groupError(ErrorCode.GROUP_MAX_SIZE_REACHED, created.message)));
   const member = expectDefined(group.members.get(memberId), 'a heartbeat adds its member to the group');
   const { memberEpoch, assigned } = member.progress;
   const isWaiting = created.length > 0 || group.extension.initializingTopicIds.size > 0;

@@ -7,16 +7,17 @@
  */
 import { ErrorCode } from '@jackdaw/protocol';
 import { GroupChange, submitChange } from '../modern/change.ts';
+import { assignedTopicBytes, partitionBytes, reserve } from '../modern/reservation.ts';
 import type { ShardState } from '../shard-state.ts';
-import type { NewSharePartition, SharePartition } from '../types.ts';
+import type { NewSharePartition, SharePartition, TryGrow } from '../types.ts';
 import type { StatePartitionMetadata, KnownTopic, KnownTopics } from './group-record.ts';
 import { type ShareGroup, type ShareChange, isShareGroup } from './group.ts';
 
 /** Marks the subscribed partitions that have no state yet as initializing, and returns them. */
-export function applyNewPartitions(state: ShardState, change: ShareChange): NewSharePartition[] {
+export function applyNewPartitions(state: ShardState, change: ShareChange, tryGrow?: TryGrow): NewSharePartition[] {
   const { topics } = state;
   const { group } = change;
-  const { initialized } = group.extension.statePartitions;
+  const { initialized, initializing } = group.extension.statePartitions;
   const missing = new Map<string, KnownTopic>();
   for (const topicName of group.subscribedTopics) {
     const topicId = topics.topicIdOf(topicName);
@@ -28,12 +29,20 @@ export function applyNewPartitions(state: ShardState, change: ShareChange): NewS
     missing.set(topicId, { topicName, partitions: new Set(partitions) });
   }
   if (missing.size === 0) return [];
+  reserve(tryGrow, sizeOfStatePartitions(without(missing, initializing)));
   markInitializing(change, missing);
   // A new partition of an already initialized topic starts at offset 0, so that no records are missed.
   return [...missing].flatMap(([topicId, { partitions }]) => {
     const startOffset = initialized.has(topicId) ? 0 : -1;
     return Array.from(partitions, (partition) => ({ topicId, partition, stateEpoch: group.epoch, startOffset }));
   });
+}
+
+/** Estimates the memory of share partitions in the group, the share coordinator and the partition leader. */
+export function sizeOfStatePartitions(topics: KnownTopics): number {
+  let bytes = 0;
+  for (const { partitions } of topics.values()) bytes += assignedTopicBytes + 3 * partitionBytes * partitions.size;
+  return bytes;
 }
 
 export function markInitializing(change: ShareChange, topics: KnownTopics): void {

@@ -9,6 +9,7 @@ import { isSameSet } from '../consumer/profile.ts';
 import { SubscribedIds } from '../consumer/subscriptions.ts';
 import type { ShareGroupHeartbeatRequest } from '../messages.ts';
 import { maybeBumpEpoch, applyTargets, isAssignmentDue } from '../modern/epochs.ts';
+import { initReservation, reserveAssignment } from '../modern/reservation.ts';
 import type { ShardState } from '../shard-state.ts';
 import type { RequestContext } from '../types.ts';
 import type { KnownTopics, ShareProfile } from './group-record.ts';
@@ -23,9 +24,11 @@ interface Heartbeat {
 export function applyShareStep(state: ShardState, change: ShareChange, heartbeat: Heartbeat): void {
   const { group } = change;
   const { epoch } = group;
+  initReservation(state, group);
   const hasNewSubscription = applyProfile(change, heartbeat);
   const isUncovered = group.targetEpoch >= epoch && !isCovered(group);
   maybeBumpEpoch(state, change, { isForced: hasNewSubscription || isUncovered });
+  if (group.epoch > epoch || isAssignmentDue(state, group)) reserveAssignment(state, group, heartbeat.context.tryGrow);
   maybeAssign(state, change);
   applyAssignment(state, change, { memberId: heartbeat.request.memberId, hasNewEpoch: group.epoch > epoch });
 }
