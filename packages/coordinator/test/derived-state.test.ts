@@ -116,7 +116,7 @@ const expansions: readonly (readonly [members: number, subscriptions: number, er
 ];
 
 for (const [members, subscriptions, error] of expansions) {
-  test(`a pattern with 2,000 matches, ${members} members and ${subscriptions} subscriptions is ${error ? 'rejected' : 'assigned'}`, () => {
+  test(`2,000 matches for ${members} members with ${subscriptions} subscriptions are ${error ? 'rejected' : 'assigned'}`, () => {
     const groups = new Groups();
     groups.world.consumerConfig = { ...groups.world.consumerConfig, assignmentIntervalMs: 1_000 };
     for (let i = 0; i < members; i++) groups.heartbeat(`m${i}`, { pattern: 't.*', topics: [`own${i % subscriptions}`] });
