@@ -31,6 +31,9 @@ const topics = Array.from({ length: topicCount }, (_none, i) => `orders-${i}`);
 const goals = { megabytes: 20, corePercent: 1, turnMs: 20 };
 const topicsAtOnce = 100;
 const groupsAtOnce = 50;
+const memoryReadings = 20;
+/** Enough samples to read every timestamp from disk at the default size, so that what those reads retain is counted. */
+const memorySamples = 40;
 
 async function startBrokers(directory: string, brokers: Broker[], services: BrokerServices[]): Promise<void> {
   const ports = await freePorts(2 * brokerCount);
@@ -87,14 +90,17 @@ async function commitAll(client: Cluster, offset: number): Promise<void> {
   }
 }
 
+/** Returns the lowest of several readings, because the brokers' periodic tasks hold up to 20 MB while they run. */
 async function usedBytes(): Promise<number> {
-  // Buffers are freed after the collection that finds them unreachable.
-  for (let i = 0; i < 3; i++) {
+  let lowest = Infinity;
+  for (let i = 0; i < memoryReadings; i++) {
     collectGarbage('full');
+    // Buffers are freed after the collection that finds them unreachable.
     await new Promise((resolve) => setTimeout(resolve, 200));
+    const { heapUsed, arrayBuffers } = process.memoryUsage();
+    lowest = Math.min(lowest, heapUsed + arrayBuffers);
   }
-  const { heapUsed, arrayBuffers } = process.memoryUsage();
-  return heapUsed + arrayBuffers;
+  return lowest;
 }
 
 async function measure(client: Cluster, services: readonly BrokerServices[]): Promise<typeof goals> {
@@ -104,7 +110,7 @@ async function measure(client: Cluster, services: readonly BrokerServices[]): Pr
   await fillTopics(client);
   await commitAll(client, 1);
   const bytesBefore = await usedBytes();
-  for (let i = 0; i < 3; i++) await sampleAll();
+  for (let i = 0; i < memorySamples; i++) await sampleAll();
   const megabytes = ((await usedBytes()) - bytesBefore) / 1e6 / brokerCount;
   const groups = services.flatMap(({ features }) => [...features.lag.groups.values()]);
   const measured = groups.filter(({ sampled }) => (sampled?.lagRecords ?? 0) > 0).length;
