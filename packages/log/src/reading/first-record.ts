@@ -67,7 +67,7 @@ export async function firstRecordOnDisk(log: Log, from: Offset, end: Offset): Pr
 }
 
 function oneBatch(fetchOffset: Offset, maxOffset: Offset): ReadOptions {
-  return { fetchOffset, maxOffset, maxBytes: 1, minOneBatch: true, maxFirstBatchBytes: maxDecodedBytes };
+  return { fetchOffset, maxOffset, maxBytes: 1, minOneBatch: true, maxFirstBatchBytes: maxDecodedBytes, isLookup: true };
 }
 
 function isDelivered(log: Log, header: Uint8Array): boolean {

@@ -35,6 +35,8 @@ export interface ReadOptions {
   maxFirstBatchBytes?: number | undefined;
   /** Whether to skip leading empty batches, unless only empty ones remain. Default: false. */
   skipsEmptyBatches?: boolean;
+  /** Whether this is a single lookup, which neither uses nor evicts the positions cached for consumers. Default: false. */
+  isLookup?: boolean;
   /** Whether to include the aborted transactions in the result, for `read_committed`. Default: false. */
   withAborted?: boolean;
   /** A buffer pool for disk reads. The caller returns the buffer after sending the data. By default each read allocates. */
@@ -211,16 +213,17 @@ export async function readSegments(log: ReadableLog, options: ReadOptions): Prom
 async function readSegment(log: ReadableLog, segment: Segment, options: ReadOptions): Promise<ReadResult | null> {
   const view = viewOf(log, segment);
   const { truncations } = log.segments;
+  const isSequential = options.isLookup !== true;
   const readAt = async (start: BatchStart, sizeBytes: number): Promise<ReadResult> => {
     const result = await readBatches(view, { ...start, sizeBytes }, options);
-    if (result.kind === 'data' && result.sizeBytes > 0)
+    if (isSequential && result.kind === 'data' && result.sizeBytes > 0)
       log.readEnds.add({ segment, offset: result.nextOffset, truncations }, start.position + result.sizeBytes);
     return result;
   };
   const limitBytes = buggify('log: one batch in each read') ? 0 : Math.min(options.maxBytes, maxDiskReadBytes);
   const indexes = await segment.acquire();
   try {
-    const position = log.readEnds.take({ segment, offset: options.fetchOffset, truncations });
+    const position = isSequential ? log.readEnds.take({ segment, offset: options.fetchOffset, truncations }) : null;
     if (position !== null && position < view.endPosition && limitBytes >= leastBytesWithoutSearch) {
       const result = await readAt({ position, baseOffset: options.fetchOffset }, limitBytes);
       // Otherwise the batch is too large, follows a gap or is corrupt. The search below determines which.

@@ -1,11 +1,12 @@
 /** Tests that a sequential reader needs one disk read per fetch, and gets the same data as with a search. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { encodeBatch } from '@jackdaw/protocol';
 import { MemoryFs } from '../../src/disk/memory-fs.ts';
 import type { PartitionLog } from '../../src/partition/partition-log.ts';
 import { ReadEnds } from '../../src/reading/read-ends.ts';
 import type { Segment } from '../../src/segment/segment.ts';
-import { append, batchOfSize, expectData, flipByte, openTestLog, readAll } from '../support.ts';
+import { append, batchOfSize, expectData, flipByte, openTestLog, readAll, startMs } from '../support.ts';
 
 async function logOf(sizes: readonly number[]): Promise<{ fs: MemoryFs; log: PartitionLog }> {
   const fs = new MemoryFs();
@@ -25,6 +26,18 @@ test('every sequential read after the first needs only one disk read', async (co
   assert.equal(reads.mock.callCount(), 11);
   const all = Buffer.concat(chunks);
   assert.deepEqual(all, (await readAll(log)).subarray(0, all.length));
+});
+
+test("looking up timestamps leaves a sequential reader's cached position in place", async (context) => {
+  const { fs, log } = await logOf([20_000]);
+  // The timestamps are too far apart to take the second one from the batch's header.
+  const records = [9_000, 0].map((ageMs) => ({ key: null, value: new Uint8Array(10_000), timestamp: startMs - ageMs }));
+  for (let i = 0; i < 20; i++) append(log, encodeBatch({ records }));
+  expectData(await read(log, 0));
+  for (let offset = 2; offset <= 40; offset += 2) assert.equal((await log.firstRecordOnDisk(offset, 41)).kind, 'found');
+  const reads = context.mock.method(fs, 'read');
+  expectData(await read(log, 1));
+  assert.equal(reads.mock.callCount(), 1);
 });
 
 test('A27: a batch larger than maxBytes is returned whole or not at all', async () => {
