@@ -36,8 +36,12 @@ export class PartitionLag implements Position {
   readAtMs = 0;
   /** Whether the timestamp is missing or out of date, and can be found only on disk. */
   needsDiskRead = false;
-  /** Null if the leader did not report. */
-  #measured: MeasuredOffset | null = null;
+  /** The leader's report is copied into these fields, which saves an object for each partition. */
+  #isReported = false;
+  #startOffset = 0;
+  #endOffset = 0;
+  #retentionUsed = 0;
+  #expiresInMs = -1;
   #timestampMs: number = unreadTimestamps.missing;
   /** The offset from which `#timestampMs` was searched. If no record was found, the offset at which the search ended. */
   #searchedOffset = -1;
@@ -64,7 +68,11 @@ export class PartitionLag implements Position {
   /** Applies the leader's report. `nowMs` is monotonic. */
   take(measured: MeasuredOffset, nowMs: number): void {
     if (measured.errorCode !== ErrorCode.NONE) return;
-    this.#measured = measured;
+    this.#isReported = true;
+    this.#startOffset = measured.startOffset;
+    this.#endOffset = measured.endOffset;
+    this.#retentionUsed = measured.retentionUsed;
+    this.#expiresInMs = measured.expiresInMs;
     const searchedOffset = (timestampMs: number): number =>
       timestampMs === unreadTimestamps.noRecord ? measured.endOffset : Math.max(this.offset, measured.startOffset);
     if (measured.timestampMs === unreadTimestamps.notInMemory) {
@@ -81,30 +89,29 @@ export class PartitionLag implements Position {
       this.readAtMs = Math.ceil(nowMs);
       this.needsDiskRead = false;
     }
-    this.#stalledSinceMs = this.#hasUnread(measured) ? (this.#stalledSinceMs ?? Math.floor(nowMs)) : null;
+    this.#stalledSinceMs = this.#hasUnread ? (this.#stalledSinceMs ?? Math.floor(nowMs)) : null;
   }
 
   /** Returns the lag as of the measurement. A share group skips deleted records, so they do not count as its lag. */
   lag({ isShare, wallMs, monotonicMs }: MeasurementContext): Lag {
-    const measured = this.#measured;
-    if (measured === null) return unknownLag;
-    const { startOffset, endOffset, retentionUsed, expiresInMs } = measured;
+    if (!this.#isReported) return unknownLag;
+    const [startOffset, endOffset] = [this.#startOffset, this.#endOffset];
     const position = this.offset + this.finished;
     const lagRecords = Math.max(0, endOffset - (isShare || this.offset < 0 ? Math.max(startOffset, position) : position));
     const deletedRecords = this.offset < 0 ? 0 : Math.max(0, startOffset - position);
-    if (!this.#hasUnread(measured)) return { ...noLag, lagRecords, deletedRecords };
+    if (!this.#hasUnread) return { ...noLag, lagRecords, deletedRecords };
     return {
       lagRecords,
       lagMs: ageOfRecord(this.#timestampMs, wallMs) ?? Number.NaN,
       stalledMs: Math.max(0, Math.round(monotonicMs - (this.#stalledSinceMs ?? monotonicMs))),
-      retentionUsed,
-      expiresInMs: expiresInMs < 0 ? Number.NaN : expiresInMs,
+      retentionUsed: this.#retentionUsed,
+      expiresInMs: this.#expiresInMs < 0 ? Number.NaN : this.#expiresInMs,
       deletedRecords,
     };
   }
 
-  #hasUnread({ endOffset }: MeasuredOffset): boolean {
-    return this.#timestampMs !== unreadTimestamps.noRecord && this.offset + this.finished < endOffset;
+  get #hasUnread(): boolean {
+    return this.#timestampMs !== unreadTimestamps.noRecord && this.offset + this.finished < this.#endOffset;
   }
 }
 
