@@ -1,7 +1,7 @@
 /** Tests resending records through the console API. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { alterConfigs, createAcls, Producer, setPassword, type Acl } from '@jackdaw/client';
+import { alterConfigs, alterQuotas, createAcls, Producer, setPassword, type Acl } from '@jackdaw/client';
 import type { ResendRequest, ResendResult } from '@jackdaw/console';
 import { startCluster, type TestCluster } from '@jackdaw/testing';
 import { ApiClient } from './api-client.ts';
@@ -15,10 +15,10 @@ before(async () => {
     config: {
       'admin.port': 0,
       'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
-      'super.users': 'User:ANONYMOUS;User:boss',
+      'super.users': 'User:ANONYMOUS;User:boss;User:slow',
     },
   });
-  for (const name of ['anna', 'boss']) {
+  for (const name of ['anna', 'boss', 'slow']) {
     await setPassword(await cluster.client(), name, { password: 'secret', mechanisms: ['SCRAM-SHA-256'], iterations: 4_096 });
   }
   api = await loggedIn('boss');
@@ -161,4 +161,36 @@ test('a resend needs READ on the source and WRITE on the destination, even for a
     assert.equal(await anna.errorOf('POST', `/topics/orders/resend${query}`, { to: 'secret' }), '403 TOPIC_AUTHORIZATION_FAILED');
     assert.equal(await anna.errorOf('POST', `/topics/secret/resend${query}`, { to: 'copy' }), '403 TOPIC_AUTHORIZATION_FAILED');
   }
+});
+
+test("a resend is throttled by the user's produce quota, and still sends every record once", async () => {
+  const [recordCount, recordBytes, bytesPerSecond] = [8, 100_000, 50_000];
+  await cluster.createTopic('bulk');
+  await cluster.createTopic('throttled');
+  const values = Array.from({ length: recordCount }, (_, i) => String(i).repeat(recordBytes));
+  for (const value of values) await cluster.produce('bulk', [value]);
+  const { error } = await alterQuotas(await cluster.client(), { user: 'slow' }, { producer_byte_rate: bytesPerSecond });
+  assert.equal(error, undefined);
+  const longestThrottleMs = async (): Promise<number> => {
+    const { text } = await api.request('/metrics');
+    const samples = text.matchAll(/^kafka_network_requestmetrics_throttletimems\{request="Produce".*\} (\S+)$/gm);
+    return Math.max(...Array.from(samples, ([, value]) => Number(value)));
+  };
+  assert.equal((await resend('bulk', { to: 'bulk' })).sent, recordCount);
+  assert.equal(await longestThrottleMs(), 0, 'the quota applied to another user');
+
+  const slow = await loggedIn('slow');
+  const beganMs = performance.now();
+  let ranges: ResendResult['remaining'] = [{ partition: 0, from: 0, to: recordCount }];
+  while (ranges.length > 0) {
+    const { problems, remaining } = await slow.send<ResendResult>('POST', '/topics/bulk/resend', { to: 'throttled', ranges });
+    assert.deepEqual(problems, []);
+    ranges = remaining;
+  }
+  // The quota's window allows a burst of ten seconds. The last record waits until the seven before it are within the quota.
+  const leastMs = (((recordCount - 1) * recordBytes) / bytesPerSecond - 11) * 1_000;
+  const elapsedMs = performance.now() - beganMs;
+  assert.ok(elapsedMs >= leastMs, `the resend took only ${elapsedMs} ms`);
+  assert.ok((await longestThrottleMs()) > 0);
+  assert.deepEqual(await cluster.values('throttled'), values);
 });
