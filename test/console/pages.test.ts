@@ -107,6 +107,12 @@ browserTest('a page loads the chart library only to draw a chart, and stays usab
   });
 });
 
+browserTest("a topic's charts warn that a broker at its limit is missing from them", async () => {
+  await withPage({ topics: 9, route: 'topics/orders/history' }, async (page) => {
+    await page.getByText(/history of broker 2 is missing.*may be too low\. The limit .* was reached on broker 2\./).waitFor();
+  });
+});
+
 browserTest('a hidden tab stops polling and resumes when it becomes visible', async () => {
   await withPage({ topics: 9, route: 'topics/orders?live=1' }, async (page, server) => {
     const setHidden = (isHidden: boolean): Promise<void> =>

@@ -6,7 +6,7 @@ import type { Clock, Randomness, Scheduler } from '@jackdaw/base';
 import type { BrokerSocket, RecordPart, SchemaFrame } from '@jackdaw/client';
 import type { BrokerState, ClusterState, LargeBatches, PartitionState, RequestScope, TopicState } from '@jackdaw/http';
 import type { Codecs } from '@jackdaw/protocol';
-import type { BrokerStats, ChartStats, HistoryStats, SharePartitionStats } from './stats/stats.ts';
+import type { BrokerChart, BrokerStats, HistoryStats, SharePartitionStats } from './stats/stats.ts';
 import type { SeenEvents } from './timeline/cluster-event.ts';
 import type { RegisteredSchema, SchemaName } from './messages/scan-schemas.ts';
 import type { ScannedPart, ScanRequest } from './messages/scan.ts';
@@ -184,7 +184,7 @@ export interface StatsSource {
   next(hasLists: boolean): Promise<BrokerStats>;
   historyOf(topic: string): Promise<readonly HistoryStats[]>;
   /** Fetches the last six hours or 30 minutes of a topic, or of the broker itself if the name is empty. */
-  chartOf(topic: string, isLong: boolean): Promise<readonly ChartStats[]>;
+  chartOf(topic: string, isLong: boolean): Promise<BrokerChart>;
   /** Fetches the broker's timeline events. */
   seenEvents(): Promise<SeenEvents>;
   /** Fetches a share group's in-flight records for the partitions that the broker leads. */

@@ -6,8 +6,8 @@
  */
 export { Console, type ConsoleOptions } from './console.ts';
 export type {
+  BrokerChart,
   BrokerStats,
-  ChartStats,
   EventStats,
   GroupStats,
   HistoryStats,

@@ -42,5 +42,5 @@ export function chartHistory(query: URLSearchParams, incompleteBrokers: readonly
       lagSeconds: known(3 + 4_000 * behind),
     };
   });
-  return { stepMs, points, incompleteBrokers };
+  return { stepMs, points, incompleteBrokers, brokersAtLimit: incompleteBrokers };
 }

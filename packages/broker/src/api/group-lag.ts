@@ -62,7 +62,7 @@ export const describeLagHistoryHandler = defineHandler({
   access: ({ allOf, checkedByHandler }) => allOf(checkedByHandler(describeGroup), checkedByHandler(describeTopic)),
   handle: async (broker, { groupId, topic, isLong }, context) => {
     const { lag } = broker.features;
-    const failed = (errorCode: ErrorCode) => ({ throttleTimeMs: 0, errorCode, points: [] });
+    const failed = (errorCode: ErrorCode) => ({ throttleTimeMs: 0, errorCode, points: [], isAtLimit: false });
     const error = checkAccess(context, groupId, topic);
     if (error !== ErrorCode.NONE) return failed(error);
     if (!lag.isSupported) return failed(ErrorCode.UNSUPPORTED_VERSION);
@@ -72,12 +72,14 @@ export const describeLagHistoryHandler = defineHandler({
     const slices = new Slices('DescribeLagHistory', broker, { owner: context.connection.owner });
     const isCounted = topicFilter(context, topic);
     const points = new Map<number, { atMs: number; lagRecords: number; lagMs: number; consumeRate: number }>();
+    let isAtLimit = false;
     for (const id of groupId === null ? [...lag.groups.keys()] : [groupId]) {
       if (slices.isOver) await new Promise<void>(slices.next);
       const group = lag.groups.get(id);
       if (group === undefined || !context.access.wouldAllow(describeGroup, id)) continue;
       // A total that lacks a topic would be too low.
       const isComplete = group.measured.partitions.every((one) => group.series.has(one.topic) || !isCounted(one.topic));
+      isAtLimit ||= !isComplete && lag.isHistoryFull;
       if (!isComplete && groupId !== null) break;
       for (const [name, series] of group.series) {
         if (!isCounted(name)) continue;
@@ -92,9 +94,10 @@ export const describeLagHistoryHandler = defineHandler({
         if (slices.isOver) await new Promise<void>(slices.next);
       }
     }
-    return { throttleTimeMs: 0, errorCode: ErrorCode.NONE, points: [...points.values()].sort((a, b) => a.atMs - b.atMs) };
+    const sorted = [...points.values()].sort((a, b) => a.atMs - b.atMs);
+    return { throttleTimeMs: 0, errorCode: ErrorCode.NONE, points: sorted, isAtLimit };
   },
-  errorResponse: (_request, { errorCode }) => ({ throttleTimeMs: 0, errorCode, points: [] }),
+  errorResponse: (_request, { errorCode }) => ({ throttleTimeMs: 0, errorCode, points: [], isAtLimit: false }),
 });
 
 function checkAccess({ access }: RequestContext, groupId: string | null, topic: string | null): ErrorCode {

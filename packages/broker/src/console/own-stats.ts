@@ -6,8 +6,8 @@
  */
 import { Slices } from '@jackdaw/base';
 import type {
+  BrokerChart,
   BrokerStats,
-  ChartStats,
   GroupStats,
   HistoryStats,
   HistoryRing,
@@ -61,10 +61,11 @@ export class StatsReporter {
   }
 
   /** An empty topic name selects the broker's own chart. */
-  chartOf(topic: string, isLong: boolean): readonly ChartStats[] {
+  chartOf(topic: string, isLong: boolean): BrokerChart {
     const { lag } = this.#sources.broker.features;
     lag.start();
-    return topic === '' ? lag.traffic.ofBroker(isLong) : lag.traffic.ofTopic(topic, isLong);
+    if (topic === '') return { points: lag.traffic.ofBroker(isLong), isAtLimit: false };
+    return { points: lag.traffic.ofTopic(topic, isLong), isAtLimit: lag.traffic.isOmitted(topic, isLong) };
   }
 
   sharePartitionsOf(groupId: string): readonly SharePartitionStats[] {

@@ -2,7 +2,7 @@
  * Exchanges statistics between brokers. It serves other brokers' consoles and fetches statistics for the local one.
  */
 import { Slices, type NodeId, type Timers } from '@jackdaw/base';
-import type { BrokerStats, ChartStats, StatsSource, SeenEvents, SharePartitionStats } from '@jackdaw/console';
+import type { BrokerChart, BrokerStats, StatsSource, SeenEvents, SharePartitionStats } from '@jackdaw/console';
 import { jackdawLevel, jackdawLevels, type MetadataImage } from '@jackdaw/metadata';
 import type { StatsRequestMessage } from '../rpc/messages.ts';
 import type { RpcNetwork, RpcStream, RpcStreamEvents } from '../rpc/rpc-network.ts';
@@ -51,7 +51,7 @@ export class StatsLinks {
       onMessage: ({ clusterId, historyOfTopic, withoutLists, seenEvents, inPortions, shareGroup = '', chart = null }) => {
         if (clusterId !== this.#options.clusterId()) stream.cancel(new Error('this broker belongs to another cluster'));
         else if (seenEvents === true) respond(() => ({ ...noStats, seen: toStats(this.#options.sources.seenEvents()) }));
-        else if (chart !== null) respond(() => ({ ...noStats, chart: reporter.chartOf(chart.topic, chart.isLong) }));
+        else if (chart !== null) respond(() => statsOfChart(reporter.chartOf(chart.topic, chart.isLong)));
         else if (shareGroup !== '') respond(() => ({ ...noStats, sharePartitions: reporter.sharePartitionsOf(shareGroup) }));
         else if (historyOfTopic === '') respond(() => reporter.next(!withoutLists), inPortions);
         else respond(() => ({ ...noStats, history: reporter.historyOf(historyOfTopic) }));
@@ -102,11 +102,12 @@ class RemoteStats implements StatsSource {
     return (await this.#request({ historyOfTopic: topic, withoutLists: true })).history;
   }
 
-  async chartOf(topic: string, isLong: boolean): Promise<readonly ChartStats[]> {
+  async chartOf(topic: string, isLong: boolean): Promise<BrokerChart> {
     if (jackdawLevel(this.#options.image()) < jackdawLevels.since040) {
       throw new Error(`broker ${this.#brokerId} may not support this request`);
     }
-    return (await this.#request({ historyOfTopic: '', withoutLists: true, chart: { topic, isLong } })).chart ?? [];
+    const stats = await this.#request({ historyOfTopic: '', withoutLists: true, chart: { topic, isLong } });
+    return { points: stats.chart ?? [], isAtLimit: stats.isChartAtLimit === true };
   }
 
   async seenEvents(): Promise<SeenEvents> {
@@ -176,6 +177,10 @@ class RemoteStats implements StatsSource {
     for (const { reject } of this.#waiting.splice(0)) reject(new Error(reason));
     this.#closeChannel();
   }
+}
+
+function statsOfChart({ points, isAtLimit }: BrokerChart): BrokerStats {
+  return { ...noStats, chart: points, isChartAtLimit: isAtLimit };
 }
 
 const noStats: BrokerStats = {

@@ -63,6 +63,11 @@ export class LagService implements BrokerFeature {
     return this.#groups;
   }
 
+  /** Whether there is no room for the history of another pair of a group and a topic. */
+  get isHistoryFull(): boolean {
+    return this.#history.isFull;
+  }
+
   get intervalMs(): number {
     return this.#partitionCount + this.traffic.replicaCount > manyPartitions ? longIntervalMs : usualIntervalMs;
   }

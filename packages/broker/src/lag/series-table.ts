@@ -50,6 +50,10 @@ export class SeriesTable {
     this.#maxSeries = maxSeries;
   }
 
+  get isFull(): boolean {
+    return this.#allocated === this.#maxSeries && this.#released.length === 0;
+  }
+
   /** Returns the id of an empty series, or null if the table is full. */
   allocate(): number | null {
     const reused = this.#released.pop();
@@ -123,6 +127,12 @@ export class SeriesTable {
   #indexOf(series: number, slot: number): number {
     return (slot * seriesPerPage + (series % seriesPerPage)) * this.#columns.length;
   }
+}
+
+/** Returns the wall-clock time at which the period that `read` covers begins. */
+export function periodStartMs(isLong: boolean, wallMs: number): number {
+  const { stepMs, slots } = isLong ? longTier : shortTier;
+  return (Math.floor(wallMs / stepMs) - slots + 1) * stepMs;
 }
 
 function slotOf({ firstSlot, slots }: Tier, step: number): number {

@@ -2,7 +2,7 @@
 import type { Slices } from '@jackdaw/base';
 import type { LagBroker } from './lag-broker.ts';
 import type { Lag } from './partition-lag.ts';
-import { SeriesTable, type SeriesPoint } from './series-table.ts';
+import { periodStartMs, SeriesTable, type SeriesPoint } from './series-table.ts';
 
 /** Further topics have no history until others are deleted. */
 const maxTopicSeries = 12_000;
@@ -30,6 +30,8 @@ export class TrafficHistory {
   readonly #brokerSeries = this.#brokerTable.allocate() ?? 0;
   /** By topic id, so that a recreated topic starts a new history. */
   readonly #topics = new Map<string, TopicHistory>();
+  /** The wall-clock time of the last sample that had no room for a topic, by topic id. */
+  readonly #omittedAtMs = new Map<string, number>();
   readonly #total: Counters = { bytesIn: 0, bytesOut: 0 };
   #sampledAtMs: number;
 
@@ -48,6 +50,13 @@ export class TrafficHistory {
     const { image, clock } = this.#broker;
     const topic = this.#topics.get(image().topicByName(name)?.id ?? '');
     return topic === undefined ? [] : this.#topicTable.read(topic.series, isLong, clock.wallMs());
+  }
+
+  /** Whether `ofTopic` lacks samples in this period because of the limit on topics. */
+  isOmitted(name: string, isLong: boolean): boolean {
+    const { image, clock } = this.#broker;
+    const omittedAtMs = this.#omittedAtMs.get(image().topicByName(name)?.id ?? '');
+    return omittedAtMs !== undefined && omittedAtMs >= periodStartMs(isLong, clock.wallMs());
   }
 
   /** `groupLag` is the total of the groups that this broker coordinates. Calls must not overlap. */
@@ -80,6 +89,11 @@ export class TrafficHistory {
       this.#topicTable.write(topic.series, [bytesIn, bytesOut, topic.sizeBytes]);
       topic.sizeBytes = 0;
     }
+    const oldestMs = periodStartMs(true, clock.wallMs());
+    for (const [topicId, omittedAtMs] of this.#omittedAtMs) {
+      if (++count % itemsPerClockCheck === 0 && slices.isOver) await new Promise<void>(slices.next);
+      if (omittedAtMs < oldestMs || !image().topicsById.has(topicId)) this.#omittedAtMs.delete(topicId);
+    }
     // The total is one more pass over all topics, so it gets a new slice.
     await new Promise<void>(slices.next);
     this.#brokerTable.beginSample(clock.wallMs());
@@ -89,8 +103,13 @@ export class TrafficHistory {
 
   #addTopic({ topicId }: { readonly topicId: string }): TopicHistory | null {
     const series = this.#topicTable.allocate();
-    if (series === null) return null;
-    const topic = { series, bytesIn: 0, bytesOut: 0, sizeBytes: 0 };
+    if (series === null) {
+      this.#omittedAtMs.set(topicId, this.#broker.clock.wallMs());
+      return null;
+    }
+    // The counters of an omitted topic at the last sample are unknown, and so are its first rates.
+    const counted = this.#omittedAtMs.has(topicId) ? Number.NaN : 0;
+    const topic = { series, bytesIn: counted, bytesOut: counted, sizeBytes: 0 };
     this.#topics.set(topicId, topic);
     return topic;
   }

@@ -82,19 +82,27 @@ export async function groupLagHistory(cluster: Cluster, groupId: string, isLong:
   return body?.points ?? null;
 }
 
-/** Returns the history of the highest lag on a topic, as one list for each broker that responds. */
+interface BrokerLagHistory {
+  readonly nodeId: number;
+  readonly points: readonly LagPoint[];
+  /** True if a group is missing from the points because the broker has no room for its history. */
+  readonly isAtLimit: boolean;
+}
+
+/** Returns the history of the highest lag on a topic, from each broker that responds. */
 export async function topicLagHistories(
   cluster: Cluster,
   topic: string,
   isLong: boolean,
   onSilent: OnUnreachable,
-): Promise<(readonly LagPoint[])[] | null> {
+): Promise<BrokerLagHistory[] | null> {
+  const request = { groupId: null, topic, isLong };
   const bodies = await callAll(
     cluster,
-    (nodeId) => cluster.callNode(nodeId, apis.describeLagHistory, { groupId: null, topic, isLong }, callOptions),
+    async (nodeId) => ({ ...(await cluster.callNode(nodeId, apis.describeLagHistory, request, callOptions)), nodeId }),
     onSilent,
   );
-  return bodies?.map(({ points }) => points) ?? null;
+  return bodies?.map(({ nodeId, points, isAtLimit }) => ({ nodeId, points, isAtLimit })) ?? null;
 }
 
 type Call<Body> = (nodeId: number) => Promise<Body>;

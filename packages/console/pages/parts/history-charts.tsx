@@ -58,6 +58,7 @@ export function HistoryCharts({ subject, name }: { subject: Subject; name: strin
   const range = route.value.query.get('range') ?? '6h';
   const { data, error } = useApi<ChartHistory>([subject, name, 'history'], { query: { range }, everyMs: refreshMs });
   const incomplete = data?.incompleteBrokers ?? [];
+  const atLimit = data?.brokersAtLimit ?? [];
   return (
     <section class={`history history-of-${subject}`} aria-label="History">
       <header>
@@ -67,8 +68,9 @@ export function HistoryCharts({ subject, name }: { subject: Subject; name: strin
       {error !== null && <Problem text={error} />}
       {incomplete.length > 0 && (
         <p class="note warn">
-          The history of {incomplete.length === 1 ? 'broker' : 'brokers'} {incomplete.join(', ')} is missing for all or part of
-          this period{subject === 'topics' && ', so the values may be too low'}.
+          The history of {brokersText(incomplete)} is missing for all or part of this period
+          {subject === 'topics' && ', so the values may be too low'}.
+          {atLimit.length > 0 && ` The limit on topics and groups with a history was reached on ${brokersText(atLimit)}.`}
         </p>
       )}
       <div class="graphs">
@@ -78,6 +80,10 @@ export function HistoryCharts({ subject, name }: { subject: Subject; name: strin
       </div>
     </section>
   );
+}
+
+function brokersText(ids: readonly number[]): string {
+  return `${ids.length === 1 ? 'broker' : 'brokers'} ${ids.join(', ')}`;
 }
 
 const noPoints: readonly ChartPoint[] = [];

@@ -34,6 +34,8 @@ export interface ChartPoint {
 export interface ChartHistory {
   readonly stepMs: number;
   readonly points: readonly ChartPoint[];
-  /** The brokers that are unreachable or have restarted during the period, so that their share of the values is missing. */
+  /** The brokers whose share of the values is missing, because they are unreachable, have restarted or are at a limit. */
   readonly incompleteBrokers: readonly number[];
+  /** Those of `incompleteBrokers` that had no room for the history of the topic, or of a group that reads it. */
+  readonly brokersAtLimit: readonly number[];
 }

@@ -41,14 +41,19 @@ async function topicHistory(call: Call): Promise<ChartHistory> {
     stats.chartsOf(host.cluster().brokers.keys(), name, isLong),
     withClient((cluster) => orUnknown(topicLagHistories(cluster, name, isLong, (id) => incomplete.add(id)))),
   ]);
-  const points = chartPoints({ traffic: traffic.values(), lag: lag ?? [] }, stepMs, host.clock.wallMs());
+  const sources = { traffic: pointsOf(traffic.values()), lag: pointsOf(lag ?? []) };
+  const points = chartPoints(sources, stepMs, host.clock.wallMs());
+  const atLimit = new Set<number>();
+  for (const [id, { isAtLimit }] of traffic) if (isAtLimit) atLimit.add(id);
+  for (const { nodeId, isAtLimit } of lag ?? []) if (isAtLimit) atLimit.add(nodeId);
+  for (const id of atLimit) incomplete.add(id);
   const firstStepEnd = (points[0]?.at ?? Infinity) + stepMs;
   for (const { replicas } of partitions.values()) {
     for (const id of replicas) {
       if (!traffic.has(id) || (stats.brokers.get(id)?.stats.startedAt ?? 0) > firstStepEnd) incomplete.add(id);
     }
   }
-  return { stepMs, points, incompleteBrokers: [...incomplete].sort((a, b) => a - b) };
+  return { stepMs, points, incompleteBrokers: sorted(incomplete), brokersAtLimit: sorted(atLimit) };
 }
 
 async function groupHistory(call: Call): Promise<ChartHistory> {
@@ -62,7 +67,7 @@ async function groupHistory(call: Call): Promise<ChartHistory> {
     await stats.whenListed();
     if (!stats.groups.has(id)) throw notFound(`group ${id} not found`);
   }
-  return { stepMs, points: chartPoints({ lag: [lag] }, stepMs, host.clock.wallMs()), incompleteBrokers: [] };
+  return { stepMs, points: chartPoints({ lag: [lag] }, stepMs, host.clock.wallMs()), incompleteBrokers: [], brokersAtLimit: [] };
 }
 
 async function brokerHistory(call: Call): Promise<ChartHistory> {
@@ -73,8 +78,16 @@ async function brokerHistory(call: Call): Promise<ChartHistory> {
   if (String(id) !== name || !host.cluster().brokers.has(id)) throw notFound(`broker ${name} not found`);
   await stats.whenKnown();
   const traffic = await stats.chartsOf([id], '', isLong);
-  const points = chartPoints({ traffic: traffic.values() }, stepMs, host.clock.wallMs());
-  return { stepMs, points, incompleteBrokers: traffic.has(id) ? [] : [id] };
+  const points = chartPoints({ traffic: pointsOf(traffic.values()) }, stepMs, host.clock.wallMs());
+  return { stepMs, points, incompleteBrokers: traffic.has(id) ? [] : [id], brokersAtLimit: [] };
+}
+
+function pointsOf<Points>(charts: Iterable<{ readonly points: Points }>): Points[] {
+  return Array.from(charts, ({ points }) => points);
+}
+
+function sorted(brokerIds: Iterable<number>): number[] {
+  return [...brokerIds].sort((a, b) => a - b);
 }
 
 function rangeOf({ query }: Call): Range {

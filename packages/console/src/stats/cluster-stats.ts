@@ -5,7 +5,7 @@
 import { Slices, type EventLoop, type Scheduler, type Timer } from '@jackdaw/base';
 import type { Rates } from '../contract.ts';
 import type { StatsSource } from '../host.ts';
-import type { BrokerStats, ChartStats, HistoryStats, SharePartitionStats } from './stats.ts';
+import type { BrokerChart, BrokerStats, HistoryStats, SharePartitionStats } from './stats.ts';
 import { rates } from './history.ts';
 import { ShareProgress } from './share-progress.ts';
 import { TopicTable } from './topic-table.ts';
@@ -93,16 +93,12 @@ export class ClusterStats {
   }
 
   /** Fetches a chart from each of these brokers. Those that do not respond are missing from the result. */
-  async chartsOf(
-    brokerIds: Iterable<number>,
-    topic: string,
-    isLong: boolean,
-  ): Promise<ReadonlyMap<number, readonly ChartStats[]>> {
+  async chartsOf(brokerIds: Iterable<number>, topic: string, isLong: boolean): Promise<ReadonlyMap<number, BrokerChart>> {
     const requests = [...brokerIds].map(async (id) => [id, await this.#watched.get(id)?.source.chartOf(topic, isLong)] as const);
     const results = (await Promise.allSettled(requests)).flatMap((result) =>
       result.status === 'fulfilled' ? [result.value] : [],
     );
-    return new Map(results.flatMap(([id, points]) => (points === undefined ? [] : [[id, points] as const])));
+    return new Map(results.flatMap(([id, chart]) => (chart === undefined ? [] : [[id, chart] as const])));
   }
 
   /** Fetches a share group's in-flight records from the partition leaders. */

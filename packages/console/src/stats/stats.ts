@@ -28,6 +28,7 @@ export interface BrokerStats {
   readonly sharePartitions?: readonly SharePartitionStats[];
   /** Present only if requested. */
   readonly chart?: readonly ChartStats[];
+  readonly isChartAtLimit?: boolean;
   /** The URL of this broker's console, or empty if it has none. */
   readonly consoleUrl: string;
   /** The broker's timeline events, if requested. Null if the broker does not support the request. */
@@ -129,6 +130,13 @@ export interface SharePartitionStats {
 export interface ChartStats {
   readonly atMs: number;
   readonly values: readonly number[];
+}
+
+/** One broker's part of a chart. */
+export interface BrokerChart {
+  readonly points: readonly ChartStats[];
+  /** True if points are missing because the broker had no room for the topic's history. */
+  readonly isAtLimit: boolean;
 }
 
 /** One sample of the last 15 minutes. Traffic values are per-second rates. */

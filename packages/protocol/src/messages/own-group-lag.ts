@@ -82,6 +82,8 @@ export const describeLagHistoryResponse = message(
     errorCode: int16,
     /** Oldest first, without the steps that have no sample. NaN means unknown. */
     points: array({ atMs: int64, lagRecords: float64, lagMs: float64, consumeRate: float64 }),
+    /** True if a group is missing from the points because the broker has no room for its history. */
+    isAtLimit: boolean,
   },
 );
 
