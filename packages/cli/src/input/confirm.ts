@@ -8,6 +8,7 @@ import { createInterface } from 'node:readline/promises';
 import type { Cluster } from '@jackdaw/client';
 import type { Context } from '../command.ts';
 import { CommandError, exitCodes, UsageError } from '../failure.ts';
+import { printable } from '../output/printable.ts';
 
 /** Describes the target cluster for a confirmation prompt: its bootstrap address and cluster id. */
 export function describeTarget(context: Context, cluster: Cluster): string {
@@ -28,8 +29,9 @@ export async function confirm(context: Context, { warning, answer, withoutTermin
   if (!context.globals.yes && !canAsk && withoutTerminal === 'refuse') {
     throw new UsageError(`${warning}; this requires confirmation, but there is no terminal`, 'add --yes to confirm');
   }
-  if (context.globals.yes || !canAsk) return context.out.note(warning);
-  if ((await ask(context, `${warning}.\nType "${answer}" to confirm: `)) !== answer)
+  const lines = warning.split('\n').map(printable);
+  if (context.globals.yes || !canAsk) return lines.forEach((line) => context.out.note(line));
+  if ((await ask(context, `${lines.join('\n')}.\nType "${printable(answer)}" to confirm: `)) !== answer)
     throw new CommandError('CANCELLED', 'the confirmation did not match; nothing was changed');
 }
 

@@ -3,10 +3,13 @@
  *
  * A command describes its result once, as a Listing (rows, columns and plain data), and the format determines the text. The
  * `kafka` format matches Kafka's own tools, and falls back to the table where they have no equivalent.
+ *
+ * Control characters are escaped in messages, in the human-readable formats, and in every format on a terminal.
  */
 import { withDataDir, completeCommand, expandCommands, type Invocation } from '../invocation.ts';
 import { renderTable, type Column } from './table.ts';
-import { paintAnsi, paintNothing, type Paint } from './style.ts';
+import { paintMarked, printable, printableDocument, withColors } from './printable.ts';
+import { paintNothing, type Paint } from './style.ts';
 
 export const outputFormats = ['table', 'wide', 'json', 'ndjson', 'yaml', 'kafka', 'name'] as const;
 export type OutputFormat = (typeof outputFormats)[number];
@@ -75,11 +78,11 @@ export class Output {
   }
 
   get paint(): Paint {
-    return this.#options.colorStdout ? paintAnsi : paintNothing;
+    return this.#options.colorStdout ? paintMarked : paintNothing;
   }
 
   get paintErr(): Paint {
-    return this.#options.colorStderr ? paintAnsi : paintNothing;
+    return this.#options.colorStderr ? paintMarked : paintNothing;
   }
 
   /** True for the human-readable formats. */
@@ -97,9 +100,18 @@ export class Output {
   }
 
   line(text: string): void {
-    this.#options.stdout.write(`${text}\n`);
+    this.#options.stdout.write(`${this.escaped(text)}\n`);
   }
 
+  /** Returns the text as `line` prints it. */
+  escaped(text: string): string {
+    if (!this.isTerminal && !this.isHumanReadable) return withColors(text);
+    const isDocument = this.format === 'json' || this.format === 'ndjson' || this.format === 'yaml';
+    // Some commands print a line of plain text in every format.
+    return isDocument ? printableDocument(text).split('\n').map(printable).join('\n') : printable(text);
+  }
+
+  /** Prints without escaping. The caller must escape text from the cluster if stdout is a terminal. */
   raw(text: string | Uint8Array): void {
     this.#options.stdout.write(text);
   }
@@ -149,11 +161,11 @@ export class Output {
 
   /** Prints an informational message to stderr, unless `-q` is set. */
   note(text: string): void {
-    if (!this.#options.isQuiet) this.#options.stderr.write(`${this.expandCommands(text)}\n`);
+    if (!this.#options.isQuiet) this.#message(this.expandCommands(text));
   }
 
   warn(text: string): void {
-    this.#options.stderr.write(`${this.paintErr('warn', 'warning:')} ${this.expandCommands(text)}\n`);
+    this.#message(`${this.paintErr('warn', 'warning:')} ${this.expandCommands(text)}`);
   }
 
   /** Prints `error:` and `hint:` lines to stderr, even with `-q`. */
@@ -161,8 +173,13 @@ export class Output {
     for (const line of lines) {
       const text = line.startsWith('hint:') ? this.expandCommands(line) : line;
       const painted = text.replace(/^(error|hint):/, (label) => this.paintErr(label === 'error:' ? 'bad' : 'accent', label));
-      this.#options.stderr.write(`${painted}\n`);
+      // Continuation lines are indented, so that a name with a line break cannot pass for another message.
+      for (const part of painted.replace(/\r?\n(?! )/g, '\n  ').split('\n')) this.#message(part);
     }
+  }
+
+  #message(line: string): void {
+    this.#options.stderr.write(`${printable(line)}\n`);
   }
 
   async listing<Row>(listing: Listing<Row>): Promise<void> {
@@ -204,7 +221,7 @@ export async function sheetLines(sheet: Sheet, format: OutputFormat, paint: Pain
     case 'yaml':
       return [await yamlText(sheet.data)];
     case 'name':
-      return [sheet.name];
+      return sheet.name.split('\n');
     case 'kafka':
       return [...(sheet.kafka ?? (() => sheet.lines(paintNothing, false)))()];
     case 'table':

@@ -5,6 +5,7 @@
  * operation.
  */
 import type { Output } from './output.ts';
+import { printable } from './printable.ts';
 
 const frames = ['⠋', '⠙', '⠹', '⠸', '⠼', '⠴', '⠦', '⠧', '⠇', '⠏'];
 const firstFrameMs = 500;
@@ -24,7 +25,7 @@ export async function withProgress<T>(out: Output, what: string, work: () => Pro
     if (elapsedMs < firstFrameMs) return;
     shown = true;
     const frame = frames[Math.floor(elapsedMs / frameMs) % frames.length] ?? '';
-    stderr.write(`${wipeLine}${frame} ${what} (${Math.floor(elapsedMs / 1000)} s)`);
+    stderr.write(`${wipeLine}${frame} ${printable(what)} (${Math.floor(elapsedMs / 1000)} s)`);
   }, frameMs);
   try {
     return await work();

@@ -34,8 +34,11 @@ export async function watch(
       const text = lines.join('\n');
       if (isInPlace) {
         const head = out.paint('dim', `${new Date().toISOString()} every ${intervalMs} ms, press Ctrl-C to stop`);
-        out.raw(`${homeAndClear}${[head, '', ...fitting(lines, out.screenLines - 2)].join('\n')}`);
-      } else if (text !== last) out.line(`${last === '' ? '' : '\n'}${text}`);
+        out.raw(`${homeAndClear}${[head, '', ...fitting(lines, out.screenLines - 2)].map((line) => out.escaped(line)).join('\n')}`);
+      } else if (text !== last) {
+        if (last !== '') out.line('');
+        for (const line of lines) out.line(line);
+      }
       last = text;
       await sleep(intervalMs, undefined, { signal }).catch(() => undefined);
     }
