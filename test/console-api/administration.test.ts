@@ -116,6 +116,22 @@ test('a topic is trimmed by age, by offset and completely, and a dry run deletes
   assert.equal(await remaining(), '');
 });
 
+test('a write with an unknown or repeated query parameter changes nothing', async () => {
+  await cluster.createTopic('kept', { partitions: 1 });
+  await cluster.produce('kept', ['x']);
+  const trim = { name: 'kept', before: 'end' };
+  for (const [method, path, body, message] of [
+    ['POST', '/topics/kept/trim?dryrun=1', trim, /^400 unknown query parameter "dryrun"; this request takes dryRun/],
+    ['POST', '/topics/kept/trim?partition=5', trim, /^400 unknown query parameter "partition"/],
+    ['POST', '/topics/kept/trim?dryRun=0&dryRun=1', trim, /^400 the query parameter dryRun is repeated/],
+    ['DELETE', '/topics/kept?dryRun=1', { name: 'kept' }, /^400 unknown query parameter "dryRun"; this request takes none/],
+    ['DELETE', '/moves?topics=kept', undefined, /^400 unknown query parameter "topics"/],
+  ] as const) {
+    assert.match(await messageOf(method, path, body), message);
+  }
+  assert.deepEqual(await cluster.values('kept'), ['x']);
+});
+
 test('trimming a compacted topic fails with the reason', async () => {
   await cluster.createTopic('state', { configs: { 'cleanup.policy': 'compact' } });
   await cluster.produce('state', [{ key: 'k', value: 'v' }]);

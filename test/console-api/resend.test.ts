@@ -134,7 +134,7 @@ test('invalid requests are rejected, and write nothing', async () => {
     ['', { to: 'single', ranges: [range, range] }, /two ranges/],
     ['', { to: 'single', ranges: [{ ...range, partition: 2 }] }, /from 0 to 1/],
     ['from=1', { to: 'single', ranges: [range] }, /cannot be combined/],
-    ['mach=false', { to: 'single' }, /unknown field/],
+    ['mach=false', { to: 'single' }, /unknown query parameter .*mach/],
     ['match=', { to: 'single' }, /match is empty/],
     ['match=key', { to: 'single' }, /invalid expression/],
   ];

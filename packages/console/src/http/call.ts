@@ -63,6 +63,8 @@ export interface Route extends RoutePattern {
   readonly isOpen?: true;
   /** The fields that the body may have. Others are rejected. `checked-by-handler` leaves that to the route. Defaults to none. */
   readonly fields?: readonly string[] | 'checked-by-handler';
+  /** The query parameters of a route that is not a GET. Others are rejected. Defaults to none. */
+  readonly parameters?: readonly string[];
   /** Handles the request and returns the response body. */
   readonly handle: (call: Call) => unknown;
 }

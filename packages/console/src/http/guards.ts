@@ -2,7 +2,7 @@
  * Checks whether a request may make changes. Cross-site requests are rejected earlier, by `@jackdaw/http`.
  */
 import type { IncomingMessage } from 'node:http';
-import { ApiError } from '@jackdaw/http';
+import { ApiError, badRequest } from '@jackdaw/http';
 import type { ConsoleSettings } from '../host.ts';
 
 const writeHeader = 'x-jackdaw-console';
@@ -14,4 +14,15 @@ export function expectWrite(request: IncomingMessage, { isReadOnly }: ConsoleSet
   if (!isReadOnly) return;
   const remedy = 'set jackdaw.console=on to allow changes, if only administrators can reach the admin port';
   throw new ApiError(403, 'READ_ONLY', `this console is read-only; ${remedy}`);
+}
+
+/** Rejects unknown and repeated query parameters. Ignoring a misspelled `dryRun` or filter would change more than was intended. */
+export function expectParameters(query: URLSearchParams, names: readonly string[]): void {
+  for (const name of query.keys()) {
+    if (!names.includes(name)) {
+      const known = names.length === 0 ? 'this request takes none' : `this request takes ${names.join(', ')}`;
+      throw badRequest(`unknown query parameter ${JSON.stringify(name.slice(0, 80))}; ${known}`);
+    }
+    if (query.getAll(name).length > 1) throw badRequest(`the query parameter ${name} is repeated; give it once`);
+  }
 }

@@ -32,7 +32,7 @@ export function brokerIdOf({ host, name }: Pick<Call, 'host' | 'name'>): number 
 function routesFor(path: string, resourceOf: (call: Call) => ConfigResource): Route[] {
   return [
     { method: 'GET', path, handle: (call) => read(call, resourceOf(call)) },
-    { method: 'PATCH', path, fields: ['set', 'reset'], handle: (call) => change(call, resourceOf(call)) },
+    { method: 'PATCH', path, fields: ['set', 'reset'], parameters: ['dryRun'], handle: (call) => change(call, resourceOf(call)) },
   ];
 }
 

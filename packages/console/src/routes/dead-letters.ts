@@ -18,7 +18,7 @@ const wholeNumbers = { min: 0, max: Number.MAX_SAFE_INTEGER };
 
 export const deadLetterRoutes: readonly Route[] = [
   { method: 'GET', path: '/topics/:name/dead-letters', handle: list },
-  { method: 'POST', path: '/topics/:name/redrive', fields: 'checked-by-handler', handle: redriveSelection },
+  { method: 'POST', path: '/topics/:name/redrive', fields: 'checked-by-handler', parameters: ['dryRun'], handle: redriveSelection },
 ];
 
 function list(call: Call): Promise<DeadLetterList> {
@@ -29,7 +29,6 @@ async function redriveSelection(call: Call): Promise<RedriveResult> {
   const { body, query, rights, producers, scope, stats } = call;
   const fields = fieldsOf(body);
   expectOnly(fields, ['ranges', 'topics'], '. For a dry run, add ?dryRun=1 to the URL');
-  expectOnly(Object.fromEntries(query), ['dryRun']);
   const requested = listIn(fields, 'ranges', rangeOf) ?? null;
   const allowedTopics = listIn(fields, 'topics', topicNameOf);
   await stats.whenListed();

@@ -81,7 +81,7 @@ export const groupRoutes: readonly Route[] = [
   {
     method: 'POST',
     path: '/groups/:name/offsets',
-    fields: ['topic', 'partitions', 'to'],
+    fields: ['topic', 'partitions', 'to'], parameters: ['dryRun'],
     handle: async ({ withClient, body, name, query }) => {
       const fields = fieldsOf(body);
       const topic = optionalText(fields, 'topic') ?? null;

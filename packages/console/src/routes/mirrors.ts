@@ -34,7 +34,7 @@ export const mirrorRoutes: readonly Route[] = [
       return { name, isPaused };
     },
   },
-  { method: 'POST', path: '/mirrors/:name/promote', fields: ['topics', 'isNow'], handle: promote },
+  { method: 'POST', path: '/mirrors/:name/promote', fields: ['topics', 'isNow'], parameters: ['dryRun'], handle: promote },
   { method: 'POST', path: '/mirrors/:name/cancel', handle: cancel },
 ];
 

@@ -37,6 +37,7 @@ export const reassignmentRoutes: readonly Route[] = [
   {
     method: 'DELETE',
     path: '/moves',
+    parameters: ['topic', 'partition'],
     handle: async (call) => {
       const { query, withClient } = call;
       const topic = query.get('topic');

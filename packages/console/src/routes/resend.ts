@@ -18,13 +18,12 @@ const parameters = ['dryRun', 'partition', 'from', 'contains', 'where', 'match',
 const wholeNumbers = { min: 0, max: Number.MAX_SAFE_INTEGER };
 
 export const resendRoutes: readonly Route[] = [
-  { method: 'POST', path: '/topics/:name/resend', fields: ['to', 'ranges', 'keepPartitions', 'keepTimestamps'], handle: resend },
+  { method: 'POST', path: '/topics/:name/resend', fields: ['to', 'ranges', 'keepPartitions', 'keepTimestamps'], parameters, handle: resend },
 ];
 
 async function resend(call: Call): Promise<ResendResult> {
   const { body, host, logs, producers, scope, withClient } = call;
-  // Everything is sent by default, so a misspelled or empty filter must not be ignored.
-  expectOnly(Object.fromEntries(call.query), parameters, ' in the URL');
+  // Everything is sent by default, so an empty filter must not be ignored.
   const empty = ['contains', 'where', 'match'].find((name) => call.query.get(name) === '');
   if (empty !== undefined) throw badRequest(`${empty} is empty; to send all records, leave it out`);
   const fields = fieldsOf(body);

@@ -65,7 +65,7 @@ export const topicRoutes: readonly Route[] = [
   {
     method: 'POST',
     path: '/topics',
-    fields: ['name', 'partitions', 'replicationFactor', 'configs'],
+    fields: ['name', 'partitions', 'replicationFactor', 'configs'], parameters: ['dryRun'],
     handle: async ({ withClient, body, query }) => {
       const fields = fieldsOf(body);
       const name = textOf(fields, 'name');
@@ -101,7 +101,7 @@ export const topicRoutes: readonly Route[] = [
   {
     method: 'POST',
     path: '/topics/:name/partitions',
-    fields: ['count'],
+    fields: ['count'], parameters: ['dryRun'],
     handle: async ({ withClient, body, name, query }) => {
       const partitions = wholeOf(fieldsOf(body), 'count', partitionCounts);
       expectSuccess(
