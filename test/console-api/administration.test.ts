@@ -102,6 +102,8 @@ test('a topic is trimmed by age, by offset and completely, and a dry run deletes
   await trim({ before: '2', partitions: [0] });
   for (const [body, message] of [
     [{ before: '4' }, /^400 events-0 ends at offset 3, before 4/],
+    [{ before: '@2026' }, /^400 before: 2026 would be milliseconds since 1970, which is 1970-01-01T00:00:02.026Z/],
+    [{ before: '@1797000000' }, /^400 before: 1797000000 would be milliseconds/],
     [{ before: '@-7' }, /^400 the age 7 has no unit/],
     [{ before: '@-1M' }, /^400 .*is ambiguous/],
     [{ before: '-1' }, /^400 before is "-1"; use end/],
@@ -135,8 +137,15 @@ test('a write with an unknown or repeated query parameter changes nothing', asyn
 test('trimming a compacted topic fails with the reason', async () => {
   await cluster.createTopic('state', { configs: { 'cleanup.policy': 'compact' } });
   await cluster.produce('state', [{ key: 'k', value: 'v' }]);
-  const message = await messageOf('POST', '/topics/state/trim', { name: 'state', before: 'end' });
-  assert.match(message, /^400 state-0: .*cleanup.policy includes delete.*0 of 1 partitions were trimmed/);
+  const body = { name: 'state', before: 'end' };
+  for (const path of ['/topics/state/trim', '/topics/state/trim?dryRun=1'])
+    assert.match(await messageOf('POST', path, body), /^400 state has cleanup.policy=compact; .*cleanup.policy includes delete/);
+  // Without DESCRIBE_CONFIGS, only the leader knows.
+  const resource = { resourceType: 'TOPIC', resourceName: 'state', patternType: 'LITERAL' } as const;
+  await createAcls(await cluster.client(), [{ ...resource, principal: 'User:anna', host: '*', operation: 'DELETE', permission: 'ALLOW' }]);
+  await settle();
+  const response = await anna.request<{ error: { message: string } }>('/api/v1/topics/state/trim', { method: 'POST', body });
+  assert.match(response.body.error.message, /^state-0: .*cleanup.policy includes delete.*0 of 1 partitions were trimmed/);
 });
 
 test('browsing and offset resets accept a relative time', async () => {

@@ -65,6 +65,8 @@ test('trim deletes by time, by offset or everything, and only when confirmed', a
   await cluster.produce('table', [{ key: 'k', value: 'v' }]);
   const { code, stderr } = await run('topic trim table --all --yes');
   assert.deepEqual([code, /cleanup\.policy includes delete/.test(stderr)], [1, true]);
+  assert.match((await run('topic trim table --all --dry-run')).stderr, /^error: POLICY_VIOLATION/);
+  assert.match((await run('topic trim table --before 20261220')).stderr, /20261220 would be milliseconds since 1970/);
 });
 
 test('configs of topics and brokers take units', async () => {

@@ -1,10 +1,11 @@
 /**
  * Plans and applies the deletion of a partition's oldest records.
  */
-import { ErrorCode } from '@jackdaw/protocol';
+import { ErrorCode, isInternalTopic } from '@jackdaw/protocol';
 import type { Cluster } from '../cluster.ts';
 import { KafkaError } from '../errors.ts';
 import type { TopicPartition } from '../records.ts';
+import { describeConfigs } from './configs.ts';
 import { deleteRecords } from './topics.ts';
 import { listOffsets, type OffsetSpec } from './offsets.ts';
 
@@ -17,12 +18,23 @@ export interface Trim extends TopicPartition {
   readonly endOffset: number;
 }
 
-/** Resolves the boundary to an offset in each partition. A timestamp selects the first record at or after that time. */
+/** Returns the problem with a time such as `2026`, `20261220` or epoch seconds, which as milliseconds would be decades ago. */
+export function trimTimeProblem(time: string): string | null {
+  if (!/^\d{1,11}$/.test(time)) return null;
+  const meaning = new Date(Number(time)).toISOString();
+  return `${time} would be milliseconds since 1970, which is ${meaning}; use a date such as 2026-01-31, or an age such as -7d`;
+}
+
+/**
+ * Resolves the boundary to an offset in each partition. A timestamp selects the first record at or after that time. Throws
+ * KafkaError if the brokers would reject the deletion for the whole topic, so that a dry run does not promise it.
+ */
 export async function planTrims(
   cluster: Cluster,
   partitions: readonly TopicPartition[],
   boundary: TrimBoundary,
 ): Promise<Trim[]> {
+  for (const topic of new Set(partitions.map((one) => one.topic))) await expectDeletable(cluster, topic);
   const offsetsAt = async (at: OffsetSpec): Promise<number[]> => {
     const queries = partitions.map((partition) => ({ ...partition, at }));
     return (await listOffsets(cluster, queries)).map(({ offset }) => offset);
@@ -37,6 +49,18 @@ export async function planTrims(
     const offset = typeof boundary === 'object' && 'offset' in boundary ? boundary.offset : searched;
     return { topic, partition, startOffset, newStartOffset: Math.max(startOffset, offset), endOffset };
   });
+}
+
+async function expectDeletable(cluster: Cluster, topic: string): Promise<void> {
+  if (isInternalTopic(topic)) {
+    throw new KafkaError(ErrorCode.INVALID_TOPIC_EXCEPTION, `${topic} is an internal topic, so its records cannot be deleted`);
+  }
+  // Without DESCRIBE_CONFIGS there are no entries, and only the deletion itself fails.
+  const [described] = await describeConfigs(cluster, [{ type: 'topic', name: topic }], { keys: ['cleanup.policy'] });
+  const policy = described?.entries.find(({ name }) => name === 'cleanup.policy')?.value ?? '';
+  if (!policy.includes('compact') || policy.includes('delete')) return;
+  const message = `${topic} has cleanup.policy=${policy}; records can be deleted only if cleanup.policy includes delete`;
+  throw new KafkaError(ErrorCode.POLICY_VIOLATION, message);
 }
 
 /** Deletes the planned records of one partition, and returns the broker's error if it rejects that. */

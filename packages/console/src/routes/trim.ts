@@ -1,7 +1,7 @@
 /**
  * The route that deletes a topic's oldest records, or all of them.
  */
-import { applyTrim, KafkaError, planTrims, type TrimBoundary } from '@jackdaw/client';
+import { applyTrim, KafkaError, planTrims, trimTimeProblem, type TrimBoundary } from '@jackdaw/client';
 import { ApiError, badRequest, fieldsOf, isOn, textOf, wholesOf } from '@jackdaw/http';
 import type { TrimmedPartition } from '../contract.ts';
 import type { Call, Route } from '../http/call.ts';
@@ -49,6 +49,10 @@ async function trimTopic(call: Call): Promise<{ partitions: TrimmedPartition[] }
 function boundaryOf(before: string): TrimBoundary {
   if (before === 'end') return 'latest';
   if (/^\d{1,15}$/.test(before)) return { offset: Number(before) };
-  if (before.startsWith('@')) return { timestamp: timeOf(before) };
+  if (before.startsWith('@')) {
+    const problem = trimTimeProblem(before.slice(1));
+    if (problem !== null) throw badRequest(`before: ${problem}`);
+    return { timestamp: timeOf(before) };
+  }
   throw badRequest(`before is "${before.slice(0, 60)}"; use end, an offset, or a time such as @-7d or @2026-01-31T12:00Z`);
 }

@@ -1,7 +1,7 @@
 /**
  * `jackdaw topic trim`: deletes a topic's oldest records, or all of them. The topic, its configs and its offsets stay.
  */
-import { applyTrim, planTrims, type KafkaError, type Trim, type TrimBoundary } from '@jackdaw/client';
+import { applyTrim, planTrims, trimTimeProblem, type KafkaError, type Trim, type TrimBoundary } from '@jackdaw/client';
 import { defineCommand } from '../../command.ts';
 import { exitCodes, UsageError } from '../../failure.ts';
 import { selectPartitions } from '../../find-topic.ts';
@@ -51,8 +51,10 @@ export const command = defineCommand({
       }),
     });
     if (args['dry-run'] || count === 0) {
+      const isTime = typeof boundary === 'object' && 'timestamp' in boundary;
+      const before = isTime ? ` before ${new Date(boundary.timestamp).toJSON() ?? boundary.timestamp}` : '';
       context.out.note(
-        count === 0 ? 'there is nothing to delete' : `nothing was changed; about ${count} record(s) would be deleted`,
+        count === 0 ? `there is nothing to delete${before}` : `nothing was changed; about ${count} record(s) would be deleted`,
       );
       return exitCodes.done;
     }
@@ -61,6 +63,8 @@ export const command = defineCommand({
 });
 
 function boundaryOf(isAll: boolean, before: string | undefined, offset: number | undefined): TrimBoundary {
+  const problem = before === undefined ? null : trimTimeProblem(before);
+  if (problem !== null) throw new UsageError(`--before: ${problem}`);
   const given: TrimBoundary[] = [
     ...(isAll ? ['latest' as const] : []),
     ...(before === undefined ? [] : [{ timestamp: parseTimestamp(before, '--before') }]),
