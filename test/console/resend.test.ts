@@ -61,5 +61,11 @@ test('records are found with an expression and resent, on a phone', { skip: noBr
   await page.getByText('Sent 250 of 251 records.').waitFor({ timeout: 120_000 });
   await page.getByRole('dialog').getByRole('link', { name: '0:60', exact: true }).waitFor();
   assert.equal(new Set(await cluster.values('compacted')).size, 250);
+  await click('Close');
+
+  // A click right after typing acts on the new expression.
+  await page.getByLabel('Expression').fill('json.amount < 7');
+  await preview('Resend all', 'retry');
+  await page.getByText('7 records will be sent to retry').waitFor();
   assert.deepEqual(faults, []);
 });

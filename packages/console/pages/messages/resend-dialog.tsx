@@ -18,15 +18,16 @@ interface ResendProps {
   readonly ranges?: readonly OffsetSpan[];
 }
 
-export function ResendButton({ title, ...props }: ResendProps & { title: string }) {
+/** An open dialog stays open while the button is hidden, as it is when a new search starts. */
+export function ResendButton({ title, isHidden = false, ...props }: ResendProps & { title: string; isHidden?: boolean }) {
   const [isOpen, setIsOpen] = useState(false);
   if (session.value?.isReadOnly !== false) return null;
   return (
     <>
-      <button type="button" class="small" onClick={() => setIsOpen(true)}>
+      {!isHidden && <button type="button" class="small" onClick={() => setIsOpen(true)}>
         {title}
-      </button>
-      {isOpen && <ResendDialog {...props} onClose={() => setIsOpen(false)} />}
+      </button>}
+      {isOpen && <ResendDialog key={JSON.stringify(props.query)} {...props} onClose={() => setIsOpen(false)} />}
     </>
   );
 }

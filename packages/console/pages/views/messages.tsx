@@ -1,5 +1,5 @@
 // A topic's Messages tab: browse from any position, filter, or tail. The query is stored in the URL, so links can be shared.
-import { useEffect, useState } from 'preact/hooks';
+import { useLayoutEffect, useState } from 'preact/hooks';
 import type { MessageQuery } from '../../src/contract.ts';
 import { count } from '../format.ts';
 import { consumeArguments, type ConsumeOptions } from '../messages/content.ts';
@@ -150,13 +150,22 @@ interface DebouncedFieldProps {
   readonly toParameter?: (text: string) => string;
 }
 
-/** A search field that updates the query after a pause in typing. */
+/** A search field that updates the query after a pause in typing, or at a click, which must act on what was typed. */
 function DebouncedField({ label, name, value = '', toParameter = String, ...rest }: DebouncedFieldProps) {
   const [text, setText] = useState(value);
-  useEffect(() => {
+  useLayoutEffect(() => {
     if (text === value) return undefined;
-    const timer = setTimeout(() => changeQuery({ [name]: toParameter(text) }), typingMs);
-    return () => clearTimeout(timer);
+    const cancel = (): void => {
+      clearTimeout(timer);
+      document.removeEventListener('click', apply, true);
+    };
+    const apply = (): void => {
+      cancel();
+      changeQuery({ [name]: toParameter(text) });
+    };
+    const timer = setTimeout(apply, typingMs);
+    document.addEventListener('click', apply, true);
+    return cancel;
   }, [text]);
   return <Field label={label} type="search" value={text} onText={setText} {...rest} />;
 }
@@ -193,7 +202,7 @@ function ExportButtons({ topic, query, messages }: ConsumeOptions) {
       <a class="button small" href={apiUrl(['topics', topic, 'download'], { ...query, format: 'csv' })} download={`${topic}.csv`}>
         Download CSV
       </a>
-      {messages !== null && messages.length > 0 && <ResendButton title="Resend all" topic={topic} query={query} />}
+      {messages !== null && <ResendButton title="Resend all" topic={topic} query={query} isHidden={messages.length === 0} />}
       {messages?.length !== 0 && (
         <Copy
           text={() => clusterCommand(consumeArguments({ topic, query, messages }))}
