@@ -2,7 +2,8 @@
  * Finds the timestamp of the first record that a consumer would receive from an offset. It skips transaction markers, aborted
  * records and the gaps that compaction leaves.
  *
- * Batch headers are usually enough. A batch is decoded only if the offset is inside it and its timestamps are far apart.
+ * A header has only a batch's first and largest timestamps, and any other record may be older. So a batch is decoded unless the
+ * search starts at its first record.
  */
 import type { Offset } from '@jackdaw/base';
 import {
@@ -32,20 +33,20 @@ type Log = ReadableLog & SearchedLog;
 
 /** After this many markers and aborted batches, the next batch is used whatever it holds. */
 const maxSkippedBatches = 100;
-/** If a batch's first and largest timestamps are this close, the first stands for all of its records. */
-const toleranceMs = 1_000;
+/** The search in memory runs for every partition of every group, so it decodes only small batches. */
+const maxDecodedInMemoryBytes = 64 * 1024;
 /** A larger batch is not decoded, and its largest timestamp is used. */
 const maxDecodedBytes = 1024 * 1024;
 const none: FirstRecord = { kind: 'none' };
 const unread: FirstRecord = { kind: 'unread' };
 
-/** Searches the tail cache, without decoding any batch. */
+/** Searches the tail cache. */
 export function firstRecordInMemory(log: Log, from: Offset, end: Offset): FirstRecord {
   for (let offset = from, skipped = 0; offset < end; skipped++) {
     const read = readMemory(log, oneBatch(offset, end));
     const batch = read?.kind === 'data' ? read.chunks[0] : undefined;
     if (batch === undefined) return unread;
-    if (skipped === maxSkippedBatches || isDelivered(log, batch)) return fromHeader(log, batch, offset) ?? unread;
+    if (skipped === maxSkippedBatches || isDelivered(log, batch)) return fromHeader(log, batch, offset) ?? fromSmallBatch(log, batch, offset);
     offset = batchLastOffset(batch, 0) + 1;
   }
   return none;
@@ -83,8 +84,15 @@ function fromHeader({ config }: Log, header: Uint8Array, offset: Offset): FirstR
   const [first, largest] = [batchBaseTimestamp(header, 0), batchMaxTimestamp(header, 0)];
   if (batchTimestampType(header, 0) === 'LogAppendTime') return { kind: 'found', timestampMs: largest };
   // Compaction may remove a batch's first record, or replace its base timestamp with the delete horizon.
-  const isFirstRecord = offset <= batchBaseOffset(header, 0) && !config.isCompact && first <= largest;
-  return isFirstRecord || Math.abs(largest - first) <= toleranceMs ? { kind: 'found', timestampMs: first } : null;
+  const baseOffset = batchBaseOffset(header, 0);
+  const isIntact = !config.isCompact || batchRecordsCount(header, 0) === batchLastOffset(header, 0) - baseOffset + 1;
+  return offset <= baseOffset && isIntact && first <= largest ? { kind: 'found', timestampMs: first } : null;
+}
+
+function fromSmallBatch(log: Log, batch: Uint8Array, offset: Offset): FirstRecord {
+  if (batch.length > maxDecodedInMemoryBytes) return unread;
+  const record = recordIn(log, batch, maxDecodedInMemoryBytes, (_timestamp, recordOffset) => recordOffset >= offset);
+  return record === null || record.isBatchTooLarge === true ? unread : { kind: 'found', timestampMs: record.timestamp };
 }
 
 async function fromRecords(log: Log, header: Uint8Array, offset: Offset): Promise<FirstRecord> {

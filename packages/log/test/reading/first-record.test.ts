@@ -23,8 +23,19 @@ test('an offset inside a batch with distant timestamps gets the timestamp of its
   const records = [9_000, 5_000, 0].map((ageMs) => ({ key: null, value: null, timestamp: startMs - ageMs }));
   append(log, encodeBatch({ records }));
   assert.deepEqual(log.firstRecordInMemory(0, 3), found(startMs - 9_000));
-  assert.deepEqual(log.firstRecordInMemory(1, 3), { kind: 'unread' });
+  assert.deepEqual(log.firstRecordInMemory(1, 3), found(startMs - 5_000));
   assert.deepEqual(await log.firstRecordOnDisk(1, 3), found(startMs - 5_000));
+});
+
+test('a record that is older than the first of its batch gets its own timestamp, from disk if the batch is large', async () => {
+  const { log } = await openTestLog(new MemoryFs());
+  for (const value of [null, new Uint8Array(25_000)]) {
+    const records = [0, 5_000_000, 100].map((ageMs) => ({ key: null, value, timestamp: startMs - ageMs }));
+    append(log, encodeBatch({ records }));
+  }
+  assert.deepEqual(log.firstRecordInMemory(1, 6), found(startMs - 5_000_000));
+  assert.deepEqual(log.firstRecordInMemory(4, 6), { kind: 'unread' });
+  assert.deepEqual(await log.firstRecordOnDisk(4, 6), found(startMs - 5_000_000));
 });
 
 test('the outlook follows the nearer of the two retention limits', async () => {
