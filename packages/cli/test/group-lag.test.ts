@@ -135,6 +135,16 @@ test("a share group's time lag starts at its oldest unfinished record", async ()
   await expectLag('workers', { lag: 2, hours: 6 });
 });
 
+test("records that a share group has accepted do not count toward its time lag", async () => {
+  await prepare('tasks', [8, 8, 8], 0);
+  await alterShareOffsets(client, 'finishers', [{ topic: 'tasks', partition: 0, offset: 0 }]);
+  assert.equal((await run('consume tasks -g finishers --share -n 3')).code, 0);
+  await cluster.produce('tasks', [{ value: 'x', timestamp: Date.now() - hourMs }]);
+  const measured = await describeGroupLag(client, 'finishers');
+  assert.deepEqual([measured?.lag, Math.round((measured?.lagSeconds ?? 0) / 3_600)], [1, 1]);
+  assert.equal((await fetchedLagOf(client, await viewGroup(client, 'finishers'))).lagSeconds, null);
+});
+
 test('a group without progress is stuck if it has members, and stopped if it has none', async () => {
   await prepare('poison', [1], 0);
   const warningOf = async (): Promise<string | undefined> => {

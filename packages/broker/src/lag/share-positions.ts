@@ -18,10 +18,12 @@ export async function readSharePositions(broker: LagBroker, groupIds: readonly s
   const slices = new Slices('group lag', broker);
   const indexes = new Map(groupIds.map((id, index) => [id, index]));
   const positions: StoredPosition[] = [];
-  for (const { groupId, topicId, partition, startOffset, deliveryCompleteCount } of broker.shareStates.positions()) {
+  for (const stored of broker.shareStates.positions()) {
     if (slices.isOver) await new Promise<void>(slices.next);
+    const { groupId, topicId, partition, firstUnfinishedOffset: startOffset } = stored;
     const group = indexes.get(groupId);
     if (group === undefined) continue;
+    const deliveryCompleteCount = Math.max(0, stored.deliveryCompleteCount - (startOffset - stored.startOffset));
     if (positions.push({ group, topicId, partition, startOffset, deliveryCompleteCount }) === maxSharePositions) break;
   }
   return { positions };

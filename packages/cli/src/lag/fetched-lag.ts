@@ -25,7 +25,10 @@ export async function fetchedLagOf(cluster: Cluster, { group, rows }: GroupView)
   const waiting = rows.values();
   const work = async (): Promise<void> => {
     // A record that cannot be read or decoded, for example without the READ permission, has an unknown age.
-    for (const row of waiting) ages.set(row, await ageOfOldestUnread(cluster, row, nodeCodecs).catch(() => null));
+    for (const row of waiting) {
+      if (group.type === 'share' && mayStartAtFinishedRecord(row)) continue;
+      ages.set(row, await ageOfOldestUnread(cluster, row, nodeCodecs).catch(() => null));
+    }
   };
   await Promise.all(Array.from({ length: concurrentPartitions }, work));
   const partitions = rows.map((row) => {
@@ -53,6 +56,12 @@ export async function fetchedLagOf(cluster: Cluster, { group, rows }: GroupView)
     catchUpSeconds: isCaughtUp ? 0 : null,
     partitions,
   };
+}
+
+/** A share group's start offset trails its acknowledgements, and Kafka's APIs do not tell which records after it are finished. */
+function mayStartAtFinishedRecord({ lag, currentOffset, logStartOffset, logEndOffset }: GroupRow): boolean {
+  if (lag === null || lag === 0 || logEndOffset === null) return false;
+  return logEndOffset - lag > Math.max(currentOffset ?? 0, logStartOffset ?? 0);
 }
 
 function statusOf(lag: number | null, lagSeconds: number | null, deletedRecords: number | null): LagStatus {

@@ -16,6 +16,7 @@ import { maxPendingAppends, maxRecordsPerAppend, maxShareStateBatches, maxShareS
 import type { Reply } from '../shard-api.ts';
 import type { CoordinatorRecord, Now } from '../types.ts';
 import { decodeShareState, snapshotRecord, updateRecord } from './share-state-records.ts';
+import { skipFinished } from './state-batches.ts';
 import { newState, type StateEntry, updateOf, withSnapshot, withUpdate } from './state-entry.ts';
 import {
   type InitializeShareState,
@@ -207,8 +208,9 @@ export class ShareStateShard {
   /** Yields each share partition's position, including uncommitted changes. The start offset is −1 before the first fetch. */
   *positions(): Generator<ShareStatePosition> {
     for (const { key, value } of this.#entries.values()) {
-      const { startOffset, deliveryCompleteCount } = value;
-      yield { ...key, startOffset, deliveryCompleteCount: Math.max(0, deliveryCompleteCount) };
+      const { startOffset, deliveryCompleteCount, stateBatches } = value;
+      const firstUnfinishedOffset = skipFinished(stateBatches, startOffset);
+      yield { ...key, startOffset, firstUnfinishedOffset, deliveryCompleteCount: Math.max(0, deliveryCompleteCount) };
     }
   }
 

@@ -91,3 +91,16 @@ const int8Min = -0x80;
 function rankOf({ deliveryCount, deliveryState }: Pick<StateBatch, 'deliveryCount' | 'deliveryState'>): number {
   return deliveryCount * int8Values + (deliveryState - int8Min);
 }
+
+/** The wire values of the Acknowledged and Archived states. */
+const finishedStates: ReadonlySet<number> = new Set([2, 4]);
+
+/** Returns the first offset at or after `startOffset` whose delivery is not complete. The batches must be combined. */
+export function skipFinished(batches: readonly StateBatch[], startOffset: number): number {
+  let offset = startOffset;
+  for (const { firstOffset, lastOffset, deliveryState } of batches) {
+    if (firstOffset > offset || !finishedStates.has(deliveryState)) break;
+    offset = Math.max(offset, lastOffset + 1);
+  }
+  return offset;
+}

@@ -24,6 +24,8 @@ export interface ShareStatePosition extends ShareStateKey {
   readonly startOffset: number;
   /** The number of records at or after the start offset whose delivery is complete. */
   readonly deliveryCompleteCount: number;
+  /** The stored start offset trails the latest acknowledgement. This is the offset after the finished records that follow it. */
+  readonly firstUnfinishedOffset: number;
 }
 
 /** The immutable state of one share partition, as stored in a snapshot record. */

@@ -131,7 +131,10 @@ export const readSharePositionsRequest = message(
 export const readSharePositionsResponse = message(
   { name: 'ReadSharePositionsResponse', key: readSharePositionsKey, versions: [0, 0], flexibleFrom: 0 },
   {
-    /** The share partitions whose state the broker stores. `group` is an index into the request's `groupIds`. */
+    /**
+     * The share partitions whose state the broker stores. `group` is an index into the request's `groupIds`, and `startOffset` is
+     * the first unfinished record.
+     */
     positions: array({ group: int32, topicId: string, partition: int32, startOffset: int64, deliveryCompleteCount: int32 }),
   },
 );
