@@ -142,7 +142,9 @@ test('trimming a compacted topic fails with the reason', async () => {
     assert.match(await messageOf('POST', path, body), /^400 state has cleanup.policy=compact; .*cleanup.policy includes delete/);
   // Without DESCRIBE_CONFIGS, only the leader knows.
   const resource = { resourceType: 'TOPIC', resourceName: 'state', patternType: 'LITERAL' } as const;
-  await createAcls(await cluster.client(), [{ ...resource, principal: 'User:anna', host: '*', operation: 'DELETE', permission: 'ALLOW' }]);
+  await createAcls(await cluster.client(), [
+    { ...resource, principal: 'User:anna', host: '*', operation: 'DELETE', permission: 'ALLOW' },
+  ]);
   await settle();
   const response = await anna.request<{ error: { message: string } }>('/api/v1/topics/state/trim', { method: 'POST', body });
   assert.match(response.body.error.message, /^state-0: .*cleanup.policy includes delete.*0 of 1 partitions were trimmed/);

@@ -27,7 +27,10 @@ test('group lag appears in the group list and in the topic details', async () =>
     return items[0]?.id === 'billing' && items[0].lag === 180;
   });
   const { lag, groups } = await api.get<TopicDetail>('/topics/orders');
-  assert.deepEqual({ lag, groups }, { lag: 180, groups: [{ id: 'billing', lag: 180, uncommitted: 0 }] });
+  assert.deepEqual(
+    { lag, groups },
+    { lag: 180, groups: [{ id: 'billing', lag: 180, uncommitted: 0, offline: 0, omittedPartitions: 0 }] },
+  );
 });
 
 test('offsets can be reset to every kind of target, and a dry run changes nothing', async () => {
@@ -167,7 +170,10 @@ test('a share group shows record owners, delivery counts and its dead-letter top
   const isSorted = async (): Promise<boolean> => {
     const { items } = await api.get<Page<GroupRow>>('/groups?sort=lag&descending=1');
     const lags = items.map((row) => row.lag);
-    return items.find(({ id }) => id === groupId)?.lag === 299 && lags.every((one, i) => i === 0 || one <= (lags[i - 1] ?? 0));
+    return (
+      items.find(({ id }) => id === groupId)?.lag === 299 &&
+      lags.every((one, i) => one !== null && (i === 0 || one <= (lags[i - 1] ?? 0)))
+    );
   };
   await cluster.waitFor('its place among the groups', isSorted);
   await worker.close();

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { commitOffsets, describeGroupLag, groupLagHistory, listGroupLags } from '@jackdaw/client';
-import type { ChartHistory, ChartPoint, GroupDetail, GroupRow, Page } from '@jackdaw/console';
+import type { ChartHistory, ChartPoint, GroupDetail, GroupRow, Page, TopicDetail, TopicRow } from '@jackdaw/console';
 import { allow, startTenants, type Tenants } from '../security/tenants.ts';
 
 let tenants: Tenants;
@@ -75,8 +75,43 @@ test('topics and groups that the user may not describe are left out of the lag a
   const lagSeenByBlue = async () =>
     (await blue.console.get<ChartHistory>('/topics/blue.orders/history')).points.map(({ lag }) => lag);
   assert.deepEqual(new Set(await lagSeenByBlue()), new Set([null]));
+  const topicLagSeenByBlue = async () => [
+    (await blue.console.get<TopicDetail>('/topics/blue.orders')).lag,
+    (await blue.console.get<Page<TopicRow>>('/topics?sort=lag&search=blue.orders')).items[0]?.lag,
+  ];
+  assert.deepEqual(await topicLagSeenByBlue(), [null, null]);
   await grant(allow('blue', 'DESCRIBE', 'GROUP:red.billing'));
+  assert.deepEqual(await topicLagSeenByBlue(), [1, 1]);
   assert.ok((await lagSeenByBlue()).includes(1));
+});
+
+test("a broker's lag is hidden from a user who may describe only some groups", async () => {
+  const { admin, blue, grant } = tenants;
+  await grant(allow('blue', 'DESCRIBE', 'CLUSTER:kafka-cluster'));
+  const { coordinator } = await admin.console.get<GroupDetail>('/groups/red.billing');
+  const { points } = await blue.console.get<ChartHistory>(`/brokers/${coordinator}/history`);
+  assert.deepEqual(new Set(points.flatMap(({ lag, lagSeconds }) => [lag, lagSeconds])), new Set([null]));
+});
+
+async function listedGroup(user: 'admin' | 'red', id: string): Promise<GroupRow | undefined> {
+  const find = async () => (await tenants[user].console.get<Page<GroupRow>>('/groups')).items.find((row) => row.id === id);
+  await tenants.cluster.waitFor(`group ${id}`, async () => (await find()) !== undefined);
+  return await find();
+}
+
+test('the lag of a group whose topics are all hidden is unknown', async () => {
+  await commitOffsets(tenants.admin.kafka, 'red.guest', { offsets: [{ topic: 'blue.orders', partition: 0, offset: 0 }] });
+  assert.equal((await listedGroup('red', 'red.guest'))?.lag, null);
+  assert.equal((await tenants.red.console.get<GroupDetail>('/groups/red.guest')).lag, null);
+});
+
+test('partitions that do not count are reported, and so is an offset beyond the end', async () => {
+  const { cluster, admin } = tenants;
+  await cluster.createTopic('wide', { partitions: 3 });
+  await commitOffsets(admin.kafka, 'manual', { offsets: [{ topic: 'wide', partition: 0, offset: 500 }] });
+  assert.equal((await listedGroup('admin', 'manual'))?.omittedPartitions, 2);
+  const { omittedPartitions, warnings, trend, offsets } = await admin.console.get<GroupDetail>('/groups/manual');
+  assert.deepEqual([omittedPartitions, warnings, trend, offsets[0]?.end], [2, ['beyond-end'], null, 0]);
 });
 
 test('an unknown range, topic, group or broker is rejected', async () => {
@@ -84,4 +119,28 @@ test('an unknown range, topic, group or broker is rejected', async () => {
   assert.equal(await api.errorOf('GET', '/topics/red.orders/history?range=1y'), '400 BAD_REQUEST');
   for (const path of ['/topics/none', '/groups/none', '/brokers/9'])
     assert.match(await api.errorOf('GET', `${path}/history`), /^404/);
+});
+
+test('the offsets, size and lag of an offline partition are unknown', async () => {
+  const { cluster, admin } = tenants;
+  await cluster.createTopic('fragile', { partitions: 3, replicationFactor: 1 });
+  const leaders = await Promise.all([0, 1, 2].map((partition) => cluster.waitForLeader('fragile', partition)));
+  const [lost, kept] = [leaders.indexOf(3), leaders.indexOf(1)];
+  for (const [id, partition] of [
+    ['affected', lost],
+    ['spared', kept],
+  ] as const) {
+    await commitOffsets(admin.kafka, id, { offsets: [{ topic: 'fragile', partition, offset: 0 }] });
+  }
+  await cluster.broker(3).stop();
+  const read = () => admin.console.get<TopicDetail>('/topics/fragile');
+  await cluster.waitFor('an offline partition', async () => {
+    const { state, offline, groups } = await read();
+    return state === 'offline' && offline === 1 && groups.length === 2;
+  });
+  const { lag, groups, partitionList } = await read();
+  const { start, end, bytes } = partitionList.find(({ partition }) => partition === lost) ?? assert.fail();
+  assert.deepEqual([lag, start, end, bytes], [null, null, null, null]);
+  assert.deepEqual(Object.fromEntries(groups.map((group) => [group.id, group.lag])), { affected: null, spared: 0 });
+  assert.equal((await listedGroup('admin', 'affected'))?.lag, null);
 });

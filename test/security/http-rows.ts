@@ -215,8 +215,8 @@ export const httpRows: Rows = {
     assert.equal(await retentionOf('blue.lag'), 'hidden');
     assert.match(await retentionOf('red.watched'), /^7 d/);
     await commitOffsets(red.kafka, 'red.lag', { offsets: [{ topic: 'blue.lag', partition: 0, offset: 0 }] });
-    const lagOf = async (): Promise<number | undefined> => {
-      const { items } = await red.console.get<{ items: { id: string; lag: number }[] }>('/groups');
+    const lagOf = async (): Promise<number | null | undefined> => {
+      const { items } = await red.console.get<{ items: { id: string; lag: number | null }[] }>('/groups');
       return items.find(({ id }) => id === 'red.lag')?.lag;
     };
     await cluster.waitFor('the lag', async () => (await lagOf()) === 1);
@@ -224,7 +224,7 @@ export const httpRows: Rows = {
     await grant(watch);
     const page = await red.console.events('/events?topics=blue.watched,red.watched');
     await revoke(read, watch);
-    assert.equal(await lagOf(), 0);
+    assert.equal(await lagOf(), null);
     assert.doesNotMatch((await red.console.request('/api/v1/groups/red.lag')).text, /blue\.lag/);
     await createPartitions(blue.kafka, [{ name: 'blue.watched', partitions: 2 }]);
     await createPartitions(red.kafka, [{ name: 'red.watched', partitions: 2 }]);

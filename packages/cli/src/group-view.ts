@@ -38,6 +38,8 @@ export interface GroupView {
   readonly coordinator: string;
   /** Sorted by topic and partition. */
   readonly rows: readonly GroupRow[];
+  /** The number of partitions that have a row, and of the other partitions of their topics. */
+  readonly coverage: { readonly countedPartitions: number; readonly omittedPartitions: number };
 }
 
 /** Throws KafkaError GROUP_ID_NOT_FOUND for a group that does not exist. */
@@ -80,13 +82,13 @@ export async function viewGroup(cluster: Cluster, groupId: string): Promise<Grou
       clientId: member?.clientId ?? null,
     };
   });
-  return sortedView(cluster, group, rows);
+  return sortedView(cluster, group, rows, partitions);
 }
 
 /** Builds the view of a share group. Rows name no member, because many members can consume the same partition. */
 async function viewShareGroup(cluster: Cluster, group: ShareGroupDescription): Promise<GroupView> {
   const offsets = await fetchShareOffsets(cluster, group.groupId);
-  const [{ logs }, backlog] = await Promise.all([
+  const [{ logs, partitions }, backlog] = await Promise.all([
     logsOf(cluster, offsets),
     describeShareBacklog(cluster, group.groupId, offsets),
   ]);
@@ -96,15 +98,23 @@ async function viewShareGroup(cluster: Cluster, group: ShareGroupDescription): P
     const { start: logStartOffset = null, end: logEndOffset = null } = logs.get(partitionKey(topic, partition)) ?? {};
     return { group: group.groupId, topic, partition, currentOffset, leaderEpoch, logStartOffset, logEndOffset, lag, ...noMember };
   });
-  return sortedView(cluster, group, rows);
+  return sortedView(cluster, group, rows, partitions);
 }
 
-function sortedView(cluster: Cluster, group: GroupView['group'], rows: readonly GroupRow[]): GroupView {
+function sortedView(
+  cluster: Cluster,
+  group: GroupView['group'],
+  rows: readonly GroupRow[],
+  all: readonly TopicPartition[],
+): GroupView {
+  const counted = new Set(rows.map(({ topic, partition }) => partitionKey(topic, partition)));
+  const omittedPartitions = all.filter(({ topic, partition }) => !counted.has(partitionKey(topic, partition))).length;
   const address = cluster.brokers.get(group.coordinatorId);
   const coordinator = address === undefined ? '' : formatAddress(address);
   return {
     group,
     coordinator,
+    coverage: { countedPartitions: rows.length, omittedPartitions },
     rows: rows.toSorted((a, b) => (a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1)),
   };
 }
@@ -118,6 +128,7 @@ function groupError(groupId: string, error: KafkaError | undefined): KafkaError 
 interface Logs {
   /** The log start and end offsets, keyed by `partitionKey`. */
   readonly logs: ReadonlyMap<string, { readonly start: number; readonly end: number }>;
+  /** All partitions of the topics, including those without a leader. */
   readonly partitions: readonly TopicPartition[];
 }
 
@@ -127,12 +138,12 @@ async function logsOf(cluster: Cluster, some: readonly TopicPartition[]): Promis
   if (topics.length === 0) return { logs: new Map(), partitions: [] };
   const metadata = await cluster.fetchMetadata(topics);
   const partitions = metadata.topics.flatMap((topic) =>
-    topic.partitions.filter((one) => one.leaderId >= 0).map(({ partition }) => ({ topic: topic.name, partition })),
+    topic.partitions.map(({ partition, leaderId }) => ({ topic: topic.name, partition, leaderId })),
   );
   const offsetsAt = (at: 'earliest' | 'latest') =>
     listOffsets(
       cluster,
-      partitions.map((one) => ({ ...one, at })),
+      partitions.filter(({ leaderId }) => leaderId >= 0).map(({ topic, partition }) => ({ topic, partition, at })),
     );
   const [starts, ends] = await Promise.all([offsetsAt('earliest'), offsetsAt('latest')]);
   const logs = ends.map(({ topic, partition, offset: end }, i) => {

@@ -77,6 +77,25 @@ test('requests beyond the limit of concurrent measurements wait for their turn',
   assert.deepEqual(new Set(lags.map((found) => found?.lag)), new Set([1]));
 });
 
+test('partitions that a group without a subscription has not committed are reported as left out', async () => {
+  await cluster.createTopic('assigned', { partitions: 3 });
+  await commit('assigned', 0);
+  assert.match((await run('group list')).stdout, /^assigned .* caught-up in 1 of 3 partitions/m);
+  assert.match(
+    (await run('group describe assigned')).stderr,
+    /2 of 3 partitions in the topics of assigned have no committed offset/,
+  );
+  assert.equal((await fetchedLagOf(client, await viewGroup(client, 'assigned'))).omittedPartitions, 2);
+});
+
+test('an offset beyond the end of the partition causes a warning, and is not caught up', async () => {
+  await prepare('ahead', [1], 500);
+  await expectLag('ahead', { lag: 0, hours: 0, warnings: ['beyond-end'] });
+  const { stdout, stderr } = await run('group describe ahead -o json');
+  assert.match(stdout, /"trend": null/);
+  assert.match(stderr, /warning: the offset of ahead is beyond the end of ahead-0/);
+});
+
 test('a timestamp in the future makes the time lag unknown', async () => {
   await prepare('future', [-0.5], 0);
   await expectLag('future', { lag: 1, hours: null });
@@ -135,7 +154,7 @@ test("a share group's time lag starts at its oldest unfinished record", async ()
   await expectLag('workers', { lag: 2, hours: 6 });
 });
 
-test("records that a share group has accepted do not count toward its time lag", async () => {
+test('records that a share group has accepted do not count toward its time lag', async () => {
   await prepare('tasks', [8, 8, 8], 0);
   await alterShareOffsets(client, 'finishers', [{ topic: 'tasks', partition: 0, offset: 0 }]);
   assert.equal((await run('consume tasks -g finishers --share -n 3')).code, 0);

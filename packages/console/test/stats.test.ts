@@ -26,16 +26,19 @@ function report(table: TopicTable, brokerId: number, stats: Parameters<TopicTabl
   Array.from(table.takeLeader(brokerId, stats));
 }
 
+const highestLag = (table: TopicTable): number => Math.max(...table.groupsOf('t').map(({ lag }) => lag));
+
 test('the totals of a topic sum the reports of its leaders, and its lag is that of the slowest group', () => {
   const table = new TopicTable();
   report(table, 1, { topics: [leaderReport({ 0: 110 })], seconds: 0 });
   report(table, 2, { topics: [leaderReport({ 1: 60 })], seconds: 0 });
   table.takeGroup('fast', [{ topic: 't', partitions: [0, 1], offsets: [110, 60], isWhole: true }]);
   table.takeGroup('slow', [{ topic: 't', partitions: [0], offsets: [40], isWhole: false }]);
-  assert.deepEqual(table.totalsOf('t'), { records: 150, bytes: 150, lag: 70 });
+  assert.deepEqual(table.totalsOf('t'), { records: 150, bytes: 150 });
+  assert.equal(highestLag(table), 70);
   table.takeGroup('slow', []);
-  assert.equal(table.totalsOf('t').lag, 0);
-  assert.deepEqual(table.totalsOf('unknown'), { records: 0, bytes: 0, lag: null });
+  assert.equal(highestLag(table), 0);
+  assert.deepEqual(table.totalsOf('unknown'), { records: 0, bytes: 0 });
 });
 
 test('a subscribed partition with no committed offset counts entirely as lag', () => {
@@ -49,7 +52,7 @@ test('a subscribed partition with no committed offset counts entirely as lag', (
     { id: 'none', lag: 150, uncommitted: 2 },
     { id: 'one', lag: 10, uncommitted: 0 },
   ]);
-  assert.equal(table.totalsOf('t').lag, 150);
+  assert.equal(highestLag(table), 150);
 });
 
 test('share group progress is merged from all brokers that store its state', () => {
@@ -116,6 +119,6 @@ test('the lag of many groups on a wide topic does not visit every partition for 
     return 11;
   };
   for (const partition of table.partitionsOf('t').values()) Object.defineProperty(partition, 'end', { get });
-  assert.equal(table.totalsOf('t').lag, 99);
+  assert.equal(highestLag(table), 99);
   assert.ok(reads <= 300, `${reads} reads`);
 });

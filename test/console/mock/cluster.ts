@@ -75,6 +75,8 @@ export class MockCluster {
         topics: 1,
         lag,
         uncommitted: index === 3 ? 2 : 0,
+        offline: 0,
+        omittedPartitions: 0,
         coordinator,
         isShare: index % 10 === 9,
         ...progressOf(index, lag),
@@ -248,6 +250,7 @@ export class MockCluster {
     const isShort = partitions.some(([, , replicas, isr]) => isr.length < replicas.length);
     return {
       name,
+      offline: 0,
       isInternal: name.startsWith('__'),
       partitions: partitions.length,
       replicationFactor,
@@ -278,8 +281,8 @@ export class MockCluster {
         bytes: perPartition * 812,
       })),
       groups: [
-        { id: hostile(0), lag: 12, uncommitted: 0 },
-        { id: 'billing', lag: 40_211, uncommitted: 1 },
+        { id: hostile(0), lag: 12, uncommitted: 0, offline: 0, omittedPartitions: 2 },
+        { id: 'billing', lag: 40_211, uncommitted: 1, offline: 0, omittedPartitions: 0 },
       ],
     };
   }
@@ -303,7 +306,7 @@ export class MockCluster {
         target: null,
       })),
       offsets: partitions.map((partition) => {
-        const lag = partition === 1 ? row.lag : 0;
+        const lag = partition === 1 ? (row.lag ?? 0) : 0;
         return {
           topic: 'orders',
           partition,
@@ -323,7 +326,7 @@ export class MockCluster {
   #shareDetail({ members }: GroupRow): ShareDetail {
     const of = { topic: 'orders', partition: 1 };
     return {
-      deadLetters: { topic: 'orders', records: 12 },
+      deadLetters: { topic: 'orders', records: 12, offline: 0 },
       partitions: [{ ...of, handedOut: 1_999_990, acquired: 3, released: 2, archived: 1, archiving: 0, mostDeliveries: 4 }],
       locks: Array.from({ length: Math.min(members, 1) }, () => ({
         ...of,

@@ -225,7 +225,9 @@ function messages(cluster: MockCluster, request: MockRequest): unknown {
 
 function groups(cluster: MockCluster, request: MockRequest): unknown {
   const found = [...cluster.groups.values()].filter(({ id }) => id.includes(request.query.get('search') ?? ''));
-  return pageOf(found, request, (row: GroupRow, sort) => (sort === 'lag' ? row.lag : sort === 'members' ? row.members : row.id));
+  return pageOf(found, request, (row: GroupRow, sort) =>
+    sort === 'lag' ? (row.lag ?? -1) : sort === 'members' ? row.members : row.id,
+  );
 }
 
 function groupOf({ groups: all }: MockCluster, { parts }: MockRequest): GroupRow {
@@ -240,7 +242,7 @@ function moveOffsets(cluster: MockCluster, request: MockRequest): unknown {
   if (group.members > 0 && !isPreview)
     throw new MockProblem(409, 'NON_EMPTY_GROUP', `the group "${group.id}" has ${group.members} members`);
   const changes = cluster.groupDetail(group).offsets.map(({ topic, partition, committed, end }): OffsetChange => {
-    return { topic, partition, before: committed, after: request.body?.['to'] === 'end' ? end : 0 };
+    return { topic, partition, before: committed, after: request.body?.['to'] === 'end' ? (end ?? 0) : 0 };
   });
   if (!isPreview) cluster.groups.set(group.id, { ...group, lag: 0 });
   return { changes };

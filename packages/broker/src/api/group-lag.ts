@@ -4,9 +4,11 @@
  * topic's retention settings, so it is unknown without DESCRIBE_CONFIGS on the topic.
  */
 import { Slices } from '@jackdaw/base';
+import type { MetadataImage } from '@jackdaw/metadata';
 import { apis, ErrorCode, isError, type DescribeGroupLagResponse } from '@jackdaw/protocol';
 import { unknownTrend, type Trend } from '../lag/lag-trend.ts';
 import type { MeasuredGroup } from '../lag/measure-groups.ts';
+import { countOmitted } from '../lag/omitted-partitions.ts';
 import { addLag, noLag, unknownLag, type Lag, type PartitionLag } from '../lag/partition-lag.ts';
 import { to, type AclAction } from '../security/access-guard.ts';
 import { describeTopic } from './described-groups.ts';
@@ -19,6 +21,7 @@ type TopicTest = (topic: string) => boolean;
 interface Visibility {
   readonly isCounted: TopicTest;
   readonly showsRetention: TopicTest;
+  readonly image: MetadataImage;
 }
 
 const describeGroup = to('DESCRIBE', 'GROUP');
@@ -36,13 +39,25 @@ export const describeGroupLagHandler = defineHandler({
     if (!lag.isSupported) return respond(ErrorCode.UNSUPPORTED_VERSION);
     lag.start();
     const slices = new Slices('DescribeGroupLag', broker, { owner: context.connection.owner });
-    const visibility = { isCounted: topicFilter(context, topic), showsRetention: topicsAllowing(context, describeConfigs) };
+    const visibility = {
+      isCounted: topicFilter(context, topic),
+      showsRetention: topicsAllowing(context, describeConfigs),
+      image: broker.image(),
+    };
     if (groupId !== null) {
       const shard = broker.groups.shardOf(groupId);
       if (isError(shard)) return respond(shard);
       const measured = await lag.measure(shard, groupId, slices);
       const trend = lag.groups.get(groupId)?.trend ?? unknownTrend;
-      const unknown = { groupId, hasMembers: false, ...unknownLag, ...unknownTrend, partitions: [] };
+      const unknown = {
+        groupId,
+        hasMembers: false,
+        ...unknownLag,
+        ...unknownTrend,
+        countedPartitions: 0,
+        omittedPartitions: 0,
+        partitions: [],
+      };
       return respond(ErrorCode.NONE, [measured === null ? unknown : describe(measured, trend, visibility, true)]);
     }
     await lag.refresh();
@@ -119,7 +134,12 @@ function topicsAllowing({ access }: RequestContext, action: AclAction): TopicTes
   };
 }
 
-function describe(group: MeasuredGroup, trend: Trend, { isCounted, showsRetention }: Visibility, withPartitions: boolean): Group {
+function describe(
+  group: MeasuredGroup,
+  trend: Trend,
+  { isCounted, showsRetention, image }: Visibility,
+  withPartitions: boolean,
+): Group {
   const lagOf = (one: PartitionLag): Lag =>
     showsRetention(one.topic) ? one.lag(group) : { ...one.lag(group), retentionUsed: Number.NaN, expiresInMs: Number.NaN };
   const counted = group.partitions.filter(({ topic }) => isCounted(topic));
@@ -131,6 +151,8 @@ function describe(group: MeasuredGroup, trend: Trend, { isCounted, showsRetentio
     ...(isHidden ? unknownLag : counted.reduce((total, one) => addLag(total, lagOf(one)), noLag)),
     // The trend covers all of the group's topics, so it would reveal the traffic of the others.
     ...(counted.length === group.partitions.length ? trend : unknownTrend),
+    countedPartitions: counted.length,
+    omittedPartitions: countOmitted(counted, image),
     partitions: withPartitions ? counted.map((one) => ({ topic: one.topic, partition: one.partition, ...lagOf(one) })) : [],
   };
 }

@@ -139,7 +139,7 @@ export class LagService implements BrokerFeature {
   }
 
   metrics(): FeatureMetrics {
-    return { streamed: lagFamilies(this.#groups) };
+    return { streamed: lagFamilies(this.#groups, this.broker.image()) };
   }
 
   close(): void {

@@ -23,6 +23,7 @@ export interface Lag {
   readonly retentionUsed: number;
   readonly expiresInMs: number;
   readonly deletedRecords: number;
+  readonly offsetsBeyondEnd: number;
 }
 
 export class PartitionLag implements Position {
@@ -99,7 +100,8 @@ export class PartitionLag implements Position {
     const position = this.offset + this.finished;
     const lagRecords = Math.max(0, endOffset - (isShare || this.offset < 0 ? Math.max(startOffset, position) : position));
     const deletedRecords = this.offset < 0 ? 0 : Math.max(0, startOffset - position);
-    if (!this.#hasUnread) return { ...noLag, lagRecords, deletedRecords };
+    const offsetsBeyondEnd = isShare ? 0 : Math.max(0, this.offset - endOffset);
+    if (!this.#hasUnread) return { ...noLag, lagRecords, deletedRecords, offsetsBeyondEnd };
     return {
       lagRecords,
       lagMs: ageOfRecord(this.#timestampMs, wallMs) ?? Number.NaN,
@@ -107,6 +109,7 @@ export class PartitionLag implements Position {
       retentionUsed: this.#retentionUsed,
       expiresInMs: this.#expiresInMs < 0 ? Number.NaN : this.#expiresInMs,
       deletedRecords,
+      offsetsBeyondEnd,
     };
   }
 
@@ -124,7 +127,15 @@ export interface MeasurementContext {
 /** A timestamp is read again after this long, because compaction may have removed its record. */
 const maxTimestampAgeMs = 600_000;
 
-export const noLag: Lag = { lagRecords: 0, lagMs: 0, stalledMs: 0, retentionUsed: 0, expiresInMs: Number.NaN, deletedRecords: 0 };
+export const noLag: Lag = {
+  lagRecords: 0,
+  lagMs: 0,
+  stalledMs: 0,
+  retentionUsed: 0,
+  expiresInMs: Number.NaN,
+  deletedRecords: 0,
+  offsetsBeyondEnd: 0,
+};
 
 export const unknownLag: Lag = {
   lagRecords: Number.NaN,
@@ -133,6 +144,7 @@ export const unknownLag: Lag = {
   retentionUsed: Number.NaN,
   expiresInMs: Number.NaN,
   deletedRecords: Number.NaN,
+  offsetsBeyondEnd: Number.NaN,
 };
 
 /** Combines the lag of two sets of partitions. An unknown partition does not hide the reasons for a warning in another one. */
@@ -145,6 +157,7 @@ export function addLag(a: Lag, b: Lag): Lag {
     retentionUsed: knownOr(Math.max(a.retentionUsed, b.retentionUsed), a.retentionUsed, b.retentionUsed),
     expiresInMs: nearer.expiresInMs,
     deletedRecords: knownOr(a.deletedRecords + b.deletedRecords, a.deletedRecords, b.deletedRecords),
+    offsetsBeyondEnd: knownOr(a.offsetsBeyondEnd + b.offsetsBeyondEnd, a.offsetsBeyondEnd, b.offsetsBeyondEnd),
   };
 }
 

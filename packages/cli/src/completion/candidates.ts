@@ -27,7 +27,8 @@ export async function completionsFor(words: readonly string[]): Promise<string[]
   const typed = words.at(-1) ?? '';
   const before = words.slice(0, -1);
   // The shell would print a name's control characters, and split it at a line break.
-  const fitting = (list: readonly string[]): string[] => list.filter((one) => one.startsWith(typed) && !/\p{Cc}/u.test(one)).slice(0, maxNames);
+  const fitting = (list: readonly string[]): string[] =>
+    list.filter((one) => one.startsWith(typed) && !/\p{Cc}/u.test(one)).slice(0, maxNames);
   const previous = before.at(-1) ?? '';
   if (previous === '-o' || previous === '--output') return fitting(outputFormats);
   if (previous === '--topic' || previous === '-t') return fitting(await topicNames(before));

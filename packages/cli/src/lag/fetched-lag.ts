@@ -10,6 +10,7 @@ import {
   type FetchedRange,
   type GroupLag,
   type LagStatus,
+  type LagWarning,
 } from '@jackdaw/client';
 import type { Codecs } from '@jackdaw/protocol';
 import type { GroupRow, GroupView } from '../group-view.ts';
@@ -19,7 +20,7 @@ const maxFetches = 20;
 const fetchBytes = 64 * 1024;
 const concurrentPartitions = 8;
 
-export async function fetchedLagOf(cluster: Cluster, { group, rows }: GroupView): Promise<GroupLag> {
+export async function fetchedLagOf(cluster: Cluster, { group, rows, coverage }: GroupView): Promise<GroupLag> {
   const { nodeCodecs } = await import('@jackdaw/broker/codecs');
   const ages = new Map<GroupRow, number | null>();
   const waiting = rows.values();
@@ -32,12 +33,16 @@ export async function fetchedLagOf(cluster: Cluster, { group, rows }: GroupView)
   };
   await Promise.all(Array.from({ length: concurrentPartitions }, work));
   const partitions = rows.map((row) => {
-    const { topic, partition, lag, currentOffset, logStartOffset } = row;
+    const { topic, partition, lag, currentOffset, logStartOffset, logEndOffset } = row;
+    const beyondEnd = logEndOffset === null ? null : Math.max(0, (currentOffset ?? 0) - logEndOffset);
     const deleted = logStartOffset === null ? null : Math.max(0, logStartOffset - (currentOffset ?? logStartOffset));
     const ageMs = ages.get(row) ?? null;
-    return { topic, partition, ...statusOf(lag, ageMs === null ? null : ageMs / 1_000, deleted) };
+    return { topic, partition, ...statusOf(lag, ageMs === null ? null : ageMs / 1_000, deleted, beyondEnd) };
   });
-  const total = (field: 'lag' | 'lagSeconds' | 'deletedRecords', combine: (a: number, b: number) => number): number | null =>
+  const total = (
+    field: 'lag' | 'lagSeconds' | 'deletedRecords' | 'offsetsBeyondEnd',
+    combine: (a: number, b: number) => number,
+  ): number | null =>
     partitions.reduce<number | null>(
       (all, { [field]: value }) => (all === null || value === null ? null : combine(all, value)),
       0,
@@ -46,11 +51,13 @@ export async function fetchedLagOf(cluster: Cluster, { group, rows }: GroupView)
     total('lag', (a, b) => a + b),
     total('lagSeconds', Math.max),
     total('deletedRecords', (a, b) => a + b),
+    total('offsetsBeyondEnd', (a, b) => a + b),
   );
-  const isCaughtUp = status.lagSeconds === 0;
+  const isCaughtUp = status.lagSeconds === 0 && status.offsetsBeyondEnd === 0;
   return {
     groupId: group.groupId,
     ...status,
+    ...coverage,
     trend: isCaughtUp ? 'caught-up' : null,
     growthRate: null,
     catchUpSeconds: isCaughtUp ? 0 : null,
@@ -64,9 +71,25 @@ function mayStartAtFinishedRecord({ lag, currentOffset, logStartOffset, logEndOf
   return logEndOffset - lag > Math.max(currentOffset ?? 0, logStartOffset ?? 0);
 }
 
-function statusOf(lag: number | null, lagSeconds: number | null, deletedRecords: number | null): LagStatus {
-  const warnings = (deletedRecords ?? 0) > 0 ? ['deleted' as const] : [];
-  return { lag, lagSeconds, stalledSeconds: null, retentionUsed: null, expiresInSeconds: null, deletedRecords, warnings };
+function statusOf(
+  lag: number | null,
+  lagSeconds: number | null,
+  deletedRecords: number | null,
+  offsetsBeyondEnd: number | null,
+): LagStatus {
+  const warnings: LagWarning[] = [];
+  if ((deletedRecords ?? 0) > 0) warnings.push('deleted');
+  if ((offsetsBeyondEnd ?? 0) > 0) warnings.push('beyond-end');
+  return {
+    lag,
+    lagSeconds,
+    stalledSeconds: null,
+    retentionUsed: null,
+    expiresInSeconds: null,
+    deletedRecords,
+    offsetsBeyondEnd,
+    warnings,
+  };
 }
 
 async function ageOfOldestUnread(cluster: Cluster, row: GroupRow, codecs: Codecs): Promise<number | null> {

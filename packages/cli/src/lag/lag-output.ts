@@ -3,7 +3,9 @@ import type { GroupLag, LagStatus, LagWarning } from '@jackdaw/client';
 import { formatDuration } from '../input/quantities.ts';
 import type { Output } from '../output/output.ts';
 
-export type LagFields = Omit<GroupLag, 'groupId' | 'lag' | 'partitions'>;
+type Coverage = 'countedPartitions' | 'omittedPartitions';
+
+export type LagFields = Omit<GroupLag, 'groupId' | 'lag' | 'partitions' | Coverage> & Readonly<Record<Coverage, number | null>>;
 
 /** The fields for JSON and YAML. Null means unknown. */
 export function lagFieldsOf(lag: GroupLag | undefined): LagFields {
@@ -16,8 +18,17 @@ export function lagFieldsOf(lag: GroupLag | undefined): LagFields {
     retentionUsed: lag?.retentionUsed ?? null,
     expiresInSeconds: lag?.expiresInSeconds ?? null,
     deletedRecords: lag?.deletedRecords ?? null,
+    offsetsBeyondEnd: lag?.offsetsBeyondEnd ?? null,
+    countedPartitions: lag?.countedPartitions ?? null,
+    omittedPartitions: lag?.omittedPartitions ?? null,
     warnings: lag?.warnings ?? [],
   };
+}
+
+/** The trend for a table. It names the partitions that it covers if some are left out. */
+export function trendCell({ trend, countedPartitions, omittedPartitions }: LagFields): string | null {
+  if (countedPartitions === null || omittedPartitions === null || omittedPartitions === 0) return trend;
+  return `${trend ?? 'unknown'} in ${countedPartitions} of ${countedPartitions + omittedPartitions} partitions`;
 }
 
 export function secondsText(seconds: number | null): string | null {
@@ -52,6 +63,10 @@ function warningText(warning: LagWarning, group: string, partitions: string, lag
   if (warning === 'stuck') return `${group} is stuck: it has made no progress in ${partitions} for up to ${stalled}`;
   if (warning === 'stopped') return `${group} has no members, and has made no progress in ${partitions} for up to ${stalled}`;
   if (warning === 'deleted') return `${lag.deletedRecords} record(s) in ${partitions} were deleted before ${group} read them`;
+  if (warning === 'beyond-end') {
+    const remedy = 'see `jackdaw group reset-offsets --help`';
+    return `the offset of ${group} is beyond the end of ${partitions}, so it may skip records; ${remedy}`;
+  }
   const records = `records in ${partitions} that ${group} has not read`;
   if (lag.expiresInSeconds === null) {
     const percent = Math.floor((lag.retentionUsed ?? 0) * 100);

@@ -34,7 +34,9 @@ export async function watch(
       const text = lines.join('\n');
       if (isInPlace) {
         const head = out.paint('dim', `${new Date().toISOString()} every ${intervalMs} ms, press Ctrl-C to stop`);
-        out.raw(`${homeAndClear}${[head, '', ...fitting(lines, out.screenLines - 2)].map((line) => out.escaped(line)).join('\n')}`);
+        out.raw(
+          `${homeAndClear}${[head, '', ...fitting(lines, out.screenLines - 2)].map((line) => out.escaped(line)).join('\n')}`,
+        );
       } else if (text !== last) {
         if (last !== '') out.line('');
         for (const line of lines) out.line(line);

@@ -7,6 +7,7 @@ import type { GroupView } from '../../src/group-view.ts';
 import { kafkaGroupList, kafkaGroupMembers, kafkaGroupOffsets, kafkaGroupState } from '../../src/output/kafka-groups.ts';
 
 const view: GroupView = {
+  coverage: { countedPartitions: 3, omittedPartitions: 0 },
   group: {
     groupId: 'g',
     type: 'classic',

@@ -8,7 +8,12 @@ const name = 'a\u001b]0;title\u0007\u001b[31m\u009b\r\nb';
 const escapedName = String.raw`a\x1b]0;title\x07\x1b[31m\x9b\x0d\x0ab`;
 const listing = { rows: [name], columns: [{ header: 'GROUP', value: String }], name: String, kafka: () => [name] };
 
-async function printed(format: OutputFormat, isTTY: boolean, print: (out: Output) => unknown, hasColors = false): Promise<string> {
+async function printed(
+  format: OutputFormat,
+  isTTY: boolean,
+  print: (out: Output) => unknown,
+  hasColors = false,
+): Promise<string> {
   let text = '';
   const sink = { isTTY, write: (part: string | Uint8Array) => (text += String(part)) };
   const streams = { stdout: sink, stderr: sink, colorStdout: hasColors, colorStderr: hasColors };
@@ -29,7 +34,8 @@ test('no format prints a control character on a terminal', async () => {
 });
 
 test('machine-readable formats keep their bytes in a pipe', async () => {
-  for (const format of ['name', 'kafka'] as const) assert.equal(await printed(format, false, (out) => out.listing(listing)), `${name}\n`);
+  for (const format of ['name', 'kafka'] as const)
+    assert.equal(await printed(format, false, (out) => out.listing(listing)), `${name}\n`);
   assert.equal(await printed('ndjson', false, (out) => out.listing(listing)), `${JSON.stringify(name)}\n`);
 });
 

@@ -22,6 +22,8 @@ export interface LagStatus {
   readonly expiresInSeconds: number | null;
   /** The records that were deleted before the group read them. */
   readonly deletedRecords: number | null;
+  /** How far committed offsets are above the ends of their partitions. */
+  readonly offsetsBeyondEnd: number | null;
   readonly warnings: readonly LagWarning[];
 }
 
@@ -32,6 +34,10 @@ export interface GroupLag extends LagStatus {
   readonly growthRate: number | null;
   /** Null unless the group is caught up or its lag is shrinking. */
   readonly catchUpSeconds: number | null;
+  /** The number of partitions that the lag covers. */
+  readonly countedPartitions: number;
+  /** The other partitions of the same topics. They have no committed offset, and the group may or may not read them. */
+  readonly omittedPartitions: number;
   /** Empty in a list of groups. */
   readonly partitions: readonly (TopicPartition & LagStatus)[];
 }
@@ -163,6 +169,7 @@ function groupLagOf(group: MeasuredGroup, { stuckAfterMs = defaultStuckAfterMs }
     retentionUsed: known(lag.retentionUsed),
     expiresInSeconds: known(lag.expiresInMs / 1_000),
     deletedRecords: known(lag.deletedRecords),
+    offsetsBeyondEnd: known(lag.offsetsBeyondEnd),
     warnings: warningsOf(lag, group.hasMembers, stuckAfterMs),
   });
   return {
@@ -171,6 +178,8 @@ function groupLagOf(group: MeasuredGroup, { stuckAfterMs = defaultStuckAfterMs }
     trend: trendOf(group),
     growthRate: known(group.growthRate),
     catchUpSeconds: known(catchUpMsOf(group) / 1_000),
+    countedPartitions: group.countedPartitions,
+    omittedPartitions: group.omittedPartitions,
     partitions: group.partitions.map((one) => ({ topic: one.topic, partition: one.partition, ...statusOf(one) })),
   };
 }

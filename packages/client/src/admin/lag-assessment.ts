@@ -6,6 +6,7 @@
 export interface LagMeasurement {
   readonly lagRecords: number;
   readonly lagMs: number;
+  readonly offsetsBeyondEnd: number;
   /** The change of the lag, in records per second. */
   readonly growthRate: number;
   readonly consumeRate: number;
@@ -16,9 +17,10 @@ export type LagTrend = 'caught-up' | 'shrinking' | 'steady' | 'growing';
 
 /**
  * `stuck`: the group has members, but makes no progress in a partition with unread records. `stopped`: the same without members.
- * `retention`: unread records will soon be deleted. `deleted`: that has happened.
+ * `retention`: unread records will soon be deleted. `deleted`: that has happened. `beyond-end`: a committed offset is above
+ * the end of its partition.
  */
-export type LagWarning = 'stuck' | 'stopped' | 'retention' | 'deleted';
+export type LagWarning = 'stuck' | 'stopped' | 'retention' | 'deleted' | 'beyond-end';
 
 /** The default of Kafka's `max.poll.interval.ms`, within which a healthy consumer makes progress. */
 export const defaultStuckAfterMs = 300_000;
@@ -34,7 +36,10 @@ export function ageOfRecord(timestampMs: number, nowMs: number): number | null {
 }
 
 /** Returns null if the trend is unknown. */
-export function trendOf({ lagRecords, lagMs, growthRate, consumeRate, trendWindowMs }: LagMeasurement): LagTrend | null {
+export function trendOf(measurement: LagMeasurement): LagTrend | null {
+  const { lagRecords, lagMs, offsetsBeyondEnd, growthRate, consumeRate, trendWindowMs } = measurement;
+  // Such an offset does not tell what the group has read.
+  if (offsetsBeyondEnd > 0) return null;
   if (lagRecords === 0 || lagMs === 0) return 'caught-up';
   if (Number.isNaN(lagRecords) || Number.isNaN(growthRate)) return null;
   if (lagMs <= commitIntervalMs && consumeRate > 0) return 'caught-up';
@@ -53,7 +58,12 @@ export function catchUpMsOf(measurement: LagMeasurement): number {
 }
 
 export function warningsOf(
-  { stalledMs, retentionUsed, deletedRecords }: Readonly<Record<'stalledMs' | 'retentionUsed' | 'deletedRecords', number>>,
+  {
+    stalledMs,
+    retentionUsed,
+    deletedRecords,
+    offsetsBeyondEnd,
+  }: Readonly<Record<'stalledMs' | 'retentionUsed' | 'deletedRecords' | 'offsetsBeyondEnd', number>>,
   hasMembers: boolean,
   stuckAfterMs: number,
 ): LagWarning[] {
@@ -61,5 +71,6 @@ export function warningsOf(
   if (stalledMs > 0 && stalledMs >= stuckAfterMs) warnings.push(hasMembers ? 'stuck' : 'stopped');
   if (retentionUsed >= retentionWarningRatio) warnings.push('retention');
   if (deletedRecords > 0) warnings.push('deleted');
+  if (offsetsBeyondEnd > 0) warnings.push('beyond-end');
   return warnings;
 }

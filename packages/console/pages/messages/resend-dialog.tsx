@@ -24,9 +24,11 @@ export function ResendButton({ title, isHidden = false, ...props }: ResendProps 
   if (session.value?.isReadOnly !== false) return null;
   return (
     <>
-      {!isHidden && <button type="button" class="small" onClick={() => setIsOpen(true)}>
-        {title}
-      </button>}
+      {!isHidden && (
+        <button type="button" class="small" onClick={() => setIsOpen(true)}>
+          {title}
+        </button>
+      )}
       {isOpen && <ResendDialog key={JSON.stringify(props.query)} {...props} onClose={() => setIsOpen(false)} />}
     </>
   );

@@ -64,9 +64,9 @@ export function BrokerTable({ brokers, isFull = false }: { brokers: readonly Bro
   return <Table label="Brokers" columns={isFull ? [...columns, ...more] : columns} rows={brokers} keyOf={({ id }) => id} />;
 }
 
-export function Disk({ row: { state, disk, failedDirectories, bytes: stored } }: { row: BrokerRow }) {
+export function Disk({ row: { state, rates, disk, failedDirectories, bytes: stored } }: { row: BrokerRow }) {
   if (failedDirectories.length > 0) return <Badge tone="bad">failed: {visibleLine(failedDirectories.join(', '))}</Badge>;
-  if (disk === null) return <span class="quiet">{state === 'offline' ? '–' : bytes(stored)}</span>;
+  if (disk === null) return <span class="quiet">{state === 'offline' || rates === null ? '–' : bytes(stored)}</span>;
   const share = disk.total === 0 ? 0 : 1 - disk.free / disk.total;
   const tone = share >= fullShare ? 'bad' : share >= fillingShare ? 'warn' : 'accent';
   const percent = `${Math.round(share * 100)} %`;

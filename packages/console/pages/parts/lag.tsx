@@ -1,5 +1,5 @@
 // A group's lag in time, its trend, and the warnings about it.
-import type { GroupProgress, PartitionProgress } from '../../src/contract.ts';
+import type { GroupProgress, ListedLag, PartitionProgress } from '../../src/contract.ts';
 import { count, duration, plural, short } from '../format.ts';
 import { Badge, type Tone } from './texts.tsx';
 
@@ -10,6 +10,7 @@ const badges: Readonly<Record<Warning, readonly [Tone, string]>> = {
   stopped: ['warn', 'stopped'],
   retention: ['warn', 'near retention'],
   deleted: ['bad', 'missed records'],
+  'beyond-end': ['bad', 'offset beyond end'],
 };
 
 export function seconds(value: number): string {
@@ -32,7 +33,8 @@ export function TimeLag({ lagSeconds, warnings }: PartitionProgress) {
   );
 }
 
-export function Trend({ trend, catchUpSeconds }: GroupProgress) {
+export function Trend({ trend, catchUpSeconds, omittedPartitions }: GroupProgress & ListedLag) {
+  if (trend === 'caught-up' && omittedPartitions > 0) return <span class="quiet">caught up where counted</span>;
   if (trend === 'shrinking' && catchUpSeconds !== null) return <span>catches up in {seconds(Math.ceil(catchUpSeconds))}</span>;
   return <span class={trend === 'growing' ? 'text-warn' : 'quiet'}>{trendText(trend)}</span>;
 }
@@ -42,8 +44,8 @@ function trendText(trend: GroupProgress['trend']): string {
 }
 
 /** The summary at the top of a group's page. */
-export function LagSummary({ group }: { group: GroupProgress & { readonly lag: number | null } }) {
-  const { lag, lagSeconds, trend, growthRate, catchUpSeconds, warnings } = group;
+export function LagSummary({ group }: { group: GroupProgress & ListedLag & { readonly offsets: readonly unknown[] } }) {
+  const { lag, lagSeconds, trend, growthRate, catchUpSeconds, warnings, omittedPartitions, offsets } = group;
   const isChanging = growthRate !== null && (trend === 'growing' || trend === 'shrinking');
   const figures: readonly (readonly [title: string, value: string, note: string])[] = [
     ['Time lag', lagSeconds === null ? 'unknown' : seconds(lagSeconds), 'age of the oldest unread record'],
@@ -58,6 +60,13 @@ export function LagSummary({ group }: { group: GroupProgress & { readonly lag: n
           {warningText(warning, group)}
         </p>
       ))}
+      {omittedPartitions > 0 && (
+        <p class="note">
+          The group has no committed offset for {count(omittedPartitions)} of{' '}
+          {plural(omittedPartitions + offsets.length, 'partition')} in its topics. It has no subscription to them, so these
+          figures leave them out.
+        </p>
+      )}
       <dl class="figures">
         {figures.map(([title, value, note]) => (
           <div key={title}>
@@ -87,6 +96,8 @@ function warningText(
   if (warning === 'stuck') return `The group is stuck: a partition with unread records has made no progress for ${stalled}.`;
   if (warning === 'stopped') return `The group has no members, and has made no progress for ${stalled}.`;
   if (warning === 'deleted') return `The group missed ${plural(deletedRecords ?? 0, 'record')}, deleted before it read them.`;
+  if (warning === 'beyond-end')
+    return 'A committed offset is beyond the end of its partition, so the group may skip records. Reset it.';
   if (expiresInSeconds === null) {
     return `Unread records will soon be deleted: newer ones fill ${Math.floor((retentionUsed ?? 0) * 100)} % of retention.bytes.`;
   }

@@ -4,6 +4,7 @@ import type { GroupDetail, ShareDetail } from '../../src/contract.ts';
 import { count, partitionRanges, plural, visibleLine } from '../format.ts';
 import { OffsetResetDialog } from '../parts/offset-reset.tsx';
 import { DeleteDialog } from '../parts/dialog.tsx';
+import { Figure } from '../parts/figure.tsx';
 import { HistoryCharts } from '../parts/history-charts.tsx';
 import { LagSummary, TimeLag } from '../parts/lag.tsx';
 import { Table, type Column } from '../parts/table.tsx';
@@ -35,8 +36,13 @@ export function Group({ id }: { id: string }) {
           <p class="summary">
             <Badge tone={groupTone(data.state)}>{data.state}</Badge>
             <span>
-              <b>{data.lag === null ? 'an unknown number of' : count(data.lag)}</b>{' '}
-              {data.isShare ? 'records unfinished' : 'behind'}
+              {data.lag === null ? (
+                'lag unknown'
+              ) : (
+                <>
+                  <b>{count(data.lag)}</b> {data.isShare ? 'records unfinished' : 'behind'}
+                </>
+              )}
             </span>
             {data.isShare && <span title="Each record goes to one member (KIP-932)">share group</span>}
             {data.uncommitted > 0 && (
@@ -102,7 +108,11 @@ function Contents({ group }: { group: GroupDetail | null }) {
         columns={offsetColumns(maxLag, group?.share ?? null)}
         rows={offsets}
         keyOf={({ topic, partition }) => `${topic}-${partition}`}
-        empty="The group has no assigned partitions and no committed offsets."
+        empty={
+          group?.lag === null
+            ? "You may not describe the group's topics."
+            : 'The group has no assigned partitions and no committed offsets.'
+        }
       />
       {group !== null && group.share !== null && <Locks share={group.share} members={group.memberList} />}
       <h2>Members</h2>
@@ -151,7 +161,7 @@ function offsetColumns(maxLag: number, share: ShareDetail | null): readonly Colu
       isMinor: true,
       cell: ({ committed }) => (committed === null ? <span class="quiet">none</span> : count(committed)),
     },
-    { id: 'end', title: 'End', isNumber: true, isMinor: true, cell: ({ end }) => count(end) },
+    { id: 'end', title: 'End', isNumber: true, isMinor: true, cell: ({ end }) => <Figure value={end} /> },
     {
       id: 'member',
       title: 'Assigned to',

@@ -1,6 +1,7 @@
 // The list of groups, sorted by descending lag by default.
-import type { GroupRow, Page } from '../../src/contract.ts';
+import type { GroupRow, ListedLag, Page } from '../../src/contract.ts';
 import { count, plural } from '../format.ts';
+import { Figure } from '../parts/figure.tsx';
 import { TimeLag, Trend } from '../parts/lag.tsx';
 import { Paging, Search, Table, useListQuery, type Column } from '../parts/table.tsx';
 import { Badge, Command, Name, type Tone } from '../parts/texts.tsx';
@@ -46,16 +47,17 @@ const columns: readonly Column<GroupRow>[] = [
 ];
 
 /** Shows a group's lag and the number of partitions that are offline or have no committed offset. */
-export function GroupLag({
-  lag,
-  uncommitted,
-  offline = 0,
-  isShare = false,
-}: Pick<GroupRow, 'lag' | 'uncommitted' | 'offline'> & { isShare?: boolean }) {
+export function GroupLag({ lag, uncommitted, offline, omittedPartitions, isShare = false }: ListedLag & { isShare?: boolean }) {
   return (
     <>
-      {(lag > 0 || offline === 0) && <Lag value={lag} />}
-      {offline > 0 && <small class="text-warn note"> unknown in {plural(offline, 'offline partition')}</small>}
+      {lag === null ? <Figure value={null} /> : <Lag value={lag} />}
+      {offline > 0 && <small class="text-warn note"> {plural(offline, 'offline partition')}</small>}
+      {omittedPartitions > 0 && (
+        <small class="quiet note" title="The group has no committed offset for them, and no subscription">
+          {' '}
+          {plural(omittedPartitions, 'partition')} not counted
+        </small>
+      )}
       {uncommitted > 0 && (
         <small class="quiet note">
           {' '}

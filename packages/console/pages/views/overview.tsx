@@ -82,7 +82,11 @@ function Metrics({ data }: { data: OverviewData }) {
     <dl class="figures">
       <Metric title="Bytes in" value={`${bytes(rates.bytesIn)}/s`} note={`${short(rates.recordsIn)} records/s`} />
       <Metric title="Bytes out" value={`${bytes(rates.bytesOut)}/s`} note={`${short(rates.requests)} requests/s`} />
-      <Metric title="Stored" value={bytes(data.bytes)} note={fullestDisk(data.brokers)} />
+      <Metric
+        title="Stored"
+        value={`${data.brokers.some((broker) => broker.rates === null) ? '≥ ' : ''}${bytes(data.bytes)}`}
+        note={fullestDisk(data.brokers)}
+      />
       <Metric
         title="Under-replicated"
         value={count(data.underReplicated)}

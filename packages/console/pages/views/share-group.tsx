@@ -85,11 +85,12 @@ function lockColumns(clients: ReadonlyMap<string, string>): readonly Column<Lock
 
 export function DeadLetters({ deadLetters }: Pick<ShareDetail, 'deadLetters'>) {
   if (deadLetters === null) return null;
-  const { topic, records } = deadLetters;
+  const { topic, records, offline } = deadLetters;
   return (
     <span title="Records that were rejected or reached the delivery limit. Other groups may use the same topic.">
       dead-letter topic:{' '}
       <a href={linkTo(['topics', topic], { from: 'end' })}>
+        {offline > 0 && 'at least '}
         {plural(records, 'record')} in <Name text={topic} />
       </a>{' '}
       (<a href={linkTo(['topics', topic, 'dead-letters'])}>redrive</a>)

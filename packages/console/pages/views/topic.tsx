@@ -5,6 +5,7 @@ import { bytes, count, plural, visibleLine } from '../format.ts';
 import { ConfigTable } from '../parts/config-table.tsx';
 import { DeleteDialog, Dialog } from '../parts/dialog.tsx';
 import { Field, Tabs } from '../parts/fields.tsx';
+import { Figure } from '../parts/figure.tsx';
 import { HistoryCharts } from '../parts/history-charts.tsx';
 import { TimeLag } from '../parts/lag.tsx';
 import { Table, type Column } from '../parts/table.tsx';
@@ -55,8 +56,20 @@ function Summary({ topic }: { topic: TopicDetail }) {
   return (
     <p class="summary">
       {topic.state !== 'ok' && <Badge tone={topicTones[topic.state]}>{topic.state}</Badge>}
-      <span>{count(topic.records)} records</span>
-      <span>{bytes(topic.bytes)}</span>
+      {topic.offline === topic.partitions ? (
+        <span>size unknown</span>
+      ) : (
+        <>
+          <span>
+            {topic.offline > 0 && 'at least '}
+            {count(topic.records)} records
+          </span>
+          <span>
+            {topic.offline > 0 && 'at least '}
+            {bytes(topic.bytes)}
+          </span>
+        </>
+      )}
       <span>{bytes(topic.rates.bytesIn)}/s written</span>
       <span>retention: {topic.retention}</span>
     </p>
@@ -107,10 +120,16 @@ const partitionColumns: readonly Column<PartitionRow>[] = [
       </span>
     ),
   },
-  { id: 'start', title: 'Start offset', isNumber: true, isMinor: true, cell: ({ start }) => count(start) },
-  { id: 'end', title: 'End offset', isNumber: true, cell: ({ end }) => count(end) },
-  { id: 'records', title: 'Records', isNumber: true, isMinor: true, cell: ({ start, end }) => count(end - start) },
-  { id: 'bytes', title: 'Size', isNumber: true, cell: (row) => bytes(row.bytes) },
+  { id: 'start', title: 'Start offset', isNumber: true, isMinor: true, cell: ({ start }) => <Figure value={start} /> },
+  { id: 'end', title: 'End offset', isNumber: true, cell: ({ end }) => <Figure value={end} /> },
+  {
+    id: 'records',
+    title: 'Records',
+    isNumber: true,
+    isMinor: true,
+    cell: ({ start, end }) => <Figure value={start === null || end === null ? null : end - start} />,
+  },
+  { id: 'bytes', title: 'Size', isNumber: true, cell: (row) => <Figure value={row.bytes} format={bytes} /> },
 ];
 
 function Partitions({ topic }: { topic: TopicDetail | null }) {
@@ -182,7 +201,9 @@ function Actions({ topic, reload }: { topic: TopicDetail; reload: () => void }) 
           }}
         >
           <p>
-            {count(topic.records)} records ({bytes(topic.bytes)}) will be permanently deleted
+            {count(topic.records)} records ({bytes(topic.bytes)})
+            {topic.offline > 0 && `, and any others in ${plural(topic.offline, 'offline partition')},`} will be permanently
+            deleted
             {topic.groups.length > 0 &&
               `, and ${plural(topic.groups.length, 'group')} still consume${topic.groups.length === 1 ? 's' : ''} this ` +
                 'topic'}

@@ -4,6 +4,7 @@ import type { NewTopic, Page, TopicRow } from '../../src/contract.ts';
 import { bytes, count, short } from '../format.ts';
 import { Dialog } from '../parts/dialog.tsx';
 import { Field } from '../parts/fields.tsx';
+import { Figure } from '../parts/figure.tsx';
 import { Paging, Search, Table, useListQuery, type Column } from '../parts/table.tsx';
 import { Badge, Command, Name, type Tone } from '../parts/texts.tsx';
 import { call } from '../state/api.ts';
@@ -34,8 +35,20 @@ const columns: readonly Column<TopicRow>[] = [
       </>
     ),
   },
-  { id: 'records', title: 'Records', isNumber: true, isSortable: true, cell: ({ records }) => count(records) },
-  { id: 'bytes', title: 'Size', isNumber: true, isSortable: true, cell: (row) => bytes(row.bytes) },
+  {
+    id: 'records',
+    title: 'Records',
+    isNumber: true,
+    isSortable: true,
+    cell: ({ records, offline }) => <Figure value={records} offline={offline} />,
+  },
+  {
+    id: 'bytes',
+    title: 'Size',
+    isNumber: true,
+    isSortable: true,
+    cell: (row) => <Figure value={row.bytes} format={bytes} offline={row.offline} />,
+  },
   {
     id: 'bytesIn',
     title: 'Bytes in',
@@ -44,7 +57,13 @@ const columns: readonly Column<TopicRow>[] = [
     isMinor: true,
     cell: ({ rates }) => `${bytes(rates.bytesIn)}/s`,
   },
-  { id: 'lag', title: 'Lag', isNumber: true, isSortable: true, cell: ({ lag }) => <Lag value={lag} /> },
+  {
+    id: 'lag',
+    title: 'Lag',
+    isNumber: true,
+    isSortable: true,
+    cell: ({ lag, offline }) => (lag === null && offline > 0 ? <Figure value={null} /> : <Lag value={lag} />),
+  },
   {
     id: 'partitions',
     title: 'Partitions',

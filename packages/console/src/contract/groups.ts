@@ -4,7 +4,7 @@
 export interface PartitionProgress {
   /** The age of the oldest unread record. */
   readonly lagSeconds: number | null;
-  readonly warnings: readonly ('stuck' | 'stopped' | 'retention' | 'deleted')[];
+  readonly warnings: readonly ('stuck' | 'stopped' | 'retention' | 'deleted' | 'beyond-end')[];
 }
 
 export interface GroupProgress extends PartitionProgress {
@@ -28,24 +28,28 @@ export interface TopicLag {
   readonly groups: readonly (GroupProgress & { readonly id: string })[];
 }
 
-export interface GroupRow extends GroupProgress {
+export interface ListedLag {
+  /** Null if a partition is offline, or if the user may describe none of the group's topics. */
+  readonly lag: number | null;
+  /** The number of non-empty partitions with no committed offset whose records all count as lag. */
+  readonly uncommitted: number;
+  /** The number of partitions whose lag is unknown, because they have no leader or it is unreachable. */
+  readonly offline: number;
+  /** The number of partitions with no committed offset that do not count, because the group has no subscription to them. */
+  readonly omittedPartitions: number;
+}
+
+export interface GroupRow extends GroupProgress, ListedLag {
   readonly id: string;
   readonly state: string;
   readonly members: number;
   readonly topics: number;
-  readonly lag: number;
-  /** The number of non-empty partitions with no committed offset. All their records count as lag. */
-  readonly uncommitted: number;
-  /** In the list of groups, the number of partitions that have no leader. Their lag is unknown, so `lag` may be too low. */
-  readonly offline?: number;
   readonly coordinator: number;
   /** True for a share group (KIP-932), whose `lag` is the number of unfinished records. */
   readonly isShare: boolean;
 }
 
-export interface GroupDetail extends Omit<GroupRow, 'lag'> {
-  /** Null if the lag of a partition is unknown. */
-  readonly lag: number | null;
+export interface GroupDetail extends GroupRow {
   /** The group protocol. With `consumer`, the coordinator assigns partitions (KIP-848); with `classic`, a member does. */
   readonly type: 'classic' | 'consumer' | 'share';
   /** The name of the partition assignor. */
@@ -72,8 +76,9 @@ export interface GroupDetail extends Omit<GroupRow, 'lag'> {
      * count as lag.
      */
     readonly committed: number | null;
-    readonly start: number;
-    readonly end: number;
+    /** Null, like `end`, if the partition is offline. */
+    readonly start: number | null;
+    readonly end: number | null;
     /** Null if the partition's lag is unknown, for example because it has no leader. */
     readonly lag: number | null;
     readonly memberId: string | null;
@@ -85,7 +90,7 @@ export interface GroupDetail extends Omit<GroupRow, 'lag'> {
 /** A share group's in-flight records. */
 export interface ShareDetail {
   /** The dead-letter topic, which other groups may share. Null if none is configured. */
-  readonly deadLetters: { readonly topic: string; readonly records: number } | null;
+  readonly deadLetters: { readonly topic: string; readonly records: number; readonly offline: number } | null;
   /** Partitions with active members. The counts below include records that were finished before earlier ones. */
   readonly partitions: readonly {
     readonly topic: string;

@@ -1,4 +1,5 @@
 /** Topics, with their configs, dead letters and pending records. */
+import type { ListedLag } from './groups.ts';
 import type { Rates } from './history.ts';
 
 export interface TopicRow {
@@ -9,7 +10,9 @@ export interface TopicRow {
   readonly records: number;
   readonly bytes: number;
   readonly rates: Rates;
-  /** The lag of the slowest group, or null if no group consumes the topic. */
+  /** The number of partitions that have no leader, or an unreachable one. `records`, `bytes` and `rates` may then be too low. */
+  readonly offline: number;
+  /** The lag of the slowest group that the user may describe. Null if there is none, or if its lag is unknown. */
   readonly lag: number | null;
   readonly state: 'ok' | 'under-replicated' | 'under-min-isr' | 'offline';
   /** Text for people. It is `hidden` without `DESCRIBE_CONFIGS` on the topic. */
@@ -24,11 +27,12 @@ export interface TopicDetail extends TopicRow {
     readonly leader: number;
     readonly replicas: readonly number[];
     readonly isr: readonly number[];
-    readonly start: number;
-    readonly end: number;
-    readonly bytes: number;
+    /** The offsets and the size are null if the partition has no leader, or an unreachable one. */
+    readonly start: number | null;
+    readonly end: number | null;
+    readonly bytes: number | null;
   }[];
-  readonly groups: readonly { readonly id: string; readonly lag: number; readonly uncommitted: number }[];
+  readonly groups: readonly (ListedLag & { readonly id: string })[];
   /**
    * True for a schedule topic, which holds records until they are due.
    * This flag and the next need `READ` or `DESCRIBE_CONFIGS`.

@@ -25,8 +25,14 @@ export async function withProgress({ withClient }: Call, detail: BasicDetail): P
   const lag = await withClient((cluster) => orUnknown(describeGroupLag(cluster, detail.id)));
   const partitions = new Map(lag?.partitions.map((one) => [partitionKey(one.topic, one.partition), one]));
   const offsets = detail.offsets.map((row) => {
-    const { lagSeconds = null, warnings = [] } = partitions.get(partitionKey(row.topic, row.partition)) ?? {};
-    return { ...row, lagSeconds, warnings };
+    const {
+      lagSeconds = null,
+      warnings = [],
+      offsetsBeyondEnd = null,
+    } = partitions.get(partitionKey(row.topic, row.partition)) ?? {};
+    // The row's end offset is at least the committed offset, which is wrong if the leader has a lower one.
+    const isBeyondEnd = row.committed !== null && offsetsBeyondEnd !== null && offsetsBeyondEnd > 0;
+    return { ...row, ...(isBeyondEnd && { end: Math.max(0, row.committed - offsetsBeyondEnd) }), lagSeconds, warnings };
   });
   return { ...detail, ...progressOf(lag ?? undefined), offsets };
 }

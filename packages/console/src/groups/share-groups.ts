@@ -3,7 +3,7 @@
  * the acquired records.
  */
 import { describeShareBacklog, describeShareGroup, fetchShareOffsets, type Cluster, type GroupMember } from '@jackdaw/client';
-import type { GroupDetail, ShareDetail } from '../contract.ts';
+import type { GroupDetail, ListedLag, ShareDetail } from '../contract.ts';
 import type { SharePartitionStats } from '../stats/stats.ts';
 import type { TopicTable } from '../stats/topic-table.ts';
 import type { BasicDetail } from './group-progress.ts';
@@ -13,14 +13,14 @@ export async function shareGroupOf(
   cluster: Cluster,
   id: string,
   topics: TopicTable,
-): Promise<Omit<BasicDetail, 'rights' | 'share'> | null> {
+): Promise<Omit<BasicDetail, keyof ListedLag | 'rights' | 'share'> | null> {
   const group = await describeShareGroup(cluster, id);
   if (group === null) return null;
   const found = await fetchShareOffsets(cluster, id);
   const backlog = await describeShareBacklog(cluster, id, found);
   const offsets = found.map(({ topic, partition, startOffset }, i) => {
     const lag = backlog[i]?.lag ?? null;
-    // The leader's last report also covers a partition that is offline, but it may be older than the start offset and the lag.
+    // The leader's last report may be older than the start offset and the lag.
     const { start = 0, end = 0 } = topics.partitionsOf(topic).get(partition) ?? {};
     const minEnd = (startOffset ?? start) + (lag ?? 0);
     return { topic, partition, committed: startOffset, lag, memberId: null, start, end: Math.max(end, minEnd) };
@@ -30,8 +30,6 @@ export async function shareGroupOf(
     state: group.state,
     members: group.members.length,
     topics: new Set(found.map(({ topic }) => topic)).size,
-    lag: sumOf(offsets),
-    uncommitted: offsets.filter(({ committed, lag }) => committed === null && lag !== 0).length,
     coordinator: group.coordinatorId,
     isShare: true,
     type: 'share',

@@ -16,7 +16,7 @@ export function expectWrite(request: IncomingMessage, { isReadOnly }: ConsoleSet
   throw new ApiError(403, 'READ_ONLY', `this console is read-only; ${remedy}`);
 }
 
-/** Rejects unknown and repeated query parameters. Ignoring a misspelled `dryRun` or filter would change more than was intended. */
+/** Rejects unknown and repeated query parameters. Ignoring a misspelled `dryRun` or filter would change more than intended. */
 export function expectParameters(query: URLSearchParams, names: readonly string[]): void {
   for (const name of query.keys()) {
     if (!names.includes(name)) {

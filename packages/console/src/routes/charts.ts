@@ -3,6 +3,7 @@ import { groupLagHistory, topicLagHistories } from '@jackdaw/client';
 import { ApiError, badRequest, notFound, type TopicState } from '@jackdaw/http';
 import type { ChartHistory, TopicLag } from '../contract.ts';
 import { lagsOf, orUnknown, progressOf } from '../groups/group-progress.ts';
+import { VisibleLag } from '../groups/visible-lag.ts';
 import type { Call, Route } from '../http/call.ts';
 import { chartPoints } from '../stats/chart-points.ts';
 
@@ -76,9 +77,11 @@ async function brokerHistory(call: Call): Promise<ChartHistory> {
   rights.expectOnCluster('DESCRIBE');
   const id = Number(name);
   if (String(id) !== name || !host.cluster().brokers.has(id)) throw notFound(`broker ${name} not found`);
-  await stats.whenKnown();
+  await stats.whenListed();
   const traffic = await stats.chartsOf([id], '', isLong);
-  const points = chartPoints({ traffic: pointsOf(traffic.values()) }, stepMs, host.clock.wallMs());
+  const all = chartPoints({ traffic: pointsOf(traffic.values()) }, stepMs, host.clock.wallMs());
+  const showsLag = stats.hasReportOf(id) && new VisibleLag(call).showsAllGroups();
+  const points = showsLag ? all : all.map((point) => ({ ...point, lag: null, lagSeconds: null }));
   return { stepMs, points, incompleteBrokers: traffic.has(id) ? [] : [id], brokersAtLimit: [] };
 }
 

@@ -18,7 +18,13 @@ const wholeNumbers = { min: 0, max: Number.MAX_SAFE_INTEGER };
 
 export const deadLetterRoutes: readonly Route[] = [
   { method: 'GET', path: '/topics/:name/dead-letters', handle: list },
-  { method: 'POST', path: '/topics/:name/redrive', fields: 'checked-by-handler', parameters: ['dryRun'], handle: redriveSelection },
+  {
+    method: 'POST',
+    path: '/topics/:name/redrive',
+    fields: 'checked-by-handler',
+    parameters: ['dryRun'],
+    handle: redriveSelection,
+  },
 ];
 
 function list(call: Call): Promise<DeadLetterList> {

@@ -24,13 +24,13 @@ import {
   wholesOf,
   type ClusterState,
 } from '@jackdaw/http';
-import type { GroupDetail, GroupProgress, GroupRow, ShareDetail } from '../contract.ts';
+import type { GroupDetail, GroupRow, ShareDetail } from '../contract.ts';
 import type { ClusterStats, KnownGroup } from '../stats/cluster-stats.ts';
-import type { Lag } from '../stats/topic-table.ts';
 import type { Call, Route } from '../http/call.ts';
 import { lagsOf, progressOf, withProgress, type BasicDetail } from '../groups/group-progress.ts';
 import { applyReset, planReset } from '../groups/offset-reset.ts';
 import { locksOf, membersOf, shareGroupOf, sumOf } from '../groups/share-groups.ts';
+import { VisibleLag } from '../groups/visible-lag.ts';
 import { expectSuccess } from './topics.ts';
 
 const maxPartition = { min: 0, max: 1_000_000 };
@@ -40,9 +40,10 @@ export const groupRoutes: readonly Route[] = [
     method: 'GET',
     path: '/groups',
     handle: async (call) => {
-      const { host, scope, stats, rights, query } = call;
+      const { scope, stats, rights, query } = call;
       const [lags] = await Promise.all([lagsOf(call, null), stats.whenListed()]);
       await scope.nextTurn();
+      const listed = new VisibleLag(call);
       const visible = [...stats.groups]
         .filter(([id]) => rights.on('GROUP', id, 'DESCRIBE'))
         .map(([id, group]): [string, KnownGroup] => {
@@ -54,13 +55,15 @@ export const groupRoutes: readonly Route[] = [
           state: ([, { state }]) => state,
           members: ([, { members }]) => members,
           topics: ([, { topics }]) => topics.length,
-          lag: ([id, group]) => lagOf(stats, id, group).lag,
+          lag: ([id, { topics }]) => listed.ofGroup(id, topics).lag ?? Number.MAX_SAFE_INTEGER,
           lagSeconds: ([id]) => lags.get(id)?.lagSeconds ?? -1,
         },
-        rowOf: ([id, group]) => ({
-          ...rowOf(stats, id, group),
+        rowOf: ([id, { topics, ...group }]): GroupRow => ({
+          id,
+          ...group,
+          topics: topics.length,
+          ...listed.ofGroup(id, topics),
           ...progressOf(lags.get(id)),
-          offline: countOffline(host.cluster(), group.topics),
         }),
       });
     },
@@ -81,7 +84,8 @@ export const groupRoutes: readonly Route[] = [
   {
     method: 'POST',
     path: '/groups/:name/offsets',
-    fields: ['topic', 'partitions', 'to'], parameters: ['dryRun'],
+    fields: ['topic', 'partitions', 'to'],
+    parameters: ['dryRun'],
     handle: async ({ withClient, body, name, query }) => {
       const fields = fieldsOf(body);
       const topic = optionalText(fields, 'topic') ?? null;
@@ -97,27 +101,6 @@ export const groupRoutes: readonly Route[] = [
   },
 ];
 
-function lagOf({ topics: table }: ClusterStats, id: string, { topics }: KnownGroup): Lag {
-  const lags = topics.map((topic) => table.lagOf(id, topic));
-  return {
-    lag: lags.reduce((sum, { lag }) => sum + lag, 0),
-    uncommitted: lags.reduce((sum, { uncommitted }) => sum + uncommitted, 0),
-  };
-}
-
-function rowOf(stats: ClusterStats, id: string, group: KnownGroup): Omit<GroupRow, keyof GroupProgress> {
-  const { state, members, isShare, topics, coordinator } = group;
-  return { id, state, members, topics: topics.length, ...lagOf(stats, id, group), coordinator, isShare };
-}
-
-function countOffline(cluster: ClusterState, topics: readonly string[]): number {
-  let count = 0;
-  for (const topic of topics) {
-    for (const { leader } of cluster.topicByName(topic)?.partitions.values() ?? []) if (leader < 0) count++;
-  }
-  return count;
-}
-
 async function detailOf(call: Call): Promise<BasicDetail> {
   const { withClient, host, stats, rights, name: id } = call;
   if (!rights.authorize('GROUP', id, 'DESCRIBE'))
@@ -125,7 +108,11 @@ async function detailOf(call: Call): Promise<BasicDetail> {
   await stats.whenListed();
   const shared =
     stats.groups.get(id)?.isShare === true ? await withClient((cluster) => shareGroupOf(cluster, id, stats.topics)) : null;
-  if (shared !== null) return { ...shared, rights: groupRights(rights, id), share: await shareDetailOf(call) };
+  const listed = new VisibleLag(call);
+  if (shared !== null) {
+    const share = await shareDetailOf(call, listed);
+    return { ...shared, ...totalsOf(id, shared.offsets, listed), omittedPartitions: 0, rights: groupRights(rights, id), share };
+  }
   const { group, committed } = await withClient(async (cluster) => {
     const [described, offsets] = await Promise.all([
       describeGroup(cluster, id, maxAssignmentElements),
@@ -136,16 +123,18 @@ async function detailOf(call: Call): Promise<BasicDetail> {
   });
   if (group === undefined || (group.state === 'Dead' && committed.length === 0)) throw notFound(`group ${id} not found`);
   // As in OffsetFetch, the offsets of a topic need DESCRIBE on that topic.
-  const offsets = offsetsOf(stats, { group, committed, cluster: host.cluster() }).filter(({ topic }) =>
+  const offsets = offsetsOf(stats, { group, committed, cluster: host.cluster(), listed }).filter(({ topic }) =>
     rights.on('TOPIC', topic, 'DESCRIBE'),
   );
+  const topics = [...new Set(offsets.map(({ topic }) => topic))];
+  const partitions = topics.reduce((sum, topic) => sum + (host.cluster().topicByName(topic)?.partitions.size ?? 0), 0);
   return {
     id,
     state: group.state,
     members: group.members.length,
-    topics: new Set(offsets.map(({ topic }) => topic)).size,
-    lag: sumOf(offsets),
-    uncommitted: offsets.filter(({ committed: offset, lag }) => offset === null && lag !== 0).length,
+    topics: topics.length,
+    ...totalsOf(id, offsets, listed),
+    omittedPartitions: Math.max(0, partitions - offsets.length),
     coordinator: group.coordinatorId,
     isShare: false,
     type: group.type,
@@ -153,17 +142,30 @@ async function detailOf(call: Call): Promise<BasicDetail> {
     epochs: epochsOf(group),
     rights: groupRights(rights, id),
     memberList: membersOf(group),
-    offsets,
     share: null,
   };
 }
 
-async function shareDetailOf({ host, stats, rights, name: id }: Call): Promise<ShareDetail> {
+function totalsOf(
+  id: string,
+  rows: BasicDetail['offsets'],
+  listed: VisibleLag,
+): Pick<BasicDetail, 'lag' | 'uncommitted' | 'offline' | 'offsets'> {
+  const isOffline = ({ topic, partition }: TopicPartition): boolean => listed.offlineIn(topic).has(partition);
+  return {
+    lag: rows.length === 0 && listed.hasHiddenTopics(id) ? null : sumOf(rows),
+    uncommitted: rows.filter(({ committed, lag }) => committed === null && lag !== 0).length,
+    offline: rows.filter(isOffline).length,
+    offsets: rows.map((row) => (isOffline(row) ? { ...row, start: null, end: null } : row)),
+  };
+}
+
+async function shareDetailOf({ host, stats, rights, name: id }: Call, listed: VisibleLag): Promise<ShareDetail> {
   const topic = host.deadLetterTopicOf(id);
   const isShown = topic !== null && rights.on('TOPIC', topic, 'DESCRIBE');
   const partitions = (await stats.sharePartitionsOf(id)).filter((one) => rights.on('TOPIC', one.topic, 'DESCRIBE'));
   return {
-    deadLetters: isShown ? { topic, records: stats.topics.totalsOf(topic).records } : null,
+    deadLetters: isShown ? { topic, records: stats.topics.totalsOf(topic).records, offline: listed.offlineIn(topic).size } : null,
     ...locksOf(partitions, host.clock.wallMs()),
   };
 }
@@ -183,13 +185,14 @@ interface GroupParts {
   readonly group: GroupDescription;
   readonly committed: Awaited<ReturnType<typeof fetchOffsets>>;
   readonly cluster: ClusterState;
+  readonly listed: VisibleLag;
 }
 
 /**
  * Returns a row for each partition that is assigned or has a committed offset, and for the other partitions of subscribed
  * topics.
  */
-function offsetsOf({ topics, groups }: ClusterStats, { group, committed, cluster }: GroupParts): BasicDetail['offsets'] {
+function offsetsOf({ topics, groups }: ClusterStats, { group, committed, cluster, listed }: GroupParts): BasicDetail['offsets'] {
   const commits = new Map(committed.map((one) => [partitionKey(one.topic, one.partition), one.offset]));
   const owners = new Map(
     group.members.flatMap(({ memberId, partitions }) =>
@@ -210,8 +213,7 @@ function offsetsOf({ topics, groups }: ClusterStats, { group, committed, cluster
     const offset = commits.get(key) ?? null;
     // The committed offset may be newer than the leader's last reported end offset.
     const { start, end } = topics.partitionsOf(topic).get(partition) ?? { start: 0, end: offset ?? 0 };
-    const isOffline = (cluster.topicByName(topic)?.partitions.get(partition)?.leader ?? 0) < 0;
-    const lag = isOffline ? null : Math.max(0, end - (offset ?? start));
+    const lag = listed.offlineIn(topic).has(partition) ? null : Math.max(0, end - (offset ?? start));
     return {
       topic,
       partition,

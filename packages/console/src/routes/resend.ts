@@ -18,7 +18,13 @@ const parameters = ['dryRun', 'partition', 'from', 'contains', 'where', 'match',
 const wholeNumbers = { min: 0, max: Number.MAX_SAFE_INTEGER };
 
 export const resendRoutes: readonly Route[] = [
-  { method: 'POST', path: '/topics/:name/resend', fields: ['to', 'ranges', 'keepPartitions', 'keepTimestamps'], parameters, handle: resend },
+  {
+    method: 'POST',
+    path: '/topics/:name/resend',
+    fields: ['to', 'ranges', 'keepPartitions', 'keepTimestamps'],
+    parameters,
+    handle: resend,
+  },
 ];
 
 async function resend(call: Call): Promise<ResendResult> {

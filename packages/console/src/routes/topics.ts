@@ -12,6 +12,7 @@ import {
 } from '@jackdaw/client';
 import { ApiError, badRequest, fieldsOf, isOn, optionalWhole, pageOf, textOf, wholeOf, type TopicState } from '@jackdaw/http';
 import type { TopicDetail, TopicRow, WaitingRecords } from '../contract.ts';
+import { VisibleLag } from '../groups/visible-lag.ts';
 import type { TopicSettings } from '../host.ts';
 import type { Call, Route } from '../http/call.ts';
 import { configsOf } from './config-units.ts';
@@ -44,6 +45,7 @@ export const topicRoutes: readonly Route[] = [
       await stats.whenListed();
       await scope.nextTurn();
       const { topics } = stats;
+      const lags = new VisibleLag({ host, stats, rights });
       const isIncluded = isOn(query, 'internal') ? () => true : ({ name }: TopicState) => !isInternalTopic(name);
       return await pageOf({ query, scope }, visibleTopics(host, rights).filter(isIncluded), {
         nameOf: ({ name }) => name,
@@ -52,20 +54,21 @@ export const topicRoutes: readonly Route[] = [
           replicationFactor: factorOf,
           records: ({ name }) => topics.totalsOf(name).records,
           bytes: ({ name }) => topics.totalsOf(name).bytes,
-          lag: ({ name }) => topics.totalsOf(name).lag ?? -1,
+          lag: ({ name }) => lags.ofTopic(name) ?? -1,
           bytesIn: ({ name }) => topics.ratesOf(name).bytesIn,
           bytesOut: ({ name }) => topics.ratesOf(name).bytesOut,
           recordsIn: ({ name }) => topics.ratesOf(name).recordsIn,
           state: (topic) => states.indexOf(stateOf(topic, host.topicSettings(topic.name))),
         },
-        rowOf: (topic) => rowOf({ host, stats, rights }, topic),
+        rowOf: (topic) => rowOf({ host, stats, rights }, topic, lags),
       });
     },
   },
   {
     method: 'POST',
     path: '/topics',
-    fields: ['name', 'partitions', 'replicationFactor', 'configs'], parameters: ['dryRun'],
+    fields: ['name', 'partitions', 'replicationFactor', 'configs'],
+    parameters: ['dryRun'],
     handle: async ({ withClient, body, query }) => {
       const fields = fieldsOf(body);
       const name = textOf(fields, 'name');
@@ -101,7 +104,8 @@ export const topicRoutes: readonly Route[] = [
   {
     method: 'POST',
     path: '/topics/:name/partitions',
-    fields: ['count'], parameters: ['dryRun'],
+    fields: ['count'],
+    parameters: ['dryRun'],
     handle: async ({ withClient, body, name, query }) => {
       const partitions = wholeOf(fieldsOf(body), 'count', partitionCounts);
       expectSuccess(
@@ -128,7 +132,7 @@ export function topicOf({ host, rights }: Pick<Call, 'host' | 'rights'>, name: s
   throw new ApiError(404, 'UNKNOWN_TOPIC_OR_PARTITION', `topic ${name} does not exist, or you are not authorized to describe it`);
 }
 
-function rowOf({ host, stats, rights }: Pick<Call, 'host' | 'stats' | 'rights'>, topic: TopicState): TopicRow {
+function rowOf({ host, stats, rights }: Pick<Call, 'host' | 'stats' | 'rights'>, topic: TopicState, lags: VisibleLag): TopicRow {
   const { name, partitions } = topic;
   const settings = host.topicSettings(name);
   return {
@@ -137,6 +141,8 @@ function rowOf({ host, stats, rights }: Pick<Call, 'host' | 'stats' | 'rights'>,
     partitions: partitions.size,
     replicationFactor: factorOf(topic),
     ...stats.topics.totalsOf(name),
+    lag: lags.ofTopic(name),
+    offline: lags.offlineIn(name).size,
     rates: stats.topics.ratesOf(name),
     state: stateOf(topic, settings),
     retention: rights.on('TOPIC', name, 'DESCRIBE_CONFIGS') ? retentionText(settings) : 'hidden',
@@ -201,18 +207,20 @@ async function detailOf(call: Call): Promise<TopicDetail> {
   const topic = topicOf(call, name);
   await stats.whenListed();
   const known = stats.topics.partitionsOf(name);
+  const lags = new VisibleLag(call);
   // The records' headers show a reader what kind of topic it is anyway.
   const showsKind = rights.on('TOPIC', name, 'DESCRIBE_CONFIGS') || rights.on('TOPIC', name, 'READ');
   return {
-    ...rowOf(call, topic),
+    ...rowOf(call, topic, lags),
     id: topic.id,
     rights: (Object.keys(rightsOfTopic) as (keyof typeof rightsOfTopic)[]).filter((right) =>
       rights.on('TOPIC', name, rightsOfTopic[right]),
     ),
     partitionList: Array.from(topic.partitions, ([partition, { leader, replicas, isr }]) => {
+      if (lags.offlineIn(name).has(partition)) return { partition, leader, replicas, isr, start: null, end: null, bytes: null };
       return { partition, leader, replicas, isr, ...(known.get(partition) ?? { start: 0, end: 0, bytes: 0 }) };
     }),
-    groups: stats.topics.groupsOf(name).filter(({ id }) => rights.on('GROUP', id, 'DESCRIBE')),
+    groups: lags.groupsOf(name),
     isSchedule: showsKind && host.topicSettings(name).isSchedule,
     isDeadLetterTopic: showsKind && host.topicSettings(name).isDeadLetterTopic,
   };

@@ -9,7 +9,13 @@ import { timeOf } from '../messages/query.ts';
 import { topicOf } from './topics.ts';
 
 export const trimRoutes: readonly Route[] = [
-  { method: 'POST', path: '/topics/:name/trim', fields: ['name', 'before', 'partitions'], parameters: ['dryRun'], handle: trimTopic },
+  {
+    method: 'POST',
+    path: '/topics/:name/trim',
+    fields: ['name', 'before', 'partitions'],
+    parameters: ['dryRun'],
+    handle: trimTopic,
+  },
 ];
 
 async function trimTopic(call: Call): Promise<{ partitions: TrimmedPartition[] }> {

@@ -77,6 +77,11 @@ export class ClusterStats {
     return this.#groups;
   }
 
+  /** Whether the broker is reachable, and has reported the partitions that it leads. */
+  hasReportOf(brokerId: number): boolean {
+    return (this.#watched.get(brokerId)?.listedMs ?? null) !== null;
+  }
+
   get isWatching(): boolean {
     return this.#timer !== null;
   }

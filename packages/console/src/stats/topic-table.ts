@@ -8,9 +8,9 @@ import { rates } from './history.ts';
 export interface TopicTotals {
   readonly records: number;
   readonly bytes: number;
-  /** The lag of the slowest group, or null if no group consumes the topic. */
-  readonly lag: number | null;
 }
+
+type GroupLags = readonly ({ readonly id: string } & Lag)[];
 
 export interface PartitionStats {
   readonly start: number;
@@ -37,10 +37,11 @@ interface KnownTopic {
   readonly leaders: Map<number, { readonly stats: TopicStats; readonly rates: Rates; readonly round: number }>;
   readonly groups: Map<string, KnownPositions>;
   partitions: ReadonlyMap<number, PartitionStats> | null;
-  totals: TopicTotals | null;
+  /** Cached until a report changes the topic. */
+  totals: (TopicTotals & { readonly groups: GroupLags }) | null;
 }
 
-const emptyTotals: TopicTotals = { records: 0, bytes: 0, lag: null };
+const emptyTotals = { records: 0, bytes: 0, groups: [] };
 
 export class TopicTable {
   readonly #topics = new Map<string, KnownTopic>();
@@ -116,6 +117,11 @@ export class TopicTable {
   }
 
   totalsOf(name: string): TopicTotals {
+    const { records, bytes } = this.#totalsOf(name);
+    return { records, bytes };
+  }
+
+  #totalsOf(name: string): NonNullable<KnownTopic['totals']> {
     const topic = this.#topics.get(name);
     if (topic === undefined) return emptyTotals;
     topic.totals ??= this.#sum(name, topic);
@@ -141,9 +147,14 @@ export class TopicTable {
     return topic.partitions;
   }
 
-  /** The groups that read the topic, with their lag. */
-  groupsOf(name: string): ({ readonly id: string } & Lag)[] {
-    return [...(this.#topics.get(name)?.groups.keys() ?? [])].map((id) => ({ id, ...this.lagOf(id, name) }));
+  /** The groups that read the topic, with their lag. The caller must leave out those that the user may not describe. */
+  groupsOf(name: string): GroupLags {
+    return this.#totalsOf(name).groups;
+  }
+
+  /** The group's committed offsets in the topic, by partition. */
+  offsetsOf(groupId: string, name: string): ReadonlyMap<number, number> {
+    return this.#topics.get(name)?.groups.get(groupId)?.offsets ?? new Map();
   }
 
   /** Whether the group reads every partition of the topic. */
@@ -177,15 +188,14 @@ export class TopicTable {
     return unread;
   }
 
-  #sum(name: string, topic: KnownTopic): TopicTotals {
+  #sum(name: string, topic: KnownTopic): NonNullable<KnownTopic['totals']> {
     let records = 0;
     let bytes = 0;
     for (const one of this.partitionsOf(name).values()) {
       records += one.end - one.start;
       bytes += one.bytes;
     }
-    const lags = [...topic.groups.keys()].map((groupId) => this.lagOf(groupId, name).lag);
-    return { records, bytes, lag: lags.length === 0 ? null : lags.reduce((most, lag) => Math.max(most, lag), 0) };
+    return { records, bytes, groups: Array.from(topic.groups.keys(), (id) => ({ id, ...this.lagOf(id, name) })) };
   }
 
   #of(name: string): KnownTopic {

@@ -46,7 +46,8 @@ export function firstRecordInMemory(log: Log, from: Offset, end: Offset): FirstR
     const read = readMemory(log, oneBatch(offset, end));
     const batch = read?.kind === 'data' ? read.chunks[0] : undefined;
     if (batch === undefined) return unread;
-    if (skipped === maxSkippedBatches || isDelivered(log, batch)) return fromHeader(log, batch, offset) ?? fromSmallBatch(log, batch, offset);
+    if (skipped === maxSkippedBatches || isDelivered(log, batch))
+      return fromHeader(log, batch, offset) ?? fromSmallBatch(log, batch, offset);
     offset = batchLastOffset(batch, 0) + 1;
   }
   return none;

@@ -24,6 +24,8 @@ const lagFields = {
   expiresInMs: float64,
   /** The records between the committed offset and the log start offset. */
   deletedRecords: float64,
+  /** How far the committed offset is above the end of the partition. */
+  offsetsBeyondEnd: float64,
 };
 
 export const describeGroupLagRequest = message(
@@ -51,6 +53,10 @@ export const describeGroupLagResponse = message(
       consumeRate: float64,
       /** The length of that period. */
       trendWindowMs: float64,
+      /** The number of partitions that the totals cover. */
+      countedPartitions: int32,
+      /** The other partitions of the same topics. They have no committed offset, and the group has no subscription to them. */
+      omittedPartitions: int32,
       /** Empty unless the request names the group. */
       partitions: array({ topic: string, partition: int32, ...lagFields }),
     }),

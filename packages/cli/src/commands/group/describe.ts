@@ -107,10 +107,17 @@ async function printViews(context: Context, views: readonly GroupView[], { aspec
 /** The maximum number of partitions named in one message. */
 const maxNamedPartitions = 10;
 
-function reportUncommitted({ out }: Context, { group, rows }: GroupView): void {
+function reportUncommitted({ out }: Context, { group, rows, coverage }: GroupView): void {
   const unknown = rows.filter(({ lag }) => lag === null).length;
   if (unknown > 0) out.note(`the lag of ${group.groupId} is unknown in ${unknown} partition(s)`);
   if (group.type === 'share') return;
+  const { countedPartitions: counted, omittedPartitions: omitted } = coverage;
+  if (omitted > 0) {
+    out.note(
+      `${omitted} of ${counted + omitted} partitions in the topics of ${group.groupId} have no committed offset and no member; ` +
+        'they are not listed, and their records do not count as lag',
+    );
+  }
   const names = rows
     .filter(({ currentOffset, lag }) => currentOffset === null && lag !== 0)
     .map(({ topic, partition }) => `${topic}-${partition}`);
@@ -134,7 +141,11 @@ function withTimeLag(rows: readonly GroupRow[], lag: GroupLag | undefined): Offs
 }
 
 function offsetsListing(views: readonly GroupView[], lags: ReadonlyMap<string, GroupLag>): Listing<OffsetRow> {
-  const groups = views.map(({ group, rows }) => ({ group, rows: withTimeLag(rows, lags.get(group.groupId)) }));
+  const groups = views.map(({ group, rows, coverage }) => ({
+    group,
+    coverage,
+    rows: withTimeLag(rows, lags.get(group.groupId)),
+  }));
   return {
     rows: groups.flatMap(({ rows }) => rows),
     columns: [
@@ -161,13 +172,20 @@ function offsetsListing(views: readonly GroupView[], lags: ReadonlyMap<string, G
       { header: 'MEMBER', value: (row) => row.consumerId, wide: true },
     ],
     name: (row) => `${row.topic}-${row.partition}`,
-    document: groups.map(({ group, rows }) => ({
+    document: groups.map(({ group, rows, coverage }) => ({
       ...group,
       offsets: rows,
-      totalLag: rows.some(({ lag }) => lag === null) ? null : rows.reduce((sum, row) => sum + (row.lag ?? 0), 0),
+      totalLag: totalLagOf(rows, lags.get(group.groupId)),
       ...lagFieldsOf(lags.get(group.groupId)),
+      ...coverage,
     })),
   };
+}
+
+function totalLagOf(rows: readonly GroupRow[], measured: GroupLag | undefined): number | null {
+  // There are no rows if the user may describe none of the group's topics.
+  const isUnknown = rows.length === 0 ? measured?.lag === null : rows.some(({ lag }) => lag === null);
+  return isUnknown ? null : rows.reduce((sum, row) => sum + (row.lag ?? 0), 0);
 }
 
 type MemberRow = GroupView['group']['members'][number] & { readonly group: string };

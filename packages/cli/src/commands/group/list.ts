@@ -5,7 +5,7 @@ import { listGroups } from '@jackdaw/client';
 import { defineCommand } from '../../command.ts';
 import { repeatedOrBare } from '../../input/options.ts';
 import { listLags, stuckAfterOption } from '../../lag/group-lags.ts';
-import { lagFieldsOf, noHistoryWarning, secondsText } from '../../lag/lag-output.ts';
+import { lagFieldsOf, noHistoryWarning, secondsText, trendCell } from '../../lag/lag-output.ts';
 import { kafkaGroupList } from '../../output/kafka-groups.ts';
 import { SilentBrokers } from '../../silent-brokers.ts';
 
@@ -38,7 +38,7 @@ export const command = defineCommand({
         { header: 'COORDINATOR', align: 'right', value: (row) => row.coordinatorId },
         { header: 'LAG', align: 'right', value: (row) => row.totalLag },
         { header: 'TIME LAG', align: 'right', value: (row) => secondsText(row.lagSeconds) },
-        { header: 'TREND', value: (row) => row.trend, tone: (row) => (row.trend === 'growing' ? 'warn' : 'plain') },
+        { header: 'TREND', value: trendCell, tone: (row) => (row.trend === 'growing' ? 'warn' : 'plain') },
         {
           header: 'CATCH-UP',
           align: 'right',

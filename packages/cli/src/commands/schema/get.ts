@@ -25,7 +25,8 @@ export const command = defineCommand({
     const registry = await registryOf(context, url);
     const found = id === undefined ? await ofSubject(registry, subject ?? '', version) : await withId(registry, id);
     const { out } = context;
-    if (!out.isHumanReadable && out.format !== 'kafka') return out.sheet({ data: found, name: String(found.id), lines: () => [] });
+    if (!out.isHumanReadable && out.format !== 'kafka')
+      return out.sheet({ data: found, name: String(found.id), lines: () => [] });
     // A schema that is redirected to a file keeps its bytes.
     const schema = out.format === 'kafka' ? found.schema : readable(found);
     return out.raw(`${out.isTerminal ? escapeControlsInLines(schema) : schema}\n`);
