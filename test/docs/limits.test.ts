@@ -41,6 +41,7 @@ const constants: readonly (readonly [limit: RegExp, constant: string])[] = [
   [/^patterns of one user/, 'broker/maxPatternTasks'],
   [/^patterns of all users/, 'broker/maxTotalPatternTasks'],
   [/^partitions in all share sessions/, 'broker/maxShareSessionPartitions'],
+  [/^share partitions that a broker loads/, 'broker/maxLoadsPerUser'],
   [/^share partitions in one/, 'coordinator/maxShareStates'],
   [/^transactional ids in one/, 'coordinator/maxTransactionalIds'],
   [/^requests that wait for one transactional id/, 'coordinator/maxWaitingRequests'],

@@ -5,11 +5,11 @@
  */
 import { ClassicGroup } from './classic/group.ts';
 import { isConsumerGroup } from './consumer/group.ts';
-import { entryBytes, partitionBytes, sizeOfAssignment } from './modern/reservation.ts';
+import { entryBytes, sizeOfAssignment } from './modern/reservation.ts';
 import { offsetBytes, offsetWeight } from './offsets/offset-store.ts';
 import type { ShardState } from './shard-state.ts';
 import { isShareGroup } from './share/group.ts';
-import { sizeOfStatePartitions } from './share/state-partitions.ts';
+import { sizeOfStatePartition, sizeOfStatePartitions } from './share/state-partitions.ts';
 import type * as messages from './messages.ts';
 
 type Heartbeat = Pick<
@@ -60,7 +60,7 @@ export function sizeOfGroup(state: ShardState, groupId: string): number {
       bytes += sizeOfTopics(profile.topicNames);
     }
     const { initializing, initialized } = group.extension.statePartitions;
-    bytes += sizeOfAssignment(group) + sizeOfStatePartitions(initializing) + sizeOfStatePartitions(initialized);
+    bytes += sizeOfAssignment(group) + sizeOfStatePartitions(groupId, initializing) + sizeOfStatePartitions(groupId, initialized);
   }
   return bytes;
 }
@@ -147,7 +147,7 @@ function growthOfShareOffsets(state: ShardState, { groupId, topics }: messages.A
   for (const { topicName, partitions } of topics) {
     const topicId = state.topics.topicIdOf(topicName);
     const known = isShareGroup(group) ? group.extension.statePartitions.initialized.get(topicId ?? '')?.partitions.size : 0;
-    if (topicId !== null) bytes += 3 * partitionBytes * Math.max(0, partitions.length - (known ?? 0));
+    if (topicId !== null) bytes += sizeOfStatePartition(groupId) * Math.max(0, partitions.length - (known ?? 0));
   }
   return bytes;
 }

@@ -16,6 +16,7 @@ class Groups {
   readonly world = new World();
   readonly #epochs = new Map<string, number>();
   freeBytes = Infinity;
+  groupId = 'group';
 
   setTopics(prefix: string, { count = 1, partitions = 1 }): void {
     const { topicIds, partitionCounts } = this.world;
@@ -37,7 +38,7 @@ class Groups {
       return null;
     };
     const context = { ...this.world.context('client', 1), tryGrow };
-    const common = { groupId: 'group', memberId, memberEpoch, rackId: null, subscribedTopicNames: topics ?? null };
+    const common = { groupId: this.groupId, memberId, memberEpoch, rackId: null, subscribedTopicNames: topics ?? null };
     const responses: { errorCode: number; errorMessage: string | null; memberEpoch: number }[] = [];
     if (isShare) shard.shareGroupHeartbeat(common, context, (response) => responses.push(response));
     else {
@@ -46,7 +47,7 @@ class Groups {
       const request = { ...common, ...own, rebalanceTimeoutMs: -1, topicPartitions: null, ...joining };
       shard.consumerGroupHeartbeat(request, context, (response) => responses.push(response));
     }
-    while (shard.continueMatching('group'));
+    while (shard.continueMatching(this.groupId));
     const [response] = responses;
     assert.ok(response);
     if (response.errorCode === ErrorCode.NONE) this.#epochs.set(memberId, response.memberEpoch);
@@ -54,7 +55,7 @@ class Groups {
   }
 
   get size(): number {
-    return this.world.shard.sizeOf('group');
+    return this.world.shard.sizeOf(this.groupId);
   }
 }
 
@@ -107,6 +108,14 @@ test('share consumers with different subscriptions are charged for each of their
   groups.freeBytes = 50_000;
   assert.equal(groups.heartbeat('b', { topics, isShare: true }).errorCode, ErrorCode.NONE);
   assert.equal(groups.heartbeat('c', { topics: topics.slice(1), isShare: true }).errorCode, ErrorCode.GROUP_MAX_SIZE_REACHED);
+});
+
+test('a long group id makes share partitions count for more', () => {
+  const groups = new Groups();
+  groups.groupId = 'g'.repeat(9_000);
+  groups.setTopics('t', { partitions: 1_000 });
+  groups.freeBytes = 9_000_000;
+  assert.equal(groups.heartbeat('a', { topics: ['t0'], isShare: true }).errorCode, ErrorCode.GROUP_MAX_SIZE_REACHED);
 });
 
 const expansions: readonly (readonly [members: number, subscriptions: number, error: RegExp | null])[] = [

@@ -60,13 +60,12 @@ async function heartbeat(
   context: RequestContext,
   defersMatching: boolean,
 ): Promise<ConsumerGroupHeartbeatResponseDraft> {
-  const { access, connection } = context;
+  const { connection } = context;
   const shard = broker.groups.shardOf(request.groupId);
   if (isError(shard)) return heartbeatError({ errorCode: shard });
   const error = checkGroupGrowth(broker, context, { kind: 'heartbeat', request, clientId: context.clientId });
   if (error !== null) return heartbeatError(error);
-  const mayRead = (topic: string): boolean => access.wouldAllow(describeTopic, topic);
-  const call = { ...growingContext(broker, context, request.groupId), defersMatching, ...(access.isOpen ? {} : { mayRead }) };
+  const call = { ...growingContext(broker, context, request.groupId), defersMatching };
   const response = await new Promise<ConsumerGroupHeartbeatResponseDraft>((resolve) => {
     shard.consumerGroupHeartbeat(request, call, resolve);
   });

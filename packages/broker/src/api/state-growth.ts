@@ -3,9 +3,12 @@
  */
 import type { GroupGrowth, RequestContext as CoordinatorContext } from '@jackdaw/coordinator';
 import { ErrorCode } from '@jackdaw/protocol';
+import { to } from '../security/access-guard.ts';
 import type { BrokerServices } from './broker-services.ts';
 import { coordinatorContext } from './group-requests.ts';
 import type { RequestError, RequestContext } from './handler.ts';
+
+const describeTopic = to('DESCRIBE', 'TOPIC');
 
 /** Returns an error if the request would exceed the budget, and otherwise null. */
 export function checkGroupGrowth(
@@ -22,9 +25,12 @@ export function checkGroupGrowth(
 
 /** Returns the coordinator's context for a request that can make a group derive state from topic metadata. */
 export function growingContext(broker: BrokerServices, context: RequestContext, groupId: string): CoordinatorContext {
+  const { access } = context;
   const { owner } = context.connection;
+  const mayRead = (topic: string): boolean => access.wouldAllow(describeTopic, topic);
   return {
     ...coordinatorContext(broker, context),
+    ...(access.isOpen ? {} : { mayRead }),
     tryGrow: (bytes) => broker.stateBudget.tryGrow(owner, { kind: 'group', id: groupId, bytes }),
   };
 }

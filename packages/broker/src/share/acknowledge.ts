@@ -59,12 +59,14 @@ export async function acknowledgeAll(
 function acknowledgeOne(
   service: ShareService,
   { batches, ...topicPartition }: PartitionAcknowledgements,
-  { session, mayRead, mayRenew }: AcknowledgeOptions,
+  { session, mayRead, mayRenew, owner }: AcknowledgeOptions,
 ): Promise<ErrorCode> | ErrorCode {
   const ranges = parseAcknowledgements(batches, { mayRenew });
   if (isError(ranges)) return ranges;
   if (!mayRead(topicPartition.topicId)) return ErrorCode.TOPIC_AUTHORIZATION_FAILED;
-  const partition = service.partitions.open(session.groupId, topicPartition);
+  const partition = service.partitions.open(session.groupId, topicPartition, owner);
+  // No records of a partition that is not loaded have been acquired.
+  if (partition === null) return ErrorCode.INVALID_RECORD_STATE;
   if (isError(partition)) return partition;
   const { acknowledgements } = service;
   for (const { firstOffset, lastOffset, type } of ranges) {

@@ -75,7 +75,7 @@ export function resumeDeadLetters(
   { groupId, topics }: ShareAcknowledgeRequest,
 ): ShareAcknowledgeResponseDraft {
   for (const { topicId, partitions: ofTopic } of topics) {
-    for (const { partitionIndex: partition } of ofTopic) partitions.open(groupId ?? '', { topicId, partition });
+    for (const { partitionIndex: partition } of ofTopic) partitions.open(groupId ?? '', { topicId, partition }, '');
   }
   return { throttleTimeMs: 0, errorCode: 0, acquisitionLockTimeoutMs: 0, responses: [], nodeEndpoints: [] };
 }

@@ -50,6 +50,7 @@ export interface SharePartitionResult extends TopicPartitionId {
 interface Read {
   readonly topicPartition: TopicPartitionId;
   readonly errorCode: ErrorCode;
+  /** Null after an error, and while the partition waits to be loaded. */
   readonly source: SharePartitionLeader | null;
   /** The source's change counter before the read. */
   readonly changes: number;
@@ -61,6 +62,8 @@ interface Read {
 /** The consumer's default fetch size per partition. Share consumers send no such limit, and need only a few records at a time. */
 const maxReadBytes = 1 << 20;
 const minReadBytes = 16 << 10;
+/** How soon a fetch tries again to load partitions, if its user had too many loads in progress. */
+const loadRetryMs = 100;
 
 export async function fetchRecords(
   broker: FetchingBroker,
@@ -133,10 +136,11 @@ async function readAll(
     if (slices?.isOver === true) await new Promise<void>(slices.next);
     if (leftRecords <= 0 || !session.isOpen) break;
     const source = mayRead(topicPartition.topicId)
-      ? partitions.open(session.groupId, topicPartition)
+      ? partitions.open(session.groupId, topicPartition, params.connection.owner)
       : ErrorCode.TOPIC_AUTHORIZATION_FAILED;
-    if (isError(source)) {
-      reads.push({ topicPartition, errorCode: source, source: null, changes: 0, fromOffset: -1, batches: [], sizeBytes: 0 });
+    if (source === null || isError(source)) {
+      const errorCode = source ?? ErrorCode.NONE;
+      reads.push({ topicPartition, errorCode, source: null, changes: 0, fromOffset: -1, batches: [], sizeBytes: 0 });
     } else {
       const options = {
         leftBytes,
@@ -218,11 +222,11 @@ function acquireRecords(reads: readonly Read[], params: ShareFetchParams, delive
   let left = maxRecords;
   const results: SharePartitionResult[] = [];
   for (const { topicPartition, source, errorCode, fromOffset, batches } of reads) {
-    if (errorCode !== ErrorCode.NONE || source === null) {
+    if (errorCode !== ErrorCode.NONE) {
       results.push({ ...topicPartition, errorCode, records: [], acquired: [] });
       continue;
     }
-    if (batches.length === 0 || left <= 0) continue;
+    if (source === null || batches.length === 0 || left <= 0) continue;
     const { memberId } = session;
     const acquired = source.acquire(
       { memberId, fromOffset, batches, maxRecords: left, batchSize, isRecordLimit, hasOtherRecords: left < maxRecords },
@@ -257,7 +261,8 @@ function waitForChange(
       for (const { source } of reads) source?.unlisten(finish);
       resolve();
     };
-    const timer = timers.setTimer(leftMs, finish);
+    const isLoadPending = reads.some(({ source, errorCode }) => source === null && errorCode === ErrorCode.NONE);
+    const timer = timers.setTimer(isLoadPending ? Math.min(leftMs, loadRetryMs) : leftMs, finish);
     for (const { source } of reads) source?.listen(finish);
     connection.addCloseListener(finish);
     // A change between the read and now happened before the listeners were registered.

@@ -63,6 +63,8 @@ const retryBackoffMs = 500;
 
 export class SharePartitionLeader implements LeaderTask {
   readonly leaderPartition: LeaderPartition;
+  /** Resolves when loading has succeeded or failed. */
+  readonly loaded: Promise<void>;
   readonly #options: SharePartitionLeaderOptions;
   readonly #budgetId: string;
   readonly #writes: WriteQueue;
@@ -93,7 +95,7 @@ export class SharePartitionLeader implements LeaderTask {
     const isActive = (): boolean => this.#endedWith === ErrorCode.NONE;
     this.#deadLetters = new DeadLetterWriter({ ...options, ...options.deadLetters, isActive });
     this.#detach = runWhileLeader(leaderPartition, this);
-    void this.#load();
+    this.loaded = this.#load();
   }
 
   /** The error code to return to members. NONE while the partition is active or loading, or after a transient error. */

@@ -31,9 +31,13 @@ export interface TopicPartitionId {
   readonly partition: number;
 }
 
+/** Each load sends requests to a share coordinator, and a client can name any group, so loads are limited for each user. */
+const maxLoadsPerUser = 500;
+
 export class SharePartitions {
   readonly #options: SharePartitionsOptions;
   readonly #groups = new Map<string, Map<string, SharePartitionLeader>>();
+  readonly #loadsByOwner = new Map<string, number>();
 
   constructor(options: SharePartitionsOptions) {
     this.#options = options;
@@ -43,8 +47,8 @@ export class SharePartitions {
     return this.#options.configOf(groupId);
   }
 
-  /** Returns the share partition, creating it on first use, or an error code. */
-  open(groupId: string, topicPartition: TopicPartitionId): SharePartitionLeader | ErrorCode {
+  /** Returns the share partition, creating it on first use, or an error code. Null if the user must wait for its other loads. */
+  open(groupId: string, topicPartition: TopicPartitionId, owner: string): SharePartitionLeader | ErrorCode | null {
     const known = this.get(groupId, topicPartition);
     if (known !== undefined) return known;
     const { image, replicas, configOf, hasMembers, ...shared } = this.#options;
@@ -52,6 +56,7 @@ export class SharePartitions {
     if (topic === undefined) return ErrorCode.UNKNOWN_TOPIC_ID;
     const leaderPartition = findLeaderPartition({ replicas }, topic, topicPartition.partition);
     if (isError(leaderPartition)) return leaderPartition;
+    if ((this.#loadsByOwner.get(owner) ?? 0) >= maxLoadsPerUser) return null;
     const name = nameOf(topicPartition);
     const group = this.#groups.get(groupId) ?? new Map<string, SharePartitionLeader>();
     this.#groups.set(groupId, group);
@@ -68,7 +73,15 @@ export class SharePartitions {
       },
     });
     group.set(name, created);
+    this.#countLoad(owner, 1);
+    void created.loaded.finally(() => this.#countLoad(owner, -1));
     return created;
+  }
+
+  #countLoad(owner: string, change: 1 | -1): void {
+    const loads = (this.#loadsByOwner.get(owner) ?? 0) + change;
+    if (loads === 0) this.#loadsByOwner.delete(owner);
+    else this.#loadsByOwner.set(owner, loads);
   }
 
   get(groupId: string, topicPartition: TopicPartitionId): SharePartitionLeader | undefined {

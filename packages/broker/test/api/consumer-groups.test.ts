@@ -8,6 +8,7 @@ import {
   type ConsumerGroupDescribeResponse,
   type ConsumerGroupHeartbeatResponse,
 } from '@jackdaw/protocol';
+import { joinGroupHandler } from '../../src/api/11-join-group.ts';
 import { consumerGroupHeartbeatHandler } from '../../src/api/68-consumer-group-heartbeat.ts';
 import { consumerGroupDescribeHandler } from '../../src/api/69-consumer-group-describe.ts';
 import type { BrokerServices } from '../../src/api/broker-services.ts';
@@ -18,12 +19,14 @@ import { contextOf } from './test-context.ts';
 /** Creates a broker whose coordinator accepts every request and echoes the readable topics as the member id. */
 function brokerWith(settings: ReadonlyMap<string, string> = new Map(), level = 1): BrokerServices {
   const assignment = { topicPartitions: [{ topicId: 'id', topicName: 'salaries', partitions: [0] }] };
+  const join = (
+    _request: unknown,
+    { mayRead = () => true }: { mayRead?: (topic: string) => boolean },
+    reply: (response: unknown) => void,
+  ) => reply({ errorCode: 0, memberId: ['orders', 'salaries'].filter(mayRead).join() });
   const shard = {
-    consumerGroupHeartbeat: (
-      _request: unknown,
-      { mayRead = () => true }: { mayRead?: (topic: string) => boolean },
-      reply: (response: unknown) => void,
-    ) => reply({ errorCode: 0, memberId: ['orders', 'salaries'].filter(mayRead).join() }),
+    consumerGroupHeartbeat: join,
+    joinGroup: join,
     isNewPattern: () => false,
     isMatching: () => false,
     describeConsumerGroups: (groupIds: readonly string[]) =>
@@ -72,6 +75,14 @@ test('a heartbeat requires READ on the group and DESCRIBE on the subscribed topi
 
 test('a regex subscription skips topics that the member may not describe', async () => {
   assert.equal((await beat(brokerWith(), { subscribedTopicRegex: '.*' })).memberId, 'orders');
+});
+
+test('the JoinGroup of a classic member, which can rescan patterns, also skips those topics', async () => {
+  const connection = { owner: 'alice', addCloseListener: () => undefined, removeCloseListener: () => undefined };
+  const context = contextOf(9, { ...limited, connection: connection as never });
+  const request = { groupId: 'billing', memberId: '', protocols: [] };
+  const response = await joinGroupHandler.authorizeAndHandle(brokerWith(), request as never, context);
+  assert.deepEqual(response, { errorCode: 0, memberId: 'orders' });
 });
 
 test('describing a group fails if the client may not describe one of its topics', async () => {

@@ -24,6 +24,30 @@ describe('ShareFetch', () => {
     assert.deepEqual(await other.take({ maxRecords: 4 }), [[4, 7]]);
   });
 
+  it('loads at most 500 partitions at a time for one user, and serves other users meanwhile', async () => {
+    const broker = new ShareBroker(1_000);
+    broker.produce(10);
+    const read = broker.persister.read.bind(broker.persister);
+    const held: (() => void)[] = [];
+    broker.persister.read = async (key) => {
+      if (key.groupId.startsWith('slow')) await new Promise<void>((resolve) => void held.push(resolve));
+      return read(key);
+    };
+    for (let i = 0; i < 600; i++) await broker.member('member', `slow-${i}`).sendFetch();
+    assert.equal(held.length, 500);
+
+    const bob = broker.member('member', 'of-bob');
+    bob.connection.owner = 'bob';
+    assert.deepEqual(await bob.take({ maxWaitMs: 5_000 }), [[0, 9]]);
+
+    const waiting = broker.member('member', 'of-alice').take({ maxWaitMs: 5_000 });
+    await new Promise(setImmediate);
+    for (const resolve of held) resolve();
+    await new Promise(setImmediate);
+    broker.timers.advance(100);
+    assert.deepEqual(await waiting, [[0, 9]]);
+  });
+
   it('does not let another user continue or close a session', async () => {
     const { broker, one } = await twoMembers();
     const outsider = broker.member('one');

@@ -8,6 +8,7 @@
 import { ErrorCode } from '@jackdaw/protocol';
 import { GroupChange, submitChange } from '../modern/change.ts';
 import { assignedTopicBytes, partitionBytes, reserve } from '../modern/reservation.ts';
+import { offsetWeight } from '../offsets/offset-store.ts';
 import type { ShardState } from '../shard-state.ts';
 import type { NewSharePartition, SharePartition, TryGrow } from '../types.ts';
 import type { StatePartitionMetadata, KnownTopic, KnownTopics } from './group-record.ts';
@@ -29,7 +30,7 @@ export function applyNewPartitions(state: ShardState, change: ShareChange, tryGr
     missing.set(topicId, { topicName, partitions: new Set(partitions) });
   }
   if (missing.size === 0) return [];
-  reserve(tryGrow, sizeOfStatePartitions(without(missing, initializing)));
+  reserve(tryGrow, sizeOfStatePartitions(group.groupId, without(missing, initializing)));
   markInitializing(change, missing);
   // A new partition of an already initialized topic starts at offset 0, so that no records are missed.
   return [...missing].flatMap(([topicId, { partitions }]) => {
@@ -38,10 +39,14 @@ export function applyNewPartitions(state: ShardState, change: ShareChange, tryGr
   });
 }
 
-/** Estimates the memory of share partitions in the group, the share coordinator and the partition leader. */
-export function sizeOfStatePartitions(topics: KnownTopics): number {
+/** Estimates a share partition's memory. The share coordinator and the partition leader each have the group id in its key. */
+export function sizeOfStatePartition(groupId: string): number {
+  return 3 * partitionBytes * offsetWeight(groupId);
+}
+
+export function sizeOfStatePartitions(groupId: string, topics: KnownTopics): number {
   let bytes = 0;
-  for (const { partitions } of topics.values()) bytes += assignedTopicBytes + 3 * partitionBytes * partitions.size;
+  for (const { partitions } of topics.values()) bytes += assignedTopicBytes + sizeOfStatePartition(groupId) * partitions.size;
   return bytes;
 }
 
