@@ -13,10 +13,13 @@ async function turnsOf(count: number): Promise<number[]> {
     turns.push(turn);
     return Promise.resolve(ErrorCode.NONE);
   };
+  // Tasks that are deferred in the same turn run together in the next one.
+  const deferred: (() => void)[] = [];
   const defer = (task: () => void): void => {
+    if (deferred.push(task) > 1) return;
     setImmediate(() => {
       turn++;
-      task();
+      for (const next of deferred.splice(0)) next();
     });
   };
   const service: unknown = { partitions: { open: () => ({ acknowledge }) }, acknowledgements: { records: [] } };
