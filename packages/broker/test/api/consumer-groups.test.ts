@@ -81,7 +81,7 @@ test('the JoinGroup of a classic member, which can rescan patterns, also skips t
   const connection = { owner: 'alice', addCloseListener: () => undefined, removeCloseListener: () => undefined };
   const context = contextOf(9, { ...limited, connection: connection as never });
   const request = { groupId: 'billing', memberId: '', protocols: [] };
-  const response = await joinGroupHandler.authorizeAndHandle(brokerWith(), request as never, context);
+  const response = await joinGroupHandler.authorizeAndHandle(brokerWith(), request, context);
   assert.deepEqual(response, { errorCode: 0, memberId: 'orders' });
 });
 
