@@ -72,7 +72,10 @@ data:
     if [ ! -e "${data%%,*}/meta.properties" ]; then
       # The container's first process ignores SIGTERM unless it has a handler, which runs only during `wait`.
       trap 'exit 143' TERM
-      node /etc/jackdaw/await-voters.mjs "$id" $others &
+      # The number of pods is read from a file, because a change to this script restarts all brokers.
+      . /etc/jackdaw/installed.sh
+      non_voters=$(seq -s ' ' -f "${POD_NAME%-*}-%g.$domain" 3 $((installed_replicas - 1)))
+      node /etc/jackdaw/await-voters.mjs "$id" "$others" "$non_voters" &
       status=0
       wait $! || status=$?
       case $status in
@@ -85,10 +88,10 @@ data:
   await-voters.mjs: |
     // Decides what a pod with an empty volume does. Exit code 0 means that it joins the cluster, and 10 that it forms a new one.
     //
-    // It joins as soon as a voter runs a broker. Only the first pod may form a new cluster, and only when every other voter reports
-    // that its volume is empty too. A voter that is down may have data, so the pod waits for it.
+    // It joins as soon as a voter runs a broker. Only the first pod may form a new cluster, and only when every other pod reports
+    // that its volume is empty too. A pod that is down may have data, so the first pod waits for it.
     //
-    //   node await-voters.mjs POD-ORDINAL OTHER-VOTER-HOST...
+    //   node await-voters.mjs POD-ORDINAL 'OTHER-VOTER-HOST...' 'NON-VOTER-HOST...'
     import http from 'node:http';
     import https from 'node:https';
     import { setTimeout as sleep } from 'node:timers/promises';
@@ -100,18 +103,21 @@ data:
     const intervalMs = 500;
     const attemptsPerReport = 20;
 
-    const [ordinal, ...hosts] = process.argv.slice(2);
+    const [ordinal, ...lists] = process.argv.slice(2);
+    const [voters = [], nonVoters = []] = lists.map((list) => list.split(' ').filter((host) => host !== ''));
+    const hosts = ordinal === '0' ? [...voters, ...nonVoters] : voters;
     http.createServer((_request, response) => response.end()).listen(emptyPort);
     process.exit((await decide()) === 'form' ? 10 : 0);
 
     async function decide() {
       for (let attempt = 0; ; attempt++) {
         const states = await Promise.all(hosts.map(stateOf));
-        if (states.includes('running')) return 'join';
+        if (states.slice(0, voters.length).includes('running')) return 'join';
         if (ordinal === '0' && states.every((state) => state === 'empty')) return 'form';
         if (attempt % attemptsPerReport === 0) {
-          const voters = hosts.map((host, i) => `${host} is ${states[i]}`).join(', ');
-          console.error(`this volume is empty; waiting until a voter is running, or all are empty: ${voters}`);
+          const pods = hosts.map((host, i) => `${host} is ${states[i]}`).join(', ');
+          console.error(`this volume is empty; waiting until a voter is running, or all pods are empty: ${pods}`);
+          if (states.includes('running')) console.error('if no voter has its volume, see "Node failure" in docs/kubernetes.md');
         }
         await sleep(intervalMs);
       }
@@ -219,7 +225,7 @@ spec:
         app.kubernetes.io/instance: jackdaw
         app.kubernetes.io/name: jackdaw
       annotations:
-        checksum/config: bc97369ac56da214f10b47231d4850a3a5939f3bd286a423812aa75b2f5f9540
+        checksum/config: 721d9b8d42e39998c582c9e7c852213fbefec2835852eae7d4dc67c9063d6878
     spec:
       automountServiceAccountToken: false
       securityContext:

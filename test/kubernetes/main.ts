@@ -10,7 +10,7 @@
 import { parseArgs } from 'node:util';
 import { Release } from './release.ts';
 import { changeValues } from './scenarios/change-values.ts';
-import { growQuorum } from './scenarios/grow-quorum.ts';
+import { growQuorum, loseOnlyVoter } from './scenarios/grow-quorum.ts';
 import { resize } from './scenarios/resize.ts';
 import { rotatePassword } from './scenarios/rotate-password.ts';
 import { secure } from './scenarios/secure.ts';
@@ -26,6 +26,7 @@ const scenarios = new Map<string, (trial: Trial) => Promise<void>>([
   ['rotation', rotatePassword],
   ['resize', resize],
   ['quorum', growQuorum],
+  ['only-voter', loseOnlyVoter],
   ['template', applyTemplates],
   ['manifest', applyPlainManifest],
 ]);

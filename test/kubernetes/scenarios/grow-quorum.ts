@@ -1,4 +1,5 @@
 /** Grows a single broker into a cluster with three voters, and then five. New pods must never form a second cluster. */
+import assert from 'node:assert/strict';
 import { topic } from '../load.ts';
 import { topics, type Trial } from '../trial.ts';
 
@@ -13,7 +14,7 @@ export async function growQuorum(trial: Trial): Promise<void> {
     await release.jackdaw('partition', 'move', topic, '--to', '0,1,2', '--replace', '--watch');
     await release.jackdaw('topic', 'alter', topic, '-c', 'min.insync.replicas=2');
   });
-  await trial.rejected('roll back to 1 voter', /broker [12] is a voter/, () => release.tryRollback(1));
+  await trial.rejected('roll back to 1 voter', /replicaCount must be at least 3/, () => release.tryRollback(1));
 
   await trial.online('lose the volume of pod 0', async () => {
     await release.loseVolume(0);
@@ -24,4 +25,15 @@ export async function growQuorum(trial: Trial): Promise<void> {
     await release.upgrade({ replicaCount: 5, voters: 5 });
     await release.awaitVoters(5);
   });
+}
+
+/** The only voter loses its volume while another broker has data. */
+export async function loseOnlyVoter({ release }: Trial): Promise<void> {
+  await release.install({ topics, replicaCount: 2, voters: 1 });
+  await release.loseVolume(0);
+  await release.awaitLog(0, /this volume is empty; .*-1\.\S+ is running/);
+  await assert.rejects(
+    release.kubectl('exec', `${release.name}-0`, '--', 'ls', '/var/lib/jackdaw/meta.properties'),
+    /No such file/,
+  );
 }

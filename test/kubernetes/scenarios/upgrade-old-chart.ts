@@ -16,8 +16,14 @@ export async function upgradeOldChart(trial: Trial): Promise<void> {
   const login = ['admin', await release.generatedPassword('admin')] as const;
   await trial.writeTo({ login });
 
+  await trial.rejected('keep the image of 0.3.0', /needs Jackdaw 0\.4\.0 or later/, () => release.startUpgrade({}));
+  const authority = await release.createTlsSecret('certificate');
   await trial.rejected('enable TLS in one step', /from password to certificates/, () =>
-    release.startUpgrade({ image: { tag: '' }, tls: { secretName: 'any' }, listeners: { client: { protocol: 'SASL_SSL' } } }),
+    release.startUpgrade({
+      image: { tag: '' },
+      tls: { secretName: 'certificate' },
+      listeners: { client: { protocol: 'SASL_SSL' } },
+    }),
   );
   // Brokers of 0.3.0 hand over their leaderships without waiting until followers can resolve the new leader.
   await trial.withDowntime('upgrade from 0.3.0', () => release.upgrade({ image: { tag: '' } }));
@@ -28,7 +34,6 @@ export async function upgradeOldChart(trial: Trial): Promise<void> {
   });
   assert.equal(await release.generatedPassword('admin'), login[1]);
 
-  const authority = await release.createTlsSecret('certificate');
   await trial.online('add a SASL_SSL listener', async () => {
     const listeners = { extra: { protocol: 'SASL_SSL' }, interBroker: { protocol: 'SASL_PLAINTEXT' } };
     await release.upgrade({ listeners, tls: { secretName: 'certificate' } });

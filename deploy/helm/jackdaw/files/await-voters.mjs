@@ -1,9 +1,9 @@
 // Decides what a pod with an empty volume does. Exit code 0 means that it joins the cluster, and 10 that it forms a new one.
 //
-// It joins as soon as a voter runs a broker. Only the first pod may form a new cluster, and only when every other voter reports
-// that its volume is empty too. A voter that is down may have data, so the pod waits for it.
+// It joins as soon as a voter runs a broker. Only the first pod may form a new cluster, and only when every other pod reports
+// that its volume is empty too. A pod that is down may have data, so the first pod waits for it.
 //
-//   node await-voters.mjs POD-ORDINAL OTHER-VOTER-HOST...
+//   node await-voters.mjs POD-ORDINAL 'OTHER-VOTER-HOST...' 'NON-VOTER-HOST...'
 import http from 'node:http';
 import https from 'node:https';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -15,18 +15,21 @@ const timeoutMs = 2_000;
 const intervalMs = 500;
 const attemptsPerReport = 20;
 
-const [ordinal, ...hosts] = process.argv.slice(2);
+const [ordinal, ...lists] = process.argv.slice(2);
+const [voters = [], nonVoters = []] = lists.map((list) => list.split(' ').filter((host) => host !== ''));
+const hosts = ordinal === '0' ? [...voters, ...nonVoters] : voters;
 http.createServer((_request, response) => response.end()).listen(emptyPort);
 process.exit((await decide()) === 'form' ? 10 : 0);
 
 async function decide() {
   for (let attempt = 0; ; attempt++) {
     const states = await Promise.all(hosts.map(stateOf));
-    if (states.includes('running')) return 'join';
+    if (states.slice(0, voters.length).includes('running')) return 'join';
     if (ordinal === '0' && states.every((state) => state === 'empty')) return 'form';
     if (attempt % attemptsPerReport === 0) {
-      const voters = hosts.map((host, i) => `${host} is ${states[i]}`).join(', ');
-      console.error(`this volume is empty; waiting until a voter is running, or all are empty: ${voters}`);
+      const pods = hosts.map((host, i) => `${host} is ${states[i]}`).join(', ');
+      console.error(`this volume is empty; waiting until a voter is running, or all pods are empty: ${pods}`);
+      if (states.includes('running')) console.error('if no voter has its volume, see "Node failure" in docs/kubernetes.md');
     }
     await sleep(intervalMs);
   }

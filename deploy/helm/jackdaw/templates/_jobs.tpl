@@ -106,6 +106,10 @@ reject() {
 }
 {{ include "jackdaw.connect" . }}
 
+version=$(jackdaw --version | cut -d' ' -f2)
+case $version in
+  0.[0-3].*) reject "this chart needs Jackdaw 0.4.0 or later, but the image has $version. Set image.tag={{ .Chart.AppVersion }}." ;;
+esac
 if [ -n "${KUBERNETES_SERVICE_HOST:-}" ] && ! getent hosts kubernetes.default.svc.{{ .Values.clusterDomain }} > /dev/null; then
   reject "names in clusterDomain={{ .Values.clusterDomain }} do not resolve. This pod has: $(grep ^search /etc/resolv.conf)"
 fi
@@ -185,7 +189,7 @@ done
 [ -n "$leaving" ] || [ "$installed_voters" -gt {{ $voters }} ] || exit 0
 
 quorum=$(jackdaw quorum status -o kafka)
-for id in $(echo "$quorum" | grep ^CurrentVoters | grep -o '"id": [0-9]*' | cut -d' ' -f2); do
+for id in $(echo "$quorum" | grep ^CurrentVoters | grep -o '"id": [0-9]*' | cut -d' ' -f2 | sort -rn); do
   [ "$id" -lt {{ $count }} ] || reject "broker $id is a voter, so replicaCount must be at least $((id + 1))."
   [ "$id" -lt {{ $voters }} ] || [ "$installed_voters" -le {{ $voters }} ] ||
     reject "voters cannot be lowered from $installed_voters to {{ $voters }}."

@@ -22,7 +22,10 @@ data=${JACKDAW_LOG_DIRS:-/var/lib/jackdaw}
 if [ ! -e "${data%%,*}/meta.properties" ]; then
   # The container's first process ignores SIGTERM unless it has a handler, which runs only during `wait`.
   trap 'exit 143' TERM
-  node /etc/jackdaw/await-voters.mjs "$id" $others &
+  # The number of pods is read from a file, because a change to this script restarts all brokers.
+  . /etc/jackdaw/installed.sh
+  non_voters=$(seq -s ' ' -f "${POD_NAME%-*}-%g.$domain" {{ int .Values.voters }} $((installed_replicas - 1)))
+  node /etc/jackdaw/await-voters.mjs "$id" "$others" "$non_voters" &
   status=0
   wait $! || status=$?
   case $status in
