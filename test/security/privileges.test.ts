@@ -5,11 +5,12 @@ import { after, before, test } from 'node:test';
 import { root } from '../tidy/source-tree.ts';
 import { allowedTokenUrl, configRows } from './config-rows.ts';
 import { deliveryRows } from './delivery-rows.ts';
+import { groupRows } from './group-rows.ts';
 import { httpRows } from './http-rows.ts';
 import { schemaRows } from './schema-rows.ts';
 import { startTenants, type Tenants } from './tenants.ts';
 
-const rows = { ...configRows, ...deliveryRows, ...schemaRows, ...httpRows };
+const rows = { ...configRows, ...groupRows, ...deliveryRows, ...schemaRows, ...httpRows };
 let tenants: Tenants;
 
 before(async () => {
