@@ -31,8 +31,11 @@ export interface TopicPartitionId {
   readonly partition: number;
 }
 
-/** Each load sends requests to a share coordinator, and a client can name any group, so loads are limited for each user. */
-const maxLoadsPerUser = 500;
+/**
+ * A client can name any group, and each load sends requests to a share coordinator. A busy broker sends about one of them per
+ * event-loop turn, so a higher limit would delay the inter-broker requests of other users by seconds.
+ */
+const maxLoadsPerUser = 50;
 
 export class SharePartitions {
   readonly #options: SharePartitionsOptions;

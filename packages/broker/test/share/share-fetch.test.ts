@@ -24,8 +24,8 @@ describe('ShareFetch', () => {
     assert.deepEqual(await other.take({ maxRecords: 4 }), [[4, 7]]);
   });
 
-  it('loads at most 500 partitions at a time for one user, and serves other users meanwhile', async () => {
-    const broker = new ShareBroker(1_000);
+  it('loads at most 50 partitions at a time for one user, and serves other users meanwhile', async () => {
+    const broker = new ShareBroker(100);
     broker.produce(10);
     const read = broker.persister.read.bind(broker.persister);
     const held: (() => void)[] = [];
@@ -33,8 +33,8 @@ describe('ShareFetch', () => {
       if (key.groupId.startsWith('slow')) await new Promise<void>((resolve) => void held.push(resolve));
       return read(key);
     };
-    for (let i = 0; i < 600; i++) await broker.member('member', `slow-${i}`).sendFetch();
-    assert.equal(held.length, 500);
+    for (let i = 0; i < 60; i++) await broker.member('member', `slow-${i}`).sendFetch();
+    assert.equal(held.length, 50);
 
     const bob = broker.member('member', 'of-bob');
     bob.connection.owner = 'bob';
