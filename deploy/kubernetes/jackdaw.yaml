@@ -75,7 +75,7 @@ data:
       # The number of pods is read from a file, because a change to this script restarts all brokers.
       . /etc/jackdaw/installed.sh
       non_voters=$(seq -s ' ' -f "${POD_NAME%-*}-%g.$domain" 3 $((installed_replicas - 1)))
-      node /etc/jackdaw/await-voters.mjs "$id" "$others" "$non_voters" &
+      node /etc/jackdaw/await-voters.mjs "$id" "$domain" "$others" "$non_voters" &
       status=0
       wait $! || status=$?
       case $status in
@@ -91,7 +91,8 @@ data:
     // It joins as soon as a voter runs a broker. Only the first pod may form a new cluster, and only when every other pod reports
     // that its volume is empty too. A pod that is down may have data, so the first pod waits for it.
     //
-    //   node await-voters.mjs POD-ORDINAL 'OTHER-VOTER-HOST...' 'NON-VOTER-HOST...'
+    //   node await-voters.mjs POD-ORDINAL HEADLESS-SERVICE 'OTHER-VOTER-HOST...' 'NON-VOTER-HOST...'
+    import { lookup } from 'node:dns/promises';
     import http from 'node:http';
     import https from 'node:https';
     import { setTimeout as sleep } from 'node:timers/promises';
@@ -103,7 +104,7 @@ data:
     const intervalMs = 500;
     const attemptsPerReport = 20;
 
-    const [ordinal, ...lists] = process.argv.slice(2);
+    const [ordinal, service = '', ...lists] = process.argv.slice(2);
     const [voters = [], nonVoters = []] = lists.map((list) => list.split(' ').filter((host) => host !== ''));
     const hosts = ordinal === '0' ? [...voters, ...nonVoters] : voters;
     http.createServer((_request, response) => response.end()).listen(emptyPort);
@@ -113,14 +114,22 @@ data:
       for (let attempt = 0; ; attempt++) {
         const states = await Promise.all(hosts.map(stateOf));
         if (states.slice(0, voters.length).includes('running')) return 'join';
-        if (ordinal === '0' && states.every((state) => state === 'empty')) return 'form';
+        const mayForm = ordinal === '0' && states.every((state) => state === 'empty');
+        if (mayForm && !(await isAnyBrokerRunning())) return 'form';
         if (attempt % attemptsPerReport === 0) {
           const pods = hosts.map((host, i) => `${host} is ${states[i]}`).join(', ');
           console.error(`this volume is empty; waiting until a voter is running, or all pods are empty: ${pods}`);
-          if (states.includes('running')) console.error('if no voter has its volume, see "Node failure" in docs/kubernetes.md');
+          if (mayForm || states.includes('running'))
+            console.error('another broker has data; see "Node failure" in docs/kubernetes.md');
         }
         await sleep(intervalMs);
       }
+    }
+
+    /** Also finds the pods that `kubectl scale` has added, which the chart does not know. */
+    async function isAnyBrokerRunning() {
+      const pods = await lookup(service, { all: true }).catch(() => []);
+      return (await Promise.all(pods.map(({ address }) => stateOf(address)))).includes('running');
     }
 
     /** @param {string} host */
@@ -225,7 +234,7 @@ spec:
         app.kubernetes.io/instance: jackdaw
         app.kubernetes.io/name: jackdaw
       annotations:
-        checksum/config: 721d9b8d42e39998c582c9e7c852213fbefec2835852eae7d4dc67c9063d6878
+        checksum/config: f4964060675d7e594db0766937f9f26ecad174557ee322438cb3274a63381940
     spec:
       automountServiceAccountToken: false
       securityContext:

@@ -71,6 +71,7 @@ external:
 
 # Only whenDeleted and whenScaled can simply be changed later. docs/kubernetes.md explains how to grow the volumes.
 persistence:
+  # Disable this only for tests: a pod then loses its data when it is replaced, also by an upgrade.
   enabled: true
   size: 20Gi
   storageClass: ''

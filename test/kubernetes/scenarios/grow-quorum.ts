@@ -27,9 +27,26 @@ export async function growQuorum(trial: Trial): Promise<void> {
   });
 }
 
-/** The only voter loses its volume while another broker has data. */
+/** With one voter, a taken node port is rejected, and the voter forms no new cluster while another broker has data. */
 export async function loseOnlyVoter({ release }: Trial): Promise<void> {
-  await release.install({ topics, replicaCount: 2, voters: 1 });
+  const ephemeral = { replicaCount: 2, voters: 1, persistence: { enabled: false } };
+  await assert.rejects(release.install(ephemeral), /the only voter loses the metadata/);
+  const external = { enabled: true, type: 'NodePort', hosts: ['10.88.0.1'], nodePorts: [30190] };
+  await release.install({ topics, replicaCount: 1, voters: 1, external });
+
+  await release.kubectl('create', 'service', 'nodeport', 'other', '--tcp=80', '--node-port=30191');
+  const before = await release.fingerprint();
+  await assert.rejects(release.startUpgrade({ external: { nodePorts: [30191] } }), /already allocated/);
+  assert.equal(await release.fingerprint(), before);
+  await release.upgrade({ external: { enabled: false } });
+
+  // The chart does not know this pod.
+  await release.kubectl('scale', `statefulset/${release.name}`, '--replicas=2');
+  await release.awaitRollout();
+  await release.loseVolume(0);
+  await release.awaitLog(0, /another broker has data/);
+
+  await release.startUpgrade({ replicaCount: 2 }, '--no-hooks');
   await release.loseVolume(0);
   await release.awaitLog(0, /this volume is empty; .*-1\.\S+ is running/);
   await assert.rejects(

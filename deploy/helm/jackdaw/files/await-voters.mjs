@@ -3,7 +3,8 @@
 // It joins as soon as a voter runs a broker. Only the first pod may form a new cluster, and only when every other pod reports
 // that its volume is empty too. A pod that is down may have data, so the first pod waits for it.
 //
-//   node await-voters.mjs POD-ORDINAL 'OTHER-VOTER-HOST...' 'NON-VOTER-HOST...'
+//   node await-voters.mjs POD-ORDINAL HEADLESS-SERVICE 'OTHER-VOTER-HOST...' 'NON-VOTER-HOST...'
+import { lookup } from 'node:dns/promises';
 import http from 'node:http';
 import https from 'node:https';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -15,7 +16,7 @@ const timeoutMs = 2_000;
 const intervalMs = 500;
 const attemptsPerReport = 20;
 
-const [ordinal, ...lists] = process.argv.slice(2);
+const [ordinal, service = '', ...lists] = process.argv.slice(2);
 const [voters = [], nonVoters = []] = lists.map((list) => list.split(' ').filter((host) => host !== ''));
 const hosts = ordinal === '0' ? [...voters, ...nonVoters] : voters;
 http.createServer((_request, response) => response.end()).listen(emptyPort);
@@ -25,14 +26,22 @@ async function decide() {
   for (let attempt = 0; ; attempt++) {
     const states = await Promise.all(hosts.map(stateOf));
     if (states.slice(0, voters.length).includes('running')) return 'join';
-    if (ordinal === '0' && states.every((state) => state === 'empty')) return 'form';
+    const mayForm = ordinal === '0' && states.every((state) => state === 'empty');
+    if (mayForm && !(await isAnyBrokerRunning())) return 'form';
     if (attempt % attemptsPerReport === 0) {
       const pods = hosts.map((host, i) => `${host} is ${states[i]}`).join(', ');
       console.error(`this volume is empty; waiting until a voter is running, or all pods are empty: ${pods}`);
-      if (states.includes('running')) console.error('if no voter has its volume, see "Node failure" in docs/kubernetes.md');
+      if (mayForm || states.includes('running'))
+        console.error('another broker has data; see "Node failure" in docs/kubernetes.md');
     }
     await sleep(intervalMs);
   }
+}
+
+/** Also finds the pods that `kubectl scale` has added, which the chart does not know. */
+async function isAnyBrokerRunning() {
+  const pods = await lookup(service, { all: true }).catch(() => []);
+  return (await Promise.all(pods.map(({ address }) => stateOf(address)))).includes('running');
 }
 
 /** @param {string} host */

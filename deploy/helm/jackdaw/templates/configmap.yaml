@@ -25,7 +25,7 @@ if [ ! -e "${data%%,*}/meta.properties" ]; then
   # The number of pods is read from a file, because a change to this script restarts all brokers.
   . /etc/jackdaw/installed.sh
   non_voters=$(seq -s ' ' -f "${POD_NAME%-*}-%g.$domain" {{ int .Values.voters }} $((installed_replicas - 1)))
-  node /etc/jackdaw/await-voters.mjs "$id" "$others" "$non_voters" &
+  node /etc/jackdaw/await-voters.mjs "$id" "$domain" "$others" "$non_voters" &
   status=0
   wait $! || status=$?
   case $status in

@@ -6,6 +6,10 @@
 {{- fail (printf "replicaCount is %d, and the cluster has %d voters, which must all run: set voters as well when you install" $count (int .Values.voters)) }}
 {{- end }}
 
+{{- if and (not .Values.persistence.enabled) (eq (int .Values.voters) 1) (gt $count 1) }}
+{{- fail (printf "without persistence, the only voter loses the metadata of all %d brokers when it restarts: set voters=3, or enable persistence" $count) }}
+{{- end }}
+
 {{- /* YAML reads 1.10 as 1.1, and 1.0 as 1. A large whole number is a date or a build number. */}}
 {{- $tag := .Values.image.tag }}
 {{- if and (kindIs "float64" $tag) (or (lt $tag 100.0) (ne (floor $tag) $tag)) }}
