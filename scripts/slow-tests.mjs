@@ -18,6 +18,7 @@ export const slowTests = [
   'dist/test/console/dead-letters',
   'dist/test/queue/status',
   'dist/test/console-api/lag',
+  'dist/test/console-api/lag-views',
   'packages/broker/dist/test/lag/charts',
   'packages/cli/dist/test/group-lag',
   'dist/test/queue/redrive.',

@@ -96,6 +96,7 @@ test('a topic is trimmed by age, by offset and completely, and a dry run deletes
   const remaining = async () => (await cluster.values('events')).map(String).toSorted().join(' ');
   assert.deepEqual(await trim({ before: 'end', partitions: [1] }, '?dryRun=1'), {
     partitions: [{ partition: 1, startOffset: 0, newStartOffset: 3 }],
+    hasDelay: false,
   });
   await trim({ before: '@-4h' });
   assert.equal(await remaining(), '0:1h 0:3h 1:1h 1:3h');
@@ -104,6 +105,7 @@ test('a topic is trimmed by age, by offset and completely, and a dry run deletes
     [{ before: '4' }, /^400 events-0 ends at offset 3, before 4/],
     [{ before: '@2026' }, /^400 before: 2026 would be milliseconds since 1970, which is 1970-01-01T00:00:02.026Z/],
     [{ before: '@1797000000' }, /^400 before: 1797000000 would be milliseconds/],
+    [{ before: '@20261228000000' }, /^400 before: 20261228000000 would be milliseconds since 1970, which is 2612/],
     [{ before: '@-7' }, /^400 the age 7 has no unit/],
     [{ before: '@-1M' }, /^400 .*is ambiguous/],
     [{ before: '-1' }, /^400 before is "-1"; use end/],

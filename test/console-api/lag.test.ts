@@ -1,7 +1,7 @@
 /** Tests the time lag and the chart histories in the console API and the metrics, and who may see them. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { commitOffsets, describeGroupLag, groupLagHistory, listGroupLags } from '@jackdaw/client';
+import { commitOffsets, describeGroupLag, groupLagHistory, listGroupLags, planTrims } from '@jackdaw/client';
 import type { ChartHistory, ChartPoint, GroupDetail, GroupRow, Page, TopicDetail, TopicRow } from '@jackdaw/console';
 import { allow, startTenants, type Tenants } from '../security/tenants.ts';
 
@@ -112,6 +112,14 @@ test('partitions that do not count are reported, and so is an offset beyond the 
   assert.equal((await listedGroup('admin', 'manual'))?.omittedPartitions, 2);
   const { omittedPartitions, warnings, trend, offsets } = await admin.console.get<GroupDetail>('/groups/manual');
   assert.deepEqual([omittedPartitions, warnings, trend, offsets[0]?.end], [2, ['beyond-end'], null, 0]);
+});
+
+test('a user who may only describe a topic can neither tail it nor plan a trim', async () => {
+  const { cluster, red, grant } = tenants;
+  await cluster.createTopic('described', { partitions: 1 });
+  await grant(allow('red', 'DESCRIBE', 'TOPIC:described'));
+  assert.equal(await red.console.errorOf('GET', '/topics/described/tail'), '403 TOPIC_AUTHORIZATION_FAILED');
+  await assert.rejects(planTrims(red.kafka, [{ topic: 'described', partition: 0 }], 'latest'), /requires the DELETE operation/);
 });
 
 test('an unknown range, topic, group or broker is rejected', async () => {

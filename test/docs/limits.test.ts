@@ -70,6 +70,7 @@ const constants: readonly (readonly [limit: RegExp, constant: string])[] = [
   [/^segments that retention deletes/, 'log/maxSegmentsPerRemoval'],
   [/^partitions of groups with offset/, 'broker/maxGroupOffsets'],
   [/^subscribed partitions that one scrape/, 'broker/maxExaminedPartitions'],
+  [/^topics in the last subscription/, 'coordinator/maxRememberedTopics'],
   [/^groups whose lag one coordinator/, 'broker/maxMeasuredGroups'],
   [/^partitions whose lag one coordinator/, 'broker/maxMeasuredPartitions'],
   [/^share partitions that one broker reports for a lag/, 'broker/maxSharePositions'],

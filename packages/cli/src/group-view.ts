@@ -4,6 +4,7 @@
 import { ErrorCode } from '@jackdaw/protocol';
 import {
   describeGroup,
+  describeGroupLag,
   describeShareBacklog,
   describeShareGroup,
   fetchOffsets,
@@ -12,8 +13,11 @@ import {
   KafkaError,
   listOffsets,
   partitionKey,
+  withAddedPartitions,
   type Cluster,
   type GroupDescription,
+  type GroupLag,
+  type LagOptions,
   type ShareGroupDescription,
   type TopicPartition,
 } from '@jackdaw/client';
@@ -40,15 +44,22 @@ export interface GroupView {
   readonly rows: readonly GroupRow[];
   /** The number of partitions that have a row, and of the other partitions of their topics. */
   readonly coverage: { readonly countedPartitions: number; readonly omittedPartitions: number };
+  /** The coordinator's measurement, if it was requested and the cluster supports it. */
+  readonly measured?: GroupLag | null;
 }
 
-/** Throws KafkaError GROUP_ID_NOT_FOUND for a group that does not exist. */
-export async function viewGroup(cluster: Cluster, groupId: string): Promise<GroupView> {
+/**
+ * With `lag`, the coordinator measures the group, and every partition that it counts gets a row. Throws KafkaError
+ * GROUP_ID_NOT_FOUND for a group that does not exist.
+ */
+export async function viewGroup(cluster: Cluster, groupId: string, lag?: LagOptions): Promise<GroupView> {
+  const measure = async (): Promise<GroupLag | null> =>
+    lag === undefined ? null : await describeGroupLag(cluster, groupId, lag);
   const described = await describeGroup(cluster, groupId);
   const { group } = described;
   const isMissing = group === undefined ? described.error?.codeName === 'GROUP_ID_NOT_FOUND' : group.state === 'Dead';
   const shared = isMissing ? await describeShareGroup(cluster, groupId) : null;
-  if (shared !== null) return await viewShareGroup(cluster, shared);
+  if (shared !== null) return { ...(await viewShareGroup(cluster, shared)), measured: await measure() };
   if (described.error !== undefined || group === undefined) throw groupError(groupId, described.error);
   const committed = await fetchOffsets(cluster, groupId);
   if (group.state === 'Dead' && committed.length === 0) throw groupError(groupId, undefined);
@@ -58,7 +69,9 @@ export async function viewGroup(cluster: Cluster, groupId: string): Promise<Grou
     ),
   );
   const commits = new Map(committed.map((one) => [partitionKey(one.topic, one.partition), one]));
-  const keys = new Map<string, TopicPartition>([...commits, ...owners]);
+  const measured = await measure();
+  const counted = (measured?.partitions ?? []).map((one) => [partitionKey(one.topic, one.partition), one] as const);
+  const keys = new Map<string, TopicPartition>([...counted, ...commits, ...owners]);
   const { logs, partitions } = await logsOf(cluster, [...keys.values()]);
   // An empty group has no assignment, so list all partitions of the topics for which it has committed offsets.
   if (group.protocolType === 'consumer' && group.members.length === 0) {
@@ -82,12 +95,12 @@ export async function viewGroup(cluster: Cluster, groupId: string): Promise<Grou
       clientId: member?.clientId ?? null,
     };
   });
-  return sortedView(cluster, group, rows, partitions);
+  return { ...sortedView(cluster, group, rows, partitions), measured };
 }
 
 /** Builds the view of a share group. Rows name no member, because many members can consume the same partition. */
 async function viewShareGroup(cluster: Cluster, group: ShareGroupDescription): Promise<GroupView> {
-  const offsets = await fetchShareOffsets(cluster, group.groupId);
+  const offsets = await withAddedPartitions(cluster, await fetchShareOffsets(cluster, group.groupId));
   const [{ logs, partitions }, backlog] = await Promise.all([
     logsOf(cluster, offsets),
     describeShareBacklog(cluster, group.groupId, offsets),

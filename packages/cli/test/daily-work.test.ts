@@ -69,6 +69,18 @@ test('trim deletes by time, by offset or everything, and only when confirmed', a
   assert.match((await run('topic trim table --before 20261220')).stderr, /20261220 would be milliseconds since 1970/);
 });
 
+test('trim shows the resolved time, rejects one in the far future, and mentions hidden records', async () => {
+  await cluster.createTopic('later', {
+    configs: { 'jackdaw.delivery.delay.ms': '3600000', 'message.timestamp.type': 'LogAppendTime' },
+  });
+  await cluster.produce('later', ['hidden']);
+  assert.match((await run('topic trim later --all --yes')).stderr, /not due yet are hidden, and are not deleted/);
+  assert.match((await run(`topic trim later --before ${Date.now()}000`)).stderr, /would be milliseconds since 1970/);
+  await cluster.createTopic('dated');
+  await cluster.produce('dated', [{ value: 'x', timestamp: Date.now() - 3_600_000 }]);
+  assert.match((await run('topic trim dated --before -1m --dry-run')).stderr, /1 record\(s\) before \d{4}-.*Z would be deleted/);
+});
+
 test('configs of topics and brokers take units', async () => {
   await succeed('topic create weekly -c retention.ms=7d');
   assert.match(await succeed('topic describe weekly'), /retention\.ms=604800000 +\(7d, topic\)/);

@@ -64,7 +64,7 @@ export { sleepUnlessAborted } from './sleep.ts';
 export { softwareVersion } from './software-version.ts';
 export { systemClientPlatform } from './system-client-platform.ts';
 export { configQuantityOf, sizeInBytes } from './units.ts';
-export { applyTrim, planTrims, trimTimeProblem, type Trim, type TrimBoundary } from './admin/trim.ts';
+export { applyTrim, hasDeliveryDelay, planTrims, trimTimeProblem, type Trim, type TrimBoundary } from './admin/trim.ts';
 export { apiNameOf, type AnyApi, type Api } from './wire.ts';
 export {
   brokerVersions,
@@ -249,11 +249,12 @@ export {
   listGroupLags,
   topicLagHistories,
   type GroupLag,
+  type LagOptions,
   type LagPoint,
   type LagStatus,
 } from './admin/group-lag.ts';
 export { ageOfRecord, catchUpMsOf, type LagTrend, type LagWarning } from './admin/lag-assessment.ts';
-export { describeShareBacklog, type ShareBacklog } from './admin/share-backlog.ts';
+export { describeShareBacklog, withAddedPartitions, type ShareBacklog } from './admin/share-backlog.ts';
 export { countScheduledRecords } from './admin/count-scheduled-records.ts';
 export { ShareMembership } from './share-membership.ts';
 export {

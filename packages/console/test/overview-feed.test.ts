@@ -47,7 +47,7 @@ class Fixture {
 
   lead(partition: number, leader: number): void {
     const before = this.partitions.get(partition) ?? null;
-    const after = { replicas: [1], isr: [1], leader, addingReplicas: [], removingReplicas: [] };
+    const after = { replicas: [1], isr: [1], leader, addingReplicas: [], removingReplicas: [], leaderEpoch: 0 };
     this.partitions.set(partition, after);
     const changedPartitions = new Map([['id', new Map([[partition, { before, after }]])]]);
     const none = { createdTopics: new Map(), deletedTopics: new Map(), changedConfigs: new Map() };

@@ -12,7 +12,14 @@ function somePartition(prng: Prng): PartitionState {
   const replicas = prng.shuffled(brokers).slice(0, 1 + prng.below(3));
   const isr = replicas.slice(0, 1 + prng.below(replicas.length));
   const leader = prng.chance(0.2) ? -1 : (isr[0] ?? -1);
-  return { replicas, isr, leader, addingReplicas: prng.chance(0.2) ? replicas.slice(0, 1) : [], removingReplicas: [] };
+  return {
+    replicas,
+    isr,
+    leader,
+    addingReplicas: prng.chance(0.2) ? replicas.slice(0, 1) : [],
+    removingReplicas: [],
+    leaderEpoch: 0,
+  };
 }
 
 test('incremental counts match a full recount after random topic and config changes', async () => {

@@ -85,7 +85,7 @@ function broker(brokerId: number, fenced: boolean): BrokerState {
 }
 
 function partition(change: Partial<PartitionState>): PartitionState {
-  return { replicas: [1, 2, 3], isr: [1, 2, 3], leader: 1, addingReplicas: [], removingReplicas: [], ...change };
+  return { replicas: [1, 2, 3], isr: [1, 2, 3], leader: 1, addingReplicas: [], removingReplicas: [], leaderEpoch: 0, ...change };
 }
 
 const without =

@@ -38,6 +38,7 @@ export function sizeOfGroup(state: ShardState, groupId: string): number {
   const offsets = state.offsets.sizeOf(groupId) + state.transactions.sizeOf(groupId);
   if (group === undefined) return offsets;
   let bytes = offsets + groupBytes + 3 * groupId.length;
+  if (group.lastSubscribedTopics !== null) bytes += sizeOfTopics(group.lastSubscribedTopics);
   if (group instanceof ClassicGroup) {
     for (const memberId of group.pendingMembers.keys()) bytes += pendingMemberBytes + memberId.length;
     for (const member of group.members.values()) {

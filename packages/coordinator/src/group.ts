@@ -26,6 +26,7 @@ export type ExpiryBase = (value: { readonly commitTimestampMs: number }) => numb
 export interface Group extends GroupView {
   /** The group type, as reported by ListGroups. */
   readonly type: 'classic' | 'consumer' | 'share';
+  readonly lastSubscribedTopics: Set<string> | null;
   /** Whether any of the group's records is committed. Until then, the group is not listed. */
   isCommitted: boolean;
   /** The state reported to clients, which does not reflect an uncommitted deletion. */

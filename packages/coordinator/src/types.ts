@@ -257,6 +257,8 @@ export interface GroupView {
   readonly protocolType: string | null;
   /** The topics that any member subscribes to, or null if unknown. */
   readonly subscribedTopics: ReadonlySet<string> | null;
+  /** The subscribed topics just before the group last became empty, or null if unknown. */
+  readonly lastSubscribedTopics: ReadonlySet<string> | null;
   readonly members: ReadonlyMap<string, GroupMemberView>;
 }
 

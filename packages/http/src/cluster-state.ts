@@ -8,6 +8,7 @@ export interface PartitionState {
   readonly isr: readonly number[];
   /** The leader's broker ID, or −1 if the partition has no leader. */
   readonly leader: number;
+  readonly leaderEpoch: number;
   readonly addingReplicas: readonly number[];
   readonly removingReplicas: readonly number[];
 }

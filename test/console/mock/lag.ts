@@ -3,7 +3,14 @@ import type { ChartHistory, GroupProgress, GroupRow } from '@jackdaw/console';
 
 /** Group 42 is stuck and about to lose records, and group 3 is catching up. */
 export function progressOf(index: number, lag: number): GroupProgress {
-  const healthy = { stalledSeconds: 0, retentionUsed: 0.01, expiresInSeconds: 590_000, deletedRecords: 0, warnings: [] };
+  const healthy = {
+    stalledSeconds: 0,
+    retentionUsed: 0.01,
+    expiresInSeconds: 590_000,
+    deletedRecords: 0,
+    mayOmitTopics: index === 1,
+    warnings: [],
+  };
   if (index === 42) {
     const risks = {
       stalledSeconds: 2_400,

@@ -20,6 +20,8 @@ type TopicTest = (topic: string) => boolean;
 
 interface Visibility {
   readonly isCounted: TopicTest;
+  /** True if the request names a topic, so that other topics are not missing from the result. */
+  readonly isOneTopic: boolean;
   readonly showsRetention: TopicTest;
   readonly image: MetadataImage;
 }
@@ -41,6 +43,7 @@ export const describeGroupLagHandler = defineHandler({
     const slices = new Slices('DescribeGroupLag', broker, { owner: context.connection.owner });
     const visibility = {
       isCounted: topicFilter(context, topic),
+      isOneTopic: topic !== null,
       showsRetention: topicsAllowing(context, describeConfigs),
       image: broker.image(),
     };
@@ -56,6 +59,7 @@ export const describeGroupLagHandler = defineHandler({
         ...unknownTrend,
         countedPartitions: 0,
         omittedPartitions: 0,
+        mayOmitTopics: false,
         partitions: [],
       };
       return respond(ErrorCode.NONE, [measured === null ? unknown : describe(measured, trend, visibility, true)]);
@@ -137,7 +141,7 @@ function topicsAllowing({ access }: RequestContext, action: AclAction): TopicTes
 function describe(
   group: MeasuredGroup,
   trend: Trend,
-  { isCounted, showsRetention, image }: Visibility,
+  { isCounted, isOneTopic, showsRetention, image }: Visibility,
   withPartitions: boolean,
 ): Group {
   const lagOf = (one: PartitionLag): Lag =>
@@ -153,6 +157,7 @@ function describe(
     ...(counted.length === group.partitions.length ? trend : unknownTrend),
     countedPartitions: counted.length,
     omittedPartitions: countOmitted(counted, image),
+    mayOmitTopics: !isOneTopic && (!group.hasKnownTopics || counted.length < group.partitions.length),
     partitions: withPartitions ? counted.map((one) => ({ topic: one.topic, partition: one.partition, ...lagOf(one) })) : [],
   };
 }

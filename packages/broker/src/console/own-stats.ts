@@ -18,12 +18,14 @@ import type {
 import { softwareVersion } from '@jackdaw/client';
 import type { Fs } from '@jackdaw/log';
 import { jackdawLevel, jackdawLevels } from '@jackdaw/metadata';
+import { isError } from '@jackdaw/protocol';
 import { groupPositions, type GroupPositions } from '../groups/group-positions.ts';
 import type { RecentRequests } from '../observability/recent-requests.ts';
 import { disksOf } from '../storage/load-report.ts';
 import type { Partition } from '../replica/partition.ts';
 import type { ConsoleBroker } from './console-broker.ts';
 import { groupIdFilter, positionsFingerprint, topicsPerGroup } from './group-report-limits.ts';
+import { Handover } from './handover.ts';
 import { ShareProgressReporter, sharePartitionsOf } from './share-stats.ts';
 
 export interface StatsSources {
@@ -47,6 +49,7 @@ export class StatsReporter {
   readonly #sources: StatsSources;
   #topics: ReadonlyMap<string, string> = new Map();
   #groups: ReadonlyMap<string, string> = new Map();
+  readonly #handover = new Handover();
   readonly #shares = new ShareProgressReporter();
   #historyAt = 0;
   #reportCount = 0;
@@ -112,7 +115,8 @@ export class StatsReporter {
     const { broker } = this.#sources;
     const leadersByTopic = new Map<string, Partition[]>();
     for (const replica of broker.replicas.partitions()) {
-      if (replica.leader === null) continue;
+      // A new leader's high watermark may be too low at first.
+      if (replica.leader?.isHighWatermarkReady !== true || replica.bounds.visibleEndOffset === null) continue;
       const ofTopic = leadersByTopic.get(replica.topicName);
       if (ofTopic === undefined) leadersByTopic.set(replica.topicName, [replica]);
       else ofTopic.push(replica);
@@ -142,6 +146,7 @@ export class StatsReporter {
   async #changedGroups(slices: Slices): Promise<GroupStats[]> {
     const { broker } = this.#sources;
     const knowsWhole = jackdawLevel(broker.image()) >= jackdawLevels.guarded;
+    this.#handover.watch(broker.groups.shards());
     const counts: number[] = [];
     for (const group of groupPositions(broker.groups.shards(), broker.image())) {
       if (slices.isOver) await new Promise<void>(slices.next);
@@ -161,8 +166,13 @@ export class StatsReporter {
       seen.set(group.id, text);
       if (text !== this.#groups.get(group.id)) changed.push(stats);
     }
-    for (const id of this.#groups.keys())
-      if (!seen.has(id)) changed.push({ id, state: '', members: 0, isShare: false, topics: [] });
+    const isHandingOver = this.#handover.isUnderWay(broker.groups.shards(), broker.clock.monotonicMs());
+    for (const id of this.#groups.keys()) {
+      if (seen.has(id)) continue;
+      // The empty fingerprint has the group reported again if it returns to this broker.
+      if (isHandingOver && isError(broker.groups.shardOf(id))) seen.set(id, '');
+      else changed.push({ id, state: '', members: 0, isShare: false, topics: [] });
+    }
     this.#groups = seen;
     return changed;
   }

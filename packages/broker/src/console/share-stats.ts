@@ -8,6 +8,7 @@ import { jackdawLevel, jackdawLevels } from '@jackdaw/metadata';
 import { recordState } from '@jackdaw/share';
 import type { ConsoleBroker } from './console-broker.ts';
 import { groupIdFilter, positionsFingerprint, topicsPerGroup } from './group-report-limits.ts';
+import { Handover } from './handover.ts';
 
 /** The maximum number of record ranges per response. The totals still include all ranges. */
 const maxRanges = 500;
@@ -19,11 +20,13 @@ interface TopicProgress {
   readonly isWhole: boolean;
 }
 
+type Progress = Map<string, Map<string, TopicProgress>>;
+
 /** Returns the progress by group and topic. A position is the start offset plus the number of finished records after it. */
 export async function shareProgress(
   { shareStates, image, features }: Pick<ConsoleBroker, 'shareStates' | 'image' | 'features'>,
   slices: Slices,
-): Promise<Map<string, Map<string, TopicProgress>>> {
+): Promise<Progress> {
   const groups = new Map<string, Map<string, TopicProgress>>();
   const canReportWhole = jackdawLevel(image()) >= jackdawLevels.guarded;
   for (const shard of shareStates.shards()) {
@@ -50,11 +53,18 @@ export async function shareProgress(
 /** Reports the share groups whose progress has changed since the last report. Deleted groups are reported without topics. */
 export class ShareProgressReporter {
   #reported: ReadonlyMap<string, string> = new Map();
+  #previous: Progress = new Map();
+  readonly #handover = new Handover();
 
   async changed(broker: ConsoleBroker, slices: Slices): Promise<ShareGroupStats[]> {
     const seen = new Map<string, string>();
     const changed: ShareGroupStats[] = [];
+    this.#handover.watch(broker.shareStates.shards());
     const groups = await shareProgress(broker, slices);
+    if (this.#handover.isUnderWay(broker.shareStates.shards(), broker.clock.monotonicMs())) {
+      await keepMissing(groups, this.#previous, slices);
+    }
+    this.#previous = groups;
     const maxTopics = topicsPerGroup(Array.from(groups.values(), ({ size }) => size));
     const isReported = groupIdFilter();
     for (const [id, all] of groups) {
@@ -68,6 +78,25 @@ export class ShareProgressReporter {
     for (const id of this.#reported.keys()) if (!seen.has(id)) changed.push({ id, topics: [] });
     this.#reported = seen;
     return changed;
+  }
+}
+
+/** Copies the positions that `groups` lacks from `previous`. */
+async function keepMissing(groups: Progress, previous: Progress, slices: Slices): Promise<void> {
+  for (const [id, previousTopics] of previous) {
+    const topics = groups.get(id) ?? new Map<string, TopicProgress>();
+    groups.set(id, topics);
+    for (const [topic, { partitions, offsets, isWhole }] of previousTopics) {
+      if (slices.isOver) await new Promise<void>(slices.next);
+      const progress = topics.get(topic) ?? { partitions: [], offsets: [], isWhole };
+      topics.set(topic, progress);
+      const present = new Set(progress.partitions);
+      for (const [i, partition] of partitions.entries()) {
+        if (present.has(partition)) continue;
+        progress.partitions.push(partition);
+        progress.offsets.push(offsets[i] ?? 0);
+      }
+    }
   }
 }
 

@@ -1,5 +1,6 @@
 /**
- * Reads the committed offsets and subscribed topics of this broker's groups, for computing lag.
+ * Decides which partitions count toward a consumer group's lag, for the CLI, the console and the metrics. docs/groups.md states
+ * the rule.
  *
  * A partition without a committed offset is one that the consumer will read from its reset position, or has not reached yet.
  * Lag calculations must not treat it as fully consumed.
@@ -16,6 +17,8 @@ export interface GroupPositions {
   readonly members: number;
   /** Share groups have no committed offsets here. Their progress is stored by the share coordinators. */
   readonly isShare: boolean;
+  /** False if the group may also read topics that `topics` does not yield, because its subscription is unknown. */
+  readonly hasKnownTopics: boolean;
   /** Yields the topics with committed offsets first, and then the other subscribed topics that exist. */
   topics(): Generator<TopicPositions>;
 }
@@ -55,6 +58,7 @@ function positionsOf(shard: GroupShard, id: string, group: GroupView | null, ima
     state: group?.state ?? 'Empty',
     members: group?.members.size ?? 0,
     isShare: isShareGroup(group),
+    hasKnownTopics: isShareGroup(group) || subscriptionOf(group) !== null,
     topics: () => topicsOf(shard.offsetsByTopic(id), group, image),
   };
 }
@@ -64,8 +68,7 @@ function* topicsOf(
   group: GroupView | null,
   image: Topics,
 ): Generator<TopicPositions> {
-  const hasSubscription = group !== null && group.members.size > 0 && !isShareGroup(group);
-  const subscribed = hasSubscription ? (group.subscribedTopics ?? noTopics) : noTopics;
+  const subscribed = subscriptionOf(group) ?? noTopics;
   for (const [topic, offsets] of committed) yield { topic, offsets, isWhole: subscribed.has(topic) || wasSubscribed(group) };
   for (const topic of existingTopics(subscribed, image)) {
     if (!committed.has(topic)) yield { topic, offsets: noOffsets, isWhole: true };
@@ -85,7 +88,13 @@ function isShareGroup(group: GroupView | null): boolean {
   return group?.protocolType === 'share';
 }
 
-/** Whether this is an empty consumer group. It has no subscription, so the topics with committed offsets are used instead. */
+/** Returns the members' subscription, or the last one if the group has none now. Null means unknown. */
+function subscriptionOf(group: GroupView | null): ReadonlySet<string> | null {
+  if (group === null || isShareGroup(group)) return null;
+  return wasSubscribed(group) ? group.lastSubscribedTopics : group.subscribedTopics;
+}
+
+/** Whether this consumer group is empty, or its first members are still joining. */
 function wasSubscribed(group: GroupView | null): boolean {
-  return group !== null && group.members.size === 0 && group.protocolType === 'consumer';
+  return group?.protocolType === 'consumer' && (group.members.size === 0 || group.subscribedTopics?.size === 0);
 }

@@ -2,8 +2,8 @@
 import type { Slices } from '@jackdaw/base';
 import type { GroupShard } from '@jackdaw/coordinator';
 import type { MetadataImage } from '@jackdaw/metadata';
-import { isError } from '@jackdaw/protocol';
 import { groupPositions, positionsOfGroup, type GroupPositions } from '../groups/group-positions.ts';
+import { shareGroupPartitions } from '../groups/share-group-partitions.ts';
 import type { LagBroker } from './lag-broker.ts';
 import type { Position } from './partition-lag.ts';
 import { collectSharePositions, sharePositionKey, type StoredPosition } from './share-positions.ts';
@@ -12,6 +12,7 @@ export interface CoordinatedGroup {
   readonly id: string;
   readonly isShare: boolean;
   readonly hasMembers: boolean;
+  readonly hasKnownTopics: boolean;
   /** The partitions of a topic are adjacent. */
   readonly positions: readonly Position[];
 }
@@ -32,10 +33,10 @@ export async function coordinatedGroups(
   const shareGroups: { readonly shard: GroupShard; readonly group: GroupPositions }[] = [];
   let room = maxMeasuredPartitions;
   let idsLength = 0;
-  const add = ({ id, isShare, members }: GroupPositions, positions: readonly Position[] | null): void => {
+  const add = ({ id, isShare, members, hasKnownTopics }: GroupPositions, positions: readonly Position[] | null): void => {
     if (positions === null) return;
     room -= positions.length;
-    groups.push({ id, isShare, hasMembers: members > 0, positions });
+    groups.push({ id, isShare, hasMembers: members > 0, hasKnownTopics, positions });
   };
   for (const shard of only === undefined ? [...broker.groups.shards()] : [only.shard]) {
     const image = broker.image();
@@ -81,18 +82,14 @@ function sharePositions(
   storedAt: (topicId: string, partition: number) => StoredPosition | undefined,
   room: number,
 ): Position[] | null {
-  const topics = shard.sharePartitions(groupId, { ...groups.now(), clientId: '', clientHost: '', apiVersion: 0 });
-  if (isError(topics)) return null;
+  const partitions = shareGroupPartitions(groups, shard, groupId, image());
+  if (partitions === null) return null;
   const initialOffset = initialOffsets.get(shareOffsetResetOf(groupId).toLowerCase()) ?? Number.NaN;
   const positions: Position[] = [];
-  for (const [topicId, partitions] of topics) {
-    const topic = image().topicsById.get(topicId)?.name;
-    if (topic === undefined) continue;
-    for (const partition of partitions) {
-      const { startOffset = Number.NaN, deliveryCompleteCount = 0 } = storedAt(topicId, partition) ?? {};
-      const offset = startOffset < 0 ? initialOffset : startOffset;
-      if (positions.push({ topic, partition, offset, finished: Math.max(0, deliveryCompleteCount) }) > room) return null;
-    }
+  for (const { topicId, topic, partition, isInitialized } of partitions) {
+    const { startOffset = isInitialized ? Number.NaN : -1, deliveryCompleteCount = 0 } = storedAt(topicId, partition) ?? {};
+    const offset = startOffset < 0 ? initialOffset : startOffset;
+    if (positions.push({ topic, partition, offset, finished: Math.max(0, deliveryCompleteCount) }) > room) return null;
   }
   return positions;
 }

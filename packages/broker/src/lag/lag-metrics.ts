@@ -27,6 +27,11 @@ const rows: readonly Row[] = [
     "Partitions of the group's topics that its lag leaves out",
     (_lag, { measured }, image) => countOmitted(measured.partitions, image),
   ],
+  [
+    'may_omit_topics',
+    "1 if the group's subscription is unknown, so that its lag covers only topics with committed offsets",
+    (_lag, { measured }) => (measured.hasKnownTopics ? 0 : 1),
+  ],
 ];
 
 /** An unknown value is NaN, because a missing series would count as 0 in a sum. */

@@ -16,6 +16,7 @@ import { PartitionLag, type MeasurementContext, type Position } from './partitio
 export interface MeasuredGroup extends MeasurementContext {
   readonly id: string;
   readonly hasMembers: boolean;
+  readonly hasKnownTopics: boolean;
   /** The partitions of a topic are adjacent. */
   readonly partitions: readonly PartitionLag[];
 }
@@ -49,8 +50,8 @@ export async function measureGroups(
   const unread = all.filter(({ needsDiskRead }) => needsDiskRead);
   await queryLeaders(broker, leastRecentlyRead(unread, maxDiskReads), true, slices);
   const [wallMs, monotonicMs] = [broker.clock.wallMs(), broker.clock.monotonicMs()];
-  return groups.map(({ id, isShare, hasMembers }, i) => {
-    return { id, isShare, hasMembers, partitions: byGroup[i] ?? [], wallMs, monotonicMs };
+  return groups.map(({ id, isShare, hasMembers, hasKnownTopics }, i) => {
+    return { id, isShare, hasMembers, hasKnownTopics, partitions: byGroup[i] ?? [], wallMs, monotonicMs };
   });
 }
 

@@ -6,6 +6,7 @@ import { clientHost } from '@jackdaw/metadata';
 import type { BrokerFeatures, BrokerServices } from '../api/broker-services.ts';
 import { nodeCodecs } from '../codecs/codecs.ts';
 import { maxShareSessions, shareGroupConfigOf } from '../groups/share-groups.ts';
+import { uninitializedSharePartitions } from '../groups/share-group-partitions.ts';
 import { LagService } from '../lag/lag-service.ts';
 import { MirrorService } from '../mirror/mirror-service.ts';
 import { memoryTotalsOf } from '../platform/memory-totals.ts';
@@ -93,6 +94,7 @@ function createShares(dependencies: FeatureDependencies, copier: RecordCopier): 
     budget: shareStateBudgetOf(environment),
     pendingDeadLetters: () => coordinators.shareStates.pendingDeadLetters(),
     positions: () => coordinators.shareStates.positions(),
+    uninitialized: (current) => uninitializedSharePartitions(coordinators.groups, current),
     deadLetters: {
       view: config.view,
       copier,

@@ -2,6 +2,7 @@
  * Holds this broker's share group state: the members' share sessions and the share partitions that it leads.
  */
 import type { ShareStateKey } from '@jackdaw/coordinator';
+import type { MetadataImage } from '@jackdaw/metadata';
 import type { BrokerFeature } from '../features/broker-feature.ts';
 import type { FeatureMetrics } from '../metrics/family.ts';
 import { DeadLetterReminder, type DeadLetterReminderOptions } from './dead-letter-reminder.ts';
@@ -15,6 +16,8 @@ export interface ShareServiceOptions
   readonly maxSessions: () => number;
   /** Returns the positions of the share partitions in this broker's coordinator shards. */
   readonly positions: () => Iterable<ShareStateKey & SharePosition>;
+  /** Returns the partitions that count toward the lag of this broker's groups, but have no stored position. */
+  readonly uninitialized: (image: MetadataImage) => Iterable<ShareStateKey>;
 }
 
 /** The maximum number of share partitions with their own metric series. */
@@ -27,10 +30,10 @@ export class ShareService implements BrokerFeature {
   /** The number of acknowledged records, indexed by acknowledge type. */
   readonly acknowledgements = { records: [0, 0, 0, 0, 0] };
   readonly #reminder: DeadLetterReminder;
-  readonly #lagSources: Pick<ShareServiceOptions, 'positions' | 'image' | 'replicas'>;
+  readonly #lagSources: Pick<ShareServiceOptions, 'positions' | 'uninitialized' | 'image' | 'replicas'>;
 
-  constructor({ maxSessions, pendingDeadLetters, positions, ...options }: ShareServiceOptions) {
-    this.#lagSources = { positions, image: options.image, replicas: options.replicas };
+  constructor({ maxSessions, pendingDeadLetters, positions, uninitialized, ...options }: ShareServiceOptions) {
+    this.#lagSources = { positions, uninitialized, image: options.image, replicas: options.replicas };
     this.sessions = new ShareSessions({
       maxSessions,
       onClosed: ({ groupId, memberId }) => void this.partitions.release(groupId, memberId),
@@ -60,9 +63,9 @@ export class ShareService implements BrokerFeature {
 
   /** The lag needs the log's offsets, so it is unknown unless this broker has a replica of the partition. */
   #lags(): ShareLagStats[] {
-    const { positions, image, replicas } = this.#lagSources;
+    const { image, replicas } = this.#lagSources;
     const lags: ShareLagStats[] = [];
-    for (const stored of positions()) {
+    for (const stored of this.#positions()) {
       const { groupId: group, topicId, partition, startOffset, deliveryCompleteCount } = stored;
       const topic = image().topicsById.get(topicId)?.name;
       if (topic === undefined) continue;
@@ -74,6 +77,20 @@ export class ShareService implements BrokerFeature {
       if (lags.push({ group, topic, partition, ...progress }) === maxReportedLags) break;
     }
     return lags;
+  }
+
+  *#positions(): Generator<ShareStateKey & SharePosition> {
+    const { positions, uninitialized, image } = this.#lagSources;
+    const keyOf = ({ groupId, topicId, partition }: ShareStateKey): string => `${topicId} ${partition} ${groupId}`;
+    // A share coordinator stores a partition's state shortly before the group coordinator records that.
+    const stored = new Set<string>();
+    for (const position of positions()) {
+      stored.add(keyOf(position));
+      yield position;
+    }
+    for (const key of uninitialized(image())) {
+      if (!stored.has(keyOf(key))) yield { ...key, startOffset: -1, deliveryCompleteCount: 0 };
+    }
   }
 
   close(): void {

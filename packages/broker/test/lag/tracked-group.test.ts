@@ -28,7 +28,15 @@ function sampler() {
     };
     partition.take({ ...usual, ...report }, monotonicMs);
     const wallMs = startMs + monotonicMs;
-    const measured = { id: 'billing', isShare: false, hasMembers: true, partitions: [partition], wallMs, monotonicMs };
+    const measured = {
+      id: 'billing',
+      isShare: false,
+      hasMembers: true,
+      hasKnownTopics: true,
+      partitions: [partition],
+      wallMs,
+      monotonicMs,
+    };
     group ??= new TrackedGroup(measured, history);
     group.measured = measured;
     history.beginSample(wallMs);

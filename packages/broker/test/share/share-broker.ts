@@ -117,6 +117,7 @@ export class ShareBroker {
       maxSessions: () => maxSessions,
       pendingDeadLetters: () => persister.pendingDeadLetters(),
       positions: () => [],
+      uninitialized: () => [],
     });
     this.deadLetters.onReminder = (request) => resumeDeadLetters(shares.partitions, request);
     const services: unknown = {

@@ -58,6 +58,8 @@ export async function fetchedLagOf(cluster: Cluster, { group, rows, coverage }: 
     groupId: group.groupId,
     ...status,
     ...coverage,
+    // Only members reveal a consumer group's topics, through their assignments.
+    mayOmitTopics: group.type !== 'share' && group.members.every((member) => member.partitions.length === 0),
     trend: isCaughtUp ? 'caught-up' : null,
     growthRate: null,
     catchUpSeconds: isCaughtUp ? 0 : null,

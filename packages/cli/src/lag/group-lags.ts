@@ -1,5 +1,5 @@
 /** Gets the lag of groups from their coordinators, or measures it if they do not. */
-import { describeGroupLag, listGroupLags, type Cluster, type GroupLag, type ListedGroup } from '@jackdaw/client';
+import { listGroupLags, type Cluster, type GroupLag, type ListedGroup } from '@jackdaw/client';
 import { viewGroup, type GroupView } from '../group-view.ts';
 import { duration } from '../input/options.ts';
 import { fetchedLagOf } from './fetched-lag.ts';
@@ -17,20 +17,10 @@ export interface ListedLags {
   readonly isFromBrokers: boolean;
 }
 
-export async function describeLags(
-  cluster: Cluster,
-  views: readonly GroupView[],
-  stuckAfterMs: number | undefined,
-): Promise<ListedLags> {
+export async function describeLags(cluster: Cluster, views: readonly GroupView[]): Promise<ListedLags> {
   const lags = new Map<string, GroupLag>();
-  let isFromBrokers = true;
-  for (const view of views) {
-    const { groupId } = view.group;
-    const reported: GroupLag | null = isFromBrokers ? await describeGroupLag(cluster, groupId, { stuckAfterMs }) : null;
-    isFromBrokers = reported !== null;
-    lags.set(groupId, reported ?? (await fetchedLagOf(cluster, view)));
-  }
-  return { lags, isFromBrokers };
+  for (const view of views) lags.set(view.group.groupId, view.measured ?? (await fetchedLagOf(cluster, view)));
+  return { lags, isFromBrokers: views.every(({ measured }) => measured !== null) };
 }
 
 export async function listLags(

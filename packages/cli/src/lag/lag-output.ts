@@ -21,13 +21,16 @@ export function lagFieldsOf(lag: GroupLag | undefined): LagFields {
     offsetsBeyondEnd: lag?.offsetsBeyondEnd ?? null,
     countedPartitions: lag?.countedPartitions ?? null,
     omittedPartitions: lag?.omittedPartitions ?? null,
+    mayOmitTopics: lag?.mayOmitTopics ?? false,
     warnings: lag?.warnings ?? [],
   };
 }
 
-/** The trend for a table. It names the partitions that it covers if some are left out. */
-export function trendCell({ trend, countedPartitions, omittedPartitions }: LagFields): string | null {
-  if (countedPartitions === null || omittedPartitions === null || omittedPartitions === 0) return trend;
+/** The trend for a table. It says what it covers if partitions or topics may be left out. */
+export function trendCell({ trend, countedPartitions, omittedPartitions, mayOmitTopics }: LagFields): string | null {
+  if (countedPartitions === null || omittedPartitions === null || omittedPartitions === 0) {
+    return trend === 'caught-up' && mayOmitTopics ? 'caught-up in known topics' : trend;
+  }
   return `${trend ?? 'unknown'} in ${countedPartitions} of ${countedPartitions + omittedPartitions} partitions`;
 }
 

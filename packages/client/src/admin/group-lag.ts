@@ -38,6 +38,8 @@ export interface GroupLag extends LagStatus {
   readonly countedPartitions: number;
   /** The other partitions of the same topics. They have no committed offset, and the group may or may not read them. */
   readonly omittedPartitions: number;
+  /** True if the group's subscription is unknown, or includes a topic that the user may not describe. */
+  readonly mayOmitTopics: boolean;
   /** Empty in a list of groups. */
   readonly partitions: readonly (TopicPartition & LagStatus)[];
 }
@@ -180,6 +182,7 @@ function groupLagOf(group: MeasuredGroup, { stuckAfterMs = defaultStuckAfterMs }
     catchUpSeconds: known(catchUpMsOf(group) / 1_000),
     countedPartitions: group.countedPartitions,
     omittedPartitions: group.omittedPartitions,
+    mayOmitTopics: group.mayOmitTopics,
     partitions: group.partitions.map((one) => ({ topic: one.topic, partition: one.partition, ...statusOf(one) })),
   };
 }

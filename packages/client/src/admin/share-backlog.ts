@@ -83,6 +83,19 @@ export async function describeShareBacklog(
   });
 }
 
+/** Adds the other partitions of the same topics. A group without members has no offsets for partitions that were added. */
+export async function withAddedPartitions(cluster: Cluster, offsets: readonly ShareOffset[]): Promise<ShareOffset[]> {
+  if (offsets.length === 0) return [];
+  const known = new Set(offsets.map(({ topic, partition }) => partitionKey(topic, partition)));
+  const { topics } = await cluster.fetchMetadata([...new Set(offsets.map(({ topic }) => topic))]);
+  const added = topics.flatMap(({ name: topic, partitions }) =>
+    partitions
+      .filter(({ partition }) => !known.has(partitionKey(topic, partition)))
+      .map(({ partition }) => ({ topic, partition, startOffset: null, leaderEpoch: -1, lag: null })),
+  );
+  return [...offsets, ...added].sort((a, b) => (a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1));
+}
+
 interface PartitionResult {
   readonly errorCode: number;
   readonly backlog: ShareBacklog;

@@ -1,7 +1,7 @@
 /**
  * Plans and applies the deletion of a partition's oldest records.
  */
-import { ErrorCode, isInternalTopic } from '@jackdaw/protocol';
+import { apis, ErrorCode, isInternalTopic } from '@jackdaw/protocol';
 import type { Cluster } from '../cluster.ts';
 import { KafkaError } from '../errors.ts';
 import type { TopicPartition } from '../records.ts';
@@ -18,11 +18,27 @@ export interface Trim extends TopicPartition {
   readonly endOffset: number;
 }
 
-/** Returns the problem with a time such as `2026`, `20261220` or epoch seconds, which as milliseconds would be decades ago. */
+const deliveryDelayKey = 'jackdaw.delivery.delay.ms';
+/** The bit of the DELETE operation in a topic's authorized operations. */
+const deleteBit = 1 << 6;
+/** Allows for time zones and clock skew. */
+const maxFutureMs = 86_400_000;
+
+/**
+ * Returns the problem with a number that is unlikely to be epoch milliseconds. `20261220` and epoch seconds would be decades ago,
+ * and `20261220000000` and microseconds would select every record.
+ */
 export function trimTimeProblem(time: string): string | null {
-  if (!/^\d{1,11}$/.test(time)) return null;
-  const meaning = new Date(Number(time)).toISOString();
-  return `${time} would be milliseconds since 1970, which is ${meaning}; use a date such as 2026-01-31, or an age such as -7d`;
+  if (!/^\d+$/.test(time) || (time.length > 11 && Number(time) <= Date.now() + maxFutureMs)) return null;
+  const meaning = new Date(Number(time)).toJSON() ?? 'in the far future';
+  const remedy = 'use a date such as 2026-01-31, or an age such as -7d';
+  return `${time.slice(0, 40)} would be milliseconds since 1970, which is ${meaning}; ${remedy}`;
+}
+
+/** Whether the topic may have records that are not due yet, which a trim neither counts nor deletes. */
+export async function hasDeliveryDelay(cluster: Cluster, topic: string): Promise<boolean> {
+  const [described] = await describeConfigs(cluster, [{ type: 'topic', name: topic }], { keys: [deliveryDelayKey] });
+  return Number(described?.entries.find(({ name }) => name === deliveryDelayKey)?.value ?? 0) > 0;
 }
 
 /**
@@ -54,6 +70,16 @@ export async function planTrims(
 async function expectDeletable(cluster: Cluster, topic: string): Promise<void> {
   if (isInternalTopic(topic)) {
     throw new KafkaError(ErrorCode.INVALID_TOPIC_EXCEPTION, `${topic} is an internal topic, so its records cannot be deleted`);
+  }
+  const request = { topics: [{ name: topic }], allowAutoTopicCreation: false, includeTopicAuthorizedOperations: true };
+  const { topics } = await cluster.retrying(() => cluster.callAny(apis.metadata, request), { what: `describe topic ${topic}` });
+  // The value is negative if the broker does not report the operations.
+  const operations = topics[0]?.topicAuthorizedOperations ?? -1;
+  if (operations >= 0 && (operations & deleteBit) === 0) {
+    throw new KafkaError(
+      ErrorCode.TOPIC_AUTHORIZATION_FAILED,
+      `deleting records requires the DELETE operation on topic ${topic}`,
+    );
   }
   // Without DESCRIBE_CONFIGS there are no entries, and only the deletion itself fails.
   const [described] = await describeConfigs(cluster, [{ type: 'topic', name: topic }], { keys: ['cleanup.policy'] });

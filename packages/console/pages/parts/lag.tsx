@@ -33,8 +33,9 @@ export function TimeLag({ lagSeconds, warnings }: PartitionProgress) {
   );
 }
 
-export function Trend({ trend, catchUpSeconds, omittedPartitions }: GroupProgress & ListedLag) {
-  if (trend === 'caught-up' && omittedPartitions > 0) return <span class="quiet">caught up where counted</span>;
+export function Trend({ trend, catchUpSeconds, omittedPartitions, mayOmitTopics }: GroupProgress & ListedLag) {
+  if (trend === 'caught-up' && (omittedPartitions > 0 || mayOmitTopics))
+    return <span class="quiet">caught up where counted</span>;
   if (trend === 'shrinking' && catchUpSeconds !== null) return <span>catches up in {seconds(Math.ceil(catchUpSeconds))}</span>;
   return <span class={trend === 'growing' ? 'text-warn' : 'quiet'}>{trendText(trend)}</span>;
 }
@@ -65,6 +66,11 @@ export function LagSummary({ group }: { group: GroupProgress & ListedLag & { rea
           The group has no committed offset for {count(omittedPartitions)} of{' '}
           {plural(omittedPartitions + offsets.length, 'partition')} in its topics. It has no subscription to them, so these
           figures leave them out.
+        </p>
+      )}
+      {group.mayOmitTopics && (
+        <p class="note">
+          The group may also read topics that these figures leave out: its subscription is unknown, or you may not describe them.
         </p>
       )}
       <dl class="figures">

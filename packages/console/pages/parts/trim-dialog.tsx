@@ -13,6 +13,11 @@ interface TrimProps {
   readonly reload: () => void;
 }
 
+interface TrimResult {
+  readonly partitions: readonly TrimmedPartition[];
+  readonly hasDelay: boolean;
+}
+
 export function TrimTopic(props: TrimProps) {
   const [isOpen, setIsOpen] = useState(false);
   return (
@@ -43,16 +48,15 @@ function TrimDialog({ topic, reload, onClose }: TrimProps & { onClose: () => voi
   const [detail, setDetail] = useState('');
   const [partition, setPartition] = useState('');
   const [typed, setTyped] = useState('');
-  const [preview, setPreview] = useState<{ request: string; rows: readonly TrimmedPartition[] } | null>(null);
+  const [preview, setPreview] = useState<(TrimResult & { request: string }) | null>(null);
   const { run, isBusy, error } = useAction();
   const before = beforeOf(boundary, detail.trim());
   const body: TrimRequest = { name: topic, before: before ?? '', ...(partition !== '' && { partitions: [Number(partition)] }) };
   const request = JSON.stringify(body);
   // A preview is valid only for the input that it was made for.
-  const rows = preview?.request === request ? preview.rows : null;
+  const rows = preview?.request === request ? preview.partitions : null;
   const total = rows?.reduce((sum, row) => sum + deletedIn(row), 0) ?? 0;
-  const send = (dryRun: boolean) =>
-    call<{ partitions: readonly TrimmedPartition[] }>(['topics', topic, 'trim'], { method: 'POST', body, query: { dryRun } });
+  const send = (dryRun: boolean) => call<TrimResult>(['topics', topic, 'trim'], { method: 'POST', body, query: { dryRun } });
   return (
     <Dialog
       title={`Delete records of ${visibleLine(topic)}`}
@@ -85,7 +89,7 @@ function TrimDialog({ topic, reload, onClose }: TrimProps & { onClose: () => voi
           type="button"
           class={rows === null ? 'primary' : ''}
           disabled={before === null || !/^\d*$/.test(partition) || isBusy}
-          onClick={() => void run(async () => setPreview({ request, rows: (await send(true)).partitions }))}
+          onClick={() => void run(async () => setPreview({ request, ...(await send(true)) }))}
         >
           Preview
         </button>
@@ -101,6 +105,9 @@ function TrimDialog({ topic, reload, onClose }: TrimProps & { onClose: () => voi
             empty="There is nothing to delete."
           />
         </div>
+      )}
+      {rows !== null && preview?.hasDelay === true && (
+        <p class="note">This topic has a delivery delay. Records that are not due yet are hidden, and are not deleted.</p>
       )}
       {total > 0 && (
         <>

@@ -21,6 +21,8 @@ export interface GroupProgress extends PartitionProgress {
   readonly expiresInSeconds: number | null;
   /** The records that were deleted before the group read them. */
   readonly deletedRecords: number | null;
+  /** True if the group's subscription is unknown, or includes a topic that the user may not describe. */
+  readonly mayOmitTopics: boolean;
 }
 
 /** The progress of the groups that read a topic, counting only that topic. */

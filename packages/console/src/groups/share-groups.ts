@@ -2,7 +2,14 @@
  * Describes share groups for the console. The coordinator provides start offsets, and the partition leaders provide the lag and
  * the acquired records.
  */
-import { describeShareBacklog, describeShareGroup, fetchShareOffsets, type Cluster, type GroupMember } from '@jackdaw/client';
+import {
+  describeShareBacklog,
+  describeShareGroup,
+  fetchShareOffsets,
+  withAddedPartitions,
+  type Cluster,
+  type GroupMember,
+} from '@jackdaw/client';
 import type { GroupDetail, ListedLag, ShareDetail } from '../contract.ts';
 import type { SharePartitionStats } from '../stats/stats.ts';
 import type { TopicTable } from '../stats/topic-table.ts';
@@ -16,7 +23,7 @@ export async function shareGroupOf(
 ): Promise<Omit<BasicDetail, keyof ListedLag | 'rights' | 'share'> | null> {
   const group = await describeShareGroup(cluster, id);
   if (group === null) return null;
-  const found = await fetchShareOffsets(cluster, id);
+  const found = await withAddedPartitions(cluster, await fetchShareOffsets(cluster, id));
   const backlog = await describeShareBacklog(cluster, id, found);
   const offsets = found.map(({ topic, partition, startOffset }, i) => {
     const lag = backlog[i]?.lag ?? null;

@@ -16,14 +16,16 @@ export class VisibleLag {
     this.#sources = sources;
   }
 
-  /** The topic's partitions that have no leader, or whose leader does not report to this console. */
+  /** The topic's partitions that have no leader, or whose offsets the leader has not reported to this console. */
   offlineIn(topic: string): ReadonlySet<number> {
     const known = this.#offline.get(topic);
     if (known !== undefined) return known;
     const { host, stats } = this.#sources;
     const offline = new Set<number>();
-    for (const [partition, { leader }] of host.cluster().topicByName(topic)?.partitions ?? []) {
-      if (!stats.hasReportOf(leader)) offline.add(partition);
+    const reported = stats.topics.partitionsOf(topic);
+    for (const [partition, { leader, leaderEpoch }] of host.cluster().topicByName(topic)?.partitions ?? []) {
+      // A partition that its first leader has not reported yet has just been created.
+      if (!stats.hasReportOf(leader) || (leaderEpoch > 0 && !reported.has(partition))) offline.add(partition);
     }
     this.#offline.set(topic, offline);
     return offline;

@@ -84,9 +84,11 @@ export function expectAuthorized({ rights }: Call, topic: string, operation: 'RE
   throw new ApiError(403, 'TOPIC_AUTHORIZATION_FAILED', `not authorized to ${operation.toLowerCase()} topic ${topic}`);
 }
 
-/** Only validates the query. A page cannot read the error of an event stream, so it asks here when it starts a tail. */
+/** Only checks the permission and the query. A page cannot read the error of an event stream, so it asks here when it starts a tail. */
 async function checkFilters(call: Call): Promise<void> {
-  await checkedQueryOf(call, topicOf(call, call.name).name);
+  const { name: topic } = topicOf(call, call.name);
+  expectAuthorized(call, topic, 'READ');
+  await checkedQueryOf(call, topic);
 }
 
 function formatOf(query: URLSearchParams): DownloadFormat {
@@ -137,6 +139,7 @@ async function pageOfMessages(call: Call): Promise<JsonText> {
 async function follow(call: Call): Promise<typeof responseSent> {
   const { withClient, host, streams, request, scope, user, logs } = call;
   const { name: topic } = topicOf(call, call.name);
+  expectAuthorized(call, topic, 'READ');
   const recordQuery = await checkedQueryOf(call, topic);
   const stream = streams.open(scope);
   if (request.method === 'HEAD') return responseSent;

@@ -1,7 +1,7 @@
 /**
  * The route that deletes a topic's oldest records, or all of them.
  */
-import { applyTrim, KafkaError, planTrims, trimTimeProblem, type TrimBoundary } from '@jackdaw/client';
+import { applyTrim, hasDeliveryDelay, KafkaError, planTrims, trimTimeProblem, type TrimBoundary } from '@jackdaw/client';
 import { ApiError, badRequest, fieldsOf, isOn, textOf, wholesOf } from '@jackdaw/http';
 import type { TrimmedPartition } from '../contract.ts';
 import type { Call, Route } from '../http/call.ts';
@@ -18,7 +18,7 @@ export const trimRoutes: readonly Route[] = [
   },
 ];
 
-async function trimTopic(call: Call): Promise<{ partitions: TrimmedPartition[] }> {
+async function trimTopic(call: Call): Promise<{ partitions: TrimmedPartition[]; hasDelay: boolean }> {
   const { name: topic, partitions: existing } = topicOf(call, call.name);
   // The leaders check this too, but a dry run would not reach that check.
   if (!call.rights.authorize('TOPIC', topic, 'DELETE'))
@@ -41,6 +41,7 @@ async function trimTopic(call: Call): Promise<{ partitions: TrimmedPartition[] }
       `${topic}-${partition} ends at offset ${endOffset}, before ${newStartOffset}; select other partitions or a lower offset`,
     );
   }
+  const hasDelay = await call.withClient((cluster) => hasDeliveryDelay(cluster, topic));
   const needed = isOn(call.query, 'dryRun') ? [] : plan.filter(({ startOffset, newStartOffset }) => newStartOffset > startOffset);
   for (const [done, trim] of needed.entries()) {
     call.scope.signal.throwIfAborted();
@@ -49,7 +50,10 @@ async function trimTopic(call: Call): Promise<{ partitions: TrimmedPartition[] }
     const progress = `${done} of ${needed.length} partitions were trimmed`;
     throw new KafkaError(error.code, `${topic}-${trim.partition}: ${error.message} (${progress})`);
   }
-  return { partitions: plan.map(({ partition, startOffset, newStartOffset }) => ({ partition, startOffset, newStartOffset })) };
+  return {
+    partitions: plan.map(({ partition, startOffset, newStartOffset }) => ({ partition, startOffset, newStartOffset })),
+    hasDelay,
+  };
 }
 
 function boundaryOf(before: string): TrimBoundary {

@@ -244,12 +244,12 @@ export class ClusterStats {
     // A broker's first report is complete. Discard its older entries, because other brokers may lead those partitions now.
     if (watched.listedMs === null) this.#forgetLeadership(id);
     const seconds = watched.listedMs === null ? 0 : (atMs - watched.listedMs) / 1_000;
-    watched.listedMs = atMs;
     const slices = new Slices('stats of topics and groups', this.#options);
     for (const _topic of this.topics.takeLeader(id, { topics: ofLeader, seconds })) {
       if (slices.isOver) await new Promise<void>(slices.next);
       if (this.#watched.get(id) !== watched) return;
     }
+    watched.listedMs = atMs;
     for (const group of shares) {
       if (slices.isOver) await new Promise<void>(slices.next);
       if (this.#watched.get(id) !== watched) return;

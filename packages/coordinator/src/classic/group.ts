@@ -9,6 +9,7 @@
 import { ElementBudget, ErrorCode } from '@jackdaw/protocol';
 import { assert, expectDefined, sometimes } from '@jackdaw/base';
 import { consumerProtocolType, maxEmbeddedElements, subscribedTopicsOf } from '../consumer-protocol.ts';
+import { rememberSubscription } from '../last-subscription.ts';
 import type { Deadline, Deadlines } from '../deadlines.ts';
 import type { Committer, ExpiryBase, Group } from '../group.ts';
 import type { JoinGroupProtocol, JoinGroupResponse, JoinGroupResponseMember, SyncGroupResponse } from '../messages.ts';
@@ -52,6 +53,7 @@ export class ClassicGroup implements Group {
   readonly pendingSync = new Set<string>();
   /** Null if unknown, because the members are not consumers or a subscription is malformed. */
   subscribedTopics: ReadonlySet<string> | null = null;
+  lastSubscribedTopics: Set<string> | null = null;
   /** Whether a member has joined since the initial rebalance delay was last extended. */
   isNewMemberAdded = false;
   isCommitted = false;
@@ -313,6 +315,7 @@ export class ClassicGroup implements Group {
     this.generationId++;
     const isEmpty = this.#members.size === 0;
     this.protocolName = isEmpty ? null : this.selectProtocol();
+    this.lastSubscribedTopics = isEmpty ? (rememberSubscription(this.subscribedTopics) ?? this.lastSubscribedTopics) : null;
     this.subscribedTopics = this.computeSubscribedTopics();
     this.transitionTo(isEmpty ? 'Empty' : 'CompletingRebalance', wallMs);
     this.pendingSync.clear();

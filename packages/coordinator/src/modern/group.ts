@@ -7,6 +7,7 @@
  */
 import { ErrorCode } from '@jackdaw/protocol';
 import type { Committer, ExpiryBase, Group } from '../group.ts';
+import { rememberSubscription } from '../last-subscription.ts';
 import type { ShardState } from '../shard-state.ts';
 import type { CoordinatorRecord } from '../types.ts';
 import { commonRecordKinds, firstEpoch, firstTarget } from './group-record.ts';
@@ -30,6 +31,7 @@ export class ModernGroup<S extends GroupSchema> implements Group {
   assignedAtMs: number | null = null;
   /** The memory reserved for the group's assignment, or null until the first request after loading. */
   reservedBytes: number | null = 0;
+  lastSubscribedTopics: Set<string> | null = null;
   #group = firstEpoch;
   #target = firstTarget;
   readonly #members = new Map<string, ModernMember<S>>();
@@ -220,6 +222,8 @@ export class ModernGroup<S extends GroupSchema> implements Group {
 
   #setProfile(memberId: string, profile: S['profile'] | null): S['profile'] | null {
     if (profile === null && !this.#members.has(memberId)) return null;
+    const isLastToLeave = profile === null && this.#members.size === 1 && this.type === 'consumer';
+    this.lastSubscribedTopics = isLastToLeave ? rememberSubscription(this.subscribedTopics) : null;
     const { blankProfile } = this.definition;
     const member = this.#getOrCreateMember(memberId);
     const { profile: before, groupInstanceId: oldInstanceId } = member;

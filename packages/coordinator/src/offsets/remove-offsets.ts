@@ -87,6 +87,8 @@ export function offsetDelete(state: ShardState, { request, reply }: DeleteOffset
       return { partitionIndex, errorCode };
     });
     response.topics.push({ name, partitions: results });
+    // Otherwise all records of a topic that the group has given up would count as its lag.
+    if (results.some(({ errorCode }) => errorCode === ErrorCode.NONE)) group.lastSubscribedTopics?.delete(name);
   }
   if (offsets.length === 0) {
     reply(response);

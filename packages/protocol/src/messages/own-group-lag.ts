@@ -57,6 +57,8 @@ export const describeGroupLagResponse = message(
       countedPartitions: int32,
       /** The other partitions of the same topics. They have no committed offset, and the group has no subscription to them. */
       omittedPartitions: int32,
+      /** True if the group's subscription is unknown, or includes a topic that the client may not describe. */
+      mayOmitTopics: boolean,
       /** Empty unless the request names the group. */
       partitions: array({ topic: string, partition: int32, ...lagFields }),
     }),

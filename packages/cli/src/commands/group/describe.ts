@@ -1,7 +1,7 @@
 /**
  * `jackdaw group describe`: shows a group's offsets and lag per partition, its members, or its state.
  */
-import { listGroups, partitionKey, type Cluster, type GroupLag, type LagStatus } from '@jackdaw/client';
+import { listGroups, partitionKey, type Cluster, type GroupLag, type LagOptions, type LagStatus } from '@jackdaw/client';
 import { defineCommand, type Context } from '../../command.ts';
 import { describeFailure, exitCodes, failureLines, type ExitCode } from '../../failure.ts';
 import { viewGroup, type GroupRow, type GroupView } from '../../group-view.ts';
@@ -34,18 +34,19 @@ export const command = defineCommand({
       ? (await listGroups(cluster, silent)).map((group) => group.groupId)
       : expectNames('group', args.groups, args.group);
     const aspect: Aspect = args.members ? 'members' : args.state ? 'state' : 'offsets';
+    const showsLag = aspect === 'offsets' && context.out.format !== 'name' && context.out.format !== 'kafka';
+    const lagOptions = showsLag ? { stuckAfterMs: args['stuck-after'] } : undefined;
     const views: GroupView[] = [];
     let failures = 0;
     let hadRows = false;
     for (const name of names) {
-      const view = await viewOrExplain(context, cluster, name);
+      const view = await viewOrExplain(context, cluster, name, lagOptions);
       hadRows ||= view !== undefined && view.rows.length > 0;
       if (view === undefined) failures++;
       else views.push(args['lag-only'] ? { ...view, rows: view.rows.filter(mayLag) } : view);
     }
     const whenEmpty = hadRows ? 'no partition has lag' : 'no committed offsets or assigned partitions';
-    const showsLag = aspect === 'offsets' && context.out.format !== 'name' && context.out.format !== 'kafka';
-    const { lags, isFromBrokers } = await describeLags(cluster, showsLag ? views : [], args['stuck-after']);
+    const { lags, isFromBrokers } = await describeLags(cluster, showsLag ? views : []);
     if (!isFromBrokers && args['stuck-after'] !== undefined) context.out.warn(noHistoryWarning);
     if (views.length > 0) await printViews(context, views, { aspect, whenEmpty, lags });
     const code = exitCodeOf(failures, names.length);
@@ -63,9 +64,14 @@ function exitCodeOf(failures: number, total: number): ExitCode {
   return failures === total ? exitCodes.failed : exitCodes.partial;
 }
 
-async function viewOrExplain(context: Context, cluster: Cluster, name: string): Promise<GroupView | undefined> {
+async function viewOrExplain(
+  context: Context,
+  cluster: Cluster,
+  name: string,
+  lag: LagOptions | undefined,
+): Promise<GroupView | undefined> {
   try {
-    return await viewGroup(cluster, name);
+    return await viewGroup(cluster, name, lag);
   } catch (error) {
     if (!(error instanceof Error) || error.name !== 'KafkaError') throw error;
     context.out.errorLines(failureLines(describeFailure(error)));
@@ -94,6 +100,11 @@ async function printViews(context: Context, views: readonly GroupView[], { aspec
     await out.listing({ ...offsetsListing(views, lags), whenEmpty });
     for (const view of views) reportUncommitted(context, view);
     for (const lag of lags.values()) {
+      if (lag.mayOmitTopics) {
+        out.note(
+          `${lag.groupId} may also read topics that are not listed: its subscription is unknown, or you may not describe them`,
+        );
+      }
       const trend = trendSentence(lag);
       if (trend !== null) out.note(trend);
       reportWarnings(out, lag);

@@ -1,7 +1,15 @@
 /**
  * `jackdaw topic trim`: deletes a topic's oldest records, or all of them. The topic, its configs and its offsets stay.
  */
-import { applyTrim, planTrims, trimTimeProblem, type KafkaError, type Trim, type TrimBoundary } from '@jackdaw/client';
+import {
+  applyTrim,
+  hasDeliveryDelay,
+  planTrims,
+  trimTimeProblem,
+  type KafkaError,
+  type Trim,
+  type TrimBoundary,
+} from '@jackdaw/client';
 import { defineCommand } from '../../command.ts';
 import { exitCodes, UsageError } from '../../failure.ts';
 import { selectPartitions } from '../../find-topic.ts';
@@ -25,9 +33,14 @@ export const command = defineCommand({
     for (const trim of plan) expectWithinLog(trim);
     const count = plan.reduce((sum, trim) => sum + countOf(trim), 0);
     const topic = plan[0]?.topic ?? args.topic;
+    const isTime = typeof boundary === 'object' && 'timestamp' in boundary;
+    const before = isTime ? ` before ${new Date(boundary.timestamp).toJSON()}` : '';
+    if (plan.some((trim) => trim.newStartOffset === trim.endOffset) && (await hasDeliveryDelay(cluster, topic))) {
+      context.out.note(`topic "${topic}" has a delivery delay; records that are not due yet are hidden, and are not deleted`);
+    }
     if (count > 0 && !args['dry-run']) {
       const target = describeTarget(context, cluster);
-      const warning = `about ${count} record(s) of topic "${topic}" at ${target} will be permanently deleted`;
+      const warning = `about ${count} record(s) of topic "${topic}" at ${target}${isTime ? `, from${before},` : ''} will be permanently deleted`;
       await confirm(context, { warning, answer: topic, withoutTerminal: 'refuse' });
     }
     const rows: (Trim & { readonly name: string; readonly error: KafkaError | undefined })[] = [];
@@ -51,10 +64,10 @@ export const command = defineCommand({
       }),
     });
     if (args['dry-run'] || count === 0) {
-      const isTime = typeof boundary === 'object' && 'timestamp' in boundary;
-      const before = isTime ? ` before ${new Date(boundary.timestamp).toJSON() ?? boundary.timestamp}` : '';
       context.out.note(
-        count === 0 ? `there is nothing to delete${before}` : `nothing was changed; about ${count} record(s) would be deleted`,
+        count === 0
+          ? `there is nothing to delete${before}`
+          : `nothing was changed; about ${count} record(s)${before} would be deleted`,
       );
       return exitCodes.done;
     }

@@ -1,0 +1,54 @@
+/**
+ * Decides which partitions count toward a share group's lag: all partitions of the topics in which it has state. The coordinator
+ * initializes an added partition only when a member sends a heartbeat, so a group without members has no state for it.
+ */
+import type { GroupShard } from '@jackdaw/coordinator';
+import type { MetadataImage } from '@jackdaw/metadata';
+import { isError } from '@jackdaw/protocol';
+import type { GroupService } from './group-service.ts';
+
+export interface ShareGroupPartition {
+  readonly topicId: string;
+  readonly topic: string;
+  readonly partition: number;
+  readonly isInitialized: boolean;
+}
+
+type Topics = Pick<MetadataImage, 'topicsById'>;
+
+/** Returns null if the shard is not active. The partitions of a topic are adjacent. */
+export function shareGroupPartitions(
+  groups: Pick<GroupService, 'now'>,
+  shard: GroupShard,
+  groupId: string,
+  image: Topics,
+): Iterable<ShareGroupPartition> | null {
+  const initialized = shard.sharePartitions(groupId, { ...groups.now(), clientId: '', clientHost: '', apiVersion: 0 });
+  return isError(initialized) ? null : partitionsOf(initialized, image);
+}
+
+function* partitionsOf(initialized: ReadonlyMap<string, ReadonlySet<number>>, image: Topics): Generator<ShareGroupPartition> {
+  for (const [topicId, partitions] of initialized) {
+    const topic = image.topicsById.get(topicId);
+    if (topic === undefined) continue;
+    for (const partition of topic.partitions.keys()) {
+      yield { topicId, topic: topic.name, partition, isInitialized: partitions.has(partition) };
+    }
+  }
+}
+
+/** Yields the partitions of this broker's share groups for which no share coordinator has state. */
+export function* uninitializedSharePartitions(
+  groups: Pick<GroupService, 'now' | 'shards'>,
+  image: Topics,
+): Generator<ShareGroupPartition & { readonly groupId: string }> {
+  for (const shard of groups.shards()) {
+    for (const { groupId, protocolType, members } of shard.groups()) {
+      // Members initialize a partition with their next heartbeat.
+      if (protocolType !== 'share' || members.size > 0) continue;
+      for (const one of shareGroupPartitions(groups, shard, groupId, image) ?? []) {
+        if (!one.isInitialized) yield { ...one, groupId };
+      }
+    }
+  }
+}

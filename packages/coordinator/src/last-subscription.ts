@@ -1,0 +1,14 @@
+/**
+ * An empty group remembers the topics that its last members subscribed to, so that its lag includes topics for which it has no
+ * committed offset. Kafka's records have no field for this, so it is kept only in memory.
+ */
+
+const maxRememberedTopics = 1_000;
+/** Subscriptions are not validated, and no topic has a longer name. */
+const maxTopicNameLength = 249;
+
+/** Returns a copy of the subscription, or null if it is unknown or too large. */
+export function rememberSubscription(topics: ReadonlySet<string> | null): Set<string> | null {
+  if (topics === null || topics.size === 0 || topics.size > maxRememberedTopics) return null;
+  return new Set([...topics].filter(({ length }) => length <= maxTopicNameLength));
+}
