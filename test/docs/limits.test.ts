@@ -232,6 +232,7 @@ const describedInProse: readonly RegExp[] = [
   /^memory in all buffers/,
   /^members of a group$/,
   /^producers that all partitions/,
+  /^open transactions in all partitions/,
   /^memory for (groups|the requests|the configs|pending records|the state of records)/,
   /^responses that wait/,
   /^estimated memory of all subjects/,

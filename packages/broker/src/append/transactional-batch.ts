@@ -26,7 +26,7 @@ export function appendTransactional(request: AppendRequest, batch: CheckedBatch)
   const isVerifying =
     version >= firstVersionThatAddsPartitions || broker.config.view.boolean('transaction.partition.verification.enable');
   if (!isVerifying || !broker.firstBatches.mustWait({ leaderPartition, producerId, producerEpoch })) {
-    return writeBatch(request, batch);
+    return writeWithinLimit(request, batch);
   }
   if (firstBatches.some((other) => other.producerId !== producerId)) return result.fail(ErrorCode.INVALID_PRODUCER_ID_MAPPING);
 
@@ -38,9 +38,20 @@ export function appendTransactional(request: AppendRequest, batch: CheckedBatch)
       return result.fail(produceErrorOf(errorCode, { isAbortableKnown }), message);
     }
     const leaderError = leader.checkAppend(body.acks);
-    return leaderError === ErrorCode.NONE ? writeBatch(request, batch, verification) : result.fail(leaderError);
+    return leaderError === ErrorCode.NONE ? writeWithinLimit(request, batch, verification) : result.fail(leaderError);
   };
   firstBatches.push({ leaderPartition, producerId, producerEpoch, baseSequence: batchBaseSequence(valid.batches, 0), settle });
+}
+
+/** Writes the batch, unless it would open a transaction in a broker that has too many. */
+function writeWithinLimit(request: AppendRequest, batch: CheckedBatch, verification?: Verification): void {
+  const { broker, origin } = request;
+  const { leaderPartition, valid, result } = batch;
+  const producerId = batchProducerId(valid.batches, 0);
+  const isOpen = leaderPartition.producers.hasOpenTransaction(producerId, batchProducerEpoch(valid.batches, 0));
+  const error = isOpen || origin.kind !== 'client' ? null : broker.openTransactions.tryOpen(origin.connection.owner, producerId);
+  if (error === null) writeBatch(request, batch, verification);
+  else result.fail(ErrorCode.POLICY_VIOLATION, error);
 }
 
 /** Verifies the request's queued batches with one call to the coordinator, and writes them. */

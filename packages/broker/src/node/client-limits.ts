@@ -11,6 +11,7 @@ import { ResponseMemory } from '../net/response-memory.ts';
 import { memoryLimitOf } from '../platform/platform.ts';
 import { ShareStateBudget } from '../share/share-state-budget.ts';
 import { limitProducers, limitVerifications, memoryBytesPerProducer } from '../storage/producer-limit.ts';
+import { memoryBytesPerOpenTransaction, OpenTransactions } from '../transactions/open-transactions.ts';
 import type { NodeEnvironment } from './environment.ts';
 import { memoryTotalsOf } from '../platform/memory-totals.ts';
 
@@ -57,6 +58,15 @@ export function shareStateBudgetOf({ config, platform, log }: NodeEnvironment): 
     maxBytes,
     clock: platform.clock,
     onExhausted: (owner) => log.warnRateLimited({ owner, maxBytes }, message),
+  });
+}
+
+export function openTransactionsOf({ platform, log }: NodeEnvironment, logManager: LogManager): OpenTransactions {
+  return new OpenTransactions({
+    limit: Math.floor(memoryLimitOf(platform) / memoryBytesPerOpenTransaction),
+    clock: platform.clock,
+    logs: () => logManager.logs(),
+    onRejected: (owner, reason) => log.warnRateLimited({ owner, reason }, 'a batch was rejected: too many open transactions'),
   });
 }
 

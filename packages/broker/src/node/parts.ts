@@ -23,7 +23,7 @@ import { FeatureHost } from '../features/feature-host.ts';
 import { nodeCodecs } from '../codecs/codecs.ts';
 import { ConsoleCore } from '../console/console-core.ts';
 import { ReadAhead } from '../replica/read-ahead.ts';
-import { clientLimits, enforceProducerLimit } from './client-limits.ts';
+import { clientLimits, enforceProducerLimit, openTransactionsOf } from './client-limits.ts';
 import { BrokerMetrics } from '../observability/metrics.ts';
 import { requestObserver } from '../observability/request-observer.ts';
 import { PeerClient } from '../peers/peer-client.ts';
@@ -301,7 +301,13 @@ export class NodeParts {
       shareStates: coordinators.shareStates,
       shareStateClient: coordinators.shareStateClient,
       appender: new Appender(
-        { ...shared, checks, firstBatches: new FirstBatches(), validationPool: this.validationPool },
+        {
+          ...shared,
+          checks,
+          firstBatches: new FirstBatches(),
+          openTransactions: openTransactionsOf(environment, logManager),
+          validationPool: this.validationPool,
+        },
         appendQueues,
       ),
       features,

@@ -299,6 +299,10 @@ export class PartitionLog implements Flushable {
     return this.current.producers.producerCount;
   }
 
+  openTransactions(): Iterable<{ readonly producerId: number }> {
+    return this.current.producers.openTransactions();
+  }
+
   /** Evicts the least recently active producers until `keep` remain. Producers with an open transaction are never evicted. */
   evictIdleProducers(keep: number): void {
     this.current.producers.evictIdle(keep);

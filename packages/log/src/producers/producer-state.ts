@@ -96,6 +96,10 @@ export class ProducerState {
     return this.#producers.size;
   }
 
+  openTransactions(): Iterable<{ readonly producerId: number }> {
+    return this.#openTransactions.values();
+  }
+
   /** Returns the previously appended batch with the same producer id, epoch and sequence range, if any (C1). */
   duplicateOf(bytes: Uint8Array, position: number): ProducerBatch | undefined {
     const entry = this.#producers.get(batchProducerId(bytes, position));
