@@ -53,6 +53,7 @@ const rejectedChanges: readonly (readonly [string, RegExp, Values])[] = [
   ['disable persistence', /Grow the volumes/, { persistence: { enabled: false } }],
   ['mount a missing secret', /has no such secret/, { existingSecret: 'own' }],
   ['use a missing certificate', /has no such secret/, { listeners: { extra: { protocol: 'SSL' } }, tls: { secretName: 'tls' } }],
+  ['put a port into an external host', /without a scheme or port/, { external: { enabled: true, hosts: ['a:1', 'b', 'c'] } }],
   ['lower voters', /voters cannot be lowered from 3 to 1/, { voters: 1 }],
   ['enable SASL in one step', /from none to password/, { listeners: { client: { protocol: 'SASL_PLAINTEXT' } } }],
 ];

@@ -38,6 +38,11 @@
 {{- if and (not .Values.external.domain) (lt (len .Values.external.hosts) $count) }}
 {{- fail (printf "external.hosts has %d names for %d brokers: name one for each, or set external.domain" (len .Values.external.hosts) $count) }}
 {{- end }}
+{{- range append .Values.external.hosts .Values.external.domain | compact }}
+{{- if not (regexMatch "^([A-Za-z0-9_.-]+|\\[[0-9A-Fa-f:.]+\\])$" .) }}
+{{- fail (printf "external.hosts or external.domain has %q: give a host name or an address, without a scheme or port, and an IPv6 address in brackets" .) }}
+{{- end }}
+{{- end }}
 {{- if and (eq .Values.external.type "NodePort") (lt (len .Values.external.nodePorts) $count) }}
 {{- fail (printf "external.nodePorts has %d ports for %d brokers: name one for each" (len .Values.external.nodePorts) $count) }}
 {{- end }}
@@ -81,6 +86,9 @@
 {{- end }}
 {{- if and (include "jackdaw.hasTls" $) (not $.Values.tls.issuerRef) }}
 {{- $needed = append $needed (list "tls.secretName" $.Values.tls.secretName (list "tls.crt" "tls.key" "ca.crt")) }}
+{{- end }}
+{{- range $.Values.users }}
+{{- $needed = append $needed (list (printf "the passwordSecret of %s" .name) .passwordSecret.name (list .passwordSecret.key)) }}
 {{- end }}
 {{- range $needed }}
 {{- $value := index . 0 }}
