@@ -1,11 +1,10 @@
 /**
  * Bounds the open transactions in a broker's logs, counting one for each partition that a transaction has written to.
  *
- * Their producer state cannot be evicted, so leaders reject a transaction's first batch instead. Once the limit is reached, a user
- * may still open transactions while holding less than what remains of a reserve.
+ * Their producer state cannot be evicted, so leaders reject a transaction's first batch instead. Once the limit is reached,
+ * a user may still open transactions while holding less than what remains of a reserve.
  */
 import type { Clock } from '@jackdaw/base';
-import type { PartitionLog } from '@jackdaw/log';
 
 /** The broker allows one open transaction per this many bytes of its memory. */
 export const memoryBytesPerOpenTransaction = 8_192;
@@ -18,7 +17,7 @@ export interface OpenTransactionsOptions {
   readonly limit: number;
   readonly clock: Clock;
   /** Returns all logs, including those of followers. */
-  readonly logs: () => Iterable<Pick<PartitionLog, 'openTransactions'>>;
+  readonly logs: () => Iterable<{ openTransactions(): Iterable<{ readonly producerId: number }> }>;
   readonly onRejected: (owner: string, message: string) => void;
 }
 
@@ -41,7 +40,8 @@ export class OpenTransactions {
     const own = this.#countByOwner.get(owner) ?? 0;
     if (this.#count >= limit && own >= limit * (1 + reserveShare) - this.#count) {
       const message =
-        `This broker's partitions have ${this.#count} open transactions, ${own} of them from this user, and the limit is ${limit}. ` +
+        `This broker's partitions have ${this.#count} open transactions, ${own} of them from this user, ` +
+        `and the limit is ${limit}. ` +
         'Commit sooner, write to fewer partitions in each transaction, or give the broker more memory.';
       onRejected(owner, message);
       return message;

@@ -84,7 +84,7 @@ export function expectAuthorized({ rights }: Call, topic: string, operation: 'RE
   throw new ApiError(403, 'TOPIC_AUTHORIZATION_FAILED', `not authorized to ${operation.toLowerCase()} topic ${topic}`);
 }
 
-/** Only checks the permission and the query. A page cannot read the error of an event stream, so it asks here when it starts a tail. */
+/** Only checks the permission and the query. A page that starts a tail asks here, because it cannot read a stream's error. */
 async function checkFilters(call: Call): Promise<void> {
   const { name: topic } = topicOf(call, call.name);
   expectAuthorized(call, topic, 'READ');

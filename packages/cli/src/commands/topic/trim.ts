@@ -40,7 +40,8 @@ export const command = defineCommand({
     }
     if (count > 0 && !args['dry-run']) {
       const target = describeTarget(context, cluster);
-      const warning = `about ${count} record(s) of topic "${topic}" at ${target}${isTime ? `, from${before},` : ''} will be permanently deleted`;
+      const age = isTime ? `, from${before},` : '';
+      const warning = `about ${count} record(s) of topic "${topic}" at ${target}${age} will be permanently deleted`;
       await confirm(context, { warning, answer: topic, withoutTerminal: 'refuse' });
     }
     const rows: (Trim & { readonly name: string; readonly error: KafkaError | undefined })[] = [];
