@@ -128,8 +128,13 @@ export class ShareStateShard {
   summarize({ key, now, reply }: ShareStateCall<unknown, ShareStateSummary>): void {
     const error = this.#validate(now, key) ?? this.#checkTopic(key);
     if (error !== null) return reply(error);
-    const { stateEpoch, leaderEpoch, startOffset, deliveryCompleteCount } =
-      this.#entries.get(shareStateKeyText(key))?.value ?? emptySummary;
+    const value = this.#entries.get(shareStateKeyText(key))?.value;
+    const { stateEpoch, leaderEpoch, ...stored } = value ?? emptySummary;
+    // The stored start offset trails the last acknowledgement. A reset to it would redeliver those records.
+    const startOffset = skipFinished(value?.stateBatches ?? [], stored.startOffset);
+    const skipped = startOffset - stored.startOffset;
+    const deliveryCompleteCount =
+      skipped === 0 ? stored.deliveryCompleteCount : Math.max(0, stored.deliveryCompleteCount - skipped);
     this.#afterPending((result) => {
       reply(isFailed(result) ? result : { ...result, stateEpoch, leaderEpoch, startOffset, deliveryCompleteCount });
     });

@@ -141,6 +141,14 @@ test('state can be read and written only after initialization', () => {
   assert.equal(world.summarize(), '{stateEpoch:3,leaderEpoch:1,startOffset:5,deliveryCompleteCount:0}');
 });
 
+test('a summary starts at the first unfinished record', () => {
+  const world = new World();
+  world.initialize(1, 0);
+  world.read(1);
+  assert.equal(world.write([1, 1], 0, [0, 9, 2, 1], [10, 11, 4, 1], [12, 12, 0, 1], [13, 19, 2, 1]), '{}');
+  assert.match(world.summarize(), /startOffset:12,/);
+});
+
 test('requests with a stale leader epoch or state epoch are fenced', () => {
   const world = new World();
   world.initialize(3, 0);
