@@ -84,6 +84,10 @@ export class SharePartition {
    * persisted.
    */
   #expiredEnd: Offset = 0;
+  /** The offset after the last one that was skipped: a transaction marker, an aborted record or a compacted one. */
+  #skippedEnd: Offset = 0;
+  /** The progress that the most recent write reported, whether or not it succeeded. */
+  #written: Pick<ShareWrite, 'startOffset' | 'deliveryCompleteCount'>;
 
   constructor({ state, settings }: SharePartitionOptions) {
     this.#settings = settings;
@@ -91,6 +95,7 @@ export class SharePartition {
     this.#runs = new RecordRuns(state.startOffset);
     for (const batch of state.batches) this.#load(batch);
     this.#moveStart();
+    this.#written = { startOffset: this.#runs.startOffset, deliveryCompleteCount: this.#countDone() };
   }
 
   #load({ firstOffset, lastOffset, deliveryState, deliveryCount }: StateBatch): void {
@@ -225,10 +230,27 @@ export class SharePartition {
 
   /** Archives offsets that are missing from the log or must not be delivered. */
   #skip(firstOffset: Offset, lastOffset: Offset): void {
+    if (lastOffset < firstOffset) return;
+    this.#skippedEnd = Math.max(this.#skippedEnd, lastOffset + 1);
     this.#runs.extend(lastOffset, { ...newRecords, state: recordState.archived });
     for (const run of this.#runs.cut(firstOffset, lastOffset)) {
       if (run.state === recordState.available) finish(run, recordState.archived);
     }
+  }
+
+  /**
+   * True if skipped offsets have advanced the group beyond what the stored state shows. No member acknowledges them, so without a
+   * checkpoint the stored start offset would stop at the first one, and an offset reset would redeliver finished records.
+   */
+  get needsCheckpoint(): boolean {
+    const { startOffset, deliveryCompleteCount } = this.#written;
+    if (this.#skippedEnd <= startOffset) return false;
+    return this.#runs.startOffset !== startOffset || this.#countDone() !== deliveryCompleteCount;
+  }
+
+  /** Returns a write of the start offset and the number of complete records, or null if `needsCheckpoint` is false. */
+  checkpoint(): ShareWrite | null {
+    return this.needsCheckpoint ? this.#toWrite([], {}, true) : null;
   }
 
   // Acknowledgements and lock expiry --------------------------------------------------------------------------------
@@ -387,6 +409,7 @@ export class SharePartition {
     this.#runs.merge();
     this.#moveStart();
     if (batches.length === 0 && !mustPersistStart) return null;
+    this.#written = { startOffset, deliveryCompleteCount };
     return Object.assign(identity, { stateEpoch: this.#stateEpoch, startOffset, batches, deliveryCompleteCount });
   }
 

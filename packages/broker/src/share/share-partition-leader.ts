@@ -60,6 +60,8 @@ const retriableErrors: ReadonlySet<number> = new Set([
 
 /** The backoff after a failure. */
 const retryBackoffMs = 500;
+/** How long a checkpoint waits. While members are busy, their next acknowledgement stores the same progress. */
+const checkpointDelayMs = 1_000;
 
 export class SharePartitionLeader implements LeaderTask {
   readonly leaderPartition: LeaderPartition;
@@ -77,6 +79,7 @@ export class SharePartitionLeader implements LeaderTask {
   #endedWith: ErrorCode = ErrorCode.NONE;
   #timer: Timer | null = null;
   #timerDueMs = Infinity;
+  #checkpointTimer: Timer | null = null;
   /** Records waiting to be dead-lettered, in arrival order. */
   readonly #unwritten: DeadLetters[] = [];
   #isWritingDeadLetters = false;
@@ -118,7 +121,10 @@ export class SharePartitionLeader implements LeaderTask {
   maybeEnd(): void {
     const isDone = this.#writes.isIdle && !this.#isWritingDeadLetters;
     const isIdle = isDone && this.state !== null && this.state.nextDueMs === null;
-    if (isIdle && !this.#options.hasMembers()) this.end(ErrorCode.COORDINATOR_NOT_AVAILABLE);
+    if (!isIdle || this.#options.hasMembers()) return;
+    // This method is called again when the checkpoint has been written.
+    if (this.state?.needsCheckpoint === true) this.#checkpoint();
+    else this.end(ErrorCode.COORDINATOR_NOT_AVAILABLE);
   }
 
   async #load(): Promise<void> {
@@ -158,6 +164,7 @@ export class SharePartitionLeader implements LeaderTask {
     const acquired = this.state?.acquire({ ...request, nowMs: clock.monotonicMs(), room: budget.roomFor(owner) }) ?? [];
     this.#charge(acquired.length > 0 ? owner : undefined);
     this.#setTimer();
+    this.#scheduleCheckpoint();
     return acquired;
   }
 
@@ -199,6 +206,20 @@ export class SharePartitionLeader implements LeaderTask {
     if (fencedErrors.has(errorCode)) this.#fail(errorCode);
     this.#changed();
     return this.#codeFor(errorCode);
+  }
+
+  #scheduleCheckpoint(): void {
+    if (this.#checkpointTimer !== null || this.state?.needsCheckpoint !== true) return;
+    this.#checkpointTimer = this.#options.timers.setTimer(checkpointDelayMs, () => {
+      this.#checkpointTimer = null;
+      // A write in flight schedules another checkpoint when it completes.
+      if (this.#writes.isIdle) this.#checkpoint();
+    });
+  }
+
+  #checkpoint(): void {
+    const write = this.state?.checkpoint() ?? null;
+    if (write !== null) void this.#write(write);
   }
 
   /** Maps a persister error to the error for members, like Kafka's `SharePartition.fetchPersisterError`. */
@@ -264,6 +285,7 @@ export class SharePartitionLeader implements LeaderTask {
 
   #stop(errorCode: ErrorCode): void {
     this.#timer?.cancel();
+    this.#checkpointTimer?.cancel();
     if (this.#endedWith !== ErrorCode.NONE) return;
     this.#endedWith = errorCode;
     this.#detach();
@@ -281,6 +303,7 @@ export class SharePartitionLeader implements LeaderTask {
     this.#charge();
     this.#sendDeadLetters();
     this.#setTimer();
+    this.#scheduleCheckpoint();
     this.#wake();
     this.maybeEnd();
   }

@@ -4,6 +4,7 @@ import type { PartitionLog, ReadOptions } from '@jackdaw/log';
 import {
   apis,
   encodeBatch,
+  encodeEndTxnMarker,
   type RecordToWrite,
   type ShareFetchRequest,
   type ShareFetchResponseDraft,
@@ -155,6 +156,14 @@ export class ShareBroker {
     const endOffset = baseOffset + count;
     this.#batches.push({ baseOffset, endOffset, bytes: encodeBatch({ records, baseOffset }) });
     this.#log.logEndOffset = endOffset;
+    this.#replica.notifyHighWatermark();
+  }
+
+  /** Appends a transaction marker, which is never delivered. */
+  commit(): void {
+    const baseOffset = this.#log.logEndOffset++;
+    const marker = { producerId: 1, producerEpoch: 0, coordinatorEpoch: 0, isCommit: true, timestamp: 0, baseOffset };
+    this.#batches.push({ baseOffset, endOffset: baseOffset + 1, bytes: encodeEndTxnMarker(marker) });
     this.#replica.notifyHighWatermark();
   }
 
