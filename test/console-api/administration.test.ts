@@ -104,6 +104,7 @@ test('a topic is trimmed by age, by offset and completely, and a dry run deletes
   for (const [body, message] of [
     [{ before: '4' }, /^400 events-0 ends at offset 3, before 4/],
     [{ before: '@2026' }, /^400 before: 2026 would be milliseconds since 1970, which is 1970-01-01T00:00:02.026Z/],
+    [{ before: '@2026-02-30T10:00Z' }, /^400 invalid time: '2026-02-30' has a date that does not exist/],
     [{ before: '@1797000000' }, /^400 before: 1797000000 would be milliseconds/],
     [{ before: '@20261228000000' }, /^400 before: 20261228000000 would be milliseconds since 1970, which is 2612/],
     [{ before: '@-7' }, /^400 the age 7 has no unit/],

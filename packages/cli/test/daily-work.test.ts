@@ -106,6 +106,15 @@ test('reset-offsets rejects a plan with an unknown topic or partition, and warns
   assert.match(await reset('planned,0,0'), /group "biling" does not exist; it would be created/);
 });
 
+test('reset-offsets copies every topic to a new group, and warns of targets that are probably mistakes', async () => {
+  await cluster.createTopic('copied');
+  await succeed('group reset-offsets original --topic copied --to-earliest --execute');
+  assert.match(await succeed('group reset-offsets copy --all-topics --to-group original'), /copy +copied +0 +- +0/);
+  assert.match((await run('group reset-offsets copy --all-topics --to-group typo')).stderr, /"typo" has no committed offsets/);
+  assert.match((await run('group reset-offsets original --all-topics --to-datetime 2026')).stderr, /2026 would be milliseconds/);
+  assert.match((await run('topic trim copied --before 2999-01-01 --dry-run')).stderr, /2999-01-01 is in the future/);
+});
+
 test('a topic with fewer replicas than min.insync.replicas accepts writes, and is healthy', async () => {
   await cluster.createTopic('single', { replicationFactor: 1, configs: { 'min.insync.replicas': '2' } });
   await cluster.produce('single', ['accepted']);

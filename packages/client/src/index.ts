@@ -64,7 +64,7 @@ export { sleepUnlessAborted } from './sleep.ts';
 export { softwareVersion } from './software-version.ts';
 export { systemClientPlatform } from './system-client-platform.ts';
 export { configQuantityOf, sizeInBytes } from './units.ts';
-export { applyTrim, hasDeliveryDelay, planTrims, trimTimeProblem, type Trim, type TrimBoundary } from './admin/trim.ts';
+export { applyTrim, hasDeliveryDelay, planTrims, epochTimeProblem, type Trim, type TrimBoundary } from './admin/trim.ts';
 export { apiNameOf, type AnyApi, type Api } from './wire.ts';
 export {
   brokerVersions,

@@ -28,7 +28,7 @@ const maxFutureMs = 86_400_000;
  * Returns the problem with a number that is unlikely to be epoch milliseconds. `20261220` and epoch seconds would be decades ago,
  * and `20261220000000` and microseconds would select every record.
  */
-export function trimTimeProblem(time: string): string | null {
+export function epochTimeProblem(time: string): string | null {
   if (!/^\d+$/.test(time) || (time.length > 11 && Number(time) <= Date.now() + maxFutureMs)) return null;
   const meaning = new Date(Number(time)).toJSON() ?? 'in the far future';
   const remedy = 'use a date such as 2026-01-31, or an age such as -7d';

@@ -1,7 +1,7 @@
 /**
  * Parses the query parameters that select records.
  */
-import { parseDuration } from '@jackdaw/base';
+import { parseDuration, parseTimestamp } from '@jackdaw/base';
 import { recordSearch } from '@jackdaw/client';
 import { badRequest, wholeIn } from '@jackdaw/http';
 import type { Filters } from './scan.ts';
@@ -50,6 +50,10 @@ export function timeOf(text: string): number {
   if (text === '@now') return Date.now();
   if (text.startsWith('@-')) return Math.max(0, Date.now() - ageOf(text.slice(2)));
   const time = text.slice(1);
+  // `Date.parse` would roll February 30 over into March.
+  const date = /^\d{4}-\d\d-\d\d/.exec(time)?.[0];
+  const parsedDate = date === undefined ? 0 : parseTimestamp(date, { isUtcByDefault: true });
+  if (typeof parsedDate === 'string') throw badRequest(`invalid time: ${parsedDate}`);
   const ms = /^\d+$/.test(time) ? Number(time) : Date.parse(time);
   if (text.startsWith('@') && Number.isSafeInteger(ms)) return ms;
   throw badRequest(`invalid position "${text.slice(0, 60)}"; use start, end, an offset, or a time such as @2026-01-31T12:00Z`);

@@ -1,7 +1,7 @@
 /**
  * The route that deletes a topic's oldest records, or all of them.
  */
-import { applyTrim, hasDeliveryDelay, KafkaError, planTrims, trimTimeProblem, type TrimBoundary } from '@jackdaw/client';
+import { applyTrim, hasDeliveryDelay, KafkaError, planTrims, epochTimeProblem, type TrimBoundary } from '@jackdaw/client';
 import { ApiError, badRequest, fieldsOf, isOn, textOf, wholesOf } from '@jackdaw/http';
 import type { TrimmedPartition } from '../contract.ts';
 import type { Call, Route } from '../http/call.ts';
@@ -60,7 +60,7 @@ function boundaryOf(before: string): TrimBoundary {
   if (before === 'end') return 'latest';
   if (/^\d{1,15}$/.test(before)) return { offset: Number(before) };
   if (before.startsWith('@')) {
-    const problem = trimTimeProblem(before.slice(1));
+    const problem = epochTimeProblem(before.slice(1));
     if (problem !== null) throw badRequest(`before: ${problem}`);
     return { timestamp: timeOf(before) };
   }

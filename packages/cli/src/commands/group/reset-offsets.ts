@@ -8,6 +8,7 @@ import {
   commitOffsets,
   describeGroup,
   describeShareGroup,
+  epochTimeProblem,
   fetchGroupPositions,
   partitionKey,
   type Cluster,
@@ -43,6 +44,8 @@ export const command = defineCommand({
     const { group } = args;
     if (group === undefined) throw new MissingName('group');
     const target = targetOf(args);
+    const timeProblem = epochTimeProblem(args['to-datetime'] ?? '');
+    if (timeProblem !== null) context.out.warn(`--to-datetime: ${timeProblem}`);
     const cluster = await context.connect();
     const shared = await describeShareGroup(cluster, group);
     const state = (shared ?? (await describeGroup(cluster, group)).group)?.state ?? 'Dead';
@@ -57,7 +60,9 @@ export const command = defineCommand({
     }
     const partitions = await partitionsOf(cluster, { ...args, group });
     const plan = await planOffsets(cluster, group, { partitions, target });
-    if (state === 'Dead' && !args.export)
+    if (plan.length === 0 && target.kind === 'group') {
+      context.out.warn(`group "${target.groupId}" has no committed offsets in the selected partitions`);
+    } else if (state === 'Dead' && !args.export && plan.length > 0)
       context.out.warn(`group "${group}" does not exist; ${args.execute ? 'it is being' : 'it would be'} created`);
     if (args.export) {
       for (const row of plan) context.out.line(`"${row.topic}",${row.partition},${row.newOffset}`);
@@ -133,6 +138,7 @@ async function partitionsOf(
     readonly topic: string[] | undefined;
     readonly 'all-topics': boolean;
     readonly 'from-file': string | undefined;
+    readonly 'to-group': string | undefined;
   },
 ): Promise<TopicPartition[]> {
   if (args['from-file'] !== undefined && args.topic === undefined) {
@@ -141,7 +147,10 @@ async function partitionsOf(
     return planned;
   }
   if (args['all-topics']) {
-    const committed = await fetchGroupPositions(cluster, args.group);
+    const own = await fetchGroupPositions(cluster, args.group);
+    // A new group has no topics yet, so it takes those of the group that it copies.
+    const source = own.length === 0 ? args['to-group'] : undefined;
+    const committed = source === undefined ? own : await fetchGroupPositions(cluster, source);
     const topics = [...new Set(committed.map((one) => one.topic))];
     return (await Promise.all(topics.map((topic) => selectPartitions(cluster, topic)))).flat();
   }

@@ -5,7 +5,7 @@ import {
   applyTrim,
   hasDeliveryDelay,
   planTrims,
-  trimTimeProblem,
+  epochTimeProblem,
   type KafkaError,
   type Trim,
   type TrimBoundary,
@@ -35,6 +35,7 @@ export const command = defineCommand({
     const topic = plan[0]?.topic ?? args.topic;
     const isTime = typeof boundary === 'object' && 'timestamp' in boundary;
     const before = isTime ? ` before ${new Date(boundary.timestamp).toJSON()}` : '';
+    if (isTime && boundary.timestamp > Date.now()) context.out.warn(`--before: ${args.before} is in the future`);
     if (plan.some((trim) => trim.newStartOffset === trim.endOffset) && (await hasDeliveryDelay(cluster, topic))) {
       context.out.note(`topic "${topic}" has a delivery delay; records that are not due yet are hidden, and are not deleted`);
     }
@@ -77,7 +78,7 @@ export const command = defineCommand({
 });
 
 function boundaryOf(isAll: boolean, before: string | undefined, offset: number | undefined): TrimBoundary {
-  const problem = before === undefined ? null : trimTimeProblem(before);
+  const problem = before === undefined ? null : epochTimeProblem(before);
   if (problem !== null) throw new UsageError(`--before: ${problem}`);
   const given: TrimBoundary[] = [
     ...(isAll ? ['latest' as const] : []),
