@@ -99,7 +99,8 @@ export class PartitionLag implements Position {
     const [startOffset, endOffset] = [this.#startOffset, this.#endOffset];
     const position = this.offset + this.finished;
     const lagRecords = Math.max(0, endOffset - (isShare || this.offset < 0 ? Math.max(startOffset, position) : position));
-    const deletedRecords = this.offset < 0 ? 0 : Math.max(0, startOffset - position);
+    // A share group's finished records may lie after the deleted ones, but the record at its start offset is unfinished.
+    const deletedRecords = this.offset < 0 || this.offset >= startOffset ? 0 : Math.max(1, startOffset - position);
     const offsetsBeyondEnd = isShare ? 0 : Math.max(0, this.offset - endOffset);
     if (!this.#hasUnread) return { ...noLag, lagRecords, deletedRecords, offsetsBeyondEnd };
     return {

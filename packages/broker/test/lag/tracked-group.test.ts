@@ -103,3 +103,10 @@ test('an unknown partition makes the totals unknown, but does not hide a stall i
   const total = [{ ...noLag, lagRecords: 4, stalledMs: 600_000 }, unknownLag].reduce(addLag, noLag);
   assert.deepEqual([total.lagRecords, total.lagMs, total.stalledMs, total.deletedRecords], [NaN, NaN, 600_000, NaN]);
 });
+
+test('a share group is warned of a deleted record, however many later records it has finished', () => {
+  const partition = new PartitionLag({ topic: 'jobs', partition: 0, offset: 3, finished: 15 }, undefined);
+  const log = { startOffset: 10, endOffset: 20, timestampMs: startMs, retentionUsed: 0, expiresInMs: -1 };
+  partition.take({ ...log, errorCode: ErrorCode.NONE }, 0);
+  assert.equal(partition.lag({ isShare: true, wallMs: startMs, monotonicMs: 0 }).deletedRecords, 1);
+});
