@@ -53,7 +53,7 @@ export class TestCluster implements AnyTestCluster {
 
   static async start(options: ClusterOptions = {}): Promise<TestCluster> {
     expectOptions(options);
-    const ports = await claimPorts(2 * (options.brokers ?? 1));
+    const ports = await claimClusterPorts(options);
     const directory = options.directory ?? (await mkdtemp(join(tmpdir(), 'jackdaw-test-')));
     const cluster = new TestCluster(options, { directory, ports });
     try {
@@ -239,6 +239,17 @@ export class TestCluster implements AnyTestCluster {
   }
 }
 
+/** Claims the client ports, then the controller ports, and then the registry ports if the options ask for any free port. */
+async function claimClusterPorts({ brokers = 1, config }: ClusterOptions): Promise<ClaimedPorts> {
+  const kafka = await claimPorts(2 * brokers);
+  if (String(config?.['schema.registry.port']) !== '0') return kafka;
+  const registry = await claimPorts(brokers);
+  return {
+    ports: [...kafka.ports, ...registry.ports],
+    release: async () => void (await Promise.all([kafka.release(), registry.release()])),
+  };
+}
+
 function membersOf(
   options: ClusterOptions,
   { directory, ports }: { directory: string; ports: ClaimedPorts },
@@ -251,6 +262,7 @@ function membersOf(
   const controllerPortOf = (id: number): number => ports.ports[ids.length + id - 1] as number;
   return ids.map((id) => {
     const own = Object.entries(options.config ?? {}).map(([key, value]) => [key, String(value).replaceAll('{id}', String(id))]);
+    const registryPort = ports.ports[2 * ids.length + id - 1];
     const settings = {
       ...testDefaults,
       'node.id': String(id),
@@ -259,6 +271,7 @@ function membersOf(
       listeners: `${protocol}://127.0.0.1:${portOf(id)},CONTROLLER://127.0.0.1:${controllerPortOf(id)}`,
       'controller.quorum.voters': ids.map((voter) => `${voter}@127.0.0.1:${controllerPortOf(voter)}`).join(','),
       ...(Object.fromEntries(own) as Record<string, string>),
+      ...(registryPort !== undefined && { 'schema.registry.port': String(registryPort) }),
     };
     return new Member({ id, address: `127.0.0.1:${portOf(id)}`, settings, clock, log: new LogTail(options.log ?? 'silent') });
   });
