@@ -9,11 +9,12 @@ import { loadCodecs } from './broker-package.ts';
 import type { GlobalArgs } from './global-args.ts';
 import { bareInvocation, invocationOf } from './invocation.ts';
 import type { ConnectOptions, Context } from './command.ts';
-import { CommandError, describeFailure, exitCodes, failureLines, MissingName, UsageError, type ExitCode } from './failure.ts';
+import { describeFailure, exitCodes, failureLines, MissingName, UsageError, type ExitCode } from './failure.ts';
 import { nearestName } from './input/suggest.ts';
 import { parseDuration } from './input/quantities.ts';
-import { outputFormats, Output, type OutputFormat } from './output/output.ts';
+import { outputFormats, Output, type OutputFormat, type TextSink } from './output/output.ts';
 import { expectValidEncoding } from './input/argument-encoding.ts';
+import { expectWritten, isBrokenPipe, openStdout } from './output/stdout.ts';
 import { wantsColor } from './output/style.ts';
 import { ParseFailure, parseCommandLine, type Selection } from './parser.ts';
 import { connectionSettings } from './settings.ts';
@@ -63,17 +64,6 @@ function causeText(error: Error): string {
   return error.cause instanceof Error ? `caused by ${error.cause.stack ?? error.cause.message}` : '';
 }
 
-/** Throws if writing to stdout failed for a reason other than a closed pipe, such as a full disk. */
-function expectWritten(failure: Error | undefined): void {
-  if (failure === undefined || isBrokenPipe(failure)) return;
-  throw new CommandError('OUTPUT', `cannot write to standard output: ${failure.message}`, { cause: failure });
-}
-
-/** Whether the error is a closed pipe, as in `jackdaw consume t | head`, which is not a failure. */
-function isBrokenPipe(error: unknown): boolean {
-  return error instanceof Error && 'code' in error && error.code === 'EPIPE';
-}
-
 interface OpenContext {
   readonly context: Context;
   readonly close: () => Promise<void>;
@@ -96,14 +86,15 @@ function openContext({ args, hasGracefulShutdown }: Selection): OpenContext {
   process.on('SIGTERM', onSignal);
   process.on('SIGHUP', onHangup);
   const outputClosed = new AbortController();
-  const out = makeOutput(args, readFormat(args.output));
+  const stdout = openStdout();
+  const out = makeOutput(args, readFormat(args.output), stdout);
   if (!args.quiet) for (const warning of settings.warnings) out.warn(warning);
   const onOutputError = (error: Error): void => {
     out.recordFailure(error);
     outputClosed.abort();
   };
-  process.stdout.on('error', onOutputError);
-  for (const stream of [process.stdout, process.stderr]) {
+  stdout.on('error', onOutputError);
+  for (const stream of [stdout, process.stderr]) {
     // Buffered output may still fail after the command has finished, which must not crash the process.
     if (!stream.listeners('error').includes(ignoreLateError)) stream.on('error', ignoreLateError);
   }
@@ -134,16 +125,21 @@ function openContext({ args, hasGracefulShutdown }: Selection): OpenContext {
     process.off('SIGINT', onSignal);
     process.off('SIGTERM', onSignal);
     process.off('SIGHUP', onHangup);
-    process.stdout.off('error', onOutputError);
+    stdout.off('error', onOutputError);
     const cluster = await connecting?.catch(() => undefined);
     await cluster?.close();
+    // A pipe that nobody reads would keep the process alive after Ctrl-C.
+    if (stop.signal.aborted && out.isPending) setTimeout(() => process.exit(exitCodes.interrupted), drainTimeoutMs).unref();
   };
   return { context, close };
 }
 
+/** How long an interrupted command waits for its remaining output to be read. */
+const drainTimeoutMs = 1_000;
+
 const ignoreLateError = (): void => undefined;
 
-function makeOutput(args: GlobalArgs | undefined, format: OutputFormat): Output {
+function makeOutput(args: GlobalArgs | undefined, format: OutputFormat, stdout: TextSink = process.stdout): Output {
   const disabled = args?.color === false;
   const colorOf = (stream: NodeJS.WriteStream): boolean =>
     wantsColor({ disabled, isTTY: stream.isTTY === true, env: process.env });
@@ -151,7 +147,7 @@ function makeOutput(args: GlobalArgs | undefined, format: OutputFormat): Output 
     format,
     isQuiet: args?.quiet ?? false,
     isVerbose: args?.verbose ?? false,
-    stdout: process.stdout,
+    stdout,
     stderr: process.stderr,
     call: args === undefined ? bareInvocation(process.env) : invocationOf(args, process.env),
     colorStdout: colorOf(process.stdout),

@@ -18,6 +18,8 @@ export interface ConsumerOptions {
   readonly maxPartitionBytes?: number;
   /** The offset reset policy when the position is out of range. Default "latest". */
   readonly autoOffsetReset?: 'earliest' | 'latest' | 'none';
+  /** Called when a position is out of range, before `autoOffsetReset` applies. */
+  readonly onOffsetOutOfRange?: (partition: TopicPartition, offset: number) => void;
   /** The maximum number of records that one `poll` returns. Default 500. */
   readonly maxPollRecords?: number;
   /** The consumer's rack or zone. If the brokers allow it, the consumer fetches from a replica in that rack (KIP-392). */

@@ -80,6 +80,7 @@ export class Consumer {
       autoOffsetReset: options.autoOffsetReset ?? 'latest',
       maxPollRecords: options.maxPollRecords ?? 500,
       rack: options.rack ?? '',
+      onOffsetOutOfRange: options.onOffsetOutOfRange ?? (() => undefined),
     };
     this.#decode = options.decode;
   }
@@ -356,7 +357,8 @@ export class Consumer {
   #onPartitionError(state: PartitionState, errorCode: number, asked: number): void {
     const { topic, partition } = state;
     if (errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) {
-      const { autoOffsetReset } = this.#options;
+      const { autoOffsetReset, onOffsetOutOfRange } = this.#options;
+      onOffsetOutOfRange({ topic, partition }, state.fetchOffset);
       if (autoOffsetReset === 'none')
         this.#failure = new KafkaError(errorCode, `${topic}-${partition}: offset ${state.fetchOffset} is out of range`);
       else state.start = autoOffsetReset;

@@ -7,6 +7,7 @@
 import { listOffsets, listTopics, partitionKey, type Cluster, type ConsumedRecord, type TopicPartition } from '@jackdaw/client';
 import { defineCommand, type Context } from '../command.ts';
 import { ExpressionFilter } from '../consume/expression-filter.ts';
+import { filterOptions } from '../consume/filter-options.ts';
 import { printRecords } from '../consume/print-records.ts';
 import { openRanges } from '../consume/range-source.ts';
 import { openGroup, openPartitions, type RecordSource, type SourceOptions } from '../consume/record-source.ts';
@@ -46,16 +47,7 @@ export const command = defineCommand({
       .option('exit', { ...flag('Exit at the current end of the log'), alias: 'e' })
       .option('timeout-ms', integer('timeout-ms', 'Exit if no record arrives for this long', { min: 1 }))
       .option('format', { ...text('format', 'json, csv, or a format string such as "%t[%p]@%o %k=%v"'), alias: 'f' })
-      .option(
-        'match',
-        text('match', 'Only records for which this expression is true, such as \'json.amount > 100 && key != "a"\''),
-      )
-      .option(
-        'filter',
-        text('filter', 'A JavaScript expression that can use topic, partition, offset, timestamp, key, value, headers and json'),
-      )
-      .option('contains', text('contains', 'Only records whose key, value or headers contain this text, ignoring case'))
-      .option('where', text('where', 'Only records whose JSON value matches, such as order.country=DE'))
+      .options(filterOptions)
       .option('range', repeated('Read only these offsets, such as 0:17-42,2:5, in timestamp order, and exit'))
       .option('isolation-level', {
         ...text('isolation-level', 'read_uncommitted or read_committed'),
@@ -81,11 +73,12 @@ export const command = defineCommand({
     const range = parseOffsetRange(args.offset ?? (args['from-beginning'] ? 'start' : 'end'));
     const cluster = await context.connect({ withCodecs: true });
     const topics = await topicNames(cluster, names, args.include);
-    const setup = { cluster, topics, range, isolationLevel, partitions: partitionNumbers(args.partition) } as const;
+    const warn = (message: string): void => context.out.warn(message);
+    const setup = { cluster, topics, range, isolationLevel, partitions: partitionNumbers(args.partition), warn } as const;
     const maxMessages = args['max-messages'] ?? Infinity;
     const open = async (): Promise<RecordSource> => {
       if (share !== null) {
-        return openShare(cluster, { ...share, topics, maxMessages, warn: (text) => context.out.warn(text) });
+        return openShare(cluster, { ...share, topics, maxMessages, warn });
       }
       return args.group === undefined ? openPartitions(setup) : openGroup(setup, args.group);
     };

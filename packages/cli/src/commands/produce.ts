@@ -136,13 +136,17 @@ interface Source extends ReaderOptions {
   readonly count: number | undefined;
 }
 
-type LineOrValue = Omit<ProducerRecord, 'topic'>;
+interface InputRecord {
+  readonly record: Omit<ProducerRecord, 'topic'>;
+  /** Null for a record from --value or --tombstone. */
+  readonly line: number | null;
+}
 
-async function* records(context: Context, source: Source): AsyncGenerator<LineOrValue, void> {
+async function* records(context: Context, source: Source): AsyncGenerator<InputRecord, void> {
   const encode: Encode = source.encode ?? ((record) => record);
   if (source.value !== undefined) {
     const record = encode({ headers: source.fixedHeaders, key: source.fixedKey ?? null, value: source.value });
-    for (let i = 0; i < (source.count ?? 1) && !context.signal.aborted; i++) yield record;
+    for (let i = 0; i < (source.count ?? 1) && !context.signal.aborted; i++) yield { record, line: null };
     return;
   }
   const parse: (line: Buffer) => JsonRecord =
@@ -157,10 +161,11 @@ async function* records(context: Context, source: Source): AsyncGenerator<LineOr
     number++;
     // Skip empty lines, which often end a file, when lines must be parsed for a key, headers or JSON.
     if (line.length === 0 && hasParts) continue;
-    yield atLine(number, () => {
+    const record = atLine(number, () => {
       const { headers, key, value, ...position } = parse(line);
       return { ...position, ...encode({ headers: [...source.fixedHeaders, ...headers], key: source.fixedKey ?? key, value }) };
     });
+    yield { record, line: number };
   }
 }
 
@@ -184,7 +189,7 @@ function atLine<T>(number: number, parse: () => T): T {
 }
 
 interface Sending {
-  readonly source: AsyncIterable<LineOrValue>;
+  readonly source: AsyncIterable<InputRecord>;
   readonly base: Pick<ProducerRecord, 'topic' | 'partition'>;
   readonly isSync: boolean;
   readonly rate: number | undefined;
@@ -203,10 +208,10 @@ async function sendAll(context: Context, producer: ProduceSink, { source, base, 
   let badLine: BadLineError | undefined;
   let isInterrupted = false;
   try {
-    for await (const record of source) {
+    for await (const { record, line } of source) {
       const sending = producer
         .send({ ...base, ...record })
-        .then(onDelivered, (error: Error) => void (tally.failure ??= explainDenial(error, base.topic)))
+        .then(onDelivered, (error: Error) => void (tally.failure ??= explainDenial(explainSize(error, line), base.topic)))
         .finally(() => tally.outstanding--);
       tally.sent++;
       tally.outstanding++;
@@ -236,6 +241,13 @@ async function sendAll(context: Context, producer: ProduceSink, { source, base, 
   const ending = isInterrupted ? ', and was interrupted' : '';
   if (context.out.isHumanReadable) context.out.note(`produced ${tally.delivered} record(s) to ${base.topic}${ending}`);
   return isInterrupted ? exitCodes.interrupted : exitCodes.done;
+}
+
+/** Adds the line number to the error for a record that is too large. */
+function explainSize(error: Error, line: number | null): Error {
+  const { code, message, hint, exitCode } = describeFailure(error);
+  if (line === null || code !== 'MESSAGE_TOO_LARGE') return error;
+  return new CommandError(code, `line ${line}: ${message}`, { ...(hint !== undefined && { hint }), exitCode, cause: error });
 }
 
 /** A producer that may write to no topic is denied its producer id, with an error that only mentions the cluster. */

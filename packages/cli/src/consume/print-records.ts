@@ -41,7 +41,7 @@ export async function printRecords(context: Context, { source, printer, limits, 
   const end = AbortSignal.any([context.signal, outputClosed]);
   const finished = new Set<string>();
   let count = 0;
-  let rest: ConsumedRecord[] = [];
+  let handled: ConsumedRecord[] = [];
   let lastRecordMs = performance.now();
   // Show the waiting message only on a terminal, to keep it out of script output.
   let hasReportedWaiting = out.stderr.isTTY !== true;
@@ -49,37 +49,34 @@ export async function printRecords(context: Context, { source, printer, limits, 
   end.addEventListener('abort', onEnd, { once: true });
   try {
     while (!end.aborted && count < limits.maxMessages && !isAtEnd(source, limits.ends, finished)) {
-      rest = await source.poll(Math.min(pollMs, limits.timeoutMs));
-      if (!hasReportedWaiting && performance.now() - lastRecordMs >= waitingMs && rest.length === 0) {
+      handled = [];
+      const records = await source.poll(Math.min(pollMs, limits.timeoutMs));
+      if (!hasReportedWaiting && performance.now() - lastRecordMs >= waitingMs && records.length === 0) {
         hasReportedWaiting = true;
         out.note(whenWaiting);
       }
-      if (rest.length > 0) lastRecordMs = performance.now();
+      if (records.length > 0) lastRecordMs = performance.now();
       else if (performance.now() - lastRecordMs >= limits.timeoutMs) break;
-      let dealtWith = 0;
-      const passesFilter = verdictsOf(rest, printer.filter);
-      try {
-        for (const [i, record] of rest.entries()) {
-          if (count >= limits.maxMessages || end.aborted) break;
-          const shouldPrint = !isPastLimit(record, limits, finished) && (passesFilter === null || (await passesFilter(i)));
-          // Ctrl-C may have arrived while the filter was running.
-          if (end.aborted) break;
-          if (shouldPrint && printer.matches(record)) {
-            out.raw(printer.write(record));
-            if (out.isPending) await out.flush(end);
-            if (out.isPending || out.failure !== undefined) break;
-            count++;
-          }
-          dealtWith++;
-        }
-      } finally {
-        rest = rest.slice(dealtWith);
+      const passesFilter = verdictsOf(records, printer.filter);
+      for (const [i, record] of records.entries()) {
+        if (count >= limits.maxMessages || end.aborted) return count;
+        const shouldPrint = !isPastLimit(record, limits, finished) && (passesFilter === null || (await passesFilter(i)));
+        // Ctrl-C may have arrived while the filter was running.
+        if (end.aborted) return count;
+        if (shouldPrint && printer.matches(record)) {
+          out.raw(printer.write(record));
+          if (out.isPending) await out.flush(end);
+          // Do not rely on `end`: stdout reports an error only on the next tick, and another poll would acknowledge the batch.
+          if (out.isPending || out.failure !== undefined) return count;
+          count++;
+        } else if (source.mustPrintAll === true) throw new Error('a record of a share group cannot be skipped');
+        handled.push(record);
       }
     }
     return count;
   } finally {
     end.removeEventListener('abort', onEnd);
-    await source.close({ rest, isOutputWhole: out.failure === undefined });
+    await source.close({ handled, isOutputWhole: out.failure === undefined });
   }
 }
 

@@ -5,13 +5,13 @@
 import { Consumer, listOffsets, partitionKey, type ConsumedRecord } from '@jackdaw/client';
 import { UsageError } from '../failure.ts';
 import type { PartitionRange } from '../input/offset-ranges.ts';
-import type { RecordSource, SourceOptions } from './record-source.ts';
+import { resetWithWarning, type RecordSource, type SourceOptions } from './record-source.ts';
 
 /** The maximum number of records to buffer and sort. Larger ranges are printed in arrival order. */
 const maxSorted = 10_000;
 
 export async function openRanges(
-  { cluster, topics, isolationLevel }: Pick<SourceOptions, 'cluster' | 'topics' | 'isolationLevel'>,
+  { cluster, topics, isolationLevel, warn }: Omit<SourceOptions, 'range' | 'partitions'>,
   ranges: readonly PartitionRange[],
 ): Promise<RecordSource> {
   const [topic = '', another] = topics;
@@ -32,7 +32,7 @@ export async function openRanges(
   const ends = new Map(
     ranges.map(({ partition, to }, i) => [partitionKey(topic, partition), Math.min(to, logs[i]?.offset ?? to)]),
   );
-  const consumer = new Consumer(cluster, { isolationLevel, autoOffsetReset: 'earliest' });
+  const consumer = new Consumer(cluster, { isolationLevel, ...resetWithWarning('earliest', warn) });
   consumer.assign(
     ranges.map(({ partition, from, to }) => ({
       topic,

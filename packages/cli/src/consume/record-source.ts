@@ -2,7 +2,15 @@
  * The record sources of `jackdaw consume`: manually assigned partitions, or membership in a consumer group.
  */
 import { pushAll } from '@jackdaw/base';
-import { Consumer, GroupConsumer, partitionKey, type Cluster, type ConsumedRecord, type TopicPartition } from '@jackdaw/client';
+import {
+  Consumer,
+  GroupConsumer,
+  partitionKey,
+  type Cluster,
+  type ConsumedRecord,
+  type ConsumerOptions,
+  type TopicPartition,
+} from '@jackdaw/client';
 import { ErrorCode } from '@jackdaw/protocol';
 import { UsageError } from '../failure.ts';
 import { startsOf, type OffsetRange } from '../input/start-offset.ts';
@@ -15,6 +23,9 @@ export interface RecordSource {
   readonly partitions: readonly TopicPartition[];
   /** The offset at which to stop reading each partition, keyed by `partitionKey`. Absent if the source is unbounded. */
   readonly ends?: ReadonlyMap<string, number>;
+  /** True if a record that is skipped would be lost to other readers. */
+  readonly mustPrintAll?: boolean;
+  /** May commit or acknowledge all earlier records, so call it only after their output has been written. */
   poll(timeoutMs: number): Promise<ConsumedRecord[]>;
   position(one: TopicPartition): number | undefined;
   /** Wakes up a blocked `poll`. */
@@ -24,8 +35,8 @@ export interface RecordSource {
 
 /** Reports which polled records were printed, so that a group does not commit the others. */
 export interface SourceEnd {
-  /** Records from the last poll that were neither printed nor filtered out. */
-  readonly rest: readonly ConsumedRecord[];
+  /** Records from the last poll that were printed or filtered out. Empty if that poll failed. */
+  readonly handled: readonly ConsumedRecord[];
   /** False if the output failed, in which case it is unknown how much of it was read. */
   readonly isOutputWhole: boolean;
 }
@@ -36,6 +47,18 @@ export interface SourceOptions {
   readonly range: OffsetRange;
   readonly isolationLevel: 'read_uncommitted' | 'read_committed';
   readonly partitions: readonly number[] | undefined;
+  readonly warn: (text: string) => void;
+}
+
+/** Returns the consumer options for continuing, with a warning, when a position is outside the log. */
+export function resetWithWarning(autoOffsetReset: 'earliest' | 'latest', warn: SourceOptions['warn']): ConsumerOptions {
+  return {
+    autoOffsetReset,
+    onOffsetOutOfRange: ({ topic, partition }, offset) =>
+      warn(
+        `${topic}-${partition} no longer has offset ${offset}; records may be missing. Reset to the ${autoOffsetReset} offset`,
+      ),
+  };
 }
 
 export async function openPartitions({
@@ -44,6 +67,7 @@ export async function openPartitions({
   range,
   isolationLevel,
   partitions,
+  warn,
 }: SourceOptions): Promise<RecordSource> {
   const all: TopicPartition[] = [];
   for (const topic of topics) {
@@ -56,7 +80,7 @@ export async function openPartitions({
       (partitions ?? known).map((partition) => ({ topic, partition })),
     );
   }
-  const consumer = new Consumer(cluster, { isolationLevel, autoOffsetReset: 'earliest' });
+  const consumer = new Consumer(cluster, { isolationLevel, ...resetWithWarning('earliest', warn) });
   const { assignments, warnings } = await startsOf({ cluster, isolationLevel }, all, range);
   consumer.assign(assignments);
   return {
@@ -88,10 +112,13 @@ export async function openGroup(options: SourceOptions, groupId: string): Promis
     groupId,
     topics,
     isolationLevel,
-    autoOffsetReset: start,
+    ...resetWithWarning(start, options.warn),
     onCommitted: () => handedOut.clear(),
   });
-  const close = async ({ rest, isOutputWhole }: SourceEnd): Promise<void> => {
+  let lastPolled: ConsumedRecord[] = [];
+  const close = async ({ handled, isOutputWhole }: SourceEnd): Promise<void> => {
+    const done = new Set(handled);
+    const rest = lastPolled.filter((record) => !done.has(record));
     const assigned = new Set(consumer.assignment.map((one) => partitionKey(one.topic, one.partition)));
     const unread = isOutputWhole ? addFirstOffsets(new Map(), rest) : handedOut;
     for (const [key, one] of unread) if (assigned.has(key)) consumer.seek(one.topic, one.partition, one.offset);
@@ -100,11 +127,11 @@ export async function openGroup(options: SourceOptions, groupId: string): Promis
   return {
     warnings: missing.map((topic) => `topic "${topic.name}" does not exist; waiting for it to be created`),
     partitions: [],
-    // The caller has processed all earlier records by the time it polls again, so this poll may commit them.
     poll: async (timeoutMs) => {
-      const records = await consumer.poll(timeoutMs);
-      addFirstOffsets(handedOut, records);
-      return records;
+      lastPolled = [];
+      lastPolled = await consumer.poll(timeoutMs);
+      addFirstOffsets(handedOut, lastPolled);
+      return lastPolled;
     },
     position: () => undefined,
     interrupt: () => consumer.interrupt(),

@@ -6,6 +6,7 @@
  */
 import { ShareConsumer, type AcknowledgeType, type Cluster, type ConsumedRecord, type SharedRecord } from '@jackdaw/client';
 import { UsageError } from '../failure.ts';
+import { filterOptions } from './filter-options.ts';
 import type { RecordSource } from './record-source.ts';
 import { shellQuote } from '../invocation.ts';
 
@@ -23,7 +24,7 @@ export interface ShareChoice {
 }
 
 /** Options that filter records. They are rejected with --share, because skipped records would be lost to the other members. */
-const filterOptions = ['partition', 'range', 'filter', 'contains', 'where'] as const;
+const skippingOptions = ['partition', 'range', ...Object.keys(filterOptions)];
 const positionOptions = ['offset', 'from-beginning'] as const;
 
 /** Validates `--share` and its related options. Returns null without `--share`. */
@@ -34,7 +35,7 @@ export function shareChoiceOf(args: ShareArgs & Readonly<Record<string, unknown>
   if (reject && release) throw new UsageError('--reject and --release are mutually exclusive');
   if (group === undefined) throw new UsageError('--share requires a group', 'specify it with --group');
   const isGiven = (name: string): boolean => args[name] !== undefined && args[name] !== false;
-  const choice = filterOptions.find(isGiven);
+  const choice = skippingOptions.find(isGiven);
   if (choice !== undefined) {
     throw new UsageError(`--${choice} cannot be combined with --share: the group would lose the records that it filters out`);
   }
@@ -77,6 +78,7 @@ export function openShare(cluster: Cluster, { groupId, type, topics, maxMessages
   return {
     warnings: [],
     partitions: [],
+    mustPrintAll: true,
     poll: async (timeoutMs) => {
       await acknowledge(held);
       held = [];
@@ -86,9 +88,9 @@ export function openShare(cluster: Cluster, { groupId, type, topics, maxMessages
     },
     position: () => undefined,
     interrupt: () => consumer.interrupt(),
-    close: async ({ rest, isOutputWhole }) => {
-      const unread = new Set<ConsumedRecord>(isOutputWhole ? rest : held);
-      await acknowledge(held.filter((record) => !unread.has(record)));
+    close: async ({ handled, isOutputWhole }) => {
+      const printed = new Set<ConsumedRecord>(isOutputWhole ? handled : []);
+      await acknowledge(held.filter((record) => printed.has(record)));
       await consumer.close();
     },
   };

@@ -16,7 +16,7 @@ export type OutputFormat = (typeof outputFormats)[number];
 
 /** The subset of a writable stream that Output uses, so that tests can substitute their own. */
 export interface TextSink {
-  write(text: string | Uint8Array, callback?: () => void): unknown;
+  write(text: string | Uint8Array, callback?: (error?: Error | null) => void): unknown;
   readonly isTTY?: boolean;
   readonly columns?: number;
   readonly rows?: number;
@@ -134,8 +134,15 @@ export class Output {
   async flush(signal?: AbortSignal): Promise<void> {
     if (!this.isPending || signal?.aborted === true) return;
     await new Promise<void>((resolve) => {
-      this.#options.stdout.write('', resolve);
-      signal?.addEventListener('abort', () => resolve(), { once: true });
+      const onDone = (): void => {
+        signal?.removeEventListener('abort', onDone);
+        resolve();
+      };
+      signal?.addEventListener('abort', onDone);
+      this.#options.stdout.write('', (error) => {
+        if (error instanceof Error) this.recordFailure(error);
+        onDone();
+      });
     });
   }
 

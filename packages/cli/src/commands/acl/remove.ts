@@ -6,7 +6,7 @@ import { allAcls } from '../../access/authorizer-settings.ts';
 import { aclListing } from '../../access/acl-listing.ts';
 import { operationsOf, principalOf, resourcesOf, withResources } from '../../access/acl-args.ts';
 import { defineCommand } from '../../command.ts';
-import { UsageError } from '../../failure.ts';
+import { CommandError, UsageError } from '../../failure.ts';
 import { confirm, describeTarget } from '../../input/confirm.ts';
 import { repeated, text } from '../../input/options.ts';
 
@@ -39,10 +39,15 @@ export const command = defineCommand({
       return parts.flatMap((part) => hosts.map((host) => ({ ...base, ...resource, ...part, ...host })));
     });
     const cluster = await context.connect();
-    const found = (await Promise.all(filters.map((filter) => listAcls(cluster, filter, allAcls)))).flat();
+    const findAcls = async () => (await Promise.all(filters.map((filter) => listAcls(cluster, filter, allAcls)))).flat();
+    const found = await findAcls();
     if (found.length > 0) {
       const warning = `${found.length} ACL(s) at ${describeTarget(context, cluster)} will be deleted`;
       await confirm(context, { warning, answer: 'yes', withoutTerminal: 'goOn' });
+      const confirmed = new Set(found.map((acl) => JSON.stringify(acl)));
+      const wasAsked = !context.globals.yes && context.stdin.isTTY;
+      if (wasAsked && (await findAcls()).some((acl) => !confirmed.has(JSON.stringify(acl))))
+        throw new CommandError('CANCELLED', 'a matching ACL was added in the meantime; nothing was changed');
     }
     const gone = found.length === 0 ? [] : await deleteAcls(cluster, filters, allAcls);
     await context.out.listing(aclListing(gone, 'no matching ACLs; nothing was removed'));

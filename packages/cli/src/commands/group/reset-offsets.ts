@@ -19,6 +19,7 @@ import { CommandError, exitCodes, MissingName, UsageError } from '../../failure.
 import { selectPartitions } from '../../find-topic.ts';
 import { flag, integer, repeated, text } from '../../input/options.ts';
 import { reportFailures } from '../../outcomes.ts';
+import { expectWritten } from '../../output/stdout.ts';
 import { planOffsets, readPlanFile, type ResetTarget } from '../../offset-plan.ts';
 import { parseDuration, parseTimestamp } from '../../input/quantities.ts';
 
@@ -43,6 +44,8 @@ export const command = defineCommand({
   run: async (args, context) => {
     const { group } = args;
     if (group === undefined) throw new MissingName('group');
+    if (args.execute && args['dry-run']) throw new UsageError('--dry-run and --execute are mutually exclusive');
+    if (args['all-topics'] && args.topic !== undefined) throw new UsageError('--topic and --all-topics are mutually exclusive');
     const target = targetOf(args);
     const timeProblem = epochTimeProblem(args['to-datetime'] ?? '');
     if (timeProblem !== null) context.out.warn(`--to-datetime: ${timeProblem}`);
@@ -64,6 +67,9 @@ export const command = defineCommand({
       context.out.warn(`group "${target.groupId}" has no committed offsets in the selected partitions`);
     } else if (state === 'Dead' && !args.export && plan.length > 0)
       context.out.warn(`group "${group}" does not exist; ${args.execute ? 'it is being' : 'it would be'} created`);
+    const uncommitted = plan.filter((row) => row.currentOffset === null).length;
+    if (target.kind === 'current' && uncommitted > 0)
+      context.out.warn(`--to-current: ${uncommitted} partition(s) have no committed offset, so the plan skips to their end`);
     if (args.export) {
       for (const row of plan) context.out.line(`"${row.topic}",${row.partition},${row.newOffset}`);
     } else {
@@ -84,6 +90,9 @@ export const command = defineCommand({
       if (!args.export) context.out.note('nothing was changed; add --execute to apply the reset');
       return exitCodes.done;
     }
+    // The plan is the only record of the old offsets.
+    await context.out.flush();
+    expectWritten(context.out.failure);
     const offsets = plan.map(({ topic, partition, newOffset: offset }) => ({ topic, partition, offset }));
     const outcomes = await (shared === null
       ? commitOffsets(cluster, group, { offsets })

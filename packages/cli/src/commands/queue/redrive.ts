@@ -7,6 +7,7 @@ import type { Cluster, DeadLetterRange, DeadLetterTopic, RedriveReport, SendReco
 import { defineCommand, type Context } from '../../command.ts';
 import { exitCodes, UsageError, type ExitCode } from '../../failure.ts';
 import { confirm, describeTarget } from '../../input/confirm.ts';
+import { pinTopics } from '../../input/pin-topics.ts';
 import { flag, text } from '../../input/options.ts';
 import { shellQuote } from '../../invocation.ts';
 import type { Output } from '../../output/output.ts';
@@ -45,7 +46,9 @@ export const command = defineCommand({
 
     const targets = plan.targets.map((target) => target.topic);
     const warning = `${plan.sent} dead letter(s) will be sent to ${targets.join(', ')} at ${describeTarget(context, cluster)}`;
+    const expectSameTopics = await pinTopics(context, cluster, [deadLetterTopic, ...targets]);
     await confirm(context, { warning, answer: name, withoutTerminal: 'goOn' });
+    await expectSameTopics();
     // Another redrive may have run while the prompt was open.
     const current = await openDeadLetters(cluster, deadLetterTopic);
     const report = await withSender(cluster, (send) =>
@@ -72,7 +75,9 @@ async function discardSelection(
   if (!isDryRun && discarded > 0) {
     const target = describeTarget(context, cluster);
     const warning = `${discarded} dead letter(s) of "${topic.name}" at ${target} will never be redriven`;
+    const expectSameTopics = await pinTopics(context, cluster, [topic.name]);
     await confirm(context, { warning, answer: name, withoutTerminal: 'refuse' });
+    await expectSameTopics();
     await withSender(cluster, (send) => discardDeadLetters(topic, selection, send));
   }
   await context.out.sheet({

@@ -5,6 +5,7 @@ import { alterScheduledRecords } from '@jackdaw/client';
 import { defineCommand } from '../../command.ts';
 import { expectTopic } from '../../find-topic.ts';
 import { confirm, describeTarget } from '../../input/confirm.ts';
+import { pinTopics } from '../../input/pin-topics.ts';
 import { printOutcomes } from '../../outcomes.ts';
 import { parseRecordArgs, withRecords } from '../../schedule/records.ts';
 
@@ -15,7 +16,9 @@ export const command = defineCommand({
     const cluster = await context.connect();
     await expectTopic(cluster, topic);
     const warning = `${records.length} record(s) of "${topic}" at ${describeTarget(context, cluster)} will never be delivered`;
+    const expectSameTopics = await pinTopics(context, cluster, [topic]);
     await confirm(context, { warning, answer: topic, withoutTerminal: 'refuse' });
+    await expectSameTopics();
     const outcomes = await alterScheduledRecords(cluster, { action: 'drop', topic, records });
     return printOutcomes(context.out, outcomes, { done: 'dropped' });
   },

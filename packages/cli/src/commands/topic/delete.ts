@@ -4,6 +4,7 @@
 import { deleteTopics, describeConfigs, describeTopics, listOffsets, type Cluster, type DescribedTopic } from '@jackdaw/client';
 import { defineCommand, type Context } from '../../command.ts';
 import { confirm, describeTarget } from '../../input/confirm.ts';
+import { pinTopics } from '../../input/pin-topics.ts';
 import { expectNames, flag, repeated } from '../../input/options.ts';
 import { printOutcomes } from '../../outcomes.ts';
 
@@ -17,7 +18,9 @@ export const command = defineCommand({
     const names = expectNames('topic', args.topics, args.topic);
     const cluster = await context.connect();
     const described = await describeTopics(cluster, names);
+    const expectSameTopics = await pinTopics(context, cluster, names);
     if (!context.globals.yes) for (const topic of described) await confirmTopic(context, cluster, topic);
+    await expectSameTopics();
     const missing = described.filter(({ error }) => error?.codeName === 'UNKNOWN_TOPIC_OR_PARTITION');
     const present = names.filter((name) => !missing.some((topic) => topic.name === name));
     if (present.length > 0) context.out.note(`deleting ${present.length} topic(s) at ${describeTarget(context, cluster)}`);

@@ -14,6 +14,7 @@ import { defineCommand } from '../../command.ts';
 import { exitCodes, UsageError } from '../../failure.ts';
 import { selectPartitions } from '../../find-topic.ts';
 import { confirm, describeTarget } from '../../input/confirm.ts';
+import { pinTopics } from '../../input/pin-topics.ts';
 import { flag, integer, text } from '../../input/options.ts';
 import { parseTimestamp } from '../../input/quantities.ts';
 import { exitCodeOfOutcomes, printDone } from '../../outcomes.ts';
@@ -43,11 +44,18 @@ export const command = defineCommand({
       const target = describeTarget(context, cluster);
       const age = isTime ? `, from${before},` : '';
       const warning = `about ${count} record(s) of topic "${topic}" at ${target}${age} will be permanently deleted`;
+      const expectSameTopics = await pinTopics(context, cluster, [topic]);
       await confirm(context, { warning, answer: topic, withoutTerminal: 'refuse' });
+      await expectSameTopics();
     }
     const rows: (Trim & { readonly name: string; readonly error: KafkaError | undefined })[] = [];
+    const reportProgress = (error: unknown): never => {
+      const trimmed = rows.filter((row) => row.error === undefined && countOf(row) > 0).length;
+      context.out.warn(`${trimmed} partition(s) were trimmed before this error, and the next one may have been`);
+      throw error;
+    };
     for (const trim of plan) {
-      const error = args['dry-run'] || countOf(trim) === 0 ? undefined : await applyTrim(cluster, trim);
+      const error = args['dry-run'] || countOf(trim) === 0 ? undefined : await applyTrim(cluster, trim).catch(reportProgress);
       rows.push({ ...trim, name: `${trim.topic}-${trim.partition}`, error });
     }
     await printDone(context.out, rows, {

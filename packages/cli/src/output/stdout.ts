@@ -1,0 +1,34 @@
+/**
+ * Detects failed writes to standard output.
+ */
+import { fstatSync, writeSync } from 'node:fs';
+import { Writable } from 'node:stream';
+import { CommandError } from '../failure.ts';
+
+/** When a disk fills up in the middle of a write, `process.stdout` drops the rest and reports success. This stream fails. */
+export function openStdout(): Writable {
+  const { fd } = process.stdout;
+  if (!fstatSync(fd).isFile()) return process.stdout;
+  return new Writable({
+    write(chunk: Buffer, _encoding, callback) {
+      let failure: Error | undefined;
+      try {
+        for (let written = 0; written < chunk.length;) written += writeSync(fd, chunk, written);
+      } catch (error) {
+        failure = error instanceof Error ? error : new Error(String(error));
+      }
+      callback(failure);
+    },
+  });
+}
+
+/** Throws if writing to stdout failed for a reason other than a closed pipe, such as a full disk. */
+export function expectWritten(failure: Error | undefined): void {
+  if (failure === undefined || isBrokenPipe(failure)) return;
+  throw new CommandError('OUTPUT', `cannot write to standard output: ${failure.message}`, { cause: failure });
+}
+
+/** Whether the error is a closed pipe, as in `jackdaw consume t | head`, which is not a failure. */
+export function isBrokenPipe(error: unknown): boolean {
+  return error instanceof Error && 'code' in error && error.code === 'EPIPE';
+}
