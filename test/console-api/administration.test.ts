@@ -1,7 +1,7 @@
 /** Tests the console's routes for passwords, trimming, configs with units, relative times and leader elections. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { createAcls, listUsers, setPassword } from '@jackdaw/client';
+import { createAcls, fetchOffsets, listUsers, setPassword } from '@jackdaw/client';
 import type { ConfigEntry, ElectionResult, MessagePage, OffsetChange, TrimmedPartition } from '@jackdaw/console';
 import { startCluster, type TestCluster } from '@jackdaw/testing';
 import { ApiClient } from './api-client.ts';
@@ -97,6 +97,7 @@ test('a topic is trimmed by age, by offset and completely, and a dry run deletes
   assert.deepEqual(await trim({ before: 'end', partitions: [1] }, '?dryRun=1'), {
     partitions: [{ partition: 1, startOffset: 0, newStartOffset: 3 }],
     hasDelay: false,
+    topicId: (await (await cluster.client()).topic('events')).topicId,
   });
   await trim({ before: '@-4h' });
   assert.equal(await remaining(), '0:1h 0:3h 1:1h 1:3h');
@@ -164,6 +165,52 @@ test('browsing and offset resets accept a relative time', async () => {
   const reset = { topic: 'orders', to: '@-2h' };
   const { changes } = await boss.send<{ changes: OffsetChange[] }>('POST', '/groups/billing/offsets?dryRun=1', reset);
   assert.equal(changes[0]?.after, 1);
+});
+
+test('a trim to previewed offsets keeps later records, and is rejected for another topic id', async () => {
+  await cluster.createTopic('previewed');
+  await cluster.produce('previewed', ['old']);
+  const path = '/topics/previewed/trim';
+  const { topicId } = await boss.send<{ topicId: string }>('POST', `${path}?dryRun=1`, { name: 'previewed', before: 'end' });
+  await cluster.produce('previewed', ['new']);
+  const body = { name: 'previewed', topicId, offsets: { 0: 1 } };
+  assert.match(await messageOf('POST', path, { ...body, topicId: 'another' }), /^409 previewed has been recreated/);
+  assert.match(await messageOf('POST', path, { ...body, before: 'end' }), /^400 offsets cannot be combined with before/);
+  assert.match(await messageOf('POST', path, { ...body, offsets: { 1: 1 } }), /^400 previewed has no partition 1/);
+  for (let attempt = 0; attempt < 2; attempt++) await boss.send('POST', path, body);
+  assert.deepEqual(await cluster.values('previewed'), ['new']);
+});
+
+test('an offset reset is idempotent with previewed offsets, and changes nothing without READ on every topic', async () => {
+  const client = await cluster.client();
+  for (const topic of ['mine', 'theirs']) {
+    await cluster.createTopic(topic);
+    await cluster.produce(topic, ['a', 'b', 'c']);
+  }
+  const path = '/groups/mixed/offsets';
+  for (let attempt = 0; attempt < 2; attempt++) await boss.send('POST', path, { offsets: { mine: { 0: 1 }, theirs: { 0: 1 } } });
+  assert.match(
+    await messageOf('POST', path, { offsets: { mine: { 0: 2 }, theirs: { 0: 4 } } }),
+    /^409 theirs-0 ends at offset 3/,
+  );
+  const acl = { principal: 'User:anna', host: '*', permission: 'ALLOW', patternType: 'LITERAL' } as const;
+  await createAcls(client, [
+    { ...acl, resourceType: 'TOPIC', resourceName: 'mine', operation: 'READ' },
+    { ...acl, resourceType: 'TOPIC', resourceName: 'theirs', operation: 'DESCRIBE' },
+    { ...acl, resourceType: 'GROUP', resourceName: 'mixed', operation: 'READ' },
+    { ...acl, resourceType: 'GROUP', resourceName: 'watched', operation: 'DESCRIBE' },
+  ]);
+  await settle();
+  for (const query of ['?dryRun=1', ''])
+    assert.equal(await anna.errorOf('POST', path + query, { to: '+1' }), '403 TOPIC_AUTHORIZATION_FAILED');
+  assert.equal(
+    await anna.errorOf('POST', '/groups/watched/offsets?dryRun=1', { topic: 'mine', to: 'end' }),
+    '403 GROUP_AUTHORIZATION_FAILED',
+  );
+  assert.deepEqual(
+    (await fetchOffsets(client, 'mixed')).map(({ offset }) => offset),
+    [1, 1],
+  );
 });
 
 async function configOf(path: string, key: string): Promise<string> {

@@ -1,7 +1,7 @@
 /** Tests the console's dialogs for everyday administration in a browser, against a real broker. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { describeConfigs, setPassword } from '@jackdaw/client';
+import { commitOffsets, describeConfigs, fetchOffsets, setPassword } from '@jackdaw/client';
 import { startCluster } from '@jackdaw/testing';
 import { noBrowser, openPage, startBrowser } from './browser.ts';
 
@@ -52,6 +52,37 @@ test('an administrator trims a topic, changes configs and passwords, and elects 
     await click('Preview');
     await confirm('Delete');
     assert.deepEqual(await cluster.values('orders'), ['new']);
+  });
+
+  await t.test('a reset and a trim apply to the previewed offsets, although more records have arrived', async () => {
+    await cluster.createTopic('growing');
+    await cluster.produce('growing', ['previewed']);
+    await commitOffsets(client, 'readers', { offsets: [{ topic: 'growing', partition: 0, offset: 0 }] });
+    await page.goto(`${url}#/groups/readers`);
+    await click('Reset offsets');
+    await dialog.getByLabel('Reset to').selectOption('end');
+    await click('Preview');
+    await dialog.getByText('1 skipped').waitFor();
+    await cluster.produce('growing', ['later']);
+    await confirm('Reset 1 offsets');
+    assert.equal((await fetchOffsets(client, 'readers'))[0]?.offset, 1);
+
+    await page.goto(`${url}#/topics/growing/partitions`);
+    await click('Delete records');
+    await dialog.getByRole('combobox').selectOption('end');
+    await click('Preview');
+    await dialog.getByLabel("Type the topic's name").fill('growing');
+    await cluster.produce('growing', ['last']);
+    await confirm('Delete');
+    assert.deepEqual(await cluster.values('growing'), ['last']);
+  });
+
+  await t.test('a live tail shows why it was denied', async () => {
+    const denial = { error: { code: 'TOPIC_AUTHORIZATION_FAILED', message: 'not authorized to read topic growing' } };
+    await page.route('**/topics/growing/tail*', (route) => route.fulfill({ contentType: 'text/event-stream', body: '' }));
+    await page.route('**/topics/growing/filter*', (route) => route.fulfill({ status: 403, json: denial }));
+    await page.goto(`${url}#/topics/growing?live=1`);
+    await page.getByText(denial.error.message).waitFor();
   });
 
   await t.test('a duration is set for all brokers, and removed again', async () => {

@@ -17,12 +17,14 @@ export interface Tail {
   readonly skipped: number;
   readonly unevaluated?: Unevaluated;
   readonly isConnected: boolean;
+  /** True from a stream error until the stream is open again. */
+  readonly hasFailed: boolean;
 }
 
 /** The maximum number of messages kept for display, and of messages buffered while paused. */
 export const maxBufferedMessages = 10_000;
 
-const empty: Tail = { messages: [], waiting: 0, arrived: 0, scanned: 0, skipped: 0, isConnected: false };
+const empty: Tail = { messages: [], waiting: 0, arrived: 0, scanned: 0, skipped: 0, isConnected: false, hasFailed: false };
 
 export function useTail(options: { topic: string; query: MessageQuery; isOn: boolean; isHeld: boolean }): Tail {
   const { topic, query, isOn, isHeld } = options;
@@ -71,6 +73,7 @@ function follow({ topic, query, held, waiting, flush, setTail }: Following): () 
       arrived,
       ...progress,
       isConnected: true,
+      hasFailed: false,
     }));
   };
   const scheduleRender = (): void => {
@@ -85,7 +88,7 @@ function follow({ topic, query, held, waiting, flush, setTail }: Following): () 
       lastAt ??= Date.now();
       scheduleRender();
     },
-    onBreak: () => setTail((before) => ({ ...before, isConnected: false })),
+    onBreak: () => setTail((before) => ({ ...before, isConnected: false, hasFailed: true })),
     onMessage: (message) => {
       if (message.offset < (seen.get(message.partition) ?? 0)) return;
       seen.set(message.partition, message.offset + 1);

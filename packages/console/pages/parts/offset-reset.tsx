@@ -27,25 +27,29 @@ export function OffsetResetDialog({ group, onClose, reload }: ResetProps) {
   const [strategy, setStrategy] = useState('start');
   const [detail, setDetail] = useState('');
   const [topic, setTopic] = useState('');
-  const [changes, setChanges] = useState<readonly OffsetChange[] | null>(null);
+  const [preview, setPreview] = useState<{ request: string; changes: readonly OffsetChange[] } | null>(null);
   const [error, setError] = useState<string | null>(null);
   const to = targetOf(strategy, detail);
-  const body: OffsetReset = { to: to ?? '', ...(topic === '' ? {} : { topic }) };
-  const send = (dryRun: boolean) =>
+  const target: OffsetReset = { to: to ?? '', ...(topic === '' ? {} : { topic }) };
+  const request = JSON.stringify(target);
+  // The input may have changed while the preview was loading.
+  const changes = preview?.request === request ? preview.changes : null;
+  const send = (body: object, dryRun: boolean) =>
     call<{ changes: readonly OffsetChange[] }>(['groups', group.id, 'offsets'], { method: 'POST', body, query: { dryRun } });
   /** Wraps a setter so that any change discards the preview. Only a previewed reset can be confirmed. */
   function change(setter: (text: string) => void) {
     return (text: string) => {
       setter(text);
-      setChanges(null);
+      setPreview(null);
       setError(null);
     };
   }
-  async function preview(): Promise<void> {
+  async function loadPreview(): Promise<void> {
     try {
       setError(null);
-      setChanges((await send(true)).changes);
+      setPreview({ request, ...(await send(target, true)) });
     } catch (failure) {
+      setPreview(null);
       setError(messageOf(failure));
     }
   }
@@ -57,10 +61,7 @@ export function OffsetResetDialog({ group, onClose, reload }: ResetProps) {
       isDangerous
       isReady={changes !== null && changes.length > 0}
       onClose={onClose}
-      onConfirm={async () => {
-        await send(false);
-        reload();
-      }}
+      onConfirm={() => send({ offsets: offsetsOf(changes ?? []) }, false).finally(reload)}
     >
       {group.members > 0 && (
         <p class="note warn">
@@ -78,7 +79,7 @@ export function OffsetResetDialog({ group, onClose, reload }: ResetProps) {
         onText={change(setTopic)}
       />
       <p>
-        <button type="button" class={changes === null ? 'primary' : ''} disabled={to === null} onClick={() => void preview()}>
+        <button type="button" class={changes === null ? 'primary' : ''} disabled={to === null} onClick={() => void loadPreview()}>
           Preview
         </button>
       </p>
@@ -86,6 +87,17 @@ export function OffsetResetDialog({ group, onClose, reload }: ResetProps) {
       {changes !== null && <Preview changes={changes} />}
     </Dialog>
   );
+}
+
+/** Returns the new offsets by topic and partition. Unlike a shift or a time, they mean the same when the request is retried. */
+function offsetsOf(changes: readonly OffsetChange[]): Record<string, Record<number, number>> {
+  const byTopic = new Map<string, Record<number, number>>();
+  for (const { topic, partition, after } of changes) {
+    const offsets = byTopic.get(topic) ?? {};
+    offsets[partition] = after;
+    byTopic.set(topic, offsets);
+  }
+  return Object.fromEntries(byTopic);
 }
 
 function Preview({ changes }: { changes: readonly OffsetChange[] }) {

@@ -16,6 +16,7 @@ interface TrimProps {
 interface TrimResult {
   readonly partitions: readonly TrimmedPartition[];
   readonly hasDelay: boolean;
+  readonly topicId: string;
 }
 
 export function TrimTopic(props: TrimProps) {
@@ -56,7 +57,12 @@ function TrimDialog({ topic, reload, onClose }: TrimProps & { onClose: () => voi
   // A preview is valid only for the input that it was made for.
   const rows = preview?.request === request ? preview.partitions : null;
   const total = rows?.reduce((sum, row) => sum + deletedIn(row), 0) ?? 0;
-  const send = (dryRun: boolean) => call<TrimResult>(['topics', topic, 'trim'], { method: 'POST', body, query: { dryRun } });
+  const send = (sent: object, dryRun: boolean) =>
+    call<TrimResult>(['topics', topic, 'trim'], { method: 'POST', body: sent, query: { dryRun } });
+  function deletePreviewed(): Promise<unknown> {
+    const offsets = (rows ?? []).filter((row) => deletedIn(row) > 0).map((row) => [row.partition, row.newStartOffset] as const);
+    return send({ name: topic, topicId: preview?.topicId, offsets: Object.fromEntries(offsets) }, false).finally(reload);
+  }
   return (
     <Dialog
       title={`Delete records of ${visibleLine(topic)}`}
@@ -64,10 +70,7 @@ function TrimDialog({ topic, reload, onClose }: TrimProps & { onClose: () => voi
       isDangerous
       isReady={total > 0 && typed === topic}
       onClose={onClose}
-      onConfirm={async () => {
-        await send(false);
-        reload();
-      }}
+      onConfirm={deletePreviewed}
     >
       <div class="pair">
         <Select
@@ -89,7 +92,7 @@ function TrimDialog({ topic, reload, onClose }: TrimProps & { onClose: () => voi
           type="button"
           class={rows === null ? 'primary' : ''}
           disabled={before === null || !/^\d*$/.test(partition) || isBusy}
-          onClick={() => void run(async () => setPreview({ request, ...(await send(true)) }))}
+          onClick={() => void run(async () => setPreview({ request, ...(await send(body, true)) }))}
         >
           Preview
         </button>

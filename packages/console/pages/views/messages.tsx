@@ -272,16 +272,14 @@ function LiveMessages({ topic, query }: { topic: string; query: MessageQuery }) 
   const [isHeld, setIsHeld] = useState(false);
   const [limit, setLimit] = useState(firstShown);
   const { from: _from, ...rest } = query;
-  // An event stream does not reveal why it failed, so a separate request checks the filters.
-  const { error } = useApi(query.match === undefined && query.where === undefined ? null : ['topics', topic, 'filter'], {
-    query: { ...rest },
-  });
-  const { messages, waiting, arrived, skipped, scanned, unevaluated, isConnected } = useTail({
+  const { messages, waiting, arrived, skipped, scanned, unevaluated, isConnected, hasFailed } = useTail({
     topic,
     query: rest,
     isOn: true,
     isHeld,
   });
+  // An event stream does not reveal why it failed, so a separate request checks the permission and the filters.
+  const { error } = useApi(hasFailed ? ['topics', topic, 'filter'] : null, { query: { ...rest }, everyMs: 5_000 });
   return (
     <>
       <p class="status live-status">
@@ -296,7 +294,7 @@ function LiveMessages({ topic, query }: { topic: string; query: MessageQuery }) 
         </span>
         <ExportButtons topic={topic} query={rest} messages={null} />
       </p>
-      {error !== null && !isConnected && <Problem text={error} />}
+      {error !== null && hasFailed && <Problem text={error} />}
       <UnevaluatedNote topic={topic} unevaluated={unevaluated} />
       <MessageList topic={topic} messages={messages.slice(0, limit)} onOpen={() => setIsHeld(true)} />
       {messages.length === 0 && <Empty>Waiting for messages. New messages are buffered while the list is paused.</Empty>}

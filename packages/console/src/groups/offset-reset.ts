@@ -11,9 +11,10 @@ import {
   type Cluster,
   type TopicPartition,
 } from '@jackdaw/client';
-import { badRequest, notFound } from '@jackdaw/http';
+import { ApiError, badRequest, notFound } from '@jackdaw/http';
 import type { OffsetChange } from '../contract.ts';
 import { timeOf } from '../messages/query.ts';
+import { expectAllApplied } from '../partial-failure.ts';
 
 export interface ResetRequest {
   /** If null, all partitions with a committed offset are reset. */
@@ -46,11 +47,41 @@ export async function planReset(cluster: Cluster, groupId: string, request: Rese
   });
 }
 
+/** Plans a reset to the given offsets, by topic and partition. An offset whose record has been deleted moves to the log start. */
+export async function planExactReset(
+  cluster: Cluster,
+  groupId: string,
+  offsets: ReadonlyMap<string, ReadonlyMap<number, number>>,
+): Promise<OffsetChange[]> {
+  const requested: TopicPartition[][] = [];
+  for (const [topic, byPartition] of offsets) requested.push(await partitionsOf(cluster, topic, [...byPartition.keys()]));
+  const partitions = requested.flat();
+  const offsetsAt = (at: 'earliest' | 'latest') =>
+    listOffsets(
+      cluster,
+      partitions.map((one) => ({ ...one, at })),
+    );
+  const [starts, ends, committed] = await Promise.all([
+    offsetsAt('earliest'),
+    offsetsAt('latest'),
+    fetchGroupPositions(cluster, groupId),
+  ]);
+  const before = new Map(committed.map((one) => [partitionKey(one.topic, one.partition), one.offset]));
+  return partitions.map(({ topic, partition }, i) => {
+    const [offset = 0, start = 0, end = 0] = [offsets.get(topic)?.get(partition), starts[i]?.offset, ends[i]?.offset];
+    if (offset > end) {
+      const problem = `${topic}-${partition} ends at offset ${end}, before ${offset}`;
+      throw new ApiError(409, 'OFFSET_OUT_OF_RANGE', `${problem}; nothing was reset. Preview the reset again`);
+    }
+    return { topic, partition, before: before.get(partitionKey(topic, partition)) ?? null, after: Math.max(start, offset) };
+  });
+}
+
 export async function applyReset(cluster: Cluster, groupId: string, changes: readonly OffsetChange[]): Promise<void> {
   const offsets = changes.map(({ topic, partition, after }) => ({ topic, partition, offset: after }));
   const isShare = (await describeShareGroup(cluster, groupId)) !== null;
   const outcomes = isShare ? alterShareOffsets(cluster, groupId, offsets) : commitOffsets(cluster, groupId, { offsets });
-  for (const { error } of await outcomes) if (error !== undefined) throw error;
+  expectAllApplied(await outcomes, 'partitions were reset');
 }
 
 interface Target {

@@ -29,6 +29,7 @@ export interface DownloadRequest {
 const maxText = 1024 * 1024;
 /** The maximum length of one record as JSON, in characters. */
 const maxDownloadedRecordText = 12 * 1024 * 1024;
+const deletedText = 'records are missing, starting with this one, because they were deleted during the download';
 const contentTypes = { ndjson: 'application/x-ndjson; charset=utf-8', csv: 'text/csv; charset=utf-8' } as const;
 /** Excel reads a CSV file as UTF-8 only if it starts with this mark. */
 const byteOrderMark = '\ufeff';
@@ -48,6 +49,7 @@ export async function download(cluster: Cluster, logs: LogReader, request: Downl
   let open: readonly OffsetRange[] = positions.stretches;
   let left = scope.request.method === 'HEAD' ? 0 : limit;
   let unevaluated: Unevaluated | undefined;
+  let firstDeleted: RecordPosition | undefined;
   while (left > 0) {
     const unread = open.filter(({ from, to }) => from < to).map((stretch) => ({ ...stretch, offset: stretch.from }));
     if (unread.length === 0) break;
@@ -63,6 +65,8 @@ export async function download(cluster: Cluster, logs: LogReader, request: Downl
       .flatMap(({ partition, found }) => found.map((record) => lineOf(request, partition, record)))
       .slice(0, left);
     const unevaluatedSoFar = parts.reduce((total, part) => addUnevaluated(total, part.unevaluated, part), unevaluated);
+    for (const { partition, deletedOffset: offset } of parts)
+      if (offset !== undefined) firstDeleted ??= { topic, partition, offset };
     // Only the text is kept while the client is slow.
     parts.length = 0;
     const cost = lines.reduce((sum, line) => sum + writeCostOf(line), 0);
@@ -78,6 +82,7 @@ export async function download(cluster: Cluster, logs: LogReader, request: Downl
     if (lines.length > 0) await writeAndDrain(scope, lines.splice(0).join(''));
   }
   // The status was sent long ago, so the file itself has to say that records are missing.
+  if (firstDeleted !== undefined) response.write(errorLineOf(format, firstDeleted, deletedText));
   response.end(unevaluated === undefined ? undefined : unevaluatedLineOf(request, unevaluated));
 }
 

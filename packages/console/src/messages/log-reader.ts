@@ -20,6 +20,8 @@ export interface RequestedRange extends Readonly<OffsetRange> {
 export interface SteppedPart extends ScannedPart {
   /** The end of the readable log, or −1 if this step did not learn it. */
   readonly end: number;
+  /** The requested offset, if it is no longer in the log. */
+  readonly deletedOffset?: number;
 }
 
 export type SchemaLookup = (name: SchemaName) => Promise<RegisteredSchema | null>;
@@ -118,7 +120,7 @@ export class LogReader {
       const { kind, end } = fetched[i] as FetchedRange;
       const untouched = { partition, found: [], matched: 0, scanned: 0, from, to, missingFrom: null, bytesPerOffset: 0, end };
       if (kind === 'data') return { ...untouched, ...byPartition.get(partition) };
-      if (kind === 'outside') return { ...untouched, ...clamped(range, within?.[i]) };
+      if (kind === 'outside') return { ...untouched, ...clamped(range, within?.[i]), deletedOffset: offset };
       if (kind === 'later' || to === Number.POSITIVE_INFINITY) return untouched;
       return { ...untouched, ...(isBackward ? { to: Math.max(from, Math.min(to, offset)) } : { from: to }) };
     });

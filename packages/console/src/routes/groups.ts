@@ -23,14 +23,16 @@ import {
   textOf,
   wholesOf,
   type ClusterState,
+  type Fields,
 } from '@jackdaw/http';
-import type { GroupDetail, GroupRow, ShareDetail } from '../contract.ts';
+import type { GroupDetail, GroupRow, OffsetChange, ShareDetail } from '../contract.ts';
 import type { ClusterStats, KnownGroup } from '../stats/cluster-stats.ts';
 import type { Call, Route } from '../http/call.ts';
 import { lagsOf, progressOf, withProgress, type BasicDetail } from '../groups/group-progress.ts';
-import { applyReset, planReset } from '../groups/offset-reset.ts';
+import { applyReset, planExactReset, planReset } from '../groups/offset-reset.ts';
 import { locksOf, membersOf, shareGroupOf, sumOf } from '../groups/share-groups.ts';
 import { VisibleLag } from '../groups/visible-lag.ts';
+import { expectOffsetsAlone, offsetsByPartition } from './previewed-offsets.ts';
 import { expectSuccess } from './topics.ts';
 
 const maxPartition = { min: 0, max: 1_000_000 };
@@ -84,22 +86,44 @@ export const groupRoutes: readonly Route[] = [
   {
     method: 'POST',
     path: '/groups/:name/offsets',
-    fields: ['topic', 'partitions', 'to'],
+    fields: ['topic', 'partitions', 'to', 'offsets'],
     parameters: ['dryRun'],
-    handle: async ({ withClient, body, name, query }) => {
-      const fields = fieldsOf(body);
-      const topic = optionalText(fields, 'topic') ?? null;
-      const partitions = fields['partitions'] === undefined ? null : wholesOf(fields, 'partitions', maxPartition);
-      if (topic === null && partitions !== null) throw badRequest('partitions requires a topic');
-      return await withClient(async (cluster) => {
-        await expectNoMembers(cluster, name);
-        const changes = await planReset(cluster, name, { topic, partitions, to: textOf(fields, 'to') });
-        if (!isOn(query, 'dryRun')) await applyReset(cluster, name, changes);
-        return { changes };
-      });
-    },
+    handle: resetOffsets,
   },
 ];
+
+async function resetOffsets(call: Call): Promise<{ changes: OffsetChange[] }> {
+  const { withClient, body, name, query, rights } = call;
+  const plan = plannerOf(fieldsOf(body), name);
+  // The coordinator checks the ACLs too, but not in a dry run, and it would still reset the topics that are allowed.
+  if (!rights.authorize('GROUP', name, 'READ'))
+    throw new ApiError(403, 'GROUP_AUTHORIZATION_FAILED', `resetting offsets requires the READ operation on group ${name}`);
+  return await withClient(async (cluster) => {
+    await expectNoMembers(cluster, name);
+    const changes = await plan(cluster);
+    const denied = [...new Set(changes.map(({ topic }) => topic))].find((topic) => !rights.authorize('TOPIC', topic, 'READ'));
+    if (denied !== undefined) {
+      const message = `resetting offsets requires the READ operation on topic ${denied}; nothing was reset. Select another topic`;
+      throw new ApiError(403, 'TOPIC_AUTHORIZATION_FAILED', message);
+    }
+    if (!isOn(query, 'dryRun')) await applyReset(cluster, name, changes);
+    return { changes };
+  });
+}
+
+function plannerOf(fields: Fields, groupId: string): (cluster: Cluster) => Promise<OffsetChange[]> {
+  if (fields['offsets'] !== undefined) {
+    expectOffsetsAlone(fields, ['topic', 'partitions', 'to']);
+    const topics = Object.entries(fieldsOf(fields['offsets'], 'offsets'));
+    if (topics.length === 0) throw badRequest('offsets is empty; specify at least one, as in {"orders": {"0": 17}}');
+    const offsets = new Map(topics.map(([topic, given]) => [topic, offsetsByPartition(fieldsOf(given, "a topic's offsets"))]));
+    return (cluster) => planExactReset(cluster, groupId, offsets);
+  }
+  const topic = optionalText(fields, 'topic') ?? null;
+  const partitions = fields['partitions'] === undefined ? null : wholesOf(fields, 'partitions', maxPartition);
+  if (topic === null && partitions !== null) throw badRequest('partitions requires a topic');
+  return (cluster) => planReset(cluster, groupId, { topic, partitions, to: textOf(fields, 'to') });
+}
 
 async function detailOf(call: Call): Promise<BasicDetail> {
   const { withClient, host, stats, rights, name: id } = call;

@@ -16,6 +16,7 @@ import { ApiError, badRequest, fieldsOf, notFound, pageOf } from '@jackdaw/http'
 import { grouped } from '@jackdaw/base';
 import type { MirroredTopicRow, MirrorRow, Mirrors } from '../contract.ts';
 import type { Call, Route } from '../http/call.ts';
+import { expectAllApplied } from '../partial-failure.ts';
 import { expectPromotable } from './promotion-check.ts';
 import { expectSuccess } from './topics.ts';
 
@@ -173,7 +174,7 @@ async function promote(call: Call): Promise<{ topics: readonly string[]; warning
   const outcomes = await call.withClient((cluster) =>
     alterMirrorTopics(cluster, mirror, isNow ? 'promoteNow' : 'promote', topics),
   );
-  for (const { error } of outcomes) if (error !== undefined) throw error;
+  expectAllApplied(outcomes, 'promotions were started');
   return warnings.length === 0 ? { topics } : { topics, warnings };
 }
 
@@ -191,6 +192,9 @@ async function cancel(call: Call): Promise<{ topics: readonly string[] }> {
   if (topics.length === 0) throw notFound(`mirror ${mirror} has no promotion that can still be cancelled`);
   const hidden = topics.filter((topic) => !call.rights.on('TOPIC', topic, 'DESCRIBE')).length;
   if (hidden > 0) throw new ApiError(403, 'TOPIC_AUTHORIZATION_FAILED', `not authorized to describe ${hidden} of the topics`);
-  expectSuccess(await call.withClient((cluster) => alterMirrorTopics(cluster, mirror, 'cancel', topics)));
+  expectAllApplied(
+    await call.withClient((cluster) => alterMirrorTopics(cluster, mirror, 'cancel', topics)),
+    'promotions were cancelled',
+  );
   return { topics };
 }

@@ -15,6 +15,7 @@ import {
 import { ApiError, badRequest, fieldsOf, notFound, textOf, wholeIn, wholesOf, type PartitionState } from '@jackdaw/http';
 import type { Moves } from '../contract.ts';
 import type { Call, Route } from '../http/call.ts';
+import { expectAllApplied, withProgress } from '../partial-failure.ts';
 import { brokerIdOf } from './configs.ts';
 import { expectSuccess, topicOf } from './topics.ts';
 
@@ -30,7 +31,7 @@ export const reassignmentRoutes: readonly Route[] = [
     handle: async (call) => {
       const moves = requestedReassignments(call);
       const outcomes = await call.withClient((cluster) => alterReassignments(cluster, moves));
-      for (const { error } of outcomes) if (error !== undefined) throw error;
+      expectAllApplied(outcomes, 'reassignments were started');
       return { moves: moves.map(({ topic, partition, replicas }) => ({ topic, partition, to: replicas })) };
     },
   },
@@ -88,7 +89,13 @@ export const reassignmentRoutes: readonly Route[] = [
         { key: keys.fill, operation: 'append', value: String(id) },
       ]);
       const leaving = reassigningPartitions(call).filter(({ state }) => state.removingReplicas.includes(id));
-      if (leaving.length > 0) await cancelReassignments(call.withClient, leaving);
+      if (leaving.length > 0)
+        await cancelReassignments(call.withClient, leaving).catch((error: unknown) => {
+          throw withProgress(
+            error,
+            `broker ${id} is no longer being drained, but reassignments are still moving replicas off it`,
+          );
+        });
       return { id };
     },
   },
@@ -170,8 +177,7 @@ function requestedReassignments(call: Call): Reassignment[] {
 
 async function cancelReassignments(withClient: Call['withClient'], moving: readonly TopicPartition[]): Promise<void> {
   const cancellations = moving.map(({ topic, partition }) => ({ topic, partition, replicas: null }));
-  for (const { error } of await withClient((cluster) => alterReassignments(cluster, cancellations)))
-    if (error !== undefined) throw error;
+  expectAllApplied(await withClient((cluster) => alterReassignments(cluster, cancellations)), 'reassignments were cancelled');
 }
 
 async function change(withClient: Call['withClient'], changes: readonly ConfigChange[]): Promise<void> {
