@@ -87,7 +87,7 @@ export const slowTests = [
   'packages/cli/dist/test/dev/start',
   'packages/cli/dist/test/one-file',
   'packages/cli/dist/test/daily-work',
-  'packages/cli/dist/test/consume-acknowledgements',
+  'packages/cli/dist/test/safeguards',
   'packages/cli/dist/test/restart-safe',
   'packages/testing/dist/test/nothing-left',
   'packages/testing/dist/test/deleted-records',

@@ -25,6 +25,17 @@ export function withMoveOptions<Args>(yargs: Argv<Args>): Argv<Args & MoveArgs> 
     .option('cancel', flag('Cancel the reassignments and keep the original replicas'));
 }
 
+/** Rejects the options that would seem to limit a cancellation. */
+export function expectPlainCancel(args: MoveArgs & { readonly from?: string | undefined }): void {
+  if (!args.cancel) return;
+  if (args['dry-run'])
+    throw new UsageError(
+      '--cancel cannot be combined with --dry-run',
+      'see the running reassignments with `jackdaw partition list`',
+    );
+  if (args.from !== undefined) throw new UsageError('--cancel cannot be combined with --from', 'name the partitions instead');
+}
+
 /** Parses `--throttle` into bytes per second. Null means remove the throttle, and undefined means leave it unchanged. */
 export function throttleOf({ throttle }: { readonly throttle: string | undefined }): number | null | undefined {
   if (throttle === undefined) return undefined;

@@ -5,7 +5,7 @@ import { defineCommand, type Context } from '../../command.ts';
 import { UsageError, type ExitCode } from '../../failure.ts';
 import { text } from '../../input/options.ts';
 import { cancelMoves, executeMoves, readSituation } from '../../moves/execute.ts';
-import { withMoveOptions } from '../../moves/move-options.ts';
+import { expectPlainCancel, withMoveOptions } from '../../moves/move-options.ts';
 import {
   moveTo,
   parseBrokers,
@@ -29,6 +29,7 @@ export const command = defineCommand({
         .option('from', text('from', 'Move only the replicas on these brokers')),
     ),
   run: async (args, context): Promise<ExitCode> => {
+    expectPlainCancel(args);
     const selections = (args.partitions ?? []).map(parseSelection);
     if (args.cancel) return cancel(context, selections);
     if (args.to === undefined) throw new UsageError('no target brokers specified', 'for example --to 4,5,6');

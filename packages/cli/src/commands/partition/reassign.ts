@@ -8,7 +8,7 @@ import { UsageError, type ExitCode } from '../../failure.ts';
 import { readTextFile } from '../../input/encoding.ts';
 import { text } from '../../input/options.ts';
 import { cancelMoves, executeMoves, readSituation } from '../../moves/execute.ts';
-import { withMoveOptions } from '../../moves/move-options.ts';
+import { expectPlainCancel, withMoveOptions } from '../../moves/move-options.ts';
 import { select } from '../../moves/plan.ts';
 import { parsePlan, planText } from '../../moves/plan-file.ts';
 
@@ -23,6 +23,7 @@ export const command = defineCommand({
         .option('save', text('save', 'First save a rollback plan to this file')),
     ),
   run: async (args, context): Promise<ExitCode> => {
+    expectPlainCancel(args);
     if (args.file === undefined) throw new UsageError('which plan?', 'specify the plan file with -f plan.json');
     const plan = parsePlan(await readPlan(context, args.file));
     if (args.cancel) return cancelMoves(context, plan);

@@ -58,6 +58,11 @@ interface TopicChange {
 
 async function alterOne(cluster: Cluster, { name, partitions, changes, validateOnly }: TopicChange): Promise<Outcome> {
   if (partitions !== undefined) {
+    // Partitions cannot be removed again, so add none if the configs would be rejected.
+    if (changes.length > 0) {
+      const checked = await alterConfigs(cluster, { type: 'topic', name }, changes, { validateOnly: true });
+      if (checked.error !== undefined) return checked;
+    }
     const [grown] = await createPartitions(cluster, [{ name, partitions }], { validateOnly });
     if (grown?.error !== undefined) return grown;
   } else {

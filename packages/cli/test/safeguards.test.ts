@@ -1,4 +1,4 @@
-/** Tests that `consume` acknowledges and commits only records that reached its output. */
+/** Tests that commands acknowledge, commit or change only what the user has seen or asked for. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -108,6 +108,17 @@ test('a confirmation does not apply to a topic that was recreated during the pro
   await deleteTopics(client, ['recreated']);
   await cluster.createTopic('recreated');
   await assert.rejects(expectSameTopics(), /"recreated" was deleted or recreated/);
+});
+
+test('--cancel rejects the options that it would ignore', async () => {
+  for (const line of ['move orders --dry-run', 'move orders --from 1', 'reassign -f plan.json --dry-run'])
+    assert.match((await run(`partition ${line} --cancel`)).stderr, /--cancel cannot be combined/);
+});
+
+test('topic alter adds no partitions if a config is invalid', async () => {
+  await cluster.createTopic('altered');
+  assert.equal((await run('topic alter altered --partitions 2 --config cleanup.policy=never')).code, 1);
+  assert.equal((await (await cluster.client()).topic('altered', { isFresh: true })).partitions.length, 1);
 });
 
 test('produce names the line that is too large', async () => {
