@@ -2,10 +2,10 @@
  * Bounds the memory of all groups, members, committed offsets and transactional ids that a broker coordinates.
  *
  * Only client requests that would grow the state are rejected. Existing members and offsets keep working, and state loaded from
- * a log is counted but never rejected. Stored state cannot be reclaimed from a user, so fairness relies on a reserve: once the
- * limit is reached, a user may still grow while holding less than what remains of the reserve.
+ * a log is counted but never rejected. Past the limit, users with little state share a reserve (`reserve.ts`).
  */
 import type { Clock } from '@jackdaw/base';
+import { allowanceOf } from './reserve.ts';
 
 /** Reports the estimated size in bytes of a coordinator's state. */
 export interface MeasuredState {
@@ -35,8 +35,6 @@ interface Entry {
   bytes: number;
 }
 
-/** The size of the reserve, as a fraction of `maxBytes`. */
-const reserveShare = 0.5;
 /** How often changed entries are remeasured. A request's growth is only an estimate, and excludes assignments. */
 const measureChangedMs = 50;
 /** How often all entries are remeasured while state is growing. This picks up entries that expired, moved or were loaded. */
@@ -62,7 +60,8 @@ export class StateBudget {
     const { maxBytes, onRejected } = this.#options;
     const ownBytes = this.#usedByOwner.get(owner) ?? 0;
     const totalBytes = this.#usedBytes + growth.bytes;
-    if (totalBytes > maxBytes && ownBytes + growth.bytes > maxBytes * (1 + reserveShare) - totalBytes) {
+    const inherited = this.#usedByOwner.get('') ?? 0;
+    if (totalBytes > maxBytes && ownBytes + growth.bytes > allowanceOf({ limit: maxBytes, used: totalBytes, inherited })) {
       const message =
         `Groups and transactions use ${this.#usedBytes} bytes of this broker's memory, ${ownBytes} of them for this user. ` +
         `The request needs ${growth.bytes} more, and the limit is ${maxBytes}. ` +

@@ -6,11 +6,10 @@
  * it is unloaded. Once the limit is reached, a user may still acquire while holding less than what is left of a reserve.
  */
 import type { Clock } from '@jackdaw/base';
+import { allowanceOf } from '../coordinators/reserve.ts';
 
 /** Estimated memory of one range of records on the leader, including a write in progress. */
 export const bytesPerRange = 256;
-/** The size of the reserve, as a fraction of the limit. */
-const reserveShare = 0.5;
 /** An unloaded partition with at most this many ranges is not tracked. */
 const maxUntrackedRanges = 16;
 const recheckIntervalMs = 100;
@@ -51,7 +50,9 @@ export class ShareStateBudget {
     const free = this.#maxRanges - this.#usedRanges;
     if (free < this.#maxRanges / 2) void this.#recheckUnloaded();
     const ownRanges = this.#rangesByOwner.get(owner) ?? 0;
-    const fromReserve = Math.floor((free + this.#maxRanges * reserveShare - ownRanges) / 2);
+    const usage = { limit: this.#maxRanges, used: this.#usedRanges, inherited: this.#rangesByOwner.get('') ?? 0 };
+    // Each acquired record both adds to the user's ranges and shrinks the allowance.
+    const fromReserve = Math.floor((allowanceOf(usage) - ownRanges) / 2);
     const room = Math.max(0, free, fromReserve);
     if (room === 0) this.#options.onExhausted(owner);
     return room;

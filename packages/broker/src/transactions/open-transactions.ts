@@ -5,11 +5,10 @@
  * a user may still open transactions while holding less than what remains of a reserve.
  */
 import type { Clock } from '@jackdaw/base';
+import { allowanceOf } from '../coordinators/reserve.ts';
 
 /** The broker allows one open transaction per this many bytes of its memory. */
 export const memoryBytesPerOpenTransaction = 8_192;
-/** The size of the reserve, as a fraction of the limit. */
-const reserveShare = 0.5;
 /** Transactions that have ended still count until the next recount. */
 const recountIntervalMs = 1_000;
 
@@ -38,7 +37,8 @@ export class OpenTransactions {
     const { limit, clock, onRejected } = this.#options;
     if (clock.monotonicMs() - this.#countedMs >= recountIntervalMs) this.#recount();
     const own = this.#countByOwner.get(owner) ?? 0;
-    if (this.#count >= limit && own >= limit * (1 + reserveShare) - this.#count) {
+    const inherited = this.#countByOwner.get('') ?? 0;
+    if (this.#count >= limit && own >= allowanceOf({ limit, used: this.#count, inherited })) {
       const message =
         `This broker's partitions have ${this.#count} open transactions, ${own} of them from this user, ` +
         `and the limit is ${limit}. ` +

@@ -40,12 +40,25 @@ test('a broker warns if its memory is too small, or too small for its batch ceil
   assert.match(memoryWarningOf(raised, { memoryLimitBytes: 1_024 * mebibyte }) ?? '', /1024 MiB.*can need 2048 MiB/);
 });
 
-test('loaded groups count toward the coordinator total', () => {
-  const group = { sizes: () => [['loaded', 1_400] as const], sizeOf: () => 0 };
+function budgetAfterLoading(loadedBytes: number): (owner: string, bytes: number) => string | null {
+  const group = { sizes: () => [['loaded', loadedBytes] as const], sizeOf: () => 0 };
   const states = { group, transaction: { sizes: () => [], sizeOf: () => 0 } };
   const budget = new StateBudget({ maxBytes: 1_000, clock: new ManualClock(0), states, onRejected: () => undefined });
-  assert.match(budget.tryGrow('alice', { kind: 'group', id: 'new', bytes: 100 }) ?? '', /use 1400 bytes/);
-  assert.equal(budget.tryGrow('alice', { kind: 'group', id: 'new', bytes: 50 }), null);
+  return (owner, bytes) => budget.tryGrow(owner, { kind: 'group', id: owner, bytes });
+}
+
+test('loaded groups count toward the coordinator total', () => {
+  const grow = budgetAfterLoading(1_400);
+  assert.match(grow('alice', 200) ?? '', /use 1400 bytes/);
+  assert.equal(grow('alice', 50), null);
+});
+
+test('a failover that doubles the state leaves room for small users, up to three times the limit', () => {
+  const grow = budgetAfterLoading(2_000);
+  assert.equal(grow('alice', 100), null);
+  assert.match(grow('alice', 100) ?? '', /100 of them for this user/);
+  assert.equal(grow('bob', 50), null);
+  assert.match(budgetAfterLoading(3_000)('alice', 1) ?? '', /use 3000 bytes/);
 });
 
 test('one user can schedule ten million records on a broker with 1 GiB, and others still can when that user is rejected', () => {
