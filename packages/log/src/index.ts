@@ -39,7 +39,7 @@ export type {
   UnreadablePartition,
 } from './manager/log-manager-options.ts';
 export { LogManager } from './manager/log-manager.ts';
-export type { AbortedTransaction } from './segment/transaction-index.ts';
+export type { AbortedTransaction } from './segment/transaction-index-file.ts';
 export { everyProducerId } from './producers/producer-entry.ts';
 export type { ActiveProducer } from './producers/producer-state.ts';
 export type { AppendOrigin } from './producers/producer-append.ts';

@@ -16,7 +16,7 @@ export interface Usage {
 const reserveShare = 0.5;
 /** Inherited state does not use up the reserve until the total approaches this multiple of the limit. */
 const ceilingMultiple = 3;
-/** The fraction of the room below the ceiling that one user may hold. It is small because every restart makes all state inherited. */
+/** The fraction of the room below the ceiling that one user may hold. It is small, because a restart inherits all state. */
 const ceilingShare = 1 / 8;
 
 /** Returns how much a user may hold once the limit is reached. */

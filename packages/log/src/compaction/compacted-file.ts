@@ -11,7 +11,8 @@ import { cleanedSuffix, logSuffix, segmentFileName } from '../files/file-names.t
 import { StorageError, writeFully, type FileHandle, type Fs } from '../disk/fs.ts';
 import type { LeaderEpochCache } from '../epochs/leader-epoch-cache.ts';
 import type { SegmentList } from '../segment/segment-list.ts';
-import type { AbortedTransaction } from '../segment/transaction-index.ts';
+import { newTransactionIndex } from '../segment/segment.ts';
+import type { TransactionIndex } from '../segment/transaction-index.ts';
 import { SegmentIndexes } from '../segment/segment-indexes.ts';
 
 /** The log that the compacted file will become part of. */
@@ -30,8 +31,7 @@ const writeBytes = 256 << 10;
 export class CompactedFile {
   readonly baseOffset: Offset;
   readonly indexes: SegmentIndexes;
-  /** The aborted transactions whose marker is in this file and that still have a data batch. */
-  readonly aborted: AbortedTransaction[] = [];
+  #aborted: TransactionIndex | null = null;
   sizeBytes = 0;
   readonly #log: RewrittenLog;
   readonly #path: string;
@@ -53,6 +53,18 @@ export class CompactedFile {
     this.#file = fs.open(this.#path, 'write');
     // Discard any content left by a compaction that crashed.
     fs.truncate(this.#file, 0);
+  }
+
+  /** The aborted transactions whose marker is in this file and that still have a data batch. */
+  get aborted(): TransactionIndex {
+    return (this.#aborted ??= newTransactionIndex(this.#log.segments.context));
+  }
+
+  /** Hands the transaction index over to the new segment, so that `discard` does not close it. */
+  takeAborted(): TransactionIndex {
+    const { aborted } = this;
+    this.#aborted = null;
+    return aborted;
   }
 
   get #fs(): Fs {
@@ -82,6 +94,7 @@ export class CompactedFile {
 
   /** Closes and deletes the unfinished file. */
   discard(): void {
+    this.#aborted?.close();
     this.#close();
     try {
       this.#fs.unlink(this.#path);

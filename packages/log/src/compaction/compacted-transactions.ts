@@ -7,19 +7,21 @@
  */
 import { NumberMap, NumberSet, type Offset } from '@jackdaw/base';
 import { batchBaseOffset, batchProducerId, isControlBatch, isTransactionalBatch } from '@jackdaw/protocol';
-import type { AbortedTransaction } from '../segment/transaction-index.ts';
+import type { AbortedTransaction } from '../segment/transaction-index-file.ts';
 
 export class CompactedTransactions {
-  readonly #aborted: readonly AbortedTransaction[];
-  readonly #byMarker: ReadonlyMap<Offset, AbortedTransaction>;
+  #aborted: readonly AbortedTransaction[] = [];
+  #byMarker: ReadonlyMap<Offset, AbortedTransaction> = new Map();
   #next = 0;
   /** For each producer id, the latest aborted transaction that starts at or before the scan position. */
-  readonly #begun = new NumberMap<AbortedTransaction>();
+  #begun = new NumberMap<AbortedTransaction>();
   /** The producers whose current transaction has a batch in the compacted output. */
   readonly #kept = new NumberSet();
 
-  /** `aborted` must list the aborted transactions of the whole range to be scanned. */
-  constructor(aborted: readonly AbortedTransaction[]) {
+  /** Sets the aborted transactions that overlap the next batches. Those of the whole log might not fit in memory. */
+  setAborted(aborted: readonly AbortedTransaction[]): void {
+    this.#next = 0;
+    this.#begun = new NumberMap();
     this.#aborted = [...aborted].sort((a, b) => a.firstOffset - b.firstOffset);
     this.#byMarker = new Map(aborted.map((entry) => [entry.lastOffset, entry]));
   }

@@ -40,7 +40,6 @@ import { CompactedFile, type RewrittenLog } from './compacted-file.ts';
 import { CompactedTransactions } from './compacted-transactions.ts';
 import { groupSegments, type CompactionRange } from './compaction-range.ts';
 import { abortedTransactions, readSegments, type ReadableLog } from '../reading/log-read.ts';
-import type { AbortedTransaction } from '../segment/transaction-index.ts';
 import { OffsetMap } from './offset-map.ts';
 import { replaceSegments, type SwappedLog } from './segment-swap.ts';
 import type { Segment } from '../segment/segment.ts';
@@ -115,9 +114,7 @@ class Compaction {
   #mappedEnd: Offset;
   /** The last offsets of the batches that duplicate detection still needs. */
   readonly #remembered: ReadonlySet<Offset>;
-  readonly #aborted: readonly AbortedTransaction[];
-  /** Transaction state for the rewrite pass, which proceeds in offset order. */
-  readonly #transactions: CompactedTransactions;
+  readonly #transactions = new CompactedTransactions();
   #truncations: number;
   /** The number of bytes decompressed since the last read. */
   #decompressedBytes = 0;
@@ -138,9 +135,6 @@ class Compaction {
     this.#mappedEnd = segments.hasUnconfirmedCompaction ? segments.first.baseOffset : range.firstDirty;
     this.#newest = new OffsetMap(Math.min(options.maxKeys, range.end - this.#mappedEnd));
     this.#remembered = log.producers.retainedBatchOffsets();
-    const everything = { fetchOffset: segments.first.baseOffset, upperBoundOffset: range.end };
-    this.#aborted = abortedTransactions(log, everything);
-    this.#transactions = new CompactedTransactions(this.#aborted);
     this.#truncations = segments.truncations;
   }
 
@@ -156,9 +150,8 @@ class Compaction {
   async run(): Promise<CompactionResult> {
     const { end } = this.#range;
     const start = this.#mappedEnd;
-    const transactions = new CompactedTransactions(this.#aborted);
     const isComplete = await this.#read(start, end, (batch) => {
-      return isControlBatch(batch, 0) || transactions.isAborted(batch) || this.#collectKeys(batch);
+      return isControlBatch(batch, 0) || this.#transactions.isAborted(batch) || this.#collectKeys(batch);
     });
     if (isComplete) this.#mappedEnd = end;
     else sometimes('log: more keys than a compaction can hold');
@@ -184,6 +177,7 @@ class Compaction {
       if (this.isOver) throw new CompactionAborted(interrupted);
       if (result.kind === 'corrupt') throw new CompactionAborted(result);
       if (result.kind !== 'data' || result.sizeBytes === 0) return true;
+      this.#transactions.setAborted(abortedTransactions(this.#log, { fetchOffset: offset, upperBoundOffset: result.nextOffset }));
       offset = result.nextOffset;
       this.#decompressedBytes = 0;
       let visitedBytes = 0;
@@ -285,7 +279,7 @@ class Compaction {
     if (batchProducerId(batch, 0) === everyProducerId) return batch;
     if (this.#transactions.onMarker(batch)) {
       const aborted = this.#transactions.abortedBy(batch);
-      if (aborted !== undefined) file.aborted.push(aborted);
+      if (aborted !== undefined) file.aborted.append(aborted);
       return batch;
     }
     if (this.#log.producers.isKnownByMarkerOnly(batchProducerId(batch, 0), batchProducerEpoch(batch, 0))) return batch;

@@ -45,9 +45,12 @@ export function replaceSegments(log: SwappedLog, old: readonly Segment[], file: 
     throw new StorageError('io', directory.path, 'failed to replace the old segments with the compacted one', error);
   }
   const { sizeBytes, baseOffset } = file;
-  const segment = new Segment(segments.context, baseOffset, { sizeBytes, createdMs: first.createdMs });
+  const segment = new Segment(segments.context, baseOffset, {
+    sizeBytes,
+    createdMs: first.createdMs,
+    aborted: file.takeAborted(),
+  });
   segment.lastAppendMs = (old.at(-1) as Segment).lastAppendMs;
-  segment.aborted = file.aborted;
   segment.takeIndexes(file.indexes);
   segments.replace(old.length, segment);
   const inner = new Set(old.slice(1).map((one) => one.baseOffset));

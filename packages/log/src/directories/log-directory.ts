@@ -12,6 +12,7 @@ import { lacksChecksum, readOffsetCheckpoint, type OffsetCheckpoint, type Stored
 import type { DamageListener } from '../files/damaged-file.ts';
 import { lockDirectory, type DirectoryLock, type Processes } from './directory-lock.ts';
 import {
+  indexPagesFile,
   compactedOffsetFile,
   dueOffsetFile,
   failureMarkerFile,
@@ -143,6 +144,7 @@ export class LogDirectory {
       this.directoryId = meta.directoryId;
       this.clusterId = meta.clusterId;
       this.ignoresCase = fs.stat(join(path, metaPropertiesFile.toUpperCase())) !== null;
+      if (fs.stat(join(path, indexPagesFile)) !== null) fs.unlink(join(path, indexPagesFile));
       const marker = takeShutdownMarker(fs, path);
       this.wasCleanlyShutDown = marker.isClean;
       this.previousBrokerEpoch = marker.brokerEpoch;

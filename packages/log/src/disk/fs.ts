@@ -174,15 +174,20 @@ export function readSmallFile(fs: Fs, path: string): Uint8Array | null {
   if (fs.stat(path) === null) return null;
   const file = fs.open(path, 'read');
   try {
-    const bytes = new Uint8Array(fs.size(file));
-    let total = 0;
-    while (total < bytes.length) {
-      const count = fs.readSmall(file, bytes.subarray(total), total);
-      if (count === 0) break;
-      total += count;
-    }
-    return bytes.subarray(0, total);
+    return readSmallRange(fs, file, 0, fs.size(file));
   } finally {
     fs.close(file);
   }
+}
+
+/** Synchronously reads `sizeBytes` at `position`, or fewer if the file ends first. */
+export function readSmallRange(fs: Fs, file: FileHandle, position: number, sizeBytes: number): Uint8Array {
+  const bytes = new Uint8Array(sizeBytes);
+  let total = 0;
+  while (total < sizeBytes) {
+    const count = fs.readSmall(file, bytes.subarray(total), position + total);
+    if (count === 0) break;
+    total += count;
+  }
+  return bytes.subarray(0, total);
 }

@@ -141,3 +141,6 @@ export function hasRoomForFuture(topicName: string, partition: number): boolean 
 function suffixedDirectoryName(topicName: string, suffix: string): string {
   return topicName.slice(0, maxNameLength - suffix.length) + suffix;
 }
+
+/** The file in a log directory that holds the pages of transaction indexes that do not fit in memory. */
+export const indexPagesFile = 'transaction-index-pages.tmp';

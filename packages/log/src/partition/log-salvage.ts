@@ -28,7 +28,7 @@ import { readIntactBatches, withNext, type FilePart } from '../segment/intact-ba
 import { maxRelativeOffset } from '../segment/offset-index.ts';
 import { readSavedOffsetIndex } from '../segment/saved-offset-indexes.ts';
 import { readSavedTransactions } from '../segment/saved-transactions.ts';
-import type { AbortedTransaction } from '../segment/transaction-index.ts';
+import type { AbortedTransaction } from '../segment/transaction-index-file.ts';
 import { abortedWithin, abortMarkerFor, openTransactions, reportUnknownOutcomes, type OffsetRange } from './lost-markers.ts';
 import type { MaintainedLog } from './maintained-log.ts';
 import { withoutMisplacedBatches } from './misplaced-batches.ts';

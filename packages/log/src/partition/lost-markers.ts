@@ -9,16 +9,21 @@ import { encodeEndTxnMarker } from '@jackdaw/protocol';
 import type { OpenTransaction } from '../files/salvage-losses.ts';
 import type { ActiveProducer, ProducerState } from '../producers/producer-state.ts';
 import type { SegmentContext } from '../segment/segment.ts';
-import type { AbortedTransaction } from '../segment/transaction-index.ts';
+import type { AbortedTransaction } from '../segment/transaction-index-file.ts';
 
 export interface OffsetRange {
   readonly firstOffset: Offset;
   readonly lastOffset: Offset;
 }
 
-/** The transactions whose abort marker was in `lost`. */
-export function abortedWithin(aborted: readonly AbortedTransaction[], lost: OffsetRange): AbortedTransaction[] {
-  return aborted.filter(({ lastOffset }) => lastOffset >= lost.firstOffset && lastOffset <= lost.lastOffset);
+/** The transactions whose abort marker was in `lost`. `aborted` must be in marker order. */
+export function abortedWithin(aborted: Iterable<AbortedTransaction>, lost: OffsetRange): AbortedTransaction[] {
+  const found: AbortedTransaction[] = [];
+  for (const entry of aborted) {
+    if (entry.lastOffset > lost.lastOffset) break;
+    if (entry.lastOffset >= lost.firstOffset) found.push(entry);
+  }
+  return found;
 }
 
 /** Builds a replacement abort marker. It uses the producer's current epochs, so it fences no producer or coordinator. */

@@ -23,7 +23,7 @@ import { findByTimestamp, findMaxTimestamp, maxLookupInflateBytes, type Timestam
 import { abortedTransactions, readDisk, readMemory, type ReadOptions, type ReadResult } from '../reading/log-read.ts';
 import type { RecoveryReport } from '../recovery/recovery-report.ts';
 import type { SegmentTime } from '../segment/segment-list.ts';
-import type { AbortedTransaction } from '../segment/transaction-index.ts';
+import type { AbortedTransaction } from '../segment/transaction-index-file.ts';
 import { appendFollower } from './follower-append.ts';
 import { appendLeader, storageError, type AppendResult, type LeaderAppendOptions } from './leader-append.ts';
 import { raiseLogStart } from './log-retention.ts';
@@ -196,7 +196,13 @@ export class PartitionLog implements Flushable {
   read(options: ReadOptions): ReadResult | Promise<ReadResult> {
     const { status } = this.current;
     if (status.isOffline) return Promise.reject(status.offlineError());
-    return readMemory(this.current, options) ?? this.#readDisk(options);
+    try {
+      return readMemory(this.current, options) ?? this.#readDisk(options);
+    } catch (error) {
+      // A page of the transaction index is unreadable. The read from disk reports that.
+      if (!(error instanceof StorageError)) throw error;
+      return this.#readDisk(options);
+    }
   }
 
   /** Finds the first record that a consumer would receive from `from`, if the tail cache has it. */

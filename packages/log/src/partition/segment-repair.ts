@@ -45,7 +45,7 @@ export async function repairSegment(
     await file.finish(next.baseOffset);
     if (isInterrupted()) return null;
     const keptBefore = readSmallFile(segment.context.fs, segment.path(damagedSuffix));
-    for (const aborted of segment.aborted) file.aborted.push(aborted);
+    for (const aborted of segment.aborted.entries()) file.aborted.append(aborted);
     // Nothing shows the loss once the segment has been replaced, and the broker may crash right after that.
     announce?.({ lost });
     for (const { range, open } of undecided) reportUnknownOutcomes(segments.context, open, range);
@@ -81,7 +81,7 @@ async function copyIntactBatches(log: OpenLog, segment: Segment, file: Compacted
   const replayed = producers.emptyCopy();
   replayed.readNewestSnapshot(producers.snapshots, { limit: nextOffset, firstOffset: nextOffset, nowMs: clock.wallMs() });
   const add = (batch: Uint8Array): void => {
-    replayed.replayBatch(batch, 0);
+    for (const completed of replayed.replayBatch(batch, 0)) replayed.completeTransaction(completed);
     file.add(batch);
   };
   const skipTo = (offset: Offset): void => {
@@ -89,7 +89,7 @@ async function copyIntactBatches(log: OpenLog, segment: Segment, file: Compacted
     const range = { firstOffset: nextOffset, lastOffset: offset - 1 };
     lost.push(range);
     // A consumer drops a producer's records until it sees the abort marker.
-    for (const aborted of abortedWithin(segment.aborted, range)) {
+    for (const aborted of abortedWithin(segment.aborted.entries(range.firstOffset), range)) {
       add(abortMarkerFor(aborted, producers, epochs.epochForOffset(aborted.lastOffset) ?? noLeaderEpoch));
     }
     undecided.push({ range, open: openTransactions(replayed) });

@@ -3,7 +3,7 @@
  *
  * Shared by the leader and follower append paths. The batches must already have their offsets.
  */
-import { assert, maxSafeOffset, type Offset } from '@jackdaw/base';
+import { assert, maxSafeOffset } from '@jackdaw/base';
 import { CorruptRecordError, endOfBatch, expectCurrentBatch } from '@jackdaw/protocol';
 import { ProducerUpdates } from '../producers/producer-append.ts';
 import type { TailCache } from '../reading/tail-cache.ts';
@@ -59,14 +59,11 @@ export function writeGroup(log: GrowingLog, bytes: Uint8Array, write: GroupWrite
   segments.endOffset = lastOffset + 1;
   for (const completed of producers.commit(write.updates, segments.endOffset)) {
     const lastStableOffset = producers.completeTransaction(completed);
-    if (completed.isAborted) active.aborted.push({ ...abortedOf(completed), lastStableOffset });
+    const { producerId, firstOffset, lastOffset: markerOffset } = completed;
+    if (completed.isAborted) active.aborted.append({ producerId, firstOffset, lastOffset: markerOffset, lastStableOffset });
   }
   log.snapshotSchedule.onAppended(bytes.length);
   log.copy?.onAppended(bytes);
-}
-
-function abortedOf(completed: { producerId: number; firstOffset: Offset; lastOffset: Offset }) {
-  return { producerId: completed.producerId, firstOffset: completed.firstOffset, lastOffset: completed.lastOffset };
 }
 
 /** Returns the end of the batch at `position`. Throws CorruptRecordError if it is truncated or uses an old message format. */

@@ -29,6 +29,7 @@ import {
 import { emptyProducerEntry, findDuplicate, lastSequenceOf, type ProducerBatch, type ProducerEntry } from './producer-entry.ts';
 import { decodeProducerSnapshot, encodeProducerSnapshot } from './producer-snapshot.ts';
 import { SnapshotFiles } from './snapshot-files.ts';
+import { UnreplicatedTransactions } from './unreplicated-transactions.ts';
 import { Verifications } from './verification.ts';
 
 /** The maximum number of producers per partition. Beyond it, the least recently active ones are evicted. */
@@ -68,8 +69,6 @@ interface SnapshotRange {
 interface Transaction {
   producerId: number;
   firstOffset: Offset;
-  /** Offset of the marker; −1 while open. */
-  lastOffset: Offset;
 }
 
 export class ProducerState {
@@ -82,8 +81,7 @@ export class ProducerState {
   readonly #producers = new NumberMap<ProducerEntry>();
   /** The open transactions, keyed by first offset, in ascending order. */
   readonly #openTransactions = new Map<Offset, Transaction>();
-  /** The completed transactions whose marker is not yet below the high watermark. */
-  readonly #unreplicated = new Map<Offset, Transaction>();
+  #unreplicated = new UnreplicatedTransactions();
   /** The state covers every record below this offset. */
   endOffset: Offset = 0;
 
@@ -138,7 +136,7 @@ export class ProducerState {
       if (this.verifications.size > 0) this.verifications.end(producerId);
       const { startedTransactions, completedTransactions } = update;
       if (startedTransactions.length > 0) {
-        started = [...started, ...startedTransactions.map((firstOffset) => ({ producerId, firstOffset, lastOffset: -1 }))];
+        started = [...started, ...startedTransactions.map((firstOffset) => ({ producerId, firstOffset }))];
       }
       if (completedTransactions.length > 0) completed = [...completed, ...completedTransactions];
     }
@@ -156,10 +154,9 @@ export class ProducerState {
    * index. Later transactions may already be open.
    */
   completeTransaction(completed: CompletedTransaction): Offset {
-    const transaction = this.#openTransactions.get(completed.firstOffset);
-    assert(transaction !== undefined, `a transaction from offset ${completed.firstOffset} ends that never began`);
-    this.#openTransactions.delete(completed.firstOffset);
-    this.#unreplicated.set(completed.firstOffset, { ...transaction, lastOffset: completed.lastOffset });
+    const wasOpen = this.#openTransactions.delete(completed.firstOffset);
+    assert(wasOpen, 'a transaction ends that never began', completed.firstOffset);
+    this.#unreplicated.add(completed.firstOffset, completed.lastOffset);
     const oldest = this.#openTransactions.keys().next().value ?? Number.POSITIVE_INFINITY;
     return Math.min(oldest, completed.lastOffset + 1);
   }
@@ -190,11 +187,8 @@ export class ProducerState {
   firstUnstableOffset(highWatermark: Offset): Offset | null {
     // Fast path: this runs for every partition of every fetch, and usually there are no transactions.
     if (this.#openTransactions.size === 0 && this.#unreplicated.size === 0) return null;
-    let first = this.#openTransactions.keys().next().value ?? Number.POSITIVE_INFINITY;
-    for (const [firstOffset, transaction] of this.#unreplicated) {
-      if (transaction.lastOffset < highWatermark) this.#unreplicated.delete(firstOffset);
-      else first = Math.min(first, firstOffset);
-    }
+    const firstOpen = this.#openTransactions.keys().next().value ?? Number.POSITIVE_INFINITY;
+    const first = Math.min(firstOpen, this.#unreplicated.firstOffset(highWatermark));
     return first === Number.POSITIVE_INFINITY ? null : first;
   }
 
@@ -263,7 +257,7 @@ export class ProducerState {
     this.#clear();
     for (const [producerId, entry] of other.#producers) this.#producers.set(producerId, entry);
     for (const [offset, transaction] of other.#openTransactions) this.#openTransactions.set(offset, transaction);
-    for (const [offset, transaction] of other.#unreplicated) this.#unreplicated.set(offset, transaction);
+    this.#unreplicated = other.#unreplicated;
     this.endOffset = other.endOffset;
     this.isIncomplete = other.isIncomplete;
     this.verifications = other.verifications;
@@ -340,7 +334,7 @@ export class ProducerState {
     const open = entries.filter((entry) => entry.currentTxnFirstOffset >= 0);
     open.sort((a, b) => a.currentTxnFirstOffset - b.currentTxnFirstOffset);
     for (const { producerId, currentTxnFirstOffset: firstOffset } of open) {
-      this.#openTransactions.set(firstOffset, { producerId, firstOffset, lastOffset: -1 });
+      this.#openTransactions.set(firstOffset, { producerId, firstOffset });
     }
   }
 
@@ -353,7 +347,7 @@ export class ProducerState {
     this.isIncomplete = false;
     this.#producers.clear();
     this.#openTransactions.clear();
-    this.#unreplicated.clear();
+    this.#unreplicated = new UnreplicatedTransactions();
   }
 
   /**

@@ -20,6 +20,7 @@ import {
 import { readFully } from '../disk/fs.ts';
 import { findBatch, headerBytes, viewOf } from './header-walk.ts';
 import { recordIn, type SearchedLog } from './log-lookup.ts';
+import { StorageError } from '../disk/fs.ts';
 import { abortedTransactions, readDisk, readMemory, type ReadableLog, type ReadOptions } from './log-read.ts';
 
 export type FirstRecord =
@@ -42,6 +43,16 @@ const unread: FirstRecord = { kind: 'unread' };
 
 /** Searches the tail cache. */
 export function firstRecordInMemory(log: Log, from: Offset, end: Offset): FirstRecord {
+  try {
+    return searchTail(log, from, end);
+  } catch (error) {
+    // A page of the transaction index is unreadable. The search on disk reports that.
+    if (error instanceof StorageError) return unread;
+    throw error;
+  }
+}
+
+function searchTail(log: Log, from: Offset, end: Offset): FirstRecord {
   for (let offset = from, skipped = 0; offset < end; skipped++) {
     const read = readMemory(log, oneBatch(offset, end));
     const batch = read?.kind === 'data' ? read.chunks[0] : undefined;

@@ -12,7 +12,7 @@ import { isPlausible } from '../segment/batch-scanner.ts';
 import { readFully } from '../disk/fs.ts';
 import { batchBuffer, maxOrdinaryBatchBytes } from './batch-buffer.ts';
 import { findBatch, hasKnownEpoch, headerBytes, isIntact, viewOf, type SegmentView, type WalkedLog } from './header-walk.ts';
-import { type AbortedTransaction, collectAborted } from '../segment/transaction-index.ts';
+import type { AbortedTransaction } from '../segment/transaction-index-file.ts';
 import type { ReadBuffers } from './read-buffers.ts';
 import type { ReadEnds } from './read-ends.ts';
 import type { TailCache } from './tail-cache.ts';
@@ -113,7 +113,7 @@ function withAborted(log: ReadableLog, options: ReadOptions, result: ReadResult)
 
 const noneAborted: readonly AbortedTransaction[] = [];
 
-/** Aborted transactions that overlap [fetchOffset, upperBoundOffset), in the order of their markers (C9). */
+/** Aborted transactions that overlap [fetchOffset, upperBoundOffset), in marker order (C9). Throws StorageError. */
 export function abortedTransactions(
   { segments }: Pick<WalkedLog, 'segments'>,
   range: { fetchOffset: Offset; upperBoundOffset: Offset },
@@ -121,8 +121,7 @@ export function abortedTransactions(
   if (range.fetchOffset >= range.upperBoundOffset) return noneAborted;
   const found: AbortedTransaction[] = [];
   for (let index = segments.indexFor(range.fetchOffset); index < segments.count; index++) {
-    const aborted = segments.at(index)?.aborted ?? noneAborted;
-    if (aborted.length > 0 && collectAborted(aborted, range, found)) break;
+    if (segments.at(index)?.aborted.collect(range, found) === true) break;
   }
   return found.length === 0 ? noneAborted : found;
 }

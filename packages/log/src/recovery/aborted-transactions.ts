@@ -7,15 +7,13 @@
  *
  * An old copy of both files is consistent in itself, but the checksum file names a smaller segment.
  */
-import { readSmallFile } from '../disk/fs.ts';
+import { crc32c } from '@jackdaw/protocol';
+import { readSmallFile, readSmallRange } from '../disk/fs.ts';
 import { hasAbortsSuffix, timeIndexSuffix, transactionChecksumSuffix, transactionIndexSuffix } from '../files/file-names.ts';
 import type { Segment } from '../segment/segment.ts';
-import {
-  decodeTransactionIndex,
-  encodeTransactionIndex,
-  isChecksumOutdated,
-  matchesChecksum,
-} from '../segment/transaction-index.ts';
+import { decodeTransactionIndex, entryBytes, isChecksumOutdated, matchesChecksum } from '../segment/transaction-index-file.ts';
+
+const chunkBytes = 4_096 * entryBytes;
 
 export class AbortedTransactionLoader {
   /** The segments whose transaction index must be rebuilt from their batches. */
@@ -29,35 +27,36 @@ export class AbortedTransactionLoader {
   /** `isHalfDeleted`: a crash interrupted the deletion of the segment, which explains missing files. Throws StorageError. */
   load(segment: Segment, isHalfDeleted: boolean): void {
     const { fs } = segment.context;
-    const index = readSmallFile(fs, segment.path(transactionIndexSuffix)) ?? new Uint8Array(0);
+    const index = readIndex(segment);
     const checksum = readSmallFile(fs, segment.path(transactionChecksumSuffix));
-    const isMismatch = checksum !== null && !matchesChecksum(index, checksum);
+    const isMismatch = checksum !== null && !matchesChecksum(index.crc, checksum);
     // The time index is written last. Without it, a crash may have come between the checksum and the index.
     const wasSaved = fs.stat(segment.path(timeIndexSuffix)) !== null;
     if (isMismatch && wasSaved) this.#mismatches.set(segment, checksum);
     // A crash right after compaction leaves a segment without any index, although it may have aborted transactions.
-    const isMissing = index.length === 0 && segment.sizeBytes > 0 && !wasSaved;
-    const isLost = index.length === 0 && checksum === null && fs.stat(segment.path(hasAbortsSuffix)) !== null;
+    const isMissing = index.sizeBytes === 0 && segment.sizeBytes > 0 && !wasSaved;
+    const isLost = index.sizeBytes === 0 && checksum === null && fs.stat(segment.path(hasAbortsSuffix)) !== null;
     if (isLost && !isHalfDeleted) this.#lost.add(segment);
     const isOutdated = checksum !== null && !isMismatch && isChecksumOutdated(checksum, segment.sizeBytes);
-    if (isOutdated) this.#outdated.set(segment, index.length);
-    const aborted = isMissing || isLost || isMismatch || isOutdated ? null : decodeTransactionIndex(index, segment.baseOffset);
-    if (aborted === null) this.toRebuild.add(segment);
-    else segment.aborted = aborted;
+    if (isOutdated) this.#outdated.set(segment, index.sizeBytes);
+    if (isMissing || isLost || isMismatch || isOutdated || !index.isValid) {
+      segment.aborted.clear();
+      this.toRebuild.add(segment);
+    }
     // Written by Kafka or an older release. The next flush adds the checksum.
-    if (checksum === null && index.length > 0) segment.hasUnsavedIndexes = true;
+    if (checksum === null && index.sizeBytes > 0) segment.hasUnsavedIndexes = true;
   }
 
   /** Call this after the rebuild. */
   reportDamage(): void {
     for (const segment of this.#lost) {
       // An older release removes an index that is no longer needed, but not the other files.
-      if (segment.aborted.length === 0) continue;
+      if (segment.aborted.sizeBytes === 0) continue;
       const path = segment.path(transactionIndexSuffix);
       segment.context.onDamagedFile?.({ path, problem: 'it is missing', consequence: 'it is rebuilt from the batches' });
     }
     for (const [segment, sizeBytes] of this.#outdated) {
-      if (encodeTransactionIndex(segment.aborted).length <= sizeBytes) continue;
+      if (segment.aborted.sizeBytes <= sizeBytes) continue;
       const path = segment.path(transactionIndexSuffix);
       segment.context.onDamagedFile?.({
         path,
@@ -66,7 +65,7 @@ export class AbortedTransactionLoader {
       });
     }
     for (const [segment, checksum] of this.#mismatches) {
-      if (!matchesChecksum(encodeTransactionIndex(segment.aborted), checksum)) continue;
+      if (!matchesChecksum(segment.aborted.crc(), checksum)) continue;
       const path = segment.path(transactionIndexSuffix);
       segment.context.onDamagedFile?.({
         path,
@@ -74,5 +73,31 @@ export class AbortedTransactionLoader {
         consequence: 'it is rebuilt from the batches',
       });
     }
+  }
+}
+
+/** Reads the index file into the segment in chunks, because it may be very large. A missing file counts as empty. */
+function readIndex(segment: Segment): { readonly sizeBytes: number; readonly crc: number; readonly isValid: boolean } {
+  const { fs } = segment.context;
+  const path = segment.path(transactionIndexSuffix);
+  const index = { sizeBytes: 0, crc: 0, isValid: true };
+  segment.aborted.clear();
+  if (fs.stat(path) === null) return index;
+  const file = fs.open(path, 'read');
+  try {
+    let minOffset = segment.baseOffset;
+    for (const sizeBytes = fs.size(file); index.sizeBytes < sizeBytes;) {
+      const chunk = readSmallRange(fs, file, index.sizeBytes, Math.min(chunkBytes, sizeBytes - index.sizeBytes));
+      if (chunk.length === 0) break;
+      index.sizeBytes += chunk.length;
+      index.crc = crc32c(chunk, 0, chunk.length, index.crc);
+      const entries = index.isValid ? decodeTransactionIndex(chunk, minOffset) : null;
+      index.isValid = entries !== null;
+      for (const entry of entries ?? []) segment.aborted.append(entry);
+      minOffset = (entries?.at(-1)?.lastOffset ?? 0) + 1;
+    }
+    return index;
+  } finally {
+    fs.close(file);
   }
 }

@@ -539,7 +539,7 @@ class Loader {
   async #walk(segment: Segment, chain: BatchChain): Promise<BytePosition> {
     const { context, config } = this.#options;
     const indexes = new SegmentIndexes(segment.baseOffset);
-    segment.aborted = [];
+    segment.aborted.clear();
     this.#report.rebuiltIndexes++;
     const limit = this.#ends.get(segment) ?? segment.sizeBytes;
     const end = await scanBatches(
@@ -598,7 +598,7 @@ class Loader {
       this.#takeSnapshotAt(index);
       const isCollecting = this.#aborted.toRebuild.has(segment);
       // An earlier replay may have collected them already.
-      if (isCollecting) segment.aborted = segment.aborted.filter(({ lastOffset }) => lastOffset < this.#producers.endOffset);
+      if (isCollecting) segment.aborted.truncateTo(this.#producers.endOffset);
       const isIntact = await segment.whilePinned(() => this.#replaySegment(segment, isCollecting ? segment : null));
       if (isCollecting) segment.hasUnsavedIndexes = true;
       if (isIntact) continue;
@@ -637,7 +637,7 @@ class Loader {
     for (const completed of this.#producers.replayBatch(bytes, position)) {
       const lastStableOffset = this.#producers.completeTransaction(completed);
       const { producerId, firstOffset, lastOffset } = completed;
-      if (completed.isAborted) segment?.aborted.push({ producerId, firstOffset, lastOffset, lastStableOffset });
+      if (completed.isAborted) segment?.aborted.append({ producerId, firstOffset, lastOffset, lastStableOffset });
     }
   }
 

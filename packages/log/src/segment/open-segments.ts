@@ -7,6 +7,7 @@
  * made through any descriptor.
  */
 import { assert } from '@jackdaw/base';
+import { IndexPages } from './index-pages.ts';
 
 /** What this cache needs to know of a segment. */
 export interface Evictable {
@@ -26,11 +27,14 @@ export interface OpenSegmentsLimits {
   /** The descriptors from `first` on are kept for syncs and checkpoints, so active segments may hold only a few of them. */
   reserve?: { readonly first: number; readonly maxActiveFiles: number };
   maxIndexBytes: number;
+  /** The limit on the pages of transaction indexes in memory. */
+  maxTransactionIndexBytes?: number;
 }
 
 export const defaultOpenSegmentsLimits: OpenSegmentsLimits = { maxOpenSegments: 512, maxIndexBytes: 64 << 20 };
 
 export class OpenSegments {
+  readonly transactionPages: IndexPages;
   readonly #limits: OpenSegmentsLimits;
   /** The index size of each open segment, least recently used first. */
   readonly #sizes = new Map<Evictable, number>();
@@ -41,6 +45,7 @@ export class OpenSegments {
 
   constructor(limits: OpenSegmentsLimits = defaultOpenSegmentsLimits) {
     this.#limits = limits;
+    this.transactionPages = new IndexPages(limits.maxTransactionIndexBytes);
   }
 
   get count(): number {

@@ -3,6 +3,7 @@
  * markers. They are removed with the other salvage files.
  */
 import type { Offset } from '@jackdaw/base';
+import { crc32c } from '@jackdaw/protocol';
 import { join } from 'node:path';
 import { isTransientError, readSmallFile, writeFully, type Fs } from '../disk/fs.ts';
 import {
@@ -12,7 +13,7 @@ import {
   transactionChecksumSuffix,
   transactionIndexSuffix,
 } from '../files/file-names.ts';
-import { decodeTransactionIndex, matchesChecksum, type AbortedTransaction } from './transaction-index.ts';
+import { decodeTransactionIndex, matchesChecksum, type AbortedTransaction } from './transaction-index-file.ts';
 
 const abortedSuffix = transactionIndexSuffix + salvageSuffix;
 
@@ -21,7 +22,7 @@ export function saveTransactionIndex(fs: Fs, directory: string, baseOffset: Offs
   const pathOf = (suffix: string): string => join(directory, segmentFileName(baseOffset, suffix));
   const index = readSmallFile(fs, pathOf(transactionIndexSuffix));
   const checksum = readSmallFile(fs, pathOf(transactionChecksumSuffix));
-  if (index === null || checksum === null || !matchesChecksum(index, checksum)) return;
+  if (index === null || checksum === null || !matchesChecksum(crc32c(index), checksum)) return;
   // An earlier recovery already saved the index from before its truncation.
   if (fs.stat(pathOf(abortedSuffix)) !== null) return;
   try {

@@ -7,7 +7,7 @@
  */
 
 import { assert, type BytePosition, type Offset } from '@jackdaw/base';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import {
   hasAbortsSuffix,
   logSuffix,
@@ -21,7 +21,8 @@ import {
 import type { DamageListener } from '../files/damaged-file.ts';
 import type { PartitionDirectory } from '../files/partition-directory.ts';
 import { StorageError, writeFully, type FileHandle, type Fs } from '../disk/fs.ts';
-import { type AbortedTransaction, encodeTransactionIndex, transactionIndexChecksum } from './transaction-index.ts';
+import { transactionIndexChecksum } from './transaction-index-file.ts';
+import { TransactionIndex } from './transaction-index.ts';
 import { firstDamagedOffset } from './first-damage.ts';
 import { maxRelativeOffset } from './offset-index.ts';
 import type { OpenSegments } from './open-segments.ts';
@@ -40,6 +41,10 @@ export interface SegmentContext {
   readonly onCorrupt?: (() => void) | undefined;
 }
 
+export function newTransactionIndex({ fs, directory, openSegments }: SegmentContext): TransactionIndex {
+  return new TransactionIndex((bytes) => openSegments.transactionPages.add(fs, dirname(directory.path), bytes));
+}
+
 export class Segment {
   readonly baseOffset: Offset;
   readonly context: SegmentContext;
@@ -49,7 +54,7 @@ export class Segment {
   /** A fixed per-segment jitter that keeps many logs from rolling at the same time (`segment.jitter.ms`). */
   jitterMs = 0;
   /** Transactions that were aborted by a marker in this segment, in order. */
-  aborted: AbortedTransaction[] = [];
+  readonly aborted: TransactionIndex;
   isActive = false;
   /** True while the index files are out of date. The indexes stay in memory until they are saved. */
   hasUnsavedIndexes = false;
@@ -73,8 +78,13 @@ export class Segment {
   #isDeleted = false;
   #damagedFrom: Offset | null = null;
 
-  constructor(context: SegmentContext, baseOffset: Offset, state: { sizeBytes: BytePosition; createdMs: number }) {
+  constructor(
+    context: SegmentContext,
+    baseOffset: Offset,
+    state: { sizeBytes: BytePosition; createdMs: number; aborted?: TransactionIndex },
+  ) {
     this.context = context;
+    this.aborted = state.aborted ?? newTransactionIndex(context);
     this.baseOffset = baseOffset;
     this.createdMs = state.createdMs;
     this.lastAppendMs = state.createdMs;
@@ -348,8 +358,8 @@ export class Segment {
     this.#confirmedTimestamp = null;
     this.#truncations++;
     if (this.#damagedFrom !== null && this.#damagedFrom >= indexes.nextOffset) this.#damagedFrom = null;
-    this.aborted = this.aborted.filter((entry) => entry.lastOffset < indexes.nextOffset);
     this.hasUnsavedIndexes = true;
+    this.aborted.truncateTo(indexes.nextOffset);
   }
 
   /** Writes the index files and syncs them, off the event loop. */
@@ -363,11 +373,11 @@ export class Segment {
       // A crash must not leave the indexes without the segment: recovery would report it as lost.
       const { fs, directory } = this.context;
       if (!this.isActive && fs.stat(this.path(timeIndexSuffix)) === null) await fs.syncDirectory(directory.path);
-      if (this.aborted.length > 0) {
-        const bytes = encodeTransactionIndex(this.aborted);
+      const abortedBytes = this.aborted.sizeBytes;
+      if (abortedBytes > 0) {
         // Write the checksum first, so that an incomplete index is not mistaken for an older release's index without one.
-        await this.#saveFile(transactionChecksumSuffix, transactionIndexChecksum(bytes, this.#sizeBytes));
-        await this.#saveFile(transactionIndexSuffix, bytes);
+        await this.#saveFile(transactionChecksumSuffix, [transactionIndexChecksum(this.aborted.crc(), this.#sizeBytes)]);
+        await this.#saveFile(transactionIndexSuffix, this.aborted.chunks(abortedBytes));
         await this.#markAborts();
       } else if (!this.#isDeleted) {
         this.context.fs.unlink(this.path(hasAbortsSuffix));
@@ -376,8 +386,8 @@ export class Segment {
       }
       if (indexes.isPartial) return;
       // These come last: recovery takes a time index as proof that the transaction index was saved.
-      await this.#saveFile(offsetIndexSuffix, indexes.offsets.toBytes().slice());
-      await this.#saveFile(timeIndexSuffix, indexes.times.toBytes().slice());
+      await this.#saveFile(offsetIndexSuffix, [indexes.offsets.toBytes().slice()]);
+      await this.#saveFile(timeIndexSuffix, [indexes.times.toBytes().slice()]);
       this.#hasUnsavedSize = isSealed && truncations === this.#truncations;
     } catch (error) {
       this.hasUnsavedIndexes = true;
@@ -413,16 +423,17 @@ export class Segment {
     if (this.#isDeleted || fs.stat(this.path(hasAbortsSuffix)) !== null) return;
     // A crash must not leave this file without the index.
     await fs.syncDirectory(directory.path);
-    await this.#saveFile(hasAbortsSuffix, new Uint8Array(0));
+    await this.#saveFile(hasAbortsSuffix, []);
   }
 
-  async #saveFile(suffix: string, bytes: Uint8Array): Promise<void> {
+  async #saveFile(suffix: string, chunks: Iterable<Uint8Array>): Promise<void> {
     const { fs } = this.context;
     if (this.#isDeleted) return;
     const file = fs.open(this.path(suffix), 'write');
     try {
       fs.truncate(file, 0);
-      if (bytes.length > 0) writeFully(fs, file, [bytes], 0);
+      let position = 0;
+      for (const chunk of chunks) if (chunk.length > 0) position += writeFully(fs, file, [chunk], position);
       await fs.dataSync(file);
     } finally {
       fs.close(file);
@@ -434,6 +445,7 @@ export class Segment {
     this.#isDeleted = true;
     this.isActive = false;
     this.hasUnsavedIndexes = false;
+    this.aborted.close();
     this.context.openSegments.forget(this);
     this.#evictIfUnused();
   }

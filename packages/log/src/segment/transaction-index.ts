@@ -1,92 +1,142 @@
 /**
- * The index of aborted transactions whose markers are in one segment (Kafka's TransactionIndex and AbortedTxn).
+ * The index of aborted transactions whose markers are in one segment, in marker order (Kafka's TransactionIndex).
  *
- * A `read_committed` fetch includes aborted records, together with a list that lets the client skip them. The index is small,
- * so it stays in memory. `.txnindex` is written when the segment is sealed or the log is closed, and only if it has entries.
- * Recovery rebuilds it after an unclean shutdown (B6).
+ * A `read_committed` fetch includes aborted records, together with a list that lets the client skip them. `.txnindex` is written
+ * when the segment is sealed or the log is closed, and only if it has entries. Recovery rebuilds it after a crash (B6).
  *
- * A wrong entry would hide committed records from consumers, and compaction would delete them. The format has no checksum, so
- * `.txnindex.crc` holds one (`recovery/aborted-transactions.ts`).
+ * Entries are kept in the file's format. Full pages go to `IndexPages`, which may move them to disk, so every method that reads
+ * entries can throw StorageError.
  */
-
-import { floorIndex, utf8Decode, utf8Encode, type Offset } from '@jackdaw/base';
+import { floorIndex, type Offset } from '@jackdaw/base';
 import { crc32c } from '@jackdaw/protocol';
+import type { Page } from './index-pages.ts';
+import { entryBytes, readEntries, writeEntry, type AbortedTransaction } from './transaction-index-file.ts';
 
-/** An aborted transaction, from its first offset to its abort marker (KIP-98). */
-export interface AbortedTransaction {
-  producerId: number;
-  firstOffset: Offset;
-  lastOffset: Offset;
-  lastStableOffset: Offset;
+const pageBytes = 128 * entryBytes;
+const noBytes = new Uint8Array(0);
+
+/** A full page, with the bounds that let a search skip it without reading it. */
+interface FullPage {
+  readonly page: Page;
+  readonly minFirstOffset: Offset;
+  readonly maxLastOffset: Offset;
+  readonly maxLastStableOffset: Offset;
 }
 
-const currentVersion = 0;
-const entryBytes = 34;
-const twoTo32 = 0x1_0000_0000;
+export class TransactionIndex {
+  readonly #storePage: (bytes: Uint8Array) => Page;
+  readonly #pages: FullPage[] = [];
+  /** The entries after the last full page. */
+  #tail = noBytes;
+  #tailBytes = 0;
+  /** No marker is above this offset. */
+  #maxLastOffset: Offset = -1;
+  #isClosed = false;
 
-export function encodeTransactionIndex(aborted: readonly AbortedTransaction[]): Uint8Array {
-  const bytes = new Uint8Array(aborted.length * entryBytes);
-  const view = new DataView(bytes.buffer);
-  for (const [i, entry] of aborted.entries()) {
-    const position = i * entryBytes;
-    view.setInt16(position, currentVersion);
-    const values = [entry.producerId, entry.firstOffset, entry.lastOffset, entry.lastStableOffset];
-    for (const [field, value] of values.entries()) {
-      view.setInt32(position + 2 + field * 8, Math.floor(value / twoTo32));
-      view.setUint32(position + 6 + field * 8, value % twoTo32);
+  constructor(storePage: (bytes: Uint8Array) => Page) {
+    this.#storePage = storePage;
+  }
+
+  /** The size of the index file. */
+  get sizeBytes(): number {
+    return this.#pages.length * pageBytes + this.#tailBytes;
+  }
+
+  append(entry: AbortedTransaction): void {
+    if (this.#tailBytes === this.#tail.length) {
+      const grown = new Uint8Array(Math.max(entryBytes, this.#tail.length * 2));
+      grown.set(this.#tail);
+      this.#tail = grown;
+    }
+    writeEntry(this.#tail, this.#tailBytes, entry);
+    this.#tailBytes += entryBytes;
+    this.#maxLastOffset = Math.max(this.#maxLastOffset, entry.lastOffset);
+    if (this.#tailBytes < pageBytes) return;
+    const entries = readEntries(this.#tail);
+    this.#pages.push({
+      page: this.#storePage(this.#tail),
+      minFirstOffset: entries.reduce((min, { firstOffset }) => Math.min(min, firstOffset), Infinity),
+      maxLastOffset: entry.lastOffset,
+      maxLastStableOffset: entries.reduce((max, { lastStableOffset }) => Math.max(max, lastStableOffset), 0),
+    });
+    [this.#tail, this.#tailBytes] = [noBytes, 0];
+  }
+
+  /**
+   * Adds the transactions that overlap [fetchOffset, upperBoundOffset) to `found`. Returns true if later segments need not be
+   * searched, because an entry's last stable offset has reached the upper bound.
+   */
+  collect(range: { fetchOffset: Offset; upperBoundOffset: Offset }, found: AbortedTransaction[]): boolean {
+    const { fetchOffset, upperBoundOffset } = range;
+    if (this.#maxLastOffset < fetchOffset) return false;
+    const search = (bytes: Uint8Array): boolean =>
+      readEntries(bytes).some((entry) => {
+        if (entry.lastOffset < fetchOffset) return false;
+        if (entry.firstOffset < upperBoundOffset) found.push(entry);
+        return entry.lastStableOffset >= upperBoundOffset;
+      });
+    for (let i = this.#firstPageFrom(fetchOffset); i < this.#pages.length; i++) {
+      const { page, minFirstOffset, maxLastStableOffset } = this.#pages[i] as FullPage;
+      if (minFirstOffset < upperBoundOffset ? search(page.read()) : maxLastStableOffset >= upperBoundOffset) return true;
+    }
+    return search(this.#tail.subarray(0, this.#tailBytes));
+  }
+
+  /** Yields the entries whose marker is at or above `offset`. The index must not change meanwhile. */
+  *entries(offset: Offset = 0): Generator<AbortedTransaction, void> {
+    for (const chunk of this.#chunksFrom(this.#firstPageFrom(offset))) {
+      yield* readEntries(chunk).filter(({ lastOffset }) => lastOffset >= offset);
     }
   }
-  return bytes;
-}
 
-/** The content of `.txnindex.crc`: the index's CRC, and the size of the segment that the index covers. */
-export function transactionIndexChecksum(index: Uint8Array, segmentBytes: number): Uint8Array {
-  return utf8Encode(`${crcText(index)} ${segmentBytes}\n`);
-}
-
-export function matchesChecksum(index: Uint8Array, checksum: Uint8Array): boolean {
-  return utf8Decode(checksum).startsWith(crcText(index));
-}
-
-/** Whether the segment has grown since the checksum was written, so that the index may lack entries. */
-export function isChecksumOutdated(checksum: Uint8Array, segmentBytes: number): boolean {
-  return !(Number(utf8Decode(checksum).split(' ')[1]) >= segmentBytes);
-}
-
-function crcText(index: Uint8Array): string {
-  return crc32c(index).toString(16).padStart(8, '0');
-}
-
-/** Parses a transaction index. Returns null if it is invalid and must be rebuilt from the log. */
-export function decodeTransactionIndex(bytes: Uint8Array, baseOffset: Offset): AbortedTransaction[] | null {
-  if (bytes.length % entryBytes !== 0) return null;
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  const aborted: AbortedTransaction[] = [];
-  let previousLastOffset = -1;
-  for (let position = 0; position < bytes.length; position += entryBytes) {
-    const int64 = (field: number): number =>
-      view.getInt32(position + 2 + field * 8) * twoTo32 + view.getUint32(position + 6 + field * 8);
-    if (view.getInt16(position) > currentVersion || int64(2) < baseOffset || int64(2) <= previousLastOffset) return null;
-    previousLastOffset = int64(2);
-    aborted.push({ producerId: int64(0), firstOffset: int64(1), lastOffset: int64(2), lastStableOffset: int64(3) });
+  /** Yields the first `sizeBytes` of the index file in parts. The index must not change meanwhile. */
+  *chunks(sizeBytes: number): Generator<Uint8Array, void> {
+    let left = sizeBytes;
+    for (const chunk of this.#chunksFrom(0)) {
+      if (left <= 0) return;
+      yield chunk.subarray(0, left);
+      left -= chunk.length;
+    }
   }
-  return aborted;
-}
 
-/**
- * Adds the transactions that overlap [fetchOffset, upperBoundOffset) to `found`. Returns true if later segments need not be
- * searched, because an entry's last stable offset has reached the upper bound.
- */
-export function collectAborted(
-  aborted: readonly AbortedTransaction[],
-  range: { fetchOffset: Offset; upperBoundOffset: Offset },
-  found: AbortedTransaction[],
-): boolean {
-  // The entries are sorted by marker offset.
-  for (let i = floorIndex(aborted, range.fetchOffset - 1, ({ lastOffset }) => lastOffset) + 1; i < aborted.length; i++) {
-    const entry = aborted[i] as AbortedTransaction;
-    if (entry.firstOffset < range.upperBoundOffset) found.push(entry);
-    if (entry.lastStableOffset >= range.upperBoundOffset) return true;
+  /** Returns the CRC of the index file. */
+  crc(): number {
+    let crc = 0;
+    for (const chunk of this.#chunksFrom(0)) crc = crc32c(chunk, 0, chunk.length, crc);
+    return crc;
   }
-  return false;
+
+  /** Removes the entries whose marker is at or above `offset`. */
+  truncateTo(offset: Offset): void {
+    const index = this.#firstPageFrom(offset);
+    const [partial = noBytes] = this.#chunksFrom(index);
+    const kept = readEntries(partial).filter(({ lastOffset }) => lastOffset < offset);
+    this.#dropFrom(index);
+    for (const entry of kept) this.append(entry);
+  }
+
+  clear(): void {
+    this.#dropFrom(0);
+  }
+
+  /** Frees the pages. The entries are not removed, so that a late search fails rather than finding nothing. */
+  close(): void {
+    if (!this.#isClosed) for (const { page } of this.#pages) page.release();
+    this.#isClosed = true;
+  }
+
+  #dropFrom(index: number): void {
+    for (const { page } of this.#pages.splice(index)) if (!this.#isClosed) page.release();
+    [this.#tail, this.#tailBytes] = [noBytes, 0];
+  }
+
+  /** Returns the index of the first page with a marker at or above `offset`, or the number of pages. */
+  #firstPageFrom(offset: Offset): number {
+    return floorIndex(this.#pages, offset - 1, ({ maxLastOffset }) => maxLastOffset) + 1;
+  }
+
+  *#chunksFrom(index: number): Generator<Uint8Array, void> {
+    for (let i = index; i < this.#pages.length; i++) yield (this.#pages[i] as FullPage).page.read();
+    if (this.#tailBytes > 0) yield this.#tail.subarray(0, this.#tailBytes);
+  }
 }
