@@ -24,7 +24,7 @@ import { clusterIdOfConfig } from '../quorum/voters.ts';
 import { offsetsTopic } from '../groups/group-service.ts';
 import { logConfigOf } from '../replica/topic-configs.ts';
 import { activeSegmentLimits, idleSegmentLimit } from '../platform/descriptors.ts';
-import type { Platform } from '../platform/platform.ts';
+import { memoryLimitOf, type Platform } from '../platform/platform.ts';
 import type { Notices } from '../logging/notices.ts';
 import { forgetLastRegistration, wasRegisteredHere } from '../quorum/last-registration.ts';
 
@@ -88,6 +88,7 @@ async function openDirectories(config: BrokerConfig, options: OpenLogsOptions): 
       ...defaultOpenSegmentsLimits,
       ...activeSegmentLimits(options.platform.maxDescriptors),
       maxOpenSegments: idleSegmentLimit(options.platform.maxDescriptors),
+      maxActiveIndexBytes: memoryLimitOf(options.platform) / 8,
     },
     tailCache: buggify('broker: no tail cache') ? { maxTotalBytes: 0, maxBytesPerLog: 0 } : tailCache,
     codecs: nodeCodecs,

@@ -49,7 +49,8 @@ export function rollIfFull(
   if (isOld) sometimes('log: segment rolled by its age');
   const isForced = active.sizeBytes > 0 && buggify('log: segment rolled early');
   const isRequired = isTooLong || isOverflow || isForced || isDue;
-  const isWanted = isOld || active.indexes.isFull(config.segmentIndexBytes);
+  const isOverShare = segments.context.openSegments.activeIndexes.isOverShare(active);
+  const isWanted = isOld || isOverShare || active.indexes.isFull(config.segmentIndexBytes);
   if (!isRequired && !(isWanted && mayRoll(log, nowMs))) return;
   // Keep segments contiguous, unless the batch is too far ahead for a 32-bit relative offset (B13).
   const fromLogEnd = group.lastOffset - segments.endOffset <= 0x7fff_ffff;

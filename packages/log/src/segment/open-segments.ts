@@ -7,6 +7,7 @@
  * made through any descriptor.
  */
 import { assert } from '@jackdaw/base';
+import { ActiveIndexes } from './active-indexes.ts';
 import { IndexPages } from './index-pages.ts';
 
 /** What this cache needs to know of a segment. */
@@ -29,12 +30,15 @@ export interface OpenSegmentsLimits {
   maxIndexBytes: number;
   /** The limit on the pages of transaction indexes in memory. */
   maxTransactionIndexBytes?: number;
+  /** The limit on the indexes of active segments. Default: none. */
+  maxActiveIndexBytes?: number;
 }
 
 export const defaultOpenSegmentsLimits: OpenSegmentsLimits = { maxOpenSegments: 512, maxIndexBytes: 64 << 20 };
 
 export class OpenSegments {
   readonly transactionPages: IndexPages;
+  readonly activeIndexes: ActiveIndexes;
   readonly #limits: OpenSegmentsLimits;
   /** The index size of each open segment, least recently used first. */
   readonly #sizes = new Map<Evictable, number>();
@@ -46,6 +50,7 @@ export class OpenSegments {
   constructor(limits: OpenSegmentsLimits = defaultOpenSegmentsLimits) {
     this.#limits = limits;
     this.transactionPages = new IndexPages(limits.maxTransactionIndexBytes);
+    this.activeIndexes = new ActiveIndexes(limits.maxActiveIndexBytes);
   }
 
   get count(): number {

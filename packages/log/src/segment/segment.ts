@@ -244,6 +244,7 @@ export class Segment {
       this.#confirmedTimestamp = Math.max(this.#confirmedTimestamp, this.indexes.maxTimestamp);
     this.hasUnsavedIndexes = true;
     this.isActive = false;
+    this.context.openSegments.activeIndexes.forget(this);
     this.context.openSegments.touch(this);
   }
 
@@ -446,6 +447,7 @@ export class Segment {
     this.isActive = false;
     this.hasUnsavedIndexes = false;
     this.aborted.close();
+    this.context.openSegments.activeIndexes.forget(this);
     this.context.openSegments.forget(this);
     this.#evictIfUnused();
   }

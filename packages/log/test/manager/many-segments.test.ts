@@ -9,7 +9,7 @@ import { defaultLogConfig, type LogConfig } from '../../src/log-config.ts';
 import { SmallRolls } from '../../src/partition/small-rolls.ts';
 import { OpenSegments } from '../../src/segment/open-segments.ts';
 import { keyOf, openSeveral } from '../directory-support.ts';
-import { append, batchOf, openTestLog, readAll, startMs } from '../support.ts';
+import { append, batchOf, batchOfSize, openTestLog, readAll, startMs } from '../support.ts';
 
 /** Reports the most files that were open at once, and fails to open more than `maxOpen`. */
 function countOpenFiles(fs: MemoryFs): { open: number; peak: number; maxOpen: number } {
@@ -140,4 +140,19 @@ test('deleted files do not wait for file.delete.delay.ms once there are too many
   Object.defineProperty(many.upkeep, 'pendingRemovals', { value: 100_000 });
   await manager.removeDueFiles(startMs);
   assert.deepEqual(deleted(), [true, false]);
+});
+
+test('a segment rolls early only when the indexes of all active segments exceed their limit', async () => {
+  const openSegments = new OpenSegments({ ...limits, maxActiveIndexBytes: 40_000 });
+  const fill = async (name: string) => {
+    const { log } = await openTestLog(new MemoryFs(), { name, directory: `/data/${name}`, openSegments, tailBytes: 0 });
+    for (let i = 0; i < 3_000; i++) append(log, batchOfSize(4_200));
+    return log;
+  };
+  const first = await fill('first-0');
+  assert.equal(first.segmentCount, 1);
+  const second = await fill('second-0');
+  assert.equal(second.segmentCount, 2);
+  await Promise.all([first.close(), second.close()]);
+  assert.equal((await fill('third-0')).segmentCount, 1);
 });
