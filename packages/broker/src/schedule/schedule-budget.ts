@@ -21,10 +21,19 @@ export interface ScheduledBatch {
   readonly isMeasured: () => boolean;
 }
 
+export interface LoadingPartition {
+  /** The memory of the records that have been read so far. */
+  readonly bytes: number;
+  /** The writer with the largest part of it. */
+  readonly writer: Writer | null;
+}
+
 const reserveShare = 1 / 16;
 /** How far loading may exceed the limit. A small partition may go twice as far, so that large ones cannot keep it out. */
 const loadingShare = 1 / 8;
 const smallPartitionShare = 1 / 64;
+/** A user with at most this share may go three times as far, so that another user's many partitions cannot keep it out. */
+const smallUserShare = 1 / 16;
 const measureIntervalMs = 100;
 
 export class ScheduleBudget {
@@ -63,20 +72,20 @@ export class ScheduleBudget {
   }
 
   /**
-   * Counts `addedBytes` that a loading partition has just read, which brings it to `partitionBytes`. Returns null, or the reason
-   * why the partition must release its records and wait.
+   * Counts `addedBytes` that a loading partition has just read. Returns null, or the reason why the partition must release its
+   * records and wait.
    */
-  tryLoad(addedBytes: number, partitionBytes: number): string | null {
+  tryLoad(addedBytes: number, partition: LoadingPartition): string | null {
+    const partitionBytes = partition.bytes;
     if (addedBytes <= 0) return null;
     this.#measure();
     this.#loadedBytes += addedBytes;
-    const maxLoadedBytes = this.#maxLoadedBytes(partitionBytes);
     // Other leaders may have read these batches since the last measurement.
     const unmeasuredBytes = this.#unmeasured.reduce((sum, { bytes }) => sum + bytes, 0);
-    if (this.#loadedBytes + unmeasuredBytes <= maxLoadedBytes) return null;
+    if (this.#loadedBytes + unmeasuredBytes <= this.#maxLoadedBytes(partition, 0)) return null;
     this.#measuredMs = -Infinity;
     this.#measure();
-    if (this.#loadedBytes <= maxLoadedBytes) return null;
+    if (this.#loadedBytes <= this.#maxLoadedBytes(partition, 0)) return null;
     this.#measuredMs = -Infinity;
     return (
       `its pending records need at least ${Math.round(partitionBytes)} bytes of memory, other partitions use ` +
@@ -85,15 +94,18 @@ export class ScheduleBudget {
     );
   }
 
-  /** Whether a partition of this size could be loaded now. */
-  hasRoomFor(partitionBytes: number): boolean {
+  /** Whether a partition that has released its records could be loaded now. */
+  hasRoomFor(partition: LoadingPartition): boolean {
     this.#measure();
-    return this.#loadedBytes + partitionBytes <= this.#maxLoadedBytes(partitionBytes);
+    return this.#loadedBytes + partition.bytes <= this.#maxLoadedBytes(partition, partition.bytes);
   }
 
-  #maxLoadedBytes(partitionBytes: number): number {
+  /** `releasedBytes` is the part of the partition that is not counted for its user at the moment. */
+  #maxLoadedBytes({ bytes, writer }: LoadingPartition, releasedBytes: number): number {
     const { maxBytes } = this.#options;
-    return maxBytes * (1 + (partitionBytes <= maxBytes * smallPartitionShare ? 2 : 1) * loadingShare);
+    const userBytes = releasedBytes + (writer === null ? 0 : (this.#bytesByUser.get(userOf(writer)) ?? 0));
+    const isSmallUser = Math.max(bytes, userBytes) <= maxBytes * smallUserShare;
+    return maxBytes * (1 + (isSmallUser ? 3 : bytes <= maxBytes * smallPartitionShare ? 2 : 1) * loadingShare);
   }
 
   #measure(): void {

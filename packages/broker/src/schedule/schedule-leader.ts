@@ -13,7 +13,7 @@ import { sleep } from '../time/sleep.ts';
 import { BinaryIds } from './binary-ids.ts';
 import { DeliveryRounds, type Backoff } from './delivery-rounds.ts';
 import { alignLogStart } from './log-start.ts';
-import type { ScheduleBudget } from './schedule-budget.ts';
+import type { LoadingPartition, ScheduleBudget } from './schedule-budget.ts';
 import type { ScheduleLeaderOptions } from './scheduling-broker.ts';
 import { WaitingRecords } from './waiting-records.ts';
 import { WriteFence } from './write-fence.ts';
@@ -51,7 +51,7 @@ export class ScheduleLeader implements LeaderTask {
   #position: Offset;
   /** False until the log has been replayed up to the high watermark. Nothing is delivered before that. */
   #isLoaded = false;
-  #loadedBytes = 0;
+  #loading: LoadingPartition = { bytes: 0, writer: null };
   #loadBackoffMs = maxWaitMs;
   #unloadedReason: string | null = null;
   /** The error that keeps the leader from replaying the log, or null. */
@@ -229,22 +229,27 @@ export class ScheduleLeader implements LeaderTask {
 
   /** Returns null if the records replayed so far fit in memory, and otherwise the reason. */
   #chargeLoaded(): string | null {
-    const beforeBytes = this.#loadedBytes;
-    this.#loadedBytes = 0;
-    for (const [, bytes] of this.#state.sizes()) this.#loadedBytes += bytes;
-    return this.#budget.tryLoad(this.#loadedBytes - beforeBytes, this.#loadedBytes);
+    const beforeBytes = this.#loading.bytes;
+    let [bytes, largestBytes] = [0, 0];
+    let writer: Writer | null = null;
+    for (const [each, size] of this.#state.sizes()) {
+      bytes += size;
+      if (size > largestBytes) [writer, largestBytes] = [each, size];
+    }
+    this.#loading = { bytes, writer };
+    return this.#budget.tryLoad(bytes - beforeBytes, this.#loading);
   }
 
   /** Starts over once there is room. Partitions that kept what they had read could block each other forever. */
   async #unloadUntilRoom(reason: string): Promise<void> {
     const { replica, broker } = this.#options;
-    const neededBytes = this.#loadedBytes;
+    const needed = this.#loading;
     this.#state = this.#newState();
-    this.#loadedBytes = 0;
+    this.#loading = { bytes: 0, writer: null };
     this.#position = replica.bounds.logStartOffset;
     this.#unloadedReason = `${replica.name} is not loaded: ${reason}`;
     for (let waitedMs = 0; !this.#isOver; waitedMs += maxWaitMs) {
-      if (waitedMs >= this.#loadBackoffMs && this.#budget.hasRoomFor(neededBytes)) break;
+      if (waitedMs >= this.#loadBackoffMs && this.#budget.hasRoomFor(needed)) break;
       if (waitedMs % maxLoadBackoffMs === 0) broker.onBlocked(replica.topicName, this.#unloadedReason);
       await sleep(broker.timers, maxWaitMs);
     }
