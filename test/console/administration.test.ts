@@ -1,7 +1,7 @@
 /** Tests the console's dialogs for everyday administration in a browser, against a real broker. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { commitOffsets, describeConfigs, fetchOffsets, setPassword } from '@jackdaw/client';
+import { commitOffsets, deleteTopics, describeConfigs, fetchOffsets, setPassword } from '@jackdaw/client';
 import { startCluster } from '@jackdaw/testing';
 import { noBrowser, openPage, startBrowser } from './browser.ts';
 
@@ -123,4 +123,22 @@ test('an administrator trims a topic, changes configs and passwords, and elects 
   });
 
   assert.deepEqual(faults, []);
+});
+
+test('a page changes nothing in a topic that has been recreated since it was opened', { skip: noBrowser }, async (t) => {
+  const cluster = await startCluster({ topics: ['orders'], config: { 'admin.port': 0, 'admin.host': '127.0.0.1' } });
+  t.after(() => cluster.stop());
+  const browser = await startBrowser();
+  t.after(() => browser.close());
+  const { page } = await openPage(browser, `http://127.0.0.1:${cluster.broker(1).broker?.adminPort}/#/topics/orders/partitions`);
+  await page.getByRole('button', { name: 'Add partitions', exact: true }).click();
+  // Hold the page's polling, so that only the broker can notice the change.
+  await page.route('**/topics/orders', (route) => route.abort());
+  await deleteTopics(await cluster.client(), ['orders']);
+  await cluster.createTopic('orders');
+  await page.getByRole('dialog').getByRole('textbox').fill('5');
+  await page.keyboard.press('Enter');
+  await page.getByText('orders has been recreated, and nothing was changed').waitFor();
+  await page.unroute('**/topics/orders');
+  await page.getByText('This topic has been deleted and created again').waitFor();
 });

@@ -40,6 +40,7 @@ import { LogReader } from './messages/log-reader.ts';
 import { ChangeFeed } from './change-feed.ts';
 import { OverviewFeed } from './overview-feed.ts';
 import { permissionsOf } from './permissions.ts';
+import { expectTopicId } from './routes/topics.ts';
 import { routes } from './routes/routes.ts';
 import type { SeenEvents } from './timeline/cluster-event.ts';
 import { importMissedEvents } from './timeline/missed-events.ts';
@@ -245,7 +246,9 @@ export class Console {
       // The label under which the broker reports event-loop stalls caused by this request.
       const work = `${route.method} ${apiPrefix}${route.path}`;
       const json = await scope.respond(async () => {
-        const result = await during(work, () => route.handle({ ...this.#callOf(scope, user), name, query, body }));
+        const call = { ...this.#callOf(scope, user), name, query, body };
+        if (route.path.startsWith('/topics/:name')) expectTopicId(call);
+        const result = await during(work, () => route.handle(call));
         if (result === responseSent) return null;
         if (result instanceof JsonText) return result;
         await scope.nextTurn('continue');

@@ -35,10 +35,15 @@ export function apiUrl(path: readonly string[], query: Query = {}): string {
   return url.href;
 }
 
+/** The topic that the page shows. Changes name its id, so that they never reach another topic of the same name. */
+export const shownTopic: { current: { readonly name: string; readonly id: string } | null } = { current: null };
+
 export async function call<Result>(path: readonly string[], options: Call = {}): Promise<Result> {
   const { method = 'GET', body, query, signal } = options;
   const init: RequestInit = { method, headers: { accept: 'application/json' }, credentials: 'same-origin' };
-  if (method !== 'GET') init.headers = { 'x-jackdaw-console': '1', 'content-type': 'application/json' };
+  const topicId = path[0] === 'topics' && path[1] === shownTopic.current?.name ? shownTopic.current?.id : undefined;
+  const pin = topicId === undefined ? {} : { 'x-jackdaw-topic-id': topicId };
+  if (method !== 'GET') init.headers = { 'x-jackdaw-console': '1', 'content-type': 'application/json', ...pin };
   if (body !== undefined) init.body = JSON.stringify(body);
   if (signal !== undefined) init.signal = signal;
   let response: Response;

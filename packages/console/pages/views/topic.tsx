@@ -1,5 +1,5 @@
 // The page for one topic, with tabs for messages (the default), partitions, groups, history and configuration.
-import { useState } from 'preact/hooks';
+import { useEffect, useRef, useState } from 'preact/hooks';
 import type { PartitionProgress, TopicDetail, TopicLag } from '../../src/contract.ts';
 import { bytes, count, plural, visibleLine } from '../format.ts';
 import { ConfigTable } from '../parts/config-table.tsx';
@@ -11,7 +11,7 @@ import { TimeLag } from '../parts/lag.tsx';
 import { Table, type Column } from '../parts/table.tsx';
 import { Badge, Name, Problem } from '../parts/texts.tsx';
 import { TrimTopic } from '../parts/trim-dialog.tsx';
-import { call } from '../state/api.ts';
+import { call, shownTopic } from '../state/api.ts';
 import { overview } from '../state/live.ts';
 import { useApi } from '../state/query.ts';
 import { go, linkTo } from '../state/route.ts';
@@ -27,6 +27,13 @@ const refreshMs = 3000;
 
 export function Topic({ name, part }: { name: string; part: string }) {
   const { data, error, reload } = useApi<TopicDetail>(['topics', name], { everyMs: refreshMs });
+  const firstId = useRef<string | null>(null);
+  const id = (firstId.current ??= data?.id ?? null);
+  useEffect(() => {
+    shownTopic.current = id === null ? null : { name, id };
+    return () => void (shownTopic.current = null);
+  }, [name, id]);
+  if (data !== null && data.id !== id) return <Problem text="This topic has been deleted and created again. Reload the page." />;
   const tabs = [
     { value: 'messages', text: 'Messages' },
     ...(data === null || usable(data.rights).includes('write') ? [{ value: 'produce', text: 'Produce' }] : []),

@@ -132,6 +132,13 @@ export function topicOf({ host, rights }: Pick<Call, 'host' | 'rights'>, name: s
   throw new ApiError(404, 'UNKNOWN_TOPIC_OR_PARTITION', `topic ${name} does not exist, or you are not authorized to describe it`);
 }
 
+/** Rejects a request whose `x-jackdaw-topic-id` header names an earlier topic of the same name. */
+export function expectTopicId(call: Call): void {
+  const id = call.request.headers['x-jackdaw-topic-id'];
+  if (id === undefined || id === topicOf(call, call.name).id) return;
+  throw new ApiError(409, 'INCONSISTENT_TOPIC_ID', `${call.name} has been recreated, and nothing was changed; reload the page`);
+}
+
 function rowOf({ host, stats, rights }: Pick<Call, 'host' | 'stats' | 'rights'>, topic: TopicState, lags: VisibleLag): TopicRow {
   const { name, partitions } = topic;
   const settings = host.topicSettings(name);
