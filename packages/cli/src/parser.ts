@@ -33,6 +33,7 @@ export class ParseFailure extends UsageError {
 export async function parseCommandLine(argv: readonly string[]): Promise<Selection | undefined> {
   let selection: Selection | undefined;
   const select = (found: Selection): void => {
+    expectBooleanValues(argv, parser);
     selection = found;
   };
   const parser = baseParser(withOperands(withRelativeTimes(argv)));
@@ -49,6 +50,16 @@ export async function parseCommandLine(argv: readonly string[]): Promise<Selecti
   parser.demandCommand(1, 'a command is required');
   await parser.parseAsync();
   return selection;
+}
+
+/** yargs reads every value other than `true` as false, so `--dry-run=1` would not be a dry run. */
+function expectBooleanValues(argv: readonly string[], parser: Argv<GlobalArgs>): void {
+  const flags = (parser as unknown as { getOptions(): { boolean: readonly string[] } }).getOptions().boolean;
+  for (const word of argv.includes('--') ? argv.slice(0, argv.indexOf('--')) : argv) {
+    const [, option = '', name = '', value = ''] = /^(--?([^-=][^=]*))=(.*)$/s.exec(word) ?? [];
+    if (!flags.includes(name) || value === 'true' || value === 'false') continue;
+    throw new UsageError(`${option} takes no value, but was given "${value}"`, `use ${option}, or ${option}=true or =false`);
+  }
 }
 
 interface PlacedCommand {

@@ -115,6 +115,15 @@ test('reset-offsets copies every topic to a new group, and warns of targets that
   assert.match((await run('topic trim copied --before 2999-01-01 --dry-run')).stderr, /2999-01-01 is in the future/);
 });
 
+test('produce warns of the options that it ignores', async () => {
+  await cluster.createTopic('ignored');
+  assert.match(
+    (await run('produce ignored -k a --tombstone --value b --file c')).stderr,
+    /--file is ignored[^]*--value is ignored/,
+  );
+  assert.match((await run('produce ignored -n 5', 'line')).stderr, /--count is ignored/);
+});
+
 test('a topic with fewer replicas than min.insync.replicas accepts writes, and is healthy', async () => {
   await cluster.createTopic('single', { replicationFactor: 1, configs: { 'min.insync.replicas': '2' } });
   await cluster.produce('single', ['accepted']);

@@ -102,3 +102,11 @@ test('completion offers commands, options and formats without a cluster', async 
   assert.deepEqual(await words('topic', 'describe', '-b', '127.0.0.1:1', ''), []);
   for (const shell of ['bash', 'zsh', 'fish']) assert.match((await jackdaw(['completion', shell])).stdout, /--get-completions/);
 });
+
+test('a flag rejects any value other than true and false', async () => {
+  const trim = ['topic', 'trim', 'orders', '--all'];
+  for (const word of ['--dry-run=1', '--dry-run=True', '--dry-run=', '-y=yes'])
+    await assert.rejects(parseCommandLine([...trim, word]), /takes no value/, word);
+  for (const words of [['--dry-run=true'], ['--dry-run=false'], ['--before=x=1']])
+    assert.ok(await parseCommandLine([...trim, ...words]));
+});
