@@ -253,6 +253,7 @@ export const examples: ReadonlyMap<string, readonly Example[]> = new Map<string,
     ],
   ],
   ['cluster health', [['cluster health --exit-code', 'exit with 1 unless the cluster is healthy']]],
+  ['cluster ping', [['cluster ping -b kafka-2:9092', 'check that this broker accepts the login']]],
   [
     'cluster restart-safe',
     [

@@ -282,6 +282,11 @@ export const groups: readonly CommandGroup[] = [
         hasGracefulShutdown: true,
       },
       {
+        usage: 'ping',
+        describe: 'Log in to the bootstrap server, without contacting other brokers',
+        load: () => import('./commands/cluster/ping.ts'),
+      },
+      {
         usage: 'restart-safe [id]',
         describe: 'Check whether a broker or machine can be stopped without downtime',
         load: () => import('./commands/cluster/restart-safe.ts'),

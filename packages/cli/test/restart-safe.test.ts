@@ -1,5 +1,5 @@
 /**
- * Tests the rolling-restart checks, `jackdaw cluster restart-safe` and /health/settled, while a broker goes down and recovers.
+ * Tests the rolling-restart checks (`cluster restart-safe`, `cluster ping` and /health/settled) while a broker goes down.
  */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
@@ -63,6 +63,16 @@ test('partitions that any restart interrupts are listed but do not fail the chec
   const { status, warnings } = await settled(1);
   assert.equal(status, 200);
   assert.match(warnings.join('\n'), /1 partition\(s\) interrupted whenever a broker that hosts them restarts: scratch-0/);
+});
+
+test('cluster ping fails only if the bootstrap server itself does not respond', { timeout: 60_000 }, async () => {
+  const ping = (id: number): Promise<Finished> =>
+    jackdaw(['cluster', 'ping', '-o', 'json', '-b', cluster.bootstrapServers.split(',')[id - 1] ?? '']);
+  await cluster.broker(3).kill();
+  const [running, stopped] = await Promise.all([ping(1), ping(3)]);
+  await cluster.broker(3).start();
+  assert.deepEqual([running.code, stopped.code], [0, 3], running.stderr);
+  assert.deepEqual((JSON.parse(running.stdout) as { brokers: number[] }).brokers.slice(0, 2), [1, 2]);
 });
 
 test('an unknown broker id is an error that lists the known brokers', async () => {
