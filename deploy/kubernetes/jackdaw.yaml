@@ -85,6 +85,21 @@ data:
       esac
     fi
     exec jackdaw server start "$@"
+  has-started.sh: |
+    domain=jackdaw-brokers.$POD_NAMESPACE.svc.cluster.local
+    service=jackdaw.${domain#*.}
+    log_in() {
+      jackdaw -b "$1:9092" cluster ping --timeout 5s > /dev/null && return
+      [ -f /etc/jackdaw/broker.properties ] && jackdaw --profile broker -b "$1:9092" cluster ping --timeout 5s > /dev/null
+    }
+    node -e "http.get({ port: 9644, host: '127.0.0.1', path: '/health/live', rejectUnauthorized: false })
+      .on('response', ({ statusCode }) => process.exit(statusCode === 200 ? 0 : 1)).on('error', () => process.exit(1))" ||
+      { echo 'the broker is still starting' && exit 1; }
+    timeout 2 bash -c ": < /dev/tcp/$service/9092" || exit 0
+    log_in "$POD_NAME.$domain" && exit 0
+    log_in "$service" || exit 0
+    echo 'the other brokers accept the login of the jackdaw command, but this broker does not: check config and the certificate'
+    exit 1
   await-voters.mjs: |
     // Decides what a pod with an empty volume does. Exit code 0 means that it joins the cluster, and 10 that it forms a new one.
     //
@@ -163,6 +178,7 @@ data:
   installed.sh: |
     installed_replicas=3
     installed_voters=3
+    installed_pods=pods-244719d68612
     installed_links=none
     installed_storage='size=21474836480 storageClass= accessModes=ReadWriteOnce'
 
@@ -292,7 +308,8 @@ spec:
             - { name: admin, containerPort: 9644 }
           # After a crash, a broker recovers its logs before it responds.
           startupProbe:
-            httpGet: { path: /health/live, port: admin, scheme: HTTP }
+            exec: { command: [bash, /etc/jackdaw/has-started.sh] }
+            timeoutSeconds: 60
             periodSeconds: 2
             failureThreshold: 900
           readinessProbe:

@@ -11,6 +11,7 @@ import { parseArgs } from 'node:util';
 import { Release } from './release.ts';
 import { changeValues } from './scenarios/change-values.ts';
 import { growQuorum, loseOnlyVoter } from './scenarios/grow-quorum.ts';
+import { keepLogins, restartWithBrokerDown } from './scenarios/guard-restarts.ts';
 import { resize } from './scenarios/resize.ts';
 import { rotatePassword } from './scenarios/rotate-password.ts';
 import { secure } from './scenarios/secure.ts';
@@ -20,6 +21,8 @@ import { Trial, type Row } from './trial.ts';
 
 const scenarios = new Map<string, (trial: Trial) => Promise<void>>([
   ['values', changeValues],
+  ['logins', keepLogins],
+  ['broker-down', restartWithBrokerDown],
   ['secure', secure],
   ['old-chart', upgradeOldChart],
   ['long-name', keepTruncatedName],

@@ -133,6 +133,35 @@ export class Release {
     await poll(`${String(pattern)} in the log of pod ${ordinal}`, check);
   }
 
+  /** Waits until one of a pod's events matches. */
+  async awaitEvent(ordinal: number, pattern: RegExp): Promise<void> {
+    const selector = `--field-selector=involvedObject.name=${this.name}-${ordinal}`;
+    const check = async (): Promise<true | undefined> => pattern.test(await this.kubectl('get', 'events', selector)) || undefined;
+    await poll(`${String(pattern)} in the events of pod ${ordinal}`, check);
+  }
+
+  /** Returns the ordinals of the ready brokers. */
+  async readyPods(): Promise<number[]> {
+    const pods = await this.kubectl('get', 'pods', '-l', brokerSelector, '--no-headers');
+    return [...pods.matchAll(/-(\d+) +1\/1/g)].map(([, ordinal]) => Number(ordinal));
+  }
+
+  /** Stops a broker until its pod is deleted, by giving the pod an image that does not exist. */
+  async stopBroker(ordinal: number): Promise<void> {
+    const pod = `pod/${this.name}-${ordinal}`;
+    await this.kubectl('set', 'image', pod, 'broker=jackdaw:missing');
+    await this.kubectl('wait', pod, '--for=jsonpath={.status.containerStatuses[0].state.waiting}', timeout);
+  }
+
+  /** The StatefulSet's generation, which grows with each change. */
+  async generation(): Promise<number> {
+    return Number(await this.kubectl('get', 'statefulset', this.name, '-o', 'jsonpath={.metadata.generation}'));
+  }
+
+  async awaitGenerationAfter(previous: number): Promise<void> {
+    await poll('a changed StatefulSet', async () => (await this.generation()) > previous || undefined);
+  }
+
   /** Deletes a pod with its volume, as after the loss of a node with local disks. */
   async loseVolume(ordinal: number): Promise<void> {
     await this.kubectl('delete', 'pvc', `data-${this.name}-${ordinal}`, '--wait=false');

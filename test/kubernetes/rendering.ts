@@ -44,6 +44,21 @@ const rejected: readonly (readonly [values: string, message: RegExp])[] = [
   ['config: { num.partitions: 1, num: { partitions: 2 } }', /both with dots and as nested keys/],
   ['config: { schema.registry.port: 9644 }', /a port is used twice/],
   ['config: { controller.quorum.voters: "0@host:9093" }', /could form a second cluster/],
+  ['config: { log.dirs: /data }', /config cannot set log.dirs/],
+  ['config: { admin.port: 9000 }', /the probes depend on the admin port/],
+  ['config: { listeners: "PLAINTEXT://:9092" }', /config cannot set listeners/],
+  ['config: { "admin.port ": 9000 }', /a key has only letters/],
+  ['config: { default.replication.factor: 4 }', /but replicaCount is 3/],
+  ['config: { authorizer.class.name: StandardAuthorizer }', /anonymous under PLAINTEXT/],
+  ['rack: { enabled: true }\nconfig: { broker.rack: a }', /rack.enabled sets it/],
+  [`${sasl}config: { listener.name.CLIENT.scram-sha-512.sasl.jaas.config: x }`, /the value users adds other logins/],
+  [`${sasl}config: { ssl.keystore.location: /other }`, /rely on the certificate in tls.secretName/],
+  ['extraEnv: [{ name: KAFKA_CFG_NODE_ID, value: "1" }]', /extraEnv cannot set KAFKA_CFG_NODE_ID/],
+  ['extraEnv: [{ name: JACKDAW_MACHINE, value: a }]', /its Kubernetes node/],
+  ['extraEnv: [{ name: KAFKA_SASL_ENABLED_MECHANISMS, value: PLAIN }]', /set sasl.enabled.mechanisms in config/],
+  ['config: { num.partitions: 1 }\nextraEnv: [{ name: KAFKA_NUM_PARTITIONS, value: "2" }]', /would override num.partitions/],
+  ['extraVolumes: [{ name: data, emptyDir: {} }]', /the chart uses that name/],
+  ['extraVolumeMounts: [{ name: other, mountPath: /var/lib/jackdaw }]', /the chart mounts a volume there/],
   ['topics: [{ name: orders, replicationFactor: 4 }]', /replicationFactor 4, but replicaCount is 3/],
 ];
 
@@ -58,6 +73,13 @@ const properties: readonly (readonly [values: string, key: string, expected: str
   ['config: { jackdaw.ready.settled.timeout.ms: 0 }', 'jackdaw.ready.settled.timeout.ms', '0'],
   ['console: { mode: off }', 'jackdaw.console', 'off'],
   [`${sasl}config: { super.users: "User:ops" }`, 'super.users', 'User:admin;User:broker;User:ops'],
+  [`${sasl}config: { sasl.enabled.mechanisms: SCRAM-SHA-256 }`, 'sasl.enabled.mechanisms', 'SCRAM-SHA-512,SCRAM-SHA-256'],
+  [
+    `${sasl}config: { listener.name.client.sasl.enabled.mechanisms: [PLAIN, SCRAM-SHA-512] }`,
+    'listener.name.client.sasl.enabled.mechanisms',
+    'SCRAM-SHA-512,PLAIN',
+  ],
+  ['config: { log.dirs: /var/lib/jackdaw }', 'log.dirs', '/var/lib/jackdaw'],
   [`${sasl}config: { schema.registry.port: 8081 }`, 'schema.registry.security.protocol', 'SSL'],
 ];
 

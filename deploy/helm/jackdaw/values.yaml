@@ -23,7 +23,7 @@ replicaCount: 3
 # Number of brokers that are also controllers: 1, 3 or 5. It can be raised later, but not lowered.
 voters: 3
 
-# Broker configs for server.properties. A change triggers a rolling restart.
+# Broker configs for server.properties. A change triggers a rolling restart. docs/kubernetes.md lists the reserved keys.
 config: {}
 #  log.retention.hours: 72
 #  message.max.bytes: 2097152
@@ -99,6 +99,10 @@ jobs:
 scaleDown:
   drain: false
   timeoutSeconds: 3600
+
+# An upgrade that restarts the brokers is rejected while that would interrupt clients. To accept the interruption, set this to the
+# token in the rejection, which is valid for one restart.
+allowUnsafeRestart: ''
 
 # Topics and users to create on each install and upgrade. Existing ones are never changed or deleted.
 topics: []

@@ -43,6 +43,9 @@ const changes: Values = {
 
 const rejectedChanges: readonly (readonly [string, RegExp, Values])[] = [
   ['misspell a config', /did you mean log.retention.hours/, { config: { 'log.retention.hour': 1 } }],
+  ['misspell a topic config', /do not accept the topic new/, { topics: [{ name: 'new', config: { 'retention.m': 1 } }] }],
+  ['move the metadata log', /cannot change from ""/, { config: { 'metadata.log.dir': '/var/lib/jackdaw/metadata' } }],
+  ['move the data', /must begin with that directory/, { extraEnv: [{ name: 'JACKDAW_LOG_DIRS', value: '/scratch' }] }],
   ['change fullnameOverride', /replace the cluster with an empty one/, { fullnameOverride: 'kafka' }],
   ['change nameOverride', /replace the cluster with an empty one/, { nameOverride: 'kafka' }],
   ['change clusterDomain', /do not resolve/, { clusterDomain: 'cluster.example' }],

@@ -42,8 +42,13 @@ export async function secure(trial: Trial): Promise<void> {
   assert.equal(await statusOf(`https://${release.host}:8081/subjects`, authority, null), 401);
 
   await trial.rejected('roll back to PLAINTEXT', /from certificates to none/, () => release.tryRollback(1));
-  await release.createTlsSecret('other');
+  const otherAuthority = await release.createTlsSecret('other');
   await trial.rejected('switch to another CA', /different CAs/, () => release.startUpgrade({ tls: { secretName: 'other' } }));
+  const bothAuthorities = JSON.stringify({ stringData: { 'ca.crt': authority + otherAuthority } });
+  await release.kubectl('patch', 'secret', 'other', '-p', bothAuthorities);
+  await trial.rejected('switch to a CA that only the new secret has', /different CAs/, () =>
+    release.startUpgrade({ tls: { secretName: 'other' } }),
+  );
   await trial.online('remove the extra listener', () => release.upgrade({ listeners: { extra: { protocol: '' } } }));
 
   await trial.withDowntime('uninstall and reinstall', async () => {

@@ -59,9 +59,8 @@ do not authenticate.
 {{- if gt $port 0 }}{{ $port }}{{ end -}}
 {{- end -}}
 
-{{/* server.properties: the chart's defaults, overridden by `config`. It does not depend on replicaCount. */}}
-{{- define "jackdaw.properties" -}}
-{{- $config := include "jackdaw.flatten" .Values.config | fromJson -}}
+{{/* The configs that the chart sets, as a JSON map. They do not depend on replicaCount. */}}
+{{- define "jackdaw.chartConfig" -}}
 {{- $client := .Values.listeners.client.protocol -}}
 {{- $interBroker := include "jackdaw.interBrokerProtocol" . -}}
 {{- $protocols := dict "CLIENT" $client "CONTROLLER" $interBroker -}}
@@ -111,8 +110,7 @@ do not authenticate.
 {{- if hasPrefix "SASL_" $client -}}
 {{- $_ := set $all "authorizer.class.name" "StandardAuthorizer" -}}
 {{- /* The chart's jobs authenticate as one of these users. */}}
-{{- $superUsers := concat (list "User:admin" "User:broker") (get $config "super.users" | splitList ";") -}}
-{{- $_ := set $config "super.users" ($superUsers | compact | uniq | join ";") -}}
+{{- $_ := set $all "super.users" "User:admin;User:broker" -}}
 {{- end -}}
 {{- if include "jackdaw.hasTls" . -}}
 {{- $_ := set $all "ssl.keystore.location" "/run/secrets/jackdaw/tls" -}}
@@ -122,7 +120,20 @@ do not authenticate.
 {{- $_ := set $all "listener.name.admin.ssl.client.auth" "none" -}}
 {{- if include "jackdaw.registryPort" . }}{{ $_ := set $all "schema.registry.security.protocol" "SSL" }}{{ end -}}
 {{- end -}}
-{{- range $key, $value := $config }}{{ $_ := set $all $key $value }}{{ end -}}
+{{- include "jackdaw.flatten" $all -}}
+{{- end -}}
+
+{{/* server.properties. `config` adds to the chart's super users and SASL mechanisms, and overrides its other configs. */}}
+{{- define "jackdaw.properties" -}}
+{{- $all := include "jackdaw.chartConfig" . | fromJson -}}
+{{- range $key, $value := include "jackdaw.flatten" .Values.config | fromJson -}}
+{{- if eq $key "super.users" -}}
+{{- $value = printf "%s;%s" (get $all $key) $value | splitList ";" | compact | uniq | join ";" -}}
+{{- else if and (include "jackdaw.hasLogins" $) (regexMatch `^(listener\.name\.(client|controller|extra)\.)?sasl\.enabled\.mechanisms$` (lower $key)) -}}
+{{- $value = printf "SCRAM-SHA-512,%s" $value | nospace | splitList "," | compact | uniq | join "," -}}
+{{- end -}}
+{{- $_ := set $all $key $value -}}
+{{- end -}}
 {{- range $key, $value := $all }}
 {{ $key }}={{ include "jackdaw.text" $value | replace "\\" "\\\\" | replace "\r" "\\r" | replace "\n" "\\n" }}
 {{- end -}}
@@ -141,7 +152,7 @@ sasl.password=${directory:/run/secrets/jackdaw/logins:{{ .user }}-password}
 {{- if hasSuffix "SSL" $protocol }}
 ssl.truststore.type=PEM
 ssl.truststore.location=/run/secrets/jackdaw/tls/ca.crt
-{{- if contains "ssl.client.auth=required" (include "jackdaw.properties" .root) }}
+{{- if contains "ssl.client.auth=required" (include "jackdaw.properties" .root | lower) }}
 ssl.certificate.location=/run/secrets/jackdaw/tls/tls.crt
 ssl.key.location=/run/secrets/jackdaw/tls/tls.key
 {{- end }}

@@ -178,3 +178,8 @@ securityContext:
 {{- end }}
 {{- int64 $bytes -}}
 {{- end -}}
+
+{{/* Normalizes a PEM bundle, so that two with the same certificates are equal. */}}
+{{- define "jackdaw.certificates" -}}
+{{ regexFindAll "BEGINCERTIFICATE-+[^-]+" (nospace .) -1 | uniq | sortAlpha | join " " }}
+{{- end -}}

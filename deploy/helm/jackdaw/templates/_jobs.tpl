@@ -82,10 +82,17 @@ volumes:
 {{/* A shell function that connects to the cluster. It falls back on the user broker, because admin's password may have changed. */}}
 {{- define "jackdaw.connect" -}}
 connect() {
-  jackdaw cluster info --timeout 10s > /dev/null && return
-  [ -f /etc/jackdaw/broker.properties ] && jackdaw --profile broker cluster info --timeout 10s > /dev/null || return 1
+  jackdaw cluster ping --timeout 10s > /dev/null && return
+  [ -f /etc/jackdaw/broker.properties ] && jackdaw --profile broker cluster ping --timeout 10s > /dev/null || return 1
   export JACKDAW_PROFILE=broker
 }
+{{- end -}}
+
+{{/* The arguments of `topic create` for an entry of `topics`, except the replication factor. */}}
+{{- define "jackdaw.topicArguments" -}}
+{{ include "jackdaw.shellQuote" .name }}
+{{- with .partitions }} --partitions {{ int64 . }}{{ end }}
+{{- range $key, $value := include "jackdaw.flatten" .config | fromJson }} --config {{ include "jackdaw.shellQuote" (printf "%s=%s" $key $value) }}{{ end }}
 {{- end -}}
 
 {{/*
@@ -132,7 +139,7 @@ env -i PATH="$PATH" jackdaw -q server check-config --data-dir /var/lib/jackdaw -
   reject 'config is invalid.'
 {{- end }}
 
-installed_replicas=0 installed_voters=0 installed_links='' installed_storage=''
+installed_replicas=0 installed_voters=0 installed_pods=pods-unknown installed_links='' installed_storage=''
 if [ -f /etc/jackdaw/installed.sh ]; then
   . /etc/jackdaw/installed.sh
 elif [ -f /etc/jackdaw/start.sh ]; then
@@ -173,27 +180,60 @@ case ${installed_links:-$links}:$links in
     ;;
 esac
 
-if ! connect; then
+# Command output is assigned to variables first, because the shell ignores errors inside a test or a list.
+describe() {
+  quorum=$(jackdaw quorum status -o kafka --timeout 10s) && brokers=$(jackdaw broker list -o name) &&
+    states=$(jackdaw broker list) && topics=$(jackdaw topic list -o name)
+}
+if ! connect || ! describe; then
   if [ "$installed_replicas" -gt {{ $count }} ] || getent hosts {{ $name }}-{{ $count }}.{{ include "jackdaw.domain" . }} > /dev/null; then
     reject 'the cluster does not respond, so the brokers to be removed may have replicas. Repair it before you lower replicaCount.'
   fi
+  echo 'The cluster is down, or does not accept the login, so topics and restarts are not checked.'
   exit 0
 fi
 
-# Command output is assigned to variables first, because the shell ignores errors inside a test or a list.
-brokers=$(jackdaw broker list -o name)
-leaving=''
+leaving='' last=0
 for id in $brokers; do
-  [ "$id" -lt {{ $count }} ] || leaving="$leaving $id"
+  if [ "$id" -ge {{ $count }} ]; then leaving="$leaving $id"; elif [ "$id" -gt "$last" ]; then last=$id; fi
 done
-[ -n "$leaving" ] || [ "$installed_voters" -gt {{ $voters }} ] || exit 0
 
-quorum=$(jackdaw quorum status -o kafka)
 for id in $(echo "$quorum" | grep ^CurrentVoters | grep -o '"id": [0-9]*' | cut -d' ' -f2 | sort -rn); do
   [ "$id" -lt {{ $count }} ] || reject "broker $id is a voter, so replicaCount must be at least $((id + 1))."
   [ "$id" -lt {{ $voters }} ] || [ "$installed_voters" -le {{ $voters }} ] ||
     reject "voters cannot be lowered from $installed_voters to {{ $voters }}."
 done
+{{- with .Values.topics }}
+
+# The replication factor is 1 here, because this upgrade may add the brokers that a topic needs.
+check_topic() {
+  echo "$topics" | grep -qxF -- "$1" || jackdaw topic create "$@" --replication-factor 1 --if-not-exists --validate-only ||
+    reject "the running brokers do not accept the topic $1. Correct it, or add it after this upgrade if it needs the new brokers."
+}
+{{- range . }}
+check_topic {{ include "jackdaw.topicArguments" . }}
+{{- end }}
+{{- end }}
+
+# Kubernetes replaces the last pod first, even while others are down, and continues when that pod is ready. So the last
+# broker may be down, which lets an upgrade repair a stuck restart. If another is down, any broker must be safe to stop.
+if [ "$installed_pods" != {{ include "jackdaw.podChecksum" . }} ]
+{{- if and .Values.allowUnsafeRestart (not .isRollback) }} && [ "$installed_pods" != {{ include "jackdaw.shellQuote" .Values.allowUnsafeRestart }} ]{{ end }}; then
+  stopping=$last
+  for id in $(echo "$states" | sed -n 's/^ *\([0-9]*\) .* fenced .*/\1/p'); do
+    [ "$id" -ge "$last" ] || stopping=''
+  done
+  # A last broker that rejects logins makes the command fail without a verdict, which must not block its repair.
+  verdict=$(jackdaw cluster restart-safe $stopping --wait 5s) || { [ -z "$verdict" ] && [ -n "$stopping" ]; } ||
+    reject "this change restarts the brokers, which would interrupt clients now. $verdict." \
+      'Wait until `jackdaw cluster health` passes.' \
+      {{- if .isRollback }}
+      'To accept the interruption, add --no-hooks, which skips all checks.'
+      {{- else }}
+      "To accept the interruption, add --set allowUnsafeRestart=$installed_pods"
+      {{- end }}
+fi
+
 [ -n "$leaving" ] || exit 0
 {{- if .Values.scaleDown.drain }}
 jackdaw broker drain $leaving --watch
@@ -237,10 +277,8 @@ retry create_user admin /run/secrets/jackdaw/logins/admin-password
 retry create_user broker /run/secrets/jackdaw/logins/broker-password
 {{- end }}
 {{- range .Values.topics }}
-retry jackdaw topic create {{ include "jackdaw.shellQuote" .name }} --if-not-exists
-  {{- with .partitions }} --partitions {{ int64 . }}{{ end }}
+retry jackdaw topic create {{ include "jackdaw.topicArguments" . }} --if-not-exists
   {{- with .replicationFactor }} --replication-factor {{ int64 . }}{{ end }}
-  {{- range $key, $value := include "jackdaw.flatten" .config | fromJson }} --config {{ include "jackdaw.shellQuote" (printf "%s=%s" $key $value) }}{{ end }}
 {{- end }}
 {{- range $i, $user := .Values.users }}
 {{- $name := include "jackdaw.shellQuote" $user.name }}

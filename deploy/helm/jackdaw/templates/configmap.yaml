@@ -36,6 +36,27 @@ if [ ! -e "${data%%,*}/meta.properties" ]; then
 fi
 exec jackdaw server start "$@"
 {{- end -}}
+
+{{/*
+The startup probe. It stops a rolling restart at a broker that rejects a login which the ready brokers accept. A login that fails
+everywhere, as after a lost secret, is not this broker's fault, and must not keep it from starting.
+*/}}
+{{- define "jackdaw.hasStarted" -}}
+domain={{ include "jackdaw.domain" . }}
+service={{ include "jackdaw.fullname" . }}.${domain#*.}
+log_in() {
+  jackdaw -b "$1:9092" cluster ping --timeout 5s > /dev/null && return
+  [ -f /etc/jackdaw/broker.properties ] && jackdaw --profile broker -b "$1:9092" cluster ping --timeout 5s > /dev/null
+}
+node -e "{{ include "jackdaw.scheme" . | lower }}.get({ port: 9644, host: '127.0.0.1', path: '/health/live', rejectUnauthorized: false })
+  .on('response', ({ statusCode }) => process.exit(statusCode === 200 ? 0 : 1)).on('error', () => process.exit(1))" ||
+  { echo 'the broker is still starting' && exit 1; }
+timeout 2 bash -c ": < /dev/tcp/$service/9092" || exit 0
+log_in "$POD_NAME.$domain" && exit 0
+log_in "$service" || exit 0
+echo 'the other brokers accept the login of the jackdaw command, but this broker does not: check config and the certificate'
+exit 1
+{{- end -}}
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -45,6 +66,8 @@ data:
     {{- include "jackdaw.properties" . | trim | nindent 4 }}
   start.sh: |
     {{- include "jackdaw.start" . | nindent 4 }}
+  has-started.sh: |
+    {{- include "jackdaw.hasStarted" . | nindent 4 }}
   await-voters.mjs: |
     {{- .Files.Get "files/await-voters.mjs" | trim | nindent 4 }}
   # Client configs for the CLI inside the pods.
@@ -58,6 +81,7 @@ data:
   installed.sh: |
     installed_replicas={{ int .Values.replicaCount }}
     installed_voters={{ int .Values.voters }}
+    installed_pods={{ include "jackdaw.podChecksum" . }}
     installed_links={{ include "jackdaw.links" . }}
     installed_storage={{ include "jackdaw.shellQuote" (include "jackdaw.storage" .) | indent 4 | trim }}
 {{- if .Values.external.enabled }}

@@ -55,10 +55,6 @@
 {{- fail (printf "a port is used twice in %s: change external.port or schema.registry.port" (compact $ports | join ", ")) }}
 {{- end }}
 
-{{- if hasKey (include "jackdaw.flatten" .Values.config | fromJson) "controller.quorum.voters" }}
-{{- fail "config sets controller.quorum.voters, with which new pods could form a second cluster: remove it, and set voters" }}
-{{- end }}
-
 {{- range .Values.topics }}
 {{- if gt (int .replicationFactor) $count }}
 {{- fail (printf "the topic %s has replicationFactor %d, but replicaCount is %d" .name (int .replicationFactor) $count) }}
@@ -112,7 +108,7 @@
 {{- $new := lookup "v1" "Secret" $.Release.Namespace $secret | dig "data" $key "" | b64dec | trim }}
 {{- if and (eq .name "logins") (eq (include "jackdaw.links" $) "password") (ne $old $new) }}
 {{- fail (printf "the secret %s must have the same broker-password as %s, or restarted brokers could not reach the others" $secret .secret.secretName) }}
-{{- else if and (eq .name "tls") (include "jackdaw.hasTls" $) $new (not (contains $old $new)) (not (contains $new $old)) }}
+{{- else if and (eq .name "tls") (include "jackdaw.hasTls" $) $old $new (ne (include "jackdaw.certificates" $old) (include "jackdaw.certificates" $new)) }}
 {{- fail (printf "the secrets %s and %s have different CAs, so restarted brokers could not reach the others: first put both CAs into ca.crt of both secrets" $secret .secret.secretName) }}
 {{- end }}
 {{- end }}

@@ -1,0 +1,67 @@
+/** A rolling restart must not lock clients out, or stop a broker while another is down. Repairs must still be possible. */
+import assert from 'node:assert/strict';
+import { run } from '../release.ts';
+import { topics, type Trial } from '../trial.ts';
+
+export async function keepLogins(trial: Trial): Promise<void> {
+  const { release } = trial;
+  await release.install({ topics, listeners: { client: { protocol: 'SASL_PLAINTEXT' } } });
+  await trial.writeTo({ login: ['admin', await release.generatedPassword('admin')] });
+
+  await trial.online('enable another SASL mechanism', async () => {
+    await release.upgrade({ config: { 'sasl.enabled.mechanisms': 'SCRAM-SHA-256' } });
+    await release.jackdaw('user', 'list');
+  });
+
+  await trial.withDowntime('lock clients out of a broker, and roll back', async () => {
+    // The chart prevents this mistake, so it is made in the ConfigMap.
+    const configMap = await release.kubectl('get', 'configmap', release.name, '-o', 'json');
+    const broken = configMap.replace('mechanisms=SCRAM-SHA-512,', 'mechanisms=');
+    await run('kubectl', ['replace', '--field-manager=helm', '-f', '-'], broken);
+    await release.kubectl('delete', 'pod', `${release.name}-2`);
+    await release.awaitEvent(2, /the other brokers accept the login/);
+    assert.deepEqual(await release.readyPods(), [0, 1]);
+    await release.helm('rollback', ['1', '--force-conflicts']);
+    await release.awaitRollout();
+  });
+}
+
+export async function restartWithBrokerDown(trial: Trial): Promise<void> {
+  const { release } = trial;
+  const config = { 'log.retention.hours': 72 };
+  await release.install({ topics, image: { pullPolicy: 'Never' } });
+  await trial.writeTo();
+
+  await trial.online('repair a pod that cannot be scheduled', async () => {
+    await release.startUpgrade({ resources: { limits: { memory: '1000Ti' }, requests: { memory: '1000Ti' } } });
+    await release.awaitEvent(2, /Insufficient memory/);
+    await release.rollback(1);
+  });
+
+  await trial.online('stop broker 0', () => release.stopBroker(0));
+  await trial.rejected('upgrade while broker 0 is down', /would interrupt clients/, () => release.startUpgrade({ config }));
+  await trial.rejected('roll back while broker 0 is down', /would interrupt clients/, () => release.tryRollback(2));
+  await trial.online('add a topic while broker 0 is down', () =>
+    release.startUpgrade({ topics: [{ name: 'later', replicationFactor: 2, config: { 'min.insync.replicas': 2 } }] }),
+  );
+
+  await trial.withDowntime('accept an unsafe restart', async () => {
+    const rejection = await release.startUpgrade({ config }).catch(String);
+    const [, allowUnsafeRestart] = /allowUnsafeRestart=(pods-\w+)/.exec(rejection ?? '') ?? [];
+    await release.startUpgrade({ config, allowUnsafeRestart });
+    await release.kubectl('delete', 'pod', `${release.name}-0`);
+    await release.awaitRollout();
+  });
+
+  await trial.withDowntime('upgrade while the quorum is down', async () => {
+    await release.stopBroker(0);
+    await release.stopBroker(1);
+    // The setup job waits for the cluster, so the pods are deleted meanwhile.
+    const before = await release.generation();
+    const upgrade = release.startUpgrade({ config: { 'log.retention.hours': 96 } });
+    await Promise.race([upgrade, release.awaitGenerationAfter(before)]);
+    await release.kubectl('delete', 'pod', `${release.name}-0`, `${release.name}-1`);
+    await upgrade;
+    await release.awaitRollout();
+  });
+}
