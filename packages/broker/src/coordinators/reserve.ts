@@ -18,11 +18,16 @@ const reserveShare = 0.5;
 const ceilingMultiple = 3;
 /** The fraction of the room below the ceiling that one user may hold. It is small, because a restart inherits all state. */
 const ceilingShare = 1 / 8;
+/** The fraction of the limit that a user may hold however much state is inherited. */
+const guaranteedShare = 1 / 64;
 
 /** Returns how much a user may hold once the limit is reached. */
 export function allowanceOf({ limit, used, inherited }: Usage): number {
   const remaining = limit * (1 + reserveShare) - used;
   // Otherwise, inheriting a large user's state in a failover would lock out all other users.
-  const afterFailover = Math.min(remaining + inherited, (limit * ceilingMultiple - used) * ceilingShare);
+  const afterFailover = Math.min(
+    remaining + inherited,
+    Math.max(limit * guaranteedShare, (limit * ceilingMultiple - used) * ceilingShare),
+  );
   return Math.max(remaining, afterFailover);
 }

@@ -53,12 +53,13 @@ test('loaded groups count toward the coordinator total', () => {
   assert.equal(grow('alice', 50), null);
 });
 
-test('a failover that doubles the state leaves room for small users, up to three times the limit', () => {
+test('a failover that doubles the state leaves room for small users, and a larger one still a little', () => {
   const grow = budgetAfterLoading(2_000);
   assert.equal(grow('alice', 100), null);
   assert.match(grow('alice', 100) ?? '', /100 of them for this user/);
   assert.equal(grow('bob', 50), null);
-  assert.match(budgetAfterLoading(3_000)('alice', 1) ?? '', /use 3000 bytes/);
+  assert.match(budgetAfterLoading(5_000)('alice', 16) ?? '', /use 5000 bytes/);
+  assert.equal(budgetAfterLoading(5_000)('alice', 15), null);
 });
 
 test('one user can schedule ten million records on a broker with 1 GiB, and others still can when that user is rejected', () => {

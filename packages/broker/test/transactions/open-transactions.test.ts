@@ -34,3 +34,9 @@ test("ended transactions stop counting, and those of a follower's log count", ()
   clock.advance(1_000);
   assert.equal(fill('flood', 1), 70);
 });
+
+test('a user can open a few transactions however many this broker holds as a follower', () => {
+  const { open, fill } = brokerWithLimit(640);
+  open.push(...Array.from({ length: 3_000 }, () => ({ producerId: 9 })));
+  assert.equal(fill('alice', 1), 10);
+});
