@@ -188,6 +188,8 @@ test('an offset reset is idempotent with previewed offsets, and changes nothing 
     await cluster.produce(topic, ['a', 'b', 'c']);
   }
   const path = '/groups/mixed/offsets';
+  const stale = { offsets: { mine: { 0: 1 } }, topicIds: { mine: 'another' } };
+  assert.match(await messageOf('POST', path, stale), /^409 mine has been recreated/);
   for (let attempt = 0; attempt < 2; attempt++) await boss.send('POST', path, { offsets: { mine: { 0: 1 }, theirs: { 0: 1 } } });
   assert.match(
     await messageOf('POST', path, { offsets: { mine: { 0: 2 }, theirs: { 0: 4 } } }),

@@ -17,6 +17,11 @@ const strategies = [
   { value: 'shift', text: 'Shift by' },
 ];
 
+interface Plan {
+  readonly changes: readonly OffsetChange[];
+  readonly topicIds: Readonly<Record<string, string>>;
+}
+
 interface ResetProps {
   readonly group: GroupDetail;
   readonly onClose: () => void;
@@ -27,7 +32,7 @@ export function OffsetResetDialog({ group, onClose, reload }: ResetProps) {
   const [strategy, setStrategy] = useState('start');
   const [detail, setDetail] = useState('');
   const [topic, setTopic] = useState('');
-  const [preview, setPreview] = useState<{ request: string; changes: readonly OffsetChange[] } | null>(null);
+  const [preview, setPreview] = useState<(Plan & { request: string }) | null>(null);
   const [error, setError] = useState<string | null>(null);
   const to = targetOf(strategy, detail);
   const target: OffsetReset = { to: to ?? '', ...(topic === '' ? {} : { topic }) };
@@ -35,7 +40,7 @@ export function OffsetResetDialog({ group, onClose, reload }: ResetProps) {
   // The input may have changed while the preview was loading.
   const changes = preview?.request === request ? preview.changes : null;
   const send = (body: object, dryRun: boolean) =>
-    call<{ changes: readonly OffsetChange[] }>(['groups', group.id, 'offsets'], { method: 'POST', body, query: { dryRun } });
+    call<Plan>(['groups', group.id, 'offsets'], { method: 'POST', body, query: { dryRun } });
   /** Wraps a setter so that any change discards the preview. Only a previewed reset can be confirmed. */
   function change(setter: (text: string) => void) {
     return (text: string) => {
@@ -61,7 +66,7 @@ export function OffsetResetDialog({ group, onClose, reload }: ResetProps) {
       isDangerous
       isReady={changes !== null && changes.length > 0}
       onClose={onClose}
-      onConfirm={() => send({ offsets: offsetsOf(changes ?? []) }, false).finally(reload)}
+      onConfirm={() => send({ offsets: offsetsOf(changes ?? []), topicIds: preview?.topicIds }, false).finally(reload)}
     >
       {group.members > 0 && (
         <p class="note warn">

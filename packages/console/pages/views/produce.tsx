@@ -35,7 +35,7 @@ export function Produce({ topic, partitions }: { topic: string; partitions: numb
     ...Array.from({ length: partitions }, (_none, id) => ({ value: String(id), text: String(id) })),
   ];
   function onKey(event: KeyboardEvent): void {
-    if (event.key === 'Enter' && (event.ctrlKey || event.metaKey)) void run(write);
+    if (event.key === 'Enter' && (event.ctrlKey || event.metaKey) && !isBusy) void run(write);
   }
   return (
     <form

@@ -86,13 +86,13 @@ export const groupRoutes: readonly Route[] = [
   {
     method: 'POST',
     path: '/groups/:name/offsets',
-    fields: ['topic', 'partitions', 'to', 'offsets'],
+    fields: ['topic', 'partitions', 'to', 'offsets', 'topicIds'],
     parameters: ['dryRun'],
     handle: resetOffsets,
   },
 ];
 
-async function resetOffsets(call: Call): Promise<{ changes: OffsetChange[] }> {
+async function resetOffsets(call: Call): Promise<{ changes: OffsetChange[]; topicIds: Record<string, string | undefined> }> {
   const { withClient, body, name, query, rights } = call;
   const plan = plannerOf(fieldsOf(body), name);
   // The coordinator checks the ACLs too, but not in a dry run, and it would still reset the topics that are allowed.
@@ -101,13 +101,19 @@ async function resetOffsets(call: Call): Promise<{ changes: OffsetChange[] }> {
   return await withClient(async (cluster) => {
     await expectNoMembers(cluster, name);
     const changes = await plan(cluster);
-    const denied = [...new Set(changes.map(({ topic }) => topic))].find((topic) => !rights.authorize('TOPIC', topic, 'READ'));
+    const topics = [...new Set(changes.map(({ topic }) => topic))];
+    const denied = topics.find((topic) => !rights.authorize('TOPIC', topic, 'READ'));
     if (denied !== undefined) {
       const message = `resetting offsets requires the READ operation on topic ${denied}; nothing was reset. Select another topic`;
       throw new ApiError(403, 'TOPIC_AUTHORIZATION_FAILED', message);
     }
+    const topicIds = Object.fromEntries(topics.map((topic) => [topic, call.host.cluster().topicByName(topic)?.id]));
+    const previewed = fieldsOf(fieldsOf(body)['topicIds'] ?? {}, 'topicIds');
+    const recreated = topics.find((topic) => Object.hasOwn(previewed, topic) && previewed[topic] !== topicIds[topic]);
+    if (recreated !== undefined)
+      throw new ApiError(409, 'INCONSISTENT_TOPIC_ID', `${recreated} has been recreated; nothing was reset. Preview it again`);
     if (!isOn(query, 'dryRun')) await applyReset(cluster, name, changes);
-    return { changes };
+    return { changes, topicIds };
   });
 }
 
