@@ -62,6 +62,10 @@ interface ShareSetup extends ShareChoice {
   readonly warn: (text: string) => void;
 }
 
+const endlessReleaseWarning =
+  'released records come back to this command, and are archived or dead-lettered at the delivery limit; ' +
+  'use --max-messages to stop sooner, or omit --share and --group to read without affecting the group';
+
 /** The maximum number of acquired records waiting to be printed. */
 const maxHeld = 500;
 
@@ -76,7 +80,7 @@ export function openShare(cluster: Cluster, { groupId, type, topics, maxMessages
     if (first !== undefined) warn(`${failures.length} record(s) may be redelivered: ${first.error.message}`);
   };
   return {
-    warnings: [],
+    warnings: type === 'release' && maxMessages === Infinity ? [endlessReleaseWarning] : [],
     partitions: [],
     mustPrintAll: true,
     poll: async (timeoutMs) => {

@@ -128,6 +128,7 @@ function plannerOf(fields: Fields, groupId: string): (cluster: Cluster) => Promi
   const topic = optionalText(fields, 'topic') ?? null;
   const partitions = fields['partitions'] === undefined ? null : wholesOf(fields, 'partitions', maxPartition);
   if (topic === null && partitions !== null) throw badRequest('partitions requires a topic');
+  if (partitions?.length === 0) throw badRequest('partitions is empty; omit it to select all partitions');
   return (cluster) => planReset(cluster, groupId, { topic, partitions, to: textOf(fields, 'to') });
 }
 
