@@ -5,9 +5,17 @@
  * `maxOffset`. Batches read from disk have their CRC verified before they are served (B3).
  */
 
-import { buggify, sometimes } from '@jackdaw/base';
+import { buggify, NumberSet, sometimes } from '@jackdaw/base';
 import type { BytePosition, Offset } from '@jackdaw/base';
-import { batchBaseOffset, batchLastOffset, batchRecordsCount, endOfBatch, isValidCrc } from '@jackdaw/protocol';
+import {
+  batchBaseOffset,
+  batchLastOffset,
+  batchProducerId,
+  batchRecordsCount,
+  eachBatch,
+  endOfBatch,
+  isValidCrc,
+} from '@jackdaw/protocol';
 import { isPlausible } from '../segment/batch-scanner.ts';
 import { readFully } from '../disk/fs.ts';
 import { batchBuffer, maxOrdinaryBatchBytes } from './batch-buffer.ts';
@@ -108,7 +116,13 @@ function readTail(log: ReadableLog, options: ReadOptions): ReadResult | null {
 function withAborted(log: ReadableLog, options: ReadOptions, result: ReadResult): ReadResult {
   if (options.withAborted !== true || result.kind !== 'data') return result;
   const { fetchOffset } = options;
-  return { ...result, aborted: abortedTransactions(log, { fetchOffset, upperBoundOffset: result.nextOffset }) };
+  const aborted = abortedTransactions(log, { fetchOffset, upperBoundOffset: result.nextOffset });
+  if (aborted.length === 0) return { ...result, aborted };
+  // Thousands of transactions can span one small batch. A client needs only those of the producers that it receives, which also
+  // keeps the list in proportion to the data, the size that fetch limits count.
+  const producerIds = new NumberSet();
+  for (const chunk of result.chunks) for (const position of eachBatch(chunk)) producerIds.add(batchProducerId(chunk, position));
+  return { ...result, aborted: aborted.filter(({ producerId }) => producerIds.has(producerId)) };
 }
 
 const noneAborted: readonly AbortedTransaction[] = [];

@@ -7,7 +7,7 @@ import { MemoryFs } from '../../src/disk/memory-fs.ts';
 import type { PartitionLog } from '../../src/partition/partition-log.ts';
 import { indexPagesFile } from '../../src/files/file-names.ts';
 import { defaultOpenSegmentsLimits, OpenSegments } from '../../src/segment/open-segments.ts';
-import { append, flipByte, openTestLog, readAll, startMs, type TestLogOptions } from '../support.ts';
+import { append, expectData, flipByte, openTestLog, readAll, startMs, type TestLogOptions } from '../support.ts';
 
 const pagesPath = `/data/${indexPagesFile}`;
 const maxTransactionIndexBytes = 5_000;
@@ -92,6 +92,18 @@ test('B15, C9: compaction removes exactly the aborted records when their index i
   const options = { codecs, nowMs: startMs, maxKeys: 10_000, throttle: () => Promise.resolve(), shouldContinue: () => true };
   assert.equal((await log.upkeep.compact(range, options)).kind, 'compacted');
   assert.deepEqual([await count('KEEP'), await count('DROP')], [committed, 0]);
+});
+
+test('C9: a read lists only the aborted transactions of the producers in its batches', async () => {
+  const { log } = await open(new MemoryFs());
+  const { producerId, firstOffset } = fill(log, 4)[100] ?? assert.fail('too few transactions');
+  assert.ok(log.abortedTransactions(firstOffset, firstOffset + 1).length > 1);
+  const options = { fetchOffset: firstOffset, maxOffset: log.logEndOffset, maxBytes: 1, minOneBatch: true, withAborted: true };
+  const { aborted = [] } = expectData(await log.read(options));
+  assert.deepEqual(
+    aborted.map((entry) => [entry.producerId, entry.firstOffset]),
+    [[producerId, firstOffset]],
+  );
 });
 
 test('a corrupt page fails the read and takes the log offline', async () => {
