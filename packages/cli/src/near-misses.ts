@@ -100,11 +100,17 @@ export async function suggestCommand(argv: readonly string[]): Promise<string | 
     for (const { path, operands } of likely) {
       const command = path.split(' ');
       const typed = [...command, ...operands, ...(await optionsFor(command, options)).flat()];
-      if (await isValidCommand(typed)) return formatCommand(typed);
+      if (!(await isValidCommand(typed))) continue;
+      // Never turn a dry run into the real thing.
+      return argv.some(isDryRun) && !typed.some(isDryRun) ? undefined : formatCommand(typed);
     }
   }
   const [first] = likely;
   return first === undefined ? undefined : (examples.get(first.path)?.[0]?.[0] ?? first.path);
+}
+
+function isDryRun(word: string): boolean {
+  return /^--(dry-run|validate-only)\b/.test(word);
 }
 
 function formatCommand(words: readonly string[]): string {

@@ -5,6 +5,7 @@ import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
 import { after, before, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { deleteRecords, deleteTopics, fetchOffsets } from '@jackdaw/client';
@@ -131,4 +132,23 @@ test("a test cluster's registry keeps its URL across a restart", async () => {
   await cluster.broker(1).kill();
   await cluster.broker(1).start();
   assert.equal(cluster.schemaRegistryUrl, url);
+});
+
+test('an export fails if its topic is recreated meanwhile', async () => {
+  const fill = async (): Promise<void> => {
+    await cluster.createTopic('replaced');
+    await cluster.produce(
+      'replaced',
+      Array.from({ length: 500 }, () => 'x'.repeat(1_000)),
+    );
+  };
+  await fill();
+  const child = spawn(process.execPath, [bin, ...argsOf('consume replaced --from-beginning --exit')]);
+  await once(child.stdout, 'readable');
+  await deleteTopics(await cluster.client(), ['replaced']);
+  await fill();
+  child.stdout.resume();
+  const [stderr, [code]] = await Promise.all([text(child.stderr), once(child, 'close')]);
+  assert.match(stderr, /was deleted or recreated during the export/);
+  assert.equal(code, 4);
 });

@@ -110,3 +110,9 @@ test('a flag rejects any value other than true and false', async () => {
   for (const words of [['--dry-run=true'], ['--dry-run=false'], ['--before=x=1']])
     assert.ok(await parseCommandLine([...trim, ...words]));
 });
+
+test('a suggestion never omits a dry run', async () => {
+  const { stderr } = await jackdaw(['topic', 'trim', 'orders', '--all', '--', '--dry-run']);
+  assert.match(stderr, /unexpected argument/);
+  assert.doesNotMatch(stderr, /did you mean/);
+});

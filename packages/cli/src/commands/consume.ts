@@ -14,6 +14,7 @@ import { openGroup, openPartitions, type RecordSource, type SourceOptions } from
 import { openShare, shareChoiceOf } from '../consume/share-source.ts';
 import { exitCodes, MissingName, UsageError } from '../failure.ts';
 import { flag, integer, namesFrom, repeated, text } from '../input/options.ts';
+import { watchTopics } from '../input/pin-topics.ts';
 import { parsePairs, parsePattern } from '../input/quantities.ts';
 import { acceptedRecords } from '../input/accepted-records.ts';
 import { parseOffsetRanges } from '../input/offset-ranges.ts';
@@ -83,6 +84,7 @@ export const command = defineCommand({
       return args.group === undefined ? openPartitions(setup) : openGroup(setup, args.group);
     };
     const decoder = new SchemaDecoder(context, args['schema-registry']);
+    const findReplaced = args.exit ? await watchTopics(cluster, topics) : null;
     const stored = await (ranges === null ? open() : openRanges(setup, ranges));
     const source = args.raw && filter === undefined && expression === null ? stored : decoder.source(stored);
     for (const warning of source.warnings) context.out.warn(warning);
@@ -106,6 +108,11 @@ export const command = defineCommand({
     const count = await printRecords(context, { source, printer, limits, whenWaiting });
     expression?.reportTotal();
     if (context.out.format === 'kafka') context.out.note(`Processed a total of ${count} messages`);
+    const replaced = context.signal.aborted ? undefined : await findReplaced?.();
+    if (replaced !== undefined) {
+      context.out.warn(`topic "${replaced}" was deleted or recreated during the export, which may mix old and new records`);
+      return exitCodes.partial;
+    }
     if (decoder.isIncomplete) return exitCodes.failed;
     return expression?.isIncomplete === true ? exitCodes.partial : exitCodes.done;
   },
