@@ -240,6 +240,8 @@ spec:
   podManagementPolicy: Parallel
   updateStrategy:
     type: RollingUpdate
+    # Without this, a pod that is deleted during an update may return with the old template, which prevents a repair.
+    rollingUpdate: { partition: 0 }
   selector:
     matchLabels:
       app.kubernetes.io/name: jackdaw

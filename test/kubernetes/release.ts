@@ -193,11 +193,15 @@ export class Release {
   }
 
   /** Creates a TLS secret with the names that the manual requires, and returns the certificate of its new CA. */
-  async createTlsSecret(name: string): Promise<string> {
+  async createTlsSecret(name: string, { hasServiceName = true } = {}): Promise<string> {
     const nowMs = Date.now();
     const authority = newAuthority(nowMs);
     const hosts = [this.host, `${this.name}.${this.namespace}.svc`, `*.${this.name}-brokers.${this.namespace}.svc.cluster.local`];
-    const { certificate, key } = newCertificate(authority, { name: this.name, hosts, nowMs });
+    const { certificate, key } = newCertificate(authority, {
+      name: this.name,
+      hosts: hosts.slice(hasServiceName ? 0 : 1),
+      nowMs,
+    });
     await this.createSecret(name, { 'tls.crt': certificate, 'tls.key': key, 'ca.crt': authority.certificate });
     return authority.certificate;
   }

@@ -48,6 +48,7 @@ const rejected: readonly (readonly [values: string, message: RegExp])[] = [
   ['config: { admin.port: 9000 }', /the probes depend on the admin port/],
   ['config: { listeners: "PLAINTEXT://:9092" }', /config cannot set listeners/],
   ['config: { "admin.port ": 9000 }', /a key has only letters/],
+  ['config: { broker.heartbeat.interval.ms: 20000 }', /is not below broker.session.timeout.ms=9000/],
   ['config: { default.replication.factor: 4 }', /but replicaCount is 3/],
   ['config: { authorizer.class.name: StandardAuthorizer }', /anonymous under PLAINTEXT/],
   ['rack: { enabled: true }\nconfig: { broker.rack: a }', /rack.enabled sets it/],

@@ -28,6 +28,10 @@ export async function secure(trial: Trial): Promise<void> {
     },
   ];
 
+  await release.createTlsSecret('pods-only', { hasServiceName: false });
+  await trial.rejected("use a certificate without the service's name", /certificate .* is not valid for/, () =>
+    release.startUpgrade({ listeners: { extra: { protocol: 'SASL_SSL' } }, tls: { secretName: 'pods-only' } }),
+  );
   await trial.online('add a SASL_SSL listener', async () => {
     await release.upgrade({ listeners: { extra: { protocol: 'SASL_SSL' } }, tls, users });
     await trial.writeTo({ port: 9094, login, authority });

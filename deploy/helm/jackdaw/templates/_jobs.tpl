@@ -127,6 +127,14 @@ if getent hosts {{ $truncated }}-brokers.{{ .Release.Namespace }}.svc.{{ .Values
 fi
 {{- end }}
 
+{{- if and (include "jackdaw.hasTls" .) (not .Values.tls.issuerRef) }}
+for host in {{ include "jackdaw.host" . }} $(seq -f {{ $name }}-%g.{{ include "jackdaw.domain" . }} 0 {{ sub $count 1 }}); do
+  [ ! -f /run/secrets/jackdaw/tls/tls.crt ] ||
+    node -e 'process.exit(new crypto.X509Certificate(fs.readFileSync(0)).checkHost(process.argv[1]) ? 0 : 1)' "$host" < /run/secrets/jackdaw/tls/tls.crt ||
+    reject "the certificate in the secret {{ include "jackdaw.tlsSecret" . }} is not valid for $host. docs/kubernetes.md lists the names that it needs."
+done
+{{- end }}
+
 {{- /* Configs that depend on the listeners, on files or on secrets can be checked only in a broker's pod. */}}
 {{- $configs := list }}
 {{- range $key, $value := include "jackdaw.flatten" .Values.config | fromJson }}

@@ -9,6 +9,8 @@ spec:
   podManagementPolicy: Parallel
   updateStrategy:
     type: RollingUpdate
+    # Without this, a pod that is deleted during an update may return with the old template, which prevents a repair.
+    rollingUpdate: { partition: 0 }
   selector:
     matchLabels:
       {{- include "jackdaw.selector" . | nindent 6 }}

@@ -60,6 +60,12 @@
 {{- end }}
 {{- end }}
 
+{{- $heartbeatMs := get $config "broker.heartbeat.interval.ms" | default "2000" | atoi }}
+{{- $sessionMs := get $config "broker.session.timeout.ms" | default "9000" | atoi }}
+{{- if and (gt $sessionMs 0) (ge $heartbeatMs $sessionMs) }}
+{{- fail (printf "broker.heartbeat.interval.ms=%d is not below broker.session.timeout.ms=%d, so brokers would be fenced repeatedly: use at most half of it" $heartbeatMs $sessionMs) }}
+{{- end }}
+
 {{- /* Variables override server.properties. This follows the broker's rule for their names. */}}
 {{- range .Values.extraEnv }}
 {{- $variable := .name | default "" }}
