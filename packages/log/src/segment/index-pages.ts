@@ -85,7 +85,8 @@ class PageFile {
     // A read of the log may still be in progress when the log closes.
     if (slot === null || this.#file === null) throw new StorageError('notFound', this.#path, 'the log is closed');
     const bytes = readSmallRange(this.#fs, this.#file, slot * this.#pageBytes, this.#pageBytes);
-    if (crc32c(bytes) !== crc) throw new StorageError('io', this.#path, 'a page of a transaction index is corrupt');
+    if (crc32c(bytes) !== crc)
+      throw new StorageError('io', this.#path, `${this.#path}: a page of a transaction index is corrupt; a restart rebuilds it`);
     return bytes;
   }
 
