@@ -148,7 +148,7 @@ test('an export fails if its topic is recreated meanwhile', async () => {
   await deleteTopics(await cluster.client(), ['replaced']);
   await fill();
   child.stdout.resume();
-  const [stderr, [code]] = await Promise.all([text(child.stderr), once(child, 'close')]);
+  const [stderr] = await Promise.all([text(child.stderr), once(child, 'close')]);
   assert.match(stderr, /was deleted or recreated during the export/);
-  assert.equal(code, 4);
+  assert.equal(child.exitCode, 4);
 });
