@@ -3,6 +3,7 @@ import threading
 import unittest
 
 from confluent_kafka import Consumer as RdConsumer
+from confluent_kafka import KafkaError, KafkaException
 from confluent_kafka import Producer as RdProducer
 from confluent_kafka import TopicPartition as RdPartition
 from confluent_kafka.admin import AdminClient, NewTopic
@@ -110,7 +111,17 @@ class Failover(unittest.TestCase):
         thread = threading.Thread(target=commit, args=(2,), daemon=True)
         thread.start()
         thread.join(patience_s)
-        self.assertEqual(consumer.committed([RdPartition(self.topic, 0)], patience_s)[0].offset, 2)
+
+        def committed():
+            try:
+                return consumer.committed([RdPartition(self.topic, 0)], patience_s)
+            except KafkaException as failure:
+                # librdkafka does not retry this call when the coordinator has just moved back.
+                if failure.args[0].code() != KafkaError.NOT_COORDINATOR:
+                    raise
+                return None
+
+        self.assertEqual(wait_until("the group coordinator", committed)[0].offset, 2)
 
     def test_kafka_python_loses_and_repeats_nothing(self):
         acknowledged, failed = [], []
