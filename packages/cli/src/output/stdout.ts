@@ -8,7 +8,8 @@ import { CommandError } from '../failure.ts';
 /** When a disk fills up in the middle of a write, `process.stdout` drops the rest and reports success. This stream fails. */
 export function openStdout(): Writable {
   const { fd } = process.stdout;
-  if (!fstatSync(fd).isFile()) return process.stdout;
+  // After an ordinary stat of a pipe, Node stops resolving symlinks in imports. A bigint stat uses another internal buffer.
+  if (!fstatSync(fd, { bigint: true }).isFile()) return process.stdout;
   return new Writable({
     write(chunk: Buffer, _encoding, callback) {
       let failure: Error | undefined;
