@@ -10,6 +10,7 @@ import {
   deleteRecords,
   describeGroupLag,
   GroupConsumer,
+  ShareConsumer,
   TransactionalProducer,
   updateFeatures,
   type Cluster,
@@ -161,7 +162,17 @@ test('records that a share group has accepted do not count toward its time lag',
   await cluster.produce('tasks', [{ value: 'x', timestamp: Date.now() - hourMs }]);
   const measured = await describeGroupLag(client, 'finishers');
   assert.deepEqual([measured?.lag, Math.round((measured?.lagSeconds ?? 0) / 3_600)], [1, 1]);
-  assert.equal((await fetchedLagOf(client, await viewGroup(client, 'finishers'))).lagSeconds, null);
+  const fetchedSeconds = async () => (await fetchedLagOf(client, await viewGroup(client, 'finishers'))).lagSeconds;
+  assert.equal(Math.round(((await fetchedSeconds()) ?? 0) / 3_600), 1);
+  // Kafka's APIs do not tell which records after the start offset are finished.
+  await cluster.produce('tasks', ['y']);
+  const consumer = new ShareConsumer(client, { groupId: 'finishers', topics: ['tasks'] });
+  await cluster.waitFor('the newest record', async () => {
+    const newest = (await consumer.poll(200)).filter(({ offset }) => offset === 4);
+    return (await consumer.acknowledge(newest, 'accept')).length === 0 && newest.length === 1;
+  });
+  await consumer.close();
+  assert.equal(await fetchedSeconds(), null);
 });
 
 test('a group without progress is stuck if it has members, and stopped if it has none', async () => {
