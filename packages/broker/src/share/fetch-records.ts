@@ -55,9 +55,17 @@ interface Read {
   /** The source's change counter before the read. */
   readonly changes: number;
   readonly fromOffset: number;
-  readonly batches: readonly LogBatch[];
+  /** Lists the batches again on each call. A list of tiny batches is several times as large as the data that the grant covers. */
+  readonly batches: () => readonly LogBatch[];
+  /** The number of deliverable records. */
+  readonly recordCount: number;
   readonly sizeBytes: number;
 }
+
+/** What a waiting fetch keeps of a read. It must not refer to the data, whose memory grant has been released. */
+type Watch = Pick<Read, 'source' | 'changes' | 'errorCode'>;
+
+const noData = { fromOffset: -1, batches: (): LogBatch[] => [], recordCount: 0, sizeBytes: 0 } as const;
 
 /** The consumer's default fetch size per partition. Share consumers send no such limit, and need only a few records at a time. */
 const maxReadBytes = 1 << 20;
@@ -72,21 +80,34 @@ export async function fetchRecords(
 ): Promise<ShareFetchResult> {
   const deadlineMs = broker.clock.monotonicMs() + Math.max(0, params.maxWaitMs);
   for (;;) {
-    const reads = await readWithinMemory(broker, partitions, params);
-    const leftMs = deadlineMs - broker.clock.monotonicMs();
-    // The session may belong to another connection of the same member, so check both.
-    if (!params.session.isOpen || params.connection.isClosed) return { throttleTimeMs: 0, partitions: [] };
-    if (leftMs <= 0 || isEnough(reads, params)) {
-      const throttleTimeMs = params.chargeQuota(sizeOf(reads));
-      if (throttleTimeMs > 0) return { throttleTimeMs, partitions: [] };
-      const results = acquireRecords(reads, params, partitions.configOf(params.session.groupId).deliveryCountLimit);
-      params.refundQuota(sizeOf(reads) - sentBytes(results));
-      if (results.length > 0 || leftMs <= 0) return { throttleTimeMs: 0, partitions: results };
-      // Other members acquired the records first, or none were deliverable. Read again from the next available offset.
-      if (hasMoved(reads, params.connection.owner)) continue;
-    }
-    await waitForChange(broker.timers, { reads, leftMs, params });
+    const outcome = await tryFetch(broker, partitions, params, deadlineMs);
+    if (outcome === null) continue;
+    if ('partitions' in outcome) return outcome;
+    await waitForChange(broker.timers, { reads: outcome.watches, leftMs: deadlineMs - broker.clock.monotonicMs(), params });
   }
+}
+
+/** Resolves to the response, to what the fetch must wait for, or to null if it should read again at once. */
+async function tryFetch(
+  broker: FetchingBroker,
+  partitions: SharePartitions,
+  params: ShareFetchParams,
+  deadlineMs: number,
+): Promise<ShareFetchResult | { readonly watches: readonly Watch[] } | null> {
+  const reads = await readWithinMemory(broker, partitions, params);
+  const isDue = broker.clock.monotonicMs() >= deadlineMs;
+  // The session may belong to another connection of the same member, so check both.
+  if (!params.session.isOpen || params.connection.isClosed) return { throttleTimeMs: 0, partitions: [] };
+  if (isDue || isEnough(reads, params)) {
+    const throttleTimeMs = params.chargeQuota(sizeOf(reads));
+    if (throttleTimeMs > 0) return { throttleTimeMs, partitions: [] };
+    const results = acquireRecords(reads, params, partitions.configOf(params.session.groupId).deliveryCountLimit);
+    params.refundQuota(sizeOf(reads) - sentBytes(results));
+    if (results.length > 0 || isDue) return { throttleTimeMs: 0, partitions: results };
+    // Other members acquired the records first, or none were deliverable. Read again from the next available offset.
+    if (hasMoved(reads, params.connection.owner)) return null;
+  }
+  return { watches: reads.map(({ source, changes, errorCode }) => ({ source, changes, errorCode })) };
 }
 
 function sizeOf(reads: readonly Read[]): number {
@@ -140,7 +161,7 @@ async function readAll(
       : ErrorCode.TOPIC_AUTHORIZATION_FAILED;
     if (source === null || isError(source)) {
       const errorCode = source ?? ErrorCode.NONE;
-      reads.push({ topicPartition, errorCode, source: null, changes: 0, fromOffset: -1, batches: [], sizeBytes: 0 });
+      reads.push({ topicPartition, errorCode, source: null, changes: 0, ...noData });
     } else {
       const options = {
         leftBytes,
@@ -151,7 +172,7 @@ async function readAll(
       };
       const read = await readOne(broker, topicPartition, source, options);
       leftBytes -= read.sizeBytes;
-      leftRecords -= countOf(read.batches);
+      leftRecords -= read.recordCount;
       reads.push(read);
     }
   }
@@ -174,15 +195,7 @@ async function readOne(
 ): Promise<Read> {
   const { changes, errorCode } = source;
   const fromOffset = source.nextOffset(owner);
-  const none = (code: ErrorCode): Read => ({
-    topicPartition,
-    errorCode: code,
-    source,
-    changes,
-    fromOffset: -1,
-    batches: [],
-    sizeBytes: 0,
-  });
+  const none = (code: ErrorCode): Read => ({ topicPartition, errorCode: code, source, changes, ...noData });
   if (errorCode !== ErrorCode.NONE || fromOffset === null) return none(errorCode);
   const requestedBytes = Math.max(minReadBytes, Math.min(maxReadBytes, leftRecords * source.recordBytes));
   const read = await readPartition(
@@ -206,10 +219,10 @@ async function readOne(
     return none(ErrorCode.NONE);
   }
   if (read.errorCode !== ErrorCode.NONE) return none(read.errorCode);
-  const batches = logBatches(read.records, read.abortedTransactions);
-  const count = countOf(batches);
-  if (count > 0) source.recordBytes = Math.ceil(read.sizeBytes / count);
-  return { topicPartition, errorCode, source, changes, fromOffset, batches, sizeBytes: read.sizeBytes };
+  const batches = (): LogBatch[] => logBatches(read.records, read.abortedTransactions);
+  const recordCount = countOf(batches());
+  if (recordCount > 0) source.recordBytes = Math.ceil(read.sizeBytes / recordCount);
+  return { topicPartition, errorCode, source, changes, fromOffset, batches, recordCount, sizeBytes: read.sizeBytes };
 }
 
 function countOf(batches: readonly LogBatch[]): number {
@@ -221,12 +234,13 @@ function acquireRecords(reads: readonly Read[], params: ShareFetchParams, delive
   const { session, connection, maxRecords, batchSize, isRecordLimit } = params;
   let left = maxRecords;
   const results: SharePartitionResult[] = [];
-  for (const { topicPartition, source, errorCode, fromOffset, batches } of reads) {
+  for (const { topicPartition, source, errorCode, fromOffset, sizeBytes, batches: listBatches } of reads) {
     if (errorCode !== ErrorCode.NONE) {
       results.push({ ...topicPartition, errorCode, records: [], acquired: [] });
       continue;
     }
-    if (source === null || batches.length === 0 || left <= 0) continue;
+    if (source === null || sizeBytes === 0 || left <= 0) continue;
+    const batches = listBatches();
     const { memberId } = session;
     const acquired = source.acquire(
       { memberId, fromOffset, batches, maxRecords: left, batchSize, isRecordLimit, hasOtherRecords: left < maxRecords },
@@ -251,7 +265,7 @@ function recordsOf(batches: readonly LogBatch[], acquired: readonly AcquiredReco
 /** Resolves when more records may be available, the wait times out or the connection closes. */
 function waitForChange(
   timers: Timers,
-  { reads, leftMs, params }: { readonly reads: readonly Read[]; readonly leftMs: number; readonly params: ShareFetchParams },
+  { reads, leftMs, params }: { readonly reads: readonly Watch[]; readonly leftMs: number; readonly params: ShareFetchParams },
 ): Promise<void> {
   const { connection } = params;
   return new Promise((resolve) => {

@@ -86,6 +86,8 @@ export class ShareBroker {
     copiesDeadLetters: true,
   } as { -readonly [K in keyof ShareGroupConfig]: ShareGroupConfig[K] };
   readonly deadLetters = new MemoryOffice();
+  /** The buffers that reads of the log have returned. */
+  readonly readBuffers: WeakRef<ArrayBufferLike>[] = [];
   readonly image: ReturnType<typeof imageOfTopics>;
   readonly services: BrokerServices;
   readonly #batches: { readonly baseOffset: number; readonly endOffset: number; readonly bytes: Uint8Array }[] = [];
@@ -169,7 +171,8 @@ export class ShareBroker {
 
   #read({ fetchOffset, maxOffset }: ReadOptions): object {
     const batches = this.#batches.filter(({ endOffset }) => endOffset > fetchOffset);
-    const chunks = batches.map(({ bytes }) => bytes);
+    const chunks = batches.map(({ bytes }) => Uint8Array.from(bytes));
+    for (const { buffer } of chunks) this.readBuffers.push(new WeakRef(buffer));
     return { kind: 'data', chunks, sizeBytes: chunks.reduce((sum, { length }) => sum + length, 0), nextOffset: maxOffset };
   }
 

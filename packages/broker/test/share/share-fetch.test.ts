@@ -1,6 +1,9 @@
 /** Tests ShareFetch, ShareAcknowledge and share sessions on one partition. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
 import { ErrorCode } from '@jackdaw/protocol';
 import type { ClientQuota } from '../../src/security/client-quotas.ts';
 import { ShareBroker, TestConnection, type TestMember } from './share-broker.ts';
@@ -22,6 +25,20 @@ describe('ShareFetch', () => {
     const { one, other } = await twoMembers();
     assert.deepEqual(await one.take({ maxRecords: 4 }), [[0, 3]]);
     assert.deepEqual(await other.take({ maxRecords: 4 }), [[4, 7]]);
+  });
+
+  it('holds no records while it waits for more', async () => {
+    const { broker, one } = await twoMembers();
+    const waiting = one.take({ minBytes: 1 << 20, maxWaitMs: 30_000 });
+    await nextTurn();
+    setFlagsFromString('--expose-gc');
+    (runInNewContext('gc') as () => void)();
+    assert.deepEqual(
+      broker.readBuffers.map((buffer) => buffer.deref()),
+      [undefined],
+    );
+    broker.timers.advance(30_000);
+    assert.deepEqual(await waiting, [[0, 9]]);
   });
 
   it('loads at most 50 partitions at a time for one user, and serves other users meanwhile', async () => {
