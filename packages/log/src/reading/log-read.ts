@@ -122,7 +122,9 @@ function withAborted(log: ReadableLog, options: ReadOptions, result: ReadResult)
   // keeps the list in proportion to the data, the size that fetch limits count.
   const producerIds = new NumberSet();
   for (const chunk of result.chunks) for (const position of eachBatch(chunk)) producerIds.add(batchProducerId(chunk, position));
-  return { ...result, aborted: aborted.filter(({ producerId }) => producerIds.has(producerId)) };
+  const relevant = aborted.filter(({ producerId }) => producerIds.has(producerId));
+  // Kafka lists them in marker order, but KafkaJS delivers aborted records unless they are ordered by first offset.
+  return { ...result, aborted: relevant.sort((a, b) => a.firstOffset - b.firstOffset) };
 }
 
 const noneAborted: readonly AbortedTransaction[] = [];

@@ -106,6 +106,17 @@ test('C9: a read lists only the aborted transactions of the producers in its bat
   );
 });
 
+test('a read lists aborted transactions by first offset, as KafkaJS requires', async () => {
+  const { log } = await open(new MemoryFs());
+  const firstOffsets = fill(log, 5).map(({ firstOffset }) => firstOffset);
+  const options = { fetchOffset: 0, maxOffset: 200, maxBytes: 1 << 20, minOneBatch: true, withAborted: true };
+  const { aborted = [] } = expectData(await log.read(options));
+  assert.deepEqual(
+    aborted.map(({ firstOffset }) => firstOffset),
+    firstOffsets.filter((offset) => offset < 200).sort((a, b) => a - b),
+  );
+});
+
 test('a corrupt page fails the read and takes the log offline', async () => {
   const fs = new MemoryFs();
   const { log, failures } = await open(fs);
