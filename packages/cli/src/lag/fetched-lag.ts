@@ -67,7 +67,7 @@ export async function fetchedLagOf(cluster: Cluster, { group, rows, coverage }: 
   };
 }
 
-/** A share group's start offset may trail its acknowledgements, and Kafka's APIs do not tell which records after it are finished. */
+/** A share group's start offset may trail its acknowledgements, and Kafka's APIs do not tell which records are finished. */
 function mayStartAtFinishedRecord({ lag, currentOffset, logStartOffset, logEndOffset }: GroupRow): boolean {
   if (lag === null || lag === 0 || logEndOffset === null) return false;
   return logEndOffset - lag > Math.max(currentOffset ?? 0, logStartOffset ?? 0);
