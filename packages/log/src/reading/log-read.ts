@@ -5,19 +5,12 @@
  * `maxOffset`. Batches read from disk have their CRC verified before they are served (B3).
  */
 
-import { buggify, NumberSet, sometimes } from '@jackdaw/base';
+import { buggify, sometimes } from '@jackdaw/base';
 import type { BytePosition, Offset } from '@jackdaw/base';
-import {
-  batchBaseOffset,
-  batchLastOffset,
-  batchProducerId,
-  batchRecordsCount,
-  eachBatch,
-  endOfBatch,
-  isValidCrc,
-} from '@jackdaw/protocol';
+import { batchBaseOffset, batchLastOffset, batchRecordsCount, endOfBatch, isValidCrc } from '@jackdaw/protocol';
 import { isPlausible } from '../segment/batch-scanner.ts';
 import { readFully } from '../disk/fs.ts';
+import { abortedListFor } from './aborted-list.ts';
 import { batchBuffer, maxOrdinaryBatchBytes } from './batch-buffer.ts';
 import { findBatch, hasKnownEpoch, headerBytes, isIntact, viewOf, type SegmentView, type WalkedLog } from './header-walk.ts';
 import type { AbortedTransaction } from '../segment/transaction-index-file.ts';
@@ -117,14 +110,7 @@ function withAborted(log: ReadableLog, options: ReadOptions, result: ReadResult)
   if (options.withAborted !== true || result.kind !== 'data') return result;
   const { fetchOffset } = options;
   const aborted = abortedTransactions(log, { fetchOffset, upperBoundOffset: result.nextOffset });
-  if (aborted.length === 0) return { ...result, aborted };
-  // Thousands of transactions can span one small batch. A client needs only those of the producers that it receives, which also
-  // keeps the list in proportion to the data, the size that fetch limits count.
-  const producerIds = new NumberSet();
-  for (const chunk of result.chunks) for (const position of eachBatch(chunk)) producerIds.add(batchProducerId(chunk, position));
-  const relevant = aborted.filter(({ producerId }) => producerIds.has(producerId));
-  // Kafka lists them in marker order, but KafkaJS delivers aborted records unless they are ordered by first offset.
-  return { ...result, aborted: relevant.sort((a, b) => a.firstOffset - b.firstOffset) };
+  return { ...result, aborted: aborted.length === 0 ? aborted : abortedListFor(result.chunks, aborted) };
 }
 
 const noneAborted: readonly AbortedTransaction[] = [];

@@ -106,15 +106,19 @@ test('C9: a read lists only the aborted transactions of the producers in its bat
   );
 });
 
-test('a read lists aborted transactions by first offset, as KafkaJS requires', async () => {
+test('a read lists aborted transactions in the order in which they appear in its batches, as KafkaJS requires', async () => {
   const { log } = await open(new MemoryFs());
-  const firstOffsets = fill(log, 5).map(({ firstOffset }) => firstOffset);
-  const options = { fetchOffset: 0, maxOffset: 200, maxBytes: 1 << 20, minOneBatch: true, withAborted: true };
-  const { aborted = [] } = expectData(await log.read(options));
-  assert.deepEqual(
-    aborted.map(({ firstOffset }) => firstOffset),
-    firstOffsets.filter((offset) => offset < 200).sort((a, b) => a - b),
-  );
+  const all = fill(log, 5);
+  for (let from = 0; from < 500; from += 7) {
+    const options = { fetchOffset: from, maxOffset: from + 50, maxBytes: 1 << 20, minOneBatch: true, withAborted: true };
+    const { aborted = [] } = expectData(await log.read(options));
+    const appearanceOf = ({ firstOffset, lastOffset }: Aborted): number => (firstOffset >= from ? firstOffset : lastOffset);
+    const expected = all.map(appearanceOf).filter((offset) => offset >= from && offset < from + 50);
+    assert.deepEqual(
+      aborted.map(appearanceOf).filter((offset) => offset < from + 50),
+      expected.sort((a, b) => a - b),
+    );
+  }
 });
 
 test('a corrupt page fails the read and takes the log offline', async () => {

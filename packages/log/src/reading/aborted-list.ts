@@ -1,0 +1,32 @@
+/**
+ * Selects and orders the aborted transactions that a `read_committed` fetch lists beside its batches.
+ *
+ * Thousands of transactions can span one small batch. A client needs only those of the producers that it receives, which also keeps
+ * the list in proportion to the data, the size that fetch limits count.
+ *
+ * Kafka lists them in marker order, and most clients sort them. KafkaJS takes one entry from the head of the list for each record,
+ * so it delivers aborted records unless the list follows the order in which the transactions appear in the data.
+ */
+import { NumberMap } from '@jackdaw/base';
+import { batchLastOffset, batchProducerId, batchRecordsCount, eachBatch } from '@jackdaw/protocol';
+import type { AbortedTransaction } from '../segment/transaction-index-file.ts';
+
+/** `overlapping` must be in marker order. */
+export function abortedListFor(chunks: readonly Uint8Array[], overlapping: readonly AbortedTransaction[]): AbortedTransaction[] {
+  /** Each producer's transactions that are not listed yet, the earliest last. */
+  const unlisted = new NumberMap<AbortedTransaction[]>();
+  for (const chunk of chunks) for (const position of eachBatch(chunk)) unlisted.set(batchProducerId(chunk, position), []);
+  for (const entry of overlapping.toReversed()) unlisted.get(entry.producerId)?.push(entry);
+  const list: AbortedTransaction[] = [];
+  for (const chunk of chunks) {
+    for (const position of eachBatch(chunk)) {
+      if (batchRecordsCount(chunk, position) === 0) continue;
+      const entries = unlisted.get(batchProducerId(chunk, position)) ?? [];
+      const lastOffset = batchLastOffset(chunk, position);
+      while ((entries.at(-1)?.firstOffset ?? Infinity) <= lastOffset) list.push(entries.pop() as AbortedTransaction);
+    }
+  }
+  // These have only batches that compaction has emptied.
+  for (const entries of unlisted.values()) for (const entry of entries.toReversed()) list.push(entry);
+  return list;
+}
