@@ -20,6 +20,8 @@ import { TaskQueue } from '../time/task-queue.ts';
 
 /** The bytes that one request may validate or decompress per turn. A batch that decompresses to more counts as large. */
 const maxBytesPerTurn = 4 * 1024 * 1024;
+/** Ends a turn whose work the byte count misses, such as hundreds of segment rolls. */
+const maxTurnMs = 50;
 /** The fixed cost of one partition, expressed as the number of bytes that take as long to validate. */
 const partitionBytes = 2048;
 /** Converts the worst-case time of a compression to the number of bytes that take as long to validate. */
@@ -86,6 +88,7 @@ export class AppendWork implements Codecs {
   #slices: Slices | null = null;
   #isDeferred = false;
   #turnBytes = 0;
+  #turnStartMs: number;
   #decompressedBytes = 0;
   #maxDecompressedBytes = maxDecompressedRequestBytes;
   /** Returns the current batch's records, or throws the error of decompressing them. */
@@ -95,10 +98,12 @@ export class AppendWork implements Codecs {
     this.#owner = owner;
     this.#codecs = codecs;
     this.#queues = queues;
+    this.#turnStartMs = queues.platform.clock.monotonicMs();
   }
 
   get isTurnOver(): boolean {
-    return this.#turnBytes >= maxBytesPerTurn;
+    if (this.#turnBytes >= maxBytesPerTurn) return true;
+    return this.#turnBytes > 0 && this.#queues.platform.clock.monotonicMs() - this.#turnStartMs >= maxTurnMs;
   }
 
   /** The reason to reject the rest of the request, or null while it is within its decompression limit. */
@@ -131,6 +136,7 @@ export class AppendWork implements Codecs {
     this.#slices ??= new Slices('Produce', this.#queues.platform, { owner: this.#owner });
     await new Promise<void>(this.#slices.next);
     this.#turnBytes = 0;
+    this.#turnStartMs = this.#queues.platform.clock.monotonicMs();
   }
 
   /** Decompresses the first batch of `records`, whatever its size, and keeps the result cached while `use` runs. */
