@@ -1,11 +1,11 @@
 /**
  * Selects and orders the aborted transactions that a `read_committed` fetch lists beside its batches.
  *
- * Thousands of transactions can span one small batch. A client needs only those of the producers that it receives, which also keeps
- * the list in proportion to the data, the size that fetch limits count.
+ * Thousands of transactions can span one small batch. A client needs only those of the producers that it receives. That also
+ * keeps the list in proportion to the data, whose size the fetch limits count.
  *
- * Kafka lists them in marker order, and most clients sort them. KafkaJS takes one entry from the head of the list for each record,
- * so it delivers aborted records unless the list follows the order in which the transactions appear in the data.
+ * Kafka lists them in marker order, and most clients sort them. KafkaJS takes one entry from the head of the list for each
+ * record, so it delivers aborted records unless the list follows the order in which the transactions appear in the data.
  */
 import { NumberMap } from '@jackdaw/base';
 import { batchLastOffset, batchProducerId, batchRecordsCount, eachBatch } from '@jackdaw/protocol';

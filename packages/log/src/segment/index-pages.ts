@@ -11,7 +11,7 @@ import { readSmallRange, StorageError, writeFully, type FileHandle, type Fs } fr
 import { indexPagesFile } from '../files/file-names.ts';
 
 /** Enough for about 250,000 aborted transactions. */
-const defaultMaxMemoryBytes = 8 << 20;
+const defaultMaxMemoryBytes = 8 * 1024 * 1024;
 
 export interface Page {
   /** Throws StorageError. */
