@@ -54,7 +54,7 @@ export { readMetaProperties, type MetaProperties } from './files/meta-properties
 export { NodeFs } from './disk/node-fs.ts';
 export { defaultOpenSegmentsLimits, OpenSegments, type OpenSegmentsLimits } from './segment/open-segments.ts';
 export { PartitionLog } from './partition/partition-log.ts';
-export { ReadBuffers } from './reading/read-buffers.ts';
+export { isSmallPart, ReadBuffers } from './reading/read-buffers.ts';
 export type { PartitionLogOptions } from './partition/partition-log-options.ts';
 export { appendReplicated } from './partition/replicated-append.ts';
 export { removeFile } from './system-files.ts';

@@ -39,6 +39,9 @@ interface Read {
   readonly read: PartitionRead;
 }
 
+/** What a waiting fetch keeps of a read. It must not refer to the records, whose memory grant has been released. */
+type Watch = Pick<PartitionRead, 'replica' | 'highWatermark'>;
+
 interface Fetch {
   readonly request: FetchRequest;
   readonly context: RequestContext;
@@ -70,18 +73,30 @@ function handleFetch(
 async function fetchUntilEnough(broker: BrokerServices, fetch: Fetch): Promise<FetchResponseDraft> {
   const maxWaitMs = broker.admission.limitFetchWait(fetch.request.maxWaitMs);
   const deadline = broker.clock.monotonicMs() + Math.max(0, maxWaitMs);
+  for (;;) {
+    const outcome = await tryFetch(broker, fetch, deadline);
+    if ('responses' in outcome) return outcome;
+    const { withDelayed } = fetch.request;
+    const leftMs = deadline - broker.clock.monotonicMs();
+    await waitForChange(broker, { watches: outcome.watches, leftMs, withDelayed, connection: fetch.context.connection });
+  }
+}
+
+/** Resolves to the response, or to the partitions for which the fetch must wait. */
+async function tryFetch(
+  broker: BrokerServices,
+  fetch: Fetch,
+  deadline: number,
+): Promise<FetchResponseDraft | { readonly watches: readonly Watch[] }> {
   // Cap minBytes at the maximum response size, as Kafka's KafkaApis does.
   const minBytes = Math.min(fetch.request.minBytes, maxResponseBytes(broker, fetch));
-  for (;;) {
-    const reads = await readWithinMemory(broker, fetch);
-    const leftMs = deadline - broker.clock.monotonicMs();
-    if (fetch.context.connection.isClosed) sometimes('broker: fetch ended with its connection');
-    if (isEnough(reads, minBytes) || fetch.context.connection.isClosed) return toResponse(broker, fetch, reads);
-    if (leftMs <= 0) return toResponse(broker, fetch, reads.map(redirectIfLeaderIsolated.bind(undefined, broker)));
-    if (buggify('broker: fetch completes early')) return toResponse(broker, fetch, reads);
-    const { withDelayed } = fetch.request;
-    await waitForChange(broker, { reads, leftMs, withDelayed, connection: fetch.context.connection });
-  }
+  const reads = await readWithinMemory(broker, fetch);
+  if (fetch.context.connection.isClosed) sometimes('broker: fetch ended with its connection');
+  if (isEnough(reads, minBytes) || fetch.context.connection.isClosed) return toResponse(broker, fetch, reads);
+  if (broker.clock.monotonicMs() >= deadline)
+    return toResponse(broker, fetch, reads.map(redirectIfLeaderIsolated.bind(undefined, broker)));
+  if (buggify('broker: fetch completes early')) return toResponse(broker, fetch, reads);
+  return { watches: reads.map(({ read: { replica, highWatermark } }) => ({ replica, highWatermark })) };
 }
 
 function maxResponseBytes(broker: BrokerServices, { request, context: { quota } }: Fetch): number {
@@ -115,6 +130,7 @@ async function readAll(broker: BrokerServices, { plan, request, context }: Fetch
   const consumer = context.version >= firstVersionWithRacks ? location : undefined;
   const delayedReader = request.withDelayed ? context.access : null;
   const maxFirstBatchBytes = firstBatchLimitOf(context.connection, request.maxBytes);
+  const { owner } = context.connection;
   let leftBytes = maxBytes;
   let hasData = false;
   const reads: Read[] = [];
@@ -123,6 +139,7 @@ async function readAll(broker: BrokerServices, { plan, request, context }: Fetch
     if (slices?.isOver === true) await new Promise<void>(slices.next);
     const result = mayRead(requested)
       ? readPartition(broker, requested, {
+          owner,
           maxBytes: leftBytes,
           minOneBatch: !hasData,
           maxFirstBatchBytes,
@@ -172,28 +189,30 @@ function isEnough(reads: readonly Read[], minBytes: number): boolean {
 }
 
 interface FetchWait {
-  readonly reads: readonly Read[];
+  readonly watches: readonly Watch[];
   readonly leftMs: number;
   readonly withDelayed: boolean;
   readonly connection: Connection;
 }
 
 /** Resolves when a partition has new data or changes role, the wait times out, or the client disconnects. */
-function waitForChange(broker: BrokerServices, { reads, leftMs, withDelayed, connection }: FetchWait): Promise<void> {
+function waitForChange(broker: BrokerServices, { watches, leftMs, withDelayed, connection }: FetchWait): Promise<void> {
   return new Promise((resolve) => {
     const finish = (): void => {
       timer.cancel();
       connection.removeCloseListener(finish);
-      for (const { read } of reads) read.replica?.unlisten(listener);
+      for (const { replica } of watches) replica?.unlisten(listener);
       resolve();
     };
     const listener: PartitionListener = { onHighWatermark: finish, onRoleChanged: finish };
     const timer = broker.timers.setTimer(leftMs, finish);
-    for (const { read } of reads) read.replica?.listen(listener);
+    for (const { replica } of watches) replica?.listen(listener);
     connection.addCloseListener(finish);
     // The listeners miss any change that happened between the read and their registration.
     if (
-      reads.some(({ read }) => read.replica !== null && read.replica.bounds.highWatermarkFor(withDelayed) !== read.highWatermark)
+      watches.some(
+        ({ replica, highWatermark }) => replica !== null && replica.bounds.highWatermarkFor(withDelayed) !== highWatermark,
+      )
     )
       finish();
   });

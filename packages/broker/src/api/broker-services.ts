@@ -10,6 +10,7 @@ import type { Appender } from '../append/appender.ts';
 import type { BrokerConfig } from '../config/broker-config.ts';
 import type { TopicRestrictions } from '../features/feature-host.ts';
 import type { PatternScheduler } from '../time/pattern-scheduler.ts';
+import type { DiskReads } from '../fetch/disk-reads.ts';
 import type { ResponseMemory } from '../net/response-memory.ts';
 import type { FetchSessions } from '../fetch/fetch-sessions.ts';
 import type { TimestampSearches } from '../fetch/timestamp-searches.ts';
@@ -108,6 +109,7 @@ export interface BrokerServices extends EventLoop {
   readonly admission: RequestAdmission;
   readonly stateBudget: StateBudget;
   readonly readAhead: ReadAhead;
+  readonly diskReads: DiskReads;
   readonly timestampSearches: TimestampSearches;
   readonly recentlyFenced: RecentlyFencedBrokers;
   readonly producerIds: ProducerIds;

@@ -38,6 +38,8 @@ export interface PartitionRead {
 }
 
 export interface ReadLimits {
+  /** The user whose fair share of the disk this read uses. */
+  readonly owner: string;
   readonly maxBytes: number;
   /** True while the fetch has no data yet, so that the first batch may exceed `maxBytes` (KIP-74). */
   readonly minOneBatch: boolean;
@@ -135,7 +137,10 @@ function readFrom(
     withAborted: limits.isCommittedOnly,
     buffers: broker.responseMemory.buffers,
   };
-  const result = replica.reader.read(readable.role, options, broker.readAhead);
+  const { reader } = replica;
+  const result = reader.needsDisk(options, broker.readAhead)
+    ? broker.diskReads.run(limits.owner, maxBytes, () => reader.read(readable.role, options, broker.readAhead))
+    : reader.read(readable.role, options, broker.readAhead);
   return result instanceof Promise ? result.then(convert) : convert(result);
 }
 

@@ -7,6 +7,7 @@ import type { BrokerLifecycle } from '../quorum/broker-lifecycle.ts';
 import type { ReplicaManager } from '../replica/replica-manager.ts';
 import type { TopicConfigs } from '../replica/topic-configs.ts';
 import type { ReadAhead } from '../replica/read-ahead.ts';
+import type { DiskReads } from './disk-reads.ts';
 
 export interface ReadingBroker {
   readonly nodeId: NodeId;
@@ -18,5 +19,6 @@ export interface ReadingBroker {
   readonly replicas: ReplicaManager;
   readonly topicConfigs: Pick<TopicConfigs, 'of'>;
   readonly readAhead: ReadAhead;
+  readonly diskReads: DiskReads;
   readonly responseMemory: ResponseMemory;
 }

@@ -20,17 +20,13 @@ export async function withinMemory<T>(
   { connection, requestedBytes, partitions }: PlannedRead,
   read: (maxBytes: number) => Promise<T[]>,
 ): Promise<T[]> {
-  const { responseMemory } = broker;
-  if (responseMemory.isFull) await responseMemory.whenAvailable(connection);
-  if (connection.isClosed) return [];
-  const granted = responseMemory.grant(requestedBytes);
   // The first batch is read whole, whatever was granted (KIP-74).
-  const overdraft = Math.max(0, largestBatchBytes(broker, partitions) - granted);
-  responseMemory.overdraw(overdraft);
+  const granting = broker.responseMemory.grant(connection, requestedBytes, largestBatchBytes(broker, partitions));
+  const grant = granting instanceof Promise ? await granting : granting;
   try {
-    return await read(granted);
+    return connection.isClosed ? [] : await read(grant.bytes);
   } finally {
-    responseMemory.release(granted + overdraft);
+    grant.release();
   }
 }
 

@@ -92,6 +92,8 @@ interface Slot {
   readonly mayOverlap: boolean;
   /** The bytes of this response that count against the shared memory until they are written to the socket. */
   countedBytes: number;
+  /** Releases the buffers that the response refers to without filling them. */
+  releaseBuffers?: () => void;
 }
 
 /** Byte counters shared by all connections of a listener. */
@@ -126,6 +128,8 @@ export class Connection {
   login: SaslLogin | null = null;
   readonly #socket: ClientSocket;
   readonly #frames: FrameReader;
+  /** The unwritten responses that have `releaseBuffers`. */
+  readonly #retainingSlots = new Set<Slot>();
   readonly #limits: ConnectionLimits;
   readonly #handler: ConnectionHandler;
   readonly #clock: Clock;
@@ -182,6 +186,7 @@ export class Connection {
     socket.on('close', () => {
       this.#onDisconnected('closed by the client');
       this.#releaseResponseMemory(this.#countedBytes);
+      for (const slot of this.#retainingSlots) this.#releaseBuffers(slot);
     });
   }
 
@@ -431,18 +436,29 @@ export class Connection {
   #count(slot: Slot): void {
     let bytes = 0;
     for (const chunk of slot.chunks) bytes += chunk.length;
-    if (bytes === 0 || (bytes < countedResponseBytes && this.#socket.writableLength < uncountedBytes)) return;
+    // Only a response of several chunks refers to records.
+    const releaseBuffers = slot.chunks.length > 1 ? this.#limits.memory.retained.retain(slot.chunks, this) : null;
+    if (releaseBuffers !== null) {
+      slot.releaseBuffers = releaseBuffers;
+      this.#retainingSlots.add(slot);
+    } else if (bytes === 0 || (bytes < countedResponseBytes && this.#socket.writableLength < uncountedBytes)) return;
     slot.countedBytes = bytes;
     this.#readyBytes += bytes;
     this.#countedBytes += bytes;
     this.#limits.memory.add(bytes, this);
   }
 
-  #onWritten({ chunks, countedBytes }: Slot): void {
+  #onWritten(slot: Slot): void {
+    const { chunks, countedBytes } = slot;
     this.#releaseResponseMemory(countedBytes);
+    this.#releaseBuffers(slot);
     const { buffers } = this.#limits;
     if (buffers !== undefined) for (const chunk of chunks) buffers.giveBack(chunk);
     this.#startWaiting();
+  }
+
+  #releaseBuffers(slot: Slot): void {
+    if (this.#retainingSlots.delete(slot)) slot.releaseBuffers?.();
   }
 
   /** Releases response memory. It is safe to call for bytes that were already released when the socket closed. */

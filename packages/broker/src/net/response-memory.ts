@@ -9,6 +9,7 @@
 import { maxOf, RoundRobinQueue, type Clock, type Scheduler } from '@jackdaw/base';
 import { ReadBuffers } from '@jackdaw/log';
 import type { PoolClient } from './backpressure-pool.ts';
+import { RetainedBuffers } from './retained-buffers.ts';
 
 /** While the memory is full, a connection that has read no response for this long is closed. */
 const slowReaderMs = 5_000;
@@ -24,6 +25,13 @@ export interface WaitingClient {
   removeCloseListener(listener: () => void): void;
 }
 
+/** Memory for one fetch's reads. */
+export interface Grant {
+  /** How much the fetch may read. */
+  readonly bytes: number;
+  release(): void;
+}
+
 interface Backlog {
   readonly owner: string;
   bytes: number;
@@ -33,11 +41,17 @@ interface Backlog {
 export class ResponseMemory {
   /** Pooled buffers that hold data from disk until it is written to a socket. */
   readonly buffers = new ReadBuffers();
+  /** Counts the rest of the buffers that unread responses refer to. */
+  readonly retained: RetainedBuffers = new RetainedBuffers(this);
   readonly #loop: { readonly clock: Clock; readonly scheduler: Scheduler };
   readonly #maxBytes: number;
   readonly #backlogs = new Map<PoolClient, Backlog>();
   readonly #waiting = new RoundRobinQueue<string, () => void>();
+  /** Each user's grants and unread responses. */
+  readonly #heldByOwner = new Map<string, number>();
   #usedBytes = 0;
+  /** A request without a grant has resumed in this turn. No other resumes until it has had time to add its response. */
+  #hasUncountedWork = false;
   #isEvictionPlanned = false;
   #isResumePlanned = false;
 
@@ -56,71 +70,102 @@ export class ResponseMemory {
 
   /** Resolves when the memory is not full, or the connection has closed. Users who hold the least go first. */
   whenAvailable(client: WaitingClient): Promise<void> {
-    const { owner } = client;
     return new Promise((resolve) => {
-      const resume = (): void => {
-        this.#waiting.remove(owner, resume);
-        client.removeCloseListener(resume);
+      this.#enqueue(client, () => {
+        this.#hasUncountedWork = true;
         resolve();
-      };
-      this.#waiting.push(owner, resume);
-      client.addCloseListener(resume);
-      this.#planResume();
-      this.#planEviction();
+      });
     });
   }
 
-  /** Grants up to the requested number of bytes, but only a fraction of the free memory, so that other fetches get some too. */
-  grant(requestedBytes: number): number {
-    const free = Math.max(0, this.#maxBytes - this.#usedBytes);
-    const granted = Math.max(0, Math.min(requestedBytes, Math.floor(free / 4)));
-    this.#usedBytes += granted;
-    return granted;
+  /**
+   * Grants up to the requested number of bytes, but only a fraction of the free memory, so that other fetches get some too. The
+   * grant counts as at least `minCountedBytes`. Returns a promise if the memory is full or other requests are waiting for it.
+   */
+  grant(client: WaitingClient, requestedBytes: number, minCountedBytes: number): Grant | Promise<Grant> {
+    const take = (): Grant => {
+      const { owner } = client;
+      const freeBytes = Math.max(0, this.#maxBytes - this.#usedBytes);
+      const bytes = Math.max(0, Math.min(requestedBytes, Math.floor(freeBytes / 4)));
+      const countedBytes = Math.max(bytes, minCountedBytes);
+      this.#count(countedBytes, owner);
+      return { bytes, release: () => this.#count(-countedBytes, owner) };
+    };
+    if (!this.isFull && this.#waiting.size === 0) return take();
+    return new Promise((resolve) => this.#enqueue(client, () => resolve(take())));
   }
 
-  /** Counts bytes that a read may take beyond its grant. */
+  /** Counts bytes that belong to no connection. */
   overdraw(bytes: number): void {
-    this.#usedBytes += bytes;
+    this.#count(bytes);
   }
 
   /** Counts a response until `client` has read it. */
   add(bytes: number, client: PoolClient): void {
-    this.#usedBytes += bytes;
-    const backlog = this.#backlogs.get(client);
-    if (backlog !== undefined) backlog.bytes += bytes;
-    else this.#backlogs.set(client, { owner: client.owner, bytes, lastProgressMs: this.#loop.clock.monotonicMs() });
+    const backlog = this.#backlogs.get(client) ?? {
+      owner: client.owner,
+      bytes: 0,
+      lastProgressMs: this.#loop.clock.monotonicMs(),
+    };
+    this.#backlogs.set(client, backlog);
+    backlog.bytes += bytes;
+    this.#count(bytes, backlog.owner);
     this.#planEviction();
   }
 
-  /** Releases a grant, or a response that `client` has read. */
+  /** Releases overdrawn bytes, or a response that `client` has read. */
   release(bytes: number, client?: PoolClient): void {
-    this.#usedBytes -= bytes;
-    this.#planResume();
     const backlog = client && this.#backlogs.get(client);
+    this.#count(-bytes, backlog?.owner);
     if (client === undefined || backlog === undefined) return;
     backlog.bytes -= bytes;
     if (backlog.bytes === 0) this.#backlogs.delete(client);
     else backlog.lastProgressMs = this.#loop.clock.monotonicMs();
   }
 
-  #bytesByOwner(): Map<string, number> {
-    const byOwner = new Map<string, number>();
-    for (const { owner, bytes } of this.#backlogs.values()) byOwner.set(owner, (byOwner.get(owner) ?? 0) + bytes);
-    return byOwner;
+  #count(bytes: number, owner?: string): void {
+    this.#usedBytes += bytes;
+    if (bytes < 0) this.#planResume();
+    if (owner === undefined) return;
+    const heldBytes = this.#heldBy(owner) + bytes;
+    if (heldBytes > 0) this.#heldByOwner.set(owner, heldBytes);
+    else this.#heldByOwner.delete(owner);
   }
 
-  /** Resumes one request per turn, so that it takes its grant before the next one is considered. */
+  #heldBy(owner: string): number {
+    return this.#heldByOwner.get(owner) ?? 0;
+  }
+
+  #enqueue(client: WaitingClient, onResume: () => void): void {
+    const { owner } = client;
+    const resume = (): void => {
+      this.#waiting.remove(owner, resume);
+      client.removeCloseListener(resume);
+      onResume();
+    };
+    this.#waiting.push(owner, resume);
+    client.addCloseListener(resume);
+    this.#planResume();
+    this.#planEviction();
+  }
+
   #planResume(): void {
     if (this.#waiting.size === 0 || this.isFull || this.#isResumePlanned) return;
     this.#isResumePlanned = true;
     this.#loop.scheduler.defer(() => {
       this.#isResumePlanned = false;
-      if (this.isFull || this.#waiting.size === 0) return this.#planEviction();
-      const held = this.#bytesByOwner();
-      const next = this.#waiting.keys().reduce((a, b) => ((held.get(b) ?? 0) < (held.get(a) ?? 0) ? b : a));
-      this.#waiting.shiftKey(next)?.();
-      return this.#planResume();
+      this.#hasUncountedWork = false;
+      while (this.#mayResume()) {
+        const next = this.#waiting.keys().reduce((a, b) => (this.#heldBy(b) < this.#heldBy(a) ? b : a));
+        this.#waiting.shiftKey(next)?.();
+      }
+      this.#planResume();
+      this.#planEviction();
     });
+  }
+
+  #mayResume(): boolean {
+    return this.#waiting.size > 0 && !this.isFull && !this.#hasUncountedWork;
   }
 
   #planEviction(): void {
@@ -132,11 +177,11 @@ export class ResponseMemory {
   #closeSlowReaders(): void {
     this.#isEvictionPlanned = false;
     const nowMs = this.#loop.clock.monotonicMs();
-    const held = this.#bytesByOwner();
+    const held = new Map(this.#heldByOwner);
     const heldBy = (owner: string): number => held.get(owner) ?? 0;
     const minHeldByWaiters = this.#waiting.keys().reduce((least, owner) => Math.min(least, heldBy(owner)), Infinity);
     const fairShare = this.#maxBytes / new Set([...held.keys(), ...this.#waiting.keys()]).size;
-    const backlogBytes = [...held.values()].reduce((sum, bytes) => sum + bytes, 0);
+    const backlogBytes = [...this.#backlogs.values()].reduce((sum, { bytes }) => sum + bytes, 0);
     const maxHeldBytes = maxOf(held.values(), 0);
     let freedBytes = 0;
     for (const [client, backlog] of [...this.#backlogs].sort(([, a], [, b]) => heldBy(b.owner) - heldBy(a.owner))) {

@@ -7,6 +7,7 @@ import { RequestAdmission } from '../api/request-admission.ts';
 import { StateBudget } from '../coordinators/state-budget.ts';
 import { FetchSessions } from '../fetch/fetch-sessions.ts';
 import { PatternScheduler } from '../time/pattern-scheduler.ts';
+import { DiskReads } from '../fetch/disk-reads.ts';
 import { ResponseMemory } from '../net/response-memory.ts';
 import { memoryLimitOf } from '../platform/platform.ts';
 import { ShareStateBudget } from '../share/share-state-budget.ts';
@@ -18,7 +19,7 @@ import { memoryTotalsOf } from '../platform/memory-totals.ts';
 export function clientLimits(
   { config: { view }, platform, log }: NodeEnvironment,
   { image, features, groups, transactions }: Pick<BrokerServices, 'image' | 'features' | 'groups' | 'transactions'>,
-): Pick<BrokerServices, 'fetchSessions' | 'responseMemory' | 'patterns' | 'admission' | 'stateBudget'> {
+): Pick<BrokerServices, 'fetchSessions' | 'responseMemory' | 'diskReads' | 'patterns' | 'admission' | 'stateBudget'> {
   const { clock, scheduler, random } = platform;
   const memoryLimitBytes = memoryLimitOf(platform);
   const maxSessions = (): number => view.number('max.incremental.fetch.session.cache.slots');
@@ -28,6 +29,7 @@ export function clientLimits(
   return {
     fetchSessions,
     responseMemory,
+    diskReads: new DiskReads(),
     patterns: new PatternScheduler(platform),
     admission: new RequestAdmission({
       maxElements: view.number('jackdaw.max.request.elements'),

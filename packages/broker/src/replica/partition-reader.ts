@@ -54,6 +54,12 @@ export class PartitionReader {
     return read instanceof Promise ? read.then((late) => this.#reportCorruption(late)) : this.#reportCorruption(read);
   }
 
+  /** Whether {@link read} would have to start a disk read. */
+  needsDisk(options: ReadOptions, readAhead: ReadAhead): boolean {
+    const { log } = this.#replica;
+    return log !== null && !log.isCached(options.fetchOffset) && !readAhead.has(log, options);
+  }
+
   /** Finds the first record below `endOffset` with a timestamp of at least `timestampMs`. Resolves to null if there is none. */
   async offsetForTimestamp(
     role: ReaderRole,

@@ -47,6 +47,11 @@ export class ReadAhead {
     return prefetch.reading.then((data) => this.#serve(prefetch, data, options));
   }
 
+  /** Whether a prefetch for this read has been started. */
+  has(log: ReadableLog, options: ReadOptions): boolean {
+    return this.#find(log, options) !== null;
+  }
+
   #readNow(log: ReadableLog, options: ReadOptions): ReadResult | Promise<ReadResult> {
     const result = log.read(options);
     if (!(result instanceof Promise)) return result;
@@ -94,13 +99,17 @@ export class ReadAhead {
     this.#reads.add(prefetch);
   }
 
-  #take(log: ReadableLog, { fetchOffset, withAborted }: ReadOptions): Prefetch | null {
+  #take(log: ReadableLog, options: ReadOptions): Prefetch | null {
+    const prefetch = this.#find(log, options);
+    if (prefetch !== null) this.#reads.delete(prefetch);
+    prefetch?.expiryTimer?.cancel();
+    return prefetch;
+  }
+
+  #find(log: ReadableLog, { fetchOffset, withAborted }: ReadOptions): Prefetch | null {
     for (const prefetch of this.#reads) {
-      if (prefetch.log !== log || prefetch.options.fetchOffset !== fetchOffset || prefetch.options.withAborted !== withAborted)
-        continue;
-      this.#reads.delete(prefetch);
-      prefetch.expiryTimer?.cancel();
-      return prefetch;
+      if (prefetch.log === log && prefetch.options.fetchOffset === fetchOffset && prefetch.options.withAborted === withAborted)
+        return prefetch;
     }
     return null;
   }

@@ -100,7 +100,10 @@ export class ScheduleBudget {
     return this.#loadedBytes + partition.bytes <= this.#maxLoadedBytes(partition, partition.bytes);
   }
 
-  /** `releasedBytes` is the part of the partition that is not counted for its user at the moment. */
+  /**
+   * A partition that has released its records no longer counts toward its writer's total. Pass its size as `releasedBytes`, so
+   * that the writer is judged by what it would hold after the load.
+   */
   #maxLoadedBytes({ bytes, writer }: LoadingPartition, releasedBytes: number): number {
     const { maxBytes } = this.#options;
     const userBytes = releasedBytes + (writer === null ? 0 : (this.#bytesByUser.get(userOf(writer)) ?? 0));

@@ -211,7 +211,7 @@ async function readOne(
       sentHighWatermark: -1,
       sentLogStartOffset: -1,
     },
-    { maxBytes: leftBytes, minOneBatch: isFirst, isCommittedOnly },
+    { owner, maxBytes: leftBytes, minOneBatch: isFirst, isCommittedOnly },
   );
   // Either retention deleted the offset, or it is beyond this leader's log end, in which case the fetch waits for more data.
   if (read.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) {

@@ -25,7 +25,7 @@ const requested = {
   sentLogStartOffset: -1,
 } satisfies FetchPartition;
 
-const limits = { maxBytes: 1_000, minOneBatch: true, isCommittedOnly: false };
+const limits = { owner: 'alice', maxBytes: 1_000, minOneBatch: true, isCommittedOnly: false };
 
 /** Creates a broker that leads one partition, whose log reads complete when the test calls `finish`. */
 function slowBroker() {
@@ -36,6 +36,8 @@ function slowBroker() {
     logStartOffset: 0,
     logEndOffset: 10,
     lastStableOffset: () => 4,
+    // The test controls when a read completes, so it must not wait for its turn first.
+    isCached: () => true,
     read: (options: ReadOptions) => {
       asked.push(options);
       return new Promise((resolve) => (finish = resolve));
@@ -125,7 +127,7 @@ test('only an in-sync follower serves consumers, up to its high watermark (KIP-3
     readPartition(
       broker,
       { ...requested, fetchOffset, currentLeaderEpoch },
-      { maxBytes: 1_000, minOneBatch: true, isCommittedOnly: false, consumer },
+      { owner: 'alice', maxBytes: 1_000, minOneBatch: true, isCommittedOnly: false, consumer },
     );
   const codeOf = async (fetchOffset: number, epoch?: number): Promise<number> => (await read(fetchOffset, epoch)).errorCode;
 

@@ -228,15 +228,20 @@ test('a close listener is called once, even if added after the close', async (co
   assert.equal(calls, 2);
 });
 
-test('memory grants shrink as usage grows and never become negative', () => {
-  const memory = new ResponseMemory(systemPlatform, 100_000_000);
-  const client = { owner: 'alice', close: () => undefined };
-  assert.deepEqual([memory.grant(10e6), memory.grant(100e6), memory.grant(100e6)], [10e6, 22_500_000, 16_875_000]);
-  memory.add(500e6, client);
-  assert.equal(memory.grant(10), 0);
-  memory.release(500e6, client);
-  memory.release(10e6 + 22_500_000 + 16_875_000);
-  assert.equal(memory.usedBytes, 0);
+test('the buffer around a batch counts until the response is written, or the connection has closed', async (context) => {
+  const { client, slots, memory, connection } = await connected(context);
+  const request = new Uint8Array(1 << 20);
+  client.write(frames(write, write, write));
+  await until(() => slots.length === 3);
+  slots[1]?.send([new Uint8Array(10), request.subarray(0, 20_000)]);
+  assert.equal(memory.usedBytes, request.length + 20_010);
+  slots[0]?.skip();
+  await until(() => memory.usedBytes === 0);
+  client.write(frames(write));
+  await until(() => slots.length === 4);
+  slots[3]?.send([new Uint8Array(10), request.subarray(0, 20_000)]);
+  connection.close('idle');
+  await until(() => memory.usedBytes === 0);
 });
 
 test('a request for which there is no memory closes only its connection', async (context) => {

@@ -91,7 +91,13 @@ export class ShareBroker {
   readonly image: ReturnType<typeof imageOfTopics>;
   readonly services: BrokerServices;
   readonly #batches: { readonly baseOffset: number; readonly endOffset: number; readonly bytes: Uint8Array }[] = [];
-  readonly #log = { logStartOffset: 0, logEndOffset: 0, lastStableOffset: (end: number) => end, read: this.#read.bind(this) };
+  readonly #log = {
+    logStartOffset: 0,
+    logEndOffset: 0,
+    lastStableOffset: (end: number) => end,
+    isCached: () => true,
+    read: this.#read.bind(this),
+  };
   readonly #replica: Partition;
 
   constructor(maxSessions = 10, maxStateBytes = 32 << 20) {

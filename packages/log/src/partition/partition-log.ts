@@ -205,6 +205,11 @@ export class PartitionLog implements Flushable {
     }
   }
 
+  /** Whether the tail cache has the batch with this offset. */
+  isCached(offset: Offset): boolean {
+    return this.current.tail.indexOf(offset) >= 0;
+  }
+
   /** Finds the first record that a consumer would receive from `from`, if the tail cache has it. */
   firstRecordInMemory(from: Offset, end: Offset): FirstRecord {
     return firstRecordInMemory(this.current, from, end);

@@ -14,7 +14,7 @@ import { abortedListFor } from './aborted-list.ts';
 import { batchBuffer, maxOrdinaryBatchBytes } from './batch-buffer.ts';
 import { findBatch, hasKnownEpoch, headerBytes, isIntact, viewOf, type SegmentView, type WalkedLog } from './header-walk.ts';
 import type { AbortedTransaction } from '../segment/transaction-index-file.ts';
-import type { ReadBuffers } from './read-buffers.ts';
+import { trimmed, type ReadBuffers } from './read-buffers.ts';
 import type { ReadEnds } from './read-ends.ts';
 import type { TailCache } from './tail-cache.ts';
 import type { Segment } from '../segment/segment.ts';
@@ -54,7 +54,7 @@ export type ReadResult =
       nextOffset: Offset;
       /** Base offset of the first returned batch, which may lie below `fetchOffset` (A27). */
       startPositionOffset: Offset;
-      /** With `withAborted`: every aborted transaction that overlaps what was returned (C9). */
+      /** With `withAborted`: the aborted transactions of the producers in the returned batches (C9). */
       aborted?: readonly AbortedTransaction[];
       /** The size of a first batch that exceeds `maxFirstBatchBytes`. */
       unreadBatchBytes?: number;
@@ -153,13 +153,21 @@ export async function readDisk(log: ReadableLog, options: ReadOptions): Promise<
     const { truncations } = segments;
     try {
       const result = await (options.skipsEmptyBatches === true ? readRecords(log, options) : readSegments(log, options));
-      if (truncations === segments.truncations) return withAborted(log, options, result);
+      if (truncations === segments.truncations) return withAborted(log, options, withoutUnusedBytes(result, options));
       sometimes('log: read retried after a truncation');
     } catch (error) {
       // The file may have been deleted during the read, in which case the read is retried (B14).
       if (truncations === segments.truncations) throw error;
     }
   }
+}
+
+/**
+ * A disk read can return far less than it read, for example if it stops at `maxOffset` or before a large batch. Callers count
+ * only the returned size against their memory limits, so the rest must not stay allocated.
+ */
+function withoutUnusedBytes(result: ReadResult, { buffers }: ReadOptions): ReadResult {
+  return result.kind === 'data' ? { ...result, chunks: result.chunks.map((chunk) => trimmed(chunk, buffers)) } : result;
 }
 
 /**

@@ -8,8 +8,6 @@
 
 /** Matches the consumer's default `max.partition.fetch.bytes`. */
 const bufferBytes = 1 << 20;
-/** Smaller reads allocate an exact-size buffer rather than tie up a pooled one. */
-const leastBytes = bufferBytes / 4;
 /** The maximum number of idle buffers kept in the pool. */
 const maxFree = 8;
 
@@ -20,7 +18,7 @@ export class ReadBuffers {
 
   /** Returns a buffer with uninitialized content. */
   take(sizeBytes: number): Buffer {
-    if (sizeBytes < leastBytes || sizeBytes > bufferBytes) return Buffer.allocUnsafeSlow(sizeBytes);
+    if (isSmallPart(sizeBytes, bufferBytes) || sizeBytes > bufferBytes) return Buffer.allocUnsafeSlow(sizeBytes);
     const memory = this.#free.pop() ?? Buffer.allocUnsafeSlow(bufferBytes).buffer;
     this.#lent.add(memory);
     return Buffer.from(memory, 0, sizeBytes);
@@ -30,4 +28,18 @@ export class ReadBuffers {
   giveBack({ buffer }: Uint8Array): void {
     if (this.#lent.delete(buffer) && this.#free.length < maxFree) this.#free.push(buffer as ArrayBuffer);
   }
+}
+
+/** Whether a view of this size would keep much more memory alive than its length suggests. */
+export function isSmallPart(sizeBytes: number, bufferSizeBytes: number): boolean {
+  return sizeBytes < bufferSizeBytes * 0.75;
+}
+
+/** Returns `view`, or a copy if it is only a small part of its buffer. After a copy, the buffer returns to the pool. */
+export function trimmed(view: Uint8Array, pool: ReadBuffers | undefined): Uint8Array {
+  if (!isSmallPart(view.length, view.buffer.byteLength)) return view;
+  const copy = Buffer.allocUnsafeSlow(view.length);
+  copy.set(view);
+  pool?.giveBack(view);
+  return copy;
 }

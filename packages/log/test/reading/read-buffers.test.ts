@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { ReadBuffers } from '../../src/reading/read-buffers.ts';
+import { ReadBuffers, trimmed } from '../../src/reading/read-buffers.ts';
 
 const mib = 1 << 20;
 
@@ -31,5 +31,16 @@ test('a returned buffer is reused, and a buffer from outside the pool is not', (
   buffers.giveBack(Buffer.alloc(mib));
   assert.notEqual(buffers.take(mib).buffer, first.buffer);
   buffers.giveBack(first);
-  assert.equal(buffers.take(mib / 2).buffer, first.buffer);
+  assert.equal(buffers.take(mib - 1_000).buffer, first.buffer);
+});
+
+test('neither a read nor its result keeps a buffer alive that is much larger', () => {
+  const buffers = new ReadBuffers();
+  assert.equal(buffers.take(mib / 2).buffer.byteLength, mib / 2);
+  const read = buffers.take(mib).fill(7);
+  const most = read.subarray(1_000);
+  assert.equal(trimmed(most, buffers), most);
+  const copy = trimmed(read.subarray(0, 100), buffers);
+  assert.equal(buffers.take(mib).fill(0).buffer, read.buffer);
+  assert.deepEqual([copy.buffer.byteLength, copy[99]], [100, 7]);
 });

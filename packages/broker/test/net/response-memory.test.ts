@@ -1,0 +1,53 @@
+/** Tests the accounting of response memory, and the order in which waiting requests get it. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { ResponseMemory, type Grant } from '../../src/net/response-memory.ts';
+import { systemPlatform } from '../../src/platform/system-platform.ts';
+
+function clientOf(owner: string) {
+  return { owner, close: () => undefined, addCloseListener: () => undefined, removeCloseListener: () => undefined };
+}
+
+test('grants shrink as usage grows', async () => {
+  const memory = new ResponseMemory(systemPlatform, 100e6);
+  const grants: Grant[] = [];
+  for (const bytes of [10e6, 100e6, 100e6]) grants.push(await memory.grant(clientOf('alice'), bytes, 0));
+  assert.deepEqual(
+    grants.map(({ bytes }) => bytes),
+    [10e6, 22_500_000, 16_875_000],
+  );
+  for (const grant of grants) grant.release();
+  assert.equal(memory.usedBytes, 0);
+});
+
+test('a fetch that releases its grant and asks again does not overtake a waiting user who holds less', async () => {
+  const memory = new ResponseMemory(systemPlatform, 2_000);
+  const [flood, alice] = [clientOf('flood'), clientOf('alice')];
+  memory.add(10, alice);
+  const [first, second] = [await memory.grant(flood, 100, 1_000), await memory.grant(flood, 100, 1_000)];
+  const order: string[] = [];
+  const fetch = async (client: typeof alice): Promise<void> => {
+    const grant = await memory.grant(client, 100, 1_000);
+    order.push(client.owner);
+    grant.release();
+  };
+  const fetches = [fetch(flood), fetch(alice)];
+  first.release();
+  await Promise.all([...fetches, fetch(flood)]);
+  assert.deepEqual(order, ['alice', 'flood', 'flood']);
+  second.release();
+  assert.equal(memory.usedBytes, 10);
+});
+
+test('a buffer that several responses refer to counts once, until the last one is written', () => {
+  const memory = new ResponseMemory(systemPlatform);
+  const request = new Uint8Array(1 << 20);
+  const chunks = [request.subarray(0, 20_000), request.subarray(20_000, 40_000)];
+  const releases = ['alice', 'bob', 'carol'].map((owner) => memory.retained.retain(chunks, clientOf(owner)));
+  for (const index of [1, 0, 2]) {
+    assert.equal(memory.usedBytes, request.length);
+    releases[index]?.();
+  }
+  assert.equal(memory.usedBytes, 0);
+  assert.equal(memory.retained.retain([request.subarray(1_000)], clientOf('alice')), null);
+});
