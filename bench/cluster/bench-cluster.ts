@@ -4,7 +4,7 @@
  * `start` resolves once the cluster is serving, which means that a broker's metadata lists all brokers and a controller. The
  * startup benchmarks measure the time to that point.
  */
-import { mkdirSync } from 'node:fs';
+import { mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { Cluster, createTopics, deleteTopics, type ClusterMetadata, type NewTopic } from '@jackdaw/client';
 import { BenchError, messageOf } from '../run/bench-error.ts';
@@ -36,6 +36,7 @@ const pollIntervalMs = 10;
 /** The polling interval during startup. A measured startup time can be too high by this much. */
 const startupPollIntervalMs = 2;
 const stopTimeoutMs = 60_000;
+const deletionTimeoutMs = 180_000;
 
 export class BenchCluster {
   readonly side: Side;
@@ -121,10 +122,23 @@ export class BenchCluster {
     await this.whenInSync(topics.map(({ name }) => name));
   }
 
-  /** Deletes the topics created so far, so that a long-running cluster does not fill the disk. */
+  /**
+   * Deletes the topics created so far, so that a long-running cluster does not fill the disk. Waits until their files are gone,
+   * because freeing gigabytes would delay the fsyncs of the next workload.
+   */
   async dropTopics(): Promise<void> {
     if (this.#topics.size > 0) await deleteTopics(await this.admin(), [...this.#topics]);
+    const deadline = performance.now() + deletionTimeoutMs;
+    while (this.#hasTopicFiles()) {
+      if (performance.now() > deadline) throw new BenchError(`deleted topics are still on disk after ${deletionTimeoutMs} ms`);
+      await new Promise((resolve) => setTimeout(resolve, 100));
+    }
     this.#topics.clear();
+  }
+
+  #hasTopicFiles(): boolean {
+    const names = this.brokers.flatMap(({ nodeId }) => readdirSync(join(this.#directory, `node-${nodeId}`, 'data')));
+    return names.some((name) => this.#topics.has(/^(.+)-\d+(?:\.|$)/.exec(name)?.[1] ?? ''));
   }
 
   async whenInSync(topics: readonly string[]): Promise<void> {

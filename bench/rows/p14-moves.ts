@@ -3,6 +3,7 @@
  * impact on produce latency. Both sides use Jackdaw's client, and replication is not throttled.
  */
 import { alterReassignments, listReassignments, type Cluster, type Reassignment } from '@jackdaw/client';
+import type { BenchCluster } from '../cluster/bench-cluster.ts';
 import { produce } from '../tools/kafka-tools.ts';
 import { producePaced, type PacedLoad } from '../tools/paced-producer.ts';
 import { BenchError } from '../run/bench-error.ts';
@@ -18,6 +19,11 @@ const recordsPerSecond = 1_000;
 const calmSeconds = 20;
 const longestMoveSeconds = 1_200;
 const pollIntervalMs = 100;
+
+interface MoveResult {
+  readonly seconds: number;
+  readonly p99Ms: number;
+}
 
 export const moves: Workload = {
   name: 'moves',
@@ -39,23 +45,44 @@ export const moves: Workload = {
   ],
   isOnWarmCluster: true,
   async run(context) {
-    const cluster = await context.shared();
-    const topic = await filled(context);
-    const written = await freshTopic(cluster, { name: 'p14-written', partitions: 6 });
-    const load = { bootstrap: cluster.bootstrap, topics: [written], recordBytes, recordsPerSecond, warmupSeconds: 3 };
-    context.progress('producing');
-    const calm = await producePaced({ ...load, seconds: calmSeconds });
-    context.progress('moving');
-    const { result } = await context.measured(cluster, 'P14', async () => reassignUnderLoad(await cluster.admin(), topic, load));
+    const { calmMs, result } = await measureMoves(context, await context.shared());
     context.record('moves.seconds', result.seconds);
-    context.record('moves.calm', calm.p99Ms);
+    context.record('moves.calm', calmMs);
     context.record('moves.p99', result.p99Ms);
-    context.record('moves.slowdown', result.p99Ms / calm.p99Ms);
+    context.record('moves.slowdown', result.p99Ms / calmMs);
   },
 };
 
-async function filled(context: WorkloadContext): Promise<string> {
-  const cluster = await context.shared();
+export const movesWithPriority: Workload = {
+  name: 'moves-with-priority',
+  title: 'the same with jackdaw.balance.priority=reassignments',
+  rows: ['P14'],
+  sides: ['jackdaw'],
+  figures: [
+    { row: 'P14', key: 'urgentMoves.seconds', label: 'with priority: moving 1,000 partitions', unit: 's', better: 'less' },
+    { row: 'P14', key: 'urgentMoves.p99', label: 'with priority: ack p99 meanwhile', unit: 'ms', better: 'less' },
+  ],
+  async run(context) {
+    const cluster = await context.own({ nodes: 3, settings: ['jackdaw.balance.priority=reassignments'] });
+    const { result } = await measureMoves(context, cluster);
+    context.record('urgentMoves.seconds', result.seconds);
+    context.record('urgentMoves.p99', result.p99Ms);
+    await context.release(cluster);
+  },
+};
+
+async function measureMoves(context: WorkloadContext, cluster: BenchCluster): Promise<{ calmMs: number; result: MoveResult }> {
+  const topic = await filled(context, cluster);
+  const written = await freshTopic(cluster, { name: 'p14-written', partitions: 6 });
+  const load = { bootstrap: cluster.bootstrap, topics: [written], recordBytes, recordsPerSecond, warmupSeconds: 3 };
+  context.progress('producing');
+  const calm = await producePaced({ ...load, seconds: calmSeconds });
+  context.progress('moving');
+  const { result } = await context.measured(cluster, 'P14', async () => reassignUnderLoad(await cluster.admin(), topic, load));
+  return { calmMs: calm.p99Ms, result };
+}
+
+async function filled(context: WorkloadContext, cluster: BenchCluster): Promise<string> {
   const name = uniqueName('p14');
   const assignments = Array.from({ length: partitions }, (_, i) => replicasOf(i, 1));
   const { configs = {} } = newTopic(cluster, { name, partitions });
@@ -71,11 +98,7 @@ function replicasOf(partition: number, distance: 1 | 2): number[] {
   return [(partition % 3) + 1, ((partition + distance) % 3) + 1];
 }
 
-async function reassignUnderLoad(
-  admin: Cluster,
-  topic: string,
-  load: Omit<PacedLoad, 'seconds'>,
-): Promise<{ seconds: number; p99Ms: number }> {
+async function reassignUnderLoad(admin: Cluster, topic: string, load: Omit<PacedLoad, 'seconds'>): Promise<MoveResult> {
   const over = new AbortController();
   const producing = producePaced({ ...load, warmupSeconds: 0, seconds: longestMoveSeconds, signal: over.signal });
   const began = performance.now();

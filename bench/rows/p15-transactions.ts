@@ -28,31 +28,26 @@ function figuresOf(commitEveryMs: number): MetricSpec[] {
   ];
 }
 
-export const transactions: Workload = {
-  name: 'transactions',
-  title: '1 KiB records in transactions, with a commit every 100 ms, then every 10 ms',
+export const transactions: readonly Workload[] = intervalsMs.map((commitEveryMs) => ({
+  name: `transactions-${commitEveryMs}ms`,
+  title: `1 KiB records in transactions, with a commit every ${commitEveryMs} ms`,
   rows: ['P15'],
   sides: everySide,
-  figures: intervalsMs.flatMap(figuresOf),
+  figures: figuresOf(commitEveryMs),
   isOnWarmCluster: true,
   async run(context) {
     const cluster = await context.shared();
     const lasting = Math.max(minSeconds, Math.round(seconds * Math.min(1, context.scale)));
-    for (const commitEveryMs of intervalsMs) {
-      const key = `transactions.${commitEveryMs}`;
-      const topic = await freshTopic(cluster, { name: `p15-${commitEveryMs}`, partitions: 6 });
-      const load = { topic, commitEveryMs, recordBytes, seconds: lasting, warmupSeconds };
-      context.progress(`a commit every ${commitEveryMs} ms`);
-      const { result: fast } = await context.measured(cluster, `P15-${commitEveryMs}`, () =>
-        produceInTransactions(cluster, load),
-      );
-      context.record(`${key}.records`, fast.recordsPerSecond);
-      context.record(`${key}.p50`, fast.p50Ms);
-      context.record(`${key}.p99`, fast.p99Ms);
-      context.progress(`a commit every ${commitEveryMs} ms, ${steadyRate} records/s`);
-      const steady = await produceInTransactions(cluster, { ...load, rate: steadyRate });
-      context.record(`${key}.steady.p50`, steady.p50Ms);
-      context.record(`${key}.steady.p99`, steady.p99Ms);
-    }
+    const key = `transactions.${commitEveryMs}`;
+    const topic = await freshTopic(cluster, { name: `p15-${commitEveryMs}`, partitions: 6 });
+    const load = { topic, commitEveryMs, recordBytes, seconds: lasting, warmupSeconds };
+    const { result: fast } = await context.measured(cluster, `P15-${commitEveryMs}`, () => produceInTransactions(cluster, load));
+    context.record(`${key}.records`, fast.recordsPerSecond);
+    context.record(`${key}.p50`, fast.p50Ms);
+    context.record(`${key}.p99`, fast.p99Ms);
+    context.progress(`${steadyRate} records/s`);
+    const steady = await produceInTransactions(cluster, { ...load, rate: steadyRate });
+    context.record(`${key}.steady.p50`, steady.p50Ms);
+    context.record(`${key}.steady.p99`, steady.p99Ms);
   },
-};
+}));

@@ -8,6 +8,7 @@ import { loadSweep } from './load-sweep.ts';
 import { produce1Kib } from './p01-p02-produce-1kib.ts';
 import { produce100B } from './p03-produce-100b.ts';
 import { singleRecords } from './p04-single-records.ts';
+import { smallBatches } from './p04-small-batches.ts';
 import { consume1Kib, consumeAfterRestart } from './p05-consume.ts';
 import { latency } from './p06-latency.ts';
 import { manyPartitions, manyPartitionsOnOneBroker } from './p07-many-partitions.ts';
@@ -17,7 +18,7 @@ import { failover } from './p10-failover.ts';
 import { memory } from './p11-memory.ts';
 import { groups } from './p12-groups.ts';
 import { growth } from './p13-growth.ts';
-import { moves } from './p14-moves.ts';
+import { moves, movesWithPriority } from './p14-moves.ts';
 import { transactions } from './p15-transactions.ts';
 import { encrypted } from './p16-encrypted.ts';
 import { smallAppends } from './p17-small-appends.ts';
@@ -33,10 +34,11 @@ export const works: readonly Workload[] = [
   produce1Kib,
   produce100B,
   compressedJson,
+  smallBatches,
   singleRecords,
   latency,
   groups,
-  transactions,
+  ...transactions,
   loadSweep,
   consume1Kib,
   tailReaders,
@@ -55,6 +57,7 @@ export const works: readonly Workload[] = [
   failover,
   growth,
   moves,
+  movesWithPriority,
   severalBrokers,
   lanes,
   consolePages,

@@ -28,6 +28,9 @@ export interface WarmRoundsOptions extends TurnSettings {
   readonly beforeRound: () => Promise<void>;
 }
 
+/** Kafka removes a deleted topic's files after this broker setting, one minute by default, whatever the topic's config says. */
+const promptDeletion = ['log.segment.delete.delay.ms=1000'];
+
 export async function runWarmRounds(options: WarmRoundsOptions): Promise<void> {
   const { sides, works, rounds, progress } = options;
   const clusters = new WarmClusters(options);
@@ -98,7 +101,11 @@ class WarmClusters {
     const hasReaders = works.some((work) => isMeasuredOn(work, side) && work.rows.some((row) => row === 'P5' || row === 'P20'));
     const plan = hasReaders ? this.#options.plan : { ...this.#options.plan, reads: 0 };
     progress.head(`${side.title}: three nodes`);
-    const cluster = await BenchCluster.start(side, { nodes: 3, isProfiled: profileDirectory !== undefined });
+    const cluster = await BenchCluster.start(side, {
+      nodes: 3,
+      settings: promptDeletion,
+      isProfiled: profileDirectory !== undefined,
+    });
     this.#running.set(side.id, cluster);
     onWarm(side.id, await warmUp(cluster, plan, (text) => progress.detail(text)));
     await flushed();
