@@ -150,3 +150,4 @@ export {
 } from './mirrors/mirror-configs.ts';
 export { diffMirrorImages, type MirrorTopic } from './mirrors/mirror-image.ts';
 export { checkMirrorTopicConfigs } from './mirrors/mirror-transitions.ts';
+export { haveReassignmentsPriority } from './controller/balance-settings.ts';

@@ -3,7 +3,7 @@
  */
 import type { NodeId } from '@jackdaw/base';
 import type { LogManager, PartitionLog } from '@jackdaw/log';
-import { directoryOf, isDirectoryOnline, type MetadataImage } from '@jackdaw/metadata';
+import { directoryOf, haveReassignmentsPriority, isDirectoryOnline, type MetadataImage } from '@jackdaw/metadata';
 import type { Codecs } from '@jackdaw/protocol';
 import type { BrokerConfig } from '../config/broker-config.ts';
 import { choosesByRack } from '../fetch/nearest-replica.ts';
@@ -78,7 +78,7 @@ export class ReplicaCore {
     this.pace = new PacedThrottle({
       clock: options.platform.clock,
       limit: this.throttles.leader,
-      produceP99: options.produceP99,
+      produceP99: () => (haveReassignmentsPriority(config.view) ? null : options.produceP99()),
     });
     this.isrUpdater = this.#newIsrUpdater();
     this.replication = this.#newReplication();
@@ -192,6 +192,7 @@ export class ReplicaCore {
       logConfig: (topicName) => this.topicConfigs.logConfigOf(topicName),
       minInsyncReplicas: (topicName) => this.topicConfigs.of(topicName).minInsyncReplicas,
       replicaLagTimeMaxMs: () => config.view.number('replica.lag.time.max.ms'),
+      haveReassignmentsPriority: () => haveReassignmentsPriority(config.view),
       mayAppend: this.#options.mayAppend,
       broker: (id, replica) => replicaBrokerStateOf(image(), id, replica),
       follow: (partition, follower) => this.replication.follow(partition, follower),

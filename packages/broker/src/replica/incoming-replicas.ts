@@ -10,6 +10,8 @@ import type { Partition } from './partition.ts';
 
 /** Enough to keep the network busy, but few enough for a disk to create their files within milliseconds. */
 export const maxIncomingReplicas = 4;
+/** The limit if reassignments have priority. A small replica spends most of its turn waiting to join the ISR. */
+export const maxUrgentIncomingReplicas = 32;
 export const incomingStallTimeoutMs = 2_000;
 
 type IncomingReplica = Pick<Partition, 'isRemoved' | 'storageFailure'> & {
@@ -22,19 +24,25 @@ interface Progress {
   sinceMs: number;
 }
 
+interface LimiterOptions {
+  readonly nodeId: NodeId;
+  readonly clock: Clock;
+  readonly haveReassignmentsPriority?: () => boolean;
+}
+
 export class IncomingReplicaLimiter {
-  readonly #options: { readonly nodeId: NodeId; readonly clock: Clock };
+  readonly #options: LimiterOptions;
   readonly #inProgress = new Map<IncomingReplica, Progress>();
   readonly #waiting = new Map<IncomingReplica, () => void>();
 
-  constructor(options: { readonly nodeId: NodeId; readonly clock: Clock }) {
+  constructor(options: LimiterOptions) {
     this.#options = options;
   }
 
   /** Returns a promise that resolves when the replica may start, or null if it may start immediately. */
   turnOf(replica: IncomingReplica): Promise<void> | null {
     if (!this.#isIncoming(replica)) return null;
-    if (this.#inProgress.size < maxIncomingReplicas) {
+    if (this.#inProgress.size < this.#maxInProgress) {
       this.#begin(replica);
       return null;
     }
@@ -69,9 +77,13 @@ export class IncomingReplicaLimiter {
     this.#waiting.clear();
   }
 
+  get #maxInProgress(): number {
+    return this.#options.haveReassignmentsPriority?.() === true ? maxUrgentIncomingReplicas : maxIncomingReplicas;
+  }
+
   #admit(): void {
     for (const [replica, go] of this.#waiting) {
-      if (this.#inProgress.size >= maxIncomingReplicas) return;
+      if (this.#inProgress.size >= this.#maxInProgress) return;
       this.#waiting.delete(replica);
       this.#begin(replica);
       go();

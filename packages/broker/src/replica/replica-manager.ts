@@ -41,6 +41,7 @@ export interface ReplicaManagerOptions {
   readonly isMirrored: (topicName: string) => boolean;
   readonly minInsyncReplicas: (topicName: string) => number;
   readonly replicaLagTimeMaxMs: () => number;
+  readonly haveReassignmentsPriority?: () => boolean;
   readonly broker: (id: NodeId, partition: Partition) => BrokerState | undefined;
   /** False while this broker has lost, or may have lost, its cluster membership. */
   readonly mayAppend: () => boolean;

@@ -2,7 +2,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ManualClock } from '@jackdaw/base';
-import { incomingStallTimeoutMs, IncomingReplicaLimiter, maxIncomingReplicas } from '../../src/replica/incoming-replicas.ts';
+import {
+  incomingStallTimeoutMs,
+  IncomingReplicaLimiter,
+  maxIncomingReplicas,
+  maxUrgentIncomingReplicas,
+} from '../../src/replica/incoming-replicas.ts';
 
 const nodeId = 4;
 
@@ -18,9 +23,9 @@ function arriving() {
 
 type Replica = ReturnType<typeof arriving>;
 
-function begin(count: number) {
+function begin(count: number, haveReassignmentsPriority = () => false) {
   const clock = new ManualClock(0, 0);
-  const arrivals = new IncomingReplicaLimiter({ nodeId, clock });
+  const arrivals = new IncomingReplicaLimiter({ nodeId, clock, haveReassignmentsPriority });
   const begun: Replica[] = [];
   const replicas = Array.from({ length: count }, arriving);
   for (const replica of replicas) {
@@ -70,4 +75,14 @@ test('replicas that are not being added by a reassignment never wait', () => {
   needed.desired.state.adding = [];
   assert.equal(arrivals.turnOf(needed), null);
   assert.notEqual(arrivals.turnOf(arriving()), null);
+});
+
+test('more queued replicas start once reassignments are given priority', async () => {
+  let havePriority = false;
+  const { arrivals, begun } = begin(100, () => havePriority);
+  assert.equal(begun.length, maxIncomingReplicas);
+  havePriority = true;
+  arrivals.releaseStalled();
+  await Promise.resolve();
+  assert.equal(begun.length, maxUrgentIncomingReplicas);
 });

@@ -307,6 +307,7 @@ export type StringKey =
   | 'group.streams.topology.description.plugin.class'
   | 'inter.broker.listener.name'
   | 'jackdaw.balance.mode'
+  | 'jackdaw.balance.priority'
   | 'jackdaw.console'
   | 'jackdaw.console.command'
   | 'jackdaw.console.dev.options'

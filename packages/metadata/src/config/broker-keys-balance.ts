@@ -24,6 +24,9 @@ jackdaw.balance.mode string brokers {off,brokers,continuous} cluster high
   off: never.
 jackdaw.balance.paused boolean false - cluster medium
   If true, the balancer starts no new reassignments. Those in progress continue.
+jackdaw.balance.priority string producers {producers,reassignments} cluster medium
+  producers: reassignments slow down while they raise produce latency. reassignments: they run as fast as the replication
+  throttles allow, as in Kafka. Applies to manual reassignments too.
 `;
 
 const rules: ReadonlyMap<string, CustomRule> = new Map([

@@ -29,6 +29,11 @@ export function balanceSettings(view: ConfigView): BalanceSettings {
   };
 }
 
+/** Whether reassignments run at full speed even if they raise produce latency. */
+export function haveReassignmentsPriority(view: Pick<ConfigView, 'string'>): boolean {
+  return view.string('jackdaw.balance.priority') === 'reassignments';
+}
+
 export function idsIn(view: ConfigView, key: typeof fillKey | typeof drainKey): ReadonlySet<NodeId> {
   return new Set(view.list(key).map(Number));
 }

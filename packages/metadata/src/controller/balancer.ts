@@ -14,7 +14,14 @@ import type { Steps } from '../steps.ts';
 import { jackdawLevel, jackdawLevels } from '../features.ts';
 import type { MetadataImage } from '../image.ts';
 import { move as beginMove } from './alter-partition-reassignments.ts';
-import { balanceSettings, fillKey, listedRecord, unlistedRecord, type BalanceSettings } from './balance-settings.ts';
+import {
+  balanceSettings,
+  fillKey,
+  haveReassignmentsPriority,
+  listedRecord,
+  unlistedRecord,
+  type BalanceSettings,
+} from './balance-settings.ts';
 import { BalancePace } from './balance-pace.ts';
 import { hasWork, layoutOf } from './cluster-layout.ts';
 import { Decision } from './decision.ts';
@@ -75,7 +82,9 @@ export class Balancer {
     this.#ongoing.settle(image, decision);
     if (nowMs >= this.#nextPaceMs) {
       this.#nextPaceMs = nowMs + paceIntervalMs;
-      this.#pace.update(context.reports.all, this.#phase.name === 'moving' || this.#ongoing.count > 0);
+      // Without latency reports, the pace is not reduced.
+      const reports = haveReassignmentsPriority(decision.view) ? new Map() : context.reports.all;
+      this.#pace.update(reports, this.#phase.name === 'moving' || this.#ongoing.count > 0);
     }
     this.#checkForWork(image, context, { settings, decision });
     if (this.#phase.name === 'asking') this.#awaitSizes(image, context, { settings, decision });

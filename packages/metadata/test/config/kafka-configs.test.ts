@@ -44,6 +44,7 @@ const own = new Set([
   'jackdaw.balance.max.partitions',
   'jackdaw.balance.mode',
   'jackdaw.balance.paused',
+  'jackdaw.balance.priority',
   'jackdaw.console',
   'jackdaw.console.command',
   'jackdaw.console.dev.options',
