@@ -16,8 +16,8 @@ export const smallBatches: Workload = {
   rows: ['P4'],
   sides: everySide,
   figures: [
-    { row: 'P4', key: 'small.mb', label: what, unit: 'MB/s', better: 'more' },
-    ...usageFigures({ row: 'P4', prefix: 'small', what }),
+    { row: 'P4', key: 'batch16k.mb', label: what, unit: 'MB/s', better: 'more' },
+    ...usageFigures({ row: 'P4', prefix: 'batch16k', what }),
   ],
   isOnWarmCluster: true,
   async run(context) {
@@ -28,7 +28,7 @@ export const smallBatches: Workload = {
     const { result, usage } = await context.measured(cluster, 'P4-small', () =>
       produce(cluster, { ...load, warmupRecords: Math.floor(count / 5) }, context.progress),
     );
-    context.record('small.mb', result.mbPerSecond);
-    recordUsage(context, 'small', { usage, bytes: count * recordBytes });
+    context.record('batch16k.mb', result.mbPerSecond);
+    recordUsage(context, 'batch16k', { usage, bytes: count * recordBytes });
   },
 };

@@ -6,12 +6,11 @@
  */
 import { FairSemaphore } from '../time/fair-semaphore.ts';
 
-const mebibyte = 1024 * 1024;
-export const maxDiskReadBytesInProgress = 12 * mebibyte;
+export const maxDiskReadBytesInProgress = 12 * 1024 * 1024;
 /** The most that one read counts. This much is reserved for users who have no read in progress. */
-const maxCountedBytes = 4 * mebibyte;
+const maxCountedBytes = 4 * 1024 * 1024;
 /** The least that one read counts, because finding its first batch also takes I/O. */
-const minCountedBytes = mebibyte / 4;
+const minCountedBytes = 256 * 1024;
 
 export class DiskReads {
   readonly #semaphore = new FairSemaphore(maxDiskReadBytesInProgress, maxCountedBytes);
