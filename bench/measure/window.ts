@@ -41,7 +41,8 @@ export async function measured<T>(
   const recorded = options.profile !== undefined && cluster.side.isPeer ? cluster.brokers : [];
   await beginRecordings(recorded.map(({ pid }) => pid));
   const before = cpuSeconds(pids);
-  const loopsBefore = cluster.side.isPeer ? [] : pids.map((pid) => ({ pid, seconds: mainThreadSeconds(pid) }));
+  const hasEventLoop = !cluster.side.id.startsWith('kafka');
+  const loopsBefore = hasEventLoop ? pids.map((pid) => ({ pid, seconds: mainThreadSeconds(pid) })) : [];
   const began = performance.now();
   const result = await work();
   const seconds = (performance.now() - began) / 1000;

@@ -4,17 +4,20 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { root } from './manual.ts';
 
-/** Maps each README row to its metric, and to the columns of bench/results.md that hold its two values. */
-const figures: ReadonlyMap<string, readonly [metric: string, ours?: string, kafka?: string]> = new Map([
-  ['produce 1 KiB records', ['produce 1 KiB']],
-  ['p99 latency at that rate', ['produce 1 KiB: latency p99 at full load']],
-  ['produce 100-byte records', ['produce 100 B']],
-  ['produce one record per request', ['one record a request']],
-  ['consume 1 KiB records', ['consume 1 KiB, cached']],
-  ['broker CPU for consuming', ["consume 1 KiB, cached: brokers' CPU"]],
-  ['peak memory per broker', ['produce 1 KiB: memory of a node, peak']],
-  ['both fsync', ['produce 1 KiB', 'Jackdaw', 'Kafka, fsync']],
-  ['neither fsyncs', ['produce 1 KiB', 'Jackdaw, page cache', 'Kafka']],
+/** Maps each README row to its metric in bench/results.md. */
+const figures: ReadonlyMap<string, string> = new Map([
+  ['produce 1 KiB records', 'produce 1 KiB'],
+  ['p99 latency at that rate', 'produce 1 KiB: latency p99 at full load'],
+  ['broker CPU for producing', "produce 1 KiB: brokers' CPU"],
+  ['produce JSON with lz4', 'produce JSON, lz4'],
+  ['produce 100-byte records', 'produce 100 B'],
+  ['produce one record per request', 'one record a request'],
+  ['consume 1 KiB records', 'consume 1 KiB, cached'],
+  ['broker CPU for consuming', "consume 1 KiB, cached: brokers' CPU"],
+  ['end-to-end latency at low load, p99', 'end to end, p99'],
+  ['the same, p99.9', 'end to end, p99.9'],
+  ['transaction commit, p99', 'commit every 100 ms, 1,000 records/s: commitTransaction, p99'],
+  ['peak memory per broker', 'produce 1 KiB: memory of a node, peak'],
 ]);
 
 /** Maps each README row to a fault in docs/reliability.md. */
@@ -43,10 +46,10 @@ const readmeRow = (label: string): string[] => readme.find((cells) => cells[1] =
 test("the README's benchmark figures are the current results, all from one run", () => {
   const [header = [], ...results] = rowsOf('bench/results.md');
   const runs = new Set<string | undefined>();
-  for (const [label, [metric, ours = 'Jackdaw', kafka = 'Kafka']] of figures) {
+  for (const [label, metric] of figures) {
     const result = results.find((cells) => cells[2] === metric) ?? assert.fail(metric);
-    expectClose(label, readmeRow(label)[2], result[header.indexOf(ours)]);
-    expectClose(label, readmeRow(label)[3], result[header.indexOf(kafka)]);
+    expectClose(label, readmeRow(label)[2], result[header.indexOf('Jackdaw')]);
+    expectClose(label, readmeRow(label)[3], result[header.indexOf('Kafka')]);
     runs.add(result[header.indexOf('run')]);
   }
   assert.equal(runs.size, 1);
