@@ -30,6 +30,7 @@ export const packageEdges: ReadonlyMap<string, readonly string[]> = new Map([
   ['schemas', ['base']],
   ['coordinator', ['protocol', 'base']],
   ['log', ['protocol', 'base']],
+  ['store', ['base']],
   ['pki', []],
   ['client', ['pki', 'protocol', 'base']],
   ['http', ['client', 'base']],
@@ -57,11 +58,12 @@ export const packageEdges: ReadonlyMap<string, readonly string[]> = new Map([
       'schedule',
       'schemas',
       'mirror',
+      'store',
     ],
   ],
   ['queue', ['broker', 'client', 'protocol', 'base']],
   ['testing', ['broker', 'client', 'log', 'protocol', 'base']],
-  ['sim', ['broker', 'client', 'log', 'metadata', 'raft', 'replication', 'schedule', 'protocol', 'base']],
+  ['sim', ['broker', 'client', 'log', 'metadata', 'raft', 'replication', 'schedule', 'store', 'protocol', 'base']],
   ['cli', ['broker', 'client', 'log', 'metadata', 'mirror', 'pki', 'protocol', 'schemas', 'base', 'testing']],
 ]);
 
@@ -191,6 +193,7 @@ export const testOnlyEdges: ReadonlyMap<string, readonly string[]> = new Map([
 export const thirdPartyEdges: ReadonlyMap<string, readonly string[]> = new Map([
   ['@grpc/grpc-js', ['broker']],
   ['@grpc/proto-loader', ['broker']],
+  ['aws4', ['store']],
   ['jose', ['broker']],
   ['level', ['broker']],
   ['pino', ['broker']],

@@ -1,0 +1,136 @@
+/**
+ * Addresses, signs and sends requests to one bucket, and converts error responses to StoreErrors.
+ *
+ * Payloads are unsigned and have no checksum headers, because many S3-compatible servers reject the ones that Amazon's SDKs send.
+ */
+import { Agent as HttpAgent } from 'node:http';
+import { Agent as HttpsAgent } from 'node:https';
+import aws4 from 'aws4';
+import { StoreError, type ObjectBody, type StoreErrorKind } from '../object-store.ts';
+import type { StoreCall } from '../store-calls.ts';
+import type { S3Settings } from '../store-settings.ts';
+import { CredentialProvider } from './credential-provider.ts';
+import type { Credentials } from './credential-source.ts';
+import { awsEndpointOf } from './endpoints.ts';
+import { exchange, StaleConnectionError, type HttpRequest, type HttpResponse } from './http-exchange.ts';
+import { describeErrorDocument, textOf } from './xml.ts';
+
+export interface S3Request {
+  readonly method: HttpRequest['method'];
+  /** The key in the bucket, including the store's prefix. Empty for a request to the bucket itself. */
+  readonly key: string;
+  readonly query?: Readonly<Record<string, string>>;
+  readonly headers?: Readonly<Record<string, string>>;
+  readonly body?: ObjectBody;
+  readonly maxResponseBytes?: number;
+}
+
+/** Further requests wait for a free connection. */
+const maxConnections = 64;
+/** Amazon S3 closes connections that have been idle for a little longer than this. */
+const idleConnectionMs = 5_000;
+const defaultMaxResponseBytes = 64 * 1024;
+
+/** Error codes that mean that the credentials are no longer valid. Some come with status 400. */
+const credentialErrors: ReadonlySet<string | null> = new Set([
+  'ExpiredToken',
+  'InvalidToken',
+  'InvalidAccessKeyId',
+  'TokenRefreshRequired',
+]);
+/** Error codes that come with status 400 although a retry may succeed. */
+const retriableErrors: ReadonlySet<string | null> = new Set(['RequestTimeout', 'IncompleteBody']);
+
+export class S3Client {
+  readonly #region: string;
+  /** The URL of the bucket, without a trailing slash. */
+  readonly #bucketUrl: string;
+  readonly #agent: HttpAgent;
+  readonly #credentials: CredentialProvider;
+
+  constructor(settings: S3Settings) {
+    this.#region = settings.region;
+    this.#bucketUrl = bucketUrlOf(settings);
+    const Agent = this.#bucketUrl.startsWith('https:') ? HttpsAgent : HttpAgent;
+    this.#agent = new Agent({ keepAlive: true, maxSockets: maxConnections, timeout: idleConnectionMs });
+    this.#credentials = new CredentialProvider(settings.credentials);
+  }
+
+  /** Resolves with a successful response, and rejects with a StoreError for any other. */
+  async send(request: S3Request, call: StoreCall): Promise<HttpResponse> {
+    try {
+      return await this.#attempt(request, this.#agent, call);
+    } catch (error) {
+      if (!(error instanceof StaleConnectionError)) throw error;
+      return await this.#attempt(request, false, call).catch((second: unknown) => {
+        // The server may have executed the first attempt after all, and that would make the condition fail.
+        throw second instanceof StoreError && second.kind === 'preconditionFailed' ? error : second;
+      });
+    }
+  }
+
+  close(): void {
+    this.#credentials.close();
+    this.#agent.destroy();
+  }
+
+  async #attempt(request: S3Request, agent: HttpAgent | false, call: StoreCall): Promise<HttpResponse> {
+    const { method, key, query = {}, body, maxResponseBytes = defaultMaxResponseBytes } = request;
+    const search = Object.entries(query).map(([name, value]) => `${name}=${encodeComponent(value)}`);
+    const url = new URL(`${this.#bucketUrl}/${encodeKey(key)}${search.length === 0 ? '' : '?'}${search.join('&')}`);
+    const credentials = await this.#credentials.get();
+    const headers = this.#sign(request, url, credentials);
+    const response = await exchange({ method, url, headers, body, agent, maxResponseBytes }, call);
+    if (response.status >= 200 && response.status < 300) return response;
+    const code = textOf(response.body.toString(), 'Code');
+    if (credentialErrors.has(code)) this.#credentials.invalidate(credentials);
+    const region = response.headers['x-amz-bucket-region'];
+    const hint =
+      typeof region === 'string' && region !== this.#region ? ` (the bucket is in region ${region}, not ${this.#region})` : '';
+    const message = `${call.name} failed: ${describeErrorDocument(response.status, response.body)}${hint}`;
+    throw new StoreError(errorKindOf(request, response.status, code), message);
+  }
+
+  #sign({ method, headers }: S3Request, url: URL, credentials: Credentials): Record<string, string> {
+    const { accessKeyId, secretAccessKey, sessionToken } = credentials;
+    const signed = aws4.sign(
+      {
+        service: 's3',
+        region: this.#region,
+        method,
+        host: url.host,
+        path: url.pathname + url.search,
+        headers: { ...headers, 'X-Amz-Content-Sha256': 'UNSIGNED-PAYLOAD' },
+      },
+      { accessKeyId, secretAccessKey, ...(sessionToken !== null && { sessionToken }) },
+    );
+    return signed.headers as Record<string, string>;
+  }
+}
+
+export function bucketUrlOf({ bucket, region, endpoint, isPathStyle }: S3Settings): string {
+  const server = endpoint ?? awsEndpointOf('s3', region);
+  return isPathStyle ? `${server}/${bucket}` : server.replace('://', `://${bucket}.`);
+}
+
+export function encodeKey(key: string): string {
+  return key.split('/').map(encodeComponent).join('/');
+}
+
+/** Signature version 4 escapes five more characters than `encodeURIComponent`. */
+function encodeComponent(text: string): string {
+  return encodeURIComponent(text).replaceAll(/[!'()*]/g, (character) => `%${character.charCodeAt(0).toString(16).toUpperCase()}`);
+}
+
+function errorKindOf(request: S3Request, status: number, code: string | null): StoreErrorKind {
+  if (status === 412) return 'preconditionFailed';
+  if (status === 401 || status === 403 || credentialErrors.has(code)) return 'denied';
+  if (status === 404) {
+    // A missing bucket or a proxy's error page must not pass for a missing object. A response to HEAD has no error code.
+    if (code !== 'NoSuchKey' && request.method !== 'HEAD') return 'invalid';
+    return request.headers?.['if-match'] === undefined ? 'notFound' : 'preconditionFailed';
+  }
+  // 409 is a race between conditional writes, and 307 is sent while the DNS name of a new bucket propagates.
+  const isRetriable = [307, 408, 409, 429].includes(status) || (status >= 500 && status !== 501) || retriableErrors.has(code);
+  return isRetriable ? 'unavailable' : 'invalid';
+}

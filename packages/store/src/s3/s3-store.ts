@@ -1,0 +1,202 @@
+/**
+ * An object store in a bucket of Amazon S3 or a compatible server.
+ *
+ * It uses only the calls that all such servers have. In particular, it needs neither multipart uploads nor DeleteObjects.
+ */
+import { pageSizeOf } from '../listing.ts';
+import { checkPut, readLimitOf } from '../object-body.ts';
+import { checkKey, checkPrefix, compareKeys } from '../object-keys.ts';
+import {
+  StoreError,
+  type CallOptions,
+  type GetOptions,
+  type ListOptions,
+  type ObjectBody,
+  type ObjectInfo,
+  type ObjectPage,
+  type ObjectStore,
+  type PutOptions,
+} from '../object-store.ts';
+import { defaultStallTimeoutMs, StoreCalls, type StoreCall } from '../store-calls.ts';
+import type { S3Settings } from '../store-settings.ts';
+import type { HttpResponse } from './http-exchange.ts';
+import { encodeKey, S3Client } from './s3-client.ts';
+import { describeErrorDocument, elementsOf, textOf } from './xml.ts';
+
+/** Enough for 1,000 keys of the maximum length. */
+const maxListResponseBytes = 8 * 2 ** 20;
+/** The limit on consecutive empty pages in one listing. A versioned bucket returns them for long runs of deleted keys. */
+const maxEmptyPages = 1_000;
+
+export class S3Store implements ObjectStore {
+  readonly url: string;
+  readonly #bucket: string;
+  /** Empty, or ends with a slash. */
+  readonly #prefix: string;
+  readonly #client: S3Client;
+  readonly #calls: StoreCalls;
+
+  constructor(settings: S3Settings, stallTimeoutMs = defaultStallTimeoutMs) {
+    const { bucket, prefix } = settings;
+    this.url = prefix === '' ? `s3://${bucket}` : `s3://${bucket}/${prefix}`;
+    this.#bucket = bucket;
+    this.#prefix = prefix === '' ? '' : `${prefix}/`;
+    this.#client = new S3Client(settings);
+    this.#calls = new StoreCalls(stallTimeoutMs);
+  }
+
+  async put(key: string, body: ObjectBody, options: PutOptions = {}): Promise<{ etag: string }> {
+    checkPut(key, body, options);
+    const headers = {
+      'content-type': 'application/octet-stream',
+      ...(options.ifMatch !== undefined && { 'if-match': options.ifMatch }),
+      ...(options.ifAbsent === true && { 'if-none-match': '*' }),
+    };
+    return await this.#calls.run(`PUT ${this.url}/${key}`, options, async (call) => {
+      const response = await this.#client.send({ method: 'PUT', key: this.#fullKey(key), headers, body }, call);
+      return { etag: etagOf(response.headers.etag, call) };
+    });
+  }
+
+  async get(key: string, options: GetOptions = {}): Promise<{ body: Buffer; etag: string }> {
+    const maxResponseBytes = readLimitOf(key, options);
+    const { range } = options;
+    const headers = range === undefined ? {} : { range: `bytes=${range.start}-${range.start + range.length - 1}` };
+    return await this.#calls.run(`GET ${this.url}/${key}`, options, async (call) => {
+      const response = await this.#client.send({ method: 'GET', key: this.#fullKey(key), headers, maxResponseBytes }, call);
+      if (range !== undefined) checkRange(response, range, call);
+      return { body: response.body, etag: etagOf(response.headers.etag, call) };
+    });
+  }
+
+  async head(key: string, options: CallOptions = {}): Promise<ObjectInfo | null> {
+    return await this.#calls.run(`HEAD ${this.url}/${key}`, options, async (call) => {
+      const response = await this.#client.send({ method: 'HEAD', key: this.#fullKey(key) }, call).catch(nullIfNotFound);
+      if (response === null) return null;
+      const { etag, 'content-length': size, 'last-modified': modified } = response.headers;
+      return objectInfoOf({ key, size, etag, modified }, call);
+    });
+  }
+
+  async list(prefix: string, options: ListOptions = {}): Promise<ObjectPage> {
+    checkPrefix(prefix);
+    const { startAfter = '', delimiter } = options;
+    const query = {
+      'list-type': '2',
+      prefix: this.#prefix + prefix,
+      'max-keys': String(pageSizeOf(options)),
+      ...(delimiter !== undefined && { delimiter }),
+      // MinIO rejects a start that lies outside the prefix.
+      ...(startAfter.startsWith(prefix) && startAfter !== '' && { 'start-after': this.#prefix + startAfter }),
+    };
+    return await this.#calls.run(`LIST ${this.url}/${prefix}`, options, async (call) => {
+      let continuation = {};
+      for (let pages = 0; pages < maxEmptyPages; pages++) {
+        const request = { key: '', query: { ...query, ...continuation }, maxResponseBytes: maxListResponseBytes };
+        const xml = (await this.#client.send({ method: 'GET', ...request }, call)).body.toString();
+        const page = this.#parsePage(xml, startAfter, call);
+        if (!page.isTruncated || page.objects.length + page.prefixes.length > 0) return page;
+        const token = textOf(xml, 'NextContinuationToken');
+        if (token === null) throw malformed(call, 'a truncated listing has no continuation token');
+        continuation = { 'continuation-token': token };
+      }
+      throw malformed(call, `${maxEmptyPages} pages in a row were empty`);
+    });
+  }
+
+  async delete(key: string, options: CallOptions = {}): Promise<void> {
+    await this.#calls.run(`DELETE ${this.url}/${key}`, options, async (call) => {
+      // Amazon S3 reports success for a missing key, but Google's server does not.
+      await this.#client.send({ method: 'DELETE', key: this.#fullKey(key) }, call).catch(nullIfNotFound);
+    });
+  }
+
+  async copy(from: string, to: string, options: CallOptions = {}): Promise<void> {
+    const headers = { 'x-amz-copy-source': `/${this.#bucket}/${encodeKey(this.#fullKey(from))}` };
+    await this.#calls.run(`COPY ${this.url}/${from} to ${to}`, options, async (call) => {
+      const { status, body } = await this.#client
+        .send({ method: 'PUT', key: this.#fullKey(to), headers }, call)
+        .catch(async (error: unknown) => {
+          // SeaweedFS reports a missing source as an invalid argument. Unlike HEAD, GET also detects a missing bucket.
+          if (error instanceof StoreError && error.kind === 'invalid') {
+            await this.get(from, { range: { start: 0, length: 1 }, signal: call.signal });
+          }
+          throw error;
+        });
+      // S3 sends the status before it starts to copy, so only the body shows whether the copy succeeded.
+      if (!body.includes('</CopyObjectResult>')) {
+        throw new StoreError('unavailable', `${call.name} failed: ${describeErrorDocument(status, body)}`);
+      }
+    });
+  }
+
+  close(): void {
+    this.#calls.close();
+    this.#client.close();
+  }
+
+  #fullKey(key: string): string {
+    checkKey(key);
+    checkKey(this.#prefix + key);
+    return this.#prefix + key;
+  }
+
+  #parsePage(xml: string, startAfter: string, call: StoreCall): ObjectPage {
+    // Another document, such as a proxy's login page, must not pass for an empty bucket.
+    if (!xml.includes('</ListBucketResult>')) throw malformed(call, 'it is not a complete listing');
+    const nameOf = (element: string, field: string): string => {
+      const name = textOf(element, field);
+      if (name?.startsWith(this.#prefix) !== true) throw malformed(call, 'it lists a key outside the requested prefix');
+      return name.slice(this.#prefix.length);
+    };
+    // Servers disagree on whether a prefix that equals `start-after` is listed again.
+    const isAfterStart = (name: string): boolean => compareKeys(name, startAfter) > 0;
+    const objects = elementsOf(xml, 'Contents').flatMap((element) => {
+      const key = nameOf(element, 'Key');
+      // Web consoles create empty objects that end with a slash, to represent folders.
+      if (!isAfterStart(key) || key.endsWith('/')) return [];
+      const [size, etag, modified] = ['Size', 'ETag', 'LastModified'].map((field) => textOf(element, field) ?? undefined);
+      return [objectInfoOf({ key, size, etag, modified }, call)];
+    });
+    const prefixes = elementsOf(xml, 'CommonPrefixes').map((element) => nameOf(element, 'Prefix'));
+    return { objects, prefixes: prefixes.filter(isAfterStart), isTruncated: textOf(xml, 'IsTruncated') === 'true' };
+  }
+}
+
+/** Checks that the response is the requested range, because a proxy may ignore the Range header. */
+function checkRange({ status, headers, body }: HttpResponse, range: { start: number; length: number }, call: StoreCall): void {
+  if (status === 200 && range.start === 0 && body.length > 0) return;
+  const [, first, total] = /^bytes (\d+)-\d+\/(\d+)$/.exec(headers['content-range'] ?? '') ?? [];
+  const expectedBytes = Math.min(range.length, Number(total) - range.start);
+  if (status === 206 && Number(first) === range.start && body.length === expectedBytes) return;
+  throw new StoreError('invalid', `${call.name} failed: the server did not return the range that starts at ${range.start}`);
+}
+
+function objectInfoOf(
+  {
+    key,
+    size,
+    etag,
+    modified,
+  }: { key: string; size: string | undefined; etag: string | undefined; modified: string | undefined },
+  call: StoreCall,
+): ObjectInfo {
+  const modifiedMs = Date.parse(modified ?? '');
+  if (!/^\d{1,15}$/.test(size ?? '') || Number.isNaN(modifiedMs)) throw malformed(call, 'an object has no size or time');
+  return { key, sizeBytes: Number(size), etag: etagOf(etag, call), modifiedMs };
+}
+
+/** Adds the quotes that some servers omit in listings, so that ETags from all calls can be compared. */
+function etagOf(text: string | undefined, call: StoreCall): string {
+  if (text === undefined || text === '') throw malformed(call, 'an object has no ETag');
+  return text.endsWith('"') ? text : `"${text}"`;
+}
+
+function malformed(call: StoreCall, problem: string): StoreError {
+  return new StoreError('unavailable', `${call.name} returned an unexpected response: ${problem}`);
+}
+
+function nullIfNotFound(error: unknown): null {
+  if (error instanceof StoreError && error.kind === 'notFound') return null;
+  throw error;
+}

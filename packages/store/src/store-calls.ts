@@ -1,0 +1,55 @@
+/**
+ * Runs a store's calls so that each ends promptly when it is aborted, when it stalls, or when the store is closed.
+ *
+ * The timeout applies to the time without progress, because a large object may take minutes on a slow link.
+ */
+import { StoreError, type CallOptions } from './object-store.ts';
+
+export interface StoreCall {
+  /** Describes the call for messages, such as `PUT s3://bucket/key`. */
+  readonly name: string;
+  /** Aborted, with a StoreError as the reason, once the caller is no longer waiting. The work must then stop and clean up. */
+  readonly signal: AbortSignal;
+  /** Restarts the timeout. */
+  readonly onProgress: () => void;
+}
+
+export const defaultStallTimeoutMs = 30_000;
+
+export class StoreCalls {
+  readonly #stallTimeoutMs: number;
+  /** The function that aborts each call in progress. */
+  readonly #running = new Set<(reason: string) => void>();
+  #isClosed = false;
+
+  constructor(stallTimeoutMs: number) {
+    this.#stallTimeoutMs = stallTimeoutMs;
+  }
+
+  async run<Result>(name: string, { signal }: CallOptions, work: (call: StoreCall) => Promise<Result>): Promise<Result> {
+    const failure = (reason: string): StoreError => new StoreError('unavailable', `${name} failed: ${reason}`);
+    if (this.#isClosed) throw failure('the store is closed');
+    if (signal?.aborted === true) throw failure('it was aborted');
+    const controller = new AbortController();
+    const aborted = new Promise<never>((_resolve, reject) => {
+      controller.signal.addEventListener('abort', () => reject(controller.signal.reason as StoreError));
+    });
+    const abort = (reason: string): void => controller.abort(failure(reason));
+    const onAbort = (): void => abort('it was aborted');
+    const timer = setTimeout(abort, this.#stallTimeoutMs, `it made no progress for ${this.#stallTimeoutMs} ms`);
+    signal?.addEventListener('abort', onAbort);
+    this.#running.add(abort);
+    try {
+      return await Promise.race([aborted, work({ name, signal: controller.signal, onProgress: () => void timer.refresh() })]);
+    } finally {
+      clearTimeout(timer);
+      signal?.removeEventListener('abort', onAbort);
+      this.#running.delete(abort);
+    }
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    for (const abort of this.#running) abort('the store is closed');
+  }
+}

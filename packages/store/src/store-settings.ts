@@ -1,0 +1,104 @@
+/**
+ * Turns a store's URL, its options and the AWS environment variables into complete settings. It performs no I/O, so the
+ * configuration can be checked without contacting anything.
+ */
+import { resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { validateKey } from './object-keys.ts';
+import { findCredentialSource, type CredentialOptions, type CredentialSource } from './s3/credential-source.ts';
+import { awsEndpointOf, parseEndpoint, readVariable, SettingError, type Environment } from './s3/endpoints.ts';
+
+export type StoreSettings = DirectorySettings | S3Settings;
+
+export interface DirectorySettings {
+  readonly kind: 'directory';
+  /** An absolute path. */
+  readonly path: string;
+}
+
+export interface S3Settings {
+  readonly kind: 's3';
+  readonly bucket: string;
+  /** The folder that holds all objects, without slashes at its ends. Empty for the whole bucket. */
+  readonly prefix: string;
+  readonly region: string;
+  /** The server's URL, or null for Amazon S3. */
+  readonly endpoint: string | null;
+  /** Whether the bucket is named in the path instead of the host name. */
+  readonly isPathStyle: boolean;
+  readonly credentials: CredentialSource;
+}
+
+/** The settings as the user gave them. An option that is absent or null falls back on the environment. */
+export interface StoreOptions extends CredentialOptions {
+  /** `s3://bucket/prefix`, `file:///path` or a path. */
+  readonly url: string;
+  readonly region?: string | null;
+  readonly endpoint?: string | null;
+  readonly isPathStyle?: boolean | null;
+}
+
+export type ResolvedSettings =
+  | { readonly ok: true; readonly settings: StoreSettings }
+  | { readonly ok: false; readonly option: keyof StoreOptions; readonly error: string };
+
+/** The region that S3-compatible servers expect unless they are configured otherwise. */
+const defaultRegion = 'us-east-1';
+
+export function resolveStoreSettings(options: StoreOptions, env: Environment): ResolvedSettings {
+  try {
+    return { ok: true, settings: /^s3:\/\//i.test(options.url) ? s3Settings(options, env) : directorySettings(options.url) };
+  } catch (error) {
+    if (!(error instanceof SettingError)) throw error;
+    return { ok: false, option: error.option, error: error.message };
+  }
+}
+
+function directorySettings(url: string): DirectorySettings {
+  const malformed = new SettingError('url', 'it must be s3://BUCKET/PREFIX, file:///PATH or the path of a directory');
+  if (/^file:/i.test(url)) {
+    try {
+      return { kind: 'directory', path: resolve(fileURLToPath(url)) };
+    } catch {
+      throw malformed;
+    }
+  }
+  // A single letter before the colon is a Windows drive.
+  if (url.trim() === '' || url.includes('\0') || /^[a-z][a-z0-9+.-]+:/i.test(url)) throw malformed;
+  return { kind: 'directory', path: resolve(url) };
+}
+
+function s3Settings(options: StoreOptions, env: Environment): S3Settings {
+  const [bucket = '', ...folders] = options.url.slice('s3://'.length).split('/');
+  if (!/^[a-z0-9][\w.-]{1,253}[a-z0-9]$/i.test(bucket)) {
+    throw new SettingError('url', 'the bucket name must be 3 to 255 letters, digits, dots, hyphens and underscores');
+  }
+  const prefix = folders.filter((folder) => folder !== '').join('/');
+  const prefixError = prefix === '' ? null : validateKey(prefix);
+  if (prefixError !== null) throw new SettingError('url', `the prefix is invalid: ${prefixError}`);
+
+  const given = options.endpoint ?? null;
+  const variable = readVariable(env, 'AWS_ENDPOINT_URL_S3', 'AWS_ENDPOINT_URL');
+  const endpoint =
+    given === null ? variable && parseEndpoint(variable.value, 'endpoint', variable.name) : parseEndpoint(given, 'endpoint');
+  const region = regionOf(options, env, endpoint !== null);
+  // Most other servers have no DNS name for each bucket, and Amazon's certificate does not cover a name with dots.
+  const isPathStyle = options.isPathStyle ?? (endpoint !== null || !/^[a-z0-9-]+$/.test(bucket));
+  if (!isPathStyle && !URL.canParse(`http://${bucket}.${new URL(endpoint ?? awsEndpointOf('s3', region)).host}`)) {
+    throw new SettingError('isPathStyle', 'it must be true if the endpoint is an IP address');
+  }
+  return { kind: 's3', bucket, prefix, region, endpoint, isPathStyle, credentials: findCredentialSource(options, env, region) };
+}
+
+function regionOf(options: StoreOptions, env: Environment, hasEndpoint: boolean): string {
+  const variable = readVariable(env, 'AWS_REGION', 'AWS_DEFAULT_REGION');
+  const region = options.region ?? variable?.value ?? (hasEndpoint ? defaultRegion : null);
+  if (region === null) {
+    throw new SettingError(
+      'region',
+      "Amazon S3 needs the bucket's region: set it or AWS_REGION, or set another server's endpoint",
+    );
+  }
+  if (/^[a-z0-9][\w-]{0,62}$/i.test(region)) return region;
+  throw new SettingError('region', `${options.region === region ? 'it' : variable?.name} must be a region such as eu-west-1`);
+}
