@@ -20,6 +20,7 @@ import { cordonedKey, validateCordon } from './config/cordoned-log-dirs.ts';
 import { checkValues, warnAboutRiskySettings } from './config/cross-checks.ts';
 import { givenSettings, type GivenOptions } from './config/given-settings.ts';
 import { networkConfig } from './config/network-config.ts';
+import { applyStoreAliases, storeSettingsOf } from './config/store-config.ts';
 import { checkSecurity } from './security/security-checks.ts';
 
 export interface LoadOptions extends GivenOptions {
@@ -44,6 +45,7 @@ export function loadConfig(options: LoadOptions): LoadedConfig {
   };
   if (settings.errors.length > 0) return failed(settings.errors);
   settings.unifyIds();
+  applyStoreAliases(settings);
 
   const view = new ConfigView(settings.values, references);
   const diagnostics = new ConfigDiagnostics(view, settings.origins);
@@ -55,13 +57,14 @@ export function loadConfig(options: LoadOptions): LoadedConfig {
   const logDirs = logDirsOf(view, diagnostics);
   const cordon = validateCordon(view.list(cordonedKey), logDirs);
   if (cordon !== null) diagnostics.error(cordonedKey, cordon);
+  const store = storeSettingsOf(view, options.env, diagnostics);
   const hostname = options.hostname ?? systemHostname();
   const network = networkConfig({ view, nodeId, roles, hostname, diagnostics });
   if (network !== null) checkSecurity(view, network, diagnostics);
   if (network === null || diagnostics.errors.length > 0) return failed(diagnostics.errors);
   warnAboutRiskySettings(view, network, diagnostics);
   const metadataLogDir = resolve(view.string('metadata.log.dir') ?? logDirs[0] ?? '.');
-  const config = brokerConfigOf({ view, nodeId, roles, hostname, network, logDirs, metadataLogDir });
+  const config = brokerConfigOf({ view, nodeId, roles, hostname, network, logDirs, metadataLogDir, store });
   const warnings = [...settings.warnings, ...diagnostics.warnings].map((warning) => printable(providers.hide(warning)));
   return { ok: true, config, sources: settings.origins, warnings };
 }

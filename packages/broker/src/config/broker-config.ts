@@ -4,6 +4,7 @@
  */
 
 import type { ConfigView } from '@jackdaw/metadata';
+import type { StoreSettings } from '@jackdaw/store';
 import type { LinkProtection, ListenerConfig, NetworkConfig } from './network-config.ts';
 import type { VoterConfig } from './endpoints.ts';
 
@@ -38,6 +39,8 @@ export interface BrokerConfig {
   /** Absolute path. */
   readonly metadataLogDir: string;
   readonly durability: 'fsync' | 'page-cache';
+  /** The object store for tiered data and backups, or null if there is none. It may contain secrets. */
+  readonly store: StoreSettings | null;
   /** The admin server's address, or null if it is disabled. */
   readonly admin: { readonly host: string; readonly port: number } | null;
   /** The schema registry's address, or null if it is disabled. */
@@ -56,6 +59,7 @@ export interface BrokerConfigParts {
   /** Absolute paths. */
   readonly logDirs: readonly string[];
   readonly metadataLogDir: string;
+  readonly store: StoreSettings | null;
 }
 
 export function brokerConfigOf({
@@ -66,6 +70,7 @@ export function brokerConfigOf({
   network,
   logDirs,
   metadataLogDir,
+  store,
 }: BrokerConfigParts): BrokerConfig {
   const adminPort = view.number('admin.port');
   const apiPort = view.number('schema.registry.port');
@@ -80,6 +85,7 @@ export function brokerConfigOf({
     logDirs,
     metadataLogDir,
     durability: view.string('jackdaw.durability') === 'page-cache' ? 'page-cache' : 'fsync',
+    store,
     admin: adminPort < 0 ? null : { host: view.string('admin.host') ?? '', port: adminPort },
     api: apiPort < 0 || !roles.broker ? null : { host: apiHostOf(view, network.listeners), port: apiPort },
     log: { level: view.string('log.level') as LogLevel, format: view.string('log.format') as LogFormat },

@@ -9,6 +9,7 @@ import type { Clock, Randomness, Scheduler } from '@jackdaw/base';
 import type { ClientPlatform } from '@jackdaw/client';
 import type { DamagedFile, Fs, Processes } from '@jackdaw/log';
 import type { DecompressionCost } from '@jackdaw/protocol';
+import type { ObjectStore, StoreSettings } from '@jackdaw/store';
 import type { SocketNetwork } from './socket-network.ts';
 import type { ValidationWorker, ValidationWorkerListener } from '../codecs/validation-job.ts';
 import type { Database } from '../database/database.ts';
@@ -27,6 +28,8 @@ export interface Platform {
   readonly processes: Processes;
   /** Opens or creates the quorum's database in an existing directory. Rejects with StorageError if it is locked or corrupt. */
   readonly openDatabase: (directory: string, onDamagedFile?: (damage: DamagedFile) => void) => Promise<Database>;
+  /** Returns a client of the object store, without performing any I/O. The caller closes it. */
+  readonly openStore: (settings: StoreSettings) => ObjectStore;
   /** The inter-broker network. */
   readonly rpc: RpcNetwork;
   /** The process's limit on open files and sockets, or infinity. */

@@ -7,6 +7,7 @@ import { getHeapStatistics } from 'node:v8';
 import { beginWork, endWork, type Randomness, type Scheduler } from '@jackdaw/base';
 import { systemClientPlatform } from '@jackdaw/client';
 import { NodeFs, systemProcesses } from '@jackdaw/log';
+import { openStore } from '@jackdaw/store';
 import { createTcpNetwork } from './tcp-network.ts';
 import { openLevelDatabase } from '../database/level-database.ts';
 import { createGrpcNetwork } from '../rpc/grpc-network.ts';
@@ -63,6 +64,7 @@ export const systemPlatform: Platform = {
   loop,
   processes: systemProcesses(),
   openDatabase: openLevelDatabase,
+  openStore,
   rpc: createGrpcNetwork(),
   maxDescriptors,
   ...partsSizedFor(memoryBytes),

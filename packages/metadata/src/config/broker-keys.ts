@@ -9,6 +9,7 @@ import { schemaBrokerKeys } from './broker-keys-schemas.ts';
 import { securityBrokerKeys } from './broker-keys-security.ts';
 import { serverBrokerKeys } from './broker-keys-server.ts';
 import { shareBrokerKeys } from './broker-keys-share.ts';
+import { storeBrokerKeys } from './broker-keys-store.ts';
 import type { ConfigTable } from './config-key.ts';
 import { tableOf } from './key-table.ts';
 
@@ -21,5 +22,6 @@ export const brokerConfigKeys: ConfigTable = tableOf(
   schemaBrokerKeys,
   securityBrokerKeys,
   shareBrokerKeys,
+  storeBrokerKeys,
   acceptedBrokerKeys,
 );

@@ -240,6 +240,7 @@ export class SimNode {
       fs: this.fs as ProcessFs,
       processes: { self: identity, isAlive: (other) => other.startTime === process.name },
       openDatabase: () => this.database.open(process),
+      openStore: () => world.store,
       rpc: createSimRpc({ ...network, knobs: world.knobs.rpc, counts: world.counts, tap: () => world.quorumTap }),
       maxDescriptors: Number.POSITIVE_INFINITY,
       cores: 3,

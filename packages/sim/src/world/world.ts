@@ -4,6 +4,7 @@
 import { Prng } from '@jackdaw/base';
 import type { PasswordLogin } from '@jackdaw/client';
 import type { DiskOperation } from '@jackdaw/log';
+import { MemoryStore } from '@jackdaw/store';
 import { EventLoop } from '../kernel/event-loop.ts';
 import type { Trace } from '../kernel/trace.ts';
 import { Network, type NetworkKnobs } from './network.ts';
@@ -39,6 +40,8 @@ export class World {
   readonly knobs: WorldKnobs;
   /** The default credentials of clients, or null if the run has no authentication. */
   readonly login: PasswordLogin | null;
+  /** The object store that all nodes share, whatever their `jackdaw.store.url`. */
+  readonly store = new MemoryStore({ wallMs: () => Math.floor(this.wallMs) });
   /** The client hosts, in order of creation. */
   readonly clientHosts = new Set<string>();
   /** The extra latency of each disk operation in ms, keyed by node id. */
