@@ -9,6 +9,7 @@ import { apis, ErrorCode, isError, type ShareFetchRequest, type ShareFetchRespon
 import { hasShareGroups } from '../groups/share-groups.ts';
 import { acknowledgeAll, type AcknowledgeResult } from '../share/acknowledge.ts';
 import { fetchRecords, type SharePartitionResult, type ShareFetchResult } from '../share/fetch-records.ts';
+import { holdRecords } from '../share/hold-records.ts';
 import { finalEpoch, maxShareSessionPartitions, moveToEnd, type ShareSession } from '../share/share-sessions.ts';
 import type { BrokerServices } from './broker-services.ts';
 import { defineHandler, type RequestContext } from './handler.ts';
@@ -35,7 +36,7 @@ export const shareFetchHandler = defineHandler({
     const options = { session, mayRead, mayRenew: request.isRenewAck, loop: broker, owner: context.connection.owner };
     const acknowledging = acknowledgeAll(broker.features.shares, acknowledgements, options);
     const skipsFetch = request.isRenewAck || request.shareSessionEpoch === finalEpoch;
-    const fetching = skipsFetch ? emptyResult : fetchFor(broker, { request, session, context });
+    const fetching = skipsFetch ? emptyResult : fetchFor(broker, { request, session, context, acknowledging });
     const [acknowledged, fetched] = await Promise.all([acknowledging, fetching]);
     if (request.shareSessionEpoch === finalEpoch) broker.features.shares.sessions.close(session);
     return toResponse(broker, { session, context, acknowledged, fetched });
@@ -73,10 +74,14 @@ function sessionOf(broker: BrokerServices, request: ShareFetchRequest, context: 
   );
 }
 
-async function fetchFor(
-  broker: BrokerServices,
-  { request, session, context }: { request: ShareFetchRequest; session: ShareSession; context: RequestContext },
-): Promise<ShareFetchResult> {
+interface Fetch {
+  readonly request: ShareFetchRequest;
+  readonly session: ShareSession;
+  readonly context: RequestContext;
+  readonly acknowledging: Promise<unknown>;
+}
+
+async function fetchFor(broker: BrokerServices, { request, session, context, acknowledging }: Fetch): Promise<ShareFetchResult> {
   const { minBytes, maxBytes, maxRecords, batchSize } = request;
   const maxWaitMs = broker.admission.limitFetchWait(request.maxWaitMs);
   const { quota, connection } = context;
@@ -97,7 +102,8 @@ async function fetchFor(
     session,
     result.partitions.filter(({ acquired }) => acquired.length > 0),
   );
-  return result;
+  const chunks = result.partitions.flatMap(({ records }) => records);
+  return (await holdRecords(broker.responseMemory, connection, chunks, acknowledging)) ? result : emptyResult;
 }
 
 interface Outcome {

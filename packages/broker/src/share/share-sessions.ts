@@ -180,7 +180,11 @@ export class ShareSessions {
 export function moveToEnd({ partitions }: ShareSession, topicPartitions: readonly TopicPartitionId[]): void {
   for (const topicPartition of topicPartitions) {
     const key = keyOf(topicPartition);
-    if (partitions.delete(key)) partitions.set(key, topicPartition);
+    // Keep the session's own entry. The argument may be a fetch result, which would keep its records in memory.
+    const entry = partitions.get(key);
+    if (entry === undefined) continue;
+    partitions.delete(key);
+    partitions.set(key, entry);
   }
 }
 
