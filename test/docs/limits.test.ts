@@ -57,6 +57,7 @@ const constants: readonly (readonly [limit: RegExp, constant: string])[] = [
   [/^listings in progress/, 'broker/maxConcurrentListings'],
   [/^size of any other response/, 'broker/maxResponseBytes'],
   [/^unread responses on one connection/, 'broker/maxUnreadResponseBytes'],
+  [/^time that a fetch goes on reading/, 'broker/contendedGrantMs'],
   [/^disk reads in progress for fetches/, 'broker/maxDiskReadBytesInProgress'],
   [/^time without reading a response/, 'broker/slowReaderMs'],
   [/^size below which a segment/, 'log/smallSegmentBytes'],

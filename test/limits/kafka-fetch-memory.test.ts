@@ -78,3 +78,23 @@ limitTest('400 consumers that read tiny batches from disk do not starve another 
   t.diagnostic(`overtaken by at most ${mostOvertaken} responses`);
   assert.ok(mostOvertaken < 100, `${mostOvertaken} responses went first`);
 });
+
+limitTest('fetches of 300 partitions from disk give up their memory while other fetches wait for it', async (broker) => {
+  await writeToDisk(broker, 'wide', 300, [batchOf(2_000)]);
+  const connections: RawConnection[] = [];
+  for (let i = 0; i < 300; i++) connections.push(await broker.open('flood'));
+  const counts: number[] = [];
+  await Promise.all(
+    connections.map(async (connection) => {
+      const body = { ...wideFetch('wide', 300), maxBytes: 50 * mebibyte };
+      const { responses } = await connection.request({ ...apis.fetch, version: 12, body, timeoutMs: 120_000 });
+      const partitions = responses[0]?.partitions ?? [];
+      assert.deepEqual([partitions.length, partitions.every(({ errorCode }) => errorCode === ErrorCode.NONE)], [300, true]);
+      counts.push(partitions.filter(({ records }) => (records?.length ?? 0) > 0).length);
+    }),
+  );
+  assert.ok(Math.min(...counts) > 0, 'a fetch returned no records');
+  // Counted in partitions, which does not depend on the speed of the machine. A grant has room for all 300.
+  const earliest = counts.slice(0, 20).toSorted((a, b) => a - b);
+  assert.ok((earliest[10] ?? Infinity) < 150, `the first fetches read ${earliest.join(', ')} partitions`);
+});

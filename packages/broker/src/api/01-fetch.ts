@@ -15,7 +15,7 @@ import { seeDelayed } from '../fetch/delayed-records.ts';
 import { partitionKey, type FetchPartition, type FetchPlan } from '../fetch/fetch-sessions.ts';
 import { firstBatchLimitOf } from '../fetch/first-batch-limit.ts';
 import { failed, readPartition, type PartitionRead } from '../fetch/read-partition.ts';
-import { withinMemory } from '../fetch/within-memory.ts';
+import { withinMemory, type ReadGrant } from '../fetch/within-memory.ts';
 import type { Connection } from '../net/connection.ts';
 import { mayMissRecords } from '../replica/isolated-leader.ts';
 import type { PartitionListener } from '../replica/partition.ts';
@@ -120,10 +120,10 @@ function readWithinMemory(broker: BrokerServices, fetch: Fetch): Promise<Read[]>
   for (const { maxBytes } of partitions) partitionMaxBytes += Math.max(0, maxBytes);
   const requestedBytes = Math.min(maxResponseBytes(broker, fetch), partitionMaxBytes);
   const { connection } = fetch.context;
-  return withinMemory(broker, { connection, requestedBytes, partitions }, (maxBytes) => readAll(broker, fetch, maxBytes));
+  return withinMemory(broker, { connection, requestedBytes, partitions }, (grant) => readAll(broker, fetch, grant));
 }
 
-async function readAll(broker: BrokerServices, { plan, request, context }: Fetch, maxBytes: number): Promise<Read[]> {
+async function readAll(broker: BrokerServices, { plan, request, context }: Fetch, grant: ReadGrant): Promise<Read[]> {
   const isCommittedOnly = request.isolationLevel === readCommitted;
   const mayRead = readableTopics(broker, context);
   const location = { rack: request.rackId, listenerName: context.connection.listenerName };
@@ -131,7 +131,7 @@ async function readAll(broker: BrokerServices, { plan, request, context }: Fetch
   const delayedReader = request.withDelayed ? context.access : null;
   const maxFirstBatchBytes = firstBatchLimitOf(context.connection, request.maxBytes);
   const { owner } = context.connection;
-  let leftBytes = maxBytes;
+  let leftBytes = grant.bytes;
   let hasData = false;
   const reads: Read[] = [];
   const slices = slicesFor(broker, context, plan.partitions);
@@ -151,6 +151,7 @@ async function readAll(broker: BrokerServices, { plan, request, context }: Fetch
     const read = result instanceof Promise ? await result : result;
     leftBytes -= read.sizeBytes;
     if (read.sizeBytes > 0) hasData = true;
+    if (hasData && grant.isOverdue()) leftBytes = 0;
     reads.push({ requested, read });
   }
   return reads;

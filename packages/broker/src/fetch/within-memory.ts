@@ -1,9 +1,11 @@
 /**
  * Runs a fetch's reads within the broker's response memory limit.
  */
-import type { WaitingClient } from '../net/response-memory.ts';
+import type { Grant, WaitingClient } from '../net/response-memory.ts';
 import { topicNameOf } from '../replica/topic-lookup.ts';
 import type { ReadingBroker } from './reading-broker.ts';
+
+export type ReadGrant = Omit<Grant, 'release'>;
 
 export interface PlannedRead {
   readonly connection: WaitingClient & { readonly isClosed: boolean };
@@ -12,19 +14,19 @@ export interface PlannedRead {
 }
 
 /**
- * Reserves response memory and calls `read` with the granted size. The reservation ends when `read` finishes, after which the
+ * Reserves response memory and calls `read` with the grant. The reservation ends when `read` finishes, after which the
  * connection accounts for the response. Nothing is read for a closed connection.
  */
 export async function withinMemory<T>(
   broker: ReadingBroker,
   { connection, requestedBytes, partitions }: PlannedRead,
-  read: (maxBytes: number) => Promise<T[]>,
+  read: (grant: ReadGrant) => Promise<T[]>,
 ): Promise<T[]> {
   // The first batch is read whole, whatever was granted (KIP-74).
   const granting = broker.responseMemory.grant(connection, requestedBytes, largestBatchBytes(broker, partitions));
   const grant = granting instanceof Promise ? await granting : granting;
   try {
-    return connection.isClosed ? [] : await read(grant.bytes);
+    return connection.isClosed ? [] : await read(grant);
   } finally {
     grant.release();
   }

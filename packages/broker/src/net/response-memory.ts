@@ -17,6 +17,8 @@ const slowReaderMs = 5_000;
 const contendedSlowReaderMs = 500;
 /** Responses that were already being built can exceed the limit. Beyond this factor, connections are closed without a delay. */
 const overdraftFactor = 1.25;
+/** How long a fetch may go on reading while other requests wait for memory. */
+const contendedGrantMs = 100;
 
 /** A connection whose request waits for memory. */
 export interface WaitingClient {
@@ -29,6 +31,11 @@ export interface WaitingClient {
 export interface Grant {
   /** How much the fetch may read. */
   readonly bytes: number;
+  /**
+   * Whether the fetch has held the grant for long, and other requests are waiting for memory. It should then respond with the
+   * records that it has, because reading many partitions from disk can take seconds.
+   */
+  isOverdue(): boolean;
   release(): void;
 }
 
@@ -89,7 +96,13 @@ export class ResponseMemory {
       const bytes = Math.max(0, Math.min(requestedBytes, Math.floor(freeBytes / 4)));
       const countedBytes = Math.max(bytes, minCountedBytes);
       this.#count(countedBytes, owner);
-      return { bytes, release: () => this.#count(-countedBytes, owner) };
+      const { clock } = this.#loop;
+      const dueMs = clock.monotonicMs() + contendedGrantMs;
+      return {
+        bytes,
+        isOverdue: () => this.#waiting.size > 0 && clock.monotonicMs() >= dueMs,
+        release: () => this.#count(-countedBytes, owner),
+      };
     };
     if (!this.isFull && this.#waiting.size === 0) return take();
     return new Promise((resolve) => this.#enqueue(client, () => resolve(take())));

@@ -10,7 +10,7 @@ import { ErrorCode, isError } from '@jackdaw/protocol';
 import { isDeliveredAlone, logBatches, type AcquiredRecords, type LogBatch } from '@jackdaw/share';
 import { readPartition } from '../fetch/read-partition.ts';
 import type { ReadingBroker } from '../fetch/reading-broker.ts';
-import { withinMemory } from '../fetch/within-memory.ts';
+import { withinMemory, type ReadGrant } from '../fetch/within-memory.ts';
 import type { SharePartitionLeader } from './share-partition-leader.ts';
 import type { SharePartitions, TopicPartitionId } from './share-partitions.ts';
 import type { SessionConnection, ShareSession } from './share-sessions.ts';
@@ -138,24 +138,25 @@ function readWithinMemory(broker: FetchingBroker, partitions: SharePartitions, p
   const maxResponseBytes = Math.min(params.maxBytes, broker.config.view.number('fetch.max.bytes'));
   const requestedBytes = Math.min(maxResponseBytes, maxReadBytes * session.partitions.size);
   const planned = { connection, requestedBytes, partitions: session.partitions.values() };
-  return withinMemory(broker, planned, (maxBytes) => readAll(broker, partitions, params, maxBytes));
+  return withinMemory(broker, planned, (grant) => readAll(broker, partitions, params, grant));
 }
 
 async function readAll(
   broker: FetchingBroker,
   partitions: SharePartitions,
   params: ShareFetchParams,
-  maxBytes: number,
+  grant: ReadGrant,
 ): Promise<Read[]> {
   const { session, mayRead } = params;
   const isCommittedOnly = partitions.configOf(session.groupId).isolationLevel.toLowerCase() === 'read_committed';
-  let leftBytes = maxBytes;
+  let leftBytes = grant.bytes;
   let leftRecords = params.maxRecords;
   const reads: Read[] = [];
   const slices = session.partitions.size < 100 ? null : new Slices('ShareFetch', broker, { owner: params.connection.owner });
   for (const topicPartition of session.partitions.values()) {
     if (slices?.isOver === true) await new Promise<void>(slices.next);
     if (leftRecords <= 0 || !session.isOpen) break;
+    if (leftBytes < grant.bytes && grant.isOverdue()) break;
     const source = mayRead(topicPartition.topicId)
       ? partitions.open(session.groupId, topicPartition, params.connection.owner)
       : ErrorCode.TOPIC_AUTHORIZATION_FAILED;
@@ -167,7 +168,7 @@ async function readAll(
         leftBytes,
         leftRecords,
         isCommittedOnly,
-        isFirst: leftBytes === maxBytes,
+        isFirst: leftBytes === grant.bytes,
         owner: params.connection.owner,
       };
       const read = await readOne(broker, topicPartition, source, options);

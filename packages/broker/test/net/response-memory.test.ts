@@ -39,6 +39,21 @@ test('a fetch that releases its grant and asks again does not overtake a waiting
   assert.equal(memory.usedBytes, 10);
 });
 
+test('a grant is overdue only after 100 ms, and only while another request waits', async () => {
+  let nowMs = 0;
+  const clock = { ...systemPlatform.clock, monotonicMs: () => nowMs };
+  const memory = new ResponseMemory({ clock, scheduler: systemPlatform.scheduler }, 1_000);
+  const old = await memory.grant(clientOf('flood'), 100, 500);
+  nowMs = 100;
+  const recent = await memory.grant(clientOf('flood'), 100, 500);
+  assert.equal(old.isOverdue(), false);
+  const waiting = memory.grant(clientOf('alice'), 100, 500);
+  assert.deepEqual([old.isOverdue(), recent.isOverdue()], [true, false]);
+  old.release();
+  (await waiting).release();
+  recent.release();
+});
+
 test('a buffer that several responses refer to counts once, until the last one is written', () => {
   const memory = new ResponseMemory(systemPlatform);
   const request = new Uint8Array(1 << 20);
