@@ -1,6 +1,8 @@
 /**
  * Defines the options of the `server` commands, and loads the broker config from them, the environment and a config file.
  */
+import { statSync } from 'node:fs';
+import { resolve } from 'node:path';
 import type { Argv } from 'yargs';
 import type { LoadedConfig } from '@jackdaw/broker';
 import { fromBroker } from './broker-package.ts';
@@ -57,8 +59,9 @@ export async function loadServerConfig(args: ServerArgs, context: Context, unitI
   put('controller.quorum.bootstrap.servers', args.join);
   const sets = [...(args.set ?? [])];
   const load = (): LoadedConfig => loadConfig({ file: args.config, env: context.env, sets, flags });
-  let loaded = load();
   const instance = unitInstance ?? args.instance;
+  if (instance !== undefined && args.config !== undefined) expectRereadable(args.config, unitInstance !== undefined);
+  let loaded = load();
   if (loaded.ok && instance !== undefined) {
     const derive = unitInstance === undefined ? instanceSettings : unitSettings;
     // Append these settings so that they override earlier ones.
@@ -74,4 +77,16 @@ export async function loadServerConfig(args: ServerArgs, context: Context, unitI
     throw new UsageError(`--join ${args.join}: that is this node's own address`, 'specify another node of the cluster');
   }
   return loaded;
+}
+
+/** A pipe is empty when it is read again, and a child process has other descriptors. The broker would run with the defaults. */
+function expectRereadable(path: string, isForChild: boolean): void {
+  const stats = statSync(path, { throwIfNoEntry: false });
+  const isStream = stats !== undefined && (stats.isFIFO() || stats.isSocket() || stats.isCharacterDevice());
+  const isDescriptor = /^\/(?:dev\/(?:stdin$|fd\/)|proc\/self\/fd\/)/.test(resolve(path));
+  if (path === '/dev/null' || !(isStream || (isForChild && isDescriptor))) return;
+  throw new UsageError(
+    `--config ${path}: with ${isForChild ? '--brokers' : '--instance'}, the config is read more than once, so it cannot come from a pipe or standard input`,
+    'write the config to a file, or use environment variables or --set',
+  );
 }

@@ -61,11 +61,20 @@ export async function planUnit(args: UnitArgs, context: Context, { config }: Goo
     const storedId = storedNodeId(config, instance);
     const isIdKnown = own.view.isSet('node.id') || (storedId === null && own.voters.length > 0);
     const nodeId = isIdKnown ? own.nodeId : storedId;
+    if (storedId === null && instance <= last.brokers && last.brokers > 1) warnings.push(lostDataWarning(instance, own, nodeId));
     brokers.push({ instance, nodeId, isNew: storedId === null, wasVoter: last.voters.includes(instance), config: own });
   }
   expectSeparateDirectories(brokers);
   if (count > 1) expectSameDisk(config, count);
   return { config, brokers, isShrinking, warnings };
+}
+
+function lostDataWarning(instance: number, { logDirs }: BrokerConfig, nodeId: number | null): string {
+  const outcome =
+    nodeId === null
+      ? 'it joins under a new id, and the replicas of its former id stay offline until you drain and remove that broker'
+      : 'it can restore only the partitions that have a replica on another broker';
+  return `instance ${instance} ran before, but ${logDirs.join(',')} is empty: ${outcome}. If a disk is not mounted, stop and mount it`;
 }
 
 /** Returns the brokers that ran last time. Without a record of a unit, these are the ones that `--instance` started, if any. */

@@ -11,7 +11,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { freePorts } from '@jackdaw/testing';
 
-const bin = fileURLToPath(new URL('../../../bin/jackdaw.js', import.meta.url));
+export const bin = fileURLToPath(new URL('../../../bin/jackdaw.js', import.meta.url));
 const timeoutMs = 60_000;
 
 export interface LogLine {

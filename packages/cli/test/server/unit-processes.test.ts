@@ -1,5 +1,6 @@
 /** Tests `jackdaw server start --brokers` with real processes, and the advice of `doctor` that leads to it. */
 import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { get } from 'node:https';
@@ -9,7 +10,7 @@ import { test } from 'node:test';
 import { Cluster, createTopics, describeQuorum, listTopics } from '@jackdaw/client';
 import { startCluster } from '@jackdaw/testing';
 import { jackdaw } from '../jackdaw-process.ts';
-import { isFree, newMachine, until } from './unit-process.ts';
+import { bin, isFree, newMachine, until } from './unit-process.ts';
 
 const needsSignals = { skip: process.platform === 'win32' && 'Windows has no signals' };
 
@@ -177,6 +178,28 @@ test('a unit does not leave out the voters that --instance started', async (cont
   assert.match((await check('2')).stderr, /NOT_DRAINED: .*broker 3 is still a voter/);
   assert.match((await check('auto')).stdout, /^instance 3: node\.id 3, ports 9112, 9212, /m);
   assert.equal((await check('1')).code, 0);
+});
+
+test('a unit warns about an instance whose data has disappeared', async (context) => {
+  const { directory } = await newMachine(context);
+  for (const [index, name] of ['data', 'data-3'].entries()) {
+    mkdirSync(join(directory, name));
+    writeFileSync(join(directory, name, 'meta.properties'), `cluster.id=c\nnode.id=${2 * index + 1}\n`);
+  }
+  const { stdout } = await jackdaw(['server', 'check-config', '--data-dir', join(directory, 'data'), '--brokers', '4']);
+  assert.deepEqual(stdout.match(/instance \d ran before/g), ['instance 2 ran before']);
+});
+
+test('a config from a pipe is rejected if it would be read twice', { skip: process.platform === 'win32' }, async (context) => {
+  const machine = await newMachine(context);
+  const file = join(machine.directory, 'server.properties');
+  writeFileSync(file, 'min.insync.replicas=2\n');
+  for (const line of ['cat "$0" | "$@" --brokers 2', '"$@" --brokers 2 < "$0"', 'cat "$0" | "$@" --instance 2']) {
+    const command = [process.execPath, bin, 'server', 'check-config', '--data-dir', machine.directory, '-c', '/dev/stdin'];
+    const { status, stderr } = spawnSync('sh', ['-c', line, file, ...command], { encoding: 'utf8' });
+    assert.match(stderr, /--config \/dev\/stdin: .* cannot come from a pipe or standard input/, line);
+    assert.equal(status, 2);
+  }
 });
 
 test('doctor recommends --brokers only while an event loop is saturated', async (context) => {
