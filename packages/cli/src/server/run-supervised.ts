@@ -9,6 +9,7 @@ import { describeFailure, exitCodes, type ExitCode } from '../failure.ts';
 import { loadServerConfig, type ServerArgs } from '../server-config.ts';
 import { runBroker } from './run-broker.ts';
 import { UnitChannel, type BrokerMessage, type SupervisorMessage, type UnitRequest } from './unit-channel.ts';
+import { expectSameBroker } from './unit-state.ts';
 
 type StartMessage = Extract<SupervisorMessage, { type: 'start' }>;
 
@@ -25,6 +26,7 @@ export async function runSupervised(args: ServerArgs, context: Context, instance
     const loaded = await loadServerConfig(args, context, instance);
     const start = await link.whenStarted();
     if (start === null) return exitCodes.done;
+    expectSameBroker(loaded.config, start);
     const platform = (await fromBroker('platformForOneOf'))(start.brokers);
     const config = { ...loaded.config, log: { ...loaded.config.log, instance } };
     await runBroker(

@@ -27,6 +27,7 @@ export interface SupervisorOptions {
 /** One broker of the unit, across the processes that run it. */
 export interface Member {
   readonly instance: number;
+  readonly directories: string;
   nodeId: number | null;
   /** Null while the broker is down. */
   child: BrokerChild | null;
@@ -67,8 +68,9 @@ export class Supervisor {
 
   constructor(options: SupervisorOptions) {
     this.#options = options;
-    this.#members = options.brokers.map(({ instance, nodeId, wasVoter }) => ({
+    this.#members = options.brokers.map(({ instance, directories, nodeId, wasVoter }) => ({
       instance,
+      directories,
       nodeId,
       child: null,
       phase: 'loading',
@@ -180,7 +182,13 @@ export class Supervisor {
     for (const member of this.#members) {
       if (member.phase !== 'loaded' || (member.nodeId === null && member !== nextWithoutId)) continue;
       member.phase = 'starting';
-      member.child?.send({ type: 'start', brokers: this.#members.length, adminPort: this.#adminPort });
+      member.child?.send({
+        type: 'start',
+        brokers: this.#members.length,
+        adminPort: this.#adminPort,
+        directories: member.directories,
+        hasServed: member.port !== null,
+      });
       if (this.#mayServe) member.child?.send({ type: 'serve' });
     }
   }

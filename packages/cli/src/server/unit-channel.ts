@@ -6,7 +6,14 @@ import type { AdminEndpoints, HealthCheck, HealthReport } from '@jackdaw/broker'
 import type { Failure } from '../failure.ts';
 
 export type SupervisorMessage =
-  | { readonly type: 'start'; readonly brokers: number; readonly adminPort: number }
+  | {
+      readonly type: 'start';
+      readonly brokers: number;
+      readonly adminPort: number;
+      /** The broker's directories when the unit started. */
+      readonly directories: string;
+      readonly hasServed: boolean;
+    }
   /** The broker may serve clients as soon as it has joined the cluster. */
   | { readonly type: 'serve' }
   /** Comes with a socket of the admin port. */

@@ -11,7 +11,14 @@ import { UsageError } from '../failure.ts';
 import { loadServerConfig, type GoodConfig, type ServerArgs } from '../server-config.ts';
 import { configuredPorts, instanceDirectory, instanceSettings, unitPortShift } from '../server-instance.ts';
 import { automaticCount, checkMachineSize, type RequestedBrokers } from './broker-count.ts';
-import { expectDrained, highestFormattedInstance, readUnitState, storedNodeId, type UnitState } from './unit-state.ts';
+import {
+  directoriesOf,
+  expectDrained,
+  highestFormattedInstance,
+  readUnitState,
+  storedNodeId,
+  type UnitState,
+} from './unit-state.ts';
 
 export interface PlannedBroker {
   readonly instance: number;
@@ -20,6 +27,7 @@ export interface PlannedBroker {
   /** Whether the broker has never started. */
   readonly isNew: boolean;
   readonly wasVoter: boolean;
+  readonly directories: string;
   readonly config: BrokerConfig;
 }
 
@@ -62,7 +70,8 @@ export async function planUnit(args: UnitArgs, context: Context, { config }: Goo
     const isIdKnown = own.view.isSet('node.id') || (storedId === null && own.voters.length > 0);
     const nodeId = isIdKnown ? own.nodeId : storedId;
     if (storedId === null && instance <= last.brokers && last.brokers > 1) warnings.push(lostDataWarning(instance, own, nodeId));
-    brokers.push({ instance, nodeId, isNew: storedId === null, wasVoter: last.voters.includes(instance), config: own });
+    const wasVoter = last.voters.includes(instance);
+    brokers.push({ instance, nodeId, isNew: storedId === null, wasVoter, directories: directoriesOf(own), config: own });
   }
   expectSeparateDirectories(brokers);
   if (count > 1) expectSameDisk(config, count);

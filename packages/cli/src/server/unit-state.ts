@@ -64,6 +64,32 @@ export function storedNodeId(first: Directories, instance: number): number | nul
   return Number.isInteger(id) ? id : null;
 }
 
+export function directoriesOf({ logDirs, metadataLogDir }: Directories): string {
+  return [...new Set([...logDirs, metadataLogDir])].join(',');
+}
+
+/** Throws if a broker that the supervisor restarts would come back as a different broker, and abandon its replicas. */
+export function expectSameBroker(
+  config: BrokerConfig,
+  before: { readonly directories: string; readonly hasServed: boolean },
+): void {
+  const directories = directoriesOf(config);
+  if (directories !== before.directories) {
+    throw new CommandError('CONFIG', `its directories have changed from ${before.directories} to ${directories}`, {
+      hint: 'undo the change to the config, or restart the whole unit',
+    });
+  }
+  if (before.hasServed && !config.view.isSet('node.id') && storedNodeId(config, 1) === null) {
+    throw new CommandError(
+      'CONFIG',
+      `its data has disappeared from ${directories}, and with it the node id that the cluster assigned`,
+      {
+        hint: 'mount the disk again, or restart the whole unit to let this instance join under a new id',
+      },
+    );
+  }
+}
+
 /** Throws if an instance above `count` still has replicas or a vote. Otherwise returns the node ids of those instances. */
 export function expectDrained(first: Directories, count: number, last: UnitState): number[] {
   const leaving = Array.from({ length: Math.max(0, last.brokers - count) }, (_unused, index) => count + 1 + index).flatMap(

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, rmSync, readFileSync, writeFileSync } from 'node:fs';
 import { get } from 'node:https';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
@@ -105,6 +105,33 @@ test(
     for (const one of [port, port + 10, port + 20, adminPort]) await until(`port ${one} is free`, () => isFree(one));
   },
 );
+
+test('a restarted broker never comes back as another, and a second signal ends a hung one', needsSignals, async (context) => {
+  const { start, directory, port } = await newMachine(context);
+  const file = join(directory, 'server.properties');
+  writeFileSync(file, 'num.partitions=1\n');
+  const unit = start('--brokers', '2', '-c', file);
+  await unit.whenServing();
+  const killed = unit.pidOf(2);
+  process.kill(killed, 'SIGSTOP');
+  rmSync(join(directory, 'data-2'), { recursive: true });
+  process.kill(killed, 'SIGKILL');
+  await until('the restart is refused', () => unit.output.stdout.includes('its data has disappeared'));
+  writeFileSync(file, `metadata.log.dir=${join(directory, 'other')}\n`);
+  await until('the restart is refused again', () => unit.output.stdout.includes('its directories have changed'));
+
+  const hung = unit.pidOf(1);
+  process.kill(hung, 'SIGSTOP');
+  void unit.stop();
+  await until('the unit is stopping', () => unit.output.stdout.includes('stopping all brokers'));
+  void unit.stop();
+  try {
+    await until('the port of the hung broker is free', () => isFree(port));
+  } catch (error) {
+    process.kill(hung, 'SIGKILL');
+    throw error;
+  }
+});
 
 test("a port in use fails the whole unit with that broker's message", needsSignals, async (context) => {
   const { start, port } = await newMachine(context);

@@ -26,7 +26,7 @@ function supervise(nodeIds: readonly (number | null)[], { isNew = false } = {}) 
   const ignore = (): void => undefined;
   const unused = (): Promise<never> => Promise.reject(new Error('not used'));
   const supervisor = new Supervisor({
-    brokers: nodeIds.map((nodeId, index) => ({ instance: index + 1, nodeId, isNew, wasVoter: false })),
+    brokers: nodeIds.map((nodeId, index) => ({ instance: index + 1, nodeId, isNew, wasVoter: false, directories: '' })),
     spawn: (instance, childEvents) => {
       events.set(instance, childEvents);
       actions.push(`spawn ${instance}`);
