@@ -5,7 +5,12 @@ export class TopicIdMismatchError extends Error {
   readonly foundTopicId: string;
 
   constructor(directory: string, expectedTopicId: string, foundTopicId: string) {
-    super(`${directory} belongs to topic id ${foundTopicId}, not ${expectedTopicId}`);
+    super(
+      foundTopicId === ''
+        ? `${directory} has no topic id, so any records in it are not served; if they belong to this topic, write ` +
+            `"version: 0" and "topic_id: ${expectedTopicId}" as two lines to the stray's partition.metadata, and restore the stray`
+        : `${directory} belongs to topic id ${foundTopicId}, not ${expectedTopicId}`,
+    );
     this.expectedTopicId = expectedTopicId;
     this.foundTopicId = foundTopicId;
   }

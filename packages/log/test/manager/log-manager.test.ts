@@ -173,6 +173,20 @@ test('A25: a directory that belongs to another topic id is reported, not used', 
   assert.equal((await manager.getOrCreate(other, config)).logEndOffset, 0);
 });
 
+test('a directory that has lost both copies of its topic id is restored by following the error message', async () => {
+  const { fs, manager } = await openWithSegments();
+  await manager.shutdown({ brokerEpoch: 1 });
+  for (const name of fs.list('/data/orders-0')) if (!name.endsWith('.log')) fs.unlink(`/data/orders-0/${name}`);
+  const damaged = await open(fs);
+  await assert.rejects(damaged.getOrCreate(key, config), new RegExp(`has no topic id.*"topic_id: ${topicId}"`));
+  await damaged.quarantine(logOf(damaged, 'orders'));
+  await damaged.shutdown({ brokerEpoch: 2 });
+  const stray = fs.list('/data').find((name) => name.endsWith('-stray'));
+  putFile(fs, `/data/${stray}/partition.metadata`, Buffer.from(`version: 0\ntopic_id: ${topicId}\n`));
+  const restored = await (await open(fs)).restoreStray(key, config);
+  assert.equal(restored?.logEndOffset, 20);
+});
+
 test('B19: a clock jump before the first retention run does not expire records', async () => {
   const clock = new ManualClock(0, startMs);
   const manager = await open(new MemoryFs(), { clock });
