@@ -74,6 +74,10 @@ suite schemas 'Avro, Protobuf and JSON Schema data, compared with other implemen
 step "data conversion compared with other implementations" 15 program packages/schemas/dist/test/differential/main.js
 step "Confluent's serializers with public .proto files" 15 program dist/test/schema-registry/public-protos/main.js
 
+suite storage 'object storage against real S3 servers. Needs micromamba'
+step "object store: SeaweedFS" 10 bash test/storage/run.sh seaweedfs node packages/store/dist/test/real-servers/main.js
+step "object store: MinIO" 10 bash test/storage/run.sh minio node packages/store/dist/test/real-servers/main.js
+
 suite upgrade 'rolling upgrades from the older releases (the gate covers the latest)'
 step "upgrade from 0.1.0" 10 bash test/upgrade/run.sh ae3bfb1
 step "upgrade from 0.2.0" 10 bash test/upgrade/run.sh 7af1aae

@@ -23,6 +23,11 @@ const rows: readonly Row[] = readFileSync(`${root}docs/limits.md`, 'utf8')
 /** Maps each fixed limit to its constant, as `package/constant`, optionally followed by the end of the file's path. */
 const constants: readonly (readonly [limit: RegExp, constant: string])[] = [
   [/^idempotent producers that a partition remembers/, 'log/maxProducersPerLog'],
+  [/^time without progress in a call/, 'store/defaultStallTimeoutMs'],
+  [/^connections of one store client/, 'store/maxConnections'],
+  [/^file operations of a directory store/, 'store/maxConcurrentFileCalls'],
+  [/^length of an object's key/, 'store/maxKeyBytes'],
+  [/^response to an S3 listing/, 'store/maxListResponseBytes'],
   [/^records and headers in one batch/, 'protocol/maxRecordsAndHeaders'],
   [/^decompressed bytes of one produce request/, 'broker/maxDecompressedRequestBytes'],
   [/^part of the decompression limit/, 'broker/bytesPerBlock'],

@@ -241,6 +241,7 @@ export const programs: readonly RegExp[] = [
   // The bundler resolves the console's imports, and test/console/bundle.test.ts checks for unused files.
   /^packages\/console\/pages\/.+\.tsx?$/,
   /^test\/install\/(queue-)?types\.ts$/,
+  /^packages\/store\/test\/real-servers\/main\.ts$/,
   /^test\/peer\/golden\/main\.ts$/,
   /^test\/faults\/(jobs|payments)\/main\.ts$/,
   /^bench\/[a-z0-9-]+\.ts$/,

@@ -43,7 +43,7 @@ export interface CallOptions {
 }
 
 export interface PutOptions extends CallOptions {
-  /** Writes only if the object exists and has this ETag. */
+  /** Writes only if the object exists and has this ETag. On MinIO, the write may win a race with the object's deletion. */
   readonly ifMatch?: string;
   /** Writes only if the object does not exist. */
   readonly ifAbsent?: boolean;

@@ -37,10 +37,13 @@ export class StoreCalls {
     const abort = (reason: string): void => controller.abort(failure(reason));
     const onAbort = (): void => abort('it was aborted');
     const timer = setTimeout(abort, this.#stallTimeoutMs, `it made no progress for ${this.#stallTimeoutMs} ms`);
+    const onProgress = (): void => {
+      if (!controller.signal.aborted) timer.refresh();
+    };
     signal?.addEventListener('abort', onAbort);
     this.#running.add(abort);
     try {
-      return await Promise.race([aborted, work({ name, signal: controller.signal, onProgress: () => void timer.refresh() })]);
+      return await Promise.race([aborted, work({ name, signal: controller.signal, onProgress })]);
     } finally {
       clearTimeout(timer);
       signal?.removeEventListener('abort', onAbort);

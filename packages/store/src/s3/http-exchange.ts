@@ -112,9 +112,9 @@ async function sendBody(outgoing: ClientRequest, body: ObjectBody | undefined, c
     if (remainingBytes === 0) return void outgoing.end(slice);
     await new Promise<void>((resolve) => {
       resume = resolve;
-      outgoing.write(slice, () => resolve());
+      outgoing.write(slice, (error) => (error ? stop() : resolve()));
     });
-    if (isOver) return;
+    if (isOver || outgoing.destroyed) return;
     call.onProgress();
   }
   outgoing.end();

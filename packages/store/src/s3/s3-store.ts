@@ -4,7 +4,7 @@
  * It uses only the calls that all such servers have. In particular, it needs neither multipart uploads nor DeleteObjects.
  */
 import { pageSizeOf } from '../listing.ts';
-import { checkPut, readLimitOf } from '../object-body.ts';
+import { checkPrecondition, checkPut, readLimitOf } from '../object-body.ts';
 import { checkKey, checkPrefix, compareKeys } from '../object-keys.ts';
 import {
   StoreError,
@@ -24,7 +24,7 @@ import { encodeKey, S3Client } from './s3-client.ts';
 import { describeErrorDocument, elementsOf, textOf } from './xml.ts';
 
 /** Enough for 1,000 keys of the maximum length. */
-const maxListResponseBytes = 8 * 2 ** 20;
+const maxListResponseBytes = 8 * 1024 * 1024;
 /** The limit on consecutive empty pages in one listing. A versioned bucket returns them for long runs of deleted keys. */
 const maxEmptyPages = 1_000;
 
@@ -33,6 +33,7 @@ export class S3Store implements ObjectStore {
   readonly #bucket: string;
   /** Empty, or ends with a slash. */
   readonly #prefix: string;
+  readonly #isAmazon: boolean;
   readonly #client: S3Client;
   readonly #calls: StoreCalls;
 
@@ -41,6 +42,7 @@ export class S3Store implements ObjectStore {
     this.url = prefix === '' ? `s3://${bucket}` : `s3://${bucket}/${prefix}`;
     this.#bucket = bucket;
     this.#prefix = prefix === '' ? '' : `${prefix}/`;
+    this.#isAmazon = settings.endpoint === null;
     this.#client = new S3Client(settings);
     this.#calls = new StoreCalls(stallTimeoutMs);
   }
@@ -53,6 +55,11 @@ export class S3Store implements ObjectStore {
       ...(options.ifAbsent === true && { 'if-none-match': '*' }),
     };
     return await this.#calls.run(`PUT ${this.url}/${key}`, options, async (call) => {
+      if (options.ifMatch !== undefined && !this.#isAmazon) {
+        // MinIO ignores If-Match if the object does not exist, and would let a former leader recreate a deleted manifest.
+        const current = await this.head(key, { signal: call.signal });
+        if (current === null) checkPrecondition(`${this.url}/${key}`, null, options);
+      }
       const response = await this.#client.send({ method: 'PUT', key: this.#fullKey(key), headers, body }, call);
       return { etag: etagOf(response.headers.etag, call) };
     });
