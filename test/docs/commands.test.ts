@@ -17,6 +17,9 @@ const fromNothing: readonly string[] = ['README.md', 'docs/cli.md'];
 /** Pages that are tested without an authorizer, because it would make the console and the registry require a login. */
 const withoutUsers: readonly string[] = ['docs/http-api.md', 'docs/schema-registry.md', 'docs/http-gateway.md'];
 
+/** Pages that a test of the same name follows, because their commands run on several machines. */
+const withOwnTest: readonly string[] = ['docs/disaster-recovery.md'];
+
 const all = pages.map((page) => ({ path: page.path, commands: blocksOf(page).flatMap(commandsOf) }));
 
 interface Call {
@@ -71,7 +74,7 @@ test('long-running programs accept the documented options and are run by CI', ()
 
 for (const { path, commands } of all) {
   const own = commands.filter(isHere);
-  if (own.length === 0) continue;
+  if (own.length === 0 || withOwnTest.includes(path)) continue;
   test(`${path}: ${own.length} commands succeed in sequence`, async (context) => {
     const reader = await Reader.create();
     context.after(() => reader.close());

@@ -106,6 +106,7 @@ export const partEdges: ReadonlyMap<string, ReadonlyMap<string, readonly string[
       'observability',
       'console',
       'web',
+      'recovery',
       'node',
     ]),
   ],

@@ -23,6 +23,9 @@ export {
   type RequestedCredential,
 } from './security/password-reset-files.ts';
 export { quorumDirectory } from './quorum/missing-metadata.ts';
+export { recoverQuorum, type RecoveryPlan } from './recovery/recover-quorum.ts';
+export { RecoveryError } from './recovery/recovery-error.ts';
+export { rejoinQuorum } from './recovery/rejoin-quorum.ts';
 export type { Partition } from './replica/partition.ts';
 export type {
   ChannelKind,

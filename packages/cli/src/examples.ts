@@ -21,6 +21,8 @@ export const examples: ReadonlyMap<string, readonly Example[]> = new Map<string,
     ],
   ],
   ['server format', [['server format -c server.properties', 'format the data directories']]],
+  ['server recover-quorum', [['server recover-quorum -c server.properties --dry-run', 'show what may be lost']]],
+  ['server rejoin', [['server rejoin -c server.properties', 'set the old metadata aside, and keep the partitions']]],
   [
     'server reset-password',
     [

@@ -26,6 +26,16 @@ export const groups: readonly CommandGroup[] = [
         hasGracefulShutdown: true,
       },
       {
+        usage: 'recover-quorum',
+        describe: 'Make this stopped node the only voter, after a majority of the voters was lost for good',
+        load: () => import('./commands/server/recover-quorum.ts'),
+      },
+      {
+        usage: 'rejoin',
+        describe: 'Prepare this stopped node to join a quorum that was recovered on another node',
+        load: () => import('./commands/server/rejoin.ts'),
+      },
+      {
         usage: 'random-uuid',
         describe: 'Generate a cluster id, like kafka-storage random-uuid',
         load: () => import('./commands/server/random-uuid.ts'),

@@ -9,7 +9,13 @@ export { replaceFile } from './files/checkpoint-file.ts';
 export type { DamagedFile } from './files/damaged-file.ts';
 export { findFlippedBit, flipBit, hasUnwrittenSector, singleBitVariants } from './disk/bit-errors.ts';
 export type { RepairResult } from './partition/segment-repair.ts';
-export { systemProcesses, type ProcessIdentity, type Processes } from './directories/directory-lock.ts';
+export {
+  lockDirectory,
+  systemProcesses,
+  type DirectoryLock,
+  type ProcessIdentity,
+  type Processes,
+} from './directories/directory-lock.ts';
 export { diskSpaceOf } from './disk/disk-space.ts';
 export {
   isTransientError,
@@ -50,7 +56,7 @@ export type { RecoveryReport } from './recovery/recovery-report.ts';
 export type { SegmentTime } from './segment/segment-list.ts';
 export { CorruptBatchError, maxLookupInflateBytes, type TimestampOffset } from './reading/log-lookup.ts';
 export { MemoryFs, type CrashMode, type DiskOperation, type MemoryFsOptions } from './disk/memory-fs.ts';
-export { readMetaProperties, type MetaProperties } from './files/meta-properties.ts';
+export { expectSameOwner, readMetaProperties, type MetaProperties } from './files/meta-properties.ts';
 export { NodeFs } from './disk/node-fs.ts';
 export { defaultOpenSegmentsLimits, OpenSegments, type OpenSegmentsLimits } from './segment/open-segments.ts';
 export { PartitionLog } from './partition/partition-log.ts';

@@ -148,7 +148,8 @@ test('E9: a fresh voter waits for all the others before it bootstraps a cluster 
 test('E9: a returning voter with an empty log neither campaigns nor votes for another empty log', () => {
   const voter = new NodeUnderTest({ isReturning: true });
   voter.node.campaign();
-  assert.deepEqual(voter.tick(500), []);
+  // It only asks for the leader, which may no longer count it as a voter.
+  assert.deepEqual(new Set(voter.tick(500).map(({ kind }) => kind)), new Set(['observe']));
   const empty = { term: 0, index: 0 };
   assert.equal(only(voter.step(preVoteOf(2, 1, empty)), 'preVoteReply')[0]?.isGranted, false);
   assert.equal(only(voter.step(voteOf(2, 1, empty)), 'voteReply')[0]?.isGranted, false);

@@ -248,7 +248,7 @@ function portsOptions(parts: NodeParts): PortsOptions {
   };
   const peers = security.peers(() => core.metadata.image, core.members);
   return {
-    rpcHandlers: withCheckedPeers(rpcHandlers, peers),
+    rpcHandlers: withCheckedPeers(environment.fence.incoming(rpcHandlers), peers),
     onRpcBound: (port) => core.onBound(port),
     clients: {
       memory: services.responseMemory,

@@ -12,6 +12,7 @@ import { Health } from '../observability/health.ts';
 import { RecentRequests } from '../observability/recent-requests.ts';
 import type { Platform } from '../platform/platform.ts';
 import { systemPlatform } from '../platform/system-platform.ts';
+import { GenerationFence } from '../quorum/generation-fence.ts';
 import type { SettledNode } from '../quorum/join-cluster.ts';
 import { TrafficCounters } from '../replica/traffic-counters.ts';
 import { BrokerSecurity } from '../security/broker-security.ts';
@@ -29,7 +30,8 @@ export class NodeEnvironment {
   readonly log: BrokerLog;
   readonly timers: TimerWheel;
   readonly security: BrokerSecurity;
-  /** The platform, with inter-node links secured as configured. */
+  readonly fence = new GenerationFence();
+  /** The platform, with inter-node links secured as configured and labeled with the quorum's generation. */
   readonly platform: Platform;
   readonly health = new Health();
   readonly traffic = new TrafficCounters();
@@ -49,7 +51,8 @@ export class NodeEnvironment {
     this.incarnationId = uuidOf(random.bytes(uuidBytes));
     this.log = new BrokerLog(this.loggers, { clock, timers: scheduler, loop: platform.loop });
     this.security = new BrokerSecurity(config, platform, this.log);
-    this.platform = this.security.platform;
+    const secured = this.security.platform;
+    this.platform = { ...secured, rpc: this.fence.outgoing(secured.rpc) };
     this.health.whenReady.catch(() => undefined);
   }
 

@@ -14,7 +14,7 @@ import { ControllerService } from '../quorum/controller-service.ts';
 import { describeQuorum } from '../quorum/describe-quorum.ts';
 import { describeDivergence } from '../quorum/divergence.ts';
 import { MetadataState } from '../quorum/metadata-state.ts';
-import { describeWaitForMetadata, expectNoEarlierMetadata, quorumDirectory } from '../quorum/missing-metadata.ts';
+import { describeWaitForMetadata, expectNoEarlierMetadata, hasRejoined, quorumDirectory } from '../quorum/missing-metadata.ts';
 import { QuorumDriver } from '../quorum/quorum-driver.ts';
 import { QuorumMembers } from '../quorum/quorum-members.ts';
 import { loadProducerIdFloor } from '../quorum/producer-id-floor.ts';
@@ -188,7 +188,7 @@ export class NodeCore {
       nodeId: config.nodeId,
       directoryId: store.directoryId,
       voters: config.voters.map(({ id }) => id),
-      isReturning: this.#options.hasLogs,
+      isReturning: this.#options.hasLogs || hasRejoined(platform.fs, config),
       store,
       clock: platform.clock,
       scheduler: platform.scheduler,

@@ -7,6 +7,7 @@ import { BrokerLog } from '../observability/broker-log.ts';
 import { createLogger } from '../logging/logger.ts';
 import { Loggers } from '../logging/loggers.ts';
 import { systemPlatform } from '../platform/system-platform.ts';
+import { GenerationFence } from '../quorum/generation-fence.ts';
 import { settleNode, type SettledNode } from '../quorum/join-cluster.ts';
 import type { RpcNetwork } from '../rpc/rpc-network.ts';
 import { BrokerSecurity } from '../security/broker-security.ts';
@@ -28,7 +29,7 @@ export async function settledNode(config: BrokerConfig, options: StartOptions): 
   let security: BrokerSecurity | null = null;
   const network = (): RpcNetwork => {
     security ??= new BrokerSecurity(config, platform, getLog());
-    return security.platform.rpc;
+    return new GenerationFence().outgoing(security.platform.rpc);
   };
   let lastWarnedMs = clock.monotonicMs() - waitingRepeatMs / 2;
   const onWaiting = (reasons: Readonly<Record<string, string>>): void => {

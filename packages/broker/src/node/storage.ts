@@ -2,8 +2,9 @@
  * Opens a node's persistent state: the partition logs, the quorum's database and its last registration, in that order.
  */
 import type { LogDirectory, LogManager } from '@jackdaw/log';
+import { markSuperseded, SupersededError } from '../quorum/generation.ts';
 import { forgetLastRegistration } from '../quorum/last-registration.ts';
-import { checkQuorumDirectory } from '../quorum/missing-metadata.ts';
+import { checkQuorumDirectory, expectNotSuperseded, quorumDirectory } from '../quorum/missing-metadata.ts';
 import { isIndispensable } from '../storage/directory-failures.ts';
 import { removeImpossibleEpochs } from '../storage/impossible-epochs.ts';
 import { openLogs } from '../storage/open-logs.ts';
@@ -23,6 +24,7 @@ export interface NodeStorage {
 export async function openStorage(environment: NodeEnvironment): Promise<NodeStorage> {
   const { config, platform, log, events } = environment;
   checkQuorumDirectory(platform.fs, config);
+  expectNotSuperseded(platform.fs, config);
   const logManager = await openLogs(config, {
     platform,
     log,
@@ -45,6 +47,7 @@ export async function openStorage(environment: NodeEnvironment): Promise<NodeSto
     });
     opening = openCore(environment, logManager);
     const core = await Promise.race([opening, hasFailed]);
+    attachFence(environment, core);
     const onDamage = (): void => forgetLastRegistration(platform.fs, config.logDirs);
     await removeImpossibleEpochs(logManager, { metadata: core.quorum.storage, onDamage });
     // This comes last, so that a saved registration proves that the database has existed (quorum/missing-metadata.ts).
@@ -57,6 +60,24 @@ export async function openStorage(environment: NodeEnvironment): Promise<NodeSto
   } finally {
     events.removeAllListeners('directoryFailed');
   }
+}
+
+function attachFence({ fence, config, platform, log, events }: NodeEnvironment, core: NodeCore): void {
+  let isStopping = false;
+  fence.attach({
+    lastIndex: () => core.quorum.storage.lastIndex(),
+    onRejected: () => log.warnRateLimited({}, 'rejected a connection from a node of another quorum generation'),
+    onSuperseded: () => {
+      if (isStopping) return;
+      isStopping = true;
+      try {
+        markSuperseded(platform.fs, quorumDirectory(config));
+      } catch (error) {
+        log.error(error, 'failed to record that the quorum has been recovered; do not restart this node before it has rejoined');
+      }
+      events.emit('fatal', new SupersededError());
+    },
+  });
 }
 
 function openCore(

@@ -46,9 +46,8 @@ const idTimeoutMs = 3_000;
  * allocated.
  */
 export async function settleNode(config: BrokerConfig, options: JoinOptions): Promise<SettledNode> {
-  const meta = firstMeta(config, options.fs);
-  const settled = withInitialVoters(withKnownId(config, meta), options.fs);
-  if (settled.voters.length > 0 || meta !== null) return { config: settled, view: null };
+  const settled = withStoredIdentity(config, options.fs);
+  if (settled.voters.length > 0 || firstMeta(config, options.fs) !== null) return { config: settled, view: null };
   if (await isOwnAddress(settled, options)) return { config: alone(settled), view: null };
   const found = await findQuorum(settled, options);
   if (settled.clusterId !== null && settled.clusterId !== found.clusterId) {
@@ -58,6 +57,11 @@ export async function settleNode(config: BrokerConfig, options: JoinOptions): Pr
   const joined = { ...settled, clusterId: found.clusterId };
   if (settled.view.isSet('node.id')) return { config: joined, view: found.view };
   return { config: withId(joined, await takeNodeId(settled, found, options)), view: found.view };
+}
+
+/** Completes the configuration with the node id and the initial voters in the node's directories. */
+export function withStoredIdentity(config: BrokerConfig, fs: Fs): BrokerConfig {
+  return withInitialVoters(withKnownId(config, firstMeta(config, fs)), fs);
 }
 
 function firstMeta({ logDirs, metadataLogDir }: BrokerConfig, fs: Fs): MetaProperties | null {

@@ -12,9 +12,11 @@
 import { join } from 'node:path';
 import { parsePartitionDirectory, StorageError, type Fs } from '@jackdaw/log';
 import type { BrokerConfig } from '../config/broker-config.ts';
+import { isSuperseded, SupersededError } from './generation.ts';
 import { wasRegisteredHere } from './last-registration.ts';
 
 const databaseName = 'raft';
+const formerDatabasePrefix = 'raft.old.';
 
 export class MissingMetadataError extends Error {
   override readonly name = 'MissingMetadataError';
@@ -28,6 +30,26 @@ export class MissingMetadataError extends Error {
 
 export function quorumDirectory({ metadataLogDir }: BrokerConfig): string {
   return join(metadataLogDir, databaseName);
+}
+
+/** The path to which `jackdaw server rejoin` moves the database. */
+export function formerQuorumDirectory({ metadataLogDir }: BrokerConfig, wallMs: number): string {
+  return join(metadataLogDir, `${formerDatabasePrefix}${wallMs}`);
+}
+
+/** Whether this node has given up its metadata to rejoin a recovered quorum. A dedicated controller has no other sign of that. */
+export function hasRejoined(fs: Fs, { metadataLogDir }: BrokerConfig): boolean {
+  return namesIn(fs, metadataLogDir).some((name) => name.startsWith(formerDatabasePrefix));
+}
+
+/** Throws SupersededError if this node has learned that its metadata is from before a recovery. */
+export function expectNotSuperseded(fs: Fs, config: BrokerConfig): void {
+  try {
+    if (isSuperseded(fs, quorumDirectory(config))) throw new SupersededError();
+  } catch (error) {
+    // A failed disk is reported when it is opened.
+    if (!(error instanceof StorageError)) throw error;
+  }
 }
 
 /** Throws MissingMetadataError if the database's directory is absent but should exist. Call this before anything is written. */

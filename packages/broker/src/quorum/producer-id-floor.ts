@@ -32,7 +32,12 @@ export async function loadProducerIdFloor(database: Database, { hasLogs, wallMs 
   const stored = Number((await db.get(floorKey))?.toString() ?? 0);
   const isRecreated = hasLogs && (await db.get(hardKey)) === undefined;
   if (!isRecreated && database.mayHaveLostWrites !== true) return stored;
-  const floor = Math.max(stored, Math.min(maxFloor, Math.floor(wallMs) * idsPerMs));
+  const floor = Math.max(stored, producerIdFloorAt(wallMs));
   await db.write([{ type: 'put', key: floorKey, value: Buffer.from(String(floor)) }], true);
   return floor;
+}
+
+/** Returns an id above all that a cluster can have allocated by this time. */
+export function producerIdFloorAt(wallMs: number): number {
+  return Math.min(maxFloor, Math.floor(wallMs) * idsPerMs);
 }

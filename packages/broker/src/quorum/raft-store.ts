@@ -22,6 +22,8 @@ const snapshotDataKey = 'snapshot-data';
 const cutKey = 'cut';
 const entryPrefix = 'e';
 
+type DurableChanges = Pick<Ready, 'snapshot' | 'entries' | 'hardState' | 'mustSync'>;
+
 export class RaftStore {
   readonly storage = new MemoryStorage();
   /** This database's identity, generated when it was created. A wiped disk gets a new one (E9). */
@@ -56,7 +58,7 @@ export class RaftStore {
   }
 
   /** Persists a Ready, then makes it visible to the state machine. Rejects if the disk fails, and the caller must then stop. */
-  async persist(ready: Ready): Promise<void> {
+  async persist(ready: Ready | DurableChanges): Promise<void> {
     const operations: DatabaseOperation[] = [];
     const oldLast = this.storage.lastIndex();
     if (ready.snapshot !== null) {

@@ -10,6 +10,7 @@ import { ErrorCode } from '@jackdaw/protocol';
 import type { Clock, EventLoop, NodeId, Offset, Timers } from '@jackdaw/base';
 import { appendReplicated, isTransientError, StorageError, TopicIdMismatchError } from '@jackdaw/log';
 import type { LogConfig, LogDirectory, LogManager, PartitionLog } from '@jackdaw/log';
+import { spansRecovery } from '@jackdaw/metadata';
 import { PartitionFollower, PartitionLeader, type PartitionState, type BrokerState } from '@jackdaw/replication';
 import { IncomingReplicaLimiter } from './incoming-replicas.ts';
 import { DeliveryDelay, type DeliveryDelayOptions } from './delivery-delay.ts';
@@ -473,9 +474,11 @@ export class ReplicaManager implements PartitionHost {
       const localReplica = this.get(topicName, partition);
       // A log of an earlier topic with this name may remain in a directory that was offline when that topic was deleted.
       if (localReplica !== undefined && (localReplica.log === null || localReplica.log === log)) continue;
-      // If the log has a later epoch than the metadata, the metadata was rolled back, and this may be the only copy.
+      // If the log has a later epoch than the metadata, the metadata was rolled back, and this may be the only copy. A quorum
+      // recovery can roll it back too, but raises the epoch.
       const epoch = servedEpoch(log.topicId, partition);
-      if (localReplica === undefined && epoch !== null && epoch >= (log.latestEpoch() ?? -1)) {
+      const logEpoch = log.latestEpoch() ?? -1;
+      if (localReplica === undefined && epoch !== null && epoch >= logEpoch && !spansRecovery(logEpoch, epoch)) {
         this.#enqueue(log.name, () => this.#removeMoved({ topicName, partition }, log));
         continue;
       }

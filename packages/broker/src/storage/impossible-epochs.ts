@@ -6,8 +6,8 @@
  * records. A node stores metadata before it acts on it, so its own copy bounds the epochs that it can have written.
  */
 import { parsePartitionDirectory, setAsideFromEpoch, type LogManager } from '@jackdaw/log';
-import { decodeRecordBatch, MetadataImage } from '@jackdaw/metadata';
 import type { QuorumDriver } from '../quorum/quorum-driver.ts';
+import { latestStoredImage } from '../quorum/stored-image.ts';
 
 export interface EpochCheck {
   /** The metadata log as the last run left it, so the quorum must not have started. */
@@ -35,16 +35,4 @@ export async function removeImpossibleEpochs(logs: LogManager, { metadata, onDam
     });
     await setAsideFromEpoch(log, raise);
   }
-}
-
-/** Applies every stored entry, because the stored commit index may be behind what the node had applied. */
-function latestStoredImage(storage: EpochCheck['metadata']): MetadataImage {
-  const snapshot = storage.snapshot();
-  const image =
-    snapshot === null ? new MetadataImage() : MetadataImage.fromRecords(decodeRecordBatch(snapshot.data), snapshot.metadata);
-  for (const entry of storage.entries(storage.snapshotMetadata().index + 1, storage.lastIndex() + 1, Infinity)) {
-    const { index, term } = entry;
-    image.applyEntry({ index, term, records: entry.kind === 'normal' ? decodeRecordBatch(entry.data) : [] });
-  }
-  return image;
 }

@@ -9,7 +9,7 @@ export const idTaken = 'NODE_ID_TAKEN';
 
 /** Converts disk failures and node id conflicts into a CommandError, so that they are not reported as bugs. */
 export function explainFatal(error: unknown, config: BrokerConfig): unknown {
-  if (error instanceof Error && error.name === 'StorageError') return explainStart(error, config);
+  if (error instanceof Error && ['StorageError', 'SupersededError'].includes(error.name)) return explainStart(error, config);
   if (error instanceof Error && error.name === 'NodeIdTakenError') {
     return new CommandError(idTaken, error.message, { hint: 'remedy' in error ? String(error.remedy) : '', cause: error });
   }
@@ -26,6 +26,8 @@ export function explainStart(error: unknown, config: BrokerConfig): unknown {
   if (!(error instanceof Error)) return error;
   if (error.name === 'MissingMetadataError' && 'remedy' in error)
     return new CommandError('METADATA_MISSING', error.message, { hint: String(error.remedy), cause: error });
+  if (error.name === 'SupersededError' && 'remedy' in error)
+    return new CommandError('QUORUM_RECOVERED', error.message, { hint: String(error.remedy), cause: error });
   const code = 'code' in error ? String(error.code) : '';
   if (code === 'EADDRINUSE') {
     const port = 'port' in error ? Number(error.port) : 0;

@@ -1,0 +1,132 @@
+/**
+ * Keeps nodes of different generations of the quorum apart (generation.ts).
+ *
+ * A recovered quorum keeps its cluster id, so the id checks of the inter-broker services do not exclude former members. Every
+ * stream therefore starts with the sender's generation, and is rejected if the receiver's differs. A sender that is rejected by a
+ * later generation must stop. Pings are not fenced, because they change nothing.
+ */
+import type { RaftIndex } from '@jackdaw/base';
+import {
+  noStreamEvents,
+  type RpcChannel,
+  type RpcHandlers,
+  type RpcHeaders,
+  type RpcMethod,
+  type RpcNetwork,
+  type RpcStream,
+  type RpcStreamEvents,
+  type RpcStreamHandler,
+} from '../rpc/rpc-network.ts';
+import { rpcMethods } from '../rpc/services.ts';
+import { generationOf } from './generation.ts';
+
+/** Absent in generation 0, as in releases that cannot recover a quorum. */
+const generationHeader = 'jackdaw-quorum-generation';
+const anyGeneration = 'any';
+const rejectionText = 'the peer is in quorum generation ';
+
+export interface FenceListener {
+  /** Returns the last index of this node's metadata log. */
+  readonly lastIndex: () => RaftIndex;
+  readonly onSuperseded: () => void;
+  /** Called when this node rejects a stream from another generation. */
+  readonly onRejected: () => void;
+}
+
+export class GenerationFence {
+  /** Until the metadata log is open, the node counts as empty. */
+  #listener: FenceListener | null = null;
+
+  attach(listener: FenceListener): void {
+    this.#listener = listener;
+  }
+
+  /** Returns a network whose outgoing streams carry this node's generation. */
+  outgoing(rpc: RpcNetwork): RpcNetwork {
+    return {
+      serve: (host, port, handlers) => rpc.serve(host, port, handlers),
+      channel: (address, kind): RpcChannel => {
+        const channel = rpc.channel(address, kind);
+        return {
+          open: (method, headers, events) => this.#open(channel, method, headers, events),
+          call: (method, request, timeoutMs) => channel.call(method, request, timeoutMs),
+          close: () => channel.close(),
+        };
+      },
+    };
+  }
+
+  /** Returns handlers that reject the streams of other generations. */
+  incoming(handlers: RpcHandlers): RpcHandlers {
+    const { raftLink, controllerLink, controllerPing, fetch, peerLink, peerClient, peerStats } = handlers;
+    return {
+      controllerPing,
+      raftLink: this.#guard((stream, headers) => this.#untilJoined(() => stream, raftLink(stream, headers))),
+      controllerLink: this.#guard(controllerLink),
+      ...(fetch !== undefined && { fetch: this.#guard(fetch) }),
+      ...(peerLink !== undefined && { peerLink: this.#guard(peerLink) }),
+      ...(peerClient !== undefined && { peerClient: this.#guard(peerClient) }),
+      ...(peerStats !== undefined && { peerStats: this.#guard(peerStats) }),
+    };
+  }
+
+  get #generation(): number | null {
+    return generationOf(this.#listener?.lastIndex() ?? 0);
+  }
+
+  #open<Out extends object, In extends object>(
+    channel: RpcChannel,
+    method: RpcMethod<Out, In>,
+    headers: RpcHeaders,
+    events: RpcStreamEvents<In>,
+  ): RpcStream<Out> {
+    const generation = this.#generation;
+    const labeled = generation === 0 ? headers : { ...headers, [generationHeader]: String(generation ?? anyGeneration) };
+    const inner = method.path === rpcMethods.raftLink.path ? this.#untilJoined(() => stream, events) : events;
+    const stream: RpcStream<Out> = channel.open(method, labeled, {
+      ...forwardedTo(inner),
+      onEnd: (end) => {
+        inner.onEnd(end);
+        const [, theirs = ''] = end.reason.split(rejectionText);
+        if (Number.parseInt(theirs) > (this.#generation ?? Infinity)) this.#listener?.onSuperseded();
+      },
+    });
+    return stream;
+  }
+
+  #guard<In, Out>(handler: RpcStreamHandler<In, Out>): RpcStreamHandler<In, Out> {
+    return (stream, headers) => {
+      const own = this.#generation;
+      const theirs = headers[generationHeader] ?? '0';
+      if (own === null || theirs === anyGeneration || theirs === String(own)) return handler(stream, headers);
+      this.#listener?.onRejected();
+      stream.cancel(new Error(`${rejectionText}${own}`));
+      return noStreamEvents;
+    };
+  }
+
+  /**
+   * An empty node may have Raft streams to former voters as well as to the recovered quorum. Once it has received a recovered
+   * log, its streams are cancelled so that they are checked again.
+   */
+  #untilJoined<In>(stream: () => Pick<RpcStream<never>, 'cancel'>, events: RpcStreamEvents<In>): RpcStreamEvents<In> {
+    if (this.#generation !== null) return events;
+    return {
+      ...forwardedTo(events),
+      onMessage: (message) => {
+        if ((this.#generation ?? 0) === 0) events.onMessage(message);
+        else stream().cancel(new Error('this node has joined a recovered quorum, and reconnects'));
+      },
+    };
+  }
+}
+
+/** The events may be an object's methods, which a spread would not copy. */
+function forwardedTo<In>(events: RpcStreamEvents<In>): RpcStreamEvents<In> {
+  return {
+    onOpen: () => events.onOpen?.(),
+    onMessage: (message) => events.onMessage(message),
+    onDrain: () => events.onDrain?.(),
+    onEnd: (end) => events.onEnd(end),
+  };
+}

@@ -1,0 +1,59 @@
+/** Runs a command that changes the metadata of a stopped node, and turns its failures into messages with a remedy. */
+import { statSync } from 'node:fs';
+import type { BrokerConfig, Platform } from '@jackdaw/broker';
+import { fromBroker } from '../broker-package.ts';
+import type { Context } from '../command.ts';
+import { CommandError } from '../failure.ts';
+import { loadServerConfig, type ServerArgs } from '../server-config.ts';
+import { explainStart } from './explain-failure.ts';
+
+/** Connection attempts to lost machines can outlive the command by minutes, and would keep the process alive. */
+const lingerMs = 1_000;
+
+export async function runOffline(
+  args: ServerArgs,
+  context: Context,
+  work: (config: BrokerConfig, platform: Platform) => Promise<void>,
+): Promise<void> {
+  const { config } = await loadServerConfig(args, context);
+  expectOwner((await fromBroker('quorumDirectory'))(config));
+  try {
+    await work(config, await fromBroker('systemPlatform'));
+  } catch (error) {
+    if (error instanceof (await fromBroker('RecoveryError')))
+      throw new CommandError(error.code, error.message, { hint: error.remedy });
+    throw explainFailure(error, config);
+  } finally {
+    await context.out.flush();
+    setTimeout(() => process.exit(), lingerMs).unref();
+  }
+}
+
+/** Even opening the database creates files, which the broker could not use if they belonged to root. */
+function expectOwner(directory: string): void {
+  const owner = ownerOf(directory);
+  if (owner === null || owner === 0 || process.getuid?.() !== 0) return;
+  throw new CommandError('PERMISSION_DENIED', `${directory} belongs to user ${owner}, but this command runs as root`, {
+    hint: "run it as the broker's OS user, for example with sudo -u",
+  });
+}
+
+function ownerOf(path: string): number | null {
+  try {
+    return statSync(path).uid;
+  } catch {
+    // The command reports a missing or unreadable directory when it opens it.
+    return null;
+  }
+}
+
+/** Two remedies for a failed startup are wrong here: the node must be stopped, and no majority can restore its metadata. */
+function explainFailure(error: unknown, config: BrokerConfig): unknown {
+  const explained = explainStart(error, config);
+  if (!(explained instanceof CommandError)) return explained;
+  const { code, message } = explained;
+  if (code === 'DIRECTORY_IN_USE') return new CommandError(code, message, { hint: 'stop this node first', cause: error });
+  if (code !== 'DAMAGED') return explained;
+  const hint = 'recover the quorum on another node. To let this one rejoin, move its raft directory away and start it';
+  return new CommandError(code, message, { hint, cause: error });
+}
