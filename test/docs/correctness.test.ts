@@ -4,7 +4,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { root, sourceFiles } from '../tidy/source-tree.ts';
 
-const label = '[A-G]\\d{1,2}';
+const label = '[A-H]\\d{1,2}';
 const list = `${label}(?:(?:, | and )${label})*`;
 /** Matches citations in comments and documents, such as "(A14, B3)", and in test titles, such as "'A14: …". */
 const citations = new RegExp(`\\((${list})[);,:]|['"\`](${list}): `, 'g');

@@ -53,7 +53,7 @@ export class MutantError extends Error {
 
 const headerNames = ['bug', 'seen', 'breaks'] as const;
 const optionalHeaders = ['needs', 'outside', 'test'];
-const statementPattern = /^[A-G][1-9]\d?$/;
+const statementPattern = /^[A-H][1-9]\d?$/;
 
 /** Parses a mutant file. Throws {@link MutantError} if it is malformed. */
 export function parseMutant(name: string, text: string): Mutant {

@@ -14,6 +14,7 @@ export const purePackages: ReadonlySet<string> = new Set([
   'replication',
   'share',
   'schedule',
+  'tier',
   'schemas',
   'coordinator',
 ]);
@@ -27,6 +28,7 @@ export const packageEdges: ReadonlyMap<string, readonly string[]> = new Map([
   ['replication', ['protocol', 'base']],
   ['share', ['protocol', 'base']],
   ['schedule', ['protocol', 'base']],
+  ['tier', ['protocol', 'base']],
   ['schemas', ['base']],
   ['coordinator', ['protocol', 'base']],
   ['log', ['protocol', 'base']],

@@ -1,0 +1,136 @@
+/**
+ * The manifest, which lists a partition's pieces. Only the pieces that it names are part of the log: a piece is uploaded before
+ * it is named, and retired before it is deleted. The partition's leader replaces the manifest with conditional writes (H2).
+ */
+import { floorIndex, type LeaderEpoch, type Offset } from '@jackdaw/base';
+import type { Reader, Writer } from '@jackdaw/protocol';
+import { decodeEnvelope, encodeEnvelope, readList, writeList } from './envelope.ts';
+import { readEpochs, writeEpochs, type EpochStart } from './epoch-history.ts';
+
+/** The parts of a piece's object key. */
+export interface PieceId {
+  readonly baseOffset: Offset;
+  /** A random number that distinguishes the attempts to upload from this offset. */
+  readonly uploadId: number;
+}
+
+export interface Piece extends PieceId {
+  /** Batches that reach this offset are not part of the log. The object has such batches only if `isTruncated` is set. */
+  readonly endOffset: Offset;
+  readonly dataBytes: number;
+  readonly footerBytes: number;
+  /** −1 if no batch has a timestamp. */
+  readonly maxTimestamp: number;
+  /** The wall-clock time by which the uploading broker had appended all of the batches. */
+  readonly lastAppendMs: number;
+  readonly isTruncated: boolean;
+}
+
+export interface RetiredPiece extends PieceId {
+  readonly sizeBytes: number;
+  readonly retiredAtMs: number;
+  /** True if a leader's log did not have these records, usually after an unclean election. */
+  readonly isDiverged: boolean;
+}
+
+export interface Manifest {
+  /** The epoch of the leader that wrote this version. */
+  readonly leaderEpoch: LeaderEpoch;
+  /** Counts the versions. An ETag may be a hash of the content, so no two versions may be equal. */
+  readonly revision: number;
+  /** The log start offset that clients see. */
+  readonly startOffset: Offset;
+  /** The end of the last piece that was uploaded, even if it has been retired since. 0 if there was none. */
+  readonly copiedEndOffset: Offset;
+  /** The leader epochs from the start offset to {@link tierEndOf}. */
+  readonly epochs: readonly EpochStart[];
+  /** In offset order, without overlaps. There is a gap where records were deleted from disk before the tier could have them. */
+  readonly pieces: readonly Piece[];
+  readonly retired: readonly RetiredPiece[];
+}
+
+/** The magic number is "JDMF". */
+const format = { name: 'manifest', magic: 0x4a444d46 };
+const pieceBytes = 49;
+const retiredBytes = 33;
+
+/** Returns the offset at which the next upload starts. Every record below it is in a piece, or has been deleted. */
+export function tierEndOf({ startOffset, copiedEndOffset }: Manifest): Offset {
+  return Math.max(startOffset, copiedEndOffset);
+}
+
+/** Returns the index of the first piece that ends after `offset`, or the number of pieces. */
+export function pieceIndexFor({ pieces }: Manifest, offset: Offset): number {
+  return floorIndex(pieces, offset, ({ endOffset }) => endOffset) + 1;
+}
+
+export function isSamePiece(a: PieceId, b: PieceId): boolean {
+  return a.baseOffset === b.baseOffset && a.uploadId === b.uploadId;
+}
+
+export function encodeManifest(manifest: Manifest): Uint8Array {
+  return encodeEnvelope(format, (writer) => {
+    writer.int32(manifest.leaderEpoch);
+    writer.int64(manifest.revision);
+    writer.int64(manifest.startOffset);
+    writer.int64(manifest.copiedEndOffset);
+    writeEpochs(writer, manifest.epochs);
+    writeList(writer, manifest.pieces, (piece) => writePiece(writer, piece));
+    writeList(writer, manifest.retired, (piece) => writeRetired(writer, piece));
+  });
+}
+
+/** Throws TierFormatError. */
+export function decodeManifest(bytes: Uint8Array): Manifest {
+  return decodeEnvelope(format, bytes, (reader) => ({
+    leaderEpoch: reader.int32(),
+    revision: reader.int64(),
+    startOffset: reader.int64(),
+    copiedEndOffset: reader.int64(),
+    epochs: readEpochs(reader),
+    pieces: readList(reader, pieceBytes, () => readPiece(reader)),
+    retired: readList(reader, retiredBytes, () => readRetired(reader)),
+  }));
+}
+
+function writePiece(writer: Writer, piece: Piece): void {
+  writer.int64(piece.baseOffset);
+  writer.int64(piece.uploadId);
+  writer.int64(piece.endOffset);
+  writer.uint32(piece.dataBytes);
+  writer.uint32(piece.footerBytes);
+  writer.float64(piece.maxTimestamp);
+  writer.float64(piece.lastAppendMs);
+  writer.boolean(piece.isTruncated);
+}
+
+function readPiece(reader: Reader): Piece {
+  return {
+    baseOffset: reader.int64(),
+    uploadId: reader.int64(),
+    endOffset: reader.int64(),
+    dataBytes: reader.uint32(),
+    footerBytes: reader.uint32(),
+    maxTimestamp: reader.float64(),
+    lastAppendMs: reader.float64(),
+    isTruncated: reader.boolean(),
+  };
+}
+
+function writeRetired(writer: Writer, piece: RetiredPiece): void {
+  writer.int64(piece.baseOffset);
+  writer.int64(piece.uploadId);
+  writer.int64(piece.sizeBytes);
+  writer.float64(piece.retiredAtMs);
+  writer.boolean(piece.isDiverged);
+}
+
+function readRetired(reader: Reader): RetiredPiece {
+  return {
+    baseOffset: reader.int64(),
+    uploadId: reader.int64(),
+    sizeBytes: reader.int64(),
+    retiredAtMs: reader.float64(),
+    isDiverged: reader.boolean(),
+  };
+}
