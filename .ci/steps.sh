@@ -36,6 +36,7 @@ suite simulator 'whole clusters on virtual time, and known bugs that the simulat
 step "simulator: seeds" 18 program $sim --seeds 400 --first-seed 1 --jobs 2 --check-determinism 20
 step "simulator: delays and schedules" 4 program $sim --seeds 30 --first-seed 4000000000 --jobs 2 --check-determinism 15
 step "simulator: mirrors" 10 program packages/sim/dist/src/mirror/main.js --seeds 100
+step "simulator: tiered storage" 10 program packages/sim/dist/src/tier/main.js --seeds 60
 step "mutants: a slice" 8 program dist/test/mutants/main.js --tries 20 --jobs 2 --baseline 1 --only "$mutants"
 
 suite faults 'real brokers with killed processes, bad networks and bad disks'

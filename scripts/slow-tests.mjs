@@ -3,6 +3,7 @@
 export const slowTests = [
   'packages/sim/dist/test/',
   'dist/test/hardening/',
+  'dist/test/tier/',
   'dist/test/security/secrets',
   'dist/test/security/password-reset',
   'dist/test/security/password-rotation',

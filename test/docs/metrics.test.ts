@@ -2,8 +2,11 @@
  * Checks that docs/metrics.md lists exactly the metrics and labels that brokers expose, and that its queries use only those.
  */
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { after, before, test } from 'node:test';
+import { pathToFileURL } from 'node:url';
 import { alterConfigs, alterShareOffsets, apis, commitOffsets, mirroredPartitions, TransactionalProducer } from '@jackdaw/client';
 import { startCluster, type TestCluster } from '@jackdaw/testing';
 import { root } from './manual.ts';
@@ -14,6 +17,7 @@ const described = new Map(
   [...page.matchAll(/^\| `([a-z_]+)` \|([^|]*)\|/gm)].map(([, name = '', labels = '']) => [name, labels.match(/\w+/g) ?? []]),
 );
 
+const storePath = mkdtempSync(join(tmpdir(), 'jackdaw-metrics-'));
 let cluster: TestCluster;
 let source: TestCluster;
 /** The labels of each metric that any broker exposes, excluding process metrics. */
@@ -22,8 +26,15 @@ const served = new Map<string, Set<string>>();
 before(async () => {
   // Follower metrics need at least two nodes.
   const config = { 'admin.port': 0, 'schema.registry.port': 0, 'authorizer.class.name': 'StandardAuthorizer' };
-  const topics = { orders: {}, later: { configs: { 'jackdaw.schedule.enable': 'true' } } };
-  cluster = await startCluster({ brokers: 3, secure: true, topics, config });
+  const tier = {
+    'remote.log.storage.system.enable': true,
+    'jackdaw.store.url': pathToFileURL(storePath).href,
+    'remote.log.manager.task.interval.ms': 100,
+  };
+  const archive = { configs: { 'remote.storage.enable': 'true', 'local.retention.ms': '1' } };
+  const topics = { orders: {}, archive, later: { configs: { 'jackdaw.schedule.enable': 'true' } } };
+  cluster = await startCluster({ brokers: 3, secure: true, topics, config: { ...config, ...tier } });
+  await cluster.produce('archive', ['one']);
   await cluster.produce('orders', ['one']);
   await (await TransactionalProducer.open(await cluster.client(), { transactionalId: 'billing' })).close();
   await commitOffsets(await cluster.client(), 'billing', { offsets: [{ topic: 'orders', partition: 0, offset: 1 }] });
@@ -39,7 +50,8 @@ before(async () => {
       const response = await fetch(`http://127.0.0.1:${broker?.adminPort}/metrics`);
       for (const line of (await response.text()).split('\n')) addMetricLine(line);
     }
-    return [...described.keys()].every((name) => served.has(name));
+    const hasUploaded = served.get('kafka_server_brokertopicmetrics_remotecopybytes_total')?.has('topic') === true;
+    return hasUploaded && [...described.keys()].every((name) => served.has(name));
   };
   // Some metrics appear only once a coordinator has loaded. If one never appears, the first test names it.
   await cluster.waitFor('every documented metric', scrape, 15_000).catch(() => undefined);
@@ -47,7 +59,10 @@ before(async () => {
   await waiting;
 });
 
-after(() => Promise.all([cluster?.stop(), source?.stop()]));
+after(async () => {
+  await Promise.all([cluster?.stop(), source?.stop()]);
+  rmSync(storePath, { recursive: true, force: true });
+});
 
 /** Starts a mirror, so that mirror metrics are exposed. */
 async function copyTopics(): Promise<void> {

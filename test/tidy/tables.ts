@@ -58,6 +58,7 @@ export const packageEdges: ReadonlyMap<string, readonly string[]> = new Map([
       'gateway',
       'registry',
       'schedule',
+      'tier',
       'schemas',
       'mirror',
       'store',
@@ -65,7 +66,7 @@ export const packageEdges: ReadonlyMap<string, readonly string[]> = new Map([
   ],
   ['queue', ['broker', 'client', 'protocol', 'base']],
   ['testing', ['broker', 'client', 'log', 'protocol', 'base']],
-  ['sim', ['broker', 'client', 'log', 'metadata', 'raft', 'replication', 'schedule', 'store', 'protocol', 'base']],
+  ['sim', ['broker', 'client', 'log', 'metadata', 'raft', 'replication', 'schedule', 'store', 'tier', 'protocol', 'base']],
   ['cli', ['broker', 'client', 'log', 'metadata', 'mirror', 'pki', 'protocol', 'schemas', 'base', 'testing']],
 ]);
 
@@ -103,6 +104,7 @@ export const partEdges: ReadonlyMap<string, ReadonlyMap<string, readonly string[
       'registry',
       'mirror',
       'schedule',
+      'tier',
       'lag',
       'api',
       'observability',
@@ -238,7 +240,7 @@ export const programs: readonly RegExp[] = [
   /^packages\/client\/src\/(record-csv|expression\/expression)\.ts$/,
   /^packages\/cli\/src\/main\.ts$/,
   /^packages\/testing\/src\/installed\.ts$/,
-  /^packages\/sim\/src\/(main|batch\/worker-main|(sweep|mirror)\/main)\.ts$/,
+  /^packages\/sim\/src\/(main|batch\/worker-main|(sweep|mirror|tier)\/main)\.ts$/,
   /^packages\/sim\/test\/batch\/fake-worker\.ts$/,
   /^packages\/broker\/src\/config\/docs-main\.ts$/,
   // The bundler resolves the console's imports, and test/console/bundle.test.ts checks for unused files.

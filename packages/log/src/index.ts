@@ -53,8 +53,8 @@ export type { AppendResult, LeaderAppendOptions } from './partition/leader-appen
 export type { EpochEndOffset } from './epochs/leader-epoch-cache.ts';
 export type { ReadOptions, ReadResult } from './reading/log-read.ts';
 export type { RecoveryReport } from './recovery/recovery-report.ts';
-export type { SegmentTime } from './segment/segment-list.ts';
-export { CorruptBatchError, maxLookupInflateBytes, type TimestampOffset } from './reading/log-lookup.ts';
+export type { SegmentSummary, SegmentTime } from './segment/segment-list.ts';
+export { CorruptBatchError, maxLookupInflateBytes, recordIn, type TimestampOffset } from './reading/log-lookup.ts';
 export { MemoryFs, type CrashMode, type DiskOperation, type MemoryFsOptions } from './disk/memory-fs.ts';
 export { expectSameOwner, readMetaProperties, type MetaProperties } from './files/meta-properties.ts';
 export { NodeFs } from './disk/node-fs.ts';
@@ -72,3 +72,5 @@ export { setAsideFromEpoch } from './partition/corrupt-epochs.ts';
 export { maxOrdinaryBatchBytes } from './reading/batch-buffer.ts';
 export type { RetentionOutlook } from './partition/retention-outlook.ts';
 export type { FirstRecord } from './reading/first-record.ts';
+export { abortedListFor, type AbortedOffsets } from './reading/aborted-list.ts';
+export type { BatchExtent, ExtentQuery } from './reading/log-extent.ts';

@@ -16,6 +16,8 @@ export interface LogConfig {
   retentionBytes: number;
   /** True if consumers do not see committed records immediately, so that the cleanup limit can be far below the log end. */
   hidesRecords?: boolean;
+  /** True if the log start offset replaces retention, so that even the active segment is deleted once it is below that. */
+  isTiered?: boolean;
   isDelete: boolean;
   isCompact: boolean;
   /** How long a tombstone is retained after the first compaction that sees it. */

@@ -56,6 +56,7 @@ export class MetadataDelta {
   readonly mirrors = new MirrorDelta();
   clusterIdChanged = false;
   producerIdsChanged = false;
+  tiersChanged = false;
 
   isEmpty(): boolean {
     return (
@@ -68,7 +69,8 @@ export class MetadataDelta {
       this.access.isEmpty() &&
       this.mirrors.isEmpty() &&
       !this.clusterIdChanged &&
-      !this.producerIdsChanged
+      !this.producerIdsChanged &&
+      !this.tiersChanged
     );
   }
 

@@ -44,6 +44,13 @@ export const supportedFeatures: readonly BrokerFeature[] = [
   { name: jackdawVersionFeature, minSupportedVersion: 0, maxSupportedVersion: jackdawLevels.since040 },
 ];
 
+/** A broker that has a store for tiered topics adds this to the features in its registration. It is never finalized. */
+export const tierCapability: BrokerFeature = { name: 'jackdaw.tier', minSupportedVersion: 0, maxSupportedVersion: 1 };
+
+export function hasTierCapability({ features }: { readonly features: readonly BrokerFeature[] }): boolean {
+  return features.some(({ name }) => name === tierCapability.name);
+}
+
 /** Features that 0.1.0 has: their levels do not depend on `jackdaw.version`. */
 export const oldFeatures: ReadonlySet<string> = new Set([metadataVersionFeature, 'eligible.leader.replicas.version']);
 

@@ -7,6 +7,7 @@ import type { AccessImage } from './access/access-image.ts';
 import type { MirrorImage } from './mirrors/mirror-image.ts';
 import type { PartitionRegistration } from './partition-registration.ts';
 import type { BrokerEndpoint, BrokerFeature } from './records.ts';
+import type { TierImage } from './tier-image.ts';
 import type { BrokerLocation } from './topology.ts';
 
 export interface TopicImage {
@@ -52,6 +53,7 @@ export interface ImageContents {
   readonly nextProducerId: number;
   readonly access: Pick<AccessImage, 'toRecords'>;
   readonly mirrors: Pick<MirrorImage, 'toRecords'>;
+  readonly tiers: Pick<TierImage, 'toRecords'>;
   readonly nextNodeId: number;
   readonly firstUsersEnd: RaftIndex | null;
 }

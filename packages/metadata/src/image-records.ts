@@ -1,8 +1,8 @@
 /**
  * Converts an image to the records of a Raft snapshot. Replaying them into an empty image reproduces it.
  *
- * Features come first, because they determine how the rest is read. Brokers, topics and partitions, configs, mirrors, producer
- * ids and security metadata follow.
+ * Features come first, because they determine how the rest is read. Brokers, topics and partitions, configs, mirrors, tiers,
+ * producer ids and security metadata follow.
  */
 
 import type { BrokerRegistration, ImageContents } from './image-parts.ts';
@@ -28,6 +28,7 @@ export function* recordsOf(image: ImageContents): Generator<MetadataRecord, void
     for (const [name, value] of overrides) yield { type: 'config', resourceType, resourceName, name, value };
   }
   if (hasMirrorRecords(image)) yield* image.mirrors.toRecords();
+  yield* image.tiers.toRecords();
   if (image.nextProducerId > 0) {
     yield { type: 'producerIds', brokerId: -1, brokerEpoch: -1, nextProducerId: image.nextProducerId };
   }

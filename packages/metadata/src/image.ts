@@ -39,6 +39,7 @@ import {
   type TopicRecord,
   type UnregisterBrokerRecord,
 } from './records.ts';
+import { TierImage } from './tier-image.ts';
 import { hasCollisionChars, unifyCollisionChars } from './topic-name.ts';
 
 const noOverrides: ReadonlyMap<string, string> = new Map();
@@ -64,6 +65,7 @@ export class MetadataImage {
   /** Users, access control lists, tokens and quotas. */
   #access = new AccessImage();
   #mirrors = new MirrorImage();
+  #tiers = new TierImage();
 
   get topicsById(): ReadonlyMap<string, TopicImage> {
     return this.#topicsById;
@@ -93,6 +95,10 @@ export class MetadataImage {
 
   get mirrors(): MirrorImage {
     return this.#mirrors;
+  }
+
+  get tiers(): TierImage {
+    return this.#tiers;
   }
 
   topicByName(name: string): TopicImage | null {
@@ -175,6 +181,10 @@ export class MetadataImage {
         return this.#mirrors.setConfigs(record.name, noOverrides, delta?.mirrors);
       case 'mirrorTopic':
         return this.#replayMirrorTopic(record, delta);
+      case 'tier':
+      case 'tierStore':
+        if (delta !== undefined) delta.tiersChanged = true;
+        return this.#tiers.replay(record);
       default:
         return this.#access.replay(record, delta?.access);
     }
@@ -197,6 +207,7 @@ export class MetadataImage {
     for (const [name, level] of this.#features) copy.#features.set(name, level);
     copy.#access = this.#access.clone();
     copy.#mirrors = this.#mirrors.clone();
+    copy.#tiers = this.#tiers.clone();
     return copy;
   }
 
@@ -249,6 +260,8 @@ export class MetadataImage {
     if (hasCollisionChars(topic.name)) this.#collidingNames.delete(unifyCollisionChars(topic.name));
     this.#configs.delete(configKey(configResourceTypes.topic, topic.name));
     this.#mirrors.removeTopic(topic.name, delta?.mirrors);
+    if (delta !== undefined && this.#tiers.active.has(topic.id)) delta.tiersChanged = true;
+    this.#tiers.removeTopic(topic.id);
     delta?.recordTopicDeleted(topic);
   }
 

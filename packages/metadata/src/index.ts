@@ -21,6 +21,8 @@ export {
 export { apiError, noError, type ApiError } from './controller/api-error.ts';
 export { finalizedFeatures } from './describe/finalized-features.ts';
 export {
+  hasTierCapability,
+  tierCapability,
   jackdawLevel,
   jackdawLevels,
   jackdawVersionFeature,

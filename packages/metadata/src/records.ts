@@ -28,6 +28,8 @@ import {
   removeMirrorRecord,
   removeTopicRecord,
   removeUserScramCredentialRecord,
+  tierRecord,
+  tierStoreRecord,
   topicRecord,
   unfenceBrokerRecord,
   unregisterBrokerRecord,
@@ -84,6 +86,9 @@ export const recordTables = {
   mirror: mirrorRecord,
   removeMirror: removeMirrorRecord,
   mirrorTopic: mirrorTopicRecord,
+  // So do those of tiered storage.
+  tier: tierRecord,
+  tierStore: tierStoreRecord,
 } as const;
 
 export type RecordType = keyof typeof recordTables;

@@ -1,6 +1,6 @@
 /**
- * The changes that a leader makes to its partition's manifest. Each is idempotent, and returns its argument if there is nothing to
- * change, because a leader repeats a change when it does not know whether its write succeeded.
+ * The changes that a leader makes to its partition's manifest. Each is idempotent, and returns its argument if there is nothing
+ * to change, because a leader repeats a change when it does not know whether its write succeeded.
  */
 import { assert, minOf, type LeaderEpoch, type Offset } from '@jackdaw/base';
 import { epochAt, epochsBetween, joinEpochs, type EpochStart } from './epoch-history.ts';

@@ -32,7 +32,9 @@ export interface LocalLog {
   readonly startOffset: Offset;
   /** The segments that end above the start offset. The last one is the active segment, which is always listed. */
   readonly segments: readonly LocalSegment[];
-  /** The end of the records that are committed, decided and visible. Nothing above it is uploaded or deleted. */
+  /** The end of the records that are committed and visible. Nothing above it is deleted (B14). */
+  readonly cleanupLimit: Offset;
+  /** The cleanup limit, or the start of an open transaction below it. Nothing above it is uploaded. */
   readonly stableEndOffset: Offset;
   readonly nowMs: number;
 }
@@ -61,7 +63,7 @@ export function uploadEndOf(log: LocalLog, settings: TierSettings): Offset {
 
 /** Returns the new local start offset under `local.retention.*`. It never passes what the manifest accounts for (H1). */
 export function localStartOf(manifest: Manifest, log: LocalLog, settings: TierSettings): Offset {
-  const limit = Math.min(tierEndOf(manifest), log.stableEndOffset);
+  const limit = Math.min(tierEndOf(manifest), log.cleanupLimit);
   let start = Math.max(log.startOffset, Math.min(manifest.startOffset, limit));
   if (settings.isCopyDisabled) return start;
   let excessBytes = settings.localRetentionBytes < 0 ? -1 : sizeOf(log.segments) - settings.localRetentionBytes;
@@ -82,7 +84,7 @@ export function logStartOf(manifest: Manifest, log: LocalLog, { retentionMs, ret
   let start = manifest.startOffset;
   for (const part of parts) {
     const isDeletable = (excessBytes > 0 && excessBytes >= part.sizeBytes) || isExpired(part, log.nowMs, retentionMs);
-    if (!isDeletable || part.endOffset > log.stableEndOffset) break;
+    if (!isDeletable || part.endOffset > log.cleanupLimit) break;
     excessBytes -= part.sizeBytes;
     start = Math.max(start, part.endOffset);
   }
@@ -136,12 +138,12 @@ function partOfPiece({ endOffset, dataBytes, maxTimestamp, lastAppendMs, isTrunc
  * Returns the segments with records that the tier does not have. Their timestamps may come from a time index, which has no
  * checksum, so they also have to be old by their last append. Records that consumers cannot see yet do not count toward the size.
  */
-function untieredParts(manifest: Manifest, { segments, stableEndOffset }: LocalLog): Part[] {
+function untieredParts(manifest: Manifest, { segments, cleanupLimit }: LocalLog): Part[] {
   return segments
     .filter(({ endOffset }) => endOffset > tierEndOf(manifest))
     .map(({ baseOffset, endOffset, sizeBytes, maxTimestamp, lastAppendMs }) => ({
       endOffset,
-      sizeBytes: baseOffset < manifest.copiedEndOffset || baseOffset >= stableEndOffset ? 0 : sizeBytes,
+      sizeBytes: baseOffset < manifest.copiedEndOffset || baseOffset >= cleanupLimit ? 0 : sizeBytes,
       maxTimestamp: Math.max(maxTimestamp, lastAppendMs),
       lastAppendMs,
     }));

@@ -35,6 +35,7 @@ const log: LocalLog = {
     return { baseOffset, endOffset: baseOffset + 100, sizeBytes: 1_000, maxTimestamp: timeMs, lastAppendMs: timeMs };
   }),
   stableEndOffset: 400,
+  cleanupLimit: 400,
   nowMs: 1_000,
 };
 
@@ -66,7 +67,7 @@ test('local retention keeps its size and its time, and does not apply while copy
   assert.equal(localStartOf(manifest, log, settings({ localRetentionBytes: 2_001 })), 100);
   assert.equal(localStartOf(manifest, log, settings({ localRetentionMs: 250 })), 200);
   assert.equal(localStartOf(manifest, log, settings({ localRetentionMs: 1, isCopyDisabled: true })), 0);
-  assert.equal(localStartOf(withStart(manifest, 42, writer), log, unlimited), 42);
+  assert.equal(localStartOf(withStart(manifest, 42, writer), { ...log, stableEndOffset: 10 }, unlimited), 42);
 });
 
 test('total retention counts each record once, in the tier or on disk', () => {
@@ -74,7 +75,7 @@ test('total retention counts each record once, in the tier or on disk', () => {
   assert.equal(logStartOf(manifest, log, settings({ retentionBytes: 3_001 })), 0);
   assert.equal(logStartOf(manifest, log, settings({ retentionBytes: 3_000 })), 100);
   assert.equal(logStartOf(manifest, log, settings({ retentionBytes: 1_000 })), 300);
-  assert.equal(logStartOf(manifest, { ...log, stableEndOffset: 250 }, settings({ retentionMs: 1 })), 200);
+  assert.equal(logStartOf(manifest, { ...log, cleanupLimit: 250 }, settings({ retentionMs: 1 })), 200);
 });
 
 test('a piece with a timestamp in the future expires by the time of its last append', () => {

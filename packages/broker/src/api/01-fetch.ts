@@ -40,7 +40,7 @@ interface Read {
 }
 
 /** What a waiting fetch keeps of a read. It must not refer to the records, whose memory grant has been released. */
-type Watch = Pick<PartitionRead, 'replica' | 'highWatermark'>;
+type Watch = Pick<PartitionRead, 'replica' | 'highWatermark'> & { readonly download: PartitionRead['download'] };
 
 interface Fetch {
   readonly request: FetchRequest;
@@ -72,12 +72,12 @@ function handleFetch(
 
 async function fetchUntilEnough(broker: BrokerServices, fetch: Fetch): Promise<FetchResponseDraft> {
   const maxWaitMs = broker.admission.limitFetchWait(fetch.request.maxWaitMs);
-  const deadline = broker.clock.monotonicMs() + Math.max(0, maxWaitMs);
+  const startMs = broker.clock.monotonicMs();
   for (;;) {
-    const outcome = await tryFetch(broker, fetch, deadline);
+    const outcome = await tryFetch(broker, fetch, startMs, Math.max(0, maxWaitMs));
     if ('responses' in outcome) return outcome;
     const { withDelayed } = fetch.request;
-    const leftMs = deadline - broker.clock.monotonicMs();
+    const leftMs = outcome.deadline - broker.clock.monotonicMs();
     await waitForChange(broker, { watches: outcome.watches, leftMs, withDelayed, connection: fetch.context.connection });
   }
 }
@@ -86,17 +86,43 @@ async function fetchUntilEnough(broker: BrokerServices, fetch: Fetch): Promise<F
 async function tryFetch(
   broker: BrokerServices,
   fetch: Fetch,
-  deadline: number,
-): Promise<FetchResponseDraft | { readonly watches: readonly Watch[] }> {
+  startMs: number,
+  maxWaitMs: number,
+): Promise<FetchResponseDraft | { readonly watches: readonly Watch[]; readonly deadline: number }> {
   // Cap minBytes at the maximum response size, as Kafka's KafkaApis does.
   const minBytes = Math.min(fetch.request.minBytes, maxResponseBytes(broker, fetch));
   const reads = await readWithinMemory(broker, fetch);
   if (fetch.context.connection.isClosed) sometimes('broker: fetch ended with its connection');
-  if (isEnough(reads, minBytes) || fetch.context.connection.isClosed) return toResponse(broker, fetch, reads);
+  // A fetch that has nothing but downloads to offer waits for them, even if the client asked for no bytes or no wait.
+  const isDownloading = awaitsDownload(reads);
+  if (isEnough(reads, isDownloading ? Math.max(1, minBytes) : minBytes) || fetch.context.connection.isClosed) {
+    return toResponse(broker, fetch, reads);
+  }
+  const deadline =
+    startMs + (isDownloading ? Math.max(maxWaitMs, broker.config.view.number('remote.fetch.max.wait.ms')) : maxWaitMs);
+  if (isDownloading && minBytes <= 0 && broker.clock.monotonicMs() >= deadline)
+    return toResponse(broker, fetch, reads.map(failIfDownloading));
   if (broker.clock.monotonicMs() >= deadline)
     return toResponse(broker, fetch, reads.map(redirectIfLeaderIsolated.bind(undefined, broker)));
   if (buggify('broker: fetch completes early')) return toResponse(broker, fetch, reads);
-  return { watches: reads.map(({ read: { replica, highWatermark } }) => ({ replica, highWatermark })) };
+  return {
+    watches: reads.map(({ read: { replica, highWatermark, download } }) => ({ replica, highWatermark, download })),
+    deadline,
+  };
+}
+
+function awaitsDownload(reads: readonly Read[]): boolean {
+  let isDownloading = false;
+  for (const { read } of reads) {
+    if (read.sizeBytes > 0) return false;
+    if (read.download !== undefined) isDownloading = true;
+  }
+  return isDownloading;
+}
+
+/** A client that sets no `minBytes`, such as the console, takes an empty response to mean that there are no records. */
+function failIfDownloading(one: Read): Read {
+  return one.read.download === undefined ? one : { requested: one.requested, read: failed(ErrorCode.OFFSET_NOT_AVAILABLE) };
 }
 
 function maxResponseBytes(broker: BrokerServices, { request, context: { quota } }: Fetch): number {
@@ -196,7 +222,7 @@ interface FetchWait {
   readonly connection: Connection;
 }
 
-/** Resolves when a partition has new data or changes role, the wait times out, or the client disconnects. */
+/** Resolves when a partition has new data or changes role, a download ends, the wait times out, or the client disconnects. */
 function waitForChange(broker: BrokerServices, { watches, leftMs, withDelayed, connection }: FetchWait): Promise<void> {
   return new Promise((resolve) => {
     const finish = (): void => {
@@ -207,7 +233,10 @@ function waitForChange(broker: BrokerServices, { watches, leftMs, withDelayed, c
     };
     const listener: PartitionListener = { onHighWatermark: finish, onRoleChanged: finish };
     const timer = broker.timers.setTimer(leftMs, finish);
-    for (const { replica } of watches) replica?.listen(listener);
+    for (const { replica, download } of watches) {
+      replica?.listen(listener);
+      void download?.whenReady?.then(finish);
+    }
     connection.addCloseListener(finish);
     // The listeners miss any change that happened between the read and their registration.
     if (

@@ -6,13 +6,17 @@
  * does not know the true end until its high watermark reaches its own epoch (A10). Until then it returns OFFSET_NOT_AVAILABLE,
  * or LEADER_NOT_AVAILABLE before v5.
  *
- * There is no tiered storage, so -4 returns the log start offset, and -5 and -6 return -1. A request with a broker's replica id
- * closes the connection; replica id -2 is treated as a consumer.
+ * In a tiered topic, -2 and searches cover both tiers, -4 is the first offset on disk, -5 the last one that was uploaded, and -6
+ * the first that was not. What depends on the object store gets the same retriable error while the store is unavailable (H4).
+ *
+ * A request with a broker's replica id closes the connection; replica id -2 is treated as a consumer.
  */
 import { Slices, sometimes } from '@jackdaw/base';
 import { apis, ErrorCode, isError } from '@jackdaw/protocol';
 import type { ListOffsetsRequest, ListOffsetsResponseDraft } from '@jackdaw/protocol';
+import { tierEndOf } from '@jackdaw/tier';
 import type { BrokerServices } from './broker-services.ts';
+import { searchBothTiers, searchMaxOfBothTiers, type TierSearch } from '../fetch/both-tiers.ts';
 import { authorizeDelayedRead, type DelayedReader } from '../fetch/delayed-records.ts';
 import { maxSearchesPerUser, type SearchClient, type SearchResult } from '../fetch/timestamp-searches.ts';
 import { findLeaderPartitionInEpoch } from '../replica/epoch-lookup.ts';
@@ -22,7 +26,7 @@ import { closeConnection, defineHandler } from './handler.ts';
 import { readCommitted } from './01-fetch.ts';
 import type { ReadIsolation } from '../replica/partition-bounds.ts';
 import { segmentOffsets } from '../replica/segment-offsets.ts';
-import { findTopic, type LeaderPartition } from '../replica/topic-lookup.ts';
+import { findTopic } from '../replica/topic-lookup.ts';
 
 const timestamps = {
   latest: -1,
@@ -77,11 +81,15 @@ export async function listOffsets(
     client = anyBroker,
   }: Pick<LookupParams, 'version' | 'delayedReader'> & { readonly client?: SearchClient },
 ): Promise<ListOffsetsResponseDraft> {
+  const timeoutMs =
+    request.timeoutMs > 0 ? request.timeoutMs : broker.config.view.number('remote.list.offsets.request.timeout.ms');
+  const deadlineMs = broker.clock.monotonicMs() + timeoutMs;
   const params = {
     version,
     delayedReader,
     client,
     isDuplicate: duplicatesOf(request),
+    isTimedOut: () => client.isClosed || broker.clock.monotonicMs() >= deadlineMs,
     isCommittedOnly: request.isolationLevel === readCommitted,
   };
   const slices = new Slices('ListOffsets', broker, { owner: client.owner });
@@ -128,12 +136,14 @@ interface LookupParams {
   readonly isCommittedOnly: boolean;
   readonly delayedReader: DelayedReader;
   readonly client: SearchClient;
+  /** Whether to stop waiting for the object store. */
+  readonly isTimedOut: () => boolean;
 }
 
 function offsetOf(
   broker: BrokerServices,
   requested: RequestedPartition,
-  { topic: name, version, isDuplicate, isCommittedOnly, delayedReader, client }: LookupParams,
+  { topic: name, version, isDuplicate, isCommittedOnly, delayedReader, client, isTimedOut }: LookupParams,
 ): Result | Promise<Result> {
   const { partitionIndex, currentLeaderEpoch, timestamp } = requested;
   if (isDuplicate(name, partitionIndex)) return failed(partitionIndex, ErrorCode.INVALID_REQUEST);
@@ -153,46 +163,54 @@ function offsetOf(
       : { partitionIndex, errorCode: ErrorCode.NONE, oldStyleOffsets };
   }
   const isolation = { isCommittedOnly, includesHidden: delayedReader !== null };
-  return lookUp(leaderPartition, requested, isolation, notReady, (search) => broker.timestampSearches.run(client, search));
+  const run: TierSearch['run'] = (step) => broker.timestampSearches.run(client, step);
+  return lookUp({ ...leaderPartition, owner: client.owner, isTimedOut, run }, requested, isolation, notReady);
 }
 
 function lookUp(
-  { replica: { bounds, reader }, leader }: LeaderPartition,
+  search: TierSearch,
   { partitionIndex, timestamp }: RequestedPartition,
   isolation: ReadIsolation,
   notReady: ErrorCode,
-  runSearch: (search: (maxBytes: number) => Promise<SearchResult>) => Promise<SearchResult>,
 ): Result | Promise<Result> {
+  const { replica, leader } = search;
+  const { bounds, reader, remote } = replica;
   const endOffset = (): number => bounds.endOffsetFor(isolation) ?? 0;
   const isReady = leader.isHighWatermarkReady && bounds.endOffsetFor(isolation) !== null;
   const found = (offset: number, leaderEpoch: number, at = -1): Result => {
     return { partitionIndex, errorCode: ErrorCode.NONE, timestamp: at, offset, leaderEpoch };
   };
   const foundStart = (offset: number): Result => found(offset, reader.epochForOffset(offset) ?? -1);
+  const foundLastCopied = (offset: number): Result => (offset < bounds.logStartOffset ? found(offset, -1) : foundStart(offset));
   switch (timestamp) {
     case timestamps.latest:
       if (!isReady) sometimes('broker: new leader withholds the latest offset');
       if (!isReady) return failed(partitionIndex, notReady);
       return found(endOffset(), leader.leaderEpoch);
     case timestamps.earliest:
-      return foundStart(bounds.logStartOffset);
+      return bounds.reportedLogStartOffset < 0 ? failed(partitionIndex, notReady) : foundStart(bounds.logStartOffset);
     case timestamps.earliestLocal:
       return foundStart(bounds.localLogStartOffset);
     case timestamps.latestTiered:
     case timestamps.earliestPendingUpload:
-      return found(-1, -1);
+      if (remote === null) return found(-1, -1);
+      if (remote.manifest === null) return failed(partitionIndex, notReady);
+      if (timestamp === timestamps.earliestPendingUpload) return foundStart(tierEndOf(remote.manifest));
+      return foundLastCopied(remote.manifest.copiedEndOffset - 1);
   }
   const resultOf = (match: SearchResult): Result => {
-    if (isError(match)) return failed(partitionIndex, match);
+    if (isError(match)) return failed(partitionIndex, match === ErrorCode.OFFSET_NOT_AVAILABLE ? notReady : match);
     if (match !== null && match.offset < endOffset()) return found(match.offset, match.leaderEpoch, match.timestamp);
     return isReady ? found(-1, -1) : failed(partitionIndex, notReady);
   };
-  return runSearch((maxBytes) => {
+  const searchLocal = (maxBytes: number): Promise<SearchResult> => {
     if (timestamp !== timestamps.max) return reader.offsetForTimestamp(leader, timestamp, endOffset(), maxBytes);
     // The largest timestamp in the log may belong to a hidden record. Topics that hide records use LogAppendTime.
     const hasHidden = bounds.canHideRecords && (bounds.visibleEndOffset ?? 0) < bounds.logEndOffset;
     return hasHidden ? reader.lastAppendTimeOffset(leader, endOffset(), maxBytes) : reader.maxTimestampOffset(leader, maxBytes);
-  }).then(resultOf);
+  };
+  const isMax = timestamp === timestamps.max;
+  return (isMax ? searchMaxOfBothTiers(search, searchLocal) : searchBothTiers(search, timestamp, searchLocal)).then(resultOf);
 }
 
 function failed(partitionIndex: number, errorCode: ErrorCode): Result {

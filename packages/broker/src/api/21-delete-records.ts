@@ -5,7 +5,7 @@
  * The response waits, up to the client's timeout, until every live replica has persisted the new log start offset. None of them
  * can then resurrect the records as leader, even after a crash. As in Kafka, fenced replicas are not waited for, so an ELR
  * member that is elected before it learns of the deletion still has the records. Followers report their log start offset along
- * with their position, which this handler polls.
+ * with their position, which this handler polls. In a tiered topic, the manifest must have the new offset first.
  *
  * Internal topics are rejected, and so are compact-only topics (POLICY_VIOLATION). A feature may reject a deletion or lower its
  * offset, in which case the response's low watermark is below the requested offset.
@@ -122,9 +122,10 @@ async function whenReplicated(
 /** Returns the lowest log start offset among live replicas. A follower that has not reported yet counts as -1. */
 function lowWatermarkOf(broker: BrokerServices, { leader, replica }: LeaderPartition): number {
   const image = broker.image();
-  return leader.replicas
+  const onDisks = leader.replicas
     .filter((id) => id !== broker.nodeId && image.brokers.get(id)?.fenced === false)
     .reduce((lowest, id) => Math.min(lowest, leader.follower(id)?.logStartOffset ?? -1), replica.bounds.durableStartOffset);
+  return Math.min(onDisks, replica.bounds.reportedLogStartOffset);
 }
 
 function failed(partitionIndex: number, errorCode: ErrorCode): Result {

@@ -8,6 +8,7 @@ import type { Codecs } from '@jackdaw/protocol';
 import type { LoopLoad } from '../platform/loop-watch.ts';
 import type { Appender } from '../append/appender.ts';
 import type { BrokerConfig } from '../config/broker-config.ts';
+import type { BrokerFeature } from '../features/broker-feature.ts';
 import type { TopicRestrictions } from '../features/feature-host.ts';
 import type { PatternScheduler } from '../time/pattern-scheduler.ts';
 import type { DiskReads } from '../fetch/disk-reads.ts';
@@ -63,6 +64,8 @@ export type BrokerFeatures = {
   readonly schedules: ScheduleService;
   /** Measures the lag of groups, and keeps the history for charts. */
   readonly lag: LagService;
+  /** Moves the older records of tiered topics to the object store. */
+  readonly tier: BrokerFeature;
 };
 
 export interface BrokerServices extends EventLoop {

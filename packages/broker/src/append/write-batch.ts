@@ -32,7 +32,7 @@ export function writeBatch({ broker, body, waits }: AppendRequest, batch: Checke
   result.lastOffset = appended.lastOffset;
   // For a duplicate, return the original batch's max timestamp, even if the topic uses CreateTime.
   result.logAppendTimeMs = appended.kind === 'duplicate' ? appended.timestamp : valid.logAppendTimeMs;
-  result.logStartOffset = appended.logStartOffset;
+  result.logStartOffset = replica.remote === null ? appended.logStartOffset : replica.bounds.reportedLogStartOffset;
   if (body.acks === acksAll) waits.push({ leader, requiredOffset: appended.lastOffset + 1, onSettled: failOnError(result) });
 }
 

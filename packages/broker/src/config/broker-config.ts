@@ -100,3 +100,8 @@ export function apiHostOf(view: ConfigView, listeners: readonly Pick<ListenerCon
   // `localhost` may resolve to ::1 only, and an HTTP server binds a single address.
   return host === 'localhost' ? '127.0.0.1' : host;
 }
+
+/** Whether this broker can serve tiered topics. */
+export function hasTier(config: BrokerConfig): config is BrokerConfig & { readonly store: NonNullable<BrokerConfig['store']> } {
+  return config.store !== null && config.view.boolean('remote.log.storage.system.enable');
+}

@@ -67,6 +67,8 @@ export function storeSettingsOf(
   const s3Keys = Object.values(optionKeys).filter((key) => key !== optionKeys.url && Boolean(view.text(key)));
   if (url === null) {
     if (s3Keys.length > 0) diagnostics.warn(`these settings are ignored without ${optionKeys.url}: ${s3Keys.join(', ')}`);
+    if (view.boolean('remote.log.storage.system.enable') && view.list('process.roles').join() !== 'controller')
+      diagnostics.warn(`remote.log.storage.system.enable is ignored without ${optionKeys.url}, so topics cannot be tiered`);
     return null;
   }
   const resolved = resolveStoreSettings(

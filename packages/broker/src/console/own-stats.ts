@@ -193,14 +193,16 @@ function topicFingerprint({ traffic }: ConsoleBroker, name: string, partitions: 
   let [ids, starts, ends, sizes] = [0, 0, 0, 0];
   for (const { partition, size, bounds } of partitions) {
     ids += partition * partition;
-    starts += bounds.logStartOffset;
+    starts += bounds.reportedLogStartOffset;
     ends += bounds.visibleEndOffset ?? 0;
     sizes += size?.sizeBytes ?? 0;
   }
   return `${partitions.length} ${ids} ${starts} ${ends} ${sizes} ${produceRequests} ${fetchRequests} ${bytesIn} ${bytesOut}`;
 }
 
-function topicStats({ traffic }: ConsoleBroker, name: string, partitions: readonly Partition[]): TopicStats {
+function topicStats({ traffic }: ConsoleBroker, name: string, led: readonly Partition[]): TopicStats {
+  // A tiered partition is reported once its log start offset is known.
+  const partitions = led.filter(({ bounds }) => bounds.reportedLogStartOffset >= 0);
   const { produceRequests, fetchRequests, bytesIn, bytesOut, messagesIn: recordsIn } = traffic.seenOf(name);
   return {
     name,

@@ -33,6 +33,8 @@ export interface BrokerFeature {
   checkNewPartitions?(topicName: string): string | null;
   /** Called for each committed metadata change, after roles, configs and leader tasks have been updated. */
   onMetadata?(delta: MetadataDelta): void;
+  /** Returns the problems that /health/ready lists. They do not make the broker unready. */
+  warnings?(): readonly string[];
   /** Called once for each scrape of /metrics. */
   metrics?(): FeatureMetrics;
   /** Called once at shutdown, after the clients have been disconnected and the leader tasks aborted. */

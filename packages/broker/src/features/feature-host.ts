@@ -48,6 +48,10 @@ export class FeatureHost {
     for (const feature of this.#features) feature.onMetadata?.(delta);
   }
 
+  warnings(): string[] {
+    return this.#features.flatMap((feature) => feature.warnings?.() ?? []);
+  }
+
   metrics(): FeatureMetrics[] {
     return this.#features.flatMap((feature) => feature.metrics?.() ?? []);
   }

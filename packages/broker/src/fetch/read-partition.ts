@@ -5,10 +5,13 @@
  * topic with a delivery delay, the reported high watermark is the end of the records whose delay has elapsed. A fetch position
  * that is not in the leader's log is reported either as out of range or as diverged in an earlier leader epoch (KIP-320).
  * Consumers with a rack may be redirected to a follower, which applies the same rules (`nearest-replica.ts`).
+ *
+ * Only the leader serves offsets below the local log start offset. It never waits for the object store here: the result is empty
+ * until the records have been downloaded, and is never OFFSET_OUT_OF_RANGE because the store is unavailable (H4, H5).
  */
 import { sometimes } from '@jackdaw/base';
 import { batchPrefixOf } from '@jackdaw/http';
-import type { AbortedTransaction, ReadResult } from '@jackdaw/log';
+import type { AbortedOffsets, ReadOptions, ReadResult } from '@jackdaw/log';
 import { ErrorCode, isError } from '@jackdaw/protocol';
 import type { ReadingBroker } from './reading-broker.ts';
 import { findLeaderPartitionInEpoch } from '../replica/epoch-lookup.ts';
@@ -32,9 +35,11 @@ export interface PartitionRead {
   /** The replica to watch for new data, or null if waiting cannot help. */
   readonly replica: Partition | null;
   /** The aborted transactions that a read_committed consumer must skip (C9). Null for read_uncommitted. */
-  readonly abortedTransactions: readonly AbortedTransaction[] | null;
+  readonly abortedTransactions: readonly AbortedOffsets[] | null;
   /** The broker that the consumer should read from instead, or −1. If it is set, no records are returned. */
   readonly preferredReadReplica: number;
+  /** Set if the records are in the object store and not here yet. `whenReady` is null if the store is unavailable. */
+  readonly download?: { readonly whenReady: Promise<void> | null };
 }
 
 export interface ReadLimits {
@@ -102,7 +107,7 @@ function readFrom(
   if (isAhead && replica.leader !== null && mayMissRecords(broker, replica.leader)) {
     return failed(ErrorCode.NOT_LEADER_OR_FOLLOWER);
   }
-  if (requested.fetchOffset < bounds.logStartOffset || isAhead) {
+  if (requested.fetchOffset < replica.bounds.logStartOffset || isAhead) {
     sometimes('broker: consumer fetch is out of range');
     return failed(isNotReplicatedYet(replica, requested) ? ErrorCode.OFFSET_NOT_AVAILABLE : ErrorCode.OFFSET_OUT_OF_RANGE);
   }
@@ -113,7 +118,11 @@ function readFrom(
   }
   const convert = (read: ReadResult | ErrorCode): PartitionRead => {
     if (isError(read)) return failed(read);
-    if (read.kind === 'outOfRange') return failed(ErrorCode.OFFSET_OUT_OF_RANGE);
+    if (read.kind === 'outOfRange') {
+      // The records may have moved to the tier during the read. The fetch then reads again.
+      if (replica.bounds.isRemote(requested.fetchOffset)) return downloading(bounds, Promise.resolve());
+      return failed(ErrorCode.OFFSET_OUT_OF_RANGE);
+    }
     if (read.kind === 'corrupt') {
       sometimes('broker: damaged batch found for a consumer');
       return failed(ErrorCode.KAFKA_STORAGE_ERROR);
@@ -127,7 +136,7 @@ function readFrom(
       maxOffset,
     );
   };
-  const options = {
+  let options: ReadOptions = {
     fetchOffset: requested.fetchOffset,
     maxOffset,
     maxBytes,
@@ -137,7 +146,15 @@ function readFrom(
     withAborted: limits.isCommittedOnly,
     buffers: broker.responseMemory.buffers,
   };
-  const { reader } = replica;
+  const { reader, remote } = replica;
+  if (remote !== null && replica.bounds.isRemote(requested.fetchOffset)) {
+    if (replica.leader === null) return failed(ErrorCode.NOT_LEADER_OR_FOLLOWER);
+    const read = remote.read(options, limits.owner);
+    if (read.kind === 'data') return convert(read);
+    if (read.kind === 'corrupt') return failed(ErrorCode.KAFKA_STORAGE_ERROR);
+    if (read.kind !== 'local') return downloading(bounds, read.kind === 'pending' ? read.whenReady : null);
+    options = { ...options, fetchOffset: replica.bounds.localLogStartOffset };
+  }
   const result = reader.needsDisk(options, broker.readAhead)
     ? broker.diskReads.run(limits.owner, maxBytes, () => reader.read(readable.role, options, broker.readAhead))
     : reader.read(readable.role, options, broker.readAhead);
@@ -152,7 +169,7 @@ function isNotReplicatedYet({ follower, bounds, leaderEndOffset }: Partition, { 
 }
 
 const noRecords: readonly Uint8Array[] = [];
-const noneAborted: readonly AbortedTransaction[] = [];
+const noneAborted: readonly AbortedOffsets[] = [];
 
 type Bounds = Pick<PartitionRead, 'highWatermark' | 'lastStableOffset' | 'logStartOffset' | 'replica' | 'abortedTransactions'>;
 
@@ -163,7 +180,7 @@ function boundsOf(replica: Partition, { isCommittedOnly, delayedReader = null }:
   const lastStableOffset = bounds.lastStableOffsetFor(delayedReader !== null);
   if (highWatermark === null || lastStableOffset === null) return null;
   const abortedTransactions = isCommittedOnly ? noneAborted : null;
-  return { highWatermark, lastStableOffset, logStartOffset: bounds.logStartOffset, replica, abortedTransactions };
+  return { highWatermark, lastStableOffset, logStartOffset: bounds.reportedLogStartOffset, replica, abortedTransactions };
 }
 
 function dataRead(bounds: Bounds, read: Extract<ReadResult, { kind: 'data' }>, maxOffset: number): PartitionRead {
@@ -181,6 +198,10 @@ function dataRead(bounds: Bounds, read: Extract<ReadResult, { kind: 'data' }>, m
     abortedTransactions: aborted ?? bounds.abortedTransactions,
     preferredReadReplica: -1,
   };
+}
+
+function downloading(bounds: Bounds, whenReady: Promise<void> | null): PartitionRead {
+  return { ...emptyRead(bounds, null), download: { whenReady } };
 }
 
 /** Builds an empty result. This is a hot path, so all results list their fields in the same order to share one object shape. */

@@ -5,6 +5,7 @@
 import { Slices, type EventLoop } from '@jackdaw/base';
 import type { FirstRecord } from '@jackdaw/log';
 import { ErrorCode, isError, unreadTimestamps, type MeasureOffsetsRequest, type MeasureOffsetsResponse } from '@jackdaw/protocol';
+import { brokerOwner, searchRemote, type LedPartition } from '../fetch/both-tiers.ts';
 import type { ReplicaManager } from '../replica/replica-manager.ts';
 import type { TopicConfigs } from '../replica/topic-configs.ts';
 
@@ -16,6 +17,9 @@ export interface MeasuringBroker extends EventLoop {
 export type MeasuredOffset = MeasureOffsetsResponse['results'][number];
 
 const positionsPerClockCheck = 32;
+/** How long one request waits for the object store in total. The timestamps that are missing then are reported as unread. */
+const storeTimeoutMs = 500;
+const maxDecodedBytes = 1024 * 1024;
 
 export async function measureOffsets(
   broker: MeasuringBroker,
@@ -23,6 +27,8 @@ export async function measureOffsets(
 ): Promise<MeasureOffsetsResponse> {
   const slices = new Slices('group lag', broker);
   const nowMs = broker.clock.wallMs();
+  const deadlineMs = broker.clock.monotonicMs() + storeTimeoutMs;
+  const isTimedOut = (): boolean => broker.clock.monotonicMs() >= deadlineMs;
   const results: MeasuredOffset[] = [];
   for (const { topic, partition, offset } of positions) {
     if (!readsDisk && results.length % positionsPerClockCheck === 0 && slices.isOver) await new Promise<void>(slices.next);
@@ -37,7 +43,9 @@ export async function measureOffsets(
     const startOffset = bounds.logStartOffset;
     const from = Math.max(offset, startOffset);
     const first = readsDisk
-      ? await reader.firstRecordOnDisk(leader, from, endOffset)
+      ? await (bounds.isRemote(from)
+          ? firstRemoteRecord({ replica, leader }, from, isTimedOut)
+          : reader.firstRecordOnDisk(leader, from, endOffset))
       : reader.firstRecordInMemory(from, endOffset);
     if (isError(first)) {
       results.push(failed(first));
@@ -54,6 +62,16 @@ export async function measureOffsets(
     });
   }
   return { results };
+}
+
+/** The result may be an aborted record or a marker, which is close enough for an offset that is this far behind. */
+async function firstRemoteRecord(partition: LedPartition, fromOffset: number, isTimedOut: () => boolean): Promise<FirstRecord> {
+  if (isTimedOut()) return { kind: 'unread' };
+  const found = await searchRemote(
+    { ...partition, owner: brokerOwner, isTimedOut, run: (step) => step(maxDecodedBytes) },
+    { timestampMs: -1, fromOffset },
+  );
+  return found === null || isError(found) ? { kind: 'unread' } : { kind: 'found', timestampMs: found.timestamp };
 }
 
 function timestampOf({ topicConfigs }: MeasuringBroker, topic: string, first: FirstRecord): number {

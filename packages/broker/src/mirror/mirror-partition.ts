@@ -19,6 +19,7 @@ import {
   type EndTxnMarker,
 } from '@jackdaw/protocol';
 import type { PartitionLeader } from '@jackdaw/replication';
+import { readBothTiers } from '../fetch/both-tiers.ts';
 import type { Partition } from '../replica/partition.ts';
 
 export interface MirrorPartitionOptions {
@@ -146,7 +147,10 @@ export class MirrorPartition implements CopiedPartition {
   async #batchBefore(maxOffset: number): Promise<Uint8Array | null> {
     const { replica, leader } = this.#options;
     if (maxOffset <= this.logStartOffset) return null;
-    const result = await replica.reader.read(leader, { fetchOffset: maxOffset - 1, maxOffset, maxBytes: 1, minOneBatch: true });
+    const result = await readBothTiers(
+      { replica, leader },
+      { fetchOffset: maxOffset - 1, maxOffset, maxBytes: 1, minOneBatch: true },
+    );
     if (isError(result)) throw new Error(`failed to read the last batch of ${replica.name}: ${errorName(result)}`);
     if (result.kind === 'corrupt') throw new Error(`the last batch of ${replica.name} is corrupt`);
     const bytes = result.kind === 'data' ? result.chunks.at(-1) : undefined;

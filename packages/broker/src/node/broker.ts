@@ -223,7 +223,7 @@ function portsOptions(parts: NodeParts): PortsOptions {
   const isReady = (): HealthReport => {
     const { divergence } = core.quorum;
     if (divergence !== null) return { isOk: false, reasons: [describeDivergence(divergence)] };
-    const report = health.ready(core.unreachedVoters.named, services.logManager.failed);
+    const report = health.ready(core.unreachedVoters.named, services.logManager.failed, parts.features.warnings());
     const { missingMetadata } = core;
     return missingMetadata === null ? report : { ...report, isOk: false, reasons: [missingMetadata, ...report.reasons] };
   };

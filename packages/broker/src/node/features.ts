@@ -5,6 +5,8 @@
 import { clientHost } from '@jackdaw/metadata';
 import type { BrokerFeatures, BrokerServices } from '../api/broker-services.ts';
 import { nodeCodecs } from '../codecs/codecs.ts';
+import { hasTier } from '../config/broker-config.ts';
+import type { BrokerFeature } from '../features/broker-feature.ts';
 import { maxShareSessions, shareGroupConfigOf } from '../groups/share-groups.ts';
 import { uninitializedSharePartitions } from '../groups/share-group-partitions.ts';
 import { LagService } from '../lag/lag-service.ts';
@@ -18,6 +20,9 @@ import { to } from '../security/access-guard.ts';
 import { deadLetterEnableKey } from '../share/dead-letter-target.ts';
 import { RecordCopier } from '../share/record-copier.ts';
 import { ShareService } from '../share/share-service.ts';
+import { missingTier } from '../tier/missing-tier.ts';
+import { TierService } from '../tier/tier-service.ts';
+import type { TieringBroker } from '../tier/tiering-broker.ts';
 import type { PacedQueue } from '../time/paced-queue.ts';
 import { shareStateBudgetOf } from './client-limits.ts';
 import type { Coordinators } from './coordinators.ts';
@@ -25,13 +30,29 @@ import type { NodeEnvironment } from './environment.ts';
 
 export interface FeatureDependencies extends Pick<
   BrokerServices,
-  'image' | 'replicas' | 'topicConfigs' | 'controller' | 'peers' | 'producerIds' | 'topicCreation' | 'access' | 'traffic'
+  | 'image'
+  | 'replicas'
+  | 'topicConfigs'
+  | 'controller'
+  | 'peers'
+  | 'producerIds'
+  | 'topicCreation'
+  | 'access'
+  | 'traffic'
+  | 'logManager'
 > {
   readonly environment: NodeEnvironment;
   readonly coordinators: Coordinators;
   /** The queue that lets only one large batch be decompressed at a time. */
   readonly largeBatches: PacedQueue;
+  /** It is created after the features, so call this only once the broker runs. */
+  readonly responseMemory: TieringBroker['responseMemory'];
 }
+
+/** The memory that a broker needs for each piece in its manifests. A piece takes about a tenth of it. */
+const memoryBytesPerPiece = 2048;
+/** The part of the memory for responses that downloads from the object store may use. */
+const tierCacheShare = 1 / 4;
 
 const deadLetterTopicConfigs = [
   { name: deadLetterEnableKey, value: 'true' },
@@ -48,7 +69,41 @@ export function createFeatures(dependencies: FeatureDependencies): BrokerFeature
     mirrors: createMirrors(dependencies),
     schedules: createSchedules(dependencies, copier),
     lag: createLag(dependencies),
+    tier: createTier(dependencies),
   };
+}
+
+function createTier({
+  environment,
+  image,
+  topicConfigs,
+  controller,
+  logManager,
+  responseMemory,
+}: FeatureDependencies): BrokerFeature {
+  const { config, platform, timers, log } = environment;
+  if (!config.roles.broker) return {};
+  if (!hasTier(config)) return missingTier(image, (message) => log.warnRateLimited({}, message));
+  const broker: TieringBroker = {
+    nodeId: config.nodeId,
+    clusterId: logManager.clusterId,
+    view: config.view,
+    clock: platform.clock,
+    scheduler: platform.scheduler,
+    timers,
+    random: platform.random,
+    codecs: nodeCodecs,
+    image,
+    retentionNowMs: () => logManager.trustedWallMs(),
+    topicConfigs,
+    controller,
+    responseMemory,
+    warn: (fields, message) => log.warnRateLimited(fields, message),
+  };
+  return new TierService(broker, platform.openStore(config.store), {
+    cacheBytes: Math.floor(memoryTotalsOf(config.view, platform).responses * tierCacheShare),
+    maxPieces: Math.floor(memoryLimitOf(platform) / memoryBytesPerPiece),
+  });
 }
 
 function createLag({

@@ -171,7 +171,7 @@ function partitionStats(services: BrokerServices, localReplica: Partition): Part
     partition: localReplica.partition,
     isLeader: leader !== null,
     sizeBytes: size.sizeBytes,
-    logStartOffset: bounds.logStartOffset,
+    logStartOffset: bounds.reportedLogStartOffset,
     logEndOffset: bounds.logEndOffset,
     segmentCount: size.segmentCount,
     lagRecords: leader === null ? lagOf(localReplica) : -1,
@@ -248,7 +248,9 @@ function* groupOffsets({ groups, replicas, image }: BrokerServices): Generator<G
 }
 
 function recordCountOf(replica: Partition | undefined): number {
-  return replica === undefined ? 0 : (replica.bounds.visibleEndOffset ?? 0) - replica.bounds.logStartOffset;
+  return replica === undefined || replica.bounds.reportedLogStartOffset < 0
+    ? 0
+    : (replica.bounds.visibleEndOffset ?? 0) - replica.bounds.logStartOffset;
 }
 
 function transactionStats({ services, replica }: MetricParts): TransactionStats {

@@ -263,6 +263,8 @@ export class NodeParts {
       traffic,
       access: security.access,
       largeBatches: appendQueues.largeBatches,
+      logManager,
+      responseMemory: () => this.services.responseMemory,
     });
     const shared = {
       config,

@@ -218,7 +218,7 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
     this.#loggers
       .of('replicas')
       .warn(
-        { ...idsOf(partition), logStartOffset: partition.bounds.logStartOffset, leaderStartOffset },
+        { ...idsOf(partition), logStartOffset: partition.bounds.localLogStartOffset, leaderStartOffset },
         "log-start-offset-checkpoint is ahead of the leader's log start offset, and may be an old copy: the log is fetched again",
       );
   }
@@ -227,7 +227,7 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
     this.#loggers
       .of('replicas')
       .warn(
-        { ...idsOf(partition), logStartOffset: partition.bounds.logStartOffset, formerStartOffset },
+        { ...idsOf(partition), logStartOffset: partition.bounds.localLogStartOffset, formerStartOffset },
         "log-start-offset-checkpoint was behind the followers' log start offsets: the leader has deleted those records too",
       );
   }

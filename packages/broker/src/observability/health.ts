@@ -44,10 +44,14 @@ export class Health {
 
   /**
    * Reports readiness. Unreachable voters are listed among the reasons, because no broker becomes ready without a majority. A
-   * failed log directory is only a warning, because the broker keeps serving without it.
+   * failed log directory is only a warning, because the broker keeps serving without it. So are the features' problems.
    */
-  ready(unreached: readonly UnreachedVoter[] = [], failed: readonly FailedDirectory[] = []): HealthReport {
-    const warnings = failed.map(({ path, error }) => `log directory ${path} failed: ${error.message}`);
+  ready(
+    unreached: readonly UnreachedVoter[] = [],
+    failed: readonly FailedDirectory[] = [],
+    ofFeatures: readonly string[] = [],
+  ): HealthReport {
+    const warnings = [...failed.map(({ path, error }) => `log directory ${path} failed: ${error.message}`), ...ofFeatures];
     if (this.#idTaken !== null) return { isOk: false, reasons: [this.#idTaken], warnings };
     if (this.#reasons.length === 0) return { isOk: true, reasons: [], warnings };
     const voters = unreached.map(({ peer, address, list }) => `voter ${peer} of ${list} is not reached at ${address}`);

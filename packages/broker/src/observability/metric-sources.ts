@@ -58,6 +58,7 @@ export interface PartitionStats {
   readonly partition: number;
   readonly isLeader: boolean;
   readonly sizeBytes: number;
+  /** −1 if it is unknown, as on the followers of a tiered partition. */
   readonly logStartOffset: number;
   readonly logEndOffset: number;
   readonly segmentCount: number;

@@ -9,13 +9,14 @@ import type { Labels, Sample } from '../metrics/family.ts';
 import type { GroupOffsetStats, PartitionStats } from './metric-sources.ts';
 import { labelsText, type StreamedFamily } from './text-format.ts';
 
-type PartitionRow = readonly [name: string, help: string, read: (stats: PartitionStats) => number];
+type PartitionRow = readonly [name: string, help: string, read: (stats: PartitionStats) => number | null];
 
 const asFlag = (condition: boolean): number => (condition ? 1 : 0);
+const knownStartOf = ({ logStartOffset }: PartitionStats): number | null => (logStartOffset < 0 ? null : logStartOffset);
 
 const everyReplica: readonly PartitionRow[] = [
   ['kafka_log_log_size', 'Size of the log in bytes', (stats) => stats.sizeBytes],
-  ['kafka_log_log_logstartoffset', 'Log start offset', (stats) => stats.logStartOffset],
+  ['kafka_log_log_logstartoffset', 'Log start offset', knownStartOf],
   ['kafka_log_log_logendoffset', 'Log end offset', (stats) => stats.logEndOffset],
   ['kafka_log_log_numlogsegments', 'Number of log segments', (stats) => stats.segmentCount],
 ];
@@ -44,7 +45,7 @@ const leaderOnly: readonly PartitionRow[] = [
     (stats) => stats.lastStableLagRecords,
   ],
   ['kafka_topic_partition_current_offset', 'Next offset of the partition', (stats) => stats.logEndOffset],
-  ['kafka_topic_partition_oldest_offset', 'First offset of the partition', (stats) => stats.logStartOffset],
+  ['kafka_topic_partition_oldest_offset', 'First offset of the partition', knownStartOf],
   ['kafka_topic_partition_in_sync_replica', 'In-sync replicas', (stats) => stats.inSyncCount],
   ['kafka_topic_partition_replicas', 'Replicas', (stats) => stats.replicaCount],
   ['kafka_topic_partition_leader', 'Node id of the leader', (stats) => stats.leaderId],
@@ -120,11 +121,11 @@ export function groupFamilies(offsets: readonly LabelledOffset[]): StreamedFamil
   ];
 }
 
-function* samplesOf(
-  partitions: readonly LabelledPartition[],
-  read: (stats: PartitionStats) => number,
-): Generator<Sample<string>> {
-  for (const { labels, item } of partitions) yield { labels, value: read(item) };
+function* samplesOf(partitions: readonly LabelledPartition[], read: PartitionRow[2]): Generator<Sample<string>> {
+  for (const { labels, item } of partitions) {
+    const value = read(item);
+    if (value !== null) yield { labels, value };
+  }
 }
 
 function isUnderReplicated({ inSyncCount, replicaCount }: PartitionStats): boolean {

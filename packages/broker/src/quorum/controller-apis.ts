@@ -13,6 +13,9 @@ import {
   registerFirstUsersKey,
   registerFirstUsersRequest,
   registerFirstUsersResponse,
+  updateTiersKey,
+  updateTiersRequest,
+  updateTiersResponse,
 } from '@jackdaw/protocol';
 import type { ControllerApi } from './controller-client.ts';
 
@@ -65,8 +68,9 @@ export const controllerApis = {
   /** Requires `jackdaw.version` 2. */
   registerFirstUsers: api(registerFirstUsersKey, registerFirstUsersRequest, registerFirstUsersResponse),
   importUsers: ofKafka(apis.importUsers),
-  /** Requires `jackdaw.version` 3. */
+  /** This and the next require `jackdaw.version` 3. */
   alterMirrorTopics: ofKafka(apis.alterMirrorTopics),
+  updateTiers: api(updateTiersKey, updateTiersRequest, updateTiersResponse),
   /** Voter changes are handled by the quorum leader, and require `kraft.version` 1. */
   addRaftVoter: ofKafka(apis.addRaftVoter),
   removeRaftVoter: ofKafka(apis.removeRaftVoter),

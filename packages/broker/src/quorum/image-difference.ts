@@ -2,7 +2,14 @@
  * Computes the delta between two metadata images. It is published when a snapshot replaces the image, and to each new
  * subscriber.
  */
-import { MetadataDelta, diffAccessImages, diffMirrorImages, type MetadataImage } from '@jackdaw/metadata';
+import {
+  MetadataDelta,
+  configKey,
+  configResourceTypes,
+  diffAccessImages,
+  diffMirrorImages,
+  type MetadataImage,
+} from '@jackdaw/metadata';
 
 export function imageDifference(before: MetadataImage, after: MetadataImage): MetadataDelta {
   const delta = new MetadataDelta();
@@ -36,9 +43,21 @@ export function imageDifference(before: MetadataImage, after: MetadataImage): Me
   }
   delta.clusterIdChanged = before.clusterId !== after.clusterId;
   delta.producerIdsChanged = before.nextProducerId !== after.nextProducerId;
+  recordTierChanges(before, after, delta);
   diffAccessImages(before.access, after.access, delta.access);
   diffMirrorImages(before.mirrors, after.mirrors, delta.mirrors);
   return delta;
+}
+
+/** A tier that was disabled and enabled again has the same configs, but a new generation. It counts as a config change. */
+function recordTierChanges(before: MetadataImage, after: MetadataImage, delta: MetadataDelta): void {
+  delta.tiersChanged = !before.tiers.isEmpty || !after.tiers.isEmpty;
+  for (const [topicId, generation] of after.tiers.active) {
+    const resourceName = after.topicsById.get(topicId)?.name;
+    if (resourceName === undefined || before.tiers.active.get(topicId) === generation) continue;
+    const resourceType = configResourceTypes.topic;
+    delta.recordConfigChange(configKey(resourceType, resourceName), { resourceType, resourceName }, 'remote.storage.enable');
+  }
 }
 
 function recordBrokerChanges(before: MetadataImage, after: MetadataImage, delta: MetadataDelta): void {

@@ -1,9 +1,9 @@
 /**
  * Builds the BrokerRegistration request.
  */
-import { supportedFeatures } from '@jackdaw/metadata';
+import { supportedFeatures, tierCapability } from '@jackdaw/metadata';
 import type { BrokerRegistrationRequestDraft } from '@jackdaw/protocol';
-import type { BrokerConfig } from '../config/broker-config.ts';
+import { hasTier, type BrokerConfig } from '../config/broker-config.ts';
 import type { BoundListener } from '../config/bound-listener.ts';
 import type { PreviousRun } from './last-registration.ts';
 
@@ -29,7 +29,7 @@ export function registrationOf(config: BrokerConfig, info: RegistrationInfo): Br
         ? []
         : [{ name, host: advertised.host, port: advertised.port, securityProtocol: protocolIds[protocol] }],
     ),
-    features: [...supportedFeatures],
+    features: [...supportedFeatures, ...(hasTier(config) ? [tierCapability] : [])],
     rack: config.rack,
     machine: config.machine,
     instance: config.instance,

@@ -161,7 +161,7 @@ function delayedReplicaOf(partition: Partition): DelayedReplica {
       return partition.leader !== null;
     },
     get logStartOffset() {
-      return partition.bounds.logStartOffset;
+      return partition.bounds.localLogStartOffset;
     },
     get highWatermark() {
       return partition.highWatermark;

@@ -101,7 +101,7 @@ export class DueSearch {
     if (firstNotDue.offset >= end.dueOffset) return { offset: firstNotDue.offset, nextAtMs: firstNotDue.timestamp + delayMs };
     // A faster clock made this record due. The time index cannot find lower timestamps after it, so scan the batches.
     sometimes('broker: record that is due is too young for this clock');
-    const fetchOffset = Math.max(end.dueOffset, bounds.logStartOffset);
+    const fetchOffset = Math.max(end.dueOffset, bounds.localLogStartOffset);
     if (fetchOffset >= highWatermark) return { offset: highWatermark, nextAtMs: null };
     const read = await reader.read(leader, { fetchOffset, maxOffset: highWatermark, maxBytes: maxReadBytes, minOneBatch: true });
     if (isError(read) || read.kind !== 'data' || read.nextOffset <= fetchOffset) return null;

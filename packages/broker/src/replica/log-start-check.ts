@@ -12,9 +12,9 @@ import type { PartitionLeader, PartitionState } from '@jackdaw/replication';
 /** The parts of a replica that the check uses. It removes itself from `startCheck` once every follower has reported. */
 interface CheckedReplica {
   startCheck: LogStartCheck | null;
-  readonly bounds: { readonly logStartOffset: Offset };
+  readonly bounds: { readonly localLogStartOffset: Offset };
   readonly desired: { readonly state: PartitionState };
-  deleteBefore(leader: PartitionLeader, offset: Offset): ErrorCode;
+  deleteLocalBefore(leader: PartitionLeader, offset: Offset): ErrorCode;
 }
 
 export class LogStartCheck {
@@ -36,10 +36,10 @@ export class LogStartCheck {
     const replica = this.#replica;
     if (!this.#startOffsets.has(brokerId)) this.#startOffsets.set(brokerId, logStartOffset);
     const [, agreed = 0] = [...this.#startOffsets.values()].sort((a, b) => b - a);
-    const formerStartOffset = replica.bounds.logStartOffset;
+    const formerStartOffset = replica.bounds.localLogStartOffset;
     if (agreed > formerStartOffset && agreed <= this.#loadedEndOffset) {
       // The high watermark may not have reached the offset yet. The next position retries.
-      if (replica.deleteBefore(leader, agreed) !== ErrorCode.NONE) return;
+      if (replica.deleteLocalBefore(leader, agreed) !== ErrorCode.NONE) return;
       this.#onAdopted(formerStartOffset);
     }
     if (this.#startOffsets.size >= replica.desired.state.replicas.length - 1) replica.startCheck = null;

@@ -8,6 +8,7 @@
  */
 import type { Offset } from '@jackdaw/base';
 import type { PartitionLog } from '@jackdaw/log';
+import type { RemoteLog } from './remote-log.ts';
 import type { Visibility } from './visibility.ts';
 
 /** Determines how far a client may read. */
@@ -21,6 +22,7 @@ export interface ReadIsolation {
 export interface BoundedReplica {
   readonly log: Pick<PartitionLog, 'logStartOffset' | 'durableStartOffset' | 'logEndOffset' | 'lastStableOffset'> | null;
   readonly highWatermark: Offset;
+  readonly remote: Pick<RemoteLog, 'manifest'> | null;
   readonly visibility: Pick<Visibility, 'hiddenFrom'>;
 }
 
@@ -31,17 +33,28 @@ export class PartitionBounds {
     this.#replica = replica;
   }
 
-  /** The first offset that can be read. */
+  /** The first offset that can be read, in either tier. It is 0 while it is unknown, so that no reader skips records (H4). */
   get logStartOffset(): Offset {
+    const { log, remote } = this.#replica;
+    return remote === null ? (log?.logStartOffset ?? 0) : (remote.manifest?.startOffset ?? 0);
+  }
+
+  /** The log start offset for responses. It is −1 on a replica that has tiered records, but not their manifest. */
+  get reportedLogStartOffset(): Offset {
+    return this.#replica.remote?.manifest === null && this.localLogStartOffset > 0 ? -1 : this.logStartOffset;
+  }
+
+  /** The first offset on this broker's disk. It is above the log start offset only in a tiered topic. */
+  get localLogStartOffset(): Offset {
     return this.#replica.log?.logStartOffset ?? 0;
   }
 
-  /** The first offset on this broker's disk. All records are local, so it equals the log start offset. */
-  get localLogStartOffset(): Offset {
-    return this.logStartOffset;
+  /** Whether the offset has left the disk, but is not known to be deleted. */
+  isRemote(offset: Offset): boolean {
+    return this.#replica.remote !== null && offset < this.localLogStartOffset && offset >= this.logStartOffset;
   }
 
-  /** The log start offset that is guaranteed after a crash. */
+  /** The local log start offset that is guaranteed after a crash. */
   get durableStartOffset(): Offset {
     return this.#replica.log?.durableStartOffset ?? 0;
   }
@@ -81,7 +94,7 @@ export class PartitionBounds {
    * consumers could not read yet (B14).
    */
   get cleanupLimit(): Offset {
-    return this.visibleEndOffset ?? this.logStartOffset;
+    return this.visibleEndOffset ?? this.localLogStartOffset;
   }
 
   /** Returns the high watermark as reported to a client, or null while it is unknown. */

@@ -1,5 +1,5 @@
 /**
- * Reads and searches one replica's log for the rest of the broker.
+ * Reads and searches one replica's local log for the rest of the broker. `fetch/both-tiers.ts` adds the tiered records.
  *
  * Callers pass the role under which they read. If that role ends during a disk read, the data must not be served (A20), so the
  * result is NOT_LEADER_OR_FOLLOWER. A disk failure is reported to the replica's owner, and becomes KAFKA_STORAGE_ERROR.
@@ -9,17 +9,23 @@ import { sometimes, type LeaderEpoch, type Offset } from '@jackdaw/base';
 import {
   CorruptBatchError,
   StorageError,
+  type AbortedTransaction,
+  type BatchExtent,
+  type ExtentQuery,
   type FirstRecord,
   type PartitionLog,
   type ReadOptions,
   type ReadResult,
   type RetentionOutlook,
+  type SegmentSummary,
   type TimestampOffset,
 } from '@jackdaw/log';
 import { batchBaseOffset, batchMaxTimestamp, batchRecordsCount, ErrorCode, isError } from '@jackdaw/protocol';
 import type { EpochEndOffset, PartitionFollower, PartitionLeader } from '@jackdaw/replication';
+import { endOfEpoch, epochAt, joinEpochs, type EpochStart } from '@jackdaw/tier';
 import { isOutOfMemory } from '../codecs/out-of-memory.ts';
 import type { ReadAhead } from './read-ahead.ts';
+import type { RemoteLog } from './remote-log.ts';
 
 /** Bounds the reads of one ListOffsets request. */
 const maxEmptyBatches = 1_000;
@@ -34,6 +40,7 @@ export const maxQuickSearchBytes = 4 * 1024 * 1024;
 
 export interface ReadReplica {
   readonly log: PartitionLog | null;
+  readonly remote: Pick<RemoteLog, 'manifest' | 'retentionOutlook'> | null;
   hasRole(role: ReaderRole): boolean;
   /** Called when a read has found a corrupt batch at or after the offset. */
   onCorrupt(offset: Offset): void;
@@ -52,6 +59,30 @@ export class PartitionReader {
   read(role: ReaderRole, options: ReadOptions, readAhead?: ReadAhead): ReadResult | ErrorCode | Promise<ReadResult | ErrorCode> {
     const read = this.#underRole(role, (log) => (readAhead === undefined ? log.read(options) : readAhead.read(log, options)));
     return read instanceof Promise ? read.then((late) => this.#reportCorruption(late)) : this.#reportCorruption(read);
+  }
+
+  /** Measures a range of batches without reading it. */
+  async measure(role: ReaderRole, query: ExtentQuery): Promise<BatchExtent | ErrorCode> {
+    return await this.#underRole(role, (log) => log.measure(query));
+  }
+
+  /** Returns the aborted transactions that overlap [fromOffset, endOffset). */
+  async abortedTransactions(
+    role: ReaderRole,
+    fromOffset: Offset,
+    endOffset: Offset,
+  ): Promise<readonly AbortedTransaction[] | ErrorCode> {
+    return await this.#underRole(role, (log) => log.abortedTransactions(fromOffset, endOffset));
+  }
+
+  /** The segments from the one that contains the local log start offset. */
+  get localSegments(): readonly SegmentSummary[] {
+    return this.#replica.log?.segmentSummaries ?? [];
+  }
+
+  /** The leader epochs from the local log start offset on. */
+  get localEpochs(): readonly EpochStart[] {
+    return this.#replica.log?.leaderEpochs ?? [];
   }
 
   /** Whether {@link read} would have to start a disk read. */
@@ -104,18 +135,27 @@ export class PartitionReader {
     return await this.#underRole(role, (log) => log.firstRecordOnDisk(from, end));
   }
 
-  /** How close retention is to deleting the record at this offset. Null until the log is open. */
+  /** How close retention is to deleting the record at this offset. Null until the log and its manifest are open. */
   retentionOutlook(offset: Offset, limits: { readonly nowMs: number; readonly cleanupLimit: Offset }): RetentionOutlook | null {
-    return this.#replica.log?.retentionOutlook(offset, limits) ?? null;
+    const { log, remote } = this.#replica;
+    return remote === null ? (log?.retentionOutlook(offset, limits) ?? null) : remote.retentionOutlook(offset);
   }
 
-  /** Returns where the leader epoch ends in this log. Both values are −1 if the epoch is unknown (KIP-320). */
+  /**
+   * Returns where the leader epoch ends, in either tier. Both values are −1 if the epoch is unknown (KIP-320). Without the
+   * manifest, a tiered epoch ends at the local log start offset, which makes no consumer truncate.
+   */
   endOffsetForEpoch(epoch: LeaderEpoch): EpochEndOffset {
+    const tiered = this.#replica.remote?.manifest?.epochs;
+    if (tiered !== undefined && epoch >= 0 && epoch < (this.localEpochs[0]?.epoch ?? -1)) {
+      return endOfEpoch(joinEpochs(tiered, this.localEpochs), epoch);
+    }
     return this.#replica.log?.endOffsetForEpoch(epoch) ?? { leaderEpoch: -1, endOffset: -1 };
   }
 
   epochForOffset(offset: Offset): LeaderEpoch | null {
-    return this.#replica.log?.epochForOffset(offset) ?? null;
+    const { log, remote } = this.#replica;
+    return log?.epochForOffset(offset) ?? epochAt(remote?.manifest?.epochs ?? [], offset);
   }
 
   #reportCorruption(read: ReadResult | ErrorCode): ReadResult | ErrorCode {

@@ -12,6 +12,7 @@ import type { LogStartCheck } from './log-start-check.ts';
 import type { PartitionFollower, PartitionLeader, PartitionState } from '@jackdaw/replication';
 import { PartitionBounds } from './partition-bounds.ts';
 import { PartitionReader } from './partition-reader.ts';
+import type { RemoteLog } from './remote-log.ts';
 import { fullVisibility, type Visibility } from './visibility.ts';
 
 export type Role =
@@ -66,6 +67,8 @@ export class Partition {
   gapGuard: GapGuard | null = null;
   /** Set while this replica leads with a log start offset that only its own disk has supplied. */
   startCheck: LogStartCheck | null = null;
+  /** Null unless the topic is tiered. The replica manager sets and clears it, and the leader's tier task replaces it. */
+  remote: RemoteLog | null = null;
   readonly bounds = new PartitionBounds(this);
   readonly reader = new PartitionReader(this);
   readonly visibility: Visibility;
@@ -215,12 +218,24 @@ export class Partition {
     for (const listener of this.#listeners) listener.onAppended?.(this);
   }
 
-  /** Deletes the records before `offset`. Returns OFFSET_OUT_OF_RANGE if it is above the cleanup limit. */
+  /**
+   * Deletes the records before `offset`. Returns OFFSET_OUT_OF_RANGE if it is above the cleanup limit. In a tiered topic, the log
+   * start offset advances later, once the store has it.
+   */
   deleteBefore(leader: PartitionLeader, offset: Offset): ErrorCode {
+    if (this.remote === null) return this.deleteLocalBefore(leader, offset);
+    if (this.leader !== leader) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
+    if (offset > this.bounds.cleanupLimit) return ErrorCode.OFFSET_OUT_OF_RANGE;
+    this.remote.deleteBefore(offset);
+    return ErrorCode.NONE;
+  }
+
+  /** Removes the records before `offset` from the disks of all replicas. In a tiered topic, the tier must account for them. */
+  deleteLocalBefore(leader: PartitionLeader, offset: Offset): ErrorCode {
     const log = this.#log;
     if (log === null || this.leader !== leader) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
     const error = log.advanceLogStartOffset(offset, this.bounds.cleanupLimit);
-    if (error === ErrorCode.NONE) for (const listener of this.#listeners) listener.onLogStart?.(this);
+    if (error === ErrorCode.NONE) this.notifyLogStart();
     return error;
   }
 
@@ -237,7 +252,7 @@ export class Partition {
   /** Reports a failed read. Anything but corruption takes the partition offline, as a failed append does (B9). */
   onReadFailure(error: StorageError): void {
     // Without an offset, the whole log is refetched (B3).
-    if (error.kind === 'corrupt') this.#host.onCorrupt(this, this.bounds.logStartOffset);
+    if (error.kind === 'corrupt') this.#host.onCorrupt(this, this.bounds.localLogStartOffset);
     else this.#host.onStorageFailure(this, error);
   }
 
@@ -305,6 +320,10 @@ export class Partition {
 
   unlisten(listener: PartitionListener): void {
     this.#listeners.delete(listener);
+  }
+
+  notifyLogStart(): void {
+    for (const listener of this.#listeners) listener.onLogStart?.(this);
   }
 
   notifyHighWatermark(): void {

@@ -19,6 +19,7 @@ import { logPositionOf, type LogPosition } from './log-position.ts';
 import { LogStartCheck } from './log-start-check.ts';
 import { canSettleSalvage, guardGap, repairOnlyCopy, settleSalvage } from './only-copy.ts';
 import { RecreatedReplicas } from './recreated-replicas.ts';
+import { unknownRemoteLog } from './remote-log.ts';
 import { truncateCorruptLog, failureOfDisk } from './replica-directories.ts';
 import type { PartitionName, ReplicaEvents } from './replica-events.ts';
 import { Partition, type DesiredPartition, type PartitionHost } from './partition.ts';
@@ -139,6 +140,7 @@ export class ReplicaManager implements PartitionHost {
     let localReplica = this.getById(key.topicId, key.partition);
     if (localReplica === undefined) {
       localReplica = new Partition(key, desired, this);
+      this.#updateTier(localReplica);
       addToIndex(this.#byId, key.topicId, localReplica);
       addToIndex(this.#byName, key.topicName, localReplica);
       if (!this.#isMetadataCurrent) this.#recreated.add(localReplica);
@@ -199,9 +201,15 @@ export class ReplicaManager implements PartitionHost {
   /** Applies a change to the topic's config or to the broker defaults. */
   updateConfig(localReplica: Partition): void {
     const { topicName, log, leader } = localReplica;
+    this.#updateTier(localReplica);
     if (log !== null) localReplica.visibility.onConfig();
     log?.updateConfig(this.#options.logConfig(topicName));
     leader?.onLocalProgress(this.#options.clock.monotonicMs());
+  }
+
+  #updateTier(localReplica: Partition): void {
+    const { isTiered } = this.#options.logConfig(localReplica.topicName);
+    localReplica.remote = isTiered === true ? (localReplica.remote ?? unknownRemoteLog) : null;
   }
 
   newVisibility(partition: Partition): Visibility {

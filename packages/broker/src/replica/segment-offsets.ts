@@ -13,12 +13,16 @@ const earliestTimestamp = -2;
 
 type OffsetQuery = Pick<ListOffsetsRequest['topics'][number]['partitions'][number], 'timestamp' | 'maxNumOffsets'>;
 
-/** Returns null if the result depends on a high watermark that a new leader has not established yet. */
+/** Returns null if the result depends on a high watermark or a manifest that a new leader has not established yet. */
 export function segmentOffsets({ replica, leader }: LeaderPartition, requested: OffsetQuery, nowMs: number): number[] | null {
   const log = expectDefined(replica.log, 'a leader has an open log');
   const points = log.segmentTimes.map(({ baseOffset, lastAppendMs }) => {
     return { offset: Math.max(baseOffset, log.logStartOffset), timeMs: lastAppendMs };
   });
+  const startOffset = replica.bounds.reportedLogStartOffset;
+  if (startOffset < 0 && requested.timestamp !== latestTimestamp) return null;
+  // The tiered records count as one segment that is older than any timestamp.
+  if (startOffset >= 0 && startOffset < log.logStartOffset) points.unshift({ offset: startOffset, timeMs: 0 });
   if (log.logEndOffset > log.activeSegmentBaseOffset) points.push({ offset: log.logEndOffset, timeMs: nowMs });
   const count = countUntil(points, requested.timestamp);
   const offsets = points.slice(Math.max(0, count - Math.max(0, requested.maxNumOffsets)), count).map(({ offset }) => offset);

@@ -1,6 +1,7 @@
 /**
  * Caches each topic's effective configuration until the metadata changes it.
  */
+import { expectDefined } from '@jackdaw/base';
 import type { LogConfig } from '@jackdaw/log';
 import {
   configResourceTypes,
@@ -12,6 +13,7 @@ import {
   type ScheduledTopic,
   type TopicConfig,
 } from '@jackdaw/metadata';
+import type { TierSettings } from '@jackdaw/tier';
 import { batchCeilingOf, decompressionCeilingOf } from '../platform/memory-totals.ts';
 import type { Platform } from '../platform/platform.ts';
 
@@ -78,8 +80,17 @@ export class TopicConfigs {
 
   logConfigOf(topicName: string): LogConfig {
     const config = logConfigOf(this.of(topicName), this.#durability);
+    if (this.of(topicName).tier !== null) return { ...config, ...tierOverrides };
     // Disable retention, because pending records must be kept however old they are. The leader deletes delivered ones.
     return this.scheduledOf(topicName) === null ? config : { ...config, ...scheduleOverrides };
+  }
+
+  /** Returns the settings of a tiered topic. Its total retention is the one that its log would have without a tier. */
+  tierSettingsOf(topicName: string): TierSettings {
+    const config = this.of(topicName);
+    const { isDelete, retentionMs, retentionBytes } = logConfigOf(config, this.#durability);
+    const total = isDelete ? { retentionMs, retentionBytes } : { retentionMs: -1, retentionBytes: -1 };
+    return { ...expectDefined(config.tier, `topic ${topicName} is tiered`), ...total };
   }
 
   forget(topicName: string): void {
@@ -114,6 +125,12 @@ export function readOnlyText(topic: string, { mirror }: MirrorTopic): string {
 const mirrorOverrides = { isDeleting: true, retentionMs: -1, retentionBytes: -1 } as const;
 
 const scheduleOverrides = { isCompact: false, isDelete: true, retentionMs: -1, retentionBytes: -1 } as const;
+
+/**
+ * A tiered log deletes nothing by itself, because only the leader knows what the store has (H1). It is not compacted either, even
+ * if the brokers' default policy changes.
+ */
+const tierOverrides = { isTiered: true, isCompact: false, retentionMs: -1, retentionBytes: -1 } as const;
 
 /** Every read scans from the previous index entry, so without entries it would scan a whole segment. */
 const maxIndexIntervalBytes = 64 * 1024;

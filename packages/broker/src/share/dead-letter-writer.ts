@@ -21,6 +21,7 @@ import {
   type RecordToWrite,
 } from '@jackdaw/protocol';
 import { logBatches, type DeadLetters, type SharePartitionKey } from '@jackdaw/share';
+import { readBothTiers } from '../fetch/both-tiers.ts';
 import { peerApis } from '../peers/peer-apis.ts';
 import { type PeerClient, PeerError } from '../peers/peer-client.ts';
 import { ControllerError } from '../quorum/controller-driver.ts';
@@ -246,15 +247,20 @@ export class DeadLetterWriter {
     const { firstOffset, lastOffset: lastOfFirstRange } = ranges[0] as DeadLetters;
     const { lastOffset } = ranges.at(-1) as DeadLetters;
     const { leaderPartition, config, copier, topicConfigs } = this.#options;
-    const { replica, leader } = leaderPartition;
-    const { bounds, reader } = replica;
+    const { replica } = leaderPartition;
+    const { bounds } = replica;
     const records = new Map<Offset, Original>();
     const endOffset = lastOffset + 1;
     if (!config().copiesDeadLetters) return { records, endOffset };
     if (firstOffset < bounds.logStartOffset) return { records, endOffset: Math.min(endOffset, bounds.logStartOffset) };
     // Delivered records are committed, even if a new leader's high watermark has not reached them yet.
     const maxOffset = bounds.logEndOffset;
-    const read = await reader.read(leader, { fetchOffset: firstOffset, maxOffset, maxBytes: maxReadBytes, minOneBatch: true });
+    const read = await readBothTiers(leaderPartition, {
+      fetchOffset: firstOffset,
+      maxOffset,
+      maxBytes: maxReadBytes,
+      minOneBatch: true,
+    });
     // Retry after the repair, or leave the records to the next leader, because another replica may have the keys and values.
     if (isError(read)) throw new Error(`${replica.name} could not be read (${errorName(read)})`);
     if (read.kind === 'corrupt') throw new Error(`${replica.name} is corrupt at offset ${read.baseOffset}`);

@@ -8,7 +8,7 @@
 import { Slices, type EventLoop, type Timers } from '@jackdaw/base';
 import { ErrorCode, isError } from '@jackdaw/protocol';
 import { isDeliveredAlone, logBatches, type AcquiredRecords, type LogBatch } from '@jackdaw/share';
-import { readPartition } from '../fetch/read-partition.ts';
+import { readPartition, type PartitionRead } from '../fetch/read-partition.ts';
 import type { ReadingBroker } from '../fetch/reading-broker.ts';
 import { withinMemory, type ReadGrant } from '../fetch/within-memory.ts';
 import type { SharePartitionLeader } from './share-partition-leader.ts';
@@ -60,10 +60,11 @@ interface Read {
   /** The number of deliverable records. */
   readonly recordCount: number;
   readonly sizeBytes: number;
+  readonly download?: PartitionRead['download'];
 }
 
 /** What a waiting fetch keeps of a read. It must not refer to the data, whose memory grant has been released. */
-type Watch = Pick<Read, 'source' | 'changes' | 'errorCode'>;
+type Watch = Pick<Read, 'source' | 'changes' | 'errorCode' | 'download'>;
 
 const noData = { fromOffset: -1, batches: (): LogBatch[] => [], recordCount: 0, sizeBytes: 0 } as const;
 
@@ -107,7 +108,7 @@ async function tryFetch(
     // Other members acquired the records first, or none were deliverable. Read again from the next available offset.
     if (hasMoved(reads, params.connection.owner)) return null;
   }
-  return { watches: reads.map(({ source, changes, errorCode }) => ({ source, changes, errorCode })) };
+  return { watches: reads.map(({ source, changes, errorCode, download }) => ({ source, changes, errorCode, download })) };
 }
 
 function sizeOf(reads: readonly Read[]): number {
@@ -220,6 +221,7 @@ async function readOne(
     return none(ErrorCode.NONE);
   }
   if (read.errorCode !== ErrorCode.NONE) return none(read.errorCode);
+  if (read.download !== undefined) return { ...none(ErrorCode.NONE), download: read.download };
   const batches = (): LogBatch[] => logBatches(read.records, read.abortedTransactions);
   const recordCount = countOf(batches());
   if (recordCount > 0) source.recordBytes = Math.ceil(read.sizeBytes / recordCount);
@@ -279,6 +281,7 @@ function waitForChange(
     const isLoadPending = reads.some(({ source, errorCode }) => source === null && errorCode === ErrorCode.NONE);
     const timer = timers.setTimer(isLoadPending ? Math.min(leftMs, loadRetryMs) : leftMs, finish);
     for (const { source } of reads) source?.listen(finish);
+    for (const { download } of reads) void download?.whenReady?.then(finish);
     connection.addCloseListener(finish);
     // A change between the read and now happened before the listeners were registered.
     if (reads.some(({ source, changes }) => source !== null && source.changes !== changes)) finish();

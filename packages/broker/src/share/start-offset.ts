@@ -1,9 +1,14 @@
 /** Resolves a share group's start offset in a partition that it has never read (`share.auto.offset.reset`). */
 import type { Clock, Offset } from '@jackdaw/base';
 import { ErrorCode, isError } from '@jackdaw/protocol';
+import { brokerOwner, searchBothTiers } from '../fetch/both-tiers.ts';
+import { maxQuickSearchBytes } from '../replica/partition-reader.ts';
 import type { LeaderPartition } from '../replica/topic-lookup.ts';
 
 const byDuration = /^by_duration:P(?:(\d+)D)?(?:T(?:(\d+)H)?(?:(\d+)M)?(?:(\d+(?:\.\d+)?)S)?)?$/i;
+
+/** How long a search waits for the object store. The partition is then loaded again. */
+const storeTimeoutMs = 5_000;
 
 /** Returns the start offset, or an error code, for example while a new leader's high watermark is not yet known. */
 export async function startOffsetOf(
@@ -12,12 +17,26 @@ export async function startOffsetOf(
   clock: Clock,
 ): Promise<Offset | { errorCode: ErrorCode }> {
   const { leader, replica } = leaderPartition;
-  if (reset.toLowerCase() === 'earliest') return replica.bounds.logStartOffset;
+  if (reset.toLowerCase() === 'earliest') {
+    const start = replica.bounds.reportedLogStartOffset;
+    return start < 0 ? { errorCode: ErrorCode.OFFSET_NOT_AVAILABLE } : start;
+  }
   const end = replica.bounds.visibleEndOffset;
   if (end === null || !leader.isHighWatermarkReady) return { errorCode: ErrorCode.OFFSET_NOT_AVAILABLE };
   const durationMs = durationMsOf(reset);
   if (durationMs === null) return end;
-  const found = await replica.reader.offsetForTimestamp(leader, clock.wallMs() - durationMs, end);
+  const timestampMs = clock.wallMs() - durationMs;
+  const deadlineMs = clock.monotonicMs() + storeTimeoutMs;
+  const found = await searchBothTiers(
+    {
+      ...leaderPartition,
+      owner: brokerOwner,
+      isTimedOut: () => clock.monotonicMs() > deadlineMs,
+      run: (step) => step(maxQuickSearchBytes),
+    },
+    timestampMs,
+    (maxBytes) => replica.reader.offsetForTimestamp(leader, timestampMs, end, maxBytes),
+  );
   return isError(found) ? { errorCode: found } : (found?.offset ?? end);
 }
 

@@ -43,6 +43,7 @@ function copyOf(batches: readonly Uint8Array[], { topicId = old, state = 'finish
     topicId,
     partition: 0,
     bounds: log,
+    remote: null,
     reader: log,
     producers: log,
     leader,

@@ -27,6 +27,7 @@ async function newReader() {
   const state = { hasRole: true, reports: [] as string[] };
   const reader = new PartitionReader({
     log,
+    remote: null,
     hasRole: () => state.hasRole,
     onCorrupt: (offset) => void state.reports.push(`corrupt at ${offset}`),
     onReadFailure: ({ kind }) => void state.reports.push(kind),

@@ -83,6 +83,7 @@ function deleteOldSegments(log: RetainedLog, { nowMs, cleanupLimit }: RetentionL
   // Hidden segments do not count toward the size. They would push out every record as soon as it becomes visible.
   const countedEnd = config.hidesRecords === true ? cleanupLimit : Infinity;
   const rules = [(_segment: Segment, next: Segment | undefined) => next !== undefined && next.baseOffset <= segments.startOffset];
+  if (config.isTiered === true) rules.push(() => segments.endOffset <= segments.startOffset);
   if (config.isDelete && retentionBytes >= 0) rules.push(isExcess(segments, retentionBytes, countedEnd));
   if (config.isDelete && retentionMs >= 0) rules.push((segment) => segmentAge(segment, nowMs, retentionMs) === 'expired');
   let deletedSegments = 0;

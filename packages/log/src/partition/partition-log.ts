@@ -10,7 +10,7 @@
 import { type LeaderEpoch, type Offset, sometimes } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
 import { StorageError } from '../disk/fs.ts';
-import type { EpochEndOffset } from '../epochs/leader-epoch-cache.ts';
+import type { EpochEndOffset, EpochEntry } from '../epochs/leader-epoch-cache.ts';
 import type { Flushable } from '../flush/log-flusher.ts';
 import type { JournalTail } from '../journal/sync-journal.ts';
 import type { LogConfig } from '../log-config.ts';
@@ -19,10 +19,11 @@ import type { ActiveProducer } from '../producers/producer-state.ts';
 import type { Verification, VerificationAttempt } from '../producers/verification.ts';
 import { firstRecordInMemory, firstRecordOnDisk, type FirstRecord } from '../reading/first-record.ts';
 import { retentionOutlook, type RetentionOutlook } from './retention-outlook.ts';
+import { measureExtent, type BatchExtent, type ExtentQuery } from '../reading/log-extent.ts';
 import { findByTimestamp, findMaxTimestamp, maxLookupInflateBytes, type TimestampOffset } from '../reading/log-lookup.ts';
 import { abortedTransactions, readDisk, readMemory, type ReadOptions, type ReadResult } from '../reading/log-read.ts';
 import type { RecoveryReport } from '../recovery/recovery-report.ts';
-import type { SegmentTime } from '../segment/segment-list.ts';
+import type { SegmentSummary, SegmentTime } from '../segment/segment-list.ts';
 import type { AbortedTransaction } from '../segment/transaction-index-file.ts';
 import { appendFollower } from './follower-append.ts';
 import { appendLeader, storageError, type AppendResult, type LeaderAppendOptions } from './leader-append.ts';
@@ -146,6 +147,11 @@ export class PartitionLog implements Flushable {
     return this.current.segments.all.map(({ baseOffset, lastAppendMs }) => ({ baseOffset, lastAppendMs }));
   }
 
+  /** Describes the segments from the one that contains the log start offset. */
+  get segmentSummaries(): readonly SegmentSummary[] {
+    return this.current.segments.summaries();
+  }
+
   // Append ------------------------------------------------------------------------------------------------------
 
   /**
@@ -203,6 +209,11 @@ export class PartitionLog implements Flushable {
       if (!(error instanceof StorageError)) throw error;
       return this.#readDisk(options);
     }
+  }
+
+  /** Measures a range of batches without reading it. Rejects with StorageError. */
+  measure(query: ExtentQuery): Promise<BatchExtent> {
+    return this.#retryIfMoved((log) => measureExtent(log, query));
   }
 
   /** Whether the tail cache has the batch with this offset. */
@@ -278,6 +289,11 @@ export class PartitionLog implements Flushable {
 
   endOffsetForEpoch(epoch: LeaderEpoch): EpochEndOffset {
     return this.current.epochs.endOffsetFor(epoch, this.logEndOffset);
+  }
+
+  /** The epochs from the log start offset on. */
+  get leaderEpochs(): readonly Readonly<EpochEntry>[] {
+    return this.current.epochs.entries;
   }
 
   latestEpoch(): LeaderEpoch | null {

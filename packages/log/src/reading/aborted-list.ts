@@ -11,19 +11,25 @@ import { NumberMap } from '@jackdaw/base';
 import { batchLastOffset, batchProducerId, batchRecordsCount, eachBatch } from '@jackdaw/protocol';
 import type { AbortedTransaction } from '../segment/transaction-index-file.ts';
 
+/** The fields of an aborted transaction that are kept wherever its records are. */
+export type AbortedOffsets = Pick<AbortedTransaction, 'producerId' | 'firstOffset' | 'lastOffset'>;
+
 /** `overlapping` must be in marker order. */
-export function abortedListFor(chunks: readonly Uint8Array[], overlapping: readonly AbortedTransaction[]): AbortedTransaction[] {
+export function abortedListFor<Entry extends AbortedOffsets>(
+  chunks: readonly Uint8Array[],
+  overlapping: readonly Entry[],
+): Entry[] {
   /** Each producer's transactions that are not listed yet, the earliest last. */
-  const unlisted = new NumberMap<AbortedTransaction[]>();
+  const unlisted = new NumberMap<Entry[]>();
   for (const chunk of chunks) for (const position of eachBatch(chunk)) unlisted.set(batchProducerId(chunk, position), []);
   for (const entry of overlapping.toReversed()) unlisted.get(entry.producerId)?.push(entry);
-  const list: AbortedTransaction[] = [];
+  const list: Entry[] = [];
   for (const chunk of chunks) {
     for (const position of eachBatch(chunk)) {
       if (batchRecordsCount(chunk, position) === 0) continue;
       const entries = unlisted.get(batchProducerId(chunk, position)) ?? [];
       const lastOffset = batchLastOffset(chunk, position);
-      while ((entries.at(-1)?.firstOffset ?? Infinity) <= lastOffset) list.push(entries.pop() as AbortedTransaction);
+      while ((entries.at(-1)?.firstOffset ?? Infinity) <= lastOffset) list.push(entries.pop() as Entry);
     }
   }
   // These have only batches that compaction has emptied.

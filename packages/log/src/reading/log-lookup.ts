@@ -176,7 +176,7 @@ async function readBatch(segment: Segment, batch: FoundBatch): Promise<Uint8Arra
 
 /** Returns the first record in the batch that matches, or null. */
 export function recordIn(
-  { codecs, segments }: SearchedLog,
+  { codecs, segments }: { readonly codecs: Codecs | null; readonly segments: { readonly startOffset: Offset } },
   batch: Uint8Array,
   maxDecompressedBytes: number,
   matches: (timestamp: number, offset: Offset) => boolean,

@@ -10,7 +10,7 @@ import type { BytePosition, Offset } from '@jackdaw/base';
 import { batchBaseOffset, batchLastOffset, batchRecordsCount, endOfBatch, isValidCrc } from '@jackdaw/protocol';
 import { isPlausible } from '../segment/batch-scanner.ts';
 import { readFully } from '../disk/fs.ts';
-import { abortedListFor } from './aborted-list.ts';
+import { abortedListFor, type AbortedOffsets } from './aborted-list.ts';
 import { batchBuffer, maxOrdinaryBatchBytes } from './batch-buffer.ts';
 import { findBatch, hasKnownEpoch, headerBytes, isIntact, viewOf, type SegmentView, type WalkedLog } from './header-walk.ts';
 import type { AbortedTransaction } from '../segment/transaction-index-file.ts';
@@ -55,7 +55,7 @@ export type ReadResult =
       /** Base offset of the first returned batch, which may lie below `fetchOffset` (A27). */
       startPositionOffset: Offset;
       /** With `withAborted`: the aborted transactions of the producers in the returned batches (C9). */
-      aborted?: readonly AbortedTransaction[];
+      aborted?: readonly AbortedOffsets[];
       /** The size of a first batch that exceeds `maxFirstBatchBytes`. */
       unreadBatchBytes?: number;
     }

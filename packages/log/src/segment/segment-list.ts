@@ -18,6 +18,13 @@ export interface SegmentTime {
   readonly lastAppendMs: number;
 }
 
+export interface SegmentSummary extends SegmentTime {
+  readonly endOffset: Offset;
+  readonly sizeBytes: number;
+  /** −1 if no batch has a timestamp. It may come from the time index, which has no checksum. */
+  readonly maxTimestamp: number;
+}
+
 export class SegmentList {
   readonly context: SegmentContext;
   readonly firstMarker: FirstSegmentMarker;
@@ -67,6 +74,17 @@ export class SegmentList {
     let total = 0;
     for (const segment of this.#segments) total += segment.sizeBytes;
     return total;
+  }
+
+  /** Describes the segments from the one that contains the log start offset. */
+  summaries(): SegmentSummary[] {
+    return this.#segments.slice(this.indexFor(this.startOffset)).map((segment, i, listed) => ({
+      baseOffset: segment.baseOffset,
+      endOffset: listed[i + 1]?.baseOffset ?? this.endOffset,
+      sizeBytes: segment.sizeBytes,
+      maxTimestamp: segment.maxTimestamp.timestamp,
+      lastAppendMs: segment.lastAppendMs,
+    }));
   }
 
   /** Returns the index of the segment that contains `offset`, or 0 if the offset precedes all segments. */

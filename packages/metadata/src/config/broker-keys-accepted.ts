@@ -114,23 +114,14 @@ const remoteLogMetadataManager = 'org.apache.kafka.server.log.remote.metadata.st
 
 const tiered = `
 follower.fetch.last.tiered.offset.enable boolean false - cluster medium
-log.local.retention.bytes long -2 >=-2 cluster medium
-log.local.retention.ms long -2 >=-2 cluster medium
-log.remote.copy.lag.bytes long -1 >=-1 cluster medium
-log.remote.copy.lag.ms long 0 >=-1 cluster medium
-remote.fetch.max.wait.ms int 500 >=1 cluster medium
-remote.list.offsets.request.timeout.ms long 30000 >=1 cluster medium
 remote.log.index.file.cache.total.size.bytes long 1073741824 >=1 cluster low
 remote.log.manager.copier.thread.pool.size int 10 >=1 cluster medium
-remote.log.manager.copy.max.bytes.per.second long 9223372036854775807 >=1 cluster medium
 remote.log.manager.copy.quota.window.num int 11 >=1 ro medium
 remote.log.manager.copy.quota.window.size.seconds int 1 >=1 ro medium
 remote.log.manager.expiration.thread.pool.size int 10 >=1 cluster medium
-remote.log.manager.fetch.max.bytes.per.second long 9223372036854775807 >=1 cluster medium
 remote.log.manager.fetch.quota.window.num int 11 >=1 ro medium
 remote.log.manager.fetch.quota.window.size.seconds int 1 >=1 ro medium
 remote.log.manager.follower.thread.pool.size int 2 >=1 cluster medium
-remote.log.manager.task.interval.ms long 30000 >=1 ro low
 remote.log.manager.thread.pool.size int 2 >=1 ro medium
 remote.log.metadata.custom.metadata.max.bytes int 128 >=0 ro low
 remote.log.metadata.manager.class.name string ${remoteLogMetadataManager} - ro medium
@@ -142,7 +133,6 @@ remote.log.reader.threads int 10 >=1 cluster medium
 remote.log.storage.manager.class.name string null - ro medium
 remote.log.storage.manager.class.path string null - ro medium
 remote.log.storage.manager.impl.prefix string rsm.config. - ro medium
-remote.log.storage.system.enable boolean false - ro medium
 `;
 
 const quotas = `
@@ -229,7 +219,7 @@ const sections: readonly (readonly [table: string, reason: string])[] = [
     transactions,
     'transactions are aborted as soon as they time out, there is no retry backoff, and two-phase commit is not supported.',
   ],
-  [tiered, 'tiered storage is not supported.'],
+  [tiered, 'tiered storage is built in, with no plug-ins, thread pools, quota windows or index files.'],
   [quotas, 'moves between log directories are throttled without sample windows.'],
   [logs, 'there are no cleaner or recovery threads and no preallocation, and the metadata log has no segments.'],
   [metrics, 'metrics are served at /metrics instead of through reporters.'],

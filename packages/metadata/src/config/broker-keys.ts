@@ -10,6 +10,7 @@ import { securityBrokerKeys } from './broker-keys-security.ts';
 import { serverBrokerKeys } from './broker-keys-server.ts';
 import { shareBrokerKeys } from './broker-keys-share.ts';
 import { storeBrokerKeys } from './broker-keys-store.ts';
+import { tierBrokerKeys } from './broker-keys-tier.ts';
 import type { ConfigTable } from './config-key.ts';
 import { tableOf } from './key-table.ts';
 
@@ -23,5 +24,6 @@ export const brokerConfigKeys: ConfigTable = tableOf(
   securityBrokerKeys,
   shareBrokerKeys,
   storeBrokerKeys,
+  tierBrokerKeys,
   acceptedBrokerKeys,
 );

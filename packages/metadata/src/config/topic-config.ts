@@ -9,6 +9,7 @@ import type { ConfigKey, ConfigTable, ConfigValue } from './config-key.ts';
 import type { ConfigMap, ConfigView } from './config-view.ts';
 import { canonicalConfigText, parseConfigValue } from './parse-value.ts';
 import { schemaContextOf } from './schema-context.ts';
+import { tierConfigOf, type TierConfig } from './tier-config.ts';
 import { topicConfigKeys } from './topic-keys.ts';
 
 export type CompressionTypeName = 'producer' | 'uncompressed' | 'gzip' | 'snappy' | 'lz4' | 'zstd';
@@ -61,6 +62,8 @@ export interface TopicConfig {
   readonly segmentIndexBytes: number;
   readonly segmentJitterMs: number;
   readonly segmentMs: number;
+  /** Null unless `remote.storage.enable` is set. */
+  readonly tier: TierConfig | null;
   readonly uncleanLeaderElectionEnable: boolean;
 }
 
@@ -120,6 +123,7 @@ export function effectiveTopicConfig(overrides: ConfigMap, view: ConfigView, mir
     segmentIndexBytes: number('segment.index.bytes'),
     segmentJitterMs: number('segment.jitter.ms'),
     segmentMs: number('segment.ms'),
+    tier: value('remote.storage.enable') === true ? tierConfigOf(value) : null,
     uncleanLeaderElectionEnable: value('unclean.leader.election.enable') === true,
   };
 }

@@ -76,7 +76,6 @@ const rules: ReadonlyMap<string, CustomRule> = new Map([
     { text: "be '*' or a list of partition:broker pairs", check: (value: ConfigValue) => checkThrottledReplicas(value) },
   ],
   ['schema-context', { text: 'be default, or a context such as .sales', check: checkSchemaContext }],
-  ['no-remote', { text: 'be false: there is no tiered storage', check: (value: ConfigValue) => checkRemoteStorage(value) }],
 ]);
 
 const honoured = `
@@ -144,6 +143,23 @@ unclean.leader.election.enable boolean false - cluster medium
   Whether an out-of-sync replica may become leader if no in-sync replica is available. This can lose acknowledged records.
 `;
 
+const tiered = `
+local.retention.bytes long -2 >=-2 cluster medium
+  Size of a tiered partition on disk above which the oldest uploaded segments are deleted there. -2 means retention.bytes.
+local.retention.ms long -2 >=-2 cluster medium
+  Age after which the uploaded segments of a tiered partition are deleted from disk. -2 means retention.ms.
+remote.copy.lag.bytes long -1 >=-1 cluster medium
+  A closed segment is uploaded once this many bytes follow it, or remote.copy.lag.ms has passed. -1 means local.retention.bytes.
+remote.copy.lag.ms long 0 >=-1 cluster medium
+  A closed segment is uploaded once it is this old, or remote.copy.lag.bytes follow it. -1 means local.retention.ms.
+remote.log.copy.disable boolean false - cluster medium
+  Whether to stop uploading. Tiered records stay readable, and only retention.ms and retention.bytes apply.
+remote.log.delete.on.disable boolean false - cluster medium
+  Must be true to turn remote.storage.enable off, which deletes the records that are only in the object store.
+remote.storage.enable boolean false - cluster medium
+  Whether the topic's older records move to the object store (tiered storage). Requires jackdaw.version 3.
+`;
+
 const strategies = 'io.confluent.kafka.serializers.subject.';
 const strategyRule = `{${['Topic', 'Record', 'TopicRecord'].map((kind) => `${strategies}${kind}NameStrategy`).join(',')}}`;
 
@@ -166,26 +182,13 @@ confluent.value.subject.name.strategy string ${strategies}TopicNameStrategy ${st
 const accepted = `
 compression.lz4.level int 9 1..17 cluster medium
   Compression level for lz4. Jackdaw's LZ4 codec has only one level.
-local.retention.bytes long -2 >=-2 cluster medium
-  Local retention size for tiered storage, which is not supported.
-local.retention.ms long -2 >=-2 cluster medium
-  Local retention time for tiered storage, which is not supported.
 preallocate boolean false - cluster medium
   Whether Kafka preallocates segment files. Jackdaw's segments grow as they are written.
-remote.copy.lag.bytes long -1 >=-1 cluster medium
-  Controls when segments are copied to tiered storage, which is not supported.
-remote.copy.lag.ms long 0 >=-1 cluster medium
-  Controls when segments are copied to tiered storage, which is not supported.
-remote.log.copy.disable boolean false - cluster medium
-  Applies to tiered storage, which is not supported.
-remote.log.delete.on.disable boolean false - cluster medium
-  Applies to tiered storage, which is not supported.
-remote.storage.enable boolean false @no-remote cluster medium
-  Enables tiered storage, which is not supported, so true is rejected.
 `;
 
 export const topicConfigKeys: ConfigTable = tableOf(
   readKeyTable(honoured, { status: 'honoured', synonyms, rules }),
+  readKeyTable(tiered, { status: 'honoured', synonyms }),
   readKeyTable(schemas, { status: 'honoured', synonyms, rules, isDynamicOnly: true }),
   readKeyTable(accepted, { status: 'accepted', synonyms, rules }),
   deliveryKeys,
@@ -197,10 +200,4 @@ function checkThrottledReplicas(value: ConfigValue): ValidationError | null {
   const items: readonly string[] = Array.isArray(value) ? value : [];
   if (items.join('') === '*' || items.every((item) => /^([0-9]+:[0-9]+)?$/.test(item))) return null;
   return "it must be the literal '*' or a list of replicas in the format [partitionId]:[brokerId],[partitionId]:[brokerId],...";
-}
-
-/** Rejects remote storage with the error that Kafka returns when tiered storage is disabled. */
-function checkRemoteStorage(value: ConfigValue): ValidationError | null {
-  if (value !== true) return null;
-  return 'Tiered Storage functionality is disabled in the broker. Topic cannot be configured with remote log storage.';
 }

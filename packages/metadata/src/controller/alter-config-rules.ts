@@ -29,6 +29,7 @@ import { invalidTopicName } from '../topic-name.ts';
 import { apiError, type ApiError } from './api-error.ts';
 import { controllerConfigView } from './effective-config.ts';
 import type { ControllerContext } from './operation.ts';
+import { checkTierConfigs } from './tiers.ts';
 
 const minIsrConfig = 'min.insync.replicas';
 const featureGatedConfigs: ReadonlySet<string> = new Set(['mirror.name', 'jackdaw.delivery.delay.ms']);
@@ -46,7 +47,11 @@ export function checkConfigChange(image: MetadataImage, change: ConfigChangeSet,
   if (error !== null) return error;
   switch (change.resourceType) {
     case configResourceTypes.topic:
-      return checkTopicResource(image, change) ?? checkChangedSchedule(image, change, context);
+      return (
+        checkTopicResource(image, change) ??
+        checkChangedSchedule(image, change, context) ??
+        checkTierConfigs(image, change.resourceName, change.overrides, context)
+      );
     case configResourceTypes.broker:
       return checkBrokerResource(image, change, context);
     case configResourceTypes.clientMetrics:

@@ -23,6 +23,7 @@ import { Decision } from './decision.ts';
 import { MetadataLimits } from './metadata-limits.ts';
 import { recordsOfConfigChange } from './mirror-config-changes.ts';
 import type { ControllerContext, OperationResult } from './operation.ts';
+import { tierRecordsOf } from './tiers.ts';
 
 type IncrementalResource = IncrementalAlterConfigsRequest['resources'][number];
 type Alteration = IncrementalResource['configs'][number];
@@ -119,7 +120,10 @@ function alterOne<R extends ConfigResource & { readonly configs: readonly NamedC
   const records = [...changes]
     .filter(([name, value]) => needsRecord(name, value))
     .map(([name, value]): ConfigRecord => ({ type: 'config', resourceType, resourceName, name, value }));
-  return limits.addConfigs(records) ?? recordsOfConfigChange(image, change, records, context);
+  const outcome = limits.addConfigs(records) ?? recordsOfConfigChange(image, change, records, context);
+  const topicId = resourceType === configResourceTypes.topic ? image.topicIdsByName.get(resourceName) : undefined;
+  if (!Array.isArray(outcome) || topicId === undefined) return outcome;
+  return [...outcome, ...tierRecordsOf(image, topicId, overrides, context)];
 }
 
 function replacingChanges(image: MetadataImage, resource: ReplacedResource): Changes | ApiError {

@@ -27,6 +27,7 @@ import {
 import { MetadataLimits } from './metadata-limits.ts';
 import { recordsOfNewTopicConfigs } from './mirror-config-changes.ts';
 import type { ControllerContext, OperationResult } from './operation.ts';
+import { checkTierConfigs, tierRecordsOf } from './tiers.ts';
 
 type Response = CreateTopicsResponseDraft;
 type TopicResult = Response['topics'][number];
@@ -84,7 +85,8 @@ function createOne(
   const error =
     checkName(creation, topic.name) ??
     checkConfigs(image, topic) ??
-    checkScheduleSettings(topic.name, configsOf(topic), decision.view);
+    checkScheduleSettings(topic.name, configsOf(topic), decision.view) ??
+    checkTierConfigs(image, topic.name, configsOf(topic), context);
   if (error !== null) return error;
   const chosen = topic.assignments.length > 0 ? manualAssignments(image, topic) : automaticAssignments(creation, topic);
   if (!chosen.ok) return chosen.error;
@@ -100,6 +102,7 @@ function createOne(
   const records: MetadataRecord[] = [
     { type: 'topic', name: topic.name, topicId },
     ...recordsOfNewTopicConfigs(image, { id: topicId, name: topic.name }, configs, context),
+    ...tierRecordsOf(image, topicId, configsOf(topic), context),
   ];
   for (const [partitionId, replicas] of chosen.assignments.entries()) {
     records.push(newPartitionRecord(image, replicas, { topicId, partitionId }));

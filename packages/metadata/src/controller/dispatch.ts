@@ -8,6 +8,7 @@
 import {
   allocateNodeIdKey,
   registerFirstUsersKey,
+  updateTiersKey,
   ApiKey,
   type AllocateNodeIdRequest,
   type AllocateProducerIdsRequest,
@@ -34,6 +35,7 @@ import {
   type RenewDelegationTokenRequest,
   type UnregisterBrokerRequest,
   type UpdateFeaturesRequest,
+  type UpdateTiersRequest,
 } from '@jackdaw/protocol';
 import { jackdawLevel, jackdawLevels, jackdawVersionFeature } from '../features.ts';
 import type { MetadataImage } from '../image.ts';
@@ -72,6 +74,7 @@ import {
 } from './large-requests.ts';
 import type { ControllerContext, OperationResult } from './operation.ts';
 import { failedRegisterFirstUsers, registerFirstUsers } from './register-first-users.ts';
+import { failedUpdateTiers, updateTiers } from './tiers.ts';
 import { failedUnregisterBroker, prepareUnregistration, unregisterBroker } from './unregister-broker.ts';
 import { failedUpdateFeatures, updateFeatures } from './update-features.ts';
 
@@ -126,6 +129,7 @@ export const operationByKey: ReadonlyMap<number, Operation> = new Map<number, Op
   [registerFirstUsersKey, atomic<RegisterFirstUsersRequest>(registerFirstUsers, failedRegisterFirstUsers)],
   [ApiKey.ImportUsers, atomic<ImportUsersRequest>(importUsers, failedImportUsers)],
   [ApiKey.AlterMirrorTopics, divisible<AlterMirrorTopicsRequest>(alterMirrorTopics, failedAlterMirrorTopics)],
+  [updateTiersKey, divisible<UpdateTiersRequest>(updateTiers, failedUpdateTiers)],
   [ApiKey.AssignReplicasToDirs, divisible<AssignReplicasToDirsRequest>(assignReplicasToDirs, failedAssignReplicasToDirs)],
 ]);
 

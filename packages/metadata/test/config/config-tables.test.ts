@@ -111,7 +111,6 @@ test('valid values are accepted: empty and combined policies, the largest long, 
   ] as const) {
     assert.equal(validateTopicConfig(name, value), null, `${name}=${value}`);
   }
-  assert.match(validateTopicConfig('remote.storage.enable', 'true') ?? '', /Tiered Storage functionality is disabled/);
   assert.match(validateTopicConfig('leader.replication.throttled.replicas', 'x') ?? '', /literal '\*'/);
 });
 

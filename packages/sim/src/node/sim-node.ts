@@ -7,6 +7,7 @@
 import { assert, Prng } from '@jackdaw/base';
 import { createLogger, loadConfig, startBroker, type Broker, type BrokerServices, type Platform } from '@jackdaw/broker';
 import { MemoryFs, type CrashMode, type MemoryFsOptions } from '@jackdaw/log';
+import type { ObjectStore } from '@jackdaw/store';
 import { ProcessFs } from '../world/process-fs.ts';
 import { ProcessDied, SimProcess, type ClockFault, type DeathKind } from '../world/process.ts';
 import { DatabaseDisk } from '../world/sim-database.ts';
@@ -34,6 +35,8 @@ export interface SimNodeOptions {
   /** The broker configuration. The node adds its own addresses and directories. */
   readonly settings: Readonly<Record<string, string>>;
   readonly clockFault: ClockFault;
+  /** Returns the process's client of the object store. By default, it uses the world's store directly. */
+  readonly openStore?: (process: SimProcess) => ObjectStore;
   /** Called when the broker exits on its own, after a disk failure, a rejected registration or a bug. */
   readonly onFatal: (node: SimNode, error: Error) => void;
 }
@@ -240,7 +243,7 @@ export class SimNode {
       fs: this.fs as ProcessFs,
       processes: { self: identity, isAlive: (other) => other.startTime === process.name },
       openDatabase: () => this.database.open(process),
-      openStore: () => world.store,
+      openStore: () => this.#options.openStore?.(process) ?? world.store,
       rpc: createSimRpc({ ...network, knobs: world.knobs.rpc, counts: world.counts, tap: () => world.quorumTap }),
       maxDescriptors: Number.POSITIVE_INFINITY,
       cores: 3,

@@ -42,6 +42,7 @@ export const command = defineCommand({
         retryIfDenied(() => removeTree(broker.dataDir));
         retryIfDenied(() => removeFile(broker.logFile));
       }
+      if (/^dev-[\w-]+$/.test(state.clusterId)) retryIfDenied(() => removeTree(join(directory, 'store', state.clusterId)));
       const left = removeSecurity(directory);
       if (left !== null) context.out.note(`kept unrelated files in ${left}`);
       retryIfDenied(() => removeFile(join(directory, 'dev.json')));

@@ -3,7 +3,10 @@
  * them running.
  */
 import { randomBytes } from 'node:crypto';
+import { mkdirSync } from 'node:fs';
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { pathToFileURL } from 'node:url';
 import { authorizerEntries } from '@jackdaw/client/security';
 import { firstStepsLines } from '../../access/first-steps.ts';
 import type { DevState } from '../../dev/state-format.ts';
@@ -59,6 +62,7 @@ export const command = defineCommand({
       .option('data-dir', text('data-dir', "The directory for the cluster's data and logs"))
       .option('set', repeated('A config for all brokers, as key=value; {id} is replaced by the broker id'))
       .option('secure', flag('Enable TLS, SCRAM authentication and ACLs'))
+      .option('tiered', flag('Enable tiered storage, with a store in the data directory'))
       .option('detach', { ...flag('Run the brokers in the background'), alias: 'd' }),
   run: async (args, context) => {
     const directory = devDirectory(args['data-dir'], context.env);
@@ -70,7 +74,7 @@ export const command = defineCommand({
       registryPort: args['registry-port'],
       sets: args.set ?? [],
     });
-    const state = secured(directory, prepared, args.secure);
+    const state = secured(directory, args.tiered ? withTier(directory, prepared) : prepared, args.secure);
     const running = startAll(directory, state, await surroundings(context));
     const forceEnd = (): void => killAll(directory);
     process.on('exit', forceEnd);
@@ -161,7 +165,7 @@ async function prepare(directory: string, params: ClusterParams): Promise<DevSta
 /** Rejects a copied cluster directory whose saved `--set log.dirs=…` still points to the original cluster's data. */
 function expectOwnData(directory: string, state: DevState, newSets: readonly string[]): void {
   const original = newSets.length > 0 ? undefined : originalOf(directory, state);
-  const foreign = state.sets.find((set) => /^(log\.dirs?|metadata\.log\.dir)=/.test(set));
+  const foreign = state.sets.find((set) => /^(log\.dirs?|metadata\.log\.dir|jackdaw\.store\.url)=/.test(set));
   if (original === undefined || foreign === undefined) return;
   throw new CommandError(
     'OTHER_DATA',
@@ -186,6 +190,21 @@ async function createState(directory: string, params: ClusterParams & { readonly
       process: null,
     })),
   };
+}
+
+/** Adds the configs of a tier that acts within seconds. Those that are set already are kept. */
+function withTier(directory: string, state: DevState): DevState {
+  const storePath = join(directory, 'store');
+  mkdirSync(storePath, { recursive: true });
+  const configs = Object.entries({
+    'remote.log.storage.system.enable': 'true',
+    'jackdaw.store.url': pathToFileURL(storePath).href,
+    'remote.log.manager.task.interval.ms': '1000',
+    'log.retention.check.interval.ms': '5000',
+    'log.segment.delete.delay.ms': '1000',
+  });
+  const missing = configs.filter(([key]) => !state.sets.some((set) => set.startsWith(`${key}=`)));
+  return { ...state, sets: [...state.sets, ...missing.map((config) => config.join('='))] };
 }
 
 /** Enables security if requested. A secured cluster stays secured, because its data may be sensitive. */

@@ -1,0 +1,105 @@
+/**
+ * Reads and searches a leader's records wherever they are, for callers that can wait for the object store. Without a tier, these
+ * functions only use the local log. Fetches do not wait here; see `read-partition.ts`.
+ *
+ * While the store is unavailable, the result is OFFSET_NOT_AVAILABLE, which callers and clients retry.
+ */
+import { maxOf } from '@jackdaw/base';
+import type { ReadOptions, ReadResult } from '@jackdaw/log';
+import { ErrorCode, isError } from '@jackdaw/protocol';
+import type { RemoteDelay, RemoteSearch } from '../replica/remote-log.ts';
+import type { LeaderPartition } from '../replica/topic-lookup.ts';
+import type { SearchResult } from './timestamp-searches.ts';
+
+export type LedPartition = Pick<LeaderPartition, 'replica' | 'leader'>;
+
+/** The user whose share of the cache the broker's own reads use. */
+export const brokerOwner = 'brokers';
+
+export async function readBothTiers({ replica, leader }: LedPartition, options: ReadOptions): Promise<ReadResult | ErrorCode> {
+  for (let { fetchOffset } = options; ;) {
+    const { remote, bounds, reader } = replica;
+    if (remote === null || !bounds.isRemote(fetchOffset)) {
+      const local = await reader.read(leader, { ...options, fetchOffset });
+      // The records may have left the disk during the read.
+      if (isError(local) || local.kind !== 'outOfRange' || !bounds.isRemote(fetchOffset)) return local;
+      continue;
+    }
+    if (replica.leader !== leader) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
+    const read = remote.read({ ...options, fetchOffset }, brokerOwner);
+    if (read.kind === 'data') return read;
+    if (read.kind === 'local') fetchOffset = bounds.localLogStartOffset;
+    else if (read.kind === 'pending') await read.whenReady;
+    else return errorCodeOf(read);
+  }
+}
+
+export interface TierSearch extends LedPartition {
+  readonly owner: string;
+  /** Whether to stop waiting for the store, which makes the result REQUEST_TIMED_OUT. */
+  readonly isTimedOut: () => boolean;
+  /** Runs a step that may decompress a batch up to the size that it is given. */
+  readonly run: (step: (maxBytes: number) => Promise<SearchResult>) => Promise<SearchResult>;
+}
+
+type LocalSearch = (maxBytes: number) => Promise<SearchResult>;
+
+/** Finds the first record with a timestamp of at least `timestampMs`. */
+export async function searchBothTiers(search: TierSearch, timestampMs: number, searchLocal: LocalSearch): Promise<SearchResult> {
+  const { bounds } = search.replica;
+  for (;;) {
+    const { localLogStartOffset } = bounds;
+    const tiered = hasRemoteRecords(search) ? await searchRemote(search, { timestampMs, fromOffset: 0 }) : null;
+    if (tiered !== null) return tiered;
+    const local = await search.run(searchLocal);
+    if (!haveRecordsMoved(search, localLogStartOffset)) return local;
+  }
+}
+
+/** Finds the first record with the largest timestamp. */
+export async function searchMaxOfBothTiers(search: TierSearch, searchLocal: LocalSearch): Promise<SearchResult> {
+  const { replica } = search;
+  // The disk goes first, so that records that leave it meanwhile are found in the tier.
+  const local = await search.run(searchLocal);
+  if (isError(local) || !hasRemoteRecords(search)) return local;
+  const pieces = replica.remote?.manifest?.pieces;
+  if (pieces === undefined) return ErrorCode.OFFSET_NOT_AVAILABLE;
+  const remotePieces = pieces.filter(({ baseOffset }) => baseOffset < replica.bounds.localLogStartOffset);
+  const timestampMs = maxOf(remotePieces.map(({ maxTimestamp }) => maxTimestamp));
+  if (timestampMs < Math.max(0, local?.timestamp ?? 0)) return local;
+  return (await searchRemote(search, { timestampMs, fromOffset: 0 })) ?? local;
+}
+
+/** Searches only the tier. The wait for a download is outside of `run`, so that it holds up none of the user's other searches. */
+export async function searchRemote(
+  { replica, leader, owner, isTimedOut, run }: TierSearch,
+  query: Pick<RemoteSearch, 'timestampMs' | 'fromOffset'>,
+): Promise<SearchResult> {
+  for (;;) {
+    const downloads: Promise<void>[] = [];
+    const step = (maxDecompressedBytes: number): SearchResult => {
+      if (replica.leader !== leader) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
+      const found = replica.remote?.search({ ...query, maxDecompressedBytes }, owner);
+      if (found === undefined || found.kind === 'searched') return found?.match ?? null;
+      if (found.kind === 'pending') downloads.push(found.whenReady);
+      return errorCodeOf(found);
+    };
+    const result = await run((maxBytes) => Promise.resolve(step(maxBytes)));
+    if (downloads.length === 0) return result;
+    await Promise.all(downloads);
+    if (isTimedOut()) return ErrorCode.REQUEST_TIMED_OUT;
+  }
+}
+
+function hasRemoteRecords({ replica: { bounds } }: TierSearch): boolean {
+  return bounds.logStartOffset < bounds.localLogStartOffset;
+}
+
+/** Records that left the disk between the two searches were in neither. */
+function haveRecordsMoved({ replica }: TierSearch, formerLocalStartOffset: number): boolean {
+  return replica.remote !== null && replica.bounds.localLogStartOffset !== formerLocalStartOffset;
+}
+
+function errorCodeOf({ kind }: RemoteDelay): ErrorCode {
+  return kind === 'corrupt' ? ErrorCode.KAFKA_STORAGE_ERROR : ErrorCode.OFFSET_NOT_AVAILABLE;
+}

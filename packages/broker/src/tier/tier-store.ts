@@ -1,0 +1,145 @@
+/**
+ * The broker's connection to the object store, and the checks that must pass before the tier uses it.
+ *
+ * The store must enforce conditional writes, and must be the one that has the cluster's tier. The first broker to use a store
+ * writes a random id into it, which the metadata then records. Without that check, a misspelled bucket, an unmounted disk or a
+ * directory that the brokers do not share would look like an empty tier. Consumers would skip records, and uploads would be lost
+ * (H1, H4).
+ */
+import { errorMessageOf } from '@jackdaw/base';
+import { errorName, ErrorCode, uuidBytes, uuidOf } from '@jackdaw/protocol';
+import { checkConditionalWrites, StoreError, type GetOptions, type ObjectStore } from '@jackdaw/store';
+import { clusterPrefixOf, storeIdKeyOf, type TopicGeneration } from '@jackdaw/tier';
+import { controllerApis } from '../quorum/controller-apis.ts';
+import type { TieringBroker } from './tiering-broker.ts';
+
+/** A check that takes longer is reported in the broker's health. */
+const slowCheckMs = 5_000;
+const controllerTimeoutMs = 10_000;
+const maxStoreIdBytes = 1024;
+
+export class TierStore {
+  readonly objects: ObjectStore;
+  readonly #broker: TieringBroker;
+  #hasConditionalWrites = false;
+  /** The id that the last completed check found and accepted. */
+  #verifiedId: string | null = null;
+  #failure: string | null = null;
+  #checking: { readonly startedMs: number; readonly done: Promise<boolean> } | null = null;
+
+  constructor(objects: ObjectStore, broker: TieringBroker) {
+    this.objects = objects;
+    this.#broker = broker;
+  }
+
+  /** The reason why the store is unusable or slow, or null. */
+  get problem(): string | null {
+    const waitedMs = this.#broker.clock.monotonicMs() - (this.#checking?.startedMs ?? Infinity);
+    const slow = waitedMs > slowCheckMs ? `${this.objects.url} has not responded for ${Math.floor(waitedMs / 1_000)} s` : null;
+    return this.#failure ?? slow;
+  }
+
+  /** Whether the store may be used. An outage does not change that, but the wrong id does. */
+  get isVerified(): boolean {
+    return this.#verifiedId !== null;
+  }
+
+  /** Called when the metadata has changed. The cluster gives up its store's id when it has no objects left. */
+  onMetadata(): void {
+    const { tiers } = this.#broker.image();
+    if (tiers.isEmpty) this.#failure = null;
+    if (tiers.storeId !== this.#verifiedId) this.#verifiedId = null;
+  }
+
+  /** Checks the store, or joins the check in progress. Resolves to whether it passed. */
+  check(): Promise<boolean> {
+    this.#checking ??= { startedMs: this.#broker.clock.monotonicMs(), done: this.#runCheck() };
+    return this.#checking.done;
+  }
+
+  /** Like `get`, but resolves to null if the object does not exist. */
+  async find(key: string, options: GetOptions): Promise<{ body: Buffer; etag: string } | null> {
+    try {
+      return await this.objects.get(key, options);
+    } catch (error) {
+      if (isStoreError(error, 'notFound')) return null;
+      throw error;
+    }
+  }
+
+  /** Tells the controller that these generations have no objects left. */
+  async reportPurged(purged: readonly TopicGeneration[]): Promise<void> {
+    if (this.#verifiedId !== null) await this.#updateTiers(this.#verifiedId, purged);
+  }
+
+  async #runCheck(): Promise<boolean> {
+    try {
+      await this.#verify();
+      this.#failure = null;
+      return this.isVerified;
+    } catch (error) {
+      this.#failure = errorMessageOf(error);
+      this.#broker.warn({ reason: this.#failure }, 'the object store is unavailable');
+      return false;
+    } finally {
+      this.#checking = null;
+    }
+  }
+
+  async #verify(): Promise<void> {
+    const { clusterId, nodeId, image, random } = this.#broker;
+    if (!this.#hasConditionalWrites) {
+      // A new key each time, because a write of an earlier check may still arrive.
+      const unique = uuidOf(random.bytes(uuidBytes));
+      await checkConditionalWrites(this.objects, `${clusterPrefixOf(clusterId)}checks/${nodeId}-${unique}`);
+      this.#hasConditionalWrites = true;
+    }
+    // The id in the metadata was written to the store before, so it must be read first.
+    let expected = image().tiers.storeId;
+    let found = await this.#readId();
+    if (expected === null) {
+      found ??= await this.#createId();
+      expected = await this.#updateTiers(found, []);
+    }
+    this.#verifiedId = found === expected ? found : null;
+    if (expected === null || found === expected) return;
+    throw new Error(
+      `${this.objects.url} does not have this cluster's tier: ${storeIdKeyOf(clusterId)} should contain ${expected}, but ` +
+        `${found === null ? 'is missing' : 'has another id'}. Give every broker the same jackdaw.store.url`,
+    );
+  }
+
+  async #readId(): Promise<string | null> {
+    const found = await this.find(storeIdKeyOf(this.#broker.clusterId), { maxBytes: maxStoreIdBytes });
+    return found?.body.toString().trim() ?? null;
+  }
+
+  async #createId(): Promise<string> {
+    const { clusterId, random } = this.#broker;
+    const id = uuidOf(random.bytes(uuidBytes));
+    try {
+      await this.objects.put(storeIdKeyOf(clusterId), Buffer.from(`${id}\n`), { ifAbsent: true });
+      return id;
+    } catch (error) {
+      const winner = isStoreError(error, 'preconditionFailed') ? await this.#readId() : null;
+      if (winner === null) throw error;
+      return winner;
+    }
+  }
+
+  /** Resolves to the id of the cluster's store. */
+  async #updateTiers(storeId: string, purged: readonly TopicGeneration[]): Promise<string | null> {
+    const response = await this.#broker.controller.call(controllerApis.updateTiers, { storeId, purged }, controllerTimeoutMs);
+    if (response.errorCode === ErrorCode.NONE) return response.storeId;
+    throw new Error(`the controller rejected UpdateTiers: ${response.errorMessage ?? errorName(response.errorCode)}`);
+  }
+}
+
+export function isStoreError(error: unknown, kind: StoreError['kind']): boolean {
+  return error instanceof StoreError && error.kind === kind;
+}
+
+/** Returns a Buffer over the same memory. */
+export function asBuffer({ buffer, byteOffset, length }: Uint8Array): Buffer {
+  return Buffer.from(buffer, byteOffset, length);
+}

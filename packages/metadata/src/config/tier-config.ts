@@ -1,0 +1,25 @@
+/** Resolves the effective configs of a tiered topic. */
+import type { ConfigValue } from './config-key.ts';
+
+/** The configs of a tiered topic, with the values that stand for another config resolved. −1 disables a limit. */
+export interface TierConfig {
+  readonly localRetentionMs: number;
+  readonly localRetentionBytes: number;
+  readonly copyLagMs: number;
+  readonly copyLagBytes: number;
+  readonly isCopyDisabled: boolean;
+}
+
+export function tierConfigOf(value: (name: string) => ConfigValue): TierConfig {
+  const numberOr = (name: string, placeholder: number, fallback: number): number =>
+    value(name) === placeholder ? fallback : Number(value(name));
+  const localRetentionMs = numberOr('local.retention.ms', -2, Number(value('retention.ms')));
+  const localRetentionBytes = numberOr('local.retention.bytes', -2, Number(value('retention.bytes')));
+  return {
+    localRetentionMs,
+    localRetentionBytes,
+    copyLagMs: numberOr('remote.copy.lag.ms', -1, localRetentionMs),
+    copyLagBytes: numberOr('remote.copy.lag.bytes', -1, localRetentionBytes),
+    isCopyDisabled: value('remote.log.copy.disable') === true,
+  };
+}

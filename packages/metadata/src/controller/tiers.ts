@@ -1,0 +1,85 @@
+/**
+ * The controller's part in tiered storage: it validates the topic configs, starts and ends generations (`tier-image.ts`), and
+ * handles UpdateTiers.
+ */
+import { isInternalTopic, type UpdateTiersRequest, type UpdateTiersResponseDraft } from '@jackdaw/protocol';
+import type { ConfigMap } from '../config/config-view.ts';
+import { isTierEnabled, validateTierDisabling, validateTieredTopic } from '../config/validate-tier.ts';
+import { hasTierCapability, jackdawLevel, jackdawLevels, jackdawVersionFeature } from '../features.ts';
+import type { MetadataImage } from '../image.ts';
+import { configResourceTypes, type MetadataRecord } from '../records.ts';
+import { tierRecordOf } from '../tier-image.ts';
+import { apiError, noError, type ApiError } from './api-error.ts';
+import { controllerConfigView } from './effective-config.ts';
+import type { ControllerContext, OperationResult } from './operation.ts';
+
+/** Bounds the metadata while topics are created and deleted, and the store is down. */
+const maxDeletingTiers = 100_000;
+
+/** Validates a topic's new overrides, each of which is valid by itself. The topic need not exist yet. */
+export function checkTierConfigs(
+  image: MetadataImage,
+  topicName: string,
+  overrides: ConfigMap,
+  context: ControllerContext,
+): ApiError | null {
+  const wasEnabled = isTierEnabled(image.overridesOf(configResourceTypes.topic, topicName));
+  if (!isTierEnabled(overrides)) return wasEnabled ? invalidConfig(validateTierDisabling(overrides)) : null;
+  const error = wasEnabled ? null : checkEnabling(image, topicName);
+  return error ?? invalidConfig(validateTieredTopic(overrides, controllerConfigView(image, context)));
+}
+
+/**
+ * Kafka checks the controller's own `remote.log.storage.system.enable`, which operators forget to set. Here the brokers'
+ * registrations decide.
+ */
+function checkEnabling(image: MetadataImage, topicName: string): ApiError | null {
+  const brokers = [...image.brokers.values()].filter(({ fenced }) => !fenced);
+  const lacking = brokers.filter((broker) => !hasTierCapability(broker));
+  const disabled = 'Tiered Storage functionality is disabled in the broker. Topic cannot be configured with remote log storage.';
+  if (lacking.length === brokers.length) return invalidConfig(disabled);
+  if (lacking.length > 0) {
+    const ids = lacking.map(({ brokerId }) => brokerId).join(', ');
+    return invalidConfig(`${disabled} Set remote.log.storage.system.enable=true and jackdaw.store.url on broker(s) ${ids}.`);
+  }
+  if (jackdawLevel(image) < jackdawLevels.since040) {
+    const level = `${jackdawVersionFeature} ${jackdawLevels.since040}`;
+    return apiError('UNSUPPORTED_VERSION', `remote.storage.enable needs the feature level ${level}.`);
+  }
+  if (isInternalTopic(topicName)) return invalidConfig(`The internal topic ${topicName} cannot use remote log storage.`);
+  if (image.tiers.deleting.size < maxDeletingTiers) return null;
+  const waiting = `The objects of ${maxDeletingTiers} deleted topics are still in the object store, which is the limit.`;
+  return apiError('POLICY_VIOLATION', `${waiting} Check /health/ready of the brokers for the reason.`);
+}
+
+/** Returns the record that starts or ends a generation, if the topic's validated overrides turn its tier on or off. */
+export function tierRecordsOf(
+  image: MetadataImage,
+  topicId: string,
+  overrides: ConfigMap,
+  { nextIndex }: ControllerContext,
+): MetadataRecord[] {
+  const generation = image.tiers.active.get(topicId);
+  if (generation === undefined)
+    return isTierEnabled(overrides) ? [tierRecordOf({ topicId, generation: nextIndex }, 'active')] : [];
+  return isTierEnabled(overrides) ? [] : [tierRecordOf({ topicId, generation }, 'deleting')];
+}
+
+/** UpdateTiers: adopts the first store that a broker reports, and forgets the generations that were purged from that store. */
+export function updateTiers({ tiers }: MetadataImage, request: UpdateTiersRequest): OperationResult<UpdateTiersResponseDraft> {
+  const storeId = tiers.isEmpty ? null : (tiers.storeId ?? request.storeId);
+  const records: MetadataRecord[] = [];
+  if (storeId === request.storeId) {
+    if (tiers.storeId === null) records.push({ type: 'tierStore', storeId });
+    for (const tier of request.purged) if (tiers.isDeleting(tier)) records.push(tierRecordOf(tier, 'purged'));
+  }
+  return { records, response: { ...noError, storeId }, events: [] };
+}
+
+export function failedUpdateTiers(error: ApiError): UpdateTiersResponseDraft {
+  return { ...error, storeId: null };
+}
+
+function invalidConfig(message: string | null): ApiError | null {
+  return message === null ? null : apiError('INVALID_CONFIG', message);
+}
