@@ -67,6 +67,7 @@ step "responses compared with Kafka's" 5 program dist/test/peer/responses/main.j
 step "responses compared with Kafka's, with ACLs" 10 program dist/test/peer/responses/main.js --acls
 step "migration from a running Kafka" 8 program dist/test/peer/mirror/main.js
 step "migration of Streams and Connect from a secured Kafka" 12 program dist/test/peer/mirror/secured.js
+step "tiered storage compared with Kafka's" 8 program dist/test/peer/tier.js
 step "queues on a running Kafka" 6 program dist/test/peer/queue.js
 step "message definitions compared with Kafka's" 2 definitions
 step "Avro compatibility compared with Java's" 5 program packages/schemas/dist/test/avro/beside-java/main.js
@@ -78,6 +79,8 @@ step "Confluent's serializers with public .proto files" 15 program dist/test/sch
 suite storage 'object storage against real S3 servers. Needs micromamba'
 step "object store: SeaweedFS" 10 bash test/storage/run.sh seaweedfs node packages/store/dist/test/real-servers/main.js
 step "object store: MinIO" 10 bash test/storage/run.sh minio node packages/store/dist/test/real-servers/main.js
+step "tiered storage: killed brokers and store" 12 program dist/test/tier/kills/main.js
+step "bench: tiered storage, short" 6 bash test/storage/run.sh seaweedfs node dist/bench/tier.js --mb 64 --tail-seconds 2
 
 suite upgrade 'rolling upgrades from the older releases (the gate covers the latest)'
 step "upgrade from 0.1.0" 10 bash test/upgrade/run.sh ae3bfb1

@@ -27,16 +27,6 @@ export function validateTieredTopic(overrides: ConfigMap, view: ConfigView): Val
   return checks.flatMap((check) => [check(textOf, 'bytes'), check(textOf, 'ms')]).find((error) => error !== null) ?? null;
 }
 
-/** Validates the configs with which a topic turns its tier off. */
-export function validateTierDisabling(overrides: ConfigMap): ValidationError | null {
-  if (isTrue(overrides.get('remote.log.delete.on.disable'))) return null;
-  return (
-    'It is invalid to disable remote storage without deleting remote data. If you want to keep the remote data and turn to ' +
-    'read only, please set `remote.storage.enable=true,remote.log.copy.disable=true`. If you want to disable remote storage ' +
-    'and delete all remote data, please set `remote.storage.enable=false,remote.log.delete.on.disable=true`.'
-  );
-}
-
 function checkLocalRetention(textOf: TextOf, unit: Unit): ValidationError | null {
   const [total, local] = [textOf(`retention.${unit}`), textOf(`local.retention.${unit}`)];
   if (Number(total) < 0 || local === '-2') return null;
@@ -64,6 +54,6 @@ function checkCopyDisabled(textOf: TextOf, unit: Unit): ValidationError | null {
   );
 }
 
-function isTrue(text: string | undefined): boolean {
+export function isTrue(text: string | undefined): boolean {
   return text?.trim().toLowerCase() === 'true';
 }

@@ -4,7 +4,7 @@
  */
 import { isInternalTopic, type UpdateTiersRequest, type UpdateTiersResponseDraft } from '@jackdaw/protocol';
 import type { ConfigMap } from '../config/config-view.ts';
-import { isTierEnabled, validateTierDisabling, validateTieredTopic } from '../config/validate-tier.ts';
+import { isTierEnabled, isTrue, validateTieredTopic } from '../config/validate-tier.ts';
 import { hasTierCapability, jackdawLevel, jackdawLevels, jackdawVersionFeature } from '../features.ts';
 import type { MetadataImage } from '../image.ts';
 import { configResourceTypes, type MetadataRecord } from '../records.ts';
@@ -50,6 +50,16 @@ function checkEnabling(image: MetadataImage, topicName: string): ApiError | null
   if (image.tiers.deleting.size < maxDeletingTiers) return null;
   const waiting = `The objects of ${maxDeletingTiers} deleted topics are still in the object store, which is the limit.`;
   return apiError('POLICY_VIOLATION', `${waiting} Check /health/ready of the brokers for the reason.`);
+}
+
+/** Validates the configs with which a topic turns its tier off. */
+function validateTierDisabling(overrides: ConfigMap): string | null {
+  if (isTrue(overrides.get('remote.log.delete.on.disable'))) return null;
+  return (
+    'It is invalid to disable remote storage without deleting remote data. If you want to keep the remote data and turn to ' +
+    'read only, please set `remote.storage.enable=true,remote.log.copy.disable=true`. If you want to disable remote storage ' +
+    'and delete all remote data, please set `remote.storage.enable=false,remote.log.delete.on.disable=true`.'
+  );
 }
 
 /** Returns the record that starts or ends a generation, if the topic's validated overrides turn its tier on or off. */

@@ -10,7 +10,7 @@ const on = { 'remote.storage.enable': 'true' };
 const off = { 'remote.storage.enable': 'false', 'remote.log.delete.on.disable': 'true' };
 
 function newCluster(): TestController {
-  const cluster = new TestController();
+  const cluster = TestController.withBrokers([]);
   cluster.startBroker(1, withStore);
   cluster.createTopic('orders', [[1]]);
   return cluster;

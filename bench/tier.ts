@@ -1,0 +1,209 @@
+/**
+ * Benchmarks tiered storage against a real S3 server:
+ *
+ * - produce throughput of a tiered topic, relative to an ordinary one
+ * - the speed of a consumer that reads the tier, relative to a plain download of the same objects
+ * - the p99 latency of a tail consumer during that read, relative to an idle broker
+ *
+ *   bash test/storage/run.sh seaweedfs node dist/bench/tier.js [--mb 2048] [--rounds 4] [--brokers 1] [--tail-seconds 10]
+ *
+ * The two topics take turns, and each round writes an equal part of `--mb`. The tier is read by a separate process.
+ */
+import { fork } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { fileURLToPath } from 'node:url';
+import { parseArgs } from 'node:util';
+import { apis, Cluster, Consumer, createTopics, fetchBatches, Producer } from '@jackdaw/client';
+import { batchLastOffset, eachBatch, encodeBatch, ErrorCode, errorName } from '@jackdaw/protocol';
+import { listAll, openStore, resolveStoreSettings } from '@jackdaw/store';
+import { startBrokerProcesses } from '../test/tier/broker-processes.ts';
+import { BenchError } from './run/bench-error.ts';
+
+const { values } = parseArgs({
+  options: {
+    mb: { type: 'string', default: '2048' },
+    rounds: { type: 'string', default: '4' },
+    brokers: { type: 'string', default: '1' },
+    'tail-seconds': { type: 'string', default: '10' },
+    /** Makes this process the reader: `BOOTSTRAP-SERVERS/END-OFFSET`. */
+    read: { type: 'string' },
+  },
+});
+
+const mebibyte = 1024 * 1024;
+const recordsPerBatch = 500;
+const batchesInFlight = 5;
+const tailIntervalMs = 5;
+const earliestLocal = -4;
+
+if (values.read === undefined) await runBenchmark();
+else await readTier(values.read);
+
+function countOf(name: 'mb' | 'rounds' | 'brokers' | 'tail-seconds'): number {
+  const count = Number(values[name]);
+  if (!Number.isSafeInteger(count) || count < 1) throw new BenchError(`--${name} ${values[name]}: it must be 1 or more`);
+  return count;
+}
+
+async function runBenchmark(): Promise<void> {
+  const { AWS_ENDPOINT_URL: endpoint = '', S3_BUCKET, AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY } = process.env;
+  if (!endpoint.startsWith('http://127.0.0.1:')) throw new BenchError('there is no S3 server: run this with test/storage/run.sh');
+  const url = `s3://${S3_BUCKET}/bench-${randomBytes(4).toString('hex')}`;
+  const directory = mkdtempSync(join(tmpdir(), 'jackdaw-bench-tier-'));
+  const brokers = await startBrokerProcesses(countOf('brokers'), directory, [
+    `jackdaw.store.url=${url}`,
+    `jackdaw.store.endpoint=${endpoint}`,
+    `jackdaw.store.access.key.id=${AWS_ACCESS_KEY_ID}`,
+    `jackdaw.store.secret.access.key=${AWS_SECRET_ACCESS_KEY}`,
+    'remote.log.manager.task.interval.ms=200',
+  ]);
+  const cluster = await Cluster.connect({ bootstrapServers: brokers.bootstrapServers });
+  try {
+    const tieredEnd = await compareProducing(cluster);
+    const download = await downloadPieces(url, endpoint);
+    const tailMs = countOf('tail-seconds') * 1_000;
+    await tailP99Ms(cluster, sleep(tailMs / 5));
+    const idleP99Ms = await tailP99Ms(cluster, sleep(tailMs));
+    const reader = fork(fileURLToPath(import.meta.url), ['--read', `${brokers.bootstrapServers}/${tieredEnd}`]);
+    const exit = once(reader, 'exit').then(([code]: unknown[]) => {
+      if (code !== 0) throw new BenchError('the reader has failed');
+    });
+    await Promise.race([once(reader, 'message'), exit]);
+    const reading = Promise.race([once(reader, 'message'), exit]);
+    const busyP99Ms = await tailP99Ms(cluster, reading);
+    const [readRate] = (await reading) as [number];
+    await exit;
+    report('reading, MiB/s', ['plain download', download], ['consumer', readRate]);
+    report("tail consumer's p99, ms", ['idle', idleP99Ms], ['while the tier is read', busyP99Ms]);
+  } finally {
+    await cluster.close();
+    await brokers.killAll();
+    rmSync(directory, { recursive: true, force: true });
+  }
+}
+
+function report(what: string, [baseName, base]: [string, number], [name, value]: [string, number]): void {
+  console.log(`${what}: ${baseName} ${base.toFixed(1)}, ${name} ${value.toFixed(1)}; ratio ${(value / base).toFixed(2)}`);
+}
+
+/** Resolves to the offset below which the tiered topic's records are only in the store. */
+async function compareProducing(cluster: Cluster): Promise<number> {
+  const [rounds, replicationFactor] = [countOf('rounds'), countOf('brokers')];
+  const roundBytes = (countOf('mb') * mebibyte) / rounds;
+  const common = { 'segment.bytes': String(Math.max(mebibyte, Math.min(128 * mebibyte, Math.floor(roundBytes / 4)))) };
+  const configsByTopic = {
+    plain: { ...common, 'retention.bytes': '1' },
+    tiered: { ...common, 'remote.storage.enable': 'true', 'local.retention.ms': '2000' },
+    tail: {},
+  };
+  const topics = Object.entries(configsByTopic).map(([name, configs]) => ({ name, partitions: 1, replicationFactor, configs }));
+  for (const { error } of await createTopics(cluster, topics)) if (error !== undefined) throw error;
+  await produce(cluster, 'plain', roundBytes / 4);
+  const seconds = { plain: 0, tiered: 0, uploading: 0 };
+  let end = 0;
+  for (let round = 0; round < rounds; round++) {
+    seconds.plain += (await produce(cluster, 'plain', roundBytes)).seconds;
+    const startMs = performance.now();
+    const written = await produce(cluster, 'tiered', roundBytes);
+    end += written.records;
+    // The uploads of this round must not slow down the next one.
+    while ((await localStartOf(cluster)) < end) {
+      if (performance.now() - startMs > 600_000) throw new BenchError('the uploads do not end');
+      await sleep(100);
+    }
+    seconds.tiered += written.seconds;
+    seconds.uploading += (performance.now() - startMs) / 1_000 - written.seconds;
+  }
+  report('producing, MiB/s', ['without a tier', countOf('mb') / seconds.plain], ['tiered', countOf('mb') / seconds.tiered]);
+  console.log(`the disk was empty ${(seconds.uploading / rounds).toFixed(1)} s after a round, with a local retention of 2 s`);
+  return end;
+}
+
+async function produce(cluster: Cluster, name: string, bytes: number): Promise<{ seconds: number; records: number }> {
+  const newRecord = () => ({ key: null, value: randomBytes(1_000), headers: [], timestamp: Date.now() });
+  const records = encodeBatch({ records: Array.from({ length: recordsPerBatch }, newRecord) });
+  const request = { acks: -1, timeoutMs: 30_000, topicData: [{ name, partitionData: [{ index: 0, records }] }] };
+  const leader = await cluster.retrying(() => cluster.leaderOf(name, 0), { what: `find the leader of ${name}` });
+  const batches = Math.ceil(bytes / records.length);
+  let left = batches;
+  const send = async (): Promise<void> => {
+    while (left-- > 0) {
+      const { responses } = await cluster.callNode(leader, apis.produce, request, { maxVersion: 12 });
+      const errorCode = responses[0]?.partitionResponses[0]?.errorCode ?? -1;
+      if (errorCode !== ErrorCode.NONE) throw new BenchError(`cannot write to ${name}: ${errorName(errorCode)}`);
+    }
+  };
+  const startMs = performance.now();
+  await Promise.all(Array.from({ length: batchesInFlight }, send));
+  return { seconds: (performance.now() - startMs) / 1_000, records: batches * recordsPerBatch };
+}
+
+async function localStartOf(cluster: Cluster): Promise<number> {
+  const topics = [{ name: 'tiered', partitions: [{ partitionIndex: 0, timestamp: earliestLocal }] }];
+  const request = { replicaId: -1, isolationLevel: 0, topics, timeoutMs: 0 };
+  const response = await cluster.callNode(await cluster.leaderOf('tiered', 0), apis.listOffsets, request);
+  return response.topics[0]?.partitions[0]?.offset ?? -1;
+}
+
+/** Downloads each piece with one request, and resolves to the rate in MiB/s. */
+async function downloadPieces(url: string, endpoint: string): Promise<number> {
+  const resolved = resolveStoreSettings({ url, endpoint }, process.env);
+  if (!resolved.ok) throw new BenchError(resolved.error);
+  const store = openStore(resolved.settings);
+  const startMs = performance.now();
+  let bytes = 0;
+  for await (const { key, sizeBytes } of listAll(store, '')) {
+    if (key.endsWith('.piece')) bytes += (await store.get(key, { maxBytes: sizeBytes })).body.length;
+  }
+  store.close();
+  return bytes / mebibyte / ((performance.now() - startMs) / 1_000);
+}
+
+/** Sends a message when it starts to read, and then one with the rate in MiB/s. */
+async function readTier(argument: string): Promise<void> {
+  const [bootstrapServers = '', end] = argument.split('/');
+  const cluster = await Cluster.connect({ bootstrapServers });
+  process.send?.('reading');
+  const startMs = performance.now();
+  let bytes = 0;
+  for (let offset = 0; offset < Number(end);) {
+    const from = [{ partition: 0, offset }];
+    const [range] = await fetchBatches(cluster, {
+      topic: 'tiered',
+      from,
+      isolationLevel: 'read_uncommitted',
+      maxBytes: 4 * mebibyte,
+    });
+    if (range?.kind !== 'data') throw new BenchError(`there are no records at offset ${offset}`);
+    for (const position of eachBatch(range.bytes)) offset = batchLastOffset(range.bytes, position) + 1;
+    bytes += range.bytes.length;
+  }
+  process.send?.(bytes / mebibyte / ((performance.now() - startMs) / 1_000));
+  await cluster.close();
+  process.disconnect();
+}
+
+/** Measures the time from sending a record to receiving it, until `end` settles. */
+async function tailP99Ms(cluster: Cluster, end: Promise<unknown>): Promise<number> {
+  const state = { isOver: false };
+  const stop = (): void => void (state.isOver = true);
+  end.then(stop, stop);
+  const producer = new Producer(cluster, { lingerMs: 0 });
+  const consumer = new Consumer(cluster);
+  const send = () => producer.send({ topic: 'tail', partition: 0, value: String(performance.now()) });
+  consumer.assign([{ topic: 'tail', partition: 0, start: (await send()).offset + 1 }]);
+  const sender = setInterval(() => void send(), tailIntervalMs);
+  const latencies: number[] = [];
+  while (!state.isOver) {
+    for (const { value } of await consumer.poll(100))
+      latencies.push(performance.now() - Number(Buffer.from(value ?? []).toString()));
+  }
+  clearInterval(sender);
+  await Promise.all([producer.close(), consumer.close()]);
+  return latencies.sort((a, b) => a - b)[Math.floor(latencies.length * 0.99)] ?? NaN;
+}
