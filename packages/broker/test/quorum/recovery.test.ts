@@ -8,8 +8,17 @@ import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
 import { setProbes } from '@jackdaw/base';
 import { alterConfigs, alterReassignments, describeQuorum } from '@jackdaw/client';
-import { startCluster, type TestCluster } from '@jackdaw/testing';
-import { loadConfig, recoverQuorum, rejoinQuorum, systemPlatform, type BrokerConfig, type Platform } from '../../src/index.ts';
+import { freePorts, startCluster, type TestCluster } from '@jackdaw/testing';
+import {
+  createLogger,
+  loadConfig,
+  recoverQuorum,
+  rejoinQuorum,
+  startBroker,
+  systemPlatform,
+  type BrokerConfig,
+  type Platform,
+} from '../../src/index.ts';
 
 interface Fixture {
   readonly cluster: TestCluster;
@@ -153,6 +162,30 @@ test("static voters are recovered from a copy of another node's newer metadata",
     (await describeQuorum(await cluster.client())).voters.map(({ replicaId }) => replicaId),
     [1],
   );
+});
+
+test('a new node joins a recovered quorum, and gets an id that the lost metadata cannot have allocated', async (t) => {
+  const { cluster, configOf } = await startThree(t);
+  await Promise.all(cluster.brokers.map((broker) => broker.kill()));
+  await recover(configOf(1));
+  await cluster.broker(1).start();
+  const [clientPort, controllerPort] = await freePorts(2);
+  const sets = [
+    `log.dirs=${join(cluster.directory, 'new')}`,
+    `listeners=PLAINTEXT://127.0.0.1:${clientPort},CONTROLLER://127.0.0.1:${controllerPort}`,
+    `controller.quorum.bootstrap.servers=127.0.0.1:${cluster.broker(1).broker?.rpcPort}`,
+    'admin.port=-1',
+  ];
+  const loaded = loadConfig({ env: {}, sets });
+  assert.ok(loaded.ok);
+  const logger = createLogger({ nodeId: 0, level: 'silent', format: 'json' });
+  const joined = await startBroker(loaded.config, { logger, includeProcessMetrics: false });
+  try {
+    await joined.whenReady;
+    assert.equal(joined.nodeId, 103);
+  } finally {
+    await joined.kill();
+  }
 });
 
 test('recovery is rejected while it is unsafe, and takes effect entirely or not at all', async (t) => {
