@@ -63,6 +63,7 @@ export async function planUnit(args: UnitArgs, context: Context, { config }: Goo
     warnings.push(`broker ${id} no longer runs on this machine; unregister it with \`jackdaw broker remove ${id}\``);
   }
   if (count > 1) expectUsable(config, count);
+  if (count > 1) expectFirstHasData(config);
   const brokers: PlannedBroker[] = [];
   for (let instance = 1; instance <= count; instance++) {
     const own = count === 1 ? config : (await loadServerConfig(args, context, instance)).config;
@@ -119,6 +120,17 @@ function expectUsable(config: BrokerConfig, count: number): void {
       'use lower ports',
     );
   }
+}
+
+/** A sole voter without data would form a new, empty cluster, which the other instances could not join. */
+function expectFirstHasData(config: BrokerConfig): void {
+  const isSoleVoter = config.bootstrapServers.length === 0 && config.voters.every(({ id }) => id === config.nodeId);
+  const highest = highestFormattedInstance(config);
+  if (!isSoleVoter || highest === 1 || storedNodeId(config, 1) !== null) return;
+  throw new UsageError(
+    `${directoriesOf(config)} is empty, but instance ${highest} has data: the first instance holds the cluster's metadata`,
+    'mount or restore that directory; to start a new cluster instead, move the directories of the other instances away',
+  );
 }
 
 function expectSeparateDirectories(brokers: readonly PlannedBroker[]): void {

@@ -39,6 +39,8 @@ test('a single broker grows to three, and shrinks again only after a drain', nee
   await unit.whenServing();
   assert.match(unit.output.stderr, /brokers 1, 2, 3 are serving/);
   await run(bootstrap, 'topic create new --partitions 6');
+  assert.match(await run(bootstrap, 'cluster restart-safe 1'), /no controller during any restart of a voter/);
+  assert.doesNotMatch(await run(bootstrap, 'cluster restart-safe 2'), /no controller/);
   assert.equal(await unit.stop('SIGHUP'), 0);
   assert.ok(unit.lines().every((line) => line.process === 'supervisor' || line.instance !== undefined));
   assert.equal(unit.lines().findLast(({ msg }) => msg === 'broker stopped')?.instance, 1);
@@ -215,6 +217,10 @@ test('a unit warns about an instance whose data has disappeared', async (context
   }
   const { stdout } = await jackdaw(['server', 'check-config', '--data-dir', join(directory, 'data'), '--brokers', '4']);
   assert.deepEqual(stdout.match(/instance \d ran before/g), ['instance 2 ran before']);
+  rmSync(join(directory, 'data'), { recursive: true });
+  const withoutVoter = await jackdaw(['server', 'check-config', '--data-dir', join(directory, 'data'), '--brokers', '4']);
+  assert.match(withoutVoter.stderr, /data is empty, but instance 3 has data/);
+  assert.equal(withoutVoter.code, 2);
 });
 
 test('a config from a pipe is rejected if it would be read twice', { skip: process.platform === 'win32' }, async (context) => {

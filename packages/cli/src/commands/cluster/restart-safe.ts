@@ -3,7 +3,7 @@
  * now, for rolling-restart scripts.
  *
  * Exits with code 0 if, without them, every partition keeps `min.insync.replicas` and the quorum keeps a majority.
- * Partitions that any restart would interrupt are listed but do not affect the result.
+ * Partitions that any restart would interrupt, and a quorum of one or two voters, are listed but do not affect the result.
  */
 import { maxOf } from '@jackdaw/base';
 import { describeCluster, describeQuorum, type Cluster, type DescribedBroker, type QuorumDescription } from '@jackdaw/client';
@@ -39,6 +39,8 @@ interface Verdict {
   readonly interrupted: readonly string[];
   /** The reason why the quorum cannot lose a voter, or null if it can. */
   readonly quorum: string | null;
+  /** Present if a voter would stop, and the quorum has too few voters to keep its majority during any restart. */
+  readonly interruptsQuorum?: true;
 }
 
 interface CheckedMachine {
@@ -93,8 +95,10 @@ async function checkBroker(cluster: Cluster, broker: number | null): Promise<Ver
   }
   const mayStop = (id: number): boolean => broker === null || id === broker;
   const { atRisk, interrupted } = classify(await syncedPartitions(cluster), (partition) => restartVerdict(partition, mayStop));
-  const quorum = quorumObstacle(await describeQuorum(cluster), brokers, broker === null ? null : [broker]);
-  return { safe: atRisk.length === 0 && quorum === null, broker, atRisk, interrupted, quorum };
+  const described = await describeQuorum(cluster);
+  const quorum = quorumObstacle(described, brokers, broker === null ? null : [broker]);
+  const safe = atRisk.length === 0 && quorum === null;
+  return { safe, broker, atRisk, interrupted, quorum, ...quorumInterruption(described, mayStop) };
 }
 
 async function checkMachine(cluster: Cluster, machine: string): Promise<Verdict> {
@@ -112,9 +116,22 @@ async function checkMachine(cluster: Cluster, machine: string): Promise<Verdict>
   const { atRisk: concentrated } = classify(partitions, (partition) =>
     machineRestartVerdict({ ...partition, isr: partition.replicas }, stopping),
   );
-  const quorum = quorumObstacle(described, brokers, voters.get(machine) ?? []);
-  const safe = atRisk.length === 0 && quorum === null;
-  return { safe, broker: null, machine: { name: machine, brokers: [...stopping], concentrated }, atRisk, interrupted, quorum };
+  const localVoters = voters.get(machine) ?? [];
+  const quorum = quorumObstacle(described, brokers, localVoters);
+  return {
+    safe: atRisk.length === 0 && quorum === null,
+    broker: null,
+    machine: { name: machine, brokers: [...stopping], concentrated },
+    atRisk,
+    interrupted,
+    quorum,
+    ...quorumInterruption(described, (id) => localVoters.includes(id)),
+  };
+}
+
+function quorumInterruption({ voters }: QuorumDescription, mayStop: (id: number) => boolean): Pick<Verdict, 'interruptsQuorum'> {
+  const isInterrupted = voters.length < votersThatSpareOne && voters.some(({ replicaId }) => mayStop(replicaId));
+  return isInterrupted ? { interruptsQuorum: true } : {};
 }
 
 /** Throws if a running broker's machine is unknown, because that broker might be on the machine that is about to stop. */
@@ -192,8 +209,13 @@ function linesOf(verdict: Verdict): string[] {
     ...(concentrated.length === 0 ? [] : [`Too many replicas on this machine: ${someNames(concentrated)}; ${remedy}`]),
     ...(quorum === null ? [] : [`The quorum would lose its majority, with ${quorum}`]),
     ...(interrupted.length === 0 ? [] : [`Unavailable during any restart of their broker: ${someNames(interrupted)}`]),
+    ...(verdict.interruptsQuorum === true ? [noControllerNote] : []),
   ];
 }
+
+const noControllerNote =
+  `With fewer than ${votersThatSpareOne} voters, there is no controller during any restart of a voter: ` +
+  'leader elections, topic changes and new idempotent producers wait for it';
 
 function subjectOf({ broker, machine }: Verdict): string {
   if (machine === undefined) return broker === null ? 'Any one broker' : `Broker ${broker}`;
