@@ -2,15 +2,15 @@
  * Defines the options of the `server` commands, and loads the broker config from them, the environment and a config file.
  */
 import { statSync } from 'node:fs';
-import { resolve } from 'node:path';
+import { dirname, resolve } from 'node:path';
 import type { Argv } from 'yargs';
-import type { LoadedConfig } from '@jackdaw/broker';
+import type { BrokerConfig, LoadedConfig } from '@jackdaw/broker';
 import { fromBroker } from './broker-package.ts';
 import type { Context } from './command.ts';
 import { CommandError, exitCodes, UsageError } from './failure.ts';
 import type { GlobalArgs } from './global-args.ts';
 import { integer, repeated, text } from './input/options.ts';
-import { instanceSettings, unitSettings } from './server-instance.ts';
+import { instanceDirectory, instanceSettings, unitSettings } from './server-instance.ts';
 
 export interface ServerArgs extends GlobalArgs {
   readonly config: string | undefined;
@@ -63,6 +63,7 @@ export async function loadServerConfig(args: ServerArgs, context: Context, unitI
   if (instance !== undefined && args.config !== undefined) expectRereadable(args.config, unitInstance !== undefined);
   let loaded = load();
   if (loaded.ok && instance !== undefined) {
+    if (instance > 1) expectNotNested(loaded.config, instance);
     const derive = unitInstance === undefined ? instanceSettings : unitSettings;
     // Append these settings so that they override earlier ones.
     for (const [key, value] of derive(loaded.config, instance)) sets.push(`${key}=${value}`);
@@ -86,7 +87,18 @@ function expectRereadable(path: string, isForChild: boolean): void {
   const isDescriptor = /^\/(?:dev\/(?:stdin$|fd\/)|proc\/self\/fd\/)/.test(resolve(path));
   if (path === '/dev/null' || !(isStream || (isForChild && isDescriptor))) return;
   throw new UsageError(
-    `--config ${path}: with ${isForChild ? '--brokers' : '--instance'}, the config is read more than once, so it cannot come from a pipe or standard input`,
+    `--config ${path}: with ${isForChild ? '--brokers' : '--instance'}, the config is read more than once, ` +
+      'so it cannot come from a pipe or standard input',
     'write the config to a file, or use environment variables or --set',
+  );
+}
+
+/** The first instance would take a directory like `meta-2` inside its log directory for a partition, and rename it. */
+function expectNotNested({ logDirs, metadataLogDir }: BrokerConfig, instance: number): void {
+  const nested = [...logDirs, metadataLogDir].find((path) => logDirs.includes(dirname(path)));
+  if (nested === undefined) return;
+  throw new UsageError(
+    `instance ${instance} would use ${instanceDirectory(nested, instance)}, which is inside a log directory of instance 1`,
+    `move ${nested} out of ${dirname(nested)}, and change the config`,
   );
 }

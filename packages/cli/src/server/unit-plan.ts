@@ -84,7 +84,8 @@ function lostDataWarning(instance: number, { logDirs }: BrokerConfig, nodeId: nu
     nodeId === null
       ? 'it joins under a new id, and the replicas of its former id stay offline until you drain and remove that broker'
       : 'it can restore only the partitions that have a replica on another broker';
-  return `instance ${instance} ran before, but ${logDirs.join(',')} is empty: ${outcome}. If a disk is not mounted, stop and mount it`;
+  const problem = `instance ${instance} ran before, but ${logDirs.join(',')} is empty`;
+  return `${problem}: ${outcome}. If a disk is not mounted, stop and mount it`;
 }
 
 /** Returns the brokers that ran last time. Without a record of a unit, these are the ones that `--instance` started, if any. */

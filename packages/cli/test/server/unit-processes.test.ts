@@ -223,6 +223,15 @@ test('a unit warns about an instance whose data has disappeared', async (context
   assert.equal(withoutVoter.code, 2);
 });
 
+test("an instance may not have a directory inside the first one's log directory", async (context) => {
+  const { directory } = await newMachine(context);
+  const nested = ['--data-dir', directory, '--set', `metadata.log.dir=${join(directory, 'meta')}`];
+  for (const flag of ['--brokers', '--instance']) {
+    const { stderr } = await jackdaw(['server', 'check-config', ...nested, flag, '2']);
+    assert.match(stderr, /meta-2, which is inside a log directory of instance 1/);
+  }
+});
+
 test('a config from a pipe is rejected if it would be read twice', { skip: process.platform === 'win32' }, async (context) => {
   const machine = await newMachine(context);
   const file = join(machine.directory, 'server.properties');

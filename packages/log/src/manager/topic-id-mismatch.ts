@@ -8,7 +8,8 @@ export class TopicIdMismatchError extends Error {
     super(
       foundTopicId === ''
         ? `${directory} has no topic id, so any records in it are not served; if they belong to this topic, write ` +
-            `"version: 0" and "topic_id: ${expectedTopicId}" as two lines to the stray's partition.metadata, and restore the stray`
+            `"version: 0" and "topic_id: ${expectedTopicId}" as two lines to the stray's partition.metadata, ` +
+            'and restore the stray'
         : `${directory} belongs to topic id ${foundTopicId}, not ${expectedTopicId}`,
     );
     this.expectedTopicId = expectedTopicId;
