@@ -17,6 +17,8 @@ const slowReaderMs = 5_000;
 const contendedSlowReaderMs = 500;
 /** Responses that were already being built can exceed the limit. Beyond this factor, connections are closed without a delay. */
 const overdraftFactor = 1.25;
+/** A user may read this share of the memory at a time, however little is free, so that another user cannot slow it to a crawl. */
+const guaranteedShare = 1 / 16;
 /** How long a fetch may go on reading while other requests wait for memory. */
 const contendedGrantMs = 100;
 
@@ -93,7 +95,8 @@ export class ResponseMemory {
     const take = (): Grant => {
       const { owner } = client;
       const freeBytes = Math.max(0, this.#maxBytes - this.#usedBytes);
-      const bytes = Math.max(0, Math.min(requestedBytes, Math.floor(freeBytes / 4)));
+      const guaranteedBytes = this.#maxBytes * guaranteedShare - this.#heldBy(owner);
+      const bytes = Math.max(0, Math.min(requestedBytes, Math.floor(Math.max(freeBytes / 4, guaranteedBytes))));
       const countedBytes = Math.max(bytes, minCountedBytes);
       this.#count(countedBytes, owner);
       const { clock } = this.#loop;

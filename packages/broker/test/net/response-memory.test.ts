@@ -39,6 +39,19 @@ test('a fetch that releases its grant and asks again does not overtake a waiting
   assert.equal(memory.usedBytes, 10);
 });
 
+test('a user who holds nothing may read a sixteenth of the memory while another user fills the rest', async () => {
+  const memory = new ResponseMemory(systemPlatform, 16_000);
+  const flood = clientOf('flood');
+  memory.add(15_960, flood);
+  const grants = [await memory.grant(flood, 5_000, 0), await memory.grant(clientOf('alice'), 5_000, 0)];
+  assert.deepEqual(
+    grants.map(({ bytes }) => bytes),
+    [10, 1_000],
+  );
+  for (const grant of grants) grant.release();
+  memory.release(15_960, flood);
+});
+
 test('a grant is overdue only after 100 ms, and only while another request waits', async () => {
   let nowMs = 0;
   const clock = { ...systemPlatform.clock, monotonicMs: () => nowMs };
