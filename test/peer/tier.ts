@@ -64,7 +64,7 @@ const configCases: readonly Configs[] = [
 const directory = mkdtempSync(join(tmpdir(), 'jackdaw-peer-tier-'));
 const cleanUps: (() => Promise<unknown>)[] = [];
 try {
-  const [theirs = [], ours = []] = await Promise.all([startKafka().then(observe), startJackdaw().then(observe)]);
+  const [theirs, ours] = await Promise.all([startKafka().then(observe), startJackdaw().then(observe)]);
   const differences = theirs.flatMap((line, i) => (line === ours[i] ? [] : `Kafka:   ${line}\nJackdaw: ${ours[i]}`));
   console.log(
     [...differences, `${theirs.length - differences.length} of ${theirs.length} results are those of Kafka`].join('\n'),

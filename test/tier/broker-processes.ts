@@ -39,7 +39,9 @@ export async function startBrokerProcesses(
       if (broker === undefined) throw new RangeError(`there is no broker with index ${index}`);
       await broker.kill();
       await whileDown();
-      brokers[index] = await BrokerProcess.start(broker.options);
+      const restarted = new BrokerProcess(broker.options);
+      brokers[index] = restarted;
+      await restarted.whenServing();
     },
     killAll: async () => void (await Promise.all(brokers.map((broker) => broker.kill()))),
   };

@@ -57,7 +57,7 @@ try {
 } finally {
   progress.isWriting = false;
   for (const cleanUp of cleanUps.toReversed()) await cleanUp();
-  rmSync(directory, { recursive: true, force: true });
+  rmSync(directory, { recursive: true, force: true, maxRetries: 5 });
 }
 
 async function run(): Promise<void> {

@@ -171,6 +171,7 @@ function desiredOf(registration: PartitionRegistration, nodeId: NodeId): Desired
     isLost: directoryId === directoryIds.lost,
     isOnlyCandidate: isr.length === 1 && isr[0] === nodeId && elr.length === 0,
     isInElr: elr.includes(nodeId),
+    elr,
     directoryId,
   };
 }

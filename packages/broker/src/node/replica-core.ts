@@ -248,6 +248,8 @@ export class ReplicaCore {
    */
   #mayTruncate(partition: Partition, plan: Truncation): boolean {
     if (!plan.isBelowHighWatermark || partition.desired.isRecovering) return true;
+    // A tiered replica with an empty disk has no records to protect.
+    if (partition.remote !== null && partition.bounds.localLogStartOffset === partition.bounds.logEndOffset) return true;
     if (this.#options.config.durability === 'page-cache') return true;
     if (partition.wasDamagedAtStartup) return true;
     if (this.topicConfigs.of(partition.topicName).uncleanLeaderElectionEnable) return true;

@@ -200,6 +200,10 @@ export class FollowerStream {
       this.#queue(pushOf(open.handle, partition, { diverging: result.epochEnd }), 0);
       return;
     }
+    if (startsTooLate(partition, leader, this.#brokerId, open)) {
+      void this.#sendOutOfRange(open.handle, partition);
+      return;
+    }
     if (partition.gapGuard?.admit(this.#brokerId, open.fetchOffset, partition.desired.state) === false)
       return this.#sendError(open.handle, ErrorCode.REPLICA_NOT_AVAILABLE);
     this.#accept(open, partition, leader);
@@ -529,6 +533,18 @@ function pushOf(handle: number, partition: Partition | undefined, content: PushC
     producers: null,
     delivery: partition?.visibility.ends ?? null,
   };
+}
+
+/**
+ * Whether an empty follower of a tiered partition must start over at the leader's local start. It has no epoch to show that the
+ * records which it has dropped are the leader's. After an unclean election they may have been replaced by ones that are not in
+ * the store yet, and it would lose those if it were elected (H1). A replica in the ISR or the ELR has not missed such an
+ * election.
+ */
+function startsTooLate(partition: Partition, leader: PartitionLeader, id: NodeId, open: OpenFetchMessage): boolean {
+  const { remote, bounds, desired } = partition;
+  if (remote === null || open.lastFetchedEpoch >= 0 || open.fetchOffset <= bounds.localLogStartOffset) return false;
+  return !leader.maximalIsr.has(id) && !desired.state.isr.includes(id) && desired.elr?.includes(id) !== true;
 }
 
 /** Whether the log start offset, high watermark or delivery offsets have changed since the last push. */

@@ -32,6 +32,8 @@ export interface DesiredPartition {
   readonly isOnlyCandidate: boolean;
   /** True if the controller counts on this replica to have every committed record, although it is not in the ISR. */
   readonly isInElr?: boolean;
+  /** All replicas of which that is true. */
+  readonly elr?: readonly NodeId[];
   /** The log directory that the controller has recorded for this replica. */
   readonly directoryId: string | null;
 }

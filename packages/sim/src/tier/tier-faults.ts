@@ -84,7 +84,8 @@ export const tierFaults: Readonly<Record<string, (context: FaultContext) => Prom
     }
   },
 
-  'elect a stale replica': electStaleReplica,
+  'elect a stale replica': (context) => electStaleReplica(context, { failsBack: false }),
+  'elect a stale replica, and fail back before it has uploaded': (context) => electStaleReplica(context, { failsBack: true }),
 };
 
 /** Kills a node or cuts its power, and restarts it. */
@@ -135,7 +136,7 @@ function expectOutageReported(stage: TierStage): Promise<void> {
 }
 
 /** After an unclean election, the log is the new leader's, although the store has later records of the old one (H3). */
-async function electStaleReplica({ stage, cluster }: FaultContext): Promise<void> {
+async function electStaleReplica({ stage, cluster }: FaultContext, { failsBack }: { failsBack: boolean }): Promise<void> {
   const name = `stale-${Math.floor(stage.world.loop.nowMs)}`;
   const topicPartition = { topic: name, partition: 0 };
   await stage.retrying('create a topic', () => createTopics(cluster, [{ name, replicationFactor: 2, configs: tieredConfigs }]));
@@ -168,14 +169,24 @@ async function electStaleReplica({ stage, cluster }: FaultContext): Promise<void
   await write('lost', stage.prng.between(1, 8));
   await whenOffloaded(leader);
   leader.kill('killed', 'processOnly');
+  if (failsBack) stage.store.cutOff.add(stale.host);
   stale.start();
   await stage.until('Convergence', 90_000, async () => {
     await electLeaders(cluster, 'unclean', [topicPartition]);
     return stale.services?.replicas.get(name, 0)?.leader ? null : `${name} has no leader`;
   });
-  const expected = [...shared, ...(await write('new', stage.prng.between(1, 8)))];
-  await whenOffloaded(stale);
+  const expected = [...shared, ...(await write('new', stage.prng.between(failsBack ? 9 : 1, 12)))];
+  if (!failsBack) await whenOffloaded(stale);
   leader.start();
+  if (failsBack) {
+    await stage.until('Convergence', 90_000, () =>
+      stale.services?.replicas.get(name, 0)?.desired.state.isr.length === 2 ? null : `${name} is under-replicated`,
+    );
+    stale.kill('killed', 'processOnly');
+    await whenOffloaded(await leaderOf(stage, name, 0));
+    stage.store.cutOff.clear();
+    stale.start();
+  }
   const consumer = new Consumer(cluster);
   consumer.assign([{ ...topicPartition, start: 'earliest' }]);
   const found: string[] = [];

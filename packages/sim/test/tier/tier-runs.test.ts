@@ -14,6 +14,10 @@ test('H3: the tier follows an uncleanly elected leader', async () => {
   assert.equal((await run(1, ['elect a stale replica'])).failure, null);
 });
 
+test('H1: a replica that returns after an unclean election refetches the offsets that it had dropped from its disk', async () => {
+  assert.equal((await run(1, ['elect a stale replica, and fail back before it has uploaded'])).failure, null);
+});
+
 test('H2, H6: lost responses and late writes are harmless, and a plan always gives the same run', async () => {
   const [first, second] = [await run(2, ['isolate a leader'], 0.1), await run(2, ['isolate a leader'], 0.1)];
   assert.equal(first.failure, null);
