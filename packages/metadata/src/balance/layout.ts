@@ -18,6 +18,8 @@ export type BrokerBalanceRole = 'filling' | 'open' | 'closed' | 'leaving';
 export interface LayoutBroker extends BrokerLocation {
   readonly id: NodeId;
   readonly part: BrokerBalanceRole;
+  /** Set for a `closed` broker that will accept replicas again when it has restarted. */
+  readonly isAway?: boolean;
   /** The totals over all of the broker's disks, or null if unknown. */
   readonly disk: { readonly totalBytes: number; readonly freeBytes: number } | null;
 }

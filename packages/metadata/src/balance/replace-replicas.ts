@@ -26,7 +26,7 @@ export function* replaceReplicas(layout: WorkingLayout): Steps<boolean> {
     for (const { replicas } of partitions) for (const broker of replicas) inTopic[broker] = (inTopic[broker] ?? 0) + 1;
     const place = (partition: WorkingPartition, from: number | null): boolean => {
       const to = bestTarget(layout, partition, from, inTopic);
-      if (to === null) return false;
+      if (to === null || (from !== null && layout.shouldWaitForBroker(partition, { from, to }))) return false;
       layout.place(partition, to, from);
       inTopic[to] = (inTopic[to] ?? 0) + 1;
       isChanged = true;

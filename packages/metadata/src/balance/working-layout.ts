@@ -59,6 +59,9 @@ export class WorkingLayout {
   readonly #openBrokers: readonly WorkingBroker[];
   /** The racks with at least one broker that accepts replicas. */
   readonly #openRacks: readonly number[];
+  /** The indexes of the brokers that will accept replicas again when they have restarted. */
+  readonly #away: readonly number[];
+  readonly #registeredCount: number;
   readonly #numbers: Map<NodeId, number>;
   #partitionCount = 0;
 
@@ -77,6 +80,8 @@ export class WorkingLayout {
     }));
     this.#numbers = new Map(this.brokers.map(({ id }, number) => [id, number]));
     this.filling = [...this.brokers.keys()].filter((number) => this.broker(number).part === 'filling');
+    this.#away = sorted.flatMap(({ part, isAway }, number) => (part === 'closed' && isAway === true ? [number] : []));
+    this.#registeredCount = sorted.length;
     this.#openBrokers = this.brokers.filter(takesReplicas);
     this.#openRacks = [...new Set(this.#openBrokers.map(({ rack }) => rack))];
   }
@@ -192,6 +197,22 @@ export class WorkingLayout {
   /** Whether two replicas share a machine although a broker on a less used machine is available. */
   canSeparateMachines(partition: WorkingPartition): boolean {
     return this.hasSharedMachines && canSeparateMachines(this.#sitesOf(partition), this.#openBrokers);
+  }
+
+  /**
+   * Whether a move would crowd a machine only because a better target is restarting. The replica of an unregistered broker is
+   * gone, so its replacement never waits.
+   */
+  shouldWaitForBroker(partition: WorkingPartition, { from, to }: ReplicaMove): boolean {
+    if (!this.hasSharedMachines || from >= this.#registeredCount) return false;
+    const crowding = (level: 'rack' | 'machine', broker: number): number => this.neighbours(level, partition, broker, from);
+    if (crowding('machine', to) <= crowding('machine', from)) return false;
+    return this.#away.some(
+      (one) =>
+        !partition.replicas.includes(one) &&
+        crowding('rack', one) <= crowding('rack', to) &&
+        crowding('machine', one) < crowding('machine', to),
+    );
   }
 
   separatesMachines(partition: WorkingPartition, { from, to }: ReplicaMove): boolean {

@@ -10,7 +10,7 @@ import type { MetadataImage } from '../image.ts';
 import type { TopicImage } from '../image-parts.ts';
 import { unknownMachine } from '../topology.ts';
 import type { BalanceSettings } from './balance-settings.ts';
-import { takesNewReplicas } from './new-partitions.ts';
+import { hasOpenDirectory, takesNewReplicas } from './new-partitions.ts';
 import type { ControllerContext } from './operation.ts';
 import type { PartitionSizes } from './broker-reports.ts';
 
@@ -22,18 +22,18 @@ export function layoutOf(
   const isRepairing = repairsAutomatically(settings);
   const reports = context.reports.all;
   const sizes = context.reports.partitionSizes();
-  const brokers = [...image.brokers.values()].map((broker) => ({
-    id: broker.brokerId,
-    rack: broker.rack,
-    machine: broker.machine,
-    instance: broker.instance,
-    part: brokerBalanceRole(
-      broker.brokerId,
-      { isOpen: image.isActiveBroker(broker.brokerId) && takesNewReplicas(broker, context) },
-      settings,
-    ),
-    disk: reports.get(broker.brokerId)?.disk ?? null,
-  }));
+  const brokers = [...image.brokers.values()].map((broker) => {
+    const isOpen = image.isActiveBroker(broker.brokerId) && takesNewReplicas(broker, context);
+    return {
+      id: broker.brokerId,
+      rack: broker.rack,
+      machine: broker.machine,
+      instance: broker.instance,
+      part: brokerBalanceRole(broker.brokerId, { isOpen }, settings),
+      isAway: !isOpen && hasOpenDirectory(broker),
+      disk: reports.get(broker.brokerId)?.disk ?? null,
+    };
+  });
   const topics = layoutTopics([...image.topicsById.values()], {
     sizes,
     targetReplicaCount: (topic) => (isRepairing ? configuredReplicas(topic, view) : 0),

@@ -114,6 +114,6 @@ export function takesNewReplicas(broker: BrokerRegistration, context: Controller
 }
 
 /** Whether at least one of the broker's log directories is not cordoned (KIP-1066). */
-function hasOpenDirectory({ logDirs, cordonedLogDirs }: BrokerRegistration): boolean {
+export function hasOpenDirectory({ logDirs, cordonedLogDirs }: BrokerRegistration): boolean {
   return cordonedLogDirs === null || logDirs.length === 0 || logDirs.some((directory) => !cordonedLogDirs.includes(directory));
 }

@@ -142,3 +142,25 @@ test('planning ends although the target counts of one machine are higher than th
   const plan = planInSteps({ brokers, topics });
   for (let steps = 0; plan.next().done !== true; steps++) assert.ok(steps < 1_000, 'the planner repeats its moves');
 });
+
+test('a drain waits for a restarting broker instead of putting two replicas on one machine', () => {
+  const machines = new Map([
+    [1, 'a'],
+    [11, 'a'],
+    [2, 'b'],
+    [12, 'b'],
+    [3, 'c'],
+  ]);
+  const targetsWith = (sibling: { part: BrokerBalanceRole; isAway?: boolean }) => {
+    const brokers = [...machines].map(([id, machine]) => {
+      const role = id === 2 ? sibling : { part: id === 12 ? ('leaving' as const) : ('open' as const) };
+      return { id, rack: null, machine, instance: id > 10 ? 2 : 1, disk: null, ...role };
+    });
+    const partition = { partitionId: 0, replicas: [11, 12, 3], targetReplicaCount: 3, sizeBytes: 0, freedom: 'free' as const };
+    return planMoves({ brokers, topics: [{ id: 'T', name: 't', partitions: [partition] }] }).flatMap(({ targets }) => targets);
+  };
+  assert.deepEqual(targetsWith({ part: 'closed', isAway: true }), []);
+  assert.deepEqual(targetsWith({ part: 'open' }), [2]);
+  assert.deepEqual(targetsWith({ part: 'closed' }), [1], 'a cordoned broker is not waited for');
+  assert.deepEqual(targetsWith({ part: 'leaving', isAway: true }), [1], 'nor is a drained one');
+});
