@@ -13,6 +13,11 @@ export class RoundRobinQueue<K, T> {
     return [...this.#byKey.keys()];
   }
 
+  /** Returns the oldest item of `key`. */
+  peek(key: K): T | undefined {
+    return this.#byKey.get(key)?.[0];
+  }
+
   push(key: K, item: T): void {
     const items = this.#byKey.get(key);
     if (items === undefined) this.#byKey.set(key, [item]);

@@ -41,6 +41,12 @@ export interface Grant {
   release(): void;
 }
 
+interface Waiter {
+  /** The least that the request will count. */
+  readonly neededBytes: number;
+  readonly resume: () => void;
+}
+
 interface Backlog {
   readonly owner: string;
   bytes: number;
@@ -55,7 +61,7 @@ export class ResponseMemory {
   readonly #loop: { readonly clock: Clock; readonly scheduler: Scheduler };
   readonly #maxBytes: number;
   readonly #backlogs = new Map<PoolClient, Backlog>();
-  readonly #waiting = new RoundRobinQueue<string, () => void>();
+  readonly #waiting = new RoundRobinQueue<string, Waiter>();
   /** Each user's grants and unread responses. */
   readonly #heldByOwner = new Map<string, number>();
   #usedBytes = 0;
@@ -63,6 +69,7 @@ export class ResponseMemory {
   #hasUncountedWork = false;
   #isEvictionPlanned = false;
   #isResumePlanned = false;
+  #isTurnOfSmallRequest = false;
 
   constructor(loop: { readonly clock: Clock; readonly scheduler: Scheduler }, maxBytes = 256 * 1024 * 1024) {
     this.#loop = loop;
@@ -80,7 +87,7 @@ export class ResponseMemory {
   /** Resolves when the memory is not full, or the connection has closed. Users who hold the least go first. */
   whenAvailable(client: WaitingClient): Promise<void> {
     return new Promise((resolve) => {
-      this.#enqueue(client, () => {
+      this.#enqueue(client, 0, () => {
         this.#hasUncountedWork = true;
         resolve();
       });
@@ -108,7 +115,7 @@ export class ResponseMemory {
       };
     };
     if (!this.isFull && this.#waiting.size === 0) return take();
-    return new Promise((resolve) => this.#enqueue(client, () => resolve(take())));
+    return new Promise((resolve) => this.#enqueue(client, minCountedBytes, () => resolve(take())));
   }
 
   /** Counts bytes that belong to no connection. */
@@ -152,14 +159,15 @@ export class ResponseMemory {
     return this.#heldByOwner.get(owner) ?? 0;
   }
 
-  #enqueue(client: WaitingClient, onResume: () => void): void {
+  #enqueue(client: WaitingClient, neededBytes: number, onResume: () => void): void {
     const { owner } = client;
     const resume = (): void => {
-      this.#waiting.remove(owner, resume);
+      this.#waiting.remove(owner, waiter);
       client.removeCloseListener(resume);
       onResume();
     };
-    this.#waiting.push(owner, resume);
+    const waiter = { neededBytes, resume };
+    this.#waiting.push(owner, waiter);
     client.addCloseListener(resume);
     this.#planResume();
     this.#planEviction();
@@ -171,13 +179,22 @@ export class ResponseMemory {
     this.#loop.scheduler.defer(() => {
       this.#isResumePlanned = false;
       this.#hasUncountedWork = false;
-      while (this.#mayResume()) {
-        const next = this.#waiting.keys().reduce((a, b) => (this.#heldBy(b) < this.#heldBy(a) ? b : a));
-        this.#waiting.shiftKey(next)?.();
-      }
+      while (this.#mayResume()) this.#waiting.shiftKey(this.#nextOwner())?.resume();
       this.#planResume();
       this.#planEviction();
     });
+  }
+
+  /**
+   * Picks the user who holds the least. Every second pick also counts what the user needs, so that ordinary fetches do not queue
+   * behind many users of huge batches. The other picks keep those users from starving.
+   */
+  #nextOwner(): string {
+    const countsNeed = this.#isTurnOfSmallRequest;
+    this.#isTurnOfSmallRequest = !countsNeed;
+    const costOf = (owner: string): number =>
+      this.#heldBy(owner) + (countsNeed ? (this.#waiting.peek(owner)?.neededBytes ?? 0) : 0);
+    return this.#waiting.keys().reduce((a, b) => (costOf(b) < costOf(a) ? b : a));
   }
 
   #mayResume(): boolean {

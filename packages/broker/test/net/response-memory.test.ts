@@ -52,6 +52,21 @@ test('a user who holds nothing may read a sixteenth of the memory while another 
   memory.release(15_960, flood);
 });
 
+test('a small fetch does not queue behind many users of huge batches, who are still served', async () => {
+  const memory = new ResponseMemory(systemPlatform, 1_000);
+  const first = await memory.grant(clientOf('first'), 100, 1_000);
+  const order: string[] = [];
+  const fetch = async (owner: string, neededBytes: number): Promise<void> => {
+    const grant = await memory.grant(clientOf(owner), 100, neededBytes);
+    order.push(owner);
+    grant.release();
+  };
+  const fetches = [...['a', 'b', 'c', 'd'].map((owner) => fetch(owner, 1_000)), fetch('x', 10), fetch('y', 10)];
+  first.release();
+  await Promise.all(fetches);
+  assert.deepEqual(order, ['a', 'x', 'b', 'y', 'c', 'd']);
+});
+
 test('a grant is overdue only after 100 ms, and only while another request waits', async () => {
   let nowMs = 0;
   const clock = { ...systemPlatform.clock, monotonicMs: () => nowMs };
