@@ -88,7 +88,7 @@ export class ControllerClient {
       async (leftMs) => decodeBody(api.response, api.apiVersion, await this.#send(call, leftMs)),
       (last) => {
         const reason = last instanceof Error ? last.message : 'no controller is known';
-        const text = `the controller did not respond within ${timeoutMs} ms: ${reason}`;
+        const text = `the controller did not respond within ${Math.round(timeoutMs)} ms: ${reason}`;
         return new ControllerError(ErrorCode.REQUEST_TIMED_OUT, text);
       },
     );

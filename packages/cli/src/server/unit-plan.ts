@@ -75,6 +75,7 @@ export async function planUnit(args: UnitArgs, context: Context, { config }: Goo
     brokers.push({ instance, nodeId, isNew: storedId === null, wasVoter, directories: directoriesOf(own), config: own });
   }
   expectSeparateDirectories(brokers);
+  expectOwnIds(config, brokers);
   if (count > 1) expectSameDisk(config, count);
   return { config, brokers, isShrinking, warnings };
 }
@@ -132,6 +133,18 @@ function expectFirstHasData(config: BrokerConfig): void {
     `${directoriesOf(config)} is empty, but instance ${highest} has data: the first instance holds the cluster's metadata`,
     'mount or restore that directory; to start a new cluster instead, move the directories of the other instances away',
   );
+}
+
+function expectOwnIds({ voters }: BrokerConfig, brokers: readonly PlannedBroker[]): void {
+  for (const { instance, nodeId } of brokers.slice(1)) {
+    const voter = voters.find(({ id }) => id === nodeId);
+    if (voter === undefined) continue;
+    throw new UsageError(
+      `--brokers ${brokers.length}: instance ${instance} would have node id ${nodeId}, which belongs to the voter at ` +
+        `${voter.host}:${voter.port}`,
+      'each instance adds 1000 to node.id, so give the voters ids below 1000',
+    );
+  }
 }
 
 function expectSeparateDirectories(brokers: readonly PlannedBroker[]): void {

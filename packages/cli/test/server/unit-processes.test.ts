@@ -232,6 +232,13 @@ test("an instance may not have a directory inside the first one's log directory"
   }
 });
 
+test("an instance may not take another voter's id", async (context) => {
+  const { directory } = await newMachine(context);
+  const voters = 'controller.quorum.voters=1@a:9192,2@b:9192,1001@c:9192';
+  const args = ['--data-dir', join(directory, 'data'), '--node-id', '1', '--set', voters, '--brokers', '2'];
+  assert.match((await jackdaw(['server', 'check-config', ...args])).stderr, /node id 1001, which belongs to the voter at c:9192/);
+});
+
 test('a config from a pipe is rejected if it would be read twice', { skip: process.platform === 'win32' }, async (context) => {
   const machine = await newMachine(context);
   const file = join(machine.directory, 'server.properties');
