@@ -171,7 +171,7 @@ export function layoutOf(situation: BalanceState): Layout {
   const isMending = repairsAutomatically(situation);
   const registered = brokers.map(({ nodeId, rack, machine, instance, isFenced, isCordoned, disk }): LayoutBroker => {
     const part = brokerBalanceRole(nodeId, { isOpen: !isFenced && !isCordoned }, situation);
-    return { id: nodeId, rack, machine, instance, part, disk };
+    return { id: nodeId, rack, machine, instance, part, isAway: isFenced && !isCordoned, disk };
   });
   const known = new Set(registered.map(({ id }) => id));
   const lost = new Set(

@@ -90,6 +90,13 @@ export function stuckReplicaError(situation: BalanceState, { topic, partition, i
       hint: `start the brokers listed by \`jackdaw topic describe ${shellQuote(topic)}\`, or delete the topic`,
     });
   }
+  const awaited = awaitedBrokers(situation, partition);
+  if (open.length >= count && awaited.length > 0) {
+    const message = `${name} would get two replicas in one rack or machine while ${brokersText(awaited)} cannot be used`;
+    return new CommandError('BROKER_NOT_AVAILABLE', message, {
+      hint: `restart ${brokersText(awaited)}, or include in the drain any that will not return`,
+    });
+  }
   if (open.length >= count) {
     const message = `no other broker has enough disk space for ${name} (${formatBytes(partition.sizeBytes)})`;
     return new CommandError('NO_ROOM', message, { hint: 'see `jackdaw broker disks`, and add a broker or more disk space' });
@@ -105,6 +112,14 @@ export function stuckReplicaError(situation: BalanceState, { topic, partition, i
   const lower = `, after lowering min.insync.replicas, which is ${minIsr}`;
   const hint = open.length === 0 ? add : `${add}, or ${fewer}${open.length < minIsr ? lower : ''}`;
   return new CommandError('NOT_ENOUGH_BROKERS', `${name} has ${count} replica(s), one on broker ${id}, and ${others}`, { hint });
+}
+
+/** Returns the stopped brokers that the planner may be waiting for. */
+function awaitedBrokers({ brokers, drain }: BalanceState, { replicas }: LayoutPartition): number[] {
+  if (!hasSharedMachines(brokers)) return [];
+  return brokers
+    .filter(({ nodeId, isFenced, isCordoned }) => isFenced && !isCordoned && !drain.has(nodeId) && !replicas.includes(nodeId))
+    .map(({ nodeId }) => nodeId);
 }
 
 function lostRacks(before: BalanceState, after: BalanceState): string[] {

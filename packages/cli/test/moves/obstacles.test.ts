@@ -97,3 +97,12 @@ test('reassignments slowed down to protect producers are reported', () => {
     ['waiting: for producers, who would notice more: broker 4 sends 2.0 MiB/s; it gets faster when they write less'],
   );
 });
+
+test('a drain that waits for a stopped broker on the same machine names it', () => {
+  const machines = ['a', 'a', 'b', 'b'];
+  const brokers = live.map((broker, index) => ({ ...broker, machine: machines[index] ?? null, isFenced: broker.nodeId === 3 }));
+  assert.deepEqual(linesOf({ brokers, topics: [topicWith('orders', [[1, 4]])], drain: new Set([4]) }), [
+    'waiting: orders-0 would get two replicas in one rack or machine while broker 3 cannot be used; ' +
+      'restart broker 3, or include in the drain any that will not return',
+  ]);
+});

@@ -200,19 +200,17 @@ export class WorkingLayout {
   }
 
   /**
-   * Whether a move would crowd a machine only because a better target is restarting. The replica of an unregistered broker is
+   * Whether a move would crowd a rack or a machine only because a better target is restarting. The replica of an unregistered broker is
    * gone, so its replacement never waits.
    */
   shouldWaitForBroker(partition: WorkingPartition, { from, to }: ReplicaMove): boolean {
     if (!this.hasSharedMachines || from >= this.#registeredCount) return false;
-    const crowding = (level: 'rack' | 'machine', broker: number): number => this.neighbours(level, partition, broker, from);
-    if (crowding('machine', to) <= crowding('machine', from)) return false;
-    return this.#away.some(
-      (one) =>
-        !partition.replicas.includes(one) &&
-        crowding('rack', one) <= crowding('rack', to) &&
-        crowding('machine', one) < crowding('machine', to),
-    );
+    // Racks come first, so a shared rack outweighs any number of shared machines.
+    const crowding = (broker: number): number =>
+      this.neighbours('rack', partition, broker, from) * partition.replicas.length +
+      this.neighbours('machine', partition, broker, from);
+    if (crowding(to) <= crowding(from)) return false;
+    return this.#away.some((one) => !partition.replicas.includes(one) && crowding(one) < crowding(to));
   }
 
   separatesMachines(partition: WorkingPartition, { from, to }: ReplicaMove): boolean {

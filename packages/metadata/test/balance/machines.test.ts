@@ -164,3 +164,21 @@ test('a drain waits for a restarting broker instead of putting two replicas on o
   assert.deepEqual(targetsWith({ part: 'closed' }), [1], 'a cordoned broker is not waited for');
   assert.deepEqual(targetsWith({ part: 'leaving', isAway: true }), [1], 'nor is a drained one');
 });
+
+test('a drain waits for a restarting broker instead of putting two replicas in one rack', () => {
+  const sites = [
+    [1, 'z1', 'a'],
+    [2, 'z1', 'b'],
+    [3, 'z2', 'c'],
+    [13, 'z2', 'c'],
+  ] as const;
+  const targetsWith = (isAway: boolean) => {
+    const brokers = sites.map(([id, rack, machine]) => {
+      const part = id === 13 ? ('leaving' as const) : id === 3 ? ('closed' as const) : ('open' as const);
+      return { id, rack, machine, instance: id > 10 ? 2 : 1, disk: null, part, isAway: isAway && id === 3 };
+    });
+    const partition = { partitionId: 0, replicas: [1, 13], targetReplicaCount: 2, sizeBytes: 0, freedom: 'free' as const };
+    return planMoves({ brokers, topics: [{ id: 'T', name: 't', partitions: [partition] }] }).flatMap(({ targets }) => targets);
+  };
+  assert.deepEqual([targetsWith(true), targetsWith(false)], [[], [2]]);
+});
