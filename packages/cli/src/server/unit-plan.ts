@@ -14,6 +14,7 @@ import { automaticCount, checkMachineSize, type RequestedBrokers } from './broke
 import {
   directoriesOf,
   expectDrained,
+  firstInstanceWithReplicas,
   highestFormattedInstance,
   readUnitState,
   storedNodeId,
@@ -48,6 +49,7 @@ const maxPort = 65_535;
 /** Returns null with `--instance`, which leaves it to the operator to run the machine's other brokers. */
 export async function planUnit(args: UnitArgs, context: Context, { config }: GoodConfig): Promise<UnitPlan | null> {
   if (args.instance !== undefined) {
+    if (args.instance === 1) expectNoSecondCluster(config);
     if (args.brokers === undefined) return null;
     throw new UsageError('--brokers cannot be combined with --instance', '--brokers N runs the instances 1 to N');
   }
@@ -126,13 +128,29 @@ function expectUsable(config: BrokerConfig, count: number): void {
 
 /** A sole voter without data would form a new, empty cluster, which the other instances could not join. */
 function expectFirstHasData(config: BrokerConfig): void {
-  const isSoleVoter = config.bootstrapServers.length === 0 && config.voters.every(({ id }) => id === config.nodeId);
   const highest = highestFormattedInstance(config);
-  if (!isSoleVoter || highest === 1 || storedNodeId(config, 1) !== null) return;
+  if (!wouldFormCluster(config) || highest === 1) return;
   throw new UsageError(
-    `${directoriesOf(config)} is empty, but instance ${highest} has data: the first instance holds the cluster's metadata`,
-    'mount or restore that directory; to start a new cluster instead, move the directories of the other instances away',
+    `${directoriesOf(config)} is empty, but instance ${highest} has data: instance 1 would form a new cluster`,
+    "mount or restore that directory, or add --join with another voter's address if the cluster has one; " +
+      "for a new cluster, move the other instances' directories away",
   );
+}
+
+/** Separate instances of a new cluster start in any order, so only replicas show that the cluster already exists. */
+function expectNoSecondCluster(config: BrokerConfig): void {
+  const other = wouldFormCluster(config) ? firstInstanceWithReplicas(config) : null;
+  if (other === null) return;
+  throw new UsageError(
+    `${directoriesOf(config)} is empty, but instance ${other} has replicas: instance 1 would form a second cluster`,
+    'add --join HOST:PORT with the controller listener of a running instance; ' +
+      "for a new cluster, move the other instances' directories away",
+  );
+}
+
+function wouldFormCluster(config: BrokerConfig): boolean {
+  const isSoleVoter = config.bootstrapServers.length === 0 && config.voters.every(({ id }) => id === config.nodeId);
+  return isSoleVoter && storedNodeId(config, 1) === null;
 }
 
 function expectOwnIds({ voters }: BrokerConfig, brokers: readonly PlannedBroker[]): void {

@@ -64,6 +64,15 @@ export function storedNodeId(first: Directories, instance: number): number | nul
   return Number.isInteger(id) ? id : null;
 }
 
+/** Returns the lowest instance after the first that has a replica, or null. */
+export function firstInstanceWithReplicas({ logDirs }: Directories): number | null {
+  for (let instance = 2; instance <= maxBrokers; instance++) {
+    const entries = logDirs.flatMap((path) => entriesOf(instanceDirectory(path, instance)));
+    if (entries.some((name) => replicaDirectory.test(name))) return instance;
+  }
+  return null;
+}
+
 export function directoriesOf({ logDirs, metadataLogDir }: Directories): string {
   return [...new Set([...logDirs, metadataLogDir])].join(',');
 }

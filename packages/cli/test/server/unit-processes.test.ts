@@ -239,6 +239,17 @@ test("an instance may not take another voter's id", async (context) => {
   assert.match((await jackdaw(['server', 'check-config', ...args])).stderr, /node id 1001, which belongs to the voter at c:9192/);
 });
 
+test('--instance 1 without data does not form a second cluster beside instances with replicas', async (context) => {
+  const { directory } = await newMachine(context);
+  const check = (...args: string[]) =>
+    jackdaw(['server', 'check-config', '--data-dir', join(directory, 'data'), '--instance', '1', ...args]);
+  mkdirSync(join(directory, 'data-2', 'raft'), { recursive: true });
+  assert.equal((await check()).code, 0);
+  mkdirSync(join(directory, 'data-2', 'orders-0'));
+  assert.match((await check()).stderr, /instance 2 has replicas: instance 1 would form a second cluster\nhint: add --join/);
+  assert.equal((await check('--join', 'localhost:9202')).code, 0);
+});
+
 test('a config from a pipe is rejected if it would be read twice', { skip: process.platform === 'win32' }, async (context) => {
   const machine = await newMachine(context);
   const file = join(machine.directory, 'server.properties');

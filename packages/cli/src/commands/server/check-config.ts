@@ -11,7 +11,7 @@ export const command: Command = defineCommand({
     serverOptions(yargs).option('brokers', { ...brokersOption, describe: 'Check and list this many brokers, or auto' }),
   run: async (args, context) => {
     const loaded = await loadServerConfig(args, context);
-    const plan = args.brokers === undefined ? null : await planUnit(args, context, loaded);
+    const plan = args.brokers === undefined && args.instance === undefined ? null : await planUnit(args, context, loaded);
     const { nodeId, logDirs, clusterId } = loaded.config;
     const warnings = [...loaded.warnings, ...(plan?.warnings ?? []).map((warning) => context.out.expandCommands(warning))];
     const brokers = plan?.brokers.map(summaryOf);
