@@ -21,6 +21,7 @@ const sinceLaterLevels = new Set([
   'registerFirstUsers',
   'importUsers',
   'alterMirrorTopics',
+  'updateTiers',
   'addRaftVoter',
   'removeRaftVoter',
   'updateRaftVoter',

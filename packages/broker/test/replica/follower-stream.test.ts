@@ -15,6 +15,7 @@ class FakePartition {
   readonly partition: number;
   /** Whether a producer may be waiting for this follower. */
   isAwaited = false;
+  readonly remote = null;
   readonly highWatermark = 0;
   readonly leader = {
     highWatermark: 0,

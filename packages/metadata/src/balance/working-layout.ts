@@ -200,8 +200,8 @@ export class WorkingLayout {
   }
 
   /**
-   * Whether a move would crowd a rack or a machine only because a better target is restarting. The replica of an unregistered broker is
-   * gone, so its replacement never waits.
+   * Whether a move would crowd a rack or a machine only because a better target is restarting. The replica of an
+   * unregistered broker is gone, so its replacement never waits.
    */
   shouldWaitForBroker(partition: WorkingPartition, { from, to }: ReplicaMove): boolean {
     if (!this.hasSharedMachines || from >= this.#registeredCount) return false;
