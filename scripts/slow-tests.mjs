@@ -36,8 +36,10 @@ export const slowTests = [
   'dist/test/mirror/operator-commands',
   'dist/test/mirror/protected-copies',
   'dist/test/mirror/source-changes',
+  'dist/test/mirror/mirror.',
   'dist/test/mirror/verify',
   'dist/test/mirror/warnings',
+  'dist/test/schedule/planning-limits',
   'dist/test/schedule/stuck',
   'dist/test/schedule/waiting.',
   'dist/test/docs/commands',
@@ -96,6 +98,7 @@ export const slowTests = [
   'packages/testing/dist/test/nothing-left',
   'packages/testing/dist/test/deleted-records',
   'packages/testing/dist/test/dead-letters',
+  'packages/testing/dist/test/share-groups',
 ];
 
 /** The memory-cap tests take longer still. They have a CI suite of their own, and run only when selected by name. */
