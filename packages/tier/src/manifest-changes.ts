@@ -16,7 +16,7 @@ export interface LeaderLog {
   readonly nowMs: number;
 }
 
-/** Older epochs are forgotten. A consumer that asks for one is told that its position is valid. */
+/** Older epochs are dropped. A consumer that validates its position against one sees no truncation. */
 const maxEpochs = 10_000;
 
 /**

@@ -200,9 +200,9 @@ function topicFingerprint({ traffic }: ConsoleBroker, name: string, partitions: 
   return `${partitions.length} ${ids} ${starts} ${ends} ${sizes} ${produceRequests} ${fetchRequests} ${bytesIn} ${bytesOut}`;
 }
 
-function topicStats({ traffic }: ConsoleBroker, name: string, led: readonly Partition[]): TopicStats {
+function topicStats({ traffic }: ConsoleBroker, name: string, replicas: readonly Partition[]): TopicStats {
   // A tiered partition is reported once its log start offset is known.
-  const partitions = led.filter(({ bounds }) => bounds.reportedLogStartOffset >= 0);
+  const partitions = replicas.filter(({ bounds }) => bounds.reportedLogStartOffset >= 0);
   const { produceRequests, fetchRequests, bytesIn, bytesOut, messagesIn: recordsIn } = traffic.seenOf(name);
   return {
     name,

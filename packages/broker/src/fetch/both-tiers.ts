@@ -11,12 +11,12 @@ import type { RemoteDelay, RemoteSearch } from '../replica/remote-log.ts';
 import type { LeaderPartition } from '../replica/topic-lookup.ts';
 import type { SearchResult } from './timestamp-searches.ts';
 
-export type LedPartition = Pick<LeaderPartition, 'replica' | 'leader'>;
+export type LeaderReplica = Pick<LeaderPartition, 'replica' | 'leader'>;
 
 /** The user whose share of the cache the broker's own reads use. */
 export const brokerOwner = 'brokers';
 
-export async function readBothTiers({ replica, leader }: LedPartition, options: ReadOptions): Promise<ReadResult | ErrorCode> {
+export async function readBothTiers({ replica, leader }: LeaderReplica, options: ReadOptions): Promise<ReadResult | ErrorCode> {
   for (let { fetchOffset } = options; ;) {
     const { remote, bounds, reader } = replica;
     if (remote === null || !bounds.isRemote(fetchOffset)) {
@@ -34,7 +34,7 @@ export async function readBothTiers({ replica, leader }: LedPartition, options: 
   }
 }
 
-export interface TierSearch extends LedPartition {
+export interface TierSearch extends LeaderReplica {
   readonly owner: string;
   /** Whether to stop waiting for the store, which makes the result REQUEST_TIMED_OUT. */
   readonly isTimedOut: () => boolean;

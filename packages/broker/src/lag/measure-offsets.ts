@@ -5,7 +5,7 @@
 import { Slices, type EventLoop } from '@jackdaw/base';
 import type { FirstRecord } from '@jackdaw/log';
 import { ErrorCode, isError, unreadTimestamps, type MeasureOffsetsRequest, type MeasureOffsetsResponse } from '@jackdaw/protocol';
-import { brokerOwner, searchRemote, type LedPartition } from '../fetch/both-tiers.ts';
+import { brokerOwner, searchRemote, type LeaderReplica } from '../fetch/both-tiers.ts';
 import type { ReplicaManager } from '../replica/replica-manager.ts';
 import type { TopicConfigs } from '../replica/topic-configs.ts';
 
@@ -65,7 +65,7 @@ export async function measureOffsets(
 }
 
 /** The result may be an aborted record or a marker, which is close enough for an offset that is this far behind. */
-async function firstRemoteRecord(partition: LedPartition, fromOffset: number, isTimedOut: () => boolean): Promise<FirstRecord> {
+async function firstRemoteRecord(partition: LeaderReplica, fromOffset: number, isTimedOut: () => boolean): Promise<FirstRecord> {
   if (isTimedOut()) return { kind: 'unread' };
   const found = await searchRemote(
     { ...partition, owner: brokerOwner, isTimedOut, run: (step) => step(maxDecodedBytes) },
