@@ -1,0 +1,113 @@
+/**
+ * Rejects the mistakes in a unit's config and directories that would split a cluster, lose data or make brokers collide.
+ */
+import { existsSync, statSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import type { BrokerConfig } from '@jackdaw/broker';
+import { UsageError } from '../failure.ts';
+import { configuredPorts, instanceDirectory, unitPortShift } from '../server-instance.ts';
+import { directoriesOf, firstInstanceWithReplicas, highestFormattedInstance, storedNodeId } from './unit-state.ts';
+
+interface CheckedBroker {
+  readonly instance: number;
+  readonly nodeId: number | null;
+  readonly config: BrokerConfig;
+}
+
+const maxPort = 65_535;
+
+export function expectUsable(config: BrokerConfig, count: number): void {
+  const { roles, controllerListener } = config;
+  if (!roles.broker) {
+    throw new UsageError(
+      `--brokers ${count}: process.roles=controller runs no broker`,
+      'remove --brokers, or add the broker role',
+    );
+  }
+  if (controllerListener.port === 0) {
+    throw new UsageError(
+      `--brokers ${count}: the listener ${controllerListener.name} has port 0, so the other brokers cannot find the first`,
+      `give it a fixed port in listeners, as ${controllerListener.name}://host:port`,
+    );
+  }
+  const highest = configuredPorts(config).reduce((a, b) => Math.max(a, b)) + unitPortShift(config, count);
+  if (highest > maxPort) {
+    throw new UsageError(
+      `--brokers ${count}: the last broker needs port ${highest}, and the highest is ${maxPort}`,
+      'use lower ports',
+    );
+  }
+}
+
+/** A sole voter without data would form a new, empty cluster, which the other instances could not join. */
+export function expectFirstHasData(config: BrokerConfig): void {
+  const highest = highestFormattedInstance(config);
+  if (!wouldFormCluster(config) || highest === 1) return;
+  throw new UsageError(
+    `${directoriesOf(config)} is empty, but instance ${highest} has data: instance 1 would form a new cluster`,
+    "mount or restore that directory, or add --join with another voter's address if the cluster has one; " +
+      "for a new cluster, move the other instances' directories away",
+  );
+}
+
+/** Separate instances of a new cluster start in any order, so only replicas show that the cluster already exists. */
+export function expectNoSecondCluster(config: BrokerConfig): void {
+  const other = wouldFormCluster(config) ? firstInstanceWithReplicas(config) : null;
+  if (other === null) return;
+  throw new UsageError(
+    `${directoriesOf(config)} is empty, but instance ${other} has replicas: instance 1 would form a second cluster`,
+    'add --join HOST:PORT with the controller listener of a running instance; ' +
+      "for a new cluster, move the other instances' directories away",
+  );
+}
+
+function wouldFormCluster(config: BrokerConfig): boolean {
+  const isSoleVoter = config.bootstrapServers.length === 0 && config.voters.every(({ id }) => id === config.nodeId);
+  return isSoleVoter && storedNodeId(config, 1) === null;
+}
+
+export function expectOwnIds({ voters }: BrokerConfig, brokers: readonly CheckedBroker[]): void {
+  for (const { instance, nodeId } of brokers.slice(1)) {
+    const voter = voters.find(({ id }) => id === nodeId);
+    if (voter === undefined) continue;
+    throw new UsageError(
+      `--brokers ${brokers.length}: instance ${instance} would have node id ${nodeId}, which belongs to the voter at ` +
+        `${voter.host}:${voter.port}`,
+      'each instance adds 1000 to node.id, so give the voters ids below 1000',
+    );
+  }
+}
+
+export function expectSeparateDirectories(brokers: readonly CheckedBroker[]): void {
+  const owners = new Map<string, number>();
+  for (const { instance, config } of brokers) {
+    for (const path of new Set([...config.logDirs, config.metadataLogDir])) {
+      const owner = owners.get(path);
+      if (owner !== undefined) {
+        throw new UsageError(
+          `--brokers ${brokers.length}: instances ${owner} and ${instance} would both use ${path}`,
+          'each instance appends its number to the paths in log.dirs, so use names that do not end in -2, -3 and so on',
+        );
+      }
+      owners.set(path, instance);
+    }
+  }
+}
+
+/**
+ * The other brokers' directories are siblings of the first one's. If that is a mount point, such as a container's volume, they
+ * would be created on the disk below it, and could be lost with the container.
+ */
+export function expectSameDisk({ logDirs, metadataLogDir }: BrokerConfig, count: number): void {
+  for (const path of new Set([...logDirs, metadataLogDir])) {
+    if (!existsSync(path) || statSync(path).dev === statSync(dirname(path)).dev) continue;
+    for (let instance = 2; instance <= count; instance++) {
+      const sibling = instanceDirectory(path, instance);
+      if (existsSync(sibling)) continue;
+      throw new UsageError(
+        `--brokers ${count}: ${path} is a mount point or a link to another disk, so ${sibling} would not be on that disk`,
+        `move its contents to ${join(path, 'data')} and configure that directory, or create ${sibling} where you want it`,
+      );
+    }
+  }
+}
