@@ -45,6 +45,7 @@ export const slowTests = [
   'dist/test/docs/commands',
   'dist/test/docs/disaster-recovery',
   'packages/broker/dist/test/quorum/recovery.',
+  'packages/broker/dist/test/quorum/lost-sync-mark',
   'packages/store/dist/test/directory-processes',
   'dist/test/console-api/many-topics',
   'packages/protocol/dist/test/fuzz/',

@@ -14,6 +14,7 @@ import { RaftLog } from './log.ts';
 import type { RaftMessage } from './messages.ts';
 import type { Duplicate, Progress } from './progress.ts';
 import type { Divergence, HardState, RaftRole, VoterChange, VoterChangeState } from './types.ts';
+import type { UnverifiedLog } from './unverified-log.ts';
 
 /** A requested voter change that has not completed. */
 export interface PendingChange {
@@ -79,6 +80,8 @@ export interface RaftCore {
   restartGraceEndTicks: number | null;
   /** Once set, this node ignores all messages and ticks. */
   divergence: Divergence | null;
+  /** Non-null while this node may have lost entries that it had acknowledged. */
+  unverifiedLog: UnverifiedLog | null;
 
   /** The voters whose last reported directory id differs from the recorded one, with that reported id. */
   readonly mismatchedIdentities: Map<NodeId, string>;
@@ -128,6 +131,7 @@ export function createCore(options: RaftOptions): RaftCore {
     isRestarting: log.lastIndex() > 0 && (options.restartGraceTicks ?? 0) > 0,
     restartGraceEndTicks: null,
     divergence: null,
+    unverifiedLog: options.isLogUnverified === true ? { logEnds: new Map(), leaderCommitIndex: 0 } : null,
     mismatchedIdentities: new Map(),
     isReportedWiped: false,
     mayBeRemoved: false,

@@ -50,6 +50,8 @@ export interface RaftOptions {
   readonly restartGraceTicks?: number;
   /** Whether the node is known to have been in a cluster, even if its log is empty. It then never helps to form a new one. */
   readonly isReturning?: boolean;
+  /** Whether the storage may have lost entries that this node had acknowledged (see unverified-log.ts). */
+  readonly isLogUnverified?: boolean;
   readonly prng: Prng;
   readonly storage: RaftStorage;
   /** The index that the application has already applied. Defaults to the index of the stored snapshot. */

@@ -1,5 +1,5 @@
 /**
- * Leader election (paper §5.2 and §5.4.1, thesis §4.2.3 and §9.6), with four additions to the paper's rules:
+ * Leader election (paper §5.2 and §5.4.1, thesis §4.2.3 and §9.6), with five additions to the paper's rules:
  *
  * - Pre-vote: a node increments its term only after a majority has indicated that it would vote for it (E5).
  * - Leader lease: a voter that has heard from its leader within the election timeout ignores vote requests (E5). The lease only
@@ -11,6 +11,7 @@
  * - Restarts: a voter that was restored from an old copy can form a majority that lacks committed entries (divergence.ts). So
  *   the first election after a restart needs every voter's pre-vote, which only the most up-to-date log gets. After a grace
  *   period, a majority is enough.
+ * - Unverified logs: a voter that may have lost entries compares candidates with the other voters' logs too (unverified-log.ts).
  *
  * With a dynamic voter set, this node's view of the set may be out of date. It therefore votes even if it believes that it is
  * not a voter, and even for an unknown candidate; the candidate decides whose votes count (thesis §4.1). A removed voter that
@@ -25,6 +26,7 @@ import { genesisGraceElections } from './limits.ts';
 import type { PreVote, PreVoteReply, Vote, VoteReply } from './messages.ts';
 import { send, toProcess } from './outbox.ts';
 import { becomeCandidate, becomeFollower, becomePreCandidate } from './roles.ts';
+import { coversLostEntries, recordLogEnd } from './unverified-log.ts';
 
 /** Starts a pre-vote when the election timeout expires. */
 export function tickElection(core: RaftCore): void {
@@ -44,8 +46,9 @@ function wouldReplaceCluster(core: RaftCore, lastIndex: RaftIndex): boolean {
 }
 
 /** Whether the candidate's log qualifies for this node's vote. */
-function isElectable(core: RaftCore, { lastTerm, lastIndex }: PreVote | Vote): boolean {
-  return core.log.isUpToDate(lastTerm, lastIndex) && !wouldReplaceCluster(core, lastIndex);
+function isElectable(core: RaftCore, request: PreVote | Vote): boolean {
+  const { lastTerm, lastIndex } = request;
+  return core.log.isUpToDate(lastTerm, lastIndex) && !wouldReplaceCluster(core, lastIndex) && coversLostEntries(core, request);
 }
 
 export function startPreElection(core: RaftCore): void {
@@ -68,6 +71,7 @@ function startElection(core: RaftCore, isTransfer: boolean): void {
 }
 
 export function handlePreVote(core: RaftCore, request: PreVote): void {
+  recordLogEnd(core, request);
   const isKnown = isRecognized(core, request);
   if (!isVoter(core) && !mayVote(core)) return;
   if (isKnown && hasLeaderLease(core)) {
@@ -210,8 +214,10 @@ export function handleTimeoutNow(core: RaftCore): void {
 }
 
 function countPreVotes(core: RaftCore): void {
-  const { quorumSize } = core.log.votersInForce();
-  if (countOf(core, true) >= quorumSize && mayFormCluster(core) && !awaitsOtherVoters(core)) startElection(core, false);
+  const { log } = core;
+  const { quorumSize } = log.votersInForce();
+  const isEligible = mayFormCluster(core) && coversLostEntries(core, { lastTerm: log.lastTerm(), lastIndex: log.lastIndex() });
+  if (countOf(core, true) >= quorumSize && isEligible && !awaitsOtherVoters(core)) startElection(core, false);
   else if (countOf(core, false) >= quorumSize) {
     sometimes('raft: pre-vote lost');
     becomeFollower(core, core.term, null);

@@ -23,6 +23,7 @@ import type { RaftMessage } from './messages.ts';
 import { appendAsLeader, maybeCommit } from './replication.ts';
 import { statusOf } from './status.ts';
 import { afterLeaderEvent, step, tick, ticksToNextAction } from './step.ts';
+import { maybeVerifyLog } from './unverified-log.ts';
 import { cancelVoterChange, requestVoterChange } from './voter-changes.ts';
 import type {
   Divergence,
@@ -63,6 +64,11 @@ export class RaftNode {
   /** Non-null once this node has left the quorum because a leader lacks committed entries. */
   get divergence(): Divergence | null {
     return this.#core.divergence;
+  }
+
+  /** True from a start with `isLogUnverified` until this node has caught up with a leader. */
+  get isLogUnverified(): boolean {
+    return this.#core.unverifiedLog !== null;
   }
 
   step(message: RaftMessage): void {
@@ -194,6 +200,7 @@ export class RaftNode {
     if (lastApplied !== undefined) core.log.appliedTo(lastApplied.index);
     onVotePersisted(core);
     if (core.role === 'leader') maybeCommit(core);
+    maybeVerifyLog(core);
     afterLeaderEvent(core);
   }
 

@@ -35,6 +35,7 @@ import {
   sendAppends,
 } from './replication.ts';
 import { becomeFollower } from './roles.ts';
+import { maybeVerifyLog, recordLeaderCommit } from './unverified-log.ts';
 import { maybeChangeVoters, tickVoterChange } from './voter-changes.ts';
 
 export function step(core: RaftCore, message: RaftMessage): void {
@@ -42,6 +43,7 @@ export function step(core: RaftCore, message: RaftMessage): void {
   dispatch(core, message);
   // The message may have changed the voter set in the log.
   applyVoterSet(core);
+  maybeVerifyLog(core);
 }
 
 function dispatch(core: RaftCore, message: RaftMessage): void {
@@ -118,6 +120,7 @@ function stepFromLeader(core: RaftCore, message: Append | Heartbeat | InstallSna
   }
   core.electionElapsedTicks = 0;
   core.mayBeRemoved = false;
+  if (message.kind === 'append' || message.kind === 'heartbeat') recordLeaderCommit(core, message.commitIndex);
   switch (message.kind) {
     case 'append':
       return handleAppend(core, message);

@@ -2,8 +2,8 @@
  * Records how much of LevelDB's write-ahead log has been synced, in a file next to it.
  *
  * A zeroed sector or a short file looks the same whether a crash or a failing disk caused it. A crash cannot affect bytes that
- * were synced, so this mark tells the two apart. It is written after the sync and may lag, but it is never ahead: a stale, torn
- * or missing mark only makes the check less strict. Older releases ignore the file.
+ * were synced, so this mark tells the two apart. It is written after the sync and may lag, but it is never ahead. Without a
+ * valid mark, the node cannot trust its log (log-verification.ts). Older releases ignore the file.
  *
  * Format: the log's file number (8 bytes), its synced length (8), and a CRC-32C of both (4), all big-endian.
  */

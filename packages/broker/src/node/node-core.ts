@@ -26,6 +26,7 @@ import { decodeEndpoints, type VoterEndpoint } from '../rpc/voter-codec.ts';
 import { VoterRequests } from '../quorum/voter-requests.ts';
 import type { PingResponseMessage, QuorumView } from '../rpc/messages.ts';
 import type { RpcFailure } from '../rpc/rpc-network.ts';
+import { describeUnverifiedLog, LogVerification } from '../quorum/log-verification.ts';
 import { rpcAddressOf } from '../quorum/rpc-address.ts';
 import { memoryLimitOf, type Platform } from '../platform/platform.ts';
 import type { BrokerLog } from '../observability/broker-log.ts';
@@ -73,6 +74,12 @@ export interface ControllerCounts {
 /** The timeout for a new voter to identify itself. */
 const introductionTimeoutMs = 2_000;
 
+interface OpenedDatabase {
+  readonly store: RaftStore;
+  readonly minProducerId: number;
+  readonly logVerification: LogVerification;
+}
+
 export class NodeCore {
   readonly counts: ControllerCounts = {
     newActiveControllers: 0,
@@ -90,13 +97,15 @@ export class NodeCore {
   readonly controllerDriver: ControllerDriver;
   readonly controllerService: ControllerService;
   readonly #options: NodeCoreOptions;
+  readonly #logVerification: LogVerification;
   /** The address at which other nodes reach this one. Null until the port is bound. */
   #endpoint: VoterEndpoint | null = null;
   /** When the last known quorum leader was lost. Null while there is a leader, and before the first one. */
   #leaderLostMs: number | null = null;
   #hadLeader = false;
 
-  private constructor(options: NodeCoreOptions, store: RaftStore, minProducerId: number) {
+  private constructor(options: NodeCoreOptions, { store, minProducerId, logVerification }: OpenedDatabase) {
+    this.#logVerification = logVerification;
     this.#options = options;
     this.members = this.#createMembers();
     const prng = new Prng(options.seed);
@@ -189,6 +198,7 @@ export class NodeCore {
       directoryId: store.directoryId,
       voters: config.voters.map(({ id }) => id),
       isReturning: this.#options.hasLogs || hasRejoined(platform.fs, config),
+      logVerification: this.#logVerification,
       store,
       clock: platform.clock,
       scheduler: platform.scheduler,
@@ -342,15 +352,19 @@ export class NodeCore {
       await database.close();
       withDirectory(error);
     }
+    const logVerification = await LogVerification.load(database).catch(withDirectory);
     const floorContext = { hasLogs: options.hasLogs, wallMs: clock.wallMs() };
     const minProducerId = await loadProducerIdFloor(database, floorContext).catch(withDirectory);
-    return new NodeCore(options, await RaftStore.open(database, random).catch(withDirectory), minProducerId);
+    const store = await RaftStore.open(database, random).catch(withDirectory);
+    return new NodeCore(options, { store, minProducerId, logVerification });
   }
 
-  /** Explains the wait if this node has partitions but has yet to receive any metadata, and is null otherwise. */
+  /** Explains the wait if this node has lost some or all of its metadata and has yet to catch up. Null otherwise. */
   get missingMetadata(): string | null {
     const { hasLogs, config } = this.#options;
-    return hasLogs && this.quorum.status.lastIndex === 0 ? describeWaitForMetadata(config) : null;
+    const { voters, lastIndex } = this.quorum.status;
+    if (this.#logVerification.isPending) return describeUnverifiedLog(quorumDirectory(config), voters.length);
+    return hasLogs && lastIndex === 0 ? describeWaitForMetadata(config) : null;
   }
 
   start(): void {

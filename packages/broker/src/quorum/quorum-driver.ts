@@ -29,6 +29,7 @@ import {
   type VoterChange,
   type Voters,
 } from '@jackdaw/raft';
+import type { LogVerification } from './log-verification.ts';
 import { PendingVoterChanges, type VoterChangeOptions, type VoterChangeOutcome } from './pending-voter-changes.ts';
 import { QuorumTicker } from './quorum-ticker.ts';
 import type { RaftStore } from './raft-store.ts';
@@ -41,6 +42,7 @@ export interface QuorumOptions {
   readonly voters: readonly NodeId[];
   /** Whether the node has been in a cluster before, whatever its database says (missing-metadata.ts). */
   readonly isReturning?: boolean;
+  readonly logVerification?: LogVerification;
   readonly store: RaftStore;
   readonly clock: Clock;
   readonly scheduler: Scheduler;
@@ -132,6 +134,7 @@ export class QuorumDriver {
       directoryId: options.directoryId,
       voters: options.voters,
       isReturning: options.isReturning === true,
+      isLogUnverified: options.logVerification?.isPending === true,
       electionTicks: ticksInElectionTimeout,
       heartbeatTicks: ticksInHeartbeat,
       restartGraceTicks: 2 * ticksInElectionTimeout,
@@ -337,6 +340,8 @@ export class QuorumDriver {
     while (!this.#isClosed && (this.#node.hasReady() || this.#isSnapshotDue())) {
       if (this.#node.hasReady()) await this.#handle(this.#node.ready());
       if (this.#isSnapshotDue()) await this.#makeSnapshot();
+      const { logVerification } = this.#options;
+      if (logVerification?.isPending === true && !this.#node.isLogUnverified) await logVerification.complete();
     }
   }
 

@@ -3,7 +3,7 @@
  *
  * The whole log is also kept in a MemoryStorage, which the state machine reads. The driver's snapshot policy bounds its size.
  * The keys are `directory-id`, `hard`, `snapshot`, `snapshot-data`, `cut`, and `e` plus 16 hex digits for each entry. All
- * values are checksummed (sealed-database.ts). producer-id-floor.ts keeps one more key in the same database.
+ * values are checksummed (sealed-database.ts). producer-id-floor.ts and log-verification.ts each keep one more key.
  */
 import { Buffer } from 'node:buffer';
 import type { RaftIndex, Randomness } from '@jackdaw/base';
