@@ -38,10 +38,11 @@ export async function measured<T>(
   for (const pid of pids) resetPeakMemory(pid);
   const probed = cluster.brokers.flatMap(({ nodeId, probed: child }) => (child === undefined ? [] : [{ nodeId, child }]));
   await Promise.all(probed.map(({ child }) => beginProbe(child, { isProfiled: options.profile !== undefined })));
-  const recorded = options.profile !== undefined && cluster.side.isPeer ? cluster.brokers : [];
+  const hasEventLoop = !cluster.side.id.startsWith('kafka');
+  // jcmd attaches with SIGQUIT, which kills any process that is not a JVM.
+  const recorded = options.profile !== undefined && !hasEventLoop ? cluster.brokers : [];
   await beginRecordings(recorded.map(({ pid }) => pid));
   const before = cpuSeconds(pids);
-  const hasEventLoop = !cluster.side.id.startsWith('kafka');
   const loopsBefore = hasEventLoop ? pids.map((pid) => ({ pid, seconds: mainThreadSeconds(pid) })) : [];
   const began = performance.now();
   const result = await work();
