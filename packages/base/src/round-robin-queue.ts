@@ -13,6 +13,10 @@ export class RoundRobinQueue<K, T> {
     return [...this.#byKey.keys()];
   }
 
+  sizeOf(key: K): number {
+    return this.#byKey.get(key)?.length ?? 0;
+  }
+
   /** Returns the oldest item of `key`. */
   peek(key: K): T | undefined {
     return this.#byKey.get(key)?.[0];
@@ -38,6 +42,13 @@ export class RoundRobinQueue<K, T> {
     if (items.length > 1) this.#byKey.set(key, items);
     this.#size--;
     return items.shift();
+  }
+
+  /** Takes the newest item of `key`. */
+  pop(key: K): T | undefined {
+    const item = this.#byKey.get(key)?.at(-1);
+    if (item !== undefined) this.remove(key, item);
+    return item;
   }
 
   remove(key: K, item: T): void {

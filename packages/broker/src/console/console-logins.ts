@@ -2,7 +2,7 @@
  * Verifies passwords, bearer tokens and client certificates for an HTTP port.
  *
  * Failures are counted and logged as on a Kafka port. Every failure takes the same time, so that timing does not reveal which
- * users exist.
+ * users exist. Callers limit the checks in progress with a `LoginQueue`.
  */
 import { subjectOf } from '@jackdaw/pki';
 import type { Clock, Timers } from '@jackdaw/base';
@@ -34,13 +34,10 @@ export interface ConsoleLoginsOptions {
 
 /** The minimum duration of a failed login, which is longer than any password check. */
 const minFailureMs = 250;
-/** The maximum number of concurrent password checks. Each occupies a thread for a few milliseconds. */
-const maxChecks = 8;
 const tokenMechanism = 'OAUTHBEARER';
 
 export class ConsoleLogins {
   readonly #options: ConsoleLoginsOptions;
-  #checks = 0;
 
   constructor(options: ConsoleLoginsOptions) {
     this.#options = options;
@@ -54,24 +51,18 @@ export class ConsoleLogins {
     const { loginMethod, clock, timers, log, failureDelayMs } = this.#options;
     const { user, address } = login;
     const beganMs = clock.monotonicMs();
-    const isBusy = this.#checks >= maxChecks;
-    this.#checks++;
-    try {
-      const principal = isBusy ? null : await this.#principalOf(login);
-      const [guard] = this.#guards();
-      const report = { ...loginMethod, client: address, user };
-      if (principal !== null) {
-        if (guard !== undefined) guard.counts.accepted++;
-        log.onLogin(report);
-        return { principal, address };
-      }
-      if (guard !== undefined) guard.counts.rejected++;
-      log.onLoginFailed(report, isBusy ? `more than ${maxChecks} concurrent logins` : this.#failureReason());
-      await sleep(timers, Math.max(0, minFailureMs + failureDelayMs - (clock.monotonicMs() - beganMs)));
-      return null;
-    } finally {
-      this.#checks--;
+    const principal = await this.#principalOf(login);
+    const [guard] = this.#guards();
+    const report = { ...loginMethod, client: address, user };
+    if (principal !== null) {
+      if (guard !== undefined) guard.counts.accepted++;
+      log.onLogin(report);
+      return { principal, address };
     }
+    if (guard !== undefined) guard.counts.rejected++;
+    log.onLoginFailed(report, this.#failureReason());
+    await sleep(timers, Math.max(0, minFailureMs + failureDelayMs - (clock.monotonicMs() - beganMs)));
+    return null;
   }
 
   get acceptsTokens(): boolean {

@@ -10,8 +10,9 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { TLSSocket } from 'node:tls';
 import { expectDefined, type Clock, type Timers } from '@jackdaw/base';
 import type { ConsoleUser } from '@jackdaw/console';
-import { ApiError, expectOwnHost, expectOwnPage, isPrivateName, onClosed, unavailable, type HttpUser } from '@jackdaw/http';
+import { ApiError, expectOwnHost, expectOwnPage, isPrivateName, onClosed, type HttpUser } from '@jackdaw/http';
 import type { ConsoleLogins } from '../console/console-logins.ts';
+import { LoginQueue } from '../console/login-queue.ts';
 import { anonymous } from '../security/principal.ts';
 import type { Cors } from './cors.ts';
 
@@ -42,9 +43,8 @@ interface CachedLogin extends Login {
 
 const loginCacheMs = 60_000;
 const maxCachedLogins = 1_000;
-/** Matches the login service's concurrency limit. Further checks are queued here. */
-const maxChecks = 8;
-const maxWaiting = 200;
+/** Credentials that were valid before have their own turn, because bad logins may come through the same proxy. */
+const renewals = 'renewals';
 const challenge = 'Basic realm="Jackdaw", charset="UTF-8"';
 const tokenChallenge = 'Bearer realm="Jackdaw"';
 const tokenExpired = new ApiError(401, 'LOGIN_REQUIRED', 'the bearer token has expired; send a new one');
@@ -59,8 +59,7 @@ export class WebCallers {
   readonly #known = new Map<string, CachedLogin>();
   /** The checks in progress, keyed by the same hash. */
   readonly #checks = new Map<string, Promise<Login | null>>();
-  readonly #waiting: (() => void)[] = [];
-  #running = 0;
+  readonly #queue = new LoginQueue();
   /**
    * Incremented on each password change. A check that overlaps a change is not cached, because it may have used the old
    * password.
@@ -123,7 +122,7 @@ export class WebCallers {
     if (token !== undefined) return this.#userOfToken(request, token, address);
     const basic = basicLogin(authorization);
     if (basic === null) return null;
-    const login = await this.#cachedLogin(`basic ${basic.user}\0${basic.password}`, async () => {
+    const login = await this.#cachedLogin(`basic ${basic.user}\0${basic.password}`, address, async () => {
       const found = await this.#options.logins.logIn({ ...basic, address });
       return found === null ? null : { user: basic.user, principal: found.principal, expiresMs: Infinity };
     });
@@ -133,7 +132,7 @@ export class WebCallers {
   /** The returned user's `sessionEnded` aborts the request when the token expires. */
   async #userOfToken(request: IncomingMessage, token: string, address: string): Promise<HttpUser | null> {
     const { logins, clock, timers } = this.#options;
-    const login = await this.#cachedLogin(`bearer ${token}`, async () => {
+    const login = await this.#cachedLogin(`bearer ${token}`, address, async () => {
       const found = await logins.logInWithToken(token, address);
       if (found.kind === 'rejected') return null;
       return { user: found.principal.name, principal: found.principal, expiresMs: clock.monotonicMs() + found.lifetimeMs };
@@ -150,39 +149,25 @@ export class WebCallers {
   }
 
   /** Concurrent requests with the same credentials share one check. */
-  async #cachedLogin(credentials: string, verify: () => Promise<Login | null>): Promise<Login | null> {
+  async #cachedLogin(credentials: string, address: string, verify: () => Promise<Login | null>): Promise<Login | null> {
     const key = createHmac('sha256', this.#secret).update(credentials).digest('base64');
     const known = this.#known.get(key);
     if (known !== undefined && known.untilMs > this.#options.clock.monotonicMs()) return known;
     let check = this.#checks.get(key);
     if (check === undefined) {
-      check = this.#check(key, verify).finally(() => this.#checks.delete(key));
+      const source = known === undefined ? address : renewals;
+      check = this.#queue.run(source, () => this.#check(key, verify)).finally(() => this.#checks.delete(key));
       this.#checks.set(key, check);
     }
     return check;
   }
 
   async #check(key: string, verify: () => Promise<Login | null>): Promise<Login | null> {
-    await this.#turn();
-    try {
-      const changes = this.#changes;
-      const login = await verify();
-      if (login !== null && changes === this.#changes) this.#remember(key, login);
-      return login;
-    } finally {
-      this.#running--;
-      this.#waiting.shift()?.();
-    }
-  }
-
-  async #turn(): Promise<void> {
-    if (this.#running >= maxChecks) {
-      if (this.#waiting.length >= maxWaiting) {
-        throw unavailable(`more than ${maxWaiting} password or token checks are queued; try again`);
-      }
-      await new Promise<void>((resolve) => this.#waiting.push(resolve));
-    }
-    this.#running++;
+    const changes = this.#changes;
+    const login = await verify();
+    if (login === null) this.#known.delete(key);
+    else if (changes === this.#changes) this.#remember(key, login);
+    return login;
   }
 
   #remember(key: string, login: Login): void {

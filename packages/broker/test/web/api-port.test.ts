@@ -198,6 +198,37 @@ test('concurrent password checks are limited and queued', async (context) => {
   assert.ok(most <= 8, `${most} at once`);
 });
 
+test('a flood of bad logins locks out neither another address nor credentials that were valid before', async () => {
+  const failures: (() => void)[] = [];
+  let nowMs = 0;
+  const logIn: WebCallersOptions['logins']['logIn'] = async ({ user, address }) => {
+    if (user === 'nobody') return new Promise((resolve) => failures.push(() => resolve(null)));
+    return { principal: { type: 'User', name: user, isTokenAuthenticated: false }, address };
+  };
+  const callers = new WebCallers({
+    timers,
+    onAuthenticated: () => undefined,
+    hasUsers: true,
+    logins: { logIn, ...withoutTokens, userOfCertificate: () => null },
+    userOfSession: () => null,
+    hostNames: () => [],
+    clock: { monotonicMs: () => nowMs, wallMs: () => nowMs },
+    cors: new Cors({ origins: [], methods: [] }),
+  });
+  const statusOf = (login: string, remoteAddress: string): Promise<number> =>
+    callers.userOf({ headers: basic(login), socket: { remoteAddress } } as IncomingMessage).then(
+      () => 200,
+      ({ status }: { status: number }) => status,
+    );
+  assert.equal(await statusOf('anna:x', '10.0.0.1'), 200);
+  nowMs = 61_000;
+  const flood = Array.from({ length: 300 }, (_unused, i) => statusOf(`nobody:${i}`, '10.0.0.1'));
+  const valid = [statusOf('bert:x', '10.0.0.2'), statusOf('anna:x', '10.0.0.1')];
+  assert.deepEqual(new Set(await Promise.all(flood.slice(206))), new Set([503]));
+  for (const fail of failures.splice(0)) fail();
+  assert.deepEqual(await Promise.all(valid), [200, 200]);
+});
+
 test('an unknown path returns 404, and any request before startup returns 503', async (context) => {
   const { status, text } = await send(await start(context), { path: '/nothing' });
   assert.deepEqual([status, JSON.parse(text)], [404, { error_code: 404, message: 'HTTP 404 Not Found' }]);
