@@ -4,6 +4,8 @@ export const slowTests = [
   'packages/sim/dist/test/',
   'dist/test/hardening/',
   'dist/test/tier/',
+  'dist/test/backup/',
+  'dist/test/docs/backup',
   'dist/test/security/secrets',
   'dist/test/security/password-reset',
   'dist/test/security/password-rotation',

@@ -88,6 +88,7 @@ test('listing and changing mirrors requires authorization', async () => {
     assert.equal(await anna.errorOf('POST', `/mirrors/${name}/promote`, {}), '403 CLUSTER_AUTHORIZATION_FAILED');
   }
   assert.equal(await anna.errorOf('GET', '/mirrors'), '403 CLUSTER_AUTHORIZATION_FAILED');
+  assert.equal(await anna.errorOf('GET', '/backup'), '403 CLUSTER_AUTHORIZATION_FAILED');
   const boss = await loggedIn('boss');
   await cluster.waitFor('the mirror', async () => (await boss.get<Mirrors>('/mirrors')).mirrors[0]?.isPaused === true);
   assert.deepEqual(await boss.send('PUT', '/mirrors/old', { isPaused: true }), { name: 'old', isPaused: true });

@@ -28,6 +28,7 @@ const routes = [
   'transactions',
   'moves',
   'mirrors',
+  'backup',
   'access',
   'access/users',
   'access/quotas',

@@ -18,7 +18,7 @@ const fromNothing: readonly string[] = ['README.md', 'docs/cli.md'];
 const withoutUsers: readonly string[] = ['docs/http-api.md', 'docs/schema-registry.md', 'docs/http-gateway.md'];
 
 /** Pages that a test of the same name follows, because their commands run on several machines. */
-const withOwnTest: readonly string[] = ['docs/disaster-recovery.md'];
+const withOwnTest: readonly string[] = ['docs/disaster-recovery.md', 'docs/backup.md'];
 
 const all = pages.map((page) => ({ path: page.path, commands: blocksOf(page).flatMap(commandsOf) }));
 

@@ -23,6 +23,8 @@ const rows: readonly Row[] = readFileSync(`${root}docs/limits.md`, 'utf8')
 /** Maps each fixed limit to its constant, as `package/constant`, optionally followed by the end of the file's path. */
 const constants: readonly (readonly [limit: RegExp, constant: string])[] = [
   [/^idempotent producers that a partition remembers/, 'log/maxProducersPerLog'],
+  [/^time for which a restore point delays/, 'broker/maxHoldMs'],
+  [/^size of a bundle of the backup/, 'broker/maxBundleBytes'],
   [/^time without progress in a call/, 'store/defaultStallTimeoutMs'],
   [/^connections of one store client/, 'store/maxConnections'],
   [/^file operations of a directory store/, 'store/maxConcurrentFileCalls'],

@@ -30,6 +30,9 @@ before(async () => {
     'remote.log.storage.system.enable': true,
     'jackdaw.store.url': pathToFileURL(storePath).href,
     'remote.log.manager.task.interval.ms': 100,
+    'jackdaw.backup.enable': true,
+    'jackdaw.backup.encryption.key': 'k'.repeat(32),
+    'jackdaw.backup.interval.ms': 500,
   };
   const archive = { configs: { 'remote.storage.enable': 'true', 'local.retention.ms': '1' } };
   const topics = { orders: {}, archive, later: { configs: { 'jackdaw.schedule.enable': 'true' } } };

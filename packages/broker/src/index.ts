@@ -45,3 +45,4 @@ export { initialVotersFile, initialVotersText } from './quorum/initial-voters.ts
 export { clusterIdOf, clusterIdOfConfig } from './quorum/voters.ts';
 export { rpcMethods } from './rpc/services.ts';
 export { collectGarbage } from './platform/collect-garbage.ts';
+export * from './restore/exports.ts';

@@ -7,6 +7,7 @@
 import { hostname as systemHostname } from 'node:os';
 import { resolve } from 'node:path';
 import { brokerConfigKeys, ConfigView } from '@jackdaw/metadata';
+import { backupSettingsOf } from './config/backup-config.ts';
 import { brokerConfigOf, type BrokerConfig } from './config/broker-config.ts';
 import {
   ConfigDiagnostics,
@@ -58,13 +59,14 @@ export function loadConfig(options: LoadOptions): LoadedConfig {
   const cordon = validateCordon(view.list(cordonedKey), logDirs);
   if (cordon !== null) diagnostics.error(cordonedKey, cordon);
   const store = storeSettingsOf(view, options.env, diagnostics);
+  const backup = roles.broker ? backupSettingsOf(view, store, diagnostics) : null;
   const hostname = options.hostname ?? systemHostname();
   const network = networkConfig({ view, nodeId, roles, hostname, diagnostics });
   if (network !== null) checkSecurity(view, network, diagnostics);
   if (network === null || diagnostics.errors.length > 0) return failed(diagnostics.errors);
   warnAboutRiskySettings(view, network, diagnostics);
   const metadataLogDir = resolve(view.string('metadata.log.dir') ?? logDirs[0] ?? '.');
-  const config = brokerConfigOf({ view, nodeId, roles, hostname, network, logDirs, metadataLogDir, store });
+  const config = brokerConfigOf({ view, nodeId, roles, hostname, network, logDirs, metadataLogDir, store, backup });
   const warnings = [...settings.warnings, ...diagnostics.warnings].map((warning) => printable(providers.hide(warning)));
   return { ok: true, config, sources: settings.origins, warnings };
 }

@@ -48,6 +48,16 @@ export const examples: ReadonlyMap<string, readonly Example[]> = new Map<string,
     ],
   ],
   ['server random-uuid', [['server random-uuid', '']]],
+  ['backup status', [['backup status --exit-code', 'fail unless the backup is current']]],
+  ['backup list', [['backup list --from s3://my-bucket/kafka --at 14:05', 'the last points before 14:05 UTC']]],
+  ['backup verify', [['backup verify --from s3://my-bucket/kafka --key-file backup.key', 'check the newest point']]],
+  [
+    'restore',
+    [
+      ['restore --from s3://my-bucket/kafka --at 14:05 -c server.properties', 'run this on every node of the new cluster'],
+      ['restore -c server.properties --at -1h --topic orders --as orders-old', 'bring back one topic'],
+    ],
+  ],
   [
     'mirror create',
     [

@@ -434,6 +434,19 @@ export const groups: readonly CommandGroup[] = [
     ],
   },
   {
+    name: 'backup',
+    describe: 'Inspect the continuous backup',
+    commands: [
+      {
+        usage: 'status',
+        describe: 'Show the newest restore point and any problems',
+        load: () => import('./commands/backup/status.ts'),
+      },
+      { usage: 'list', describe: 'List the restore points in a store', load: () => import('./commands/backup/list.ts') },
+      { usage: 'verify', describe: 'Download and check a restore point', load: () => import('./commands/backup/verify.ts') },
+    ],
+  },
+  {
     name: 'mirror',
     describe: 'Mirror topics from another cluster, preserving offsets',
     commands: [
@@ -549,6 +562,11 @@ export const singles: readonly CommandEntry[] = [
     describe: 'Print records',
     load: () => import('./commands/consume.ts'),
     hasGracefulShutdown: true,
+  },
+  {
+    usage: 'restore',
+    describe: 'Restore a node of a new cluster, or one topic, from a backup',
+    load: () => import('./commands/restore.ts'),
   },
   { usage: 'doctor', describe: 'Diagnose why a client cannot reach the cluster', load: () => import('./commands/doctor.ts') },
   {

@@ -265,3 +265,4 @@ export {
   type SharedRecord,
 } from './share-session.ts';
 export { ResponseDiscardedError, type CallGate } from './call-gate.ts';
+export { describeBackup, type BackupStatus } from './admin/backup.ts';

@@ -7,6 +7,7 @@ import { overview } from './state/live.ts';
 import { linkTo, route } from './state/route.ts';
 import { can, isLoginMissing, logOut, session } from './state/session.ts';
 import { Access } from './views/access.tsx';
+import { Backup } from './views/backup.tsx';
 import { Broker } from './views/broker.tsx';
 import { Brokers } from './views/brokers.tsx';
 import { Group } from './views/group.tsx';
@@ -30,6 +31,7 @@ const navigationItems = [
   { path: 'transactions', title: 'Transactions' },
   { path: 'moves', title: 'Reassignments' },
   { path: 'mirrors', title: 'Mirrors' },
+  { path: 'backup', title: 'Backup' },
   { path: 'access', title: 'Access' },
 ] as const;
 
@@ -77,6 +79,8 @@ function viewOf(section: string, name: string | undefined, part: string | undefi
       return <Moves />;
     case 'mirrors':
       return <Mirrors />;
+    case 'backup':
+      return <Backup />;
     case 'access':
       return <Access part={name ?? 'acls'} />;
     default:

@@ -22,6 +22,7 @@ export type { ClusterEvent, SeenEvents } from './timeline/cluster-event.ts';
 export { Scanner, type ScannedPart, type ScanRequest } from './messages/scan.ts';
 export type {
   AclRow,
+  Backup,
   ApiProblem,
   BrokerRow,
   Bytes,

@@ -6,6 +6,7 @@
  * after upgrading every node. New clusters start at the latest level.
  */
 
+import { restoreIncompleteKey } from './config/restore-keys.ts';
 import { schemaContextKey } from './config/schema-context.ts';
 import type { ValidationError } from '@jackdaw/base';
 import type { ImageContents } from './image-parts.ts';
@@ -51,6 +52,13 @@ export function hasTierCapability({ features }: { readonly features: readonly Br
   return features.some(({ name }) => name === tierCapability.name);
 }
 
+/** Likewise for a broker that has backup enabled. */
+export const backupCapability: BrokerFeature = { name: 'jackdaw.backup', minSupportedVersion: 0, maxSupportedVersion: 1 };
+
+export function hasBackupCapability({ features }: { readonly features: readonly BrokerFeature[] }): boolean {
+  return features.some(({ name }) => name === backupCapability.name);
+}
+
 /** Features that 0.1.0 has: their levels do not depend on `jackdaw.version`. */
 export const oldFeatures: ReadonlySet<string> = new Set([metadataVersionFeature, 'eligible.leader.replicas.version']);
 
@@ -66,7 +74,7 @@ export function supportsMachines(image: Pick<ImageContents, 'features'>): boolea
 
 /** False for a topic config that 0.3.0 does not know, as long as such a broker can join the cluster. */
 export function supportsTopicConfig(image: Pick<ImageContents, 'features'>, name: string): boolean {
-  return name !== schemaContextKey || jackdawLevel(image) >= jackdawLevels.since040;
+  return (name !== schemaContextKey && name !== restoreIncompleteKey) || jackdawLevel(image) >= jackdawLevels.since040;
 }
 
 /** Returns why a node does not support a feature level, or null if it does. An unknown feature is supported at level 0. */

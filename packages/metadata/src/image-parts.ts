@@ -56,4 +56,5 @@ export interface ImageContents {
   readonly tiers: Pick<TierImage, 'toRecords'>;
   readonly nextNodeId: number;
   readonly firstUsersEnd: RaftIndex | null;
+  readonly backupId: string | null;
 }

@@ -2,7 +2,7 @@
  * Converts an image to the records of a Raft snapshot. Replaying them into an empty image reproduces it.
  *
  * Features come first, because they determine how the rest is read. Brokers, topics and partitions, configs, mirrors, tiers,
- * producer ids and security metadata follow.
+ * the backup id, producer ids and security metadata follow.
  */
 
 import type { BrokerRegistration, ImageContents } from './image-parts.ts';
@@ -29,6 +29,7 @@ export function* recordsOf(image: ImageContents): Generator<MetadataRecord, void
   }
   if (hasMirrorRecords(image)) yield* image.mirrors.toRecords();
   yield* image.tiers.toRecords();
+  if (image.backupId !== null) yield { type: 'backup', backupId: image.backupId };
   if (image.nextProducerId > 0) {
     yield { type: 'producerIds', brokerId: -1, brokerEpoch: -1, nextProducerId: image.nextProducerId };
   }

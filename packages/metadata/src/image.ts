@@ -55,6 +55,8 @@ export class MetadataImage {
   nextNodeId = 0;
   /** Determines which brokers may still import bootstrap users (see `access/first-users.ts`). */
   firstUsersEnd: RaftIndex | null = null;
+  /** Names the cluster's backup in the object store. Null until backup has been enabled. */
+  backupId: string | null = null;
   readonly #topicsById = new Map<string, TopicImage & { readonly partitions: Map<number, PartitionRegistration> }>();
   readonly #topicIdsByName = new Map<string, string>();
   /** Maps the normalized form of each topic name that contains `.` or `_` to the actual name. */
@@ -185,6 +187,9 @@ export class MetadataImage {
       case 'tierStore':
         if (delta !== undefined) delta.tiersChanged = true;
         return this.#tiers.replay(record);
+      case 'backup':
+        this.backupId = record.backupId;
+        return;
       default:
         return this.#access.replay(record, delta?.access);
     }
@@ -199,6 +204,7 @@ export class MetadataImage {
     copy.nextProducerId = this.nextProducerId;
     copy.nextNodeId = this.nextNodeId;
     copy.firstUsersEnd = this.firstUsersEnd;
+    copy.backupId = this.backupId;
     for (const [id, topic] of this.#topicsById) copy.#topicsById.set(id, { ...topic, partitions: new Map(topic.partitions) });
     for (const [name, id] of this.#topicIdsByName) copy.#topicIdsByName.set(name, id);
     for (const [unified, name] of this.#collidingNames) copy.#collidingNames.set(unified, name);

@@ -9,6 +9,7 @@
 import type { NodeId } from '@jackdaw/base';
 import {
   accessControlEntryRecord,
+  backupRecord,
   brokerRegistrationChangeRecord,
   clearElrRecord,
   clientQuotaRecord,
@@ -86,9 +87,10 @@ export const recordTables = {
   mirror: mirrorRecord,
   removeMirror: removeMirrorRecord,
   mirrorTopic: mirrorTopicRecord,
-  // So do those of tiered storage.
+  // So do those of tiered storage and backup.
   tier: tierRecord,
   tierStore: tierStoreRecord,
+  backup: backupRecord,
 } as const;
 
 export type RecordType = keyof typeof recordTables;

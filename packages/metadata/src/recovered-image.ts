@@ -21,7 +21,7 @@ export interface RecoveryOptions {
 
 /** A recovery raises epochs to a multiple of this. They are 32-bit integers, which leaves room for 2,000 recoveries. */
 const epochStride = 1_000_000;
-const skippedProducerIds = 1_000_000_000;
+export const skippedProducerIds = 1_000_000_000;
 const skippedNodeIds = 100;
 
 export function recoveredImage(image: MetadataImage, options: RecoveryOptions): MetadataImage {

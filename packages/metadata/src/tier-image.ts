@@ -10,7 +10,7 @@ export const tierStates = { active: 0, deleting: 1, purged: 2 } as const;
 
 export interface TierGeneration {
   readonly topicId: string;
-  /** The index of the metadata entry that enabled the tier. */
+  /** The index of the metadata entry that enabled the tier, or a random number if the topic was restored with its tier. */
   readonly generation: number;
 }
 

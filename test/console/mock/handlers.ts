@@ -1,7 +1,7 @@
 /**
  * The mock server's API handlers, one per route. Changes made by a page persist, so that tests can inspect them.
  */
-import type { AclRow, ConfigEntry, GroupRow, Message, OffsetChange, QuotaRow, TopicRow } from '@jackdaw/console';
+import type { AclRow, Backup, ConfigEntry, GroupRow, Message, OffsetChange, QuotaRow, TopicRow } from '@jackdaw/console';
 import { acls, quotas, users } from './access.ts';
 import type { MockCluster, MockTopic } from './cluster.ts';
 import { hostile } from './hostile.ts';
@@ -72,6 +72,20 @@ const handlers: ReadonlyMap<string, Handler> = new Map<string, Handler>([
   ['PUT mirrors/*', () => ({})],
   ['POST mirrors/*/cancel', () => ({ ok: Object.assign(mirrors[0]!, { canCancel: false }) })],
   ['POST mirrors/*/promote', () => ({ topics: mirroredTopics.splice(0, 1).map(nameOfCopy), warnings: promotionWarnings })],
+  [
+    'GET backup',
+    (): Backup => ({
+      isEnabled: true,
+      leaderId: 1,
+      store: 's3://my-bucket/kafka',
+      backupId: '3f2a9c41d07e',
+      intervalMs: 60_000,
+      retentionMs: 604_800_000,
+      newestPoint: { point: 1441, timeMs: Date.now() - 200_000, ageMs: 200_000, sizeBytes: 3e11 },
+      pendingPartitions: 0,
+      problems: ['backup cannot make a restore point: partition orders-3 is offline'],
+    }),
+  ],
   ['GET acls', () => ({ acls })],
   ['POST acls', (_cluster, { body }) => ({ ok: acls.push(body as unknown as AclRow) })],
   ['DELETE acls', () => ({ ok: acls.pop() !== undefined })],

@@ -7,6 +7,7 @@ import type { MetadataImage } from '@jackdaw/metadata';
 import type { Codecs } from '@jackdaw/protocol';
 import type { LoopLoad } from '../platform/loop-watch.ts';
 import type { Appender } from '../append/appender.ts';
+import type { BackupService } from '../backup/backup-service.ts';
 import type { BrokerConfig } from '../config/broker-config.ts';
 import type { BrokerFeature } from '../features/broker-feature.ts';
 import type { TopicRestrictions } from '../features/feature-host.ts';
@@ -66,6 +67,8 @@ export type BrokerFeatures = {
   readonly lag: LagService;
   /** Moves the older records of tiered topics to the object store. */
   readonly tier: BrokerFeature;
+  /** Makes restore points in the object store. */
+  readonly backup: BackupService;
 };
 
 export interface BrokerServices extends EventLoop {

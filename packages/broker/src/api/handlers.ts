@@ -66,6 +66,7 @@ import { describeShareGroupOffsetsHandler } from './90-describe-share-group-offs
 import { unregisterControllerHandler } from './94-unregister-controller.ts';
 import { alterPartitionReassignmentsHandler, listPartitionReassignmentsHandler } from './reassignments.ts';
 import { importUsersHandler } from './import-users.ts';
+import { describeBackupHandler } from './describe-backup.ts';
 import { describeMirrorSourceHandler, fetchMirrorSourceHandler } from './mirror-source.ts';
 import { alterMirrorTopicsHandler, describeMirrorsHandler } from './mirrors.ts';
 import { alterScheduledRecordsHandler, listScheduledRecordsHandler } from './scheduled-records.ts';
@@ -167,6 +168,7 @@ export const handlers: readonly ApiHandler[] = [
   fetchMirrorSourceHandler,
   describeGroupLagHandler,
   describeLagHistoryHandler,
+  describeBackupHandler,
 ];
 
 /** The API keys that ApiVersions advertises. */

@@ -1,7 +1,7 @@
 /**
  * Handles requests from other brokers: writing transaction markers, adding partitions to transactions, and storing share group
  * state and dead-letter records. It also serves end offsets, group descriptions, what mirrors need, counts of pending
- * scheduled records, what lag measurement needs, and requests for the leader of `_schemas`.
+ * scheduled records, what lag measurement and backups need, and requests for the leader of `_schemas`.
  */
 import { produceForBroker } from './00-produce.ts';
 import { listOffsets } from './02-list-offsets.ts';
@@ -39,7 +39,9 @@ export function peerServiceOf(broker: BrokerServices, onError: (error: unknown, 
       peerHandler(peerApis.shareAcknowledge, (request) =>
         Promise.resolve(resumeDeadLetters(broker.features.shares.partitions, request)),
       ),
-      peerHandler(peerApis.produce, (request) => produceForBroker(broker, request, peerApis.produce.apiVersion)),
+      peerHandler(peerApis.produce, (request) =>
+        broker.features.backup.outsideCut(() => produceForBroker(broker, request, peerApis.produce.apiVersion)),
+      ),
       peerHandler(peerApis.describeGroups, (request) =>
         describeGroupsForBroker(broker, request, peerApis.describeGroups.apiVersion),
       ),
@@ -55,6 +57,9 @@ export function peerServiceOf(broker: BrokerServices, onError: (error: unknown, 
       ),
       peerHandler(peerApis.measureOffsets, (request) => measureOffsets(broker, request)),
       peerHandler(peerApis.readSharePositions, ({ groupIds }) => readSharePositions(broker.features.lag.broker, groupIds)),
+      peerHandler(peerApis.cutBackup, (request) => broker.features.backup.cut(request)),
+      peerHandler(peerApis.uploadBackup, (request) => broker.features.backup.upload(request)),
+      peerHandler(peerApis.describeBackup, () => Promise.resolve(broker.features.backup.status())),
     ],
     onError,
   });

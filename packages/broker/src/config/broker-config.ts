@@ -5,6 +5,7 @@
 
 import type { ConfigView } from '@jackdaw/metadata';
 import type { StoreSettings } from '@jackdaw/store';
+import type { BackupSettings } from './backup-config.ts';
 import type { LinkProtection, ListenerConfig, NetworkConfig } from './network-config.ts';
 import type { VoterConfig } from './endpoints.ts';
 
@@ -41,6 +42,8 @@ export interface BrokerConfig {
   readonly durability: 'fsync' | 'page-cache';
   /** The object store for tiered data and backups, or null if there is none. It may contain secrets. */
   readonly store: StoreSettings | null;
+  /** Null unless this node is a broker with backup enabled. It contains secrets. */
+  readonly backup: BackupSettings | null;
   /** The admin server's address, or null if it is disabled. */
   readonly admin: { readonly host: string; readonly port: number } | null;
   /** The schema registry's address, or null if it is disabled. */
@@ -60,6 +63,7 @@ export interface BrokerConfigParts {
   readonly logDirs: readonly string[];
   readonly metadataLogDir: string;
   readonly store: StoreSettings | null;
+  readonly backup: BackupSettings | null;
 }
 
 export function brokerConfigOf({
@@ -71,6 +75,7 @@ export function brokerConfigOf({
   logDirs,
   metadataLogDir,
   store,
+  backup,
 }: BrokerConfigParts): BrokerConfig {
   const adminPort = view.number('admin.port');
   const apiPort = view.number('schema.registry.port');
@@ -86,6 +91,7 @@ export function brokerConfigOf({
     metadataLogDir,
     durability: view.string('jackdaw.durability') === 'page-cache' ? 'page-cache' : 'fsync',
     store,
+    backup,
     admin: adminPort < 0 ? null : { host: view.string('admin.host') ?? '', port: adminPort },
     api: apiPort < 0 || !roles.broker ? null : { host: apiHostOf(view, network.listeners), port: apiPort },
     log: { level: view.string('log.level') as LogLevel, format: view.string('log.format') as LogFormat },

@@ -116,6 +116,7 @@ function readFrom(
   if (requested.fetchOffset >= maxOffset || (maxBytes === 0 && !limits.minOneBatch)) {
     return emptyRead(bounds, null);
   }
+  if (broker.topicConfigs.of(replica.topicName).isRestoreIncomplete) return downloading(bounds, null);
   const convert = (read: ReadResult | ErrorCode): PartitionRead => {
     if (isError(read)) return failed(read);
     if (read.kind === 'outOfRange') {

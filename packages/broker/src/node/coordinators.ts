@@ -74,6 +74,7 @@ export class Coordinators implements Coordinator {
       onEvent: (event, partition) => log.onGroup(event, partition),
     });
     this.markers = new MarkerSender({
+      clock: platform.clock,
       scheduler: platform.scheduler,
       image,
       peers,

@@ -4,6 +4,7 @@
  */
 import { clientHost } from '@jackdaw/metadata';
 import type { BrokerFeatures, BrokerServices } from '../api/broker-services.ts';
+import { BackupService } from '../backup/backup-service.ts';
 import { nodeCodecs } from '../codecs/codecs.ts';
 import { hasTier } from '../config/broker-config.ts';
 import type { BrokerFeature } from '../features/broker-feature.ts';
@@ -40,6 +41,7 @@ export interface FeatureDependencies extends Pick<
   | 'access'
   | 'traffic'
   | 'logManager'
+  | 'whenApplied'
 > {
   readonly environment: NodeEnvironment;
   readonly coordinators: Coordinators;
@@ -70,6 +72,7 @@ export function createFeatures(dependencies: FeatureDependencies): BrokerFeature
     schedules: createSchedules(dependencies, copier),
     lag: createLag(dependencies),
     tier: createTier(dependencies),
+    backup: createBackup(dependencies),
   };
 }
 
@@ -104,6 +107,34 @@ function createTier({
     cacheBytes: Math.floor(memoryTotalsOf(config.view, platform).responses * tierCacheShare),
     maxPieces: Math.floor(memoryLimitOf(platform) / memoryBytesPerPiece),
   });
+}
+
+function createBackup(dependencies: FeatureDependencies): BackupService {
+  const { environment, coordinators, image, whenApplied, replicas, topicConfigs, controller, peers, logManager } = dependencies;
+  const { config, platform, incarnationId, log } = environment;
+  return new BackupService(
+    {
+      nodeId: config.nodeId,
+      incarnationId,
+      view: config.view,
+      clock: platform.clock,
+      scheduler: platform.scheduler,
+      timers: platform.scheduler,
+      random: platform.random,
+      memoryLimitBytes: memoryLimitOf(platform),
+      image,
+      whenApplied,
+      retentionNowMs: () => logManager.trustedWallMs(),
+      replicas,
+      topicConfigs,
+      transactions: coordinators.transactions,
+      markers: coordinators.markers,
+      controller,
+      peers,
+      warn: (message) => log.warnRateLimited({}, message),
+    },
+    config.backup && { store: platform.openStore(config.backup.store), encryptionKey: config.backup.encryptionKey },
+  );
 }
 
 function createLag({

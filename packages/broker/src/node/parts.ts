@@ -254,6 +254,7 @@ export class NodeParts {
       environment,
       coordinators,
       image,
+      whenApplied: (index) => core.metadata.whenApplied(index),
       replicas,
       topicConfigs,
       controller,

@@ -5,6 +5,7 @@ import type { LogDirectory, LogManager } from '@jackdaw/log';
 import { markSuperseded, SupersededError } from '../quorum/generation.ts';
 import { forgetLastRegistration } from '../quorum/last-registration.ts';
 import { checkQuorumDirectory, expectNotSuperseded, quorumDirectory } from '../quorum/missing-metadata.ts';
+import { expectNoUnfinishedRestore } from '../restore/restore-marker.ts';
 import { isIndispensable } from '../storage/directory-failures.ts';
 import { removeImpossibleEpochs } from '../storage/impossible-epochs.ts';
 import { openLogs } from '../storage/open-logs.ts';
@@ -23,6 +24,7 @@ export interface NodeStorage {
 /** Opens the storage. If any part fails, it closes the rest and rejects. */
 export async function openStorage(environment: NodeEnvironment): Promise<NodeStorage> {
   const { config, platform, log, events } = environment;
+  expectNoUnfinishedRestore(platform.fs, config);
   checkQuorumDirectory(platform.fs, config);
   expectNotSuperseded(platform.fs, config);
   const logManager = await openLogs(config, {

@@ -4,6 +4,9 @@
 import {
   type Api,
   apis,
+  cutBackupKey,
+  cutBackupRequest,
+  cutBackupResponse,
   fenceSchedulesKey,
   fenceSchedulesRequest,
   fenceSchedulesResponse,
@@ -20,6 +23,9 @@ import {
   readSharePositionsKey,
   readSharePositionsRequest,
   readSharePositionsResponse,
+  uploadBackupKey,
+  uploadBackupRequest,
+  uploadBackupResponse,
 } from '@jackdaw/protocol';
 
 /** One inter-broker API: the schemas of a Kafka API, and the version that is sent. */
@@ -73,4 +79,7 @@ export const peerApis = {
   alterShareGroupOffsets: ofKafka(apis.alterShareGroupOffsets),
   measureOffsets: api(measureOffsetsKey, measureOffsetsRequest, measureOffsetsResponse),
   readSharePositions: api(readSharePositionsKey, readSharePositionsRequest, readSharePositionsResponse),
+  cutBackup: api(cutBackupKey, cutBackupRequest, cutBackupResponse),
+  uploadBackup: api(uploadBackupKey, uploadBackupRequest, uploadBackupResponse),
+  describeBackup: ofKafka(apis.describeBackup),
 };

@@ -9,6 +9,9 @@ import {
   allocateNodeIdResponse,
   type Api,
   apis,
+  confirmBackupKey,
+  confirmBackupRequest,
+  confirmBackupResponse,
   type MessageSchema,
   registerFirstUsersKey,
   registerFirstUsersRequest,
@@ -68,9 +71,10 @@ export const controllerApis = {
   /** Requires `jackdaw.version` 2. */
   registerFirstUsers: api(registerFirstUsersKey, registerFirstUsersRequest, registerFirstUsersResponse),
   importUsers: ofKafka(apis.importUsers),
-  /** This and the next require `jackdaw.version` 3. */
+  /** This and the next two require `jackdaw.version` 3. */
   alterMirrorTopics: ofKafka(apis.alterMirrorTopics),
   updateTiers: api(updateTiersKey, updateTiersRequest, updateTiersResponse),
+  confirmBackup: api(confirmBackupKey, confirmBackupRequest, confirmBackupResponse),
   /** Voter changes are handled by the quorum leader, and require `kraft.version` 1. */
   addRaftVoter: ofKafka(apis.addRaftVoter),
   removeRaftVoter: ofKafka(apis.removeRaftVoter),

@@ -1,7 +1,7 @@
 /**
  * Builds the BrokerRegistration request.
  */
-import { supportedFeatures, tierCapability } from '@jackdaw/metadata';
+import { backupCapability, supportedFeatures, tierCapability } from '@jackdaw/metadata';
 import type { BrokerRegistrationRequestDraft } from '@jackdaw/protocol';
 import { hasTier, type BrokerConfig } from '../config/broker-config.ts';
 import type { BoundListener } from '../config/bound-listener.ts';
@@ -29,7 +29,11 @@ export function registrationOf(config: BrokerConfig, info: RegistrationInfo): Br
         ? []
         : [{ name, host: advertised.host, port: advertised.port, securityProtocol: protocolIds[protocol] }],
     ),
-    features: [...supportedFeatures, ...(hasTier(config) ? [tierCapability] : [])],
+    features: [
+      ...supportedFeatures,
+      ...(hasTier(config) ? [tierCapability] : []),
+      ...(config.backup === null ? [] : [backupCapability]),
+    ],
     rack: config.rack,
     machine: config.machine,
     instance: config.instance,

@@ -71,6 +71,8 @@ export class Partition {
   startCheck: LogStartCheck | null = null;
   /** Null unless the topic is tiered. The replica manager sets and clears it, and the leader's tier task replaces it. */
   remote: RemoteLog | null = null;
+  /** No compaction that starts now may use records from this offset on. The backup lowers it while it uploads the log. */
+  compactionLimit: Offset = Infinity;
   readonly bounds = new PartitionBounds(this);
   readonly reader = new PartitionReader(this);
   readonly visibility: Visibility;

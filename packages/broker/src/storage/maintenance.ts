@@ -60,6 +60,8 @@ export class Maintenance {
     const { view } = broker.config;
     const highWatermarkOf = (log: PartitionLog): number => highWatermark(broker, log);
     const cleanupLimitOf = (log: PartitionLog): number => broker.replicas.ofLog(log)?.bounds.cleanupLimit ?? 0;
+    const compactionLimitOf = (log: PartitionLog): number =>
+      Math.min(cleanupLimitOf(log), broker.replicas.ofLog(log)?.compactionLimit ?? 0);
     return [
       {
         name: 'ISR check',
@@ -86,7 +88,8 @@ export class Maintenance {
       {
         name: 'compaction',
         intervalMs: () => view.number('log.cleaner.backoff.ms'),
-        run: () => cleanLogs(broker, { cleanupLimitOf, events, waitForMemory, shouldContinue: () => !this.#isClosed }),
+        run: () =>
+          cleanLogs(broker, { cleanupLimitOf: compactionLimitOf, events, waitForMemory, shouldContinue: () => !this.#isClosed }),
       },
       {
         name: 'high watermark checkpoint',

@@ -4,7 +4,7 @@
  * Markers for a busy broker are batched into its next request. Leaders are looked up again on each attempt. Every partition
  * existed when it was added to the transaction, so one that is missing now has been deleted and needs no marker.
  */
-import type { NodeId, Scheduler } from '@jackdaw/base';
+import { assert, type Clock, type NodeId, type Scheduler } from '@jackdaw/base';
 import { markerOutcome, type MarkerRequest, type TopicPartition } from '@jackdaw/coordinator';
 import type { MetadataImage } from '@jackdaw/metadata';
 import { ErrorCode, type WriteTxnMarkersRequestDraft, type WriteTxnMarkersResponse } from '@jackdaw/protocol';
@@ -13,11 +13,19 @@ import type { PeerClient } from '../peers/peer-client.ts';
 import { PeerError } from '../peers/peer-client.ts';
 
 export interface MarkerSenderOptions {
+  readonly clock: Clock;
   readonly scheduler: Scheduler;
   readonly image: () => MetadataImage;
   readonly peers: PeerClient;
   readonly timeoutMs: () => number;
   readonly onFailure: (error: unknown) => void;
+}
+
+/** Keeps new commits from being sent, so that no transaction is committed in only some of its partitions. */
+export interface CommitHold {
+  /** Resolves when the commits that were already being sent have ended, or when the hold is released. */
+  readonly drained: Promise<void>;
+  release(): void;
 }
 
 /** Tracks how many of one transaction's partitions still lack their marker. */
@@ -54,6 +62,9 @@ export class MarkerSender {
   readonly #options: MarkerSenderOptions;
   readonly #destinations = new Map<NodeId, Destination>();
   #isClosed = false;
+  /** The commits that are being sent, oldest first, with their start times. */
+  readonly #commits = new Map<Delivery, number>();
+  #hold: { readonly orders: MarkerRequest[]; readonly onDrained: () => void } | null = null;
   #withoutLeader = 0;
 
   constructor(options: MarkerSenderOptions) {
@@ -65,8 +76,37 @@ export class MarkerSender {
     return this.#withoutLeader;
   }
 
+  /** The commit that has been in progress for the longest time, or null. */
+  get oldestCommit(): { readonly transactionalId: string; readonly ageMs: number } | null {
+    for (const [{ order }, startedMs] of this.#commits) {
+      return { transactionalId: order.transactionalId, ageMs: this.#options.clock.monotonicMs() - startedMs };
+    }
+    return null;
+  }
+
+  /** The caller must release the hold soon, and before it takes another. Aborts are not held. */
+  holdCommits(): CommitHold {
+    assert(this.#hold === null, 'commits are held once at a time');
+    const orders: MarkerRequest[] = [];
+    let onDrained = (): void => undefined;
+    const drained = new Promise<void>((resolve) => (onDrained = resolve));
+    this.#hold = { orders, onDrained };
+    if (this.#commits.size === 0) onDrained();
+    const release = (): void => {
+      this.#hold = null;
+      onDrained();
+      for (const order of orders) this.send(order);
+    };
+    return { drained, release };
+  }
+
   send(order: MarkerRequest): void {
+    if (order.isCommit && this.#hold !== null) {
+      this.#hold.orders.push(order);
+      return;
+    }
     const delivery: Delivery = { order, missing: order.partitions.length, isOver: false };
+    if (order.isCommit) this.#commits.set(delivery, this.#options.clock.monotonicMs());
     // Start asynchronously, so that the calling coordinator is not re-entered.
     const begin = (): void => {
       if (delivery.missing === 0) this.#end(delivery, true);
@@ -82,6 +122,7 @@ export class MarkerSender {
   #end(delivery: Delivery, isWritten: boolean): void {
     if (delivery.isOver) return;
     delivery.isOver = true;
+    if (this.#commits.delete(delivery) && this.#commits.size === 0) this.#hold?.onDrained();
     if (isWritten && !this.#isClosed) delivery.order.onWritten();
   }
 

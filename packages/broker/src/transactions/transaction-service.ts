@@ -55,6 +55,11 @@ export class TransactionService implements Coordinator {
     return topic === null ? null : partitionFor(transactionalId, topic.partitions.size);
   }
 
+  /** Whether this broker has loaded the partition, and has therefore resumed all of its decided transactions. */
+  isLoaded(partition: number): boolean {
+    return this.#runtime.shardAt(partition)?.isActive === true;
+  }
+
   sizeOf(transactionalId: string): number {
     return this.#runtime.shardAt(this.partitionOf(transactionalId) ?? -1)?.sizeOf(transactionalId) ?? 0;
   }

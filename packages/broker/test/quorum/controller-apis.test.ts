@@ -22,6 +22,7 @@ const sinceLaterLevels = new Set([
   'importUsers',
   'alterMirrorTopics',
   'updateTiers',
+  'confirmBackup',
   'addRaftVoter',
   'removeRaftVoter',
   'updateRaftVoter',

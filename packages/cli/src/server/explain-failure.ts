@@ -23,11 +23,13 @@ export function explainFatal(error: unknown, config: BrokerConfig): unknown {
 
 /** Converts common startup failures, such as a port in use or an unusable directory, into a CommandError with a hint. */
 export function explainStart(error: unknown, config: BrokerConfig): unknown {
-  if (!(error instanceof Error)) return error;
+  if (!(error instanceof Error) || error instanceof CommandError) return error;
   if (error.name === 'MissingMetadataError' && 'remedy' in error)
     return new CommandError('METADATA_MISSING', error.message, { hint: String(error.remedy), cause: error });
   if (error.name === 'SupersededError' && 'remedy' in error)
     return new CommandError('QUORUM_RECOVERED', error.message, { hint: String(error.remedy), cause: error });
+  if (error.name === 'BackupError' && 'code' in error && 'remedy' in error)
+    return new CommandError(String(error.code), error.message, { hint: String(error.remedy), cause: error });
   const code = 'code' in error ? String(error.code) : '';
   if (code === 'EADDRINUSE') {
     const port = 'port' in error ? Number(error.port) : 0;

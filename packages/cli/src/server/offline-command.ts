@@ -30,7 +30,7 @@ export async function runOffline(
 }
 
 /** Even opening the database creates files, which the broker could not use if they belonged to root. */
-function expectOwner(directory: string): void {
+export function expectOwner(directory: string): void {
   const owner = ownerOf(directory);
   if (owner === null || owner === 0 || process.getuid?.() !== 0) return;
   throw new CommandError('PERMISSION_DENIED', `${directory} belongs to user ${owner}, but this command runs as root`, {

@@ -6,6 +6,7 @@ import { Disk } from '../parts/broker-table.tsx';
 import { ConfigTable } from '../parts/config-table.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { HistoryCharts } from '../parts/history-charts.tsx';
+import { Metric } from '../parts/metric.tsx';
 import { Badge, Empty, When } from '../parts/texts.tsx';
 import { call } from '../state/api.ts';
 import { overview } from '../state/live.ts';
@@ -70,18 +71,6 @@ function Load({ broker }: { broker: BrokerRow }) {
         </dd>
       </div>
     </dl>
-  );
-}
-
-function Metric({ title, value, note }: { title: string; value: string; note: string }) {
-  return (
-    <div>
-      <dt>{title}</dt>
-      <dd>
-        <b>{value}</b>
-        <small>{note}</small>
-      </dd>
-    </div>
   );
 }
 

@@ -5,6 +5,7 @@ import { PartitionMap } from '../overview/partition-map.tsx';
 import { Timeline } from '../overview/timeline.tsx';
 import { BrokerTable } from '../parts/broker-table.tsx';
 import { Chart } from '../parts/chart.tsx';
+import { Metric } from '../parts/metric.tsx';
 import { historyPoints, lostSince, overview } from '../state/live.ts';
 import { linkTo } from '../state/route.ts';
 
@@ -101,26 +102,6 @@ function Metrics({ data }: { data: OverviewData }) {
         href={linkTo(['moves'])}
       />
     </dl>
-  );
-}
-
-interface MetricProps {
-  readonly title: string;
-  readonly value: string;
-  readonly note: string;
-  readonly tone?: string;
-  readonly href?: string;
-}
-
-function Metric({ title, value, note, tone = '', href }: MetricProps) {
-  return (
-    <div class={tone}>
-      <dt>{href === undefined ? title : <a href={href}>{title}</a>}</dt>
-      <dd>
-        <b>{value}</b>
-        <small>{note}</small>
-      </dd>
-    </div>
   );
 }
 

@@ -57,3 +57,24 @@ export interface MirroredTopicRow {
 export interface Mirrors extends Page<MirroredTopicRow> {
   readonly mirrors: readonly MirrorRow[];
 }
+
+/** Null means unknown. */
+export interface Backup {
+  /** Whether a running broker has backup enabled. */
+  readonly isEnabled: boolean;
+  /** The broker that makes the restore points. */
+  readonly leaderId: number | null;
+  readonly store: string | null;
+  readonly backupId: string | null;
+  readonly intervalMs: number;
+  readonly retentionMs: number;
+  readonly newestPoint: {
+    readonly point: number;
+    readonly timeMs: number;
+    readonly ageMs: number;
+    readonly sizeBytes: number;
+  } | null;
+  /** The partitions whose records are still being uploaded for the next point. */
+  readonly pendingPartitions: number | null;
+  readonly problems: readonly string[];
+}

@@ -3,6 +3,7 @@
  */
 import type { Route } from '../http/call.ts';
 import { accessRoutes } from './access.ts';
+import { backupRoutes } from './backup.ts';
 import { chartRoutes } from './charts.ts';
 import { configRoutes } from './configs.ts';
 import { deadLetterRoutes } from './dead-letters.ts';
@@ -39,5 +40,6 @@ export const routes: readonly Route[] = [
   ...reassignmentRoutes,
   ...electionRoutes,
   ...mirrorRoutes,
+  ...backupRoutes,
   ...accessRoutes,
 ];

@@ -2,6 +2,7 @@
 
 import { accessBrokerKeys } from './broker-keys-access.ts';
 import { acceptedBrokerKeys } from './broker-keys-accepted.ts';
+import { backupBrokerKeys } from './broker-keys-backup.ts';
 import { balanceBrokerKeys } from './broker-keys-balance.ts';
 import { logBrokerKeys } from './broker-keys-log.ts';
 import { replicaBrokerKeys } from './broker-keys-replicas.ts';
@@ -25,5 +26,6 @@ export const brokerConfigKeys: ConfigTable = tableOf(
   shareBrokerKeys,
   storeBrokerKeys,
   tierBrokerKeys,
+  backupBrokerKeys,
   acceptedBrokerKeys,
 );

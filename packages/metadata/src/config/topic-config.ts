@@ -8,6 +8,7 @@ import type { MirrorTopic } from '../mirrors/mirror-image.ts';
 import type { ConfigKey, ConfigTable, ConfigValue } from './config-key.ts';
 import type { ConfigMap, ConfigView } from './config-view.ts';
 import { canonicalConfigText, parseConfigValue } from './parse-value.ts';
+import { restoreIncompleteKey } from './restore-keys.ts';
 import { schemaContextOf } from './schema-context.ts';
 import { tierConfigOf, type TierConfig } from './tier-config.ts';
 import { topicConfigKeys } from './topic-keys.ts';
@@ -56,6 +57,8 @@ export interface TopicConfig {
   /** Null unless the topic is a read-only copy from another cluster. */
   readonly mirrored: MirrorTopic | null;
   readonly preallocate: boolean;
+  /** True while `jackdaw restore --topic` fills the topic, and after it was interrupted. */
+  readonly isRestoreIncomplete: boolean;
   readonly retentionBytes: number;
   readonly retentionMs: number;
   readonly segmentBytes: number;
@@ -117,6 +120,7 @@ export function effectiveTopicConfig(overrides: ConfigMap, view: ConfigView, mir
     minInsyncReplicas: number('min.insync.replicas'),
     mirrored,
     preallocate: value('preallocate') === true,
+    isRestoreIncomplete: value(restoreIncompleteKey) === true,
     retentionBytes: number('retention.bytes'),
     retentionMs: number('retention.ms'),
     segmentBytes: number('segment.bytes'),

@@ -9,6 +9,7 @@ import type { ConfigSynonym, ConfigTable, ConfigValue } from './config-key.ts';
 import { deliveryKeys } from './delivery-keys.ts';
 import { readKeyTable, tableOf, type CustomRule } from './key-table.ts';
 import { mirroredTopicKeys } from './mirror-keys.ts';
+import { restoreKeys } from './restore-keys.ts';
 import { scheduleTopicKeys } from './schedule-keys.ts';
 import { checkSchemaContext, schemaContextKey } from './schema-context.ts';
 
@@ -192,6 +193,7 @@ export const topicConfigKeys: ConfigTable = tableOf(
   readKeyTable(schemas, { status: 'honoured', synonyms, rules, isDynamicOnly: true }),
   readKeyTable(accepted, { status: 'accepted', synonyms, rules }),
   deliveryKeys,
+  restoreKeys,
   mirroredTopicKeys,
   scheduleTopicKeys,
 );

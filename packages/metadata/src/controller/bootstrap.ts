@@ -9,10 +9,11 @@ import type { MetadataImage } from '../image.ts';
 import { clusterIdConfig, configResourceTypes, type MetadataRecord } from '../records.ts';
 import { controllerConfigView } from './effective-config.ts';
 import type { ControllerContext } from './operation.ts';
+import { missingTierRecords } from './tiers.ts';
 
-/** Returns the initial records for an empty image, or none if the cluster is already initialized. */
+/** Returns the initial records for an empty image. An initialized cluster needs none, unless it has just been restored. */
 export function bootstrapRecords(image: MetadataImage, clusterId: string, context: ControllerContext): MetadataRecord[] {
-  if (image.clusterId !== null) return [];
+  if (image.clusterId !== null) return missingTierRecords(image, context);
   // Simulates a cluster created by 0.1.0 whose feature level has not been raised yet.
   const isVotersFixed = buggify('controller: the voters of a new cluster stay those of the configuration');
   const features: MetadataRecord[] = supportedFeatures

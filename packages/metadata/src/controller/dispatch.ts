@@ -7,6 +7,7 @@
 
 import {
   allocateNodeIdKey,
+  confirmBackupKey,
   registerFirstUsersKey,
   updateTiersKey,
   ApiKey,
@@ -21,6 +22,7 @@ import {
   type AssignReplicasToDirsRequest,
   type BrokerHeartbeatRequest,
   type BrokerRegistrationRequest,
+  type ConfirmBackupRequest,
   type CreateAclsRequest,
   type CreateDelegationTokenRequest,
   type CreatePartitionsRequest,
@@ -52,6 +54,7 @@ import { apiError, type ApiError } from './api-error.ts';
 import { assignReplicasToDirs, failedAssignReplicasToDirs } from './assign-replicas-to-dirs.ts';
 import { brokerHeartbeat, failedBrokerHeartbeat, prepareHeartbeat } from './broker-heartbeat.ts';
 import { brokerRegistration, failedBrokerRegistration, prepareRegistration } from './broker-registration.ts';
+import { confirmBackup, failedConfirmBackup } from './confirm-backup.ts';
 import { createPartitions, failedCreatePartitions } from './create-partitions.ts';
 import { createTopics, failedCreateTopics } from './create-topics.ts';
 import {
@@ -130,6 +133,7 @@ export const operationByKey: ReadonlyMap<number, Operation> = new Map<number, Op
   [ApiKey.ImportUsers, atomic<ImportUsersRequest>(importUsers, failedImportUsers)],
   [ApiKey.AlterMirrorTopics, divisible<AlterMirrorTopicsRequest>(alterMirrorTopics, failedAlterMirrorTopics)],
   [updateTiersKey, divisible<UpdateTiersRequest>(updateTiers, failedUpdateTiers)],
+  [confirmBackupKey, atomic<ConfirmBackupRequest>(confirmBackup, failedConfirmBackup)],
   [ApiKey.AssignReplicasToDirs, divisible<AssignReplicasToDirsRequest>(assignReplicasToDirs, failedAssignReplicasToDirs)],
 ]);
 

@@ -75,6 +75,20 @@ export function tierRecordsOf(
   return isTierEnabled(overrides) ? [] : [tierRecordOf({ topicId, generation }, 'deleting')];
 }
 
+/**
+ * Starts a generation for each tiered topic of a restored cluster. The number is random, because all restores of one point have
+ * the same cluster id, topic ids and metadata offset, and may share a store.
+ */
+export function missingTierRecords(image: MetadataImage, { prng }: ControllerContext): MetadataRecord[] {
+  const records: MetadataRecord[] = [];
+  for (const { resourceType, resourceName, overrides } of image.configs.values()) {
+    const topicId = resourceType === configResourceTypes.topic ? image.topicIdsByName.get(resourceName) : undefined;
+    if (topicId === undefined || !isTierEnabled(overrides) || image.tiers.active.has(topicId)) continue;
+    records.push(tierRecordOf({ topicId, generation: 2 ** 52 + prng.uint32() }, 'active'));
+  }
+  return records;
+}
+
 /** UpdateTiers: adopts the first store that a broker reports, and forgets the generations that were purged from that store. */
 export function updateTiers({ tiers }: MetadataImage, request: UpdateTiersRequest): OperationResult<UpdateTiersResponseDraft> {
   const storeId = tiers.isEmpty ? null : (tiers.storeId ?? request.storeId);

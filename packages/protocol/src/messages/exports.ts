@@ -79,6 +79,7 @@ export * from './90-describe-share-group-offsets.ts';
 export * from './91-alter-share-group-offsets.ts';
 export * from './92-delete-share-group-offsets.ts';
 export * from './94-unregister-controller.ts';
+export * from './own-backup.ts';
 export * from './own-first-users.ts';
 export * from './own-group-lag.ts';
 export * from './own-imported-users.ts';

@@ -6,10 +6,11 @@
  * cannot lose a voter is healthy, but causes a warning, and so do replicas or voters that needlessly share a machine. With
  * `--exit-code`, an unhealthy cluster makes the command fail.
  *
- * Stuck schedules and the problems of mirrors are reported but do not make the cluster unhealthy, so that neither one client's
- * record nor another cluster can stop a rolling restart.
+ * Stuck schedules and the problems of mirrors and backups are reported but do not make the cluster unhealthy, so that no client's
+ * record, other cluster or object store can stop a rolling restart.
  */
 import {
+  describeBackup,
   describeCluster,
   describeMirrors,
   describeQuorum,
@@ -54,6 +55,8 @@ interface Health {
   readonly stuckSchedules: readonly StuckSchedule[] | null;
   /** What mirrors should copy and cannot. Null if the brokers could not be asked. */
   readonly mirrorProblems: readonly MirrorProblem[] | null;
+  /** Null if the cluster could not be asked. */
+  readonly backupProblems: readonly string[] | null;
   /** Enabled settings that relax security and are meant only for the duration of a migration. */
   readonly openDoors: readonly PermissiveSetting[];
   /** The metadata quorum's voters. Empty if the user is not authorized to describe the quorum. */
@@ -151,6 +154,7 @@ async function readHealth(cluster: Cluster): Promise<Health> {
     underMinIsr,
     stuckSchedules: await findStuckSchedules(cluster),
     mirrorProblems: await findMirrorProblems(cluster),
+    backupProblems: await findBackupProblems(cluster),
     openDoors: findPermissiveSettings(settings),
     voters,
     replicasSharingMachine,
@@ -185,6 +189,14 @@ async function findMirrorProblems(cluster: Cluster): Promise<MirrorProblem[] | n
         return problem === null ? [] : [{ mirror, message: `topic ${topic.topic}, ${problem}` }];
       }),
     ]);
+  } catch (error) {
+    return isUnsupported(error) ? [] : null;
+  }
+}
+
+async function findBackupProblems(cluster: Cluster): Promise<readonly string[] | null> {
+  try {
+    return (await describeBackup(cluster)).problems;
   } catch (error) {
     return isUnsupported(error) ? [] : null;
   }
@@ -275,6 +287,7 @@ function toSheet(health: Health): Sheet {
             health.stuckSchedules?.map(({ topic, partition, reason }) => `${topic}-${partition}: ${reason}`) ?? null,
           ),
           ...problemFacts('Mirror problem', health.mirrorProblems?.map(({ mirror, message }) => `${mirror}: ${message}`) ?? null),
+          ...problemFacts('Backup problem', health.backupProblems),
           ...health.warnings.map((warning) => ['At risk', warning, 'warn'] as const),
         ],
         paint,

@@ -1,0 +1,66 @@
+/**
+ * Deletes the restore points that have left the backup window, and the bundles that only they need.
+ *
+ * Point N refers only to bundles of point N − 1, and to bundles that were uploaded with the number N. So a bundle whose number is
+ * at most that of the oldest retained point, and that this point does not list, is in no later point either (H10). The rule needs
+ * no clock and no lock, and holds even if a former backup leader is still running it.
+ */
+import type { BackupFolder } from '../restore-points/backup-folder.ts';
+import type { Bundle, BundleId } from '../restore-points/catalog.ts';
+
+export interface Collection {
+  readonly folder: BackupFolder;
+  /** The newest point up to this time is retained, so that the whole window can be restored. */
+  readonly windowStartMs: number;
+  /** The bundles of the newest point. */
+  readonly needed: ReadonlySet<Bundle>;
+  readonly shouldContinue: () => boolean;
+}
+
+const parallelDeletions = 8;
+
+/** Returns the needed bundles that are not in the store. Rejects with StoreError or BackupError. */
+export async function collectGarbage({ folder, windowStartMs, needed, shouldContinue }: Collection): Promise<Bundle[]> {
+  const header = await folder.pointAt(windowStartMs);
+  const oldestSequence = header?.sequence ?? 0;
+  const deletions = new Deletions(folder);
+  for await (const { sequence } of folder.points(0)) {
+    if (sequence >= oldestSequence || !shouldContinue()) break;
+    await deletions.add(folder.pointKey(sequence));
+  }
+  // The points go first, so that every point in the store is complete.
+  await deletions.flush();
+  const oldest = header && (await folder.readPoint(header.sequence));
+  const retained = new Set(oldest?.bundles.map(nameOf));
+  const missing = new Map(Array.from(needed, (bundle) => [nameOf(bundle), bundle]));
+  for await (const bundle of folder.bundles()) {
+    if (!shouldContinue()) return [];
+    missing.delete(nameOf(bundle));
+    const isGarbage = oldest !== null && bundle.sequence <= oldestSequence && !retained.has(nameOf(bundle));
+    if (isGarbage) await deletions.add(folder.bundleKey(bundle));
+  }
+  await deletions.flush();
+  return [...missing.values()];
+}
+
+function nameOf({ sequence, id }: BundleId): string {
+  return `${sequence}-${id}`;
+}
+
+class Deletions {
+  readonly #folder: BackupFolder;
+  readonly #keys: string[] = [];
+
+  constructor(folder: BackupFolder) {
+    this.#folder = folder;
+  }
+
+  async add(key: string): Promise<void> {
+    if (this.#keys.push(key) === parallelDeletions) await this.flush();
+  }
+
+  async flush(): Promise<void> {
+    const folder = this.#folder;
+    await Promise.all(this.#keys.splice(0).map((key) => folder.retrying(() => folder.store.delete(key))));
+  }
+}

@@ -1,0 +1,138 @@
+/**
+ * The backup leader's copy of the newest restore point, plus what has been uploaded since.
+ *
+ * Each point is written with `If-None-Match`, under the number after its predecessor's. If two brokers both act as the leader,
+ * one of them fails, and continues from the other's point. The store is thus the only record of the backup.
+ */
+import { Slices } from '@jackdaw/base';
+import { encodeSnapshotInSteps, type MetadataImage } from '@jackdaw/metadata';
+import { checkConditionalWrites } from '@jackdaw/store';
+import { isBackupError } from '../restore-points/backup-error.ts';
+import type { BackupFolder, ListedPoint } from '../restore-points/backup-folder.ts';
+import type { BackupKey } from '../restore-points/backup-key.ts';
+import { bundleIdBound, partitionKeyOf, sizeOfExtents, type Bundle } from '../restore-points/catalog.ts';
+import { encodePoint, type PointHeader, type RestorePoint } from '../restore-points/point-format.ts';
+import type { BackupBroker } from './backup-broker.ts';
+import type { Cut } from './take-cut.ts';
+import { TrackedPartition } from './tracked-partition.ts';
+import type { CutEntry } from './upload-cut.ts';
+
+export class PointChain {
+  readonly folder: BackupFolder;
+  /** Null if there is no point, or the newest is corrupt. */
+  newest: PointHeader | null = null;
+  readonly #broker: BackupBroker;
+  #head: ListedPoint | null = null;
+  #partitions = new Map<string, TrackedPartition>();
+  #hasConditionalWrites = false;
+
+  constructor(broker: BackupBroker, folder: BackupFolder) {
+    this.#broker = broker;
+    this.folder = folder;
+  }
+
+  get nextSequence(): number {
+    return (this.#head?.sequence ?? 0) + 1;
+  }
+
+  /** Continues from the store's newest point, unless that is the one in memory. Rejects with StoreError. */
+  async sync(): Promise<void> {
+    if (!(await this.#isCurrent())) await this.#load();
+    if (this.#hasConditionalWrites) return;
+    // Under a bundle's name, the test object is collected if the check is interrupted.
+    const id = Math.floor(this.#broker.random.float() * bundleIdBound);
+    await checkConditionalWrites(this.folder.store, this.folder.bundleKey({ sequence: this.nextSequence, id }));
+    this.#hasConditionalWrites = true;
+  }
+
+  /** Forgets the partitions and extents that a point at this cut does not need. */
+  async entriesFor({ partitions, timeMs }: Cut): Promise<CutEntry[]> {
+    const slices = new Slices('backup', this.#broker);
+    const kept = new Map<string, TrackedPartition>();
+    const entries: CutEntry[] = [];
+    for (const cut of partitions) {
+      if (slices.isOver) await new Promise<void>(slices.next);
+      const key = partitionKeyOf(cut);
+      const tracked = this.#partitions.get(key) ?? new TrackedPartition({ ...cut, extents: [] }, timeMs);
+      const config = this.#broker.topicConfigs.of(cut.topicName);
+      tracked.onCut(cut, config);
+      kept.set(key, tracked);
+      entries.push({ tracked, cut, config });
+    }
+    this.#partitions = kept;
+    return entries;
+  }
+
+  /** Writes the point of a cut that has been uploaded. Rejects with StoreError, after which the point may exist. */
+  async append({ image, timeMs }: Cut, key: BackupKey): Promise<void> {
+    const { folder, nextSequence: sequence } = this;
+    const partitions = [...this.#partitions.values()];
+    const header = {
+      sequence,
+      timeMs,
+      clusterId: image.clusterId ?? '',
+      keyId: key.id,
+      topics: new Set(partitions.map(({ topicId }) => topicId)).size,
+      partitions: partitions.length,
+      sizeBytes: partitions.reduce((sum, { extents }) => sum + sizeOfExtents(extents), 0),
+    };
+    const bytes = await encodePoint({ header, partitions, metadata: await this.#snapshotOf(image) }, key, this.#broker);
+    const { etag } = await folder.retrying(() => folder.store.put(folder.pointKey(sequence), bytes, { ifAbsent: true }));
+    this.#head = { sequence, etag };
+    this.newest = header;
+  }
+
+  bundles(): Set<Bundle> {
+    const bundles = new Set<Bundle>();
+    for (const { extents } of this.#partitions.values()) for (const { bundle } of extents) bundles.add(bundle);
+    return bundles;
+  }
+
+  /** Has the next round upload the records of these bundles again. */
+  dropBundles(bundles: ReadonlySet<Bundle>): void {
+    for (const tracked of this.#partitions.values()) {
+      const first = tracked.extents.find(({ bundle }) => bundles.has(bundle));
+      if (first !== undefined) tracked.dropAfter(first.baseOffset);
+    }
+  }
+
+  async #isCurrent(): Promise<boolean> {
+    const head = this.#head;
+    let hasHead = head === null;
+    for await (const { sequence, etag } of this.folder.points(head?.sequence ?? 0, 2)) {
+      if (sequence !== head?.sequence || etag !== head.etag) return false;
+      hasHead = true;
+    }
+    return hasHead;
+  }
+
+  async #load(): Promise<void> {
+    const head = await this.folder.newestPoint();
+    const point = head && (await this.#readIfIntact(head.sequence));
+    if (head === null) this.#broker.warn(`the restore points have disappeared from ${this.folder.store.url}; starting over`);
+    const timeMs = point?.header.timeMs ?? 0;
+    this.#partitions = new Map(point?.partitions.map((backup) => [partitionKeyOf(backup), new TrackedPartition(backup, timeMs)]));
+    this.#head = head;
+    this.newest = point?.header ?? null;
+  }
+
+  /** Continuing from an earlier point instead could revive bundles that are being collected. */
+  async #readIfIntact(sequence: number): Promise<RestorePoint | null> {
+    try {
+      return await this.folder.readPoint(sequence);
+    } catch (error) {
+      if (!isBackupError(error, 'BACKUP_DAMAGED', 'NEWER_BACKUP')) throw error;
+      this.#broker.warn(`${error.message}, so the backup uploads all records again`);
+      return null;
+    }
+  }
+
+  async #snapshotOf(image: MetadataImage): Promise<Uint8Array> {
+    const slices = new Slices('restore point', this.#broker);
+    for (const steps = encodeSnapshotInSteps(image); ;) {
+      if (slices.isOver) await new Promise<void>(slices.next);
+      const step = steps.next();
+      if (step.done === true) return step.value;
+    }
+  }
+}

@@ -1,0 +1,98 @@
+/**
+ * Records a consistent end offset for every partition of the cluster, without stopping producers.
+ *
+ * 1. Every broker holds back new commit markers and scheduled deliveries, and finishes the commits in progress. Until the
+ *    release, a transaction therefore has its commit marker in all of its partitions or in none (H7).
+ * 2. The leaders report their high watermarks, one kind of partition at a time. A partition that refers to records comes before
+ *    the partitions that have them: group offsets, share state, schedules, ordinary topics, and then schemas (H8).
+ * 3. The metadata comes last. It must show every reporting leader still in its epoch, because a deposed leader's high watermark
+ *    may be behind what consumers have read.
+ */
+import { expectDefined, pushAll, Slices, type NodeId } from '@jackdaw/base';
+import { hasBackupCapability, internalTopics, noLeader, type MetadataImage } from '@jackdaw/metadata';
+import { cutSteps, type CutBackupResponse } from '@jackdaw/protocol';
+import { partitionKeyOf } from '../restore-points/catalog.ts';
+import type { BackupBroker } from './backup-broker.ts';
+import type { BackupPeers } from './backup-peers.ts';
+import type { PartitionCut } from './local-round.ts';
+
+export interface CutPartition extends PartitionCut {
+  readonly topicName: string;
+  readonly leaderId: NodeId;
+}
+
+export interface Cut {
+  readonly roundId: string;
+  readonly timeMs: number;
+  /** A private copy of the metadata. */
+  readonly image: MetadataImage;
+  /** Every partition of the image, except those of the transaction log. */
+  readonly partitions: readonly CutPartition[];
+  readonly brokers: ReadonlyMap<NodeId, Pick<CutBackupResponse, 'keyId' | 'maxUploads'>>;
+}
+
+const { hold, groups, shareState, schedules, records, schemas, release } = cutSteps;
+
+/** Takes a cut, and keeps the brokers' rounds open until `use` has settled. Rejects with the reason if the cut fails. */
+export async function withCut<T>(broker: BackupBroker, peers: BackupPeers, use: (cut: Cut) => Promise<T>): Promise<T> {
+  const roundId = Buffer.from(broker.random.bytes(8)).toString('hex');
+  const brokerIds = await participantsOf(broker);
+  const runStep = (step: number): Promise<CutBackupResponse[]> =>
+    Promise.all(brokerIds.map((brokerId) => peers.cut(brokerId, roundId, step)));
+  try {
+    // Nothing is held until every broker has responded once.
+    const prepared = await runStep(cutSteps.prepare);
+    const reports: CutBackupResponse[] = [];
+    for (const step of [hold, groups, shareState, schedules, records, schemas, release]) pushAll(reports, await runStep(step));
+    const timeMs = Math.floor(broker.clock.wallMs());
+    await peers.confirmMetadata();
+    const image = broker.image().clone();
+    const partitions = await confirmedPartitions(broker, image, reports);
+    const brokers = new Map(brokerIds.map((id, i) => [id, expectDefined(prepared[i], 'every broker has responded')]));
+    return await use({ roundId, timeMs, image, partitions, brokers });
+  } finally {
+    // A broker that misses this ends its round by itself.
+    runStep(cutSteps.finish).catch(() => undefined);
+  }
+}
+
+/** Returns the unfenced brokers. Rejects if the metadata already shows that a cut would fail. */
+async function participantsOf(broker: BackupBroker): Promise<NodeId[]> {
+  const slices = new Slices('backup', broker);
+  for (const { name, partitions } of [...broker.image().topicsById.values()]) {
+    if (slices.isOver) await new Promise<void>(slices.next);
+    for (const [partition, { leader }] of partitions) {
+      if (leader === noLeader) throw new Error(`partition ${name}-${partition} is offline`);
+    }
+  }
+  const unfenced = [...broker.image().brokers.values()].filter(({ fenced }) => !fenced);
+  const lacking = unfenced.filter((one) => !hasBackupCapability(one)).map(({ brokerId }) => brokerId);
+  if (lacking.length > 0) throw new Error(`jackdaw.backup.enable is not set on broker(s) ${lacking.join(', ')}`);
+  return unfenced.map(({ brokerId }) => brokerId);
+}
+
+async function confirmedPartitions(
+  broker: BackupBroker,
+  image: MetadataImage,
+  reports: readonly CutBackupResponse[],
+): Promise<CutPartition[]> {
+  const slices = new Slices('backup', broker);
+  const reported = new Map<string, PartitionCut>();
+  for (const report of reports) {
+    if (slices.isOver) await new Promise<void>(slices.next);
+    for (const cut of report.partitions) {
+      if (image.partition(cut.topicId, cut.partition)?.leaderEpoch === cut.leaderEpoch) reported.set(partitionKeyOf(cut), cut);
+    }
+  }
+  const confirmed: CutPartition[] = [];
+  for (const { id: topicId, name: topicName, partitions } of image.topicsById.values()) {
+    if (slices.isOver) await new Promise<void>(slices.next);
+    for (const [partition, { leader: leaderId }] of partitions) {
+      const cut = reported.get(partitionKeyOf({ topicId, partition }));
+      if (cut === undefined) throw new Error(`the leader of partition ${topicName}-${partition} has changed or is not ready`);
+      // A restore aborts all open transactions, so it has no use for their state.
+      if (topicName !== internalTopics.transactionState) confirmed.push({ ...cut, topicName, leaderId });
+    }
+  }
+  return confirmed;
+}

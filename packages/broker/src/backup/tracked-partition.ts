@@ -1,0 +1,120 @@
+/**
+ * The backup leader's record of one partition: the extents that it has, and what must be uploaded to reach a cut.
+ *
+ * Usually that is just the new records. Extents are dropped and uploaded again if they do not match the leader's log after an
+ * unclean election, or if compaction has made them unsafe or wasteful.
+ */
+import type { LeaderEpoch, Offset } from '@jackdaw/base';
+import type { TopicConfig } from '@jackdaw/metadata';
+import { errorName, uploadOutcomes } from '@jackdaw/protocol';
+import { endOffsetOf, sizeOfExtents, type Bundle, type Extent, type PartitionBackup } from '../restore-points/catalog.ts';
+import type { CutPartition } from './take-cut.ts';
+import type { UploadRange, UploadResult } from './upload-ranges.ts';
+
+export type CompactionConfig = Pick<TopicConfig, 'isCompacting' | 'deleteRetentionMs'>;
+
+/** A compacted partition is uploaded again when its backup is this much larger than twice its log. */
+const compactionSlackBytes = 1024 * 1024;
+
+export class TrackedPartition implements PartitionBackup {
+  readonly topicId: string;
+  readonly partition: number;
+  leaderEpoch: LeaderEpoch;
+  startOffset: Offset;
+  extents: Extent[];
+  /** Set after records were deleted before they could be uploaded. The partition then goes first. */
+  isUrgent = false;
+  /**
+   * No tombstone or marker that the extents depend on had been compacted at this time. Each therefore stays in the log for
+   * `delete.retention.ms` from then on.
+   */
+  #safeSinceMs: number;
+  /** Whether all extents were uploaded for the current cut, with compaction paused. */
+  #isFresh = false;
+
+  constructor({ topicId, partition, leaderEpoch, startOffset, extents }: PartitionBackup, timeMs: number) {
+    this.topicId = topicId;
+    this.partition = partition;
+    this.leaderEpoch = leaderEpoch;
+    this.startOffset = startOffset;
+    this.extents = [...extents];
+    this.#safeSinceMs = timeMs;
+  }
+
+  /** Drops the extents that a point at this cut does not need. */
+  onCut(cut: CutPartition, config: CompactionConfig): void {
+    this.#isFresh = false;
+    if (endOffsetOf(this) > cut.endOffset) this.#rewind(cut, cut.endOffset);
+    // A new leader may have an earlier log start offset than its predecessor.
+    this.startOffset = Math.max(this.startOffset, cut.startOffset);
+    if ((this.extents[0]?.endOffset ?? Infinity) <= this.startOffset) {
+      this.extents = this.extents.filter(({ endOffset }) => endOffset > this.startOffset);
+    }
+    if (config.isCompacting && sizeOfExtents(this.extents) > 2 * cut.sizeBytes + compactionSlackBytes) this.extents = [];
+  }
+
+  /** Returns null once the extents reach the cut. */
+  nextRange(cut: CutPartition, config: CompactionConfig, cutMs: number, nowMs: number): UploadRange | null {
+    const { topicId, partition, leaderEpoch, endOffset: toOffset } = cut;
+    const last = this.extents.at(-1);
+    if (last === undefined) {
+      this.leaderEpoch = leaderEpoch;
+      this.startOffset = cut.startOffset;
+      this.#safeSinceMs = cutMs;
+      this.#isFresh = true;
+    }
+    const fromOffset = endOffsetOf(this);
+    const previousEpoch = last === undefined || this.leaderEpoch === leaderEpoch ? -1 : last.lastEpoch;
+    if (fromOffset === toOffset && previousEpoch < 0) {
+      this.#safeSinceMs = cutMs;
+      return null;
+    }
+    // Half of the retention leaves a margin for the brokers' clocks (H9).
+    const allowsCompacted = this.#isFresh || nowMs - this.#safeSinceMs < config.deleteRetentionMs / 2;
+    return { topicId, partition, leaderEpoch, fromOffset, toOffset, previousEpoch, allowsCompacted };
+  }
+
+  /** Applies the result of `nextRange`. Returns the reason if the partition cannot reach the cut, and otherwise null. */
+  onResult(cut: CutPartition, range: UploadRange, result: UploadResult, bundles: readonly Bundle[]): string | null {
+    const name = `${cut.topicName}-${cut.partition}`;
+    switch (result.outcome) {
+      case uploadOutcomes.uploaded: {
+        const extent = extentOf(range, result, bundles, 0);
+        if (extent !== null) this.extents.push(extent);
+        this.leaderEpoch = cut.leaderEpoch;
+        return null;
+      }
+      case uploadOutcomes.diverged:
+        this.#rewind(cut, range.fromOffset - 1);
+        return null;
+      case uploadOutcomes.compacted:
+        if (this.#isFresh) return `partition ${name} has no batch at offset ${range.fromOffset}`;
+        this.extents = [];
+        return null;
+      case uploadOutcomes.deleted:
+        this.isUrgent = true;
+        return `records of partition ${name} were deleted before they were uploaded`;
+      default:
+        return `partition ${name} cannot be read from offset ${range.fromOffset} (${errorName(result.errorCode)})`;
+    }
+  }
+
+  /** Drops the extents that end after `offset`, so that their records are uploaded again. */
+  dropAfter(offset: Offset): void {
+    this.extents = this.extents.filter(({ endOffset }) => endOffset <= offset);
+    this.#safeSinceMs = 0;
+  }
+
+  /** After an unclean election, the log start offset is the new leader's too, even if it is earlier. */
+  #rewind(cut: CutPartition, offset: Offset): void {
+    this.dropAfter(offset);
+    if (cut.startOffset < this.startOffset) this.extents = [];
+  }
+}
+
+/** Returns null if the range was empty. */
+export function extentOf(range: UploadRange, result: UploadResult, bundles: readonly Bundle[], level: number): Extent | null {
+  const { endOffset, lastEpoch, position, sizeBytes, crc } = result;
+  const bundle = bundles[result.bundle];
+  return bundle ? { baseOffset: range.fromOffset, endOffset, lastEpoch, bundle, position, sizeBytes, crc, level } : null;
+}

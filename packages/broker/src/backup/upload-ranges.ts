@@ -1,0 +1,145 @@
+/**
+ * Handles UploadBackup: copies ranges of the logs that this broker leads into one buffer, and uploads that as bundles.
+ *
+ * Small extents share a bundle, so the number of PUTs follows the bytes and not the partitions. A large extent gets its own,
+ * which can be deleted as soon as retention has passed it.
+ */
+import { Slices } from '@jackdaw/base';
+import type { ReadBuffers } from '@jackdaw/log';
+import {
+  batchBaseOffset,
+  batchLastOffset,
+  batchLeaderEpoch,
+  batchRecordsCount,
+  crc32c,
+  eachBatch,
+  ErrorCode,
+  isError,
+  uploadOutcomes,
+  type UploadBackupRequest,
+  type UploadBackupResponse,
+} from '@jackdaw/protocol';
+import { readBothTiers, type LeaderReplica } from '../fetch/both-tiers.ts';
+import type { BackupFolder } from '../restore-points/backup-folder.ts';
+import { bundleIdBound } from '../restore-points/catalog.ts';
+import type { BackupBroker } from './backup-broker.ts';
+import type { LocalRound } from './local-round.ts';
+
+export type UploadRange = UploadBackupRequest['ranges'][number];
+export type UploadResult = UploadBackupResponse['results'][number];
+
+export interface UploadContext {
+  readonly broker: BackupBroker;
+  readonly folder: BackupFolder;
+  /** Null while extents are merged. */
+  readonly round: LocalRound | null;
+  readonly buffers: ReadBuffers;
+}
+
+export const maxBundleBytes = 16 * 1024 * 1024;
+export const largeExtentBytes = 4 * 1024 * 1024;
+const readBytes = 1024 * 1024;
+
+interface CopiedRange {
+  readonly result: UploadResult;
+  readonly chunks: readonly Buffer[];
+}
+
+const nothing = { errorCode: ErrorCode.NONE, bundle: -1, position: 0, sizeBytes: 0, crc: 0, endOffset: -1, lastEpoch: -1 };
+
+/** Rejects with StoreError. */
+export async function uploadRanges(context: UploadContext, request: UploadBackupRequest): Promise<UploadBackupResponse> {
+  const { broker, folder } = context;
+  const slices = new Slices('backup', broker);
+  const copies: CopiedRange[] = [];
+  let leftBytes = request.maxBytes;
+  for (const range of request.ranges) {
+    if (leftBytes <= 0) break;
+    const copy = await copyRange(context, range, leftBytes, slices);
+    copies.push(copy);
+    leftBytes -= copy.result.sizeBytes;
+  }
+  const large = copies.filter(({ result }) => result.sizeBytes >= largeExtentBytes);
+  const small = copies.filter(({ result }) => result.sizeBytes > 0 && result.sizeBytes < largeExtentBytes);
+  const groups = [...large.map((copy) => [copy]), ...(small.length > 0 ? [small] : [])];
+  const bundles: UploadBackupResponse['bundles'] = [];
+  for (const group of groups) {
+    let sizeBytes = 0;
+    for (const { result } of group) {
+      result.bundle = bundles.length;
+      result.position = sizeBytes;
+      sizeBytes += result.sizeBytes;
+    }
+    const id = Math.floor(broker.random.float() * bundleIdBound);
+    const body = group === small ? Buffer.concat(group.flatMap(({ chunks }) => chunks)) : bodyOf(group, sizeBytes);
+    await folder.retrying(() => folder.store.put(folder.bundleKey({ sequence: request.sequence, id }), body));
+    bundles.push({ id, sizeBytes });
+  }
+  return { errorMessage: null, bundles, results: copies.map(({ result }) => result) };
+}
+
+function bodyOf(group: readonly CopiedRange[], sizeBytes: number): { sizeBytes: number; chunks: () => AsyncIterable<Buffer> } {
+  return {
+    sizeBytes,
+    chunks: async function* () {
+      for (const { chunks } of group) yield* chunks;
+    },
+  };
+}
+
+async function copyRange(context: UploadContext, range: UploadRange, maxBytes: number, slices: Slices): Promise<CopiedRange> {
+  const { broker, round } = context;
+  if (slices.isOver) await new Promise<void>(slices.next);
+  const replica = broker.replicas.getById(range.topicId, range.partition);
+  const leader = replica?.leader;
+  if (replica === undefined || leader?.leaderEpoch !== range.leaderEpoch) return unreadable(ErrorCode.NOT_LEADER_OR_FOLLOWER);
+  if (range.previousEpoch >= 0) {
+    if (range.fromOffset <= replica.bounds.logStartOffset) return without(uploadOutcomes.deleted);
+    if (replica.reader.epochForOffset(range.fromOffset - 1) !== range.previousEpoch) return without(uploadOutcomes.diverged);
+  }
+  round?.pauseCompaction(replica);
+  const copy = await copyBatches({ replica, leader }, range, { maxBytes, slices, buffers: context.buffers });
+  if (copy.result.endOffset === range.toOffset) round?.resumeCompaction(replica);
+  return copy;
+}
+
+async function copyBatches(
+  source: LeaderReplica,
+  { fromOffset, toOffset, allowsCompacted }: UploadRange,
+  { maxBytes, slices, buffers }: { readonly maxBytes: number; readonly slices: Slices; readonly buffers: ReadBuffers },
+): Promise<CopiedRange> {
+  const result = { ...nothing, outcome: uploadOutcomes.uploaded, endOffset: fromOffset };
+  const chunks: Buffer[] = [];
+  while (result.endOffset < toOffset && result.sizeBytes < maxBytes) {
+    if (slices.isOver) await new Promise<void>(slices.next);
+    const limits = { maxOffset: toOffset, maxBytes: Math.min(readBytes, maxBytes - result.sizeBytes), minOneBatch: true };
+    const read = await readBothTiers(source, { ...limits, fetchOffset: result.endOffset, buffers });
+    if (isError(read)) return unreadable(read);
+    if (read.kind === 'corrupt') return unreadable(ErrorCode.CORRUPT_MESSAGE);
+    if (read.kind === 'outOfRange') return without(uploadOutcomes.deleted);
+    // Only compaction leaves no batch that ends at `toOffset`.
+    if (read.sizeBytes === 0) return without(uploadOutcomes.compacted);
+    // The chunks are views of caches and pooled buffers, which must not stay pinned while the store is slow.
+    const bytes = Buffer.concat(read.chunks, read.sizeBytes);
+    for (const chunk of read.chunks) buffers.giveBack(chunk);
+    for (const position of eachBatch(bytes)) {
+      const endOffset = batchLastOffset(bytes, position) + 1;
+      const offsets = endOffset - Math.min(result.endOffset, batchBaseOffset(bytes, position));
+      if (!allowsCompacted && batchRecordsCount(bytes, position) < offsets) return without(uploadOutcomes.compacted);
+      result.endOffset = endOffset;
+      result.lastEpoch = batchLeaderEpoch(bytes, position);
+    }
+    result.crc = crc32c(bytes, 0, bytes.length, result.crc);
+    result.sizeBytes += bytes.length;
+    chunks.push(bytes);
+  }
+  return { result, chunks };
+}
+
+function without(outcome: number): CopiedRange {
+  return { result: { ...nothing, outcome }, chunks: [] };
+}
+
+function unreadable(errorCode: ErrorCode): CopiedRange {
+  return { result: { ...nothing, outcome: uploadOutcomes.unreadable, errorCode }, chunks: [] };
+}

@@ -1,0 +1,58 @@
+/**
+ * The catalog of a restore point, which lists where each partition's records are in the object store.
+ *
+ * A *bundle* is an immutable object with record batches of one or more partitions, and nothing else. An *extent* is one
+ * partition's range of batches in a bundle.
+ */
+import type { LeaderEpoch, Offset } from '@jackdaw/base';
+
+export interface BundleId {
+  /** The number of the first restore point that can refer to the bundle. */
+  readonly sequence: number;
+  /** Random, and below `bundleIdBound`. */
+  readonly id: number;
+}
+
+/** The extents of a catalog share one object for each bundle. */
+export interface Bundle extends BundleId {
+  readonly sizeBytes: number;
+}
+
+export interface Extent {
+  /** The first batch may begin before this offset. */
+  readonly baseOffset: Offset;
+  readonly endOffset: Offset;
+  /** The leader epoch of the last batch. */
+  readonly lastEpoch: LeaderEpoch;
+  readonly bundle: Bundle;
+  readonly position: number;
+  readonly sizeBytes: number;
+  /** The CRC-32C of all its bytes. The batches' own CRCs do not cover their offsets and leader epochs. */
+  readonly crc: number;
+  /** How often its records have been merged with those of other extents. */
+  readonly level: number;
+}
+
+export interface PartitionBackup {
+  readonly topicId: string;
+  readonly partition: number;
+  /** The epoch of the leader whose log the extents are known to match. */
+  readonly leaderEpoch: LeaderEpoch;
+  readonly startOffset: Offset;
+  /** In order and without gaps. The first contains the start offset. */
+  readonly extents: readonly Extent[];
+}
+
+export const bundleIdBound = 2 ** 48;
+
+export function endOffsetOf({ startOffset, extents }: PartitionBackup): Offset {
+  return extents.at(-1)?.endOffset ?? startOffset;
+}
+
+export function sizeOfExtents(extents: readonly Extent[]): number {
+  return extents.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+}
+
+export function partitionKeyOf({ topicId, partition }: Pick<PartitionBackup, 'topicId' | 'partition'>): string {
+  return `${topicId}:${partition}`;
+}

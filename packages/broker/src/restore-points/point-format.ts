@@ -1,0 +1,195 @@
+/**
+ * The format of a restore point, which is one object:
+ *
+ *     magic int32 | version int16 | header | CRC-32C of all bytes before it
+ *     bundles | partitions, with their extents
+ *     the encrypted metadata snapshot
+ *     CRC-32C of all bytes before it
+ *
+ * The header can be read by itself. The catalog has only ids, offsets and sizes, so the brokers can continue a backup after the
+ * key has changed. The encryption authenticates everything before the snapshot.
+ */
+import { expectDefined, Slices, type EventLoop, type Randomness } from '@jackdaw/base';
+import { crc32c, ProtocolError, Reader, Writer } from '@jackdaw/protocol';
+import { backupDamaged, BackupError } from './backup-error.ts';
+import type { BackupKey } from './backup-key.ts';
+import type { Bundle, Extent, PartitionBackup } from './catalog.ts';
+
+export interface PointHeader {
+  /** The points of a backup are numbered from 1. */
+  readonly sequence: number;
+  /** The wall-clock time at which the offsets had been recorded. */
+  readonly timeMs: number;
+  readonly clusterId: string;
+  readonly keyId: string;
+  readonly topics: number;
+  readonly partitions: number;
+  /** The size of one copy of all record batches. */
+  readonly sizeBytes: number;
+}
+
+export interface RestorePoint {
+  readonly header: PointHeader;
+  readonly bundles: readonly Bundle[];
+  readonly partitions: readonly PartitionBackup[];
+  /** Returns the body of a metadata snapshot. Throws BackupError. */
+  readonly openMetadata: (key: BackupKey) => Uint8Array;
+}
+
+export interface PointContent {
+  readonly header: PointHeader;
+  readonly partitions: readonly PartitionBackup[];
+  readonly metadata: Uint8Array;
+}
+
+export const maxHeaderBytes = 1024;
+/** "JDRP" */
+const magic = 0x4a44_5250;
+const version = 1;
+const crcBytes = 4;
+const maxClusterIdLength = 256;
+
+/** The partitions must not change until this resolves. */
+export async function encodePoint(
+  { header, partitions, metadata }: PointContent,
+  key: BackupKey,
+  platform: EventLoop & { readonly random: Randomness },
+): Promise<Buffer> {
+  const slices = new Slices('restore point', platform);
+  const indexes = new Map<Bundle, number>();
+  const ofBundles = new Writer();
+  const ofPartitions = new Writer();
+  const indexOf = (bundle: Bundle): number => {
+    const known = indexes.get(bundle);
+    if (known !== undefined) return known;
+    ofBundles.int64(bundle.sequence);
+    ofBundles.int64(bundle.id);
+    ofBundles.int32(bundle.sizeBytes);
+    return indexes.set(bundle, indexes.size).size - 1;
+  };
+  ofPartitions.int32(partitions.length);
+  for (const partition of partitions) {
+    if (slices.isOver) await new Promise<void>(slices.next);
+    writePartition(ofPartitions, partition, indexOf);
+  }
+  const start = new Writer();
+  writeHeader(start, header);
+  start.uint32(crc32c(start.toBytes()));
+  start.int32(indexes.size);
+  const clear = Buffer.concat([start.toBytes(), ofBundles.toBytes(), ofPartitions.toBytes()]);
+  const bytes = Buffer.concat([clear, key.seal(metadata, clear, platform.random), Buffer.alloc(crcBytes)]);
+  bytes.writeUInt32BE(crc32c(bytes, 0, bytes.length - crcBytes), bytes.length - crcBytes);
+  return bytes;
+}
+
+/** Decodes the first `maxHeaderBytes` of a point. Throws BackupError. */
+export function decodePointHeader(bytes: Uint8Array, sequence: number): PointHeader {
+  try {
+    return readHeader(bytes, new Reader(bytes), sequence);
+  } catch (error) {
+    throw error instanceof ProtocolError ? backupDamaged(`restore point ${sequence} has a malformed header`) : error;
+  }
+}
+
+/** Rejects with BackupError. */
+export async function decodePoint(bytes: Buffer, sequence: number, loop: EventLoop): Promise<RestorePoint> {
+  const header = decodePointHeader(bytes, sequence);
+  const body = bytes.subarray(0, -crcBytes);
+  if (crc32c(body) !== bytes.readUInt32BE(body.length)) throw backupDamaged(`restore point ${sequence} fails its checksum`);
+  const slices = new Slices('restore point', loop);
+  const reader = new Reader(body);
+  const bundles: Bundle[] = [];
+  const partitions: PartitionBackup[] = [];
+  try {
+    readHeader(body, reader, sequence);
+    for (let left = reader.int32(); left > 0; left--) {
+      bundles.push({ sequence: reader.int64(), id: reader.int64(), sizeBytes: reader.int32() });
+    }
+    for (let left = reader.int32(); left > 0; left--) {
+      if (slices.isOver) await new Promise<void>(slices.next);
+      partitions.push(readPartition(reader, bundles));
+    }
+  } catch (error) {
+    throw error instanceof ProtocolError ? backupDamaged(`restore point ${sequence} is malformed`) : error;
+  }
+  const { position } = reader;
+  const openMetadata = (key: BackupKey): Uint8Array => {
+    if (key.id !== header.keyId) {
+      const problem = `restore point ${sequence} was encrypted with key ${header.keyId}, but the given key is ${key.id}`;
+      throw new BackupError('WRONG_KEY', problem, 'use the jackdaw.backup.encryption.key that the cluster had at that time');
+    }
+    const metadata = key.open(body.subarray(position), body.subarray(0, position));
+    if (metadata === null) throw backupDamaged(`restore point ${sequence} has been altered`);
+    return metadata;
+  };
+  return { header, bundles, partitions, openMetadata };
+}
+
+function writeHeader(writer: Writer, header: PointHeader): void {
+  writer.int32(magic);
+  writer.int16(version);
+  writer.int64(header.sequence);
+  writer.int64(header.timeMs);
+  writer.string(header.clusterId.slice(0, maxClusterIdLength));
+  writer.string(header.keyId);
+  writer.int32(header.topics);
+  writer.int32(header.partitions);
+  writer.int64(header.sizeBytes);
+}
+
+function readHeader(bytes: Uint8Array, reader: Reader, sequence: number): PointHeader {
+  if (reader.int32() !== magic) throw backupDamaged(`the object of restore point ${sequence} is not a restore point`);
+  const found = reader.int16();
+  const header = {
+    sequence: reader.int64(),
+    timeMs: reader.int64(),
+    clusterId: reader.string(),
+    keyId: reader.string(),
+    topics: reader.int32(),
+    partitions: reader.int32(),
+    sizeBytes: reader.int64(),
+  };
+  const crc = crc32c(bytes, 0, reader.position);
+  if (reader.uint32() !== crc) throw backupDamaged(`restore point ${sequence} fails its checksum`);
+  if (header.sequence !== sequence) throw backupDamaged(`the object of restore point ${sequence} holds point ${header.sequence}`);
+  if (found === version) return header;
+  const problem = `restore point ${sequence} has format ${found}, but this release reads only format ${version}`;
+  throw new BackupError('NEWER_BACKUP', problem, 'use the release that made the backup, or a later one');
+}
+
+function writePartition(writer: Writer, backup: PartitionBackup, indexOf: (bundle: Bundle) => number): void {
+  writer.uuid(backup.topicId);
+  writer.unsignedVarint(backup.partition);
+  writer.int32(backup.leaderEpoch);
+  writer.int64(backup.startOffset);
+  writer.int64(backup.extents[0]?.baseOffset ?? backup.startOffset);
+  writer.unsignedVarint(backup.extents.length);
+  for (const extent of backup.extents) {
+    writer.int64(extent.endOffset);
+    writer.int32(extent.lastEpoch);
+    writer.unsignedVarint(indexOf(extent.bundle));
+    writer.unsignedVarint(extent.position);
+    writer.unsignedVarint(extent.sizeBytes);
+    writer.uint32(extent.crc);
+    writer.unsignedVarint(extent.level);
+  }
+}
+
+function readPartition(reader: Reader, bundles: readonly Bundle[]): PartitionBackup {
+  const [topicId, partition, leaderEpoch, startOffset] = [reader.uuid(), reader.unsignedVarint(), reader.int32(), reader.int64()];
+  const firstOffset = reader.int64();
+  const extents: Extent[] = [];
+  for (let left = reader.unsignedVarint(); left > 0; left--) {
+    extents.push({
+      baseOffset: extents.at(-1)?.endOffset ?? firstOffset,
+      endOffset: reader.int64(),
+      lastEpoch: reader.int32(),
+      bundle: expectDefined(bundles[reader.unsignedVarint()], 'an extent is in a listed bundle'),
+      position: reader.unsignedVarint(),
+      sizeBytes: reader.unsignedVarint(),
+      crc: reader.uint32(),
+      level: reader.unsignedVarint(),
+    });
+  }
+  return { topicId, partition, leaderEpoch, startOffset, extents };
+}

@@ -1,0 +1,11 @@
+/** What the CLI and the simulator need to read and restore backups, re-exported by `src/index.ts`. */
+export { BackupError } from '../restore-points/backup-error.ts';
+export type { BackupFolder } from '../restore-points/backup-folder.ts';
+export type { PartitionBackup } from '../restore-points/catalog.ts';
+export type { PointHeader } from '../restore-points/point-format.ts';
+export { committedBatches } from './committed-batches.ts';
+export { findBackups, openPoint, type OpenPoint, type PointChoice } from './find-point.ts';
+export { forEachPartition } from './read-extents.ts';
+export { prepareRestore } from './restore-node.ts';
+export type { RestorePlan } from './restore-plan.ts';
+export { verifyPoint } from './verify-point.ts';

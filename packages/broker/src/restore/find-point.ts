@@ -1,0 +1,90 @@
+/** Finds the backup and the restore point that an operator asks for, with nothing but read access to the store. */
+import { decodeSnapshot, MetadataFormatError, type MetadataImage } from '@jackdaw/metadata';
+import type { ObjectStore } from '@jackdaw/store';
+import type { Platform } from '../platform/platform.ts';
+import { BackupError } from '../restore-points/backup-error.ts';
+import { BackupFolder } from '../restore-points/backup-folder.ts';
+import { BackupKey } from '../restore-points/backup-key.ts';
+import type { PointHeader, RestorePoint } from '../restore-points/point-format.ts';
+
+export interface PointChoice {
+  /** Null if the store has only one backup. */
+  readonly backupId: string | null;
+  /** The number of a point, or the time up to which the newest one is taken. */
+  readonly point: { readonly sequence: number } | { readonly atMs: number };
+}
+
+export interface OpenPoint extends RestorePoint {
+  readonly folder: BackupFolder;
+  readonly image: MetadataImage;
+}
+
+/** A restore may take hours, and rides out an outage of about a minute. */
+const patientAttempts = 9;
+/** A store that cannot be reached at the start is more likely misconfigured. */
+const firstAttempts = 3;
+const maxListedBackups = 10;
+
+/** Returns the backups in the store, or just the one with this id. Rejects with BackupError if there is none. */
+export async function findBackups(
+  store: ObjectStore,
+  { clock, scheduler }: Pick<Platform, 'clock' | 'scheduler'>,
+  backupId: string | null,
+): Promise<BackupFolder[]> {
+  const access = { store, clock, scheduler, timers: scheduler };
+  const ids = (await BackupFolder.listAll({ ...access, attempts: firstAttempts })).map((folder) => folder.backupId);
+  const chosen = ids.filter((id) => backupId === null || id === backupId);
+  if (chosen.length > 0) return chosen.map((id) => new BackupFolder({ ...access, attempts: patientAttempts }, id));
+  if (ids.length > 0)
+    throw new BackupError('NO_BACKUP', `${store.url} has no backup ${backupId}`, '`jackdaw backup list` shows its backups');
+  throw new BackupError('NO_BACKUP', `there is no backup in ${store.url}`, "give the URL of the cluster's jackdaw.store.url");
+}
+
+/** Rejects with BackupError or StoreError. `onDamaged` is called for each corrupt point that a search by time has skipped. */
+export async function openPoint(
+  store: ObjectStore,
+  platform: Pick<Platform, 'clock' | 'scheduler'>,
+  { backupId, point: choice, encryptionKey }: PointChoice & { readonly encryptionKey: string },
+  onDamaged: (error: BackupError) => void,
+): Promise<OpenPoint> {
+  const folder = await onlyBackupOf(await findBackups(store, platform, backupId));
+  const sequence = 'sequence' in choice ? choice.sequence : (await folder.pointAt(choice.atMs, onDamaged))?.sequence;
+  const point = sequence === undefined ? null : await folder.readPoint(sequence);
+  if (point === null) throw await noSuchPoint(folder, choice);
+  try {
+    const image = decodeSnapshot(point.openMetadata(new BackupKey(encryptionKey)), { index: 0, term: 0 });
+    return { ...point, folder, image };
+  } catch (error) {
+    if (!(error instanceof MetadataFormatError)) throw error;
+    throw new BackupError('NEWER_BACKUP', error.message, 'use the release that made the backup, or a later one');
+  }
+}
+
+/** Never guesses: the newest backup may be that of an empty cluster that was started after the disaster. */
+async function onlyBackupOf(folders: readonly BackupFolder[]): Promise<BackupFolder> {
+  const [first] = folders;
+  if (first !== undefined && folders.length === 1) return first;
+  const listed: string[] = [];
+  for (const folder of folders.slice(0, maxListedBackups)) {
+    const newest = await folder.pointAt(Infinity);
+    const content = newest && `cluster ${newest.clusterId}, ${newest.topics} topic(s), until ${timeOf(newest)}`;
+    listed.push(`${folder.backupId} (${content ?? 'no restore point'})`);
+  }
+  const problem = `the store has ${folders.length} backups: ${listed.join('; ')}`;
+  throw new BackupError('SEVERAL_BACKUPS', problem, 'choose one with --backup ID');
+}
+
+async function noSuchPoint(folder: BackupFolder, choice: PointChoice['point']): Promise<BackupError> {
+  const [oldest, newest] = [await folder.firstPointFrom(0), await folder.pointAt(Infinity)];
+  const backup = `backup ${folder.backupId}`;
+  if (oldest === null || newest === null) {
+    return new BackupError('NO_RESTORE_POINT', `${backup} has no restore point yet`, 'see `jackdaw backup status`');
+  }
+  const requested = 'sequence' in choice ? String(choice.sequence) : `up to ${new Date(choice.atMs).toISOString()}`;
+  const range = `its points are ${oldest.sequence} (${timeOf(oldest)}) to ${newest.sequence} (${timeOf(newest)})`;
+  return new BackupError('NO_RESTORE_POINT', `${backup} has no restore point ${requested}`, range);
+}
+
+function timeOf({ timeMs }: PointHeader): string {
+  return new Date(timeMs).toISOString();
+}

@@ -1,0 +1,116 @@
+/**
+ * Restores one node of a new cluster into its empty data directories (docs/decisions/0025-backup.md). They end up as if the
+ * cluster had been shut down cleanly at the restore point. The store is only read.
+ */
+import { makeDirectoryDurable, type LogManager } from '@jackdaw/log';
+import { encodeSnapshot } from '@jackdaw/metadata';
+import { installNodeRsCrc32c } from '../codecs/native-crc32c.ts';
+import type { BrokerConfig } from '../config/broker-config.ts';
+import type { Notices } from '../logging/notices.ts';
+import type { Platform } from '../platform/platform.ts';
+import { withStoredIdentity } from '../quorum/join-cluster.ts';
+import { quorumDirectory } from '../quorum/missing-metadata.ts';
+import { RaftStore } from '../quorum/raft-store.ts';
+import { TopicConfigs } from '../replica/topic-configs.ts';
+import { backupDamaged } from '../restore-points/backup-error.ts';
+import { endOffsetOf } from '../restore-points/catalog.ts';
+import { openLogs } from '../storage/open-logs.ts';
+import { abortOpenTransactions, appendExtent, setLogStart } from '../storage/restore-log.ts';
+import type { OpenPoint } from './find-point.ts';
+import { forEachPartition, readExtents } from './read-extents.ts';
+import { beginRestore, expectRoom } from './restore-directories.ts';
+import { dataDirectoriesOf, unmark } from './restore-marker.ts';
+import { planRestore, type RestoreOptions, type RestorePlan } from './restore-plan.ts';
+
+export interface NodeRestore {
+  readonly plan: RestorePlan;
+  /** Rejects with BackupError, StoreError or StorageError. `onProgress` gets the size of each part that has been written. */
+  run(onProgress?: (sizeBytes: number) => void): Promise<void>;
+}
+
+const term = 1;
+const ignore = (): void => undefined;
+/** The directories are empty, so opening them has nothing to report but the failures that `restoreLogs` checks for. */
+const silent: Notices = { info: ignore, warn: ignore, warnRateLimited: ignore, error: ignore };
+
+/** Changes nothing. Throws BackupError if the node cannot be restored like this. */
+export function prepareRestore(given: BrokerConfig, platform: Platform, point: OpenPoint, options: RestoreOptions): NodeRestore {
+  expectRoom(platform.fs, given, 0);
+  const config = withStoredIdentity(given, platform.fs);
+  const plan = planRestore(config, point, options);
+  expectRoom(platform.fs, config, plan.sizeBytes);
+  const run = async (onProgress: (sizeBytes: number) => void = ignore): Promise<void> => {
+    installNodeRsCrc32c();
+    beginRestore(platform, config);
+    const callbacks = { onDurable: ignore, onCorrupt: ignore, onSynced: ignore, onOffline: ignore };
+    const logs = await openLogs({ ...config, clusterId: plan.clusterId }, { platform, log: silent, ...callbacks });
+    try {
+      expectHealthy(logs);
+      await restoreLogs({ config, platform, point, plan, logs, onProgress });
+      if (plan.isVoter) await writeMetadata(config, platform, plan);
+      await logs.checkpointHighWatermarks((log) => log.logEndOffset);
+      await logs.shutdown({ brokerEpoch: plan.metadataIndex });
+      expectHealthy(logs);
+    } catch (error) {
+      logs.abandon();
+      throw error;
+    }
+    for (const directory of dataDirectoriesOf(config)) unmark(platform.fs, directory);
+  };
+  return { plan, run };
+}
+
+interface LogsRestore {
+  readonly config: BrokerConfig;
+  readonly platform: Platform;
+  readonly point: OpenPoint;
+  readonly plan: RestorePlan;
+  readonly logs: LogManager;
+  readonly onProgress: (sizeBytes: number) => void;
+}
+
+function restoreLogs({ config, platform, point, plan, logs, onProgress }: LogsRestore): Promise<void> {
+  const configs = new TopicConfigs({ view: config.view, image: () => plan.image, durability: 'page-cache', platform });
+  return forEachPartition(plan.replicas, async (replica, hasFailed) => {
+    const { topicName, topicId, partition } = replica;
+    const log = await logs.getOrCreate({ topicName, topicId, partition }, configs.logConfigOf(topicName));
+    for await (const batches of readExtents(point.folder, replica.extents)) {
+      if (hasFailed()) return;
+      appendExtent(log, batches);
+      onProgress(batches.length);
+    }
+    setLogStart(log, replica);
+    if (log.logEndOffset !== endOffsetOf(replica)) {
+      throw backupDamaged(`the records of ${log.name} end at offset ${log.logEndOffset} instead of ${endOffsetOf(replica)}`);
+    }
+    // A mirror continues at the same offset, and gets the markers from its source.
+    if (configs.of(topicName).mirrored === null) abortOpenTransactions(log, replica, point.header.timeMs);
+    await log.flush();
+  });
+}
+
+/** The snapshot names no voters. As in a new cluster, they come from the configuration. */
+async function writeMetadata(
+  config: BrokerConfig,
+  platform: Platform,
+  { image, metadataIndex: index }: RestorePlan,
+): Promise<void> {
+  makeDirectoryDurable(platform.fs, quorumDirectory(config));
+  const database = await platform.openDatabase(quorumDirectory(config));
+  try {
+    const store = await RaftStore.open(database, platform.random);
+    await store.persist({
+      snapshot: { metadata: { index, term, identities: new Map(), voters: null }, data: encodeSnapshot(image) },
+      entries: [],
+      hardState: { term, vote: null, commitIndex: index },
+      mustSync: true,
+    });
+  } finally {
+    await database.close();
+  }
+}
+
+/** A broker carries on without a failed disk, but a restore must not. */
+function expectHealthy({ failed: [first] }: LogManager): void {
+  if (first !== undefined) throw first.error;
+}

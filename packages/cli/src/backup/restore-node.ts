@@ -1,0 +1,60 @@
+/** `jackdaw restore` without `--topic`: fills this node's empty data directories from a restore point. */
+import type { BrokerConfig, OpenPoint, RestorePlan } from '@jackdaw/broker';
+import { fromBroker } from '../broker-package.ts';
+import type { Context } from '../command.ts';
+import { formatBytes, parseInteger } from '../input/quantities.ts';
+import { renderFacts } from '../output/table.ts';
+import { loadServerConfig, type ServerArgs } from '../server-config.ts';
+import { explainStart } from '../server/explain-failure.ts';
+import { expectOwner } from '../server/offline-command.ts';
+import { pointDataOf, pointFactsOf, withPoint, type PointArgs } from './backup-source.ts';
+import { byteProgress } from './byte-progress.ts';
+
+export interface NodeRestoreArgs extends ServerArgs, PointArgs {
+  readonly 'broker-ids': string | undefined;
+  readonly 'without-tier': boolean;
+  readonly 'dry-run': boolean;
+}
+
+export async function restoreNode(args: NodeRestoreArgs, context: Context): Promise<void> {
+  const { out } = context;
+  const brokerIds = args['broker-ids']
+    ?.split(',')
+    .map((id) => parseInteger(id.trim(), '--broker-ids', { min: 0, max: 2 ** 31 - 1 }));
+  const { config } = await loadServerConfig(args, context);
+  for (const directory of [...config.logDirs, config.metadataLogDir]) expectOwner(directory);
+  const [platform, prepareRestore] = [await fromBroker('systemPlatform'), await fromBroker('prepareRestore')];
+  const options = { brokerIds: brokerIds ?? null, keepsTier: !args['without-tier'] };
+  await withPoint(args, context, async (point) => {
+    const restore = prepareRestore(config, platform, point, options);
+    const { plan } = restore;
+    await showPlan(context, config, point, plan);
+    if (args['dry-run']) return out.note('nothing was changed');
+    await restore.run(byteProgress(out, 'restored', plan.sizeBytes));
+    const same = `--backup ${point.folder.backupId} --point ${point.header.sequence} --broker-ids ${plan.brokerIds.join(',')}`;
+    out.note(
+      `node ${config.nodeId} is restored. Restore every other node with ${same}${options.keepsTier ? '' : ' --without-tier'}`,
+    );
+    out.note(`Then set cluster.id=${plan.clusterId} in the configuration of all nodes, and start them`);
+  }).catch((error: unknown) => {
+    throw explainStart(error, config);
+  });
+}
+
+async function showPlan({ out }: Context, { nodeId, logDirs }: BrokerConfig, point: OpenPoint, plan: RestorePlan): Promise<void> {
+  const { clusterId, brokerIds, replicas, sizeBytes, isVoter, reducedTopics } = plan;
+  const facts: [name: string, value: string][] = [
+    ...pointFactsOf(point),
+    ['New cluster id', clusterId],
+    ['Brokers', brokerIds.join(', ')],
+    ['Node', `${nodeId}, ${isVoter ? 'a voter' : 'which gets the metadata from the voters'}`],
+    ['Replicas', `${replicas.length}, with ${formatBytes(sizeBytes)}, in ${logDirs.join(', ')}`],
+  ];
+  await out.sheet({
+    data: { ...pointDataOf(point), clusterId, brokerIds, nodeId, isVoter, replicas: replicas.length, sizeBytes },
+    name: clusterId,
+    lines: (paint) => renderFacts(facts, paint),
+  });
+  if (reducedTopics > 0)
+    out.warn(`${reducedTopics} topic(s) get fewer replicas, because there are only ${brokerIds.length} broker(s)`);
+}

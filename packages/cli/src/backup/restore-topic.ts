@@ -1,0 +1,157 @@
+/**
+ * `jackdaw restore --topic`: creates a topic in a running cluster, and produces the committed records of a restore point to it.
+ *
+ * The command is an ordinary client, so ACLs and quotas apply, and the records get new offsets. The topic is marked as incomplete
+ * from its creation until the last record is acknowledged, and the brokers serve none of its records meanwhile.
+ */
+import { expectDefined, maxOf } from '@jackdaw/base';
+import type { OpenPoint, PartitionBackup } from '@jackdaw/broker';
+import { alterConfigs, createTopics, Producer, type Cluster, type ConfigChange } from '@jackdaw/client';
+import { configResourceTypes, isInternalTopic, restoreIncompleteKey, type TopicImage } from '@jackdaw/metadata';
+import { batchCodec, codecNames, decodeRecords } from '@jackdaw/protocol';
+import { fromBroker, loadCodecs } from '../broker-package.ts';
+import type { Context } from '../command.ts';
+import { CommandError, UsageError } from '../failure.ts';
+import { formatBytes, parsePairs } from '../input/quantities.ts';
+import { renderFacts } from '../output/table.ts';
+import { pointDataOf, pointFactsOf, withPoint, type PointArgs } from './backup-source.ts';
+import { byteProgress } from './byte-progress.ts';
+import { restoredConfigsOf, type RestoredConfigs } from './restored-configs.ts';
+
+export interface TopicRestoreArgs extends PointArgs {
+  readonly as: string | undefined;
+  readonly 'topic-config': string[] | undefined;
+  readonly 'dry-run': boolean;
+}
+
+const maxBatchBytes = 1024 * 1024 * 1024;
+const producerOptions = { batchSizeBytes: 512 * 1024, lingerMs: 5, maxRequestSizeBytes: maxBatchBytes, autoCreateTopics: false };
+/** Each partition waits for acknowledgements after this much. */
+const windowBytes = 4 * 1024 * 1024;
+const recordOverheadBytes = 256;
+
+export function restoreTopic(topicName: string, args: TopicRestoreArgs, context: Context): Promise<void> {
+  const { out } = context;
+  const name = args.as ?? topicName;
+  if (isInternalTopic(topicName) || isInternalTopic(name))
+    throw new UsageError('an internal topic is restored only with its cluster');
+  const given = parsePairs(args['topic-config'] ?? [], '--topic-config');
+  return withPoint(args, context, async (point) => {
+    const topic = topicOf(point, topicName);
+    const backups = point.partitions.filter(({ topicId }) => topicId === topic.id);
+    const sizeBytes = backups.flatMap(({ extents }) => extents).reduce((sum, extent) => sum + extent.sizeBytes, 0);
+    const configs = restoredConfigsOf(point.image.overridesOf(configResourceTypes.topic, topicName), given);
+    const cluster = await context.connect({ withCodecs: true });
+    await cluster.fetchMetadata([]);
+    const replicas = maxOf([...topic.partitions.values()].map((one) => one.replicas.length - one.addingReplicas.length));
+    const shape = { name, partitions: topic.partitions.size, replicationFactor: Math.min(replicas, cluster.brokers.size) };
+    await create(cluster, { ...shape, configs: configs.after }, { validateOnly: true });
+    if (shape.replicationFactor < replicas)
+      out.warn(`the copy gets ${shape.replicationFactor} replica(s) instead of ${replicas}`);
+    if (configs.dropped.length > 0) out.warn(`the copy does not get these configs: ${configs.dropped.join(', ')}`);
+    let records: number | null = null;
+    if (!args['dry-run']) {
+      await create(cluster, { ...shape, configs: configs.during }, { validateOnly: false });
+      try {
+        await finish(cluster, name, configs, { validateOnly: true });
+        records = await copyRecords(cluster, point, { name, backups, onProgress: byteProgress(out, 'restored', sizeBytes) });
+        await finish(cluster, name, configs, { validateOnly: false });
+      } catch (error) {
+        out.warn(`topic ${name} is incomplete. Delete it with \`jackdaw topic delete ${name}\`, and restore it again`);
+        throw error;
+      }
+    }
+    const counted = records === null ? '' : `${records} record(s), `;
+    const content = `${shape.partitions} partition(s), ${counted}${formatBytes(sizeBytes)}`;
+    await out.sheet({
+      data: { ...pointDataOf(point), topic: name, partitions: shape.partitions, records, sizeBytes },
+      name,
+      lines: (paint) =>
+        renderFacts([...pointFactsOf(point), ['Topic', `${name}, from ${topicName}`], ['Content', content]], paint),
+    });
+    out.note(args['dry-run'] ? 'nothing was changed' : `topic ${name} is restored`);
+  });
+}
+
+function topicOf({ image, header }: OpenPoint, name: string): TopicImage {
+  const topic = image.topicByName(name);
+  const when = `restore point ${header.sequence} (${new Date(header.timeMs).toISOString()})`;
+  const hint = 'choose a time at which the topic existed, with --at';
+  if (topic === null) throw new CommandError('NOT_IN_BACKUP', `there is no topic ${name} in ${when}`, { hint });
+  if (image.overridesOf(configResourceTypes.topic, name).get(restoreIncompleteKey)?.trim().toLowerCase() !== 'true') return topic;
+  throw new CommandError('NOT_IN_BACKUP', `topic ${name} was itself being restored at ${when}`, { hint });
+}
+
+async function create(
+  cluster: Cluster,
+  topic: Parameters<typeof createTopics>[1][number],
+  options: { validateOnly: boolean },
+): Promise<void> {
+  const [created] = await createTopics(cluster, [topic], options);
+  if (created?.error === undefined) return;
+  const { codeName, message } = created.error;
+  const hints = new Map([
+    ['TOPIC_ALREADY_EXISTS', 'choose another name with --as, or delete the topic first'],
+    ['INVALID_CONFIG', 'override a config of the original with --topic-config KEY=VALUE'],
+  ]);
+  const hint = hints.get(codeName);
+  throw hint === undefined ? created.error : new CommandError(codeName, message, { hint });
+}
+
+/** One atomic change applies the final configs and removes the mark. */
+async function finish(
+  cluster: Cluster,
+  name: string,
+  { during, after }: RestoredConfigs,
+  options: { validateOnly: boolean },
+): Promise<void> {
+  const changes: ConfigChange[] = [
+    ...[...during.keys()].filter((key) => !after.has(key)).map((key) => ({ key, operation: 'delete' as const, value: null })),
+    ...[...after].map(([key, value]) => ({ key, operation: 'set' as const, value })),
+  ];
+  const { error } = await alterConfigs(cluster, { type: 'topic', name }, changes, options);
+  if (error !== undefined) throw error;
+}
+
+interface Copy {
+  readonly name: string;
+  readonly backups: readonly PartitionBackup[];
+  readonly onProgress: (sizeBytes: number) => void;
+}
+
+/** Returns the number of records. A partition is compressed like its first batch. */
+async function copyRecords(cluster: Cluster, { folder }: OpenPoint, { name, backups, onProgress }: Copy): Promise<number> {
+  const [forEachPartition, committedBatches] = [await fromBroker('forEachPartition'), await fromBroker('committedBatches')];
+  const codecs = await loadCodecs();
+  const producers = codecNames.map((compression) => new Producer(cluster, { ...producerOptions, compression }));
+  let count = 0;
+  try {
+    await forEachPartition(backups, async (backup, hasFailed) => {
+      let producer: Producer | undefined;
+      let window: Promise<unknown>[] = [];
+      let sentBytes = 0;
+      for await (const batch of committedBatches(folder, backup, onProgress)) {
+        if (hasFailed()) return;
+        producer ??= expectDefined(producers[batchCodec(batch, 0)], 'a stored batch has a known codec');
+        for (const { offset, key, value, headers, timestamp } of decodeRecords(batch, codecs, {
+          maxDecompressedBytes: maxBatchBytes,
+        })) {
+          if (offset < backup.startOffset) continue;
+          const sent = producer.send({ topic: name, partition: backup.partition, key, value, headers, timestamp });
+          // The failure is reported when the window is awaited.
+          sent.catch(() => undefined);
+          window.push(sent);
+          count++;
+          sentBytes += recordOverheadBytes + (key?.length ?? 0) + (value?.length ?? 0);
+        }
+        if (sentBytes < windowBytes) continue;
+        await Promise.all(window);
+        [window, sentBytes] = [[], 0];
+      }
+      await Promise.all(window);
+    });
+  } finally {
+    for (const producer of producers) producer.abandon();
+  }
+  return count;
+}

@@ -1,0 +1,41 @@
+/** `jackdaw restore`: restores one node of a new cluster from a backup, or one topic into a running cluster. */
+import { pointOptions } from '../backup/backup-source.ts';
+import { restoreNode } from '../backup/restore-node.ts';
+import { restoreTopic } from '../backup/restore-topic.ts';
+import { defineCommand } from '../command.ts';
+import { UsageError } from '../failure.ts';
+import { flag, repeated, text } from '../input/options.ts';
+import { serverOptions } from '../server-config.ts';
+
+const nodeOptions = [
+  'broker-ids',
+  'without-tier',
+  'node-id',
+  'data-dir',
+  'listeners',
+  'advertised-listeners',
+  'join',
+  'instance',
+] as const;
+const topicOptions = ['as', 'topic-config'] as const;
+
+export const command = defineCommand({
+  build: (yargs) =>
+    pointOptions(serverOptions(yargs))
+      .option('broker-ids', text('broker-ids', 'The node ids of all brokers of the new cluster, such as 1,2,3'))
+      .option('without-tier', flag('Restore tiered topics as ordinary topics'))
+      .option('topic', text('topic', 'Restore only this topic, into a running cluster'))
+      .option('as', text('as', 'The name of the restored topic. The default is its original name'))
+      .option('topic-config', repeated('Override a config of the restored topic, as key=value'))
+      .option('dry-run', flag('Show what would be restored, without changing anything')),
+  run: (args, context) => {
+    const { topic } = args;
+    const misplaced = (topic === undefined ? topicOptions : nodeOptions).find(
+      (name) => args[name] !== undefined && args[name] !== false,
+    );
+    if (misplaced !== undefined) {
+      throw new UsageError(`--${misplaced} ${topic === undefined ? 'needs' : 'cannot be combined with'} --topic`);
+    }
+    return topic === undefined ? restoreNode(args, context) : restoreTopic(topic, args, context);
+  },
+});

@@ -1,0 +1,32 @@
+/**
+ * ConfirmBackup: gives the cluster its backup id, and commits an entry that the backup leader then waits for.
+ *
+ * The cluster id cannot name a backup, because it may be derived from the voters. A cluster that was recreated on empty disks
+ * would continue its predecessor's backup, and delete it once the window had passed.
+ */
+import type { ConfirmBackupRequest, ConfirmBackupResponseDraft } from '@jackdaw/protocol';
+import { jackdawLevel, jackdawLevels, jackdawVersionFeature } from '../features.ts';
+import type { MetadataImage } from '../image.ts';
+import { apiError, noError, type ApiError } from './api-error.ts';
+import type { ControllerContext, OperationResult } from './operation.ts';
+
+export function confirmBackup(
+  image: MetadataImage,
+  { proposedId }: ConfirmBackupRequest,
+  { nextIndex }: ControllerContext,
+): OperationResult<ConfirmBackupResponseDraft> {
+  if (jackdawLevel(image) < jackdawLevels.since040) {
+    const message = `Backup requires feature level ${jackdawVersionFeature} ${jackdawLevels.since040}.`;
+    return { records: [], response: failedConfirmBackup(apiError('UNSUPPORTED_VERSION', message)), events: [] };
+  }
+  // The record is written even if it changes nothing. Only a commit shows that this controller has not been replaced.
+  return {
+    records: [{ type: 'backup', backupId: image.backupId ?? proposedId }],
+    response: { ...noError, metadataOffset: nextIndex },
+    events: [],
+  };
+}
+
+export function failedConfirmBackup(error: ApiError): ConfirmBackupResponseDraft {
+  return { ...error, metadataOffset: -1 };
+}
