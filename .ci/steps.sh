@@ -37,6 +37,7 @@ step "simulator: seeds" 18 program $sim --seeds 400 --first-seed 1 --jobs 2 --ch
 step "simulator: delays and schedules" 4 program $sim --seeds 30 --first-seed 4000000000 --jobs 2 --check-determinism 15
 step "simulator: mirrors" 10 program packages/sim/dist/src/mirror/main.js --seeds 100
 step "simulator: tiered storage" 10 program packages/sim/dist/src/tier/main.js --seeds 60
+step "simulator: backup" 10 program packages/sim/dist/src/backup/main.js --seeds 15
 step "mutants: a slice" 8 program dist/test/mutants/main.js --tries 20 --jobs 2 --baseline 1 --only "$mutants"
 
 suite faults 'real brokers with killed processes, bad networks and bad disks'

@@ -5,7 +5,15 @@
  * inspect the broker's components through `services`.
  */
 import { assert, Prng } from '@jackdaw/base';
-import { createLogger, loadConfig, startBroker, type Broker, type BrokerServices, type Platform } from '@jackdaw/broker';
+import {
+  createLogger,
+  loadConfig,
+  startBroker,
+  type Broker,
+  type BrokerConfig,
+  type BrokerServices,
+  type Platform,
+} from '@jackdaw/broker';
 import { MemoryFs, type CrashMode, type MemoryFsOptions } from '@jackdaw/log';
 import type { ObjectStore } from '@jackdaw/store';
 import { ProcessFs } from '../world/process-fs.ts';
@@ -99,7 +107,34 @@ export class SimNode {
   /** Starts the broker asynchronously, in a new process. */
   start(): void {
     if (this.isRunning) return;
-    const { world, settings, onFatal } = this.#options;
+    const { onFatal } = this.#options;
+    const process = this.#newProcess();
+    process.after(0, 'start', () => {
+      void this.#run(process).catch((error: unknown) => {
+        if (process.isDead || error instanceof ProcessDied) return;
+        process.die('killed');
+        onFatal(this, error instanceof Error ? error : new Error(String(error)));
+      });
+    });
+  }
+
+  /** Runs an offline command in a new process, with the broker's configuration. Resolves to false if the process is killed. */
+  runCommand(command: (config: BrokerConfig, platform: Platform) => Promise<void>): Promise<boolean> {
+    assert(!this.isRunning, 'a command runs while the broker is down');
+    const process = this.#newProcess();
+    return new Promise((resolve, reject) => {
+      process.onDeath(() => resolve(false));
+      const run = async (): Promise<void> => {
+        await command(this.#config(), this.#platform(process));
+        if (!process.isDead) resolve(true);
+        this.kill('killed', 'processOnly');
+      };
+      process.after(0, 'command', () => void run().catch(reject));
+    });
+  }
+
+  #newProcess(): SimProcess {
+    const { world } = this.#options;
     this.starts++;
     this.#isStopping = false;
     world.wires.setPoweredOff(this.host, false);
@@ -114,13 +149,7 @@ export class SimNode {
     this.fs = new ProcessFs(this.disk, process);
     this.services = null;
     this.broker = null;
-    process.after(0, 'start', () => {
-      void this.#run(process, settings).catch((error: unknown) => {
-        if (process.isDead || error instanceof ProcessDied) return;
-        process.die('killed');
-        onFatal(this, error instanceof Error ? error : new Error(String(error)));
-      });
-    });
+    return process;
   }
 
   /**
@@ -197,8 +226,8 @@ export class SimNode {
     this.#options.world.wires.onPause(process, durationMs);
   }
 
-  async #run(process: SimProcess, settings: Readonly<Record<string, string>>): Promise<void> {
-    const { world, onFatal } = this.#options;
+  #config(): BrokerConfig {
+    const { settings } = this.#options;
     const forClients = this.isBroker ? `${clientProtocol(settings)}://${this.host}:${clientPort},` : '';
     const sets = Object.entries({
       ...settings,
@@ -209,6 +238,11 @@ export class SimNode {
     }).map(([key, value]) => `${key}=${value}`);
     const loaded = loadConfig({ env: {}, sets, hostname: this.host });
     if (!loaded.ok) throw new Error(loaded.errors.join('\n'));
+    return loaded.config;
+  }
+
+  async #run(process: SimProcess): Promise<void> {
+    const { world, onFatal } = this.#options;
     const logger = createLogger({
       nodeId: this.id,
       level: world.isTracing ? 'debug' : 'silent',
@@ -216,7 +250,7 @@ export class SimNode {
       destination: { write: (line) => world.traceLogLine(process.name, line) },
       isTerminal: false,
     });
-    const broker = await startBroker(loaded.config, {
+    const broker = await startBroker(this.#config(), {
       logger,
       includeProcessMetrics: false,
       platform: this.#platform(process),

@@ -27,16 +27,7 @@ export const tierFaults: Readonly<Record<string, (context: FaultContext) => Prom
   'crash all brokers': async ({ stage }) => void (await Promise.all(stage.nodes.map((node) => crash(stage, node)))),
 
   // The old leader still reaches the store, and goes on uploading while its successor does too.
-  'isolate a leader': async ({ stage }) => {
-    const { network } = stage.world;
-    const { host } = await leaderOf(stage, topic, stage.prng.below(2));
-    const links = stage.nodes.flatMap((other) =>
-      other.host === host ? [] : [[host, other.host] as const, [other.host, host] as const],
-    );
-    for (const [from, to] of links) network.block(from, to);
-    await stage.sleep(stage.prng.between(6_000, 20_000));
-    for (const [from, to] of links) network.open(from, to);
-  },
+  'isolate a leader': async ({ stage }) => isolate(stage, await leaderOf(stage, topic, stage.prng.below(2))),
 
   'pause a leader': async ({ stage }) => {
     const durationMs = stage.prng.between(6_000, 15_000);
@@ -89,7 +80,7 @@ export const tierFaults: Readonly<Record<string, (context: FaultContext) => Prom
 };
 
 /** Kills a node or cuts its power, and restarts it. */
-async function crash(stage: TierStage, node: SimNode): Promise<void> {
+export async function crash(stage: TierStage, node: SimNode): Promise<void> {
   stage.note(`${node.host} crashes`);
   if (stage.prng.chance(0.5)) node.kill('killed', 'processOnly');
   else node.kill('power', 'random');
@@ -98,7 +89,18 @@ async function crash(stage: TierStage, node: SimNode): Promise<void> {
   await stage.sleep(5_000);
 }
 
-async function leaderOf(stage: TierStage, name: string, partition: number): Promise<SimNode> {
+/** Cuts a node off from the other nodes for a while, but not from clients or the store. */
+export async function isolate(stage: TierStage, { host }: SimNode): Promise<void> {
+  const { network } = stage.world;
+  const links = stage.nodes.flatMap((other) =>
+    other.host === host ? [] : [[host, other.host] as const, [other.host, host] as const],
+  );
+  for (const [from, to] of links) network.block(from, to);
+  await stage.sleep(stage.prng.between(6_000, 20_000));
+  for (const [from, to] of links) network.open(from, to);
+}
+
+export async function leaderOf(stage: TierStage, name: string, partition: number): Promise<SimNode> {
   const find = (): SimNode | undefined =>
     stage.nodes.find(({ services }) => Boolean(services?.replicas.get(name, partition)?.leader));
   let leader = find();
@@ -106,7 +108,7 @@ async function leaderOf(stage: TierStage, name: string, partition: number): Prom
   return expectDefined(leader, 'the wait has ended');
 }
 
-async function whileStoreHangs(stage: TierStage, during: () => Promise<void>): Promise<void> {
+export async function whileStoreHangs(stage: TierStage, during: () => Promise<void>): Promise<void> {
   for (const { host } of stage.nodes) stage.store.cutOff.add(host);
   await during();
   stage.store.cutOff.clear();

@@ -39,6 +39,11 @@ export function drawTierPlan(seed: number): TierPlan {
 export function runTier(plan: TierPlan, story: ((line: string) => void) | null = null): TierRunResult {
   const trace = new Trace(story);
   const stage = new TierStage(plan.seed, trace);
+  return runOn(stage, trace, () => play(stage, plan));
+}
+
+/** Starts the stage's nodes, and runs a scenario to its end or its first failure. */
+export function runOn(stage: TierStage, trace: Trace, scenario: () => Promise<void>): TierRunResult {
   const onRejection = (reason: unknown): void => {
     if (stage.world.loop.current?.isDead !== true) stage.fail(reason);
   };
@@ -47,7 +52,7 @@ export function runTier(plan: TierPlan, story: ((line: string) => void) | null =
   try {
     for (const node of stage.nodes) node.start();
     stage.spawn(async () => {
-      await play(stage, plan);
+      await scenario();
       outcome.isComplete = true;
     });
     stage.world.loop.run(maxRunMs, () => outcome.isComplete || stage.failure !== null);

@@ -7,16 +7,15 @@ import { calmPlan } from '../cluster/draw-plan.ts';
 import type { Trace } from '../kernel/trace.ts';
 import { SimClient } from '../node/sim-client.ts';
 import { clientPort, rpcPort, SimNode } from '../node/sim-node.ts';
-import { ProcessDied } from '../world/process.ts';
+import { ProcessDied, type ClockFault, type SimProcess } from '../world/process.ts';
 import { World } from '../world/world.ts';
 import { FaultyStore } from './faulty-store.ts';
 
 const nodeIds = [1, 2, 3];
 
-const settings = {
+const tierSettings = {
   'admin.port': '-1',
   'process.roles': 'broker,controller',
-  'controller.quorum.voters': nodeIds.map((id) => `${id}@node${id}:${rpcPort}`).join(),
   'default.replication.factor': '3',
   'transaction.state.log.num.partitions': '1',
   'broker.heartbeat.interval.ms': '1000',
@@ -37,31 +36,50 @@ export class TierStage {
   /** The first failed check, uncaught error or broker exit. */
   failure: Error | null = null;
   readonly #clients: SimClient[] = [];
+  readonly #settings: Readonly<Record<string, string>>;
+  readonly #clockFault: ClockFault;
+  readonly #allNodes: SimNode[] = [];
   /** Runs the scenario's timers. */
   readonly #operator: SimClient;
 
-  constructor(seed: number, trace: Trace) {
+  constructor(seed: number, trace: Trace, settings: Readonly<Record<string, string>> = {}) {
     const { knobs, nodes } = calmPlan(seed);
     const { clockFault } = expectDefined(nodes[0], 'a plan has nodes');
     this.world = new World({ knobs, trace, seed });
     this.prng = new Prng(seed ^ 0x74696572);
     this.store = new FaultyStore(this.world, new Prng(this.prng.uint32()));
-    this.nodes = nodeIds.map(
+    this.#settings = { ...tierSettings, ...settings };
+    this.#clockFault = clockFault;
+    this.nodes = this.newNodes('node', nodeIds);
+    this.#operator = this.#newClient(this.nodes);
+    this.world.loop.onUncaught = (owner, error) => {
+      if (owner?.isDead !== true) this.fail(error);
+    };
+  }
+
+  /** The operator's process. */
+  get process(): SimProcess {
+    return this.#operator.process;
+  }
+
+  /** Creates the machines of a cluster, with empty disks. They share the store with every other cluster. */
+  newNodes(hostPrefix: string, ids: readonly number[]): SimNode[] {
+    const voters = ids.map((id) => `${id}@${hostPrefix}${id}:${rpcPort}`).join();
+    const nodes = ids.map(
       (id) =>
         new SimNode({
           id,
+          host: `${hostPrefix}${id}`,
           world: this.world,
           seed: this.prng.uint32(),
-          settings,
-          clockFault: { ...clockFault, monotonicStartMs: this.prng.below(1e6), wallOffsetMs: this.prng.between(-200, 200) },
+          settings: { ...this.#settings, 'controller.quorum.voters': voters },
+          clockFault: { ...this.#clockFault, monotonicStartMs: this.prng.below(1e6), wallOffsetMs: this.prng.between(-200, 200) },
           openStore: (process) => this.store.clientOf(process),
           onFatal: (_node, error) => this.fail(error),
         }),
     );
-    this.#operator = this.#newClient();
-    this.world.loop.onUncaught = (owner, error) => {
-      if (owner?.isDead !== true) this.fail(error);
-    };
+    this.#allNodes.push(...nodes);
+    return nodes;
   }
 
   node(id: number): SimNode {
@@ -84,8 +102,8 @@ export class TierStage {
     this.#operator.spawn(work, (error) => this.fail(error));
   }
 
-  async connect(): Promise<Cluster> {
-    const client = this.#newClient();
+  async connect(nodes = this.nodes): Promise<Cluster> {
+    const client = this.#newClient(nodes);
     return await this.retrying('connect', () => client.connect());
   }
 
@@ -114,17 +132,17 @@ export class TierStage {
   }
 
   close(): void {
-    for (const node of this.nodes) node.kill('killed', 'processOnly');
+    for (const node of this.#allNodes) node.kill('killed', 'processOnly');
     for (const { process } of this.#clients) process.die('killed');
     this.world.loop.clear();
   }
 
-  #newClient(): SimClient {
+  #newClient(nodes: readonly SimNode[]): SimClient {
     const client = new SimClient({
       name: `client${this.#clients.length}`,
       world: this.world,
       seed: this.prng.uint32(),
-      bootstrap: this.nodes.map(({ host }) => `${host}:${clientPort}`),
+      bootstrap: nodes.map(({ host }) => `${host}:${clientPort}`),
       settings: { codecs: nodeCodecs, connectTimeoutMs: 1_000, requestTimeoutMs: 5_000, retryBackoffMs: 100 },
     });
     this.#clients.push(client);

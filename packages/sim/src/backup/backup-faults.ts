@@ -1,0 +1,123 @@
+/** What can happen to a cluster with continuous backup. Each fault ends before the next one begins. */
+import { expectDefined } from '@jackdaw/base';
+import { createTopics, deleteRecords, deleteTopics, electLeaders, Producer, type Cluster } from '@jackdaw/client';
+import { CheckFailure } from '../checks/check.ts';
+import type { SimNode } from '../node/sim-node.ts';
+import { crash, isolate, leaderOf, whileStoreHangs } from '../tier/tier-faults.ts';
+import type { TierStage } from '../tier/tier-stage.ts';
+import type { BackupApplications } from './backup-applications.ts';
+import type { PointWatch } from './backup-checks.ts';
+import { contentOfPoint } from './point-content.ts';
+
+export interface BackupContext {
+  readonly stage: TierStage;
+  readonly cluster: Cluster;
+  readonly applications: BackupApplications;
+  readonly watch: PointWatch;
+}
+
+export const backupFaults: Readonly<Record<string, (context: BackupContext) => Promise<void>>> = {
+  'crash a broker': ({ stage }) => crash(stage, anyNode(stage)),
+  'crash the backup leader': ({ stage }) => crash(stage, stage.node(1)),
+  'crash all brokers': async ({ stage }) => void (await Promise.all(stage.nodes.map((node) => crash(stage, node)))),
+  'isolate a broker': ({ stage }) => isolate(stage, anyNode(stage)),
+
+  // The former leader wakes up in the middle of a round, or of a garbage collection.
+  'pause the backup leader': async ({ stage }) => {
+    const durationMs = stage.prng.between(6_000, 15_000);
+    stage.node(1).pause(durationMs);
+    await stage.sleep(durationMs);
+  },
+
+  // The brokers get each step of a cut at different times.
+  'slow links': async ({ stage }) => {
+    const { network } = stage.world;
+    const links = stage.nodes.flatMap((from) => stage.nodes.map((to) => [from.host, to.host] as const));
+    for (let i = 0; i < 5; i++) {
+      for (const [from, to] of links) network.slow(from, to, stage.prng.chance(0.4) ? stage.prng.between(10, 80) : 0);
+      await stage.sleep(4_000);
+    }
+    for (const [from, to] of links) network.slow(from, to, 0);
+  },
+
+  // The outage outlasts the retention of tombstones.
+  'store hangs': ({ stage, applications }) =>
+    whileStoreHangs(stage, async () => {
+      await stage.sleep(5_000);
+      const [events, commits] = [applications.events.size, applications.committed.size];
+      await stage.sleep(5_000);
+      if (applications.events.size < events + 5 || applications.committed.size < commits + 5) {
+        throw new CheckFailure('ProducersAreUnaffected', 'the applications have slowed down while the store hangs');
+      }
+      await stage.until('OutageIsReported', 30_000, () => {
+        const silent = stage.nodes.find(({ services }) => services?.features.backup.warnings().length === 0);
+        return silent === undefined ? null : `${silent.host} has no warning`;
+      });
+    }),
+
+  // Compaction runs between a cut and its upload.
+  'store is slow': async ({ stage }) => {
+    const { weather } = stage.store;
+    stage.store.weather = { ...weather, maxLatencyMs: 4_000 };
+    await stage.sleep(stage.prng.between(15_000, 30_000));
+    stage.store.weather = weather;
+  },
+
+  'delete records': async ({ stage, cluster, applications }) => {
+    const [beforeOffset = 0] = stage.prng.shuffled([...applications.events.keys()]);
+    await stage.retrying('delete records', () => deleteRecords(cluster, [{ topic: 'events', partition: 0, beforeOffset }]));
+  },
+
+  'elect a stale replica': electStaleReplica,
+};
+
+function anyNode(stage: TierStage): SimNode {
+  return stage.node(stage.prng.between(1, stage.nodes.length));
+}
+
+/** After an unclean election, the next point has the new leader's records, although the backup has others at their offsets. */
+async function electStaleReplica({ stage, cluster, watch }: BackupContext): Promise<void> {
+  const name = `stale-${Math.floor(stage.world.loop.nowMs)}`;
+  const topicPartition = { topic: name, partition: 0 };
+  const configs = { 'min.insync.replicas': '1' };
+  await stage.retrying('create a topic', () => createTopics(cluster, [{ name, partitions: 1, replicationFactor: 2, configs }]));
+  const write = async (label: string, count: number): Promise<string[]> => {
+    const producer = new Producer(cluster);
+    const values = Array.from({ length: count }, (_, i) => `${label} ${i}`);
+    for (const value of values) await producer.send({ ...topicPartition, value });
+    await producer.close();
+    return values;
+  };
+  const whenBackedUp = (expected: readonly string[]): Promise<void> =>
+    stage.until('BackupAgreesWithLeader', 120_000, async () => {
+      const found = watch.newest && (await (await contentOfPoint(watch.newest)).partition(name, 0));
+      const values = found?.records.map(({ value }) => value).join();
+      return values === expected.join() ? null : `the newest point has ${values} in ${name}`;
+    });
+  const shared = await write('shared', stage.prng.between(1, 6));
+  await whenBackedUp(shared);
+  const leader = await leaderOf(stage, name, 0);
+  const stale = expectDefined(
+    stage.nodes.find((node) => node !== leader && node.services?.replicas.get(name, 0) !== undefined),
+    'the topic has two replicas',
+  );
+  await stage.until('Convergence', 60_000, () =>
+    stale.services?.replicas.get(name, 0)?.highWatermark === shared.length ? null : `${name} is not replicated`,
+  );
+  stale.kill('killed', 'processOnly');
+  await whenBackedUp([...shared, ...(await write('lost', stage.prng.between(1, 4)))]);
+  let replaced: string[] = [];
+  // Without the store, no round sees the new leader's log while it is still shorter than the backup.
+  await whileStoreHangs(stage, async () => {
+    leader.kill('killed', 'processOnly');
+    stale.start();
+    await stage.until('Convergence', 90_000, async () => {
+      await electLeaders(cluster, 'unclean', [topicPartition]);
+      return stale.services?.replicas.get(name, 0)?.leader ? null : `${name} has no leader`;
+    });
+    replaced = await write('new', stage.prng.between(2, 8));
+    leader.start();
+  });
+  await whenBackedUp([...shared, ...replaced]);
+  await stage.retrying('delete the topic', () => deleteTopics(cluster, [name]));
+}
