@@ -6,6 +6,7 @@ export const slowTests = [
   'dist/test/tier/',
   'dist/test/backup/',
   'dist/test/docs/backup',
+  'dist/test/telemetry/telemetry',
   'dist/test/security/secrets',
   'dist/test/security/password-reset',
   'dist/test/security/password-rotation',

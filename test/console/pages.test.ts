@@ -23,6 +23,8 @@ const routes = [
   'topics/orders/configuration',
   'groups',
   'groups/billing-reader-7',
+  'clients',
+  'clients/metrics?clientId=billing',
   'brokers',
   'brokers/1',
   'transactions',

@@ -8,7 +8,9 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { alterConfigs, alterShareOffsets, apis, commitOffsets, mirroredPartitions, TransactionalProducer } from '@jackdaw/client';
+import { zeroUuid } from '@jackdaw/protocol';
 import { startCluster, type TestCluster } from '@jackdaw/testing';
+import { metricsData, producerMetrics } from '../telemetry/payloads.ts';
 import { root } from './manual.ts';
 
 const page = readFileSync(`${root}docs/metrics.md`, 'utf8');
@@ -42,6 +44,7 @@ before(async () => {
   await (await TransactionalProducer.open(await cluster.client(), { transactionalId: 'billing' })).close();
   await commitOffsets(await cluster.client(), 'billing', { offsets: [{ topic: 'orders', partition: 0, offset: 1 }] });
   await copyTopics();
+  await pushTelemetry();
   // Without state, the leader would unload the share partition and its metrics half a second after the fetch.
   await alterShareOffsets(await cluster.client(), 'workers', [{ topic: 'orders', partition: 0, offset: 0 }]);
   await fetchAsShareMember();
@@ -76,6 +79,18 @@ async function copyTopics(): Promise<void> {
   const changes = Object.entries(settings).map(([key, value]) => ({ key, value, operation: 'set' as const }));
   assert.equal((await alterConfigs(client, { type: 'mirror', name: 'old' }, changes)).error, undefined);
   await cluster.waitFor('the copy', async () => (await mirroredPartitions(client))[0]?.logEndOffset === 1);
+}
+
+/** Pushes a producer's metrics, so that the metrics of clients are exposed. */
+async function pushTelemetry(): Promise<void> {
+  const client = await cluster.client();
+  await alterConfigs(client, { type: 'client-metrics', name: 'all' }, [{ key: 'metrics', value: '*', operation: 'set' }]);
+  const query = { clientId: null, principal: null, address: null, includeSeries: false };
+  await cluster.waitFor('the subscription', async () => (await client.callNode(1, apis.describeClients, query)).hasSubscriptions);
+  const options = { lane: 'telemetry' };
+  const subscription = await client.callNode(1, apis.getTelemetrySubscriptions, { clientInstanceId: zeroUuid }, options);
+  const metrics = metricsData(producerMetrics(1, 0, 0));
+  await client.callNode(1, apis.pushTelemetry, { ...subscription, terminating: false, compressionType: 0, metrics }, options);
 }
 
 /** Sends a Fetch that waits for records, so that the metric for waiting requests is exposed. */
@@ -121,7 +136,7 @@ test('the documented metrics and labels are exactly those that brokers expose', 
 test('alerts and queries use only metrics that exist', () => {
   const queried = [...page.matchAll(/\b((?:kafka|jackdaw)_[a-z_]+)\b/g)].map(([, name = '']) => name.replace(/_bucket$/, ''));
   assert.deepEqual(
-    [...new Set(queried)].filter((name) => !described.has(name) && name !== 'jackdaw_'),
+    [...new Set(queried)].filter((name) => !described.has(name) && !name.endsWith('_')),
     [],
   );
 });

@@ -18,6 +18,7 @@ import { Prng } from '@jackdaw/base';
 import {
   apiDefinitions,
   ApiKey,
+  apis,
   apiVersionsRequest,
   apiVersionsResponse,
   decodeBody,
@@ -319,6 +320,9 @@ class FuzzRun {
 
   async #servedVersions(): Promise<{ apiKey: number; first: number; last: number }[]> {
     const connection = await RawConnection.open(this.#broker.port);
+    // The broker advertises the telemetry APIs only while a subscription exists.
+    const resources = [{ resourceType: 16, resourceName: 'fuzz', configs: [{ name: 'metrics', value: '*' }] }];
+    await connection.request({ ...apis.alterConfigs, version: 2, body: { resources, validateOnly: false } });
     const response = await connection.request({
       request: apiVersionsRequest,
       response: apiVersionsResponse,

@@ -7,7 +7,7 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { homedir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { delimiter, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { MissingProgramError } from './missing-program.ts';
 
@@ -28,8 +28,13 @@ const fetchTimeoutMs = 600_000;
 const pom = fileURLToPath(new URL('../../../test/clients/java/pom.xml', import.meta.url));
 
 /** Returns the `java` arguments that run a Kafka class with the same heap and flags as Kafka's scripts. */
-export function javaArguments(kind: 'broker' | 'tool', className: string, args: readonly string[]): string[] {
-  return [...heapFlags[kind], ...performanceFlags, '-cp', kafkaLibraries(), className, ...args];
+export function javaArguments(
+  kind: 'broker' | 'tool',
+  className: string,
+  args: readonly string[],
+  plugins: readonly string[] = [],
+): string[] {
+  return [...heapFlags[kind], ...performanceFlags, '-cp', [kafkaLibraries(), ...plugins].join(delimiter), className, ...args];
 }
 
 /** Downloads Kafka's jars unless they are cached. Throws if Java is missing or the download fails. */

@@ -34,7 +34,7 @@ export function kafkaFormatArguments(propertiesFile: string): string[] {
   return javaArguments('tool', 'kafka.tools.StorageTool', ['format', '-t', clusterId, '-c', propertiesFile]);
 }
 
-/** Returns the `java` arguments that run a broker with a properties file. */
-export function kafkaBrokerArguments(propertiesFile: string): string[] {
-  return javaArguments('broker', 'kafka.Kafka', [propertiesFile]);
+/** Returns the `java` arguments that run a broker with a properties file. `plugins` are added to the class path. */
+export function kafkaBrokerArguments(propertiesFile: string, plugins: readonly string[] = []): string[] {
+  return javaArguments('broker', 'kafka.Kafka', [propertiesFile], plugins);
 }

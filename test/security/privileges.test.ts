@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';
 import { root } from '../tidy/source-tree.ts';
+import { clientRows } from './client-rows.ts';
 import { allowedTokenUrl, configRows } from './config-rows.ts';
 import { deliveryRows } from './delivery-rows.ts';
 import { groupRows } from './group-rows.ts';
@@ -10,7 +11,7 @@ import { httpRows } from './http-rows.ts';
 import { schemaRows } from './schema-rows.ts';
 import { startTenants, type Tenants } from './tenants.ts';
 
-const rows = { ...configRows, ...groupRows, ...deliveryRows, ...schemaRows, ...httpRows };
+const rows = { ...configRows, ...groupRows, ...deliveryRows, ...schemaRows, ...httpRows, ...clientRows };
 let tenants: Tenants;
 
 before(async () => {

@@ -376,6 +376,30 @@ export const groups: readonly CommandGroup[] = [
     ],
   },
   {
+    name: 'client',
+    describe: 'Show connected clients and their metrics',
+    commands: [
+      {
+        usage: 'list',
+        aliases: ['ls'],
+        describe: 'List clients with their latency, retries and errors',
+        load: () => import('./commands/client/list.ts'),
+      },
+      {
+        usage: 'describe <id>',
+        describe: 'Show the metrics that a client last pushed',
+        load: () => import('./commands/client/describe.ts'),
+      },
+      {
+        usage: 'subscribe [name]',
+        describe: 'Create or replace a subscription, which makes clients push metrics',
+        load: () => import('./commands/client/subscribe.ts'),
+      },
+      { usage: 'unsubscribe [name]', describe: 'Delete a subscription', load: () => import('./commands/client/unsubscribe.ts') },
+      { usage: 'subscriptions', describe: 'List subscriptions', load: () => import('./commands/client/subscriptions.ts') },
+    ],
+  },
+  {
     name: 'quota',
     describe: 'Manage client quotas',
     commands: [

@@ -83,6 +83,15 @@ export {
   type QuorumDescription,
   type QuorumReplica,
 } from './admin/cluster-info.ts';
+export {
+  listClients,
+  listMetricsSubscriptions,
+  summaryMetricPrefixes,
+  type ClientInstance,
+  type ClientList,
+  type ClientStatistics,
+  type ConnectedClient,
+} from './admin/clients.ts';
 export { BrokerFanOut, type OnUnreachable } from './admin/broker-fan-out.ts';
 export { aclText, createAcls, deleteAcls, listAcls, type Acl, type AclFilter, type AclOptions } from './admin/acls.ts';
 export {

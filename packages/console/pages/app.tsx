@@ -10,6 +10,8 @@ import { Access } from './views/access.tsx';
 import { Backup } from './views/backup.tsx';
 import { Broker } from './views/broker.tsx';
 import { Brokers } from './views/brokers.tsx';
+import { Client } from './views/client.tsx';
+import { Clients } from './views/clients.tsx';
 import { Group } from './views/group.tsx';
 import { Groups } from './views/groups.tsx';
 import { Login } from './views/login.tsx';
@@ -26,6 +28,7 @@ const navigationItems = [
   { path: '', title: 'Overview' },
   { path: 'topics', title: 'Topics' },
   { path: 'groups', title: 'Groups' },
+  { path: 'clients', title: 'Clients' },
   { path: 'schemas', title: 'Schemas' },
   { path: 'brokers', title: 'Brokers' },
   { path: 'transactions', title: 'Transactions' },
@@ -69,6 +72,8 @@ function viewOf(section: string, name: string | undefined, part: string | undefi
       return name === undefined ? <Topics /> : <Topic key={name} name={name} part={part ?? 'messages'} />;
     case 'groups':
       return name === undefined ? <Groups /> : <Group key={name} id={name} />;
+    case 'clients':
+      return name === undefined ? <Clients /> : <Client key={location.hash} />;
     case 'schemas':
       return name === undefined ? <Schemas /> : <Subject key={name} name={name} />;
     case 'brokers':

@@ -1,5 +1,6 @@
 # Runs the Kafka tool commands from the manual verbatim. Sourced by run.sh.
 kafka-configs.sh() { tool ConfigCommand "$@"; }
+kafka-client-metrics.sh() { tool ClientMetricsCommand "$@"; }
 kafka-transactions.sh() { tool TransactionsCommand "$@"; }
 # Create what the examples refer to: a topic and a producer with a completed transaction.
 topics --create --if-not-exists --topic orders --partitions 3 > /dev/null 2>&1

@@ -3,6 +3,7 @@
  */
 import type { AclRow, Backup, ConfigEntry, GroupRow, Message, OffsetChange, QuotaRow, TopicRow } from '@jackdaw/console';
 import { acls, quotas, users } from './access.ts';
+import { clientCoverage, clientDetails, clientRows } from './clients.ts';
 import type { MockCluster, MockTopic } from './cluster.ts';
 import { hostile } from './hostile.ts';
 import { chartHistory, topicLag } from './lag.ts';
@@ -58,6 +59,16 @@ const handlers: ReadonlyMap<string, Handler> = new Map<string, Handler>([
   ['GET groups/*', (cluster, request) => cluster.groupDetail(groupOf(cluster, request))],
   ['DELETE groups/*', (cluster, request) => ({ ok: cluster.groups.delete(groupOf(cluster, request).id) })],
   ['POST groups/*/offsets', moveOffsets],
+  [
+    'GET clients',
+    (_cluster, request) =>
+      Object.assign(
+        {},
+        clientCoverage,
+        pageOf(clientRows, request, ({ clientId }) => clientId),
+      ),
+  ],
+  ['GET clients/*', () => clientDetails],
   ['GET subjects', (_cluster, request) => pageOf(subjectRows(), request, ({ name }) => name)],
   ['GET subjects/*', () => subject],
   ['POST subjects/*/check', (_cluster, { body }) => checkSchema(String(body?.['text']))],

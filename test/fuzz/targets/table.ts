@@ -20,6 +20,7 @@ import { responseTargets } from './responses.ts';
 import { schemaDataTargets } from './schema-data.ts';
 import { securityTargets } from './security.ts';
 import { shareTargets } from './share-groups.ts';
+import { telemetryTargets } from './telemetry.ts';
 import { toolTargets } from './tool-files.ts';
 
 export const targets: readonly Target[] = [
@@ -27,6 +28,7 @@ export const targets: readonly Target[] = [
   ...responseTargets,
   ...recordTargets,
   ...codecTargets,
+  ...telemetryTargets,
   ...replicationTargets,
   ...raftTargets,
   ...raftStoreTargets,

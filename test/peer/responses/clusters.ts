@@ -7,10 +7,13 @@ import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, relative } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { fileURLToPath } from 'node:url';
 import { freePorts, startCluster } from '@jackdaw/testing';
-import { installJava } from '../java.ts';
+import { cached, driverSources, fingerprint } from '../../clients/matrix/cache.ts';
+import { build } from '../../clients/matrix/run-program.ts';
+import { installJava, kafkaLibraries } from '../java.ts';
 import { clusterId, kafkaBrokerArguments, kafkaFormatArguments, kafkaProperties } from '../kafka-node.ts';
 import { Side } from './side.ts';
 
@@ -56,11 +59,27 @@ const settings = {
 };
 
 export async function startKafka(running: RunningSide[], more: Settings = {}): Promise<Side> {
-  return new Side('Kafka', { clusterId, ...(await startKafkaBrokers(running, more)) });
+  const brokers = await startKafkaBrokers(running, { ...more, 'metric.reporters': 'DiscardingExporter' }, [
+    await buildExporter(),
+  ]);
+  return new Side('Kafka', { clusterId, ...brokers });
+}
+
+/** Compiles the plug-in that enables client telemetry in Kafka, and returns its directory. */
+function buildExporter(): Promise<string> {
+  installJava();
+  const source = fileURLToPath(new URL('../../../../test/peer/responses/DiscardingExporter.java', import.meta.url));
+  return cached(`java/exporter-${fingerprint(relative(driverSources, source))}`, (directory) =>
+    build('the telemetry plug-in', ['javac', '-nowarn', '-proc:none', '-d', directory, '-cp', kafkaLibraries(), source]),
+  );
 }
 
 /** Starts three Kafka brokers. They are added to `running` before they start, so that cleanup always covers them. */
-export async function startKafkaBrokers(running: RunningSide[], more: Settings = {}): Promise<KafkaBrokers> {
+export async function startKafkaBrokers(
+  running: RunningSide[],
+  more: Settings = {},
+  plugins: readonly string[] = [],
+): Promise<KafkaBrokers> {
   installJava();
   const directory = mkdtempSync(join(tmpdir(), 'jackdaw-answers-'));
   const ports = await freePorts(3 * brokerIds.length);
@@ -82,7 +101,7 @@ export async function startKafkaBrokers(running: RunningSide[], more: Settings =
   };
   const stopBroker = (brokerId: number): Promise<void> => end(brokerId, 'SIGTERM');
   const launch = (brokerId: number): ChildProcess => {
-    const broker = spawn('java', kafkaBrokerArguments(join(directory, `${brokerId}.properties`)), java);
+    const broker = spawn('java', kafkaBrokerArguments(join(directory, `${brokerId}.properties`), plugins), java);
     children.push(broker);
     brokers.set(brokerId, broker);
     return broker;

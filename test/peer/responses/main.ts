@@ -21,6 +21,7 @@ import { groupQuestions } from './questions/groups.ts';
 import { recordQuestions } from './questions/records.ts';
 import { shareGroupQuestions } from './questions/share-groups.ts';
 import { shareStateQuestions } from './questions/share-states.ts';
+import { prepareTelemetry, telemetryQuestions } from './questions/telemetry.ts';
 import { missingBrokerQuestions, topicQuestions } from './questions/topics.ts';
 import { knownDifferences, knownAuthorizationDifferences } from './known-differences.ts';
 import { isKnown, report } from './report.ts';
@@ -46,6 +47,7 @@ const allQuestions = [
   ...shareGroupQuestions,
   ...shareStateQuestions,
   ...groupConfigQuestions,
+  ...telemetryQuestions,
 ];
 
 /** APIs whose effects would disturb the other requests. The transaction, quorum and feature tests cover them instead. */
@@ -64,6 +66,7 @@ try {
 async function run(): Promise<number> {
   const [kafka, jackdaw] = [await startKafka(running), await startJackdaw(running)];
   await Promise.all([prepare(kafka), prepare(jackdaw)]);
+  await Promise.all([prepareTelemetry(kafka), prepareTelemetry(jackdaw)]);
   const comparison = new Comparison(kafka, jackdaw);
   await comparison.ask(chosen(allQuestions));
   await Promise.all(running.map(({ stopBroker }) => stopBroker(leaving)));
@@ -81,6 +84,7 @@ async function runWithAcls(): Promise<number> {
   const [kafka, jackdaw] = [await startKafka(running, aclSettings), await startJackdaw(running, aclSettings)];
   const sides = [kafka, jackdaw] as const;
   await Promise.all(sides.map(prepare));
+  await Promise.all(sides.map(prepareTelemetry));
   await Promise.all(sides.map(createIdentityAcls));
   const questions = allQuestions.filter(({ request: { key } }) => key !== ApiKey.DeleteAcls || apiFilters.length > 0);
   const found: Found[] = [];

@@ -18,6 +18,9 @@ import { defineHandler, type ApiHandler } from './handler.ts';
 /** KIP-511: letters and digits, with dots and dashes inside. */
 const softwarePattern = /^[a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?$/;
 
+/** Advertised only while a client metrics subscription exists. They are always served, for clients that have seen them. */
+const telemetryApis: ReadonlySet<number> = new Set([ApiKey.GetTelemetrySubscriptions, ApiKey.PushTelemetry]);
+
 const firstVersionWithSoftware = 3;
 const unknownNode = -1;
 /** Clients that use an older version cannot parse a supported feature with a minimum level of 0. */
@@ -34,9 +37,10 @@ export const apiVersionsHandler = (served: () => readonly number[]): ApiHandler 
         context.connection.clientSoftware = `${request.clientSoftwareName} ${request.clientSoftwareVersion}`.slice(0, 100);
       }
       if (!isExpectedNode(broker, request)) return { errorCode: ErrorCode.REBOOTSTRAP_REQUIRED, apiKeys: [] };
+      const hasTelemetry = broker.features.telemetry.offerTo(context.connection);
       return {
         errorCode: ErrorCode.NONE,
-        apiKeys: versionsOf(served()),
+        apiKeys: versionsOf(served().filter((apiKey) => hasTelemetry || !telemetryApis.has(apiKey))),
         finalizedFeaturesEpoch: broker.image().appliedIndex,
         finalizedFeatures: Array.from(finalizedFeatures(broker.image()), ([name, level]) => {
           return { name, maxVersionLevel: level, minVersionLevel: level };

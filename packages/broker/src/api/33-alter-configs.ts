@@ -14,16 +14,19 @@ import { controllerTimeoutMs } from './image-waits.ts';
 import { checkListenerChanges } from './listener-changes.ts';
 import { alterCluster, checkMirrorChange } from './mirror-access.ts';
 import { forwardUnlessRecordsPending } from './schedule-disabling.ts';
+import { checkSubscriptionChanges } from './subscription-changes.ts';
 
 export const alterConfigsHandler = defineHandler({
   api: apis.alterConfigs,
   access: ({ checkedByHandler, allOf, requiresOfEach }) =>
     allOf(requiresOfEach('resources', 'responses', configAccess('ALTER_CONFIGS')), checkedByHandler(alterCluster, writeTopic)),
-  handle: async (broker, request, { access }) => ({
-    throttleTimeMs: 0,
-    responses: await alterResources(request.resources, {
+  handle: async (broker, request, context) => {
+    const { access } = context;
+    const subscriptionErrors = await checkSubscriptionChanges(broker, request.resources, context);
+    const responses = await alterResources(request.resources, {
       handleLocally: (resource) =>
         checkResource(broker.nodeId, resource) ??
+        subscriptionErrors.get(resource) ??
         checkDeadLetterChange(broker, resource, access) ??
         checkMirrorChange(broker, resource, { access, replacesAll: true }) ??
         checkListenerChanges(broker, resource),
@@ -35,7 +38,8 @@ export const alterConfigsHandler = defineHandler({
             (await broker.controller.call(controllerApis.alterConfigs, { ...request, resources }, controllerTimeoutMs(broker)))
               .responses,
         }),
-    }),
-  }),
+    });
+    return { throttleTimeMs: 0, responses };
+  },
   errorResponse: (request, error) => ({ throttleTimeMs: 0, responses: rejectAlterations(request.resources, error) }),
 });

@@ -24,6 +24,7 @@ import { controllerTimeoutMs } from './image-waits.ts';
 import { checkListenerChanges } from './listener-changes.ts';
 import { alterCluster, checkMirrorChange } from './mirror-access.ts';
 import { forwardUnlessRecordsPending } from './schedule-disabling.ts';
+import { checkSubscriptionChanges } from './subscription-changes.ts';
 
 const operations = { set: 0, delete: 1 } as const;
 
@@ -31,11 +32,13 @@ export const incrementalAlterConfigsHandler = defineHandler({
   api: apis.incrementalAlterConfigs,
   access: ({ checkedByHandler, allOf, requiresOfEach }) =>
     allOf(requiresOfEach('resources', 'responses', configAccess('ALTER_CONFIGS')), checkedByHandler(alterCluster, writeTopic)),
-  handle: async (broker, request, { access }) => ({
-    throttleTimeMs: 0,
-    responses: await alterResources(request.resources, {
+  handle: async (broker, request, context) => {
+    const { access } = context;
+    const subscriptionErrors = await checkSubscriptionChanges(broker, request.resources, context);
+    const responses = await alterResources(request.resources, {
       handleLocally: (resource) =>
         handleLocally(broker, resource, request) ??
+        subscriptionErrors.get(resource) ??
         checkDeadLetterChange(broker, resource, access) ??
         checkMirrorChange(broker, resource, { access, replacesAll: false }),
       forward: (left) =>
@@ -48,8 +51,9 @@ export const incrementalAlterConfigsHandler = defineHandler({
               .responses;
           },
         }),
-    }),
-  }),
+    });
+    return { throttleTimeMs: 0, responses };
+  },
   errorResponse: (request, error) => ({ throttleTimeMs: 0, responses: rejectAlterations(request.resources, error) }),
 });
 

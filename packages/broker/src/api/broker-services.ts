@@ -29,6 +29,7 @@ import type { ReplicaManager } from '../replica/replica-manager.ts';
 import type { TopicConfigs } from '../replica/topic-configs.ts';
 import type { ScheduleService } from '../schedule/schedule-service.ts';
 import type { ShareService } from '../share/share-service.ts';
+import type { TelemetryService } from '../telemetry/telemetry-service.ts';
 import type { ProducerIds } from './producer-ids.ts';
 import type { RecentlyFencedBrokers } from './recently-fenced-brokers.ts';
 import type { RequestAdmission } from './request-admission.ts';
@@ -63,6 +64,8 @@ export type BrokerFeatures = {
   readonly mirrors: MirrorService;
   /** Delivers scheduled records when they are due. */
   readonly schedules: ScheduleService;
+  /** Keeps the metrics that clients push. */
+  readonly telemetry: TelemetryService;
   /** Measures the lag of groups, and keeps the history for charts. */
   readonly lag: LagService;
   /** Moves the older records of tiered topics to the object store. */

@@ -28,6 +28,7 @@ import {
 } from '@jackdaw/protocol';
 import type { Buffer } from 'node:buffer';
 import type { BrokerServices } from './broker-services.ts';
+import { clientIdLabel } from '../metrics/group-label.ts';
 import type { Connection, ConnectionHandler, ResponseSlot } from '../net/connection.ts';
 import { ControllerError } from '../quorum/controller-driver.ts';
 import type { Admission } from './request-admission.ts';
@@ -189,6 +190,8 @@ export class Dispatcher implements ConnectionHandler {
       return;
     }
     if (reader.hasLongName) expectShortNames(header.clientId, 'clientId');
+    if (!request.isAdmitted) connection.requestCount++;
+    if (header.clientId !== null) connection.clientId = clientIdLabel(header.clientId);
     const context: RequestContext = {
       connection,
       header,

@@ -54,6 +54,8 @@ import { describeTransactionsHandler } from './65-describe-transactions.ts';
 import { listTransactionsHandler } from './66-list-transactions.ts';
 import { consumerGroupHeartbeatHandler } from './68-consumer-group-heartbeat.ts';
 import { consumerGroupDescribeHandler } from './69-consumer-group-describe.ts';
+import { getTelemetrySubscriptionsHandler } from './71-get-telemetry-subscriptions.ts';
+import { pushTelemetryHandler } from './72-push-telemetry.ts';
 import { listConfigResourcesHandler } from './74-list-config-resources.ts';
 import { describeTopicPartitionsHandler } from './75-describe-topic-partitions.ts';
 import { shareGroupHeartbeatHandler } from './76-share-group-heartbeat.ts';
@@ -65,6 +67,7 @@ import { shareAcknowledgeHandler } from './79-share-acknowledge.ts';
 import { describeShareGroupOffsetsHandler } from './90-describe-share-group-offsets.ts';
 import { unregisterControllerHandler } from './94-unregister-controller.ts';
 import { alterPartitionReassignmentsHandler, listPartitionReassignmentsHandler } from './reassignments.ts';
+import { describeClientsHandler } from './describe-clients.ts';
 import { importUsersHandler } from './import-users.ts';
 import { describeBackupHandler } from './describe-backup.ts';
 import { describeMirrorSourceHandler, fetchMirrorSourceHandler } from './mirror-source.ts';
@@ -141,6 +144,8 @@ export const handlers: readonly ApiHandler[] = [
   listTransactionsHandler,
   consumerGroupHeartbeatHandler,
   consumerGroupDescribeHandler,
+  getTelemetrySubscriptionsHandler,
+  pushTelemetryHandler,
   listConfigResourcesHandler,
   describeTopicPartitionsHandler,
   shareGroupHeartbeatHandler,
@@ -169,6 +174,7 @@ export const handlers: readonly ApiHandler[] = [
   describeGroupLagHandler,
   describeLagHistoryHandler,
   describeBackupHandler,
+  describeClientsHandler,
 ];
 
 /** The API keys that ApiVersions advertises. */

@@ -64,6 +64,7 @@ const listingApis: ReadonlySet<number> = new Set([
   ApiKey.ConsumerGroupDescribe,
   ApiKey.DescribeAcls,
   ApiKey.DescribeClientQuotas,
+  ApiKey.DescribeClients,
   ApiKey.DescribeDelegationToken,
   ApiKey.DescribeGroups,
   ApiKey.DescribeLogDirs,

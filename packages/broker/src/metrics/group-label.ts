@@ -7,6 +7,11 @@ import { createHash } from 'node:crypto';
 const maxIdLength = 256;
 const hashLength = 16;
 
+/** Like `groupLabel`, for an id that is kept. The result is a copy, because a slice would keep the whole id in memory. */
+export function clientIdLabel(clientId: string): string {
+  return clientId.length <= maxIdLength ? clientId : Buffer.from(groupLabel(clientId)).toString();
+}
+
 export function groupLabel(groupId: string): string {
   if (groupId.length <= maxIdLength) return groupId;
   // The result is longer than any unshortened id, so it cannot collide with one.

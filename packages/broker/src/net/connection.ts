@@ -119,9 +119,13 @@ export class Connection {
   readonly id: string;
   readonly listenerName: string;
   readonly remoteAddress: string;
+  readonly remotePort: number | null;
   readonly localAddress: string;
   /** Name and version of the client's software, from ApiVersions v3+ (KIP-511). */
   clientSoftware = 'unknown';
+  /** The client id of the last request, shortened if it is long. */
+  clientId = '';
+  requestCount = 0;
   /** Set once the client is authenticated. */
   principal: Principal;
   /** The SASL state machine, or null on listeners without SASL. */
@@ -166,6 +170,7 @@ export class Connection {
     this.id = options.id;
     this.listenerName = options.listenerName;
     this.remoteAddress = socket.remoteAddress ?? 'unknown';
+    this.remotePort = socket.remotePort ?? null;
     this.localAddress = socket.localAddress ?? 'unknown';
     this.#limits = options.limits;
     this.#handler = options.handler;
@@ -192,6 +197,10 @@ export class Connection {
 
   get isClosed(): boolean {
     return this.#isClosed;
+  }
+
+  get isAuthenticated(): boolean {
+    return this.#isAuthenticated;
   }
 
   /** The user whose fair share this connection uses: the principal, or the address of an anonymous client. */

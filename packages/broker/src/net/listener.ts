@@ -68,6 +68,10 @@ export class Listener {
     return this.#options.guard;
   }
 
+  get connections(): ReadonlySet<Connection> {
+    return this.#connections;
+  }
+
   get connectionCount(): number {
     return this.#connections.size;
   }

@@ -21,6 +21,7 @@ import { to } from '../security/access-guard.ts';
 import { deadLetterEnableKey } from '../share/dead-letter-target.ts';
 import { RecordCopier } from '../share/record-copier.ts';
 import { ShareService } from '../share/share-service.ts';
+import { TelemetryService, type TelemetryBroker } from '../telemetry/telemetry-service.ts';
 import { missingTier } from '../tier/missing-tier.ts';
 import { TierService } from '../tier/tier-service.ts';
 import type { TieringBroker } from '../tier/tiering-broker.ts';
@@ -49,6 +50,8 @@ export interface FeatureDependencies extends Pick<
   readonly largeBatches: PacedQueue;
   /** It is created after the features, so call this only once the broker runs. */
   readonly responseMemory: TieringBroker['responseMemory'];
+  readonly patterns: TelemetryBroker['patterns'];
+  readonly connections: TelemetryBroker['connections'];
 }
 
 /** The memory that a broker needs for each piece in its manifests. A piece takes about a tenth of it. */
@@ -70,6 +73,7 @@ export function createFeatures(dependencies: FeatureDependencies): BrokerFeature
     registry: createRegistry(dependencies),
     mirrors: createMirrors(dependencies),
     schedules: createSchedules(dependencies, copier),
+    telemetry: createTelemetry(dependencies),
     lag: createLag(dependencies),
     tier: createTier(dependencies),
     backup: createBackup(dependencies),
@@ -135,6 +139,20 @@ function createBackup(dependencies: FeatureDependencies): BackupService {
     },
     config.backup && { store: platform.openStore(config.backup.store), encryptionKey: config.backup.encryptionKey },
   );
+}
+
+function createTelemetry({ environment, image, patterns, connections }: FeatureDependencies): TelemetryService {
+  const { config, platform, log } = environment;
+  return new TelemetryService({
+    clock: platform.clock,
+    timers: platform.scheduler,
+    random: platform.random,
+    image,
+    patterns,
+    connections,
+    maxBytes: config.view.number('telemetry.max.bytes'),
+    warn: (fields, message) => log.warnRateLimited(fields, message),
+  });
 }
 
 function createLag({

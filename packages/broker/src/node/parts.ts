@@ -266,6 +266,8 @@ export class NodeParts {
       largeBatches: appendQueues.largeBatches,
       logManager,
       responseMemory: () => this.services.responseMemory,
+      patterns: () => this.services.patterns,
+      connections: () => this.ports.listeners.named.flatMap(({ listener }) => [...listener.connections]),
     });
     const shared = {
       config,

@@ -20,6 +20,8 @@ export interface TaskThreadOptions<Task, Result> {
   readonly isIsolated?: boolean;
   /** The timeout for one task. */
   readonly timeoutMs: number;
+  /** How long the thread stays after its last task. Defaults to 30 s. */
+  readonly idleMs?: number;
   /** Builds the message and the transfer list for a task. By default the task itself is sent. */
   readonly pack?: (task: Task) => { readonly message: unknown; readonly transfer: readonly ArrayBuffer[] };
   /** How long the thread sleeps after a result, to leave CPU time for other work. */
@@ -43,7 +45,7 @@ interface Account<Task, Result> {
   usedMs: number;
 }
 
-const idleMs = 30_000;
+const defaultIdleMs = 30_000;
 const maxQueueMs = 30_000;
 /**
  * Node can stop a worker that reaches this limit gradually. A single allocation that exceeds it by more than 16 MiB ends the
@@ -99,7 +101,7 @@ export class TaskThread<Task, Result> {
   }
 
   #next(): void {
-    const { clock, timers } = this.#options;
+    const { clock, timers, idleMs = defaultIdleMs } = this.#options;
     this.#timer?.cancel();
     if (this.#isClosed) return;
     const nowMs = clock.monotonicMs();

@@ -12,7 +12,8 @@ const recorded = new Map([
   ['group.version', 0],
 ]);
 const image = { features: recorded, appliedIndex: 7, brokers: new Map() };
-const broker = { image: () => image, clusterId: () => 'this', nodeId: 2 } as unknown as BrokerServices;
+const features = { telemetry: { offerTo: () => false } };
+const broker = { image: () => image, clusterId: () => 'this', nodeId: 2, features } as unknown as BrokerServices;
 const software = { clientSoftwareName: 'apache-kafka-java', clientSoftwareVersion: '4.4.0' };
 
 function responseFor(version: number, target: { clusterId?: string | null; nodeId?: number } = {}) {

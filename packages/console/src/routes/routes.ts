@@ -5,6 +5,7 @@ import type { Route } from '../http/call.ts';
 import { accessRoutes } from './access.ts';
 import { backupRoutes } from './backup.ts';
 import { chartRoutes } from './charts.ts';
+import { clientRoutes } from './clients.ts';
 import { configRoutes } from './configs.ts';
 import { deadLetterRoutes } from './dead-letters.ts';
 import { electionRoutes } from './elections.ts';
@@ -35,6 +36,7 @@ export const routes: readonly Route[] = [
   ...deadLetterRoutes,
   ...groupRoutes,
   ...chartRoutes,
+  ...clientRoutes,
   ...schemaRoutes,
   ...transactionRoutes,
   ...reassignmentRoutes,

@@ -180,7 +180,6 @@ metric.reporters list org.apache.kafka.common.metrics.JmxReporter - cluster low
 metrics.num.samples int 2 >=1 ro low
 metrics.recording.level string INFO - ro low
 metrics.sample.window.ms long 30000 >=1 ro low
-telemetry.max.bytes int 1048576 >=1 ro low
 `;
 
 const other = `

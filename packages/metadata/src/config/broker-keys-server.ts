@@ -126,6 +126,9 @@ queued.max.request.bytes long -1 - ro medium
   of the broker's memory (a tenth at 1 GiB). Values below socket.request.max.bytes are raised to that.
 socket.request.max.bytes int 104857600 >=1 ro high
   Maximum size of a request. The broker closes a connection that sends a larger one.
+telemetry.max.bytes int 1048576 >=1 ro low
+  Maximum size of the metrics that a client pushes at once, both before and after decompression. Values above 8 MiB act like
+  8 MiB.
 `;
 
 const transactions = `

@@ -15,6 +15,13 @@ export type {
 export type { BooleanKey, BrokerKey, ListKey, NumberKey, StringKey } from './broker-key-names.ts';
 export { balanceModes } from './broker-keys-balance.ts';
 export { brokerConfigKeys } from './broker-keys.ts';
+export {
+  defaultPushIntervalMs,
+  illegalClientPattern,
+  parseClientMatch,
+  parseClientMetricsConfig,
+  type ClientSelector,
+} from './client-metrics.ts';
 export { ConfigView, type ConfigLayers, type ConfigMap, type ReferenceResolver, type References } from './config-view.ts';
 export {
   configSources,

@@ -115,7 +115,7 @@ const clientMetrics = `
 interval.ms int 300000 100..3600000 cluster medium
   How often clients push the metrics of this subscription.
 match list '' - cluster medium
-  Selects the clients to which the subscription applies, as selector=pattern pairs.
+  Selects the clients to which the subscription applies, as selector=pattern pairs. Empty selects all clients.
 metrics list '' - cluster medium
   Name prefixes of the metrics that clients push. * means all metrics.
 `;
@@ -130,7 +130,7 @@ export const groupConfigKeys: ConfigTable = tableOf(
 const clientMetricsSynonyms = new Map(['interval.ms', 'match', 'metrics'].map((name): [string, ConfigSynonym[]] => [name, []]));
 
 export const clientMetricsConfigKeys: ConfigTable = tableOf(
-  readKeyTable(clientMetrics, { status: 'accepted', synonyms: clientMetricsSynonyms }),
+  readKeyTable(clientMetrics, { status: 'honoured', synonyms: clientMetricsSynonyms }),
 );
 
 function checkShareReset(value: ConfigValue): ValidationError | null {

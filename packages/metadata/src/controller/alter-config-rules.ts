@@ -5,6 +5,7 @@
  */
 
 import { brokerConfigKeys } from '../config/broker-keys.ts';
+import { parseClientMetricsConfig } from '../config/client-metrics.ts';
 import type { ConfigKey } from '../config/config-key.ts';
 import type { ConfigView } from '../config/config-view.ts';
 import { checkGroupLimits } from '../config/group-config.ts';
@@ -15,7 +16,6 @@ import { isScheduleKey, unworkableScheduleProblem } from '../config/schedule-key
 import { topicConfigKeys } from '../config/topic-keys.ts';
 import {
   validateBrokerConfigChange,
-  validateClientMetricsConfig,
   validateGroupConfig,
   validateMirrorConfig,
   validateTopicConfigs,
@@ -55,8 +55,7 @@ export function checkConfigChange(image: MetadataImage, change: ConfigChangeSet,
     case configResourceTypes.broker:
       return checkBrokerResource(image, change, context);
     case configResourceTypes.clientMetrics:
-      if (change.resourceName === '') return apiError('INVALID_REQUEST', "Subscription name can't be empty");
-      return checkEach(change.overrides, validateClientMetricsConfig);
+      return checkSubscription(change);
     case configResourceTypes.group:
       if (change.resourceName === '') return apiError('INVALID_REQUEST', 'Default group resources are not allowed.');
       return checkEach(change.overrides, validateGroupConfig) ?? checkLimits(image, change, context);
@@ -179,6 +178,12 @@ function checkBrokerName(image: MetadataImage, name: string, context: Controller
   if (brokerId < 0) return apiError('INVALID_REQUEST', 'Invalid negative broker ID.');
   if (image.brokers.has(brokerId) || brokerId === context.controllerId) return null;
   return apiError('BROKER_ID_NOT_REGISTERED', `No node with id ${brokerId} found.`);
+}
+
+function checkSubscription({ resourceName, overrides }: ConfigChangeSet): ApiError | null {
+  if (resourceName === '') return apiError('INVALID_REQUEST', "Subscription name can't be empty");
+  const config = parseClientMetricsConfig(overrides);
+  return 'errorName' in config ? apiError(config.errorName, config.message) : null;
 }
 
 /** Removing all of a mirror's configs deletes it, which is allowed only if it has no topics left. */

@@ -62,6 +62,10 @@ export function installFranzRegistry(version: string): Promise<Command> {
   return buildDriver(['franz_registry.go'], version, [`github.com/twmb/franz-go/pkg/sr@v${version}`, ...encodings]);
 }
 
+export function installFranzTelemetry(version: string): Promise<Command> {
+  return buildDriver(['franz_telemetry.go'], version, [`github.com/twmb/franz-go@v${version}`]);
+}
+
 /** Sarama's module path moved from Shopify to IBM in 2023. */
 function saramaModule(version: string): string {
   return Number(version.split('.')[1]) < 40 ? 'github.com/Shopify/sarama' : 'github.com/IBM/sarama';

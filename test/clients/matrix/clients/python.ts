@@ -19,6 +19,7 @@ const pythonsOf = new Map([
   ['confluent-kafka 1.6.1', ['3.9', '3.8', '3.7']],
   ['confluent-kafka 1.9.2', ['3.10', '3.9']],
   ['confluent-kafka 2.3.0', ['3.12', '3.11', '3.10']],
+  ['confluent-kafka 2.5.0', ['3.12', '3.11', '3.10']],
   ['kafka-python 1.4.7', ['3.8', '3.7', '3.6']],
   ['kafka-python 2.0.2', ['3.8', '3.9', '3.10']],
   ['aiokafka 0.5.2', ['3.7', '3.6']],
@@ -82,6 +83,10 @@ function kafkaPythonFor(version: string): string[] {
 export function installConfluentProtobuf(version: string): Promise<Command> {
   const name = 'confluent-kafka[protobuf]';
   return installPackages({ name, version, driver: 'public_protos.py', extras: ['grpcio-tools==1.86.0'] });
+}
+
+export function installConfluentTelemetry(version: string): Promise<Command> {
+  return installPackages({ name: 'confluent-kafka', version, driver: 'telemetry.py' });
 }
 
 interface PackageSpec {

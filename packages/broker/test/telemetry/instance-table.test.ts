@@ -1,0 +1,110 @@
+/** The expiry of client instances and their reports, and the users' shares of the table's limits. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { expectDefined, ManualClock } from '@jackdaw/base';
+import type { MetadataImage } from '@jackdaw/metadata';
+import type { Connection } from '../../src/net/connection.ts';
+import { userPrincipal } from '../../src/security/principal.ts';
+import type { DecodedPush } from '../../src/telemetry/decode-push.ts';
+import { InstanceTable, type InstanceEntry } from '../../src/telemetry/instance-table.ts';
+import { Subscriptions } from '../../src/telemetry/subscriptions.ts';
+
+function setUp() {
+  const clock = new ManualClock();
+  const callbacks = new Set<() => void>();
+  const table = new InstanceTable(clock, {
+    setTimer: (_delayMs, callback) => {
+      callbacks.add(callback);
+      return { cancel: () => void callbacks.delete(callback) };
+    },
+  });
+  const advance = (deltaMs: number): void => {
+    clock.advance(deltaMs);
+    const due = [...callbacks];
+    callbacks.clear();
+    for (const callback of due) callback();
+  };
+  const push = (connection: Connection, instanceId: string, seriesBytes = 100): InstanceEntry | null => {
+    const entry = table.findOrAdd(connection, instanceId);
+    if (entry === null) return null;
+    entry.instance.subscribe({ id: 1, metrics: ['*'], intervalMs: 30_000, isExcluded: false }, 0);
+    table.touch(entry, connection);
+    const counters = { retries: { value: 2, isDelta: true }, errors: null };
+    const series = { encodedSeries: new Uint8Array(seriesBytes), seriesCount: 1 };
+    const decoded: DecodedPush = { kind: 'decoded', latencyAvgMs: 1, latencyMaxMs: 1, ...counters, ...series };
+    table.store(entry, connection, decoded);
+    return entry;
+  };
+  return { table, advance, push, callbacks };
+}
+
+function connectionOf(user: string, clientId = 'app'): Connection {
+  const listeners = new Set<() => void>();
+  const connection: Partial<Connection> = {
+    owner: user,
+    principal: userPrincipal(user),
+    clientId,
+    addCloseListener: (listener) => void listeners.add(listener),
+    removeCloseListener: (listener) => void listeners.delete(listener),
+    close: () => listeners.forEach((listener) => listener()),
+  };
+  return connection as Connection;
+}
+
+test('a report expires after three intervals, and its instance a minute after the disconnect', () => {
+  const { table, advance, push, callbacks } = setUp();
+  const connection = connectionOf('alice');
+  const { instance } = expectDefined(push(connection, 'one'), 'the table is empty');
+  advance(89_000);
+  assert.equal(instance.state, 'reporting');
+  advance(1_000);
+  assert.deepEqual([instance.state, table.seriesBytes, instance.retries.total], ['waiting', 0, 2]);
+  connection.close('done');
+  advance(59_000);
+  assert.deepEqual([table.entries.size, table.exported.size], [1, 1]);
+  advance(1_000);
+  assert.deepEqual([table.entries.size, table.exported.size, callbacks.size], [0, 0, 0]);
+});
+
+test("a connection keeps only its last instance, and the client's total outlives the others", () => {
+  const { table, advance, push } = setUp();
+  const connection = connectionOf('alice');
+  for (const id of ['one', 'two']) push(connection, id);
+  advance(90_000);
+  assert.deepEqual([table.entries.size, [...table.exported.values()][0]?.retries], [1, 4]);
+});
+
+test('one user gets half of each limit, and others still have room', () => {
+  const { table, advance, push } = setUp();
+  const connections = Array.from({ length: 9_000 }, (_, i) => connectionOf('alice', `app-${i}`));
+  for (const [i, connection] of connections.entries()) push(connection, `id-${i}`, 4_096);
+  assert.deepEqual([table.entries.size, table.exported.size, table.seriesBytes], [8_192, 1_000, 8 * 1024 * 1024]);
+  const entry = push(connectionOf('bob'), 'id-0', 4_096);
+  assert.deepEqual([entry?.exported?.user, entry?.instance.report?.encodedSeries?.length], ['User:bob', 4_096]);
+  for (const connection of connections) connection.close('done');
+  advance(60_000);
+  assert.deepEqual([table.entries.size, table.exported.size, table.seriesBytes], [1, 1, 4_096]);
+  assert.notEqual(push(connectionOf('alice'), 'again'), null);
+});
+
+test('a stored subscription that is invalid has no effect, and is reported', () => {
+  const subscription = (resourceName: string, match: string) =>
+    [
+      resourceName,
+      { resourceType: 16, resourceName, overrides: new Map(Object.entries({ metrics: resourceName, match })) },
+    ] as const;
+  const configs = new Map([subscription('broken', 'client_id=(?!a)'), subscription('valid', '')]);
+  const subscriptions = new Subscriptions({ configs } as Partial<MetadataImage> as MetadataImage);
+  const steps = subscriptions.resolve({
+    client_instance_id: 'one',
+    client_id: 'app',
+    client_software_name: null,
+    client_software_version: null,
+    client_source_address: null,
+    client_source_port: null,
+  });
+  let step = steps.next();
+  while (step.done !== true) step = steps.next();
+  assert.deepEqual(step.value.metrics, ['valid']);
+  assert.match(subscriptions.problems.join(), /subscription broken has no effect/);
+});

@@ -1,0 +1,55 @@
+/** The rows of the privilege table about clients and their telemetry. */
+import assert from 'node:assert/strict';
+import { apis, listClients, listMetricsSubscriptions } from '@jackdaw/client';
+import type { ClientDetails, ClientPage } from '@jackdaw/console';
+import { ErrorCode } from '@jackdaw/protocol';
+import { metricsData, producerMetrics } from '../telemetry/payloads.ts';
+import { allow, type Tenants, type User } from './tenants.ts';
+
+const resource = { type: 'client-metrics', name: 'all' } as const;
+const clientInstanceId = 'sharedSharedSharedShaA';
+/** A new connection, because the brokers offered no telemetry when the others were opened. */
+const options = { lane: 'telemetry' };
+
+async function push(user: User, retries: number, terminating: boolean): Promise<void> {
+  const { subscriptionId } = await user.kafka.callNode(1, apis.getTelemetrySubscriptions, { clientInstanceId }, options);
+  const metrics = metricsData(producerMetrics(1, retries, 0));
+  const body = { clientInstanceId, subscriptionId, terminating, compressionType: 0, metrics };
+  assert.equal((await user.kafka.callNode(1, apis.pushTelemetry, body, options)).errorCode, ErrorCode.NONE);
+}
+
+export const clientRows: Record<string, (tenants: Tenants) => Promise<void>> = {
+  'Create, change or list client metrics subscriptions': async ({ red, ops, settle }) => {
+    assert.equal(await red.alter(resource, { metrics: '*' }), 'CLUSTER_AUTHORIZATION_FAILED');
+    assert.equal(await ops.alter(resource, { metrics: '*' }), 'NONE');
+    await settle();
+    await assert.rejects(listMetricsSubscriptions(red.kafka), { codeName: 'CLUSTER_AUTHORIZATION_FAILED' });
+    assert.equal((await listMetricsSubscriptions(ops.kafka)).length, 1);
+  },
+
+  'Get a subscription, and push metrics': async ({ red, blue, ops, cluster, settle }) => {
+    assert.equal(await ops.alter(resource, { metrics: '*' }), 'NONE');
+    await settle();
+    await push(red, 7, false);
+    await push(blue, 1_000, true);
+    const hasOwnMetrics = async (): Promise<boolean> =>
+      (await listClients(red.kafka)).clients.some(({ retries }) => retries === 7);
+    await cluster.waitFor("red's metrics", hasOwnMetrics);
+  },
+
+  'List clients and their metrics': async ({ red, blue, grant, revoke }) => {
+    await listClients(red.kafka);
+    const usersOf = (clients: readonly { user: string }[]): string[] => [...new Set(clients.map(({ user }) => user))];
+    const own = await listClients(blue.kafka);
+    assert.deepEqual([usersOf(own.clients), own.isOwnOnly], [['User:blue'], true]);
+    assert.deepEqual((await listClients(blue.kafka, { user: 'User:red' })).clients, []);
+    assert.deepEqual(usersOf((await blue.console.get<ClientPage>('/clients')).items), ['User:blue']);
+    const path = `/clients/metrics?clientId=${own.clients[0]?.clientId}&user=User:red`;
+    assert.deepEqual((await blue.console.get<ClientDetails>(path)).clients, []);
+    const acl = allow('blue', 'DESCRIBE', 'CLUSTER:kafka-cluster');
+    await grant(acl);
+    assert.deepEqual(usersOf((await blue.console.get<ClientDetails>(path)).clients), ['User:red']);
+    await revoke(acl);
+    assert.deepEqual((await blue.console.get<ClientDetails>(path)).clients, []);
+  },
+};
