@@ -1,5 +1,5 @@
 /**
- * The error of a rejected request to a consumer or share group.
+ * The error of a rejected request to a consumer, share or streams group.
  */
 import { ErrorCode } from '@jackdaw/protocol';
 

@@ -18,7 +18,7 @@ import { describeConsumerGroup } from './consumer/describe.ts';
 import { consumerGroupHeartbeat } from './consumer/heartbeat.ts';
 import { continueMatching, isMatching, isNewPattern } from './consumer/patterns.ts';
 import { type Deadline, Deadlines } from './deadlines.ts';
-import { groupError } from './group-error.ts';
+import { type GroupError, groupError } from './group-error.ts';
 import { growthOf, sizeOfGroup, type GroupGrowth } from './group-size.ts';
 import { listGroups } from './list-groups.ts';
 import { onGroupsLoaded, openRecords, replayMarker, replayRecord, snapshotRecords } from './loading.ts';
@@ -44,9 +44,14 @@ import {
   sharePartitionsOf,
 } from './share/offsets.ts';
 import { removeDeletedShareTopics } from './share/state-partitions.ts';
+import { describeStreamsGroup, describeStreamsGroupError } from './streams/describe.ts';
+import { updateTopologyDescription } from './streams/description.ts';
+import { streamsHeartbeatError } from './streams/heartbeat-response.ts';
+import { streamsGroupHeartbeat } from './streams/heartbeat.ts';
 import {
   defaultConsumerGroupConfig,
   defaultShareGroupConfig,
+  defaultStreamsGroupConfig,
   type CoordinatorRecord,
   type DeletedTopic,
   type EndOfTransaction,
@@ -83,6 +88,7 @@ export class GroupShard implements GroupShardApi {
       config,
       consumerConfigOf: consumerConfigOf ?? (() => defaultConsumerGroupConfig),
       shareConfigOf: rest.shareConfigOf ?? (() => defaultShareGroupConfig),
+      streamsConfigOf: rest.streamsConfigOf ?? (() => defaultStreamsGroupConfig),
       shareStates: rest.shareStates ?? noShareStates,
       topicHashes: new TopicHashes(),
       newUuid,
@@ -144,6 +150,24 @@ export class GroupShard implements GroupShardApi {
     const error = this.#enter(context);
     if (error === ErrorCode.NONE) shareGroupHeartbeat(this.#state, { request, context, reply });
     else reply(heartbeatError(groupError(error, '')));
+  }
+
+  streamsGroupHeartbeat(
+    request: messages.StreamsGroupHeartbeatRequest,
+    context: RequestContext,
+    reply: Reply<messages.StreamsGroupHeartbeatResponse>,
+  ): void {
+    const error = this.#enter(context);
+    if (error === ErrorCode.NONE) streamsGroupHeartbeat(this.#state, { request, context, reply });
+    else reply(streamsHeartbeatError(groupError(error, '')));
+  }
+
+  updateTopologyDescription(
+    request: messages.StreamsGroupTopologyDescriptionUpdateRequest,
+    context: RequestContext,
+  ): GroupError | null {
+    const error = this.#enter(context);
+    return error === ErrorCode.NONE ? updateTopologyDescription(this.#state, request, context) : groupError(error, '');
   }
 
   alterShareGroupOffsets(
@@ -228,6 +252,19 @@ export class GroupShard implements GroupShardApi {
     const error = this.#enter(context);
     return groupIds.map((groupId) =>
       error === ErrorCode.NONE ? describeShareGroup(this.#state, groupId) : describeGroupError(groupId, groupError(error, '')),
+    );
+  }
+
+  describeStreamsGroups(
+    groupIds: readonly string[],
+    context: RequestContext,
+    options: messages.StreamsDescribeOptions,
+  ): messages.DescribedStreamsGroup[] {
+    const error = this.#enter(context);
+    return groupIds.map((groupId) =>
+      error === ErrorCode.NONE
+        ? describeStreamsGroup(this.#state, groupId, options)
+        : describeStreamsGroupError(groupId, groupError(error, '')),
     );
   }
 

@@ -10,6 +10,10 @@ import { offsetBytes, offsetWeight } from './offsets/offset-store.ts';
 import type { ShardState } from './shard-state.ts';
 import { isShareGroup } from './share/group.ts';
 import { sizeOfStatePartition, sizeOfStatePartitions } from './share/state-partitions.ts';
+import { sizeOfDecoded } from './streams/decoded-size.ts';
+import { sizeOfStreamsState } from './streams/group-size.ts';
+import { isStreamsGroup } from './streams/group.ts';
+import { sizeOfTopology } from './streams/topology.ts';
 import type * as messages from './messages.ts';
 
 type Heartbeat = Pick<
@@ -22,6 +26,7 @@ export type GroupGrowth =
   | { readonly kind: 'join'; readonly request: messages.JoinGroupRequest; readonly clientId: string }
   | { readonly kind: 'sync'; readonly request: messages.SyncGroupRequest }
   | { readonly kind: 'heartbeat'; readonly request: Heartbeat; readonly clientId: string }
+  | { readonly kind: 'streamsHeartbeat'; readonly request: messages.StreamsGroupHeartbeatRequest; readonly clientId: string }
   | { readonly kind: 'commit'; readonly request: messages.OffsetCommitRequest }
   | { readonly kind: 'transactionalCommit'; readonly request: messages.TxnOffsetCommitRequest }
   | { readonly kind: 'shareOffsets'; readonly request: messages.AlterShareGroupOffsetsRequest };
@@ -62,6 +67,9 @@ export function sizeOfGroup(state: ShardState, groupId: string): number {
     }
     const { initializing, initialized } = group.extension.statePartitions;
     bytes += sizeOfAssignment(group) + sizeOfStatePartitions(groupId, initializing) + sizeOfStatePartitions(groupId, initialized);
+  } else if (isStreamsGroup(group)) {
+    for (const memberId of group.members.keys()) bytes += memberBytes + textBytes(memberId);
+    bytes += sizeOfStreamsState(state, group);
   }
   return bytes;
 }
@@ -76,6 +84,8 @@ export function growthOf(state: ShardState, growth: GroupGrowth): number {
       return growthOfSync(state, growth.request);
     case 'heartbeat':
       return growth.request.memberEpoch < 0 ? 0 : newGroup + growthOfHeartbeat(state, growth);
+    case 'streamsHeartbeat':
+      return growth.request.memberEpoch < 0 ? 0 : newGroup + growthOfStreamsHeartbeat(state, growth);
     case 'shareOffsets':
       return newGroup + growthOfShareOffsets(state, growth.request);
     default:
@@ -121,6 +131,19 @@ function growthOfHeartbeat(state: ShardState, { request, clientId }: GrowthOf<'h
     return bytes + memberBytes + textBytes(memberId, clientId, instanceId, rackId) + sizeOfTopics(topics ?? []);
   const names = textBytes(clientId, rackId) - textBytes(profile.clientId, rackId === null ? null : profile.rackId);
   return bytes + names + (topics === null ? 0 : sizeOfTopics(topics) - sizeOfTopics(profile.topicNames));
+}
+
+function growthOfStreamsHeartbeat(state: ShardState, { request, clientId }: GrowthOf<'streamsHeartbeat'>): number {
+  const { groupId, memberId, instanceId, topology } = request;
+  const found = state.groups.get(groupId);
+  const group = isStreamsGroup(found) ? found : undefined;
+  const member = (instanceId === null ? undefined : group?.staticMember(instanceId)) ?? group?.members.get(memberId);
+  let bytes = textBytes(clientId) - textBytes(member?.profile.clientId ?? null);
+  for (const field of ['rackId', 'processId', 'userEndpoint', 'clientTags'] as const) {
+    if (request[field] !== null) bytes += sizeOfDecoded(request[field]) - sizeOfDecoded(member?.profile[field]);
+  }
+  if (member === undefined) bytes += memberBytes + textBytes(memberId, instanceId);
+  return topology !== null && (group?.extension.topology ?? null) === null ? bytes + sizeOfTopology(topology) : bytes;
 }
 
 function growthOfCommit(state: ShardState, { kind, request }: GrowthOf<'commit' | 'transactionalCommit'>): number {

@@ -15,9 +15,15 @@ export interface Committer extends Pick<
 > {
   readonly apiVersion: number;
   /** Returns the commit's partitions, excluding those that do not exist. */
-  readonly partitions: () => Iterable<{ readonly topicId: string; readonly partition: number }>;
+  readonly partitions: () => Iterable<CommittedPartition>;
   /** Whether the commit is transactional. Before version 3 it names no member and is fenced by producer epoch only (KIP-447). */
   readonly isTransactional: boolean;
+}
+
+export interface CommittedPartition {
+  readonly topic: string;
+  readonly topicId: string;
+  readonly partition: number;
 }
 
 /** Returns the wall-clock time from which an offset's retention is measured. */
@@ -25,7 +31,7 @@ export type ExpiryBase = (value: { readonly commitTimestampMs: number }) => numb
 
 export interface Group extends GroupView {
   /** The group type, as reported by ListGroups. */
-  readonly type: 'classic' | 'consumer' | 'share';
+  readonly type: 'classic' | 'consumer' | 'share' | 'streams';
   readonly lastSubscribedTopics: Set<string> | null;
   /** Whether any of the group's records is committed. Until then, the group is not listed. */
   isCommitted: boolean;

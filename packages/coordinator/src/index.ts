@@ -11,6 +11,7 @@ export {
   defaultConsumerGroupConfig,
   defaultGroupConfig,
   defaultShareGroupConfig,
+  defaultStreamsGroupConfig,
   type Append,
   type ConsumerGroupConfig,
   type CoordinatorRecord,
@@ -22,6 +23,7 @@ export {
   type GroupView,
   type GroupEvent,
   type GroupShardOptions,
+  type InternalTopicCreator,
   type NewSharePartition,
   type Now,
   type OpenRecords,
@@ -30,6 +32,7 @@ export {
   type SharePartition,
   type ShareStateRequest,
   type ShareStatePort,
+  type StreamsGroupConfig,
   type TopicResolver,
   type TransactionOfRecord,
   type TransactionPart,
@@ -40,6 +43,7 @@ export { offsetFetchGroupsOf, offsetFetchResponseOf } from './offsets/offset-fet
 export { assignors, type Assignor } from './consumer/assignor.ts';
 export { maxStepsPerCall, PatternMatcher } from './consumer/pattern-matcher.ts';
 export { compilePattern, type SubscriptionPattern } from './consumer/subscription-pattern.ts';
+export { topicsOfSubtopologies } from './streams/topology.ts';
 export { maxMemberIdLength, maxTickIntervalMs } from './limits.ts';
 export { transactionStatuses } from './transactions/transaction-records.ts';
 export { TransactionShard } from './transactions/transaction-shard.ts';

@@ -31,6 +31,18 @@ export const maxMemberIdPrefix = 1_000;
 /** The maximum length of consumer group and member ids, which are record keys. Longer ones get INVALID_REQUEST. */
 export const maxMemberIdLength = 10_000;
 
+/** The limits on a streams group's topology, which is one record. Exceeding one returns STREAMS_INVALID_TOPOLOGY. */
+export const maxTopologyBytes = 512 * 1024;
+export const maxSubtopologies = 1_000;
+export const maxSubtopologyIdLength = 32;
+/** The limit on a streams group's active and standby tasks. Exceeding it returns GROUP_MAX_SIZE_REACHED. */
+export const maxTasksPerGroup = 50_000;
+/** A larger topology description gets STREAMS_TOPOLOGY_DESCRIPTION_UPDATE_FAILED. */
+export const maxTopologyDescriptionBytes = 1024 * 1024;
+/** The limits on a streams member's tags, and on the length of its process id, host and tags. More gets INVALID_REQUEST. */
+export const maxClientTags = 100;
+export const maxStreamsNameLength = 255;
+
 /** How long a new member's JoinGroup may wait before the member expires (5 minutes, as in Kafka). */
 export const newMemberJoinTimeoutMs = 300_000;
 /**

@@ -19,6 +19,7 @@ import type { CommittedOffset, OffsetKey } from './offsets/offset-store.ts';
 import { decodeRecord, offsetCommitRecord } from './records.ts';
 import { classicGroup, createGroup, type ShardState } from './shard-state.ts';
 import { shareGroupDefinition } from './share/definition.ts';
+import { streamsGroupDefinition } from './streams/definition.ts';
 import type { CoordinatorRecord, OpenRecords, TransactionOfRecord } from './types.ts';
 
 /**
@@ -62,6 +63,9 @@ export function replayRecord(
     case 'share':
       groupOfRecord(state, decoded, shareGroupDefinition)?.set(decoded.record);
       return;
+    case 'streams':
+      groupOfRecord(state, decoded, streamsGroupDefinition)?.set(decoded.record);
+      return;
     case 'unknown':
       state.onEvent({ kind: 'record-skipped', recordType: decoded.recordType });
   }
@@ -96,7 +100,7 @@ function removeClassicGroup(state: ShardState, groupId: string): void {
 }
 
 /**
- * Returns the consumer or share group that a record belongs to, creating it if necessary. Returns null for a group tombstone,
+ * Returns the modern group that a record belongs to, creating it if necessary. Returns null for a group tombstone,
  * which deletes the group, and for a tombstone whose group is no longer in the log.
  */
 function groupOfRecord<S extends GroupSchema>(

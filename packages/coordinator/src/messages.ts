@@ -16,6 +16,8 @@ import type {
   OffsetFetchRequest,
   OffsetFetchResponse,
   ShareGroupDescribeResponse,
+  StreamsGroupDescribeRequest,
+  StreamsGroupDescribeResponse,
 } from '@jackdaw/protocol';
 
 export type {
@@ -40,6 +42,9 @@ export type {
   OffsetFetchResponse,
   ShareGroupHeartbeatRequest,
   ShareGroupHeartbeatResponse,
+  StreamsGroupHeartbeatRequest,
+  StreamsGroupHeartbeatResponse,
+  StreamsGroupTopologyDescriptionUpdateRequest,
   SyncGroupRequest,
   SyncGroupResponse,
   TxnOffsetCommitRequest,
@@ -60,6 +65,8 @@ export type DescribedGroupMember = DescribedGroup['members'][number];
 export type DescribedConsumerGroup = ConsumerGroupDescribeResponse['groups'][number];
 export type DescribedConsumerMember = DescribedConsumerGroup['members'][number];
 export type DescribedShareGroup = ShareGroupDescribeResponse['groups'][number];
+export type DescribedStreamsGroup = StreamsGroupDescribeResponse['groups'][number];
+export type StreamsDescribeOptions = Pick<StreamsGroupDescribeRequest, 'includeTopologyDescription' | 'includeNotReadyReason'>;
 export type ListedGroup = ListGroupsResponse['groups'][number];
 export type DeletableGroupResult = DeleteGroupsResponseDraft['results'][number];
 

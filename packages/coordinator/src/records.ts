@@ -26,6 +26,8 @@ import type { CommittedOffset, OffsetKey } from './offsets/offset-store.ts';
 import { decodeValue, prefixOf, withPrefix } from './record-prefix.ts';
 import { decodeShareGroupRecord } from './share/group-record-codec.ts';
 import type { ShareGroupRecord } from './share/group-record.ts';
+import { decodeStreamsGroupRecord } from './streams/group-record-codec.ts';
+import type { StreamsGroupRecord } from './streams/group-record.ts';
 import type { CoordinatorRecord } from './types.ts';
 
 const recordTypes = { legacyOffsetCommit: 0, offsetCommit: 1, groupMetadata: 2 } as const;
@@ -108,6 +110,7 @@ export type DecodedRecord =
   | { readonly kind: 'group'; readonly groupId: string; readonly value: GroupMetadataValue | null }
   | { readonly kind: 'consumer'; readonly groupId: string; readonly record: ConsumerGroupRecord }
   | { readonly kind: 'share'; readonly groupId: string; readonly record: ShareGroupRecord }
+  | { readonly kind: 'streams'; readonly groupId: string; readonly record: StreamsGroupRecord }
   | { readonly kind: 'unknown'; readonly recordType: number };
 
 /** Decodes a record. Throws ProtocolError if it is malformed. Byte fields are views into `value`. */
@@ -130,7 +133,9 @@ export function decodeRecord(key: Uint8Array, value: Uint8Array | null): Decoded
       const consumerRecord = decodeConsumerGroupRecord({ key, value });
       if (consumerRecord !== null) return { kind: 'consumer', ...consumerRecord };
       const shareRecord = decodeShareGroupRecord({ key, value });
-      return shareRecord === null ? { kind: 'unknown', recordType } : { kind: 'share', ...shareRecord };
+      if (shareRecord !== null) return { kind: 'share', ...shareRecord };
+      const streamsRecord = decodeStreamsGroupRecord({ key, value });
+      return streamsRecord === null ? { kind: 'unknown', recordType } : { kind: 'streams', ...streamsRecord };
     }
   }
 }

@@ -6,6 +6,7 @@
  */
 import type { ErrorCode } from '@jackdaw/protocol';
 import type { Partitions } from './consumer/assignors/input.ts';
+import type { GroupError } from './group-error.ts';
 import type {
   AlterShareGroupOffsetsRequest,
   AlterShareGroupOffsetsResponse,
@@ -17,6 +18,7 @@ import type {
   DeleteShareGroupOffsetsResponse,
   DescribedGroup,
   DescribedShareGroup,
+  DescribedStreamsGroup,
   HeartbeatRequest,
   HeartbeatResponse,
   JoinGroupRequest,
@@ -33,6 +35,10 @@ import type {
   OffsetFetchResponseGroup,
   ShareGroupHeartbeatRequest,
   ShareGroupHeartbeatResponse,
+  StreamsDescribeOptions,
+  StreamsGroupHeartbeatRequest,
+  StreamsGroupHeartbeatResponse,
+  StreamsGroupTopologyDescriptionUpdateRequest,
   SyncGroupRequest,
   SyncGroupResponse,
   TxnOffsetCommitRequest,
@@ -70,6 +76,14 @@ export interface GroupShardApi {
     context: RequestContext,
     reply: Reply<ShareGroupHeartbeatResponse>,
   ): void;
+  /** Handles joins, heartbeats and leaves for streams groups (KIP-1071). */
+  streamsGroupHeartbeat(
+    request: StreamsGroupHeartbeatRequest,
+    context: RequestContext,
+    reply: Reply<StreamsGroupHeartbeatResponse>,
+  ): void;
+  /** Keeps a streams group's topology description in memory and returns null, or returns the error. */
+  updateTopologyDescription(request: StreamsGroupTopologyDescriptionUpdateRequest, context: RequestContext): GroupError | null;
   alterShareGroupOffsets(
     request: AlterShareGroupOffsetsRequest,
     context: RequestContext,
@@ -94,6 +108,11 @@ export interface GroupShardApi {
   /** Returns the committed state of consumer groups (KIP-848). */
   describeConsumerGroups(groupIds: readonly string[], context: RequestContext): DescribedConsumerGroup[];
   describeShareGroups(groupIds: readonly string[], context: RequestContext): DescribedShareGroup[];
+  describeStreamsGroups(
+    groupIds: readonly string[],
+    context: RequestContext,
+    options: StreamsDescribeOptions,
+  ): DescribedStreamsGroup[];
   /** Returns the partitions for which a share group has state, by topic id, or an error code. */
   sharePartitions(groupId: string, context: RequestContext): Partitions | ErrorCode;
   /** Lists this shard's groups that match the filters. The list is empty unless the shard is active. */

@@ -21,6 +21,7 @@ import type {
   RequestContext,
   ShareGroupConfig,
   ShareStatePort,
+  StreamsGroupConfig,
   TopicResolver,
 } from './types.ts';
 
@@ -28,6 +29,7 @@ export interface ShardState {
   readonly config: GroupConfig;
   readonly consumerConfigOf: (groupId: string) => ConsumerGroupConfig;
   readonly shareConfigOf: (groupId: string) => ShareGroupConfig;
+  readonly streamsConfigOf: (groupId: string) => StreamsGroupConfig;
   readonly shareStates: ShareStatePort;
   readonly newUuid: () => string;
   readonly topics: TopicResolver;

@@ -5,7 +5,7 @@
  * There is one `GroupShard` for each partition of `__consumer_offsets` that this broker leads. It owns no timers, sockets or
  * files: the broker calls it, supplies the time and performs its appends.
  */
-import type { ErrorCode } from '@jackdaw/protocol';
+import type { ErrorCode, StreamsGroupTopologyValue } from '@jackdaw/protocol';
 
 /** Group settings, named after Kafka's configs. Times are in milliseconds. */
 export interface GroupConfig {
@@ -82,6 +82,38 @@ export const defaultShareGroupConfig: ShareGroupConfig = {
   maxSize: 200,
 };
 
+/** Settings for a streams group, from the broker's `group.streams.*` configs or the group's `streams.*` overrides. */
+export interface StreamsGroupConfig extends ShareGroupConfig {
+  /** How long the first assignment of a previously empty group waits for more members. */
+  readonly initialRebalanceDelayMs: number;
+  /** The number of standby copies of each stateful task. */
+  readonly standbyReplicas: number;
+  /** The client tags that every member should have (`rack.aware.assignment.tags`). */
+  readonly requiredTags: readonly string[];
+}
+
+/** Kafka 4.4's defaults. */
+export const defaultStreamsGroupConfig: StreamsGroupConfig = {
+  sessionTimeoutMs: 45_000,
+  heartbeatIntervalMs: 5_000,
+  assignmentIntervalMs: 1_000,
+  maxSize: 0x7fff_ffff,
+  initialRebalanceDelayMs: 3_000,
+  standbyReplicas: 0,
+  requiredTags: [],
+};
+
+/** Creates a streams group's internal topics with the permissions and quotas of the member that sent the heartbeat. */
+export interface InternalTopicCreator {
+  /** Returns the topics that the member may not create. */
+  readonly findUnauthorized: (names: readonly string[]) => readonly string[];
+  /** Calls `onDone` exactly once, with null or with the reason why a topic was not created. */
+  readonly create: (
+    topics: Readonly<StreamsGroupTopologyValue['subtopologies'][number]['stateChangelogTopics']>,
+    onDone: (failure: string | null) => void,
+  ) => void;
+}
+
 export interface SharePartition {
   readonly topicId: string;
   readonly partition: number;
@@ -137,6 +169,8 @@ export interface RequestContext extends Now {
   readonly defersMatching?: boolean;
   /** Charges the client for state that the group derives from topic metadata. If omitted, there is no limit. */
   readonly tryGrow?: TryGrow;
+  /** If omitted, a streams group's internal topics are not created. */
+  readonly topicCreator?: InternalTopicCreator;
 }
 
 /** Reserves memory and returns null, or returns the error message if there is not enough. */
@@ -234,6 +268,7 @@ export interface GroupShardOptions {
   /** Returns a group's current config. If omitted, Kafka's defaults apply. */
   readonly consumerConfigOf?: (groupId: string) => ConsumerGroupConfig;
   readonly shareConfigOf?: (groupId: string) => ShareGroupConfig;
+  readonly streamsConfigOf?: (groupId: string) => StreamsGroupConfig;
   /** If omitted, share groups are assigned no partitions. */
   readonly shareStates?: ShareStatePort;
   /** Generates a random UUID string, for use in member ids. */
@@ -251,7 +286,7 @@ export interface DeletedTopic {
 /** A read-only view of a group. */
 export interface GroupView {
   readonly groupId: string;
-  /** Empty, PreparingRebalance, CompletingRebalance, Assigning, Reconciling, Stable or Dead. */
+  /** Empty, PreparingRebalance, CompletingRebalance, NotReady, Assigning, Reconciling, Stable or Dead. */
   readonly state: string;
   readonly generationId: number;
   readonly protocolType: string | null;

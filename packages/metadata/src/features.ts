@@ -19,6 +19,8 @@ export const transactionVersionFeature = 'transaction.version';
 export const groupVersionFeature = 'group.version';
 /** Level 1 enables share groups (KIP-932), and level 2 their dead-letter topics (KIP-1191). */
 export const shareVersionFeature = 'share.version';
+/** Level 1 enables streams groups (KIP-1071). It needs `jackdaw.version` 3. */
+export const streamsVersionFeature = 'streams.version';
 /** At level 0 the voter set is static. At level 1 it is stored in the metadata log and can change (KIP-853). */
 export const kraftVersionFeature = 'kraft.version';
 
@@ -40,6 +42,7 @@ export const supportedFeatures: readonly BrokerFeature[] = [
   { name: transactionVersionFeature, minSupportedVersion: 0, maxSupportedVersion: 2 },
   { name: groupVersionFeature, minSupportedVersion: 0, maxSupportedVersion: 1 },
   { name: shareVersionFeature, minSupportedVersion: 0, maxSupportedVersion: 2 },
+  { name: streamsVersionFeature, minSupportedVersion: 0, maxSupportedVersion: 1 },
   { name: 'eligible.leader.replicas.version', minSupportedVersion: 0, maxSupportedVersion: 1 },
   { name: kraftVersionFeature, minSupportedVersion: 0, maxSupportedVersion: 1 },
   { name: jackdawVersionFeature, minSupportedVersion: 0, maxSupportedVersion: jackdawLevels.since040 },
@@ -70,6 +73,17 @@ export function jackdawLevel(image: Pick<ImageContents, 'features'>): number {
 /** Whether broker registrations record the machine. */
 export function supportsMachines(image: Pick<ImageContents, 'features'>): boolean {
   return jackdawLevel(image) >= jackdawLevels.since040;
+}
+
+/** Whether coordinators may write the records of streams groups, which 0.3.0 would skip. */
+export function supportsStreamsGroups(image: Pick<ImageContents, 'features'>): boolean {
+  return (image.features.get(streamsVersionFeature) ?? 0) > 0 && jackdawLevel(image) >= jackdawLevels.since040;
+}
+
+/** Returns the lowest `jackdaw.version` at which a feature may be enabled. */
+export function requiredJackdawLevel(feature: string): number {
+  if (feature === streamsVersionFeature) return jackdawLevels.since040;
+  return oldFeatures.has(feature) || feature === jackdawVersionFeature ? jackdawLevels.none : jackdawLevels.elasticAndSecure;
 }
 
 /** False for a topic config that 0.3.0 does not know, as long as such a broker can join the cluster. */

@@ -38,8 +38,8 @@ test('every schema matches the Kafka definition of its message, field by field',
 test('no schema is missing: requests, responses, group payloads, coordinator and metadata records', () => {
   const others = allSchemas.filter(({ name }) => !name.endsWith('Request') && !name.endsWith('Response'));
   const ofKafka = [...apiDefinitions.keys()].filter((key) => key < firstOwnKey);
-  assert.equal(ofKafka.length, 82);
-  assert.equal(others.length, 62);
+  assert.equal(ofKafka.length, 85);
+  assert.equal(others.length, 74);
   assert.equal(allSchemas.length, ofKafka.length * 2 + others.length);
   assert.equal(new Set(allSchemas.map(({ name }) => name)).size, allSchemas.length);
 });

@@ -44,6 +44,7 @@ import { kafkaFields } from '../engine/kafka-fields.ts';
 import { int16, lengthPrefixed, partsMutator } from '../engine/parts.ts';
 import { expect, type Outcome, type Target } from '../engine/target.ts';
 import { onlyOrders, ordersId } from './no-topics.ts';
+import { exerciseStreamsGroups, streamsRecords } from './streams-groups.ts';
 
 const now = { nowMs: 1_000, wallMs: 1_700_000_000_000, trustedWallMs: 1_700_000_000_000 };
 const context: RequestContext = { ...now, clientId: 'c', clientHost: '/1.2.3.4', apiVersion: 5 };
@@ -86,6 +87,7 @@ function exercise(shard: GroupShard): void {
   const idsOf = (type: string): string[] => groups.filter(({ groupType }) => groupType === type).map(({ groupId }) => groupId);
   exerciseConsumerGroups(shard, idsOf('consumer'));
   share(shard, idsOf('share'));
+  exerciseStreamsGroups(shard, idsOf('streams'), context);
   for (const group of shard.describeGroups(idsOf('classic'), context)) {
     expect(group.errorCode === 0, `the listed group ${group.groupId} is described with error ${group.errorCode}`);
     for (const { memberId } of group.members.slice(0, 3)) {
@@ -184,6 +186,7 @@ function records(): CoordinatorRecord[] {
     { key: int16(99), value: new Uint8Array(3) },
     ...consumerRecords(),
     ...shareRecords(),
+    ...streamsRecords(newShard, context),
   ];
 }
 

@@ -167,6 +167,12 @@ function dispatch(shard: GroupShard, { apiKey, body, context, answer: respond }:
       const { groupIds } = body as messages.ShareGroupDescribeRequest;
       return respond({ groups: shard.describeShareGroups(groupIds, context) });
     }
+    case ApiKey.StreamsGroupHeartbeat:
+      return shard.streamsGroupHeartbeat(body as messages.StreamsGroupHeartbeatRequest, context, respond);
+    case ApiKey.StreamsGroupDescribe: {
+      const request = body as messages.StreamsGroupDescribeRequest;
+      return respond({ groups: shard.describeStreamsGroups(request.groupIds, context, request) });
+    }
     case ApiKey.ListGroups:
       return respond(shard.listGroups(body as messages.ListGroupsRequest, context));
     case ApiKey.DeleteGroups:
@@ -207,6 +213,8 @@ const apiKeys = [
   ApiKey.ConsumerGroupDescribe,
   ApiKey.ShareGroupHeartbeat,
   ApiKey.ShareGroupDescribe,
+  ApiKey.StreamsGroupHeartbeat,
+  ApiKey.StreamsGroupDescribe,
 ];
 
 function live(input: Uint8Array): Outcome {

@@ -11,9 +11,21 @@ import { describeCluster } from './authorized-operations.ts';
 import { defineHandler } from './handler.ts';
 
 const describeGroup = to('DESCRIBE', 'GROUP');
-/** Matches the valid group states and types. */
-const validFilterPattern =
-  /^\s*(empty|preparingrebalance|completingrebalance|assigning|reconciling|stable|dead|classic|consumer|share)\s*$/i;
+/** The valid group states and types, in lower case. */
+const validFilters: ReadonlySet<string> = new Set([
+  'empty',
+  'preparingrebalance',
+  'completingrebalance',
+  'notready',
+  'assigning',
+  'reconciling',
+  'stable',
+  'dead',
+  'classic',
+  'consumer',
+  'share',
+  'streams',
+]);
 
 export const listGroupsHandler = defineHandler({
   api: apis.listGroups,
@@ -37,5 +49,6 @@ export const listGroupsHandler = defineHandler({
 
 /** Normalizes a filter and collapses all invalid values into one, because every shard has to process the list. */
 function normalizeFilter(filter: readonly string[]): string[] {
-  return [...new Set(filter.map((value) => (validFilterPattern.test(value) ? value.toLowerCase().trim() : 'unknown')))];
+  const values = filter.map((value) => value.trim().toLowerCase());
+  return [...new Set(values.map((value) => (validFilters.has(value) ? value : 'unknown')))];
 }

@@ -1,6 +1,6 @@
 /**
  * DeleteGroups v0–3: deletes empty groups and their committed offsets, each on its coordinator shard. v3's error message is
- * only for Kafka Streams groups, which Jackdaw does not have.
+ * only for failures of Kafka's topology description plug-in, so it is never set.
  */
 import type { GroupShard } from '@jackdaw/coordinator';
 import { apis, isError, type DeleteGroupsResponseDraft, type ErrorCode } from '@jackdaw/protocol';

@@ -1,6 +1,7 @@
 /**
- * Logic shared by ConsumerGroupDescribe and ShareGroupDescribe. Each group is described by its coordinator shard. If the client
- * may not describe one of a group's topics, the whole group gets an error, because a partial description would look complete.
+ * Logic shared by the describe APIs of consumer, share and streams groups. Each group is described by its coordinator shard. If
+ * the client may not describe one of a group's topics, the whole group gets an error, because a partial description would look
+ * complete.
  */
 import type { GroupShard, RequestContext as CoordinatorContext } from '@jackdaw/coordinator';
 import { ErrorCode, authorizationErrorFor, isError } from '@jackdaw/protocol';

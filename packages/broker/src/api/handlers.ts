@@ -64,7 +64,10 @@ import { addRaftVoterHandler } from './80-add-raft-voter.ts';
 import { removeRaftVoterHandler } from './81-remove-raft-voter.ts';
 import { shareFetchHandler } from './78-share-fetch.ts';
 import { shareAcknowledgeHandler } from './79-share-acknowledge.ts';
+import { streamsGroupHeartbeatHandler } from './88-streams-group-heartbeat.ts';
+import { streamsGroupDescribeHandler } from './89-streams-group-describe.ts';
 import { describeShareGroupOffsetsHandler } from './90-describe-share-group-offsets.ts';
+import { streamsGroupTopologyDescriptionUpdateHandler } from './93-streams-group-topology-description-update.ts';
 import { unregisterControllerHandler } from './94-unregister-controller.ts';
 import { alterPartitionReassignmentsHandler, listPartitionReassignmentsHandler } from './reassignments.ts';
 import { describeClientsHandler } from './describe-clients.ts';
@@ -159,9 +162,12 @@ export const handlers: readonly ApiHandler[] = [
   writeShareGroupStateHandler,
   deleteShareGroupStateHandler,
   readShareGroupStateSummaryHandler,
+  streamsGroupHeartbeatHandler,
+  streamsGroupDescribeHandler,
   describeShareGroupOffsetsHandler,
   alterShareGroupOffsetsHandler,
   deleteShareGroupOffsetsHandler,
+  streamsGroupTopologyDescriptionUpdateHandler,
   unregisterControllerHandler,
   listScheduledRecordsHandler,
   alterScheduledRecordsHandler,

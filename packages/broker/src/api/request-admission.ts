@@ -77,6 +77,7 @@ const listingApis: ReadonlySet<number> = new Set([
   ApiKey.ListGroups,
   ApiKey.ListTransactions,
   ApiKey.ShareGroupDescribe,
+  ApiKey.StreamsGroupDescribe,
 ]);
 
 export class RequestAdmission {

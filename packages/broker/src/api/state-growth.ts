@@ -38,6 +38,7 @@ export function growingContext(broker: BrokerServices, context: RequestContext, 
 const errorCodes: Readonly<Record<GroupGrowth['kind'], ErrorCode>> = {
   join: ErrorCode.GROUP_MAX_SIZE_REACHED,
   heartbeat: ErrorCode.GROUP_MAX_SIZE_REACHED,
+  streamsHeartbeat: ErrorCode.GROUP_MAX_SIZE_REACHED,
   sync: ErrorCode.POLICY_VIOLATION,
   shareOffsets: ErrorCode.POLICY_VIOLATION,
   commit: ErrorCode.INVALID_COMMIT_OFFSET_SIZE,

@@ -180,6 +180,7 @@ function warnAboutAddresses(network: NetworkConfig, diagnostics: ConfigDiagnosti
 function warnAboutGroups(view: ConfigView, diagnostics: ConfigDiagnostics): void {
   warnAboutLimits('consumer', view, diagnostics);
   warnAboutLimits('share', view, diagnostics);
+  warnAboutLimits('streams', view, diagnostics);
   const unknown = unknownAssignors(view.list('group.consumer.assignors'));
   if (unknown.length > 0) {
     diagnostics.warn(
@@ -188,7 +189,7 @@ function warnAboutGroups(view: ConfigView, diagnostics: ConfigDiagnostics): void
   }
 }
 
-function warnAboutLimits(kind: 'consumer' | 'share', view: ConfigView, diagnostics: ConfigDiagnostics): void {
+function warnAboutLimits(kind: 'consumer' | 'share' | 'streams', view: ConfigView, diagnostics: ConfigDiagnostics): void {
   const key = `group.${kind}` as const;
   for (const name of limitedGroupKeys.filter((one) => one.startsWith(`${kind}.`))) {
     const [valueKey, minKey, maxKey] = [groupBrokerKey(name), groupBrokerKey(name, 'min'), groupBrokerKey(name, 'max')];

@@ -94,7 +94,8 @@ function subscriptionOf(group: GroupView | null): ReadonlySet<string> | null {
   return wasSubscribed(group) ? group.lastSubscribedTopics : group.subscribedTopics;
 }
 
-/** Whether this consumer group is empty, or its first members are still joining. */
+/** Whether this consumer or streams group is empty, or its first members are still joining. */
 function wasSubscribed(group: GroupView | null): boolean {
-  return group?.protocolType === 'consumer' && (group.members.size === 0 || group.subscribedTopics?.size === 0);
+  const hasSubscription = group?.protocolType === 'consumer' || group?.protocolType === 'streams';
+  return hasSubscription && (group.members.size === 0 || group.subscribedTopics?.size === 0);
 }

@@ -11,9 +11,10 @@ import type {
   GroupGrowth,
   Now,
   ShareGroupConfig,
+  StreamsGroupConfig,
 } from '@jackdaw/coordinator';
 import type { MetadataDelta, MetadataImage, NumberKey } from '@jackdaw/metadata';
-import { ErrorCode } from '@jackdaw/protocol';
+import { consumerGroupMetadataKey, ErrorCode, streamsGroupMetadataKey } from '@jackdaw/protocol';
 import type { PartitionLeader } from '@jackdaw/replication';
 import type { Coordinator } from '../coordinators/coordinator.ts';
 import { CoordinatorRuntime, type AppendRecords, type CoordinatorRuntimeOptions } from '../coordinators/coordinator-runtime.ts';
@@ -32,6 +33,7 @@ export interface GroupServiceOptions extends RuntimeOptions {
   /** Returns the current settings of a KIP-848 group. */
   readonly consumerConfigOf: (groupId: string) => ConsumerGroupConfig;
   readonly shareConfigOf: (groupId: string) => ShareGroupConfig;
+  readonly streamsConfigOf: (groupId: string) => StreamsGroupConfig;
   readonly shareStates: ShareStateKeeper;
   readonly image: () => MetadataImage;
   readonly onEvent: (event: GroupEvent, partition: number) => void;
@@ -41,7 +43,8 @@ export class GroupService implements Coordinator {
   readonly #options: GroupServiceOptions;
   readonly #runtime: CoordinatorRuntime<GroupShard>;
   readonly #topics: GroupTopics;
-  readonly rebalances = new RebalanceCount();
+  readonly rebalances = new RebalanceCount(consumerGroupMetadataKey.key);
+  readonly streamsRebalances = new RebalanceCount(streamsGroupMetadataKey.key);
 
   constructor(options: GroupServiceOptions) {
     this.#options = options;
@@ -128,15 +131,18 @@ export class GroupService implements Coordinator {
   }
 
   #createShard(partition: number, append: AppendRecords): GroupShard {
-    const { config, consumerConfigOf, shareConfigOf, shareStates, random, onEvent, onFailure } = this.#options;
+    const { config, consumerConfigOf, shareConfigOf, streamsConfigOf, shareStates, random, onEvent, onFailure } = this.#options;
     const shard: GroupShard = new GroupShard({
       append: (records, ...rest) => {
-        this.rebalances.onAppend(records, this.#options.clock.monotonicMs());
+        const nowMs = this.#options.clock.monotonicMs();
+        this.rebalances.onAppend(records, nowMs);
+        this.streamsRebalances.onAppend(records, nowMs);
         append(records, ...rest);
       },
       config,
       consumerConfigOf,
       shareConfigOf,
+      streamsConfigOf,
       newUuid: () => memberUuid(random),
       topics: this.#topics,
       shareStates: shareStatePort(shareStates, {

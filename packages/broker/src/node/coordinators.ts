@@ -13,6 +13,7 @@ import { LoadTimes } from '../coordinators/load-times.ts';
 import { consumerGroupConfigOf } from '../groups/consumer-groups.ts';
 import { groupConfigOf, GroupService } from '../groups/group-service.ts';
 import { shareMembershipConfigOf } from '../groups/share-groups.ts';
+import { streamsGroupConfigOf } from '../groups/streams-groups.ts';
 import type { BrokerLog } from '../observability/broker-log.ts';
 import type { PeerClient } from '../peers/peer-client.ts';
 import type { Platform } from '../platform/platform.ts';
@@ -70,6 +71,7 @@ export class Coordinators implements Coordinator {
       config: groupConfigOf(config.view),
       consumerConfigOf: (groupId) => consumerGroupConfigOf(groupId, image(), config.view),
       shareConfigOf: (groupId) => shareMembershipConfigOf(groupId, image(), config.view),
+      streamsConfigOf: (groupId) => streamsGroupConfigOf(groupId, image(), config.view),
       shareStates: this.shareStateClient,
       onEvent: (event, partition) => log.onGroup(event, partition),
     });

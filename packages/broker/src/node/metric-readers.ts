@@ -68,6 +68,7 @@ export function metricSources(parts: MetricParts): MetricSources {
     },
     groups: () => ({
       ...groupStates(services),
+      streamsRebalances: services.groups.streamsRebalances.stats(services.clock.monotonicMs()),
       rebalances: services.groups.rebalances.stats(services.clock.monotonicMs()),
       loading: parts.replica.coordinators.loadTimes.groups.stats(services.clock.monotonicMs()),
     }),
@@ -270,15 +271,17 @@ function transactionStats({ services, replica }: MetricParts): TransactionStats 
   };
 }
 
-function groupStates({ groups }: BrokerServices): Pick<GroupStats, 'byState' | 'consumerByState'> {
+function groupStates({ groups }: BrokerServices): Pick<GroupStats, 'byState' | 'consumerByState' | 'streamsByState'> {
   const byState = new Map<string, number>();
   const consumerByState = new Map<string, number>();
+  const streamsByState = new Map<string, number>();
   const add = (to: Map<string, number>, state: string, count: number): void => void to.set(state, (to.get(state) ?? 0) + count);
   const context = { ...groups.now(), clientId: '', clientHost: '', apiVersion: 0 };
   for (const shard of groups.shards()) {
     for (const [state, count] of shard.counts().groupsByState) add(byState, state, count);
-    const { groups: listed } = shard.listGroups({ statesFilter: [], typesFilter: ['consumer'] }, context);
-    for (const { groupState } of listed) add(consumerByState, groupState, 1);
+    const { groups: listed } = shard.listGroups({ statesFilter: [], typesFilter: ['consumer', 'streams'] }, context);
+    for (const { groupState, groupType } of listed)
+      add(groupType === 'streams' ? streamsByState : consumerByState, groupState, 1);
   }
-  return { byState, consumerByState };
+  return { byState, consumerByState, streamsByState };
 }

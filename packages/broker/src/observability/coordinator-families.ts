@@ -7,6 +7,7 @@ import { gauge, type Family } from '../metrics/family.ts';
 const groups = 'kafka_server_group_coordinator_metrics_';
 /** Kafka's group states, listed so that each has a series even when its count is 0. */
 const consumerGroupStates = ['Empty', 'Assigning', 'Reconciling', 'Stable', 'Dead'];
+const streamsGroupStates = ['Empty', 'NotReady', 'Assigning', 'Reconciling', 'Stable', 'Dead'];
 const classicGroupStates = ['Empty', 'PreparingRebalance', 'CompletingRebalance', 'Stable', 'Dead'];
 
 const markers = 'kafka_coordinator_transaction_transactionmarkerchannelmanager_';
@@ -62,9 +63,9 @@ function groupFamilies(sources: CountedSources): Family[] {
       help: 'Groups that this broker coordinates, by protocol',
       type: 'gauge',
       samples: () => {
-        const { byState, consumerByState } = sources.groups();
-        const consumer = sum(consumerByState);
-        return Object.entries({ classic: sum(byState) - consumer, consumer }).map(([protocol, value]) => {
+        const { byState, consumerByState, streamsByState } = sources.groups();
+        const [consumer, streams] = [sum(consumerByState), sum(streamsByState)];
+        return Object.entries({ classic: sum(byState) - consumer - streams, consumer, streams }).map(([protocol, value]) => {
           return { labels: { protocol }, value };
         });
       },
@@ -84,10 +85,10 @@ function groupFamilies(sources: CountedSources): Family[] {
       help: 'Classic-protocol groups that this broker coordinates, by state',
       type: 'gauge',
       samples: () => {
-        const { byState, consumerByState } = sources.groups();
+        const { byState, consumerByState, streamsByState } = sources.groups();
         return classicGroupStates.map((state) => ({
           labels: { state },
-          value: (byState.get(state) ?? 0) - (consumerByState.get(state) ?? 0),
+          value: (byState.get(state) ?? 0) - (consumerByState.get(state) ?? 0) - (streamsByState.get(state) ?? 0),
         }));
       },
     },
@@ -101,6 +102,26 @@ function groupFamilies(sources: CountedSources): Family[] {
       `${groups}consumer_group_rebalance_rate`,
       'Rebalances of consumer-protocol groups per second',
       () => sources.groups().rebalances.perSecond,
+    ),
+    {
+      name: `${groups}streams_group_count`,
+      help: 'Streams groups that this broker coordinates, by state',
+      type: 'gauge',
+      samples: () => {
+        const { streamsByState } = sources.groups();
+        return streamsGroupStates.map((state) => ({ labels: { state }, value: streamsByState.get(state) ?? 0 }));
+      },
+    },
+    {
+      name: `${groups}streams_group_rebalance_count`,
+      help: 'Rebalances of streams groups',
+      type: 'counter',
+      samples: () => [{ labels: {}, value: sources.groups().streamsRebalances.count }],
+    },
+    gauge(
+      `${groups}streams_group_rebalance_rate`,
+      'Rebalances of streams groups per second',
+      () => sources.groups().streamsRebalances.perSecond,
     ),
   ];
 }

@@ -124,8 +124,11 @@ export interface GroupStats {
   readonly byState: ReadonlyMap<string, number>;
   /** The number of KIP-848 groups by state. They are also included in `byState`. */
   readonly consumerByState: ReadonlyMap<string, number>;
+  /** The same for streams groups. */
+  readonly streamsByState: ReadonlyMap<string, number>;
   /** The rebalances of KIP-848 groups. */
   readonly rebalances: { readonly count: number; readonly perSecond: number };
+  readonly streamsRebalances: GroupStats['rebalances'];
   readonly loading: LoadStats | null;
 }
 

@@ -2,7 +2,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ManualClock, Prng } from '@jackdaw/base';
-import { defaultConsumerGroupConfig, defaultGroupConfig, defaultShareGroupConfig, type GroupShard } from '@jackdaw/coordinator';
+import {
+  defaultConsumerGroupConfig,
+  defaultGroupConfig,
+  defaultShareGroupConfig,
+  defaultStreamsGroupConfig,
+  type GroupShard,
+} from '@jackdaw/coordinator';
 import { defaultLogConfig, MemoryFs, type LogManager, type PartitionLog } from '@jackdaw/log';
 import { encodeBatch, ErrorCode, uuidOf } from '@jackdaw/protocol';
 import { PartitionLeader, type PartitionState } from '@jackdaw/replication';
@@ -66,6 +72,7 @@ class World {
       config: { ...defaultGroupConfig, ...(settings.offsetsRetentionMs !== undefined && settings) },
       consumerConfigOf: () => defaultConsumerGroupConfig,
       shareConfigOf: () => defaultShareGroupConfig,
+      streamsConfigOf: () => defaultStreamsGroupConfig,
       shareStates: { initialize: () => Promise.resolve([]), delete: () => Promise.resolve([]) },
       image: () => image,
       codecs: nodeCodecs,

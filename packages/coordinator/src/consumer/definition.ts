@@ -4,12 +4,12 @@
 import { sometimes } from '@jackdaw/base';
 import { consumerProtocolType } from '../consumer-protocol.ts';
 import type { GroupDefinition } from '../modern/group.ts';
-import { acceptCommit, fetchError } from './commit.ts';
+import { offsetRulesOf } from '../modern/offset-rules.ts';
+import { startRebalanceTimeout } from '../modern/rebalance-timeout.ts';
 import { removeMembers } from './fence.ts';
 import { encodeConsumerGroupRecord } from './group-record-codec.ts';
 import { ConsumerExtension, type ConsumerGroup, type ConsumerSchema } from './group.ts';
 import { blankProfile, isSamePartitions, newProgress, noPartitions, isClassic } from './member.ts';
-import { startRebalanceTimeout } from './rebalance-timeout.ts';
 
 export const consumerGroupDefinition: GroupDefinition<ConsumerSchema> = {
   type: 'consumer',
@@ -18,7 +18,11 @@ export const consumerGroupDefinition: GroupDefinition<ConsumerSchema> = {
   emptyTarget: noPartitions,
   newProgress,
   extensionRecordsPosition: 'after-group-epoch',
-  offsetRules: { acceptCommit, fetchError },
+  offsetRules: offsetRulesOf<ConsumerSchema>({
+    assignmentEpochOf: (_group, { progress }, { topicId, partition }) =>
+      progress.assigned.get(topicId)?.get(partition) ?? progress.revoking.get(topicId)?.get(partition) ?? null,
+    isClassic,
+  }),
   newExtension: () => new ConsumerExtension(),
   encode: encodeConsumerGroupRecord,
   configOf: (state, groupId) => state.consumerConfigOf(groupId),

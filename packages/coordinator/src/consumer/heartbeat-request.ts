@@ -6,8 +6,7 @@ import { ErrorCode } from '@jackdaw/protocol';
 import { type GroupError, groupError } from '../group-error.ts';
 import { maxMemberIdLength } from '../limits.ts';
 import type { ConsumerGroupHeartbeatRequest } from '../messages.ts';
-import { joinEpoch, leaveEpoch } from '../modern/heartbeat.ts';
-import { staticLeaveEpoch } from './member.ts';
+import { joinEpoch, leaveEpoch, staticLeaveEpoch } from '../modern/heartbeat.ts';
 
 /** The first version in which clients generate their own member ids (KIP-1082). */
 const ownMemberIdVersion = 1;

@@ -22,7 +22,10 @@ import {
   nextHeartbeatMs,
   openNewGroup,
   heartbeatSuccess,
+  staticLeaveEpoch,
 } from '../modern/heartbeat.ts';
+import { maybeReplace } from '../modern/identity.ts';
+import { startRebalanceTimeout } from '../modern/rebalance-timeout.ts';
 import { restartSession, startMemberTimers } from '../modern/sessions.ts';
 import { listOfPartitions, partitionsOfList } from '../partition-lists.ts';
 import type { Call, ShardState } from '../shard-state.ts';
@@ -31,11 +34,10 @@ import { consumerGroupDefinition } from './definition.ts';
 import { removeMembers } from './fence.ts';
 import { type ConsumerGroup, type ConsumerMember, type ConsumerChange, isConsumerGroup } from './group.ts';
 import { validateHeartbeatRequest } from './heartbeat-request.ts';
-import { maybeReplace, validateMember } from './joining.ts';
-import { staticLeaveEpoch, blankProfile, isSameOwned, type MemberProgress } from './member.ts';
+import { validateMember } from './joining.ts';
+import { blankProfile, isSameOwned, type MemberProgress } from './member.ts';
 import { validatePattern } from './patterns.ts';
 import { profileAfter } from './profile.ts';
-import { startRebalanceTimeout } from './rebalance-timeout.ts';
 import { applyStep } from './step.ts';
 
 export type HeartbeatCall = Call<ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse>;

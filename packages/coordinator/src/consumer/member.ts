@@ -59,8 +59,6 @@ export const blankProfile: MemberProfile = {
   classic: null,
 };
 
-/** The epoch of a static member that has left temporarily. */
-export const staticLeaveEpoch = -2;
 export const noPartitions: Partitions = new Map();
 const nothingOwned: OwnedPartitions = new Map();
 

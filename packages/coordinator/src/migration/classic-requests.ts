@@ -7,7 +7,7 @@ import { assignmentBytes, consumerProtocolType } from '../consumer-protocol.ts';
 import { removeMembers } from '../consumer/fence.ts';
 import type { ConsumerGroup, ConsumerMember } from '../consumer/group.ts';
 import { isClassic } from '../consumer/member.ts';
-import { startRebalanceTimeout } from '../consumer/rebalance-timeout.ts';
+import { startRebalanceTimeout } from '../modern/rebalance-timeout.ts';
 import type { HeartbeatRequest, LeaveGroupMember, LeaveGroupResponse, SyncGroupRequest, SyncGroupResponse } from '../messages.ts';
 import { haveTopicsChanged, isAssignmentDue } from '../modern/epochs.ts';
 import { restartSession } from '../modern/sessions.ts';

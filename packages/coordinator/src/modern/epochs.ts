@@ -3,6 +3,7 @@
  */
 import type { ShardState } from '../shard-state.ts';
 import type { GroupChange } from './change.ts';
+import type { AssignmentInputs } from './group-record.ts';
 import type { ModernGroup } from './group.ts';
 import { metadataHashOf } from './metadata-hash.ts';
 import type { GroupSchema } from './schema.ts';
@@ -20,7 +21,7 @@ export function haveTopicsChanged<S extends GroupSchema>(state: ShardState, grou
 export function maybeBumpEpoch<S extends GroupSchema>(
   state: ShardState,
   change: GroupChange<S>,
-  { isForced }: { readonly isForced: boolean },
+  { isForced, inputs }: { readonly isForced: boolean; readonly inputs?: AssignmentInputs },
 ): void {
   const { group } = change;
   const { version } = state.topics;
@@ -28,7 +29,7 @@ export function maybeBumpEpoch<S extends GroupSchema>(
   const metadataHash = metadataHashOf(group, state);
   group.seenTopicsVersion = version;
   if (isForced || metadataHash !== group.metadataHash) {
-    change.apply({ kind: 'group', value: { epoch: group.epoch + 1, metadataHash } });
+    change.apply({ kind: 'group', value: { epoch: group.epoch + 1, metadataHash, inputs } });
   }
 }
 

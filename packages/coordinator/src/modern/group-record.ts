@@ -9,6 +9,15 @@ export interface GroupEpoch {
   readonly epoch: number;
   /** A hash of the subscribed topics, including their partition counts and racks (KIP-1101). */
   readonly metadataHash: number;
+  /** Only streams groups record these. */
+  readonly inputs?: AssignmentInputs | undefined;
+}
+
+/** The inputs of an assignment other than members and topics. A change to them bumps the group epoch too. */
+export interface AssignmentInputs {
+  /** The topology's epoch if all of its topics exist with the right partition counts, otherwise −1. */
+  readonly validatedTopologyEpoch: number;
+  readonly assignmentConfigs: readonly { readonly key: string; readonly value: string }[];
 }
 
 export const firstEpoch: GroupEpoch = { epoch: 1, metadataHash: 0 };

@@ -1,5 +1,6 @@
 /**
- * A group whose coordinator computes the assignment: a consumer group (KIP-848) or a share group (KIP-932). The name is Kafka's.
+ * A group whose coordinator computes the assignment: a consumer group (KIP-848), a share group (KIP-932) or a streams group
+ * (KIP-1071). The name is Kafka's.
  *
  * The group epoch is bumped when members, subscriptions or subscribed topics change. The coordinator then computes a target
  * assignment, which each member converges to through its heartbeats. The state changes only through `set`, in log order.
@@ -10,7 +11,7 @@ import type { Committer, ExpiryBase, Group } from '../group.ts';
 import { rememberSubscription } from '../last-subscription.ts';
 import type { ShardState } from '../shard-state.ts';
 import type { CoordinatorRecord } from '../types.ts';
-import { commonRecordKinds, firstEpoch, firstTarget } from './group-record.ts';
+import { type AssignmentInputs, commonRecordKinds, firstEpoch, firstTarget } from './group-record.ts';
 import { ModernMember } from './member.ts';
 import type { CommonRecordOf, GroupExtension, GroupSchema, RecordOf, MemberDefaults } from './schema.ts';
 
@@ -60,6 +61,10 @@ export class ModernGroup<S extends GroupSchema> implements Group {
 
   get metadataHash(): number {
     return this.#group.metadataHash;
+  }
+
+  get inputs(): AssignmentInputs | undefined {
+    return this.#group.inputs;
   }
 
   get generationId(): number {
@@ -222,7 +227,7 @@ export class ModernGroup<S extends GroupSchema> implements Group {
 
   #setProfile(memberId: string, profile: S['profile'] | null): S['profile'] | null {
     if (profile === null && !this.#members.has(memberId)) return null;
-    const isLastToLeave = profile === null && this.#members.size === 1 && this.type === 'consumer';
+    const isLastToLeave = profile === null && this.#members.size === 1 && this.definition.offsetRules !== null;
     this.lastSubscribedTopics = isLastToLeave ? rememberSubscription(this.subscribedTopics) : null;
     const { blankProfile } = this.definition;
     const member = this.#getOrCreateMember(memberId);
@@ -289,7 +294,7 @@ export interface GroupDefinition<S extends GroupSchema> extends MemberDefaults<S
   readonly subscribedTopics: (group: ModernGroup<S>) => ReadonlySet<string>;
   /** Returns an upper bound on the assignments of partitions that another member is also assigned. */
   readonly maxSharedPartitions?: (group: ModernGroup<S>, existingTopics: number) => number;
-  /** Removes members that have left or timed out, normally with `applyRemoval` and `submitRemoval`. */
+  /** Removes members that have left or timed out, normally with `removeMembers` of `sessions.ts`. */
   readonly removeMembers: (state: ShardState, group: ModernGroup<S>, departure: Departure<S>) => void;
   /** Returns the session timeout that the member chose, or undefined if the group's config applies. */
   readonly sessionTimeoutMsOf?: (member: ModernMember<S>) => number | undefined;

@@ -12,6 +12,8 @@ import type { GroupSchema } from './schema.ts';
 
 export const joinEpoch = 0;
 export const leaveEpoch = -1;
+/** The epoch of a static member that has left temporarily. */
+export const staticLeaveEpoch = -2;
 
 /** The heartbeat interval for a member that is waiting for released partitions or for the next assignment. */
 const waitingHeartbeatMs = 1_000;
@@ -78,7 +80,7 @@ export function checkGroupSize<S extends GroupSchema>(
   return groupError(ErrorCode.GROUP_MAX_SIZE_REACHED, `The group has ${group.members.size} members; the limit is ${limit}.`);
 }
 
-export function unknownMember({ groupId, memberId }: HeartbeatRequest): GroupError {
+export function unknownMember({ groupId, memberId }: Omit<HeartbeatRequest, 'memberEpoch'>): GroupError {
   return groupError(ErrorCode.UNKNOWN_MEMBER_ID, `Member ${memberId} is not a member of group ${groupId}.`);
 }
 

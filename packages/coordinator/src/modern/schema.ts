@@ -15,6 +15,11 @@ export interface GroupSchema {
   readonly extensionRecord: { readonly kind: string; readonly value: unknown };
 }
 
+/** A group type whose members are fenced by their epochs. */
+export interface EpochSchema extends GroupSchema {
+  readonly progress: { readonly memberEpoch: number; readonly previousMemberEpoch: number };
+}
+
 export type CommonRecordOf<S extends GroupSchema> = CommonRecord<S['profile'], S['target'], S['progress']>;
 
 export type RecordOf<S extends GroupSchema> = CommonRecordOf<S> | S['extensionRecord'];

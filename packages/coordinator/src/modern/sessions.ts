@@ -3,8 +3,8 @@
  */
 import type { ErrorCode } from '@jackdaw/protocol';
 import type { ShardState } from '../shard-state.ts';
-import { type GroupChange, submitChange } from './change.ts';
-import type { ModernGroup } from './group.ts';
+import { GroupChange, submitChange } from './change.ts';
+import type { Departure, ModernGroup } from './group.ts';
 import type { ModernMember } from './member.ts';
 import { metadataHashOf } from './metadata-hash.ts';
 import type { GroupSchema } from './schema.ts';
@@ -49,6 +49,13 @@ export function expireMember<S extends GroupSchema>(
   });
 }
 
+/** Removes members and bumps the group epoch. */
+export function removeMembers<S extends GroupSchema>(state: ShardState, group: ModernGroup<S>, departure: Departure<S>): void {
+  const change = new GroupChange(group);
+  for (const { memberId } of departure.members) applyRemoval(change, memberId);
+  submitRemoval(state, change, departure.onDone);
+}
+
 export function applyRemoval<S extends GroupSchema>(change: GroupChange<S>, memberId: string): void {
   change.apply({ kind: 'progress', memberId, value: null });
   change.apply({ kind: 'target', memberId, value: null });
@@ -62,7 +69,8 @@ export function submitRemoval<S extends GroupSchema>(
   onDone: (errorCode: ErrorCode) => void,
 ): void {
   const { group } = change;
-  change.apply({ kind: 'group', value: { epoch: group.epoch + 1, metadataHash: metadataHashOf(group, state) } });
+  const metadataHash = metadataHashOf(group, state);
+  change.apply({ kind: 'group', value: { epoch: group.epoch + 1, metadataHash, inputs: group.inputs } });
   if (group.members.size === 0) {
     // An empty group has nothing to assign, and its next member need not wait for the assignment interval.
     change.apply({ kind: 'target-epoch', value: { epoch: group.epoch, timestampMs: 0 } });

@@ -7,6 +7,7 @@
 import { sometimes } from '@jackdaw/base';
 import { ErrorCode, zeroUuid } from '@jackdaw/protocol';
 import { coordinatorErrorOf } from '../append-error.ts';
+import type { CommittedPartition } from '../group.ts';
 import { maxPendingAppends } from '../limits.ts';
 import type { OffsetCommitRequest, OffsetCommitRequestTopic, OffsetCommitResponse } from '../messages.ts';
 import { offsetCommitRecord } from '../records.ts';
@@ -102,8 +103,8 @@ function validateCommit(state: ShardState, { request, context }: CommitCall, acc
   return group.acceptCommit({ ...request, apiVersion, isTransactional: false, partitions: () => partitionsOf(accepted) });
 }
 
-function partitionsOf(accepted: readonly Accepted[]): { readonly topicId: string; readonly partition: number }[] {
-  return accepted.map(({ topicId, partition }) => ({ topicId, partition: partition.partitionIndex }));
+function partitionsOf(accepted: readonly Accepted[]): CommittedPartition[] {
+  return accepted.map(({ topic, topicId, partition }) => ({ topic, topicId, partition: partition.partitionIndex }));
 }
 
 interface OffsetWrite {

@@ -6,6 +6,7 @@
  */
 import { ErrorCode, zeroUuid } from '@jackdaw/protocol';
 import { coordinatorErrorOf } from '../append-error.ts';
+import type { CommittedPartition } from '../group.ts';
 import { maxPendingAppends } from '../limits.ts';
 import type { TxnOffsetCommitRequest, TxnOffsetCommitResponse } from '../messages.ts';
 import { offsetCommitRecord } from '../records.ts';
@@ -99,8 +100,8 @@ function validate(state: ShardState, { request, context }: TransactionalCommitCa
     if (generationId >= 0) return hasGroupErrors ? ErrorCode.GROUP_ID_NOT_FOUND : ErrorCode.ILLEGAL_GENERATION;
     return hasRoomForGroup(state, groupId) ? ErrorCode.NONE : ErrorCode.POLICY_VIOLATION;
   }
-  const partitions = (): { topicId: string; partition: number }[] =>
-    accepted.map(({ key, value }) => ({ topicId: value.topicId, partition: key.partition }));
+  const partitions = (): CommittedPartition[] =>
+    accepted.map(({ key, value }) => ({ topic: key.topic, topicId: value.topicId, partition: key.partition }));
   const error = group.acceptCommit({ ...request, apiVersion: context.apiVersion, isTransactional: true, partitions });
   return error === ErrorCode.STALE_MEMBER_EPOCH && !hasGroupErrors ? ErrorCode.ILLEGAL_GENERATION : error;
 }

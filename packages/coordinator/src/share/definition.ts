@@ -3,9 +3,8 @@
  */
 import { sometimes } from '@jackdaw/base';
 import { isSamePartitions, noPartitions } from '../consumer/member.ts';
-import { GroupChange } from '../modern/change.ts';
 import type { GroupDefinition } from '../modern/group.ts';
-import { applyRemoval, submitRemoval } from '../modern/sessions.ts';
+import { removeMembers } from '../modern/sessions.ts';
 import { encodeShareGroupRecord } from './group-record-codec.ts';
 import { ShareExtension, type ShareSchema } from './group.ts';
 
@@ -34,10 +33,6 @@ export const shareGroupDefinition: GroupDefinition<ShareSchema> = {
     return sizes.reduce((sum, size) => sum + Math.min(size, existingTopics), 0);
   },
   // Partition leaders release a removed member's records independently.
-  removeMembers: (state, group, { members, onDone }) => {
-    const change = new GroupChange(group);
-    for (const { memberId } of members) applyRemoval(change, memberId);
-    submitRemoval(state, change, onDone);
-  },
+  removeMembers,
   onSessionExpired: () => sometimes('groups: session of a share consumer ended'),
 };

@@ -16,7 +16,8 @@ export function formatRecord({ key, value }: CoordinatorRecord): string {
     case 'consumer':
       return formatGroupRecord(record.groupId, record.record);
     case 'share':
-      return `share ${record.record.kind} ${record.groupId}${record.record.value === null ? ' tombstone' : ''}`;
+    case 'streams':
+      return `${record.kind} ${record.record.kind} ${record.groupId}${record.record.value === null ? ' tombstone' : ''}`;
     case 'offset': {
       const { groupId, topic, partition } = record.key;
       const name = `Offset ${groupId}/${topic}-${partition}`;

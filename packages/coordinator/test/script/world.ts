@@ -11,6 +11,7 @@ import {
   defaultConsumerGroupConfig,
   defaultGroupConfig,
   defaultShareGroupConfig,
+  defaultStreamsGroupConfig,
   type CoordinatorRecord,
   type GroupConfig,
   type GroupEvent,
@@ -19,6 +20,7 @@ import {
   type RequestContext,
   type ShareGroupConfig,
   type ShareStatePort,
+  type StreamsGroupConfig,
   type TopicResolver,
 } from '../../src/index.ts';
 import type { Consumer } from './consumer.ts';
@@ -48,6 +50,7 @@ export class World {
   readonly consumers = new Map<string, Consumer>();
   consumerConfig: ConsumerGroupConfig = { ...defaultConsumerGroupConfig, assignmentIntervalMs: 0 };
   shareConfig: ShareGroupConfig = { ...defaultShareGroupConfig, assignmentIntervalMs: 0 };
+  streamsConfig: StreamsGroupConfig = { ...defaultStreamsGroupConfig, assignmentIntervalMs: 0, initialRebalanceDelayMs: 0 };
   /** By default, the share coordinators never respond. */
   shareStates: ShareStatePort = { initialize: () => undefined, delete: () => undefined };
   topicsVersion = 1;
@@ -82,6 +85,7 @@ export class World {
       config: this.config,
       consumerConfigOf: () => this.consumerConfig,
       shareConfigOf: () => this.shareConfig,
+      streamsConfigOf: () => this.streamsConfig,
       shareStates: this.shareStates,
       newUuid: () => `u${++this.#uuids}`,
       append: (records, onResult) => this.#append({ records, onResult }),

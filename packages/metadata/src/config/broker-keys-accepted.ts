@@ -85,21 +85,7 @@ share.fetch.purgatory.purge.interval.requests int 1000 - ro medium
 `;
 
 const streams = `
-group.streams.assignment.interval.ms int 1000 >=0 cluster medium
 group.streams.assignors list sticky - ro medium
-group.streams.heartbeat.interval.ms int 5000 >=1 ro medium
-group.streams.initial.rebalance.delay.ms int 3000 >=0 ro medium
-group.streams.max.assignment.interval.ms int 15000 >=0 ro medium
-group.streams.max.heartbeat.interval.ms int 15000 >=1 ro medium
-group.streams.max.session.timeout.ms int 60000 >=1 ro medium
-group.streams.max.size int 2147483647 >=1 ro medium
-group.streams.max.standby.replicas int 2 >=0 ro medium
-group.streams.min.assignment.interval.ms int 0 >=0 ro medium
-group.streams.min.heartbeat.interval.ms int 5000 >=1 ro medium
-group.streams.min.session.timeout.ms int 45000 >=1 ro medium
-group.streams.num.standby.replicas int 0 >=0 ro medium
-group.streams.rack.aware.assignment.tags list '' - ro low
-group.streams.session.timeout.ms int 45000 >=1 ro medium
 group.streams.topology.description.plugin.class class null - ro medium
 `;
 
@@ -213,7 +199,7 @@ const sections: readonly (readonly [table: string, reason: string])[] = [
   [sasl, 'it applies only to client-side logins, Kerberos or Java classes.'],
   [groups, 'the group coordinator has no thread pools or write buffers to tune.'],
   [share, 'the share coordinator has no thread pools or write buffers to tune, and there is only one assignor.'],
-  [streams, 'streams groups are not supported.'],
+  [streams, 'sticky is the only task assignor, and topology descriptions are always kept in memory.'],
   [
     transactions,
     'transactions are aborted as soon as they time out, there is no retry backoff, and two-phase commit is not supported.',

@@ -210,7 +210,7 @@ group.consumer.min.session.timeout.ms int 45000 >=1 ro medium
 group.consumer.session.timeout.ms int 45000 >=1 ro medium
   Time without a heartbeat after which a member is removed from a consumer group. Can be overridden per group.
 group.coordinator.rebalance.protocols list classic,consumer,streams [consumer,classic,share,streams] ro medium
-  Enabled rebalance protocols. Consumers with group.protocol=consumer can only join if the list includes consumer.
+  Enabled rebalance protocols. A client with group.protocol=consumer or streams can only join if the list includes that value.
 `;
 
 const custom = `

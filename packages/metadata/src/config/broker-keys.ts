@@ -11,6 +11,7 @@ import { securityBrokerKeys } from './broker-keys-security.ts';
 import { serverBrokerKeys } from './broker-keys-server.ts';
 import { shareBrokerKeys } from './broker-keys-share.ts';
 import { storeBrokerKeys } from './broker-keys-store.ts';
+import { streamsBrokerKeys } from './broker-keys-streams.ts';
 import { tierBrokerKeys } from './broker-keys-tier.ts';
 import type { ConfigTable } from './config-key.ts';
 import { tableOf } from './key-table.ts';
@@ -25,6 +26,7 @@ export const brokerConfigKeys: ConfigTable = tableOf(
   securityBrokerKeys,
   shareBrokerKeys,
   storeBrokerKeys,
+  streamsBrokerKeys,
   tierBrokerKeys,
   backupBrokerKeys,
   acceptedBrokerKeys,

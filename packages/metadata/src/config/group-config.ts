@@ -21,13 +21,20 @@ export const limitedGroupKeys = [
   'share.record.lock.duration.ms',
   'share.delivery.count.limit',
   'share.partition.max.record.locks',
+  'streams.session.timeout.ms',
+  'streams.heartbeat.interval.ms',
+  'streams.assignment.interval.ms',
 ] as const;
 export type LimitedGroupKey = (typeof limitedGroupKeys)[number];
 
-const kinds = ['consumer', 'share'] as const;
+const kinds = ['consumer', 'share', 'streams'] as const;
 
 const backoffKeys = ['share.release.backoff.ms', 'share.release.backoff.max.ms'];
 const backoffBoundKey = 'group.share.max.release.backoff.ms';
+
+const standbysKey = 'streams.num.standby.replicas';
+const standbysBoundKey = 'group.streams.max.standby.replicas';
+const tagsKey = 'streams.rack.aware.assignment.tags';
 
 const deadLetterTopic = 'errors.deadletterqueue.topic.name';
 
@@ -68,7 +75,18 @@ export function checkGroupLimits({ overrides, changes }: GroupChange, view: Conf
     if (!isLonger) return `${session} must be greater than ${heartbeat}`;
   }
   const isInternal = changes.get(deadLetterTopic)?.startsWith('__') === true;
-  return isInternal ? `${deadLetterTopic}: DLQ topic name must not start with '__'` : null;
+  return isInternal ? `${deadLetterTopic}: DLQ topic name must not start with '__'` : checkStreamsSettings(changes, view);
+}
+
+function checkStreamsSettings(changes: GroupChange['changes'], view: ConfigView): ValidationError | null {
+  const [standbys, max] = [Number(changes.get(standbysKey) ?? 0), view.number(standbysBoundKey)];
+  if (standbys > max) {
+    return `${standbysKey} is ${standbys}, but the limit is ${max}. Lower it, or raise the broker config ${standbysBoundKey}.`;
+  }
+  const assignor = changes.get('streams.assignor.name')?.trim() ?? 'sticky';
+  if (assignor !== 'sticky') return `streams.assignor.name is ${assignor.slice(0, 100)}, but the only task assignor is sticky.`;
+  const tags = (changes.get(tagsKey) ?? '').split(',').map((tag) => tag.trim());
+  return new Set(tags).size < tags.length ? `${tagsKey} must not name a tag twice.` : null;
 }
 
 interface CanonicalText {

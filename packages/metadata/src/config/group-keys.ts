@@ -93,20 +93,19 @@ share.session.timeout.ms int 45000 >=1 cluster medium
   Time without a heartbeat after which a member is removed from the share group.
 `;
 
-/** Configs for streams groups, which are not supported. */
-const others = `
+const streams = `
 streams.assignment.interval.ms int 1000 >=0 cluster medium
   Minimum time between assignments in a streams group.
 streams.assignor.name string sticky - cluster medium
-  Name of the assignor of a streams group.
+  Task assignor of a streams group. The only one is sticky.
 streams.heartbeat.interval.ms int 5000 >=1 cluster medium
   Heartbeat interval for members of a streams group.
 streams.initial.rebalance.delay.ms int 3000 >=0 cluster medium
-  How long a new streams group waits for more members before its first rebalance.
+  How long an empty streams group waits for more members before it assigns tasks.
 streams.num.standby.replicas int 0 >=0 cluster medium
-  Number of standby replicas for each task of a streams group.
+  Number of standby replicas for each stateful task of a streams group.
 streams.rack.aware.assignment.tags list '' - cluster medium
-  Client tags across which the standby tasks of a streams group are distributed.
+  Client tags that members of a streams group are warned about if they lack them. They do not affect the assignment.
 streams.session.timeout.ms int 45000 >=1 cluster medium
   Time without a heartbeat after which a member is removed from a streams group.
 `;
@@ -123,7 +122,7 @@ metrics list '' - cluster medium
 export const groupConfigKeys: ConfigTable = tableOf(
   readKeyTable(consumer, { status: 'honoured', synonyms, rules }),
   readKeyTable(share, { status: 'honoured', synonyms, rules }),
-  readKeyTable(others, { status: 'accepted', synonyms, rules }),
+  readKeyTable(streams, { status: 'honoured', synonyms, rules }),
 );
 
 /** Client metrics configs have no broker-level synonyms. */

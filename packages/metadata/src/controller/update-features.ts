@@ -15,8 +15,8 @@ import {
   jackdawVersionFeature,
   kraftVersionFeature,
   metadataVersionFeature,
-  oldFeatures,
   reasonNotSupported,
+  requiredJackdawLevel,
   supportedFeatures,
 } from '../features.ts';
 import type { MetadataImage } from '../image.ts';
@@ -109,9 +109,8 @@ function validateUpdate(
   if (name === kraftVersionFeature && level < current) return "Can't downgrade the version of this feature.";
   if (name === metadataVersionFeature && level === 0) return 'This feature cannot be disabled.';
   const targetJackdawLevel = requested.get(jackdawVersionFeature) ?? jackdawLevel(image);
-  const isEarly =
-    level > 0 && !oldFeatures.has(name) && name !== jackdawVersionFeature && targetJackdawLevel === jackdawLevels.none;
-  return isEarly ? `It needs ${jackdawVersionFeature} ${jackdawLevels.elasticAndSecure} or higher.` : null;
+  const required = requiredJackdawLevel(name);
+  return level > 0 && targetJackdawLevel < required ? `It needs ${jackdawVersionFeature} ${required} or higher.` : null;
 }
 
 function checkNodeSupport(image: MetadataImage, name: string, level: number): ValidationError | null {

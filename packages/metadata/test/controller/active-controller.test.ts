@@ -18,6 +18,7 @@ test('a new cluster starts with feature levels, its id and a cluster-wide min IS
       ['transaction.version', 2],
       ['group.version', 1],
       ['share.version', 2],
+      ['streams.version', 1],
       ['eligible.leader.replicas.version', 1],
       ['kraft.version', 1],
       ['jackdaw.version', 3],

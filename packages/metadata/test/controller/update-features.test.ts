@@ -17,6 +17,7 @@ function upgradedCluster(): TestController {
   cluster.committed.replay({ type: 'featureLevel', name: 'transaction.version', featureLevel: 0 });
   cluster.committed.replay({ type: 'featureLevel', name: 'group.version', featureLevel: 0 });
   cluster.committed.replay({ type: 'featureLevel', name: 'share.version', featureLevel: 0 });
+  cluster.committed.replay({ type: 'featureLevel', name: 'streams.version', featureLevel: 0 });
   cluster.committed.replay({ type: 'featureLevel', name: 'kraft.version', featureLevel: 0 });
   cluster.committed.replay({ type: 'featureLevel', name: 'metadata.version', featureLevel: 30 });
   cluster.failOver();
@@ -53,6 +54,15 @@ test('F15: the feature level can be raised once the last 0.1.0 broker has been u
   assert.equal(update(cluster, { 'jackdaw.version': 1, 'metadata.version': 33 }).errorCode, 0);
   assert.equal(jackdawLevel(cluster.committed), 1);
   assert.equal(finalizedFeatures(cluster.committed).get('metadata.version'), 33);
+});
+
+test('F15: streams.version 1 requires jackdaw.version 3, which may be raised in the same request', () => {
+  const cluster = upgradedCluster();
+  cluster.nowMs += 60_000;
+  cluster.tick();
+  cluster.startBroker(1, { incarnationId: 'J'.padEnd(21, '0') + 'A' });
+  assert.match(update(cluster, { 'streams.version': 1, 'jackdaw.version': 2 }).errorMessage ?? '', /needs jackdaw\.version 3/);
+  assert.equal(update(cluster, { 'streams.version': 1, 'jackdaw.version': 3 }).errorCode, 0);
 });
 
 test('E8, F15: kraft.version 1 requires support from every broker and cannot be downgraded', () => {

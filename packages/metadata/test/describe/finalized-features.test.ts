@@ -19,6 +19,7 @@ test('a new cluster is at the newest levels, and a broker of 0.1.0 cannot join i
     'transaction.version': 2,
     'group.version': 1,
     'share.version': 2,
+    'streams.version': 1,
     'eligible.leader.replicas.version': 1,
     'jackdaw.version': 3,
     'kraft.version': 1,
