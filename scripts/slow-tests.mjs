@@ -20,6 +20,8 @@ export const slowTests = [
   'dist/test/console-api/administration',
   'packages/cli/dist/test/denied-produce',
   'dist/test/console/dead-letters',
+  'dist/test/console/streams',
+  'dist/test/streams/',
   'dist/test/queue/status',
   'dist/test/console-api/lag',
   'dist/test/console-api/lag-views',

@@ -1,8 +1,9 @@
-/** The rows of the privilege table about consumer groups. */
+/** The rows of the privilege table about consumer groups and streams groups. */
 import assert from 'node:assert/strict';
-import { apis } from '@jackdaw/client';
+import { alterQuotas, apis, describeGroup, describeProcessors } from '@jackdaw/client';
 import { errorName } from '@jackdaw/protocol';
-import type { Tenants } from './tenants.ts';
+import { StreamThread, topologyOf } from '../streams/stream-thread.ts';
+import { allow, type Tenants } from './tenants.ts';
 
 export const groupRows: Record<string, (tenants: Tenants) => Promise<void>> = {
   'Assign partitions in a consumer group': async ({ red, blue, cluster }) => {
@@ -24,5 +25,56 @@ export const groupRows: Record<string, (tenants: Tenants) => Promise<void>> = {
       return assigned > 0;
     });
     assert.equal(assigned, 1);
+  },
+
+  'Assign tasks in a streams group': async ({ red, blue, grant, revoke }) => {
+    for (const user of [red, blue]) assert.equal(await user.createTopic(`${user.name}.input`), 'NONE');
+    const join = async (user: typeof red, groupId: string, topology: ReturnType<typeof topologyOf>): Promise<string> =>
+      errorName((await new StreamThread(user.kafka, groupId, topology, user.name).heartbeat()).errorCode);
+    assert.equal(await join(red, 'red.app', topologyOf('blue.input')), 'TOPIC_AUTHORIZATION_FAILED');
+    assert.equal(await join(red, 'red.app', topologyOf('red.input', { name: 'blue.store' })), 'TOPIC_AUTHORIZATION_FAILED');
+    assert.equal(await join(red, 'red.app', { ...topologyOf('red.input'), epoch: 1 }), 'NONE');
+    const acl = allow('blue', 'READ', 'GROUP:red.app');
+    await grant(acl);
+    // A member with a stale topology would be assigned the tasks of the group's topology.
+    assert.equal(await join(blue, 'red.app', topologyOf('blue.input')), 'TOPIC_AUTHORIZATION_FAILED');
+    await revoke(acl);
+  },
+
+  "Create a streams group's internal topics": async ({ red, admin, cluster, grant, settle }) => {
+    assert.equal(await red.createTopic('red.events'), 'NONE');
+    const threadOf = (groupId: string, ...changelogs: Parameters<typeof topologyOf>[1][]): StreamThread =>
+      new StreamThread(red.kafka, groupId, topologyOf('red.events', ...changelogs));
+    const reports = (thread: StreamThread, status: RegExp): Promise<void> =>
+      cluster.waitFor(String(status), async () => status.test(await thread.statuses()), 60_000);
+    await grant(allow('red', 'DESCRIBE', 'TOPIC:shared.store'));
+    const thread = threadOf('red.creator', { name: 'red.store' }, { name: 'shared.store' });
+    await reports(thread, /missing: red.store, shared.store. .* not authorized to CREATE shared.store/);
+    await grant(allow('red', 'CREATE', 'TOPIC:shared.store'));
+    await cluster.waitFor('tasks', () => thread.hasTasks(), 60_000);
+
+    const topicConfigs = [{ key: 'mirror.name', value: 'any' }];
+    await reports(threadOf('red.copier', { name: 'red.copy', topicConfigs }), /needs ALTER_CONFIGS on the cluster/);
+    assert.ifError((await alterQuotas(admin.kafka, { user: 'red' }, { controller_mutation_rate: 0.01 })).error);
+    await settle();
+    await reports(
+      threadOf('red.hasty', { name: 'red.first' }, { name: 'red.second' }),
+      /red.second failed: The throttling quota/,
+    );
+    assert.ifError((await alterQuotas(admin.kafka, { user: 'red' }, { controller_mutation_rate: null })).error);
+    await settle();
+  },
+
+  "Show a streams group's topology and processors": async ({ red, blue, grant, revoke }) => {
+    assert.equal(await red.createTopic('red.shown'), 'NONE');
+    await new StreamThread(red.kafka, 'red.shown', topologyOf('red.shown')).heartbeat();
+    assert.equal((await describeGroup(red.kafka, 'red.shown')).group?.streams?.tasks.length, 1);
+    assert.match(await blue.console.errorOf('GET', '/groups/red.shown/processors'), /GROUP_AUTHORIZATION_FAILED/);
+    const acl = allow('blue', 'DESCRIBE', 'GROUP:red.shown');
+    await grant(acl);
+    assert.equal((await describeGroup(blue.kafka, 'red.shown')).error?.codeName, 'TOPIC_AUTHORIZATION_FAILED');
+    await assert.rejects(describeProcessors(blue.kafka, 'red.shown'), { codeName: 'TOPIC_AUTHORIZATION_FAILED' });
+    assert.match(await blue.console.errorOf('GET', '/groups/red.shown'), /TOPIC_AUTHORIZATION_FAILED/);
+    await revoke(acl);
   },
 };

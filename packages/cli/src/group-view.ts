@@ -71,7 +71,10 @@ export async function viewGroup(cluster: Cluster, groupId: string, lag?: LagOpti
   const commits = new Map(committed.map((one) => [partitionKey(one.topic, one.partition), one]));
   const measured = await measure();
   const counted = (measured?.partitions ?? []).map((one) => [partitionKey(one.topic, one.partition), one] as const);
-  const keys = new Map<string, TopicPartition>([...counted, ...commits, ...owners]);
+  const ofTasks = (group.streams?.tasks ?? []).flatMap((task) =>
+    task.partitions.map((one) => [partitionKey(one.topic, one.partition), one] as const),
+  );
+  const keys = new Map<string, TopicPartition>([...counted, ...ofTasks, ...commits, ...owners]);
   const { logs, partitions } = await logsOf(cluster, [...keys.values()]);
   // An empty group has no assignment, so list all partitions of the topics for which it has committed offsets.
   if (group.protocolType === 'consumer' && group.members.length === 0) {

@@ -158,13 +158,12 @@ export {
   type CommitMember,
   type CommittedOffset,
   type DescribedGroup,
-  type AssignedMember,
-  type GroupDescription,
-  type GroupMember,
   type GroupFilter,
   type ListedGroup,
   type OffsetToCommit,
 } from './admin/groups.ts';
+export type { AssignedMember, GroupDescription, GroupMember, StreamsDetails, StreamsTask } from './admin/group-description.ts';
+export { describeProcessors, lagOfTask, type ProcessorGraph, type ProcessorNode } from './admin/streams-groups.ts';
 export { listOffsets, type FoundOffset, type ListOffsetsOptions, type OffsetQuery, type OffsetSpec } from './admin/offsets.ts';
 export type { Outcome } from './admin/outcome.ts';
 export {

@@ -320,6 +320,7 @@ export class MockCluster {
         };
       }),
       share: row.isShare ? this.#shareDetail(row) : null,
+      streams: null,
     };
   }
 

@@ -14,7 +14,10 @@ import { KafkaError, expectSuccess, UnsupportedError } from '../errors.ts';
 import { readAssignment } from '../group-protocol.ts';
 import type { TopicPartition } from '../records.ts';
 import { askBrokers, type OnUnreachable } from './broker-fan-out.ts';
+import { atCoordinator } from './group-coordinator.ts';
+import type { GroupDescription } from './group-description.ts';
 import { outcomeOf, type Outcome } from './outcome.ts';
+import { describeStreamsGroup } from './streams-groups.ts';
 
 export interface ListedGroup {
   readonly groupId: string;
@@ -54,49 +57,12 @@ export async function listGroups(cluster: Cluster, filter: GroupFilter = {}): Pr
   return all.sort((a, b) => (a.groupId < b.groupId ? -1 : a.groupId > b.groupId ? 1 : 0));
 }
 
-export interface GroupMember {
-  readonly memberId: string;
-  readonly groupInstanceId: string | null;
-  readonly clientId: string;
-  readonly host: string;
-  readonly partitions: readonly TopicPartition[];
-  /** Details that are available when the coordinator assigns partitions. Null for members of classic groups. */
-  readonly assigned: AssignedMember | null;
-}
-
-/** A member of a KIP-848 consumer group or of a share group. */
-export interface AssignedMember {
-  readonly memberEpoch: number;
-  readonly rackId: string | null;
-  readonly subscribedTopics: readonly string[];
-  readonly subscribedRegex: string | null;
-  /** The target assignment, which the member reaches once other members have revoked those partitions. */
-  readonly targetPartitions: readonly TopicPartition[];
-}
-
-export interface GroupDescription {
-  readonly groupId: string;
-  /** In a `consumer` group the coordinator assigns partitions (KIP-848); in a `classic` group the group leader does. */
-  readonly type: 'classic' | 'consumer';
-  /** "Stable", "Empty", "PreparingRebalance", "CompletingRebalance", "Assigning", "Reconciling", "Dead". */
-  readonly state: string;
-  /** Increases when members, subscriptions or topics change. Null for classic groups. */
-  readonly groupEpoch: number | null;
-  /** The group epoch for which the target assignment was computed. It lags behind while a new assignment is pending. */
-  readonly assignmentEpoch: number | null;
-  readonly protocolType: string;
-  /** The assignor's name, or empty if none has been selected. */
-  readonly protocol: string;
-  readonly coordinatorId: number;
-  readonly members: readonly GroupMember[];
-}
-
 export interface DescribedGroup extends Outcome {
   readonly group: GroupDescription | undefined;
 }
 
 /**
- * Describes a classic or KIP-848 group. An unknown group yields an error or the state "Dead", depending on the broker's
+ * Describes a classic, KIP-848 or streams group. An unknown group yields an error or the state "Dead", depending on the broker's
  * version. The leader of a classic group can assign anything, so `maxElements` limits the assignments of all members together.
  */
 export async function describeGroup(
@@ -107,7 +73,17 @@ export async function describeGroup(
   const classic = await describeClassicGroup(cluster, groupId, maxElements);
   const isFound = classic.error === undefined && classic.group?.state !== 'Dead';
   if (isFound || (classic.error !== undefined && classic.error.codeName !== 'GROUP_ID_NOT_FOUND')) return classic;
-  return (await describeConsumerGroup(cluster, groupId)) ?? classic;
+  return (await describeConsumerGroup(cluster, groupId)) ?? (await describeAsStreamsGroup(cluster, groupId)) ?? classic;
+}
+
+async function describeAsStreamsGroup(cluster: Cluster, groupId: string): Promise<DescribedGroup | null> {
+  try {
+    const group = await describeStreamsGroup(cluster, groupId);
+    return group && { name: groupId, error: undefined, group };
+  } catch (error) {
+    if (error instanceof KafkaError && !isRetriableCode(error.code)) return { name: groupId, error, group: undefined };
+    throw error;
+  }
 }
 
 /** Returns null if the group does not exist or the broker does not support KIP-848. */
@@ -344,21 +320,6 @@ export async function deleteGroups(cluster: Cluster, groupIds: readonly string[]
     );
   }
   return outcomes;
-}
-
-/** Runs `call` against the group's coordinator, and looks the coordinator up again after each failure. */
-export function atCoordinator<T>(cluster: Cluster, groupId: string, call: (nodeId: number) => Promise<T>): Promise<T> {
-  return cluster.retrying(
-    async () => {
-      try {
-        return await call(await cluster.coordinatorOf('group', groupId));
-      } catch (error) {
-        cluster.forgetCoordinator('group', groupId);
-        throw error;
-      }
-    },
-    { what: `group ${groupId}` },
-  );
 }
 
 /** Throws retriable error codes so that the request is retried. Other codes are results for the caller. */

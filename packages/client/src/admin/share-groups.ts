@@ -5,7 +5,9 @@ import { apis, ErrorCode, isRetriable, type ShareGroupDescribeResponse } from '@
 import type { Cluster } from '../cluster.ts';
 import { KafkaError, UnsupportedError, expectSuccess } from '../errors.ts';
 import type { TopicPartition } from '../records.ts';
-import { atCoordinator, byTopic, fetchOffsets, type GroupDescription, type GroupMember } from './groups.ts';
+import { atCoordinator } from './group-coordinator.ts';
+import type { GroupDescription, GroupMember } from './group-description.ts';
+import { byTopic, fetchOffsets } from './groups.ts';
 import { outcomeOf, type Outcome } from './outcome.ts';
 
 export interface ShareGroupDescription extends Omit<GroupDescription, 'type'> {

@@ -15,6 +15,7 @@ import { go, linkTo } from '../state/route.ts';
 import { usable } from '../state/session.ts';
 import { groupTone } from './groups.tsx';
 import { DeadLetters, Locks, shareColumns } from './share-group.tsx';
+import { Topology } from './streams-group.tsx';
 import { Lag } from './topics.tsx';
 
 type OffsetRow = GroupDetail['offsets'][number];
@@ -45,6 +46,7 @@ export function Group({ id }: { id: string }) {
               )}
             </span>
             {data.isShare && <span title="Each record goes to one member (KIP-932)">share group</span>}
+            {data.streams !== null && <span title="A Kafka Streams application with group.protocol=streams">streams group</span>}
             {data.uncommitted > 0 && (
               <span title="All records in these partitions count as lag, because the group has no committed offset for them">
                 {plural(data.uncommitted, 'partition')} {data.isShare ? 'not fetched yet' : 'with no committed offset'}
@@ -52,7 +54,7 @@ export function Group({ id }: { id: string }) {
             )}
             <span>{data.protocol}</span>
             {data.epochs !== null && (
-              <span title="The coordinator assigns the partitions (group.protocol=consumer)">
+              <span title={`The coordinator computes the assignment (group.protocol=${data.type})`}>
                 epoch {data.epochs.group}
                 {data.epochs.assignment < data.epochs.group && ', assignment pending'}
               </span>
@@ -101,6 +103,7 @@ function Contents({ group }: { group: GroupDetail | null }) {
   return (
     <>
       {group !== null && <LagSummary group={group} />}
+      {group !== null && group.streams !== null && <Topology group={group} streams={group.streams} />}
       {group !== null && <HistoryCharts subject="groups" name={group.id} />}
       <h2>Partitions</h2>
       <Table

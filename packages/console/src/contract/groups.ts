@@ -1,4 +1,4 @@
-/** Consumer groups and share groups. */
+/** Consumer groups, share groups and streams groups. */
 
 /** Null means unknown. docs/groups.md defines the terms. */
 export interface PartitionProgress {
@@ -53,10 +53,10 @@ export interface GroupRow extends GroupProgress, ListedLag {
 
 export interface GroupDetail extends GroupRow {
   /** The group protocol. With `consumer`, the coordinator assigns partitions (KIP-848); with `classic`, a member does. */
-  readonly type: 'classic' | 'consumer' | 'share';
+  readonly type: 'classic' | 'consumer' | 'share' | 'streams';
   /** The name of the partition assignor. */
   readonly protocol: string;
-  /** The group epoch and the assignment epoch. Null unless the type is `consumer`. */
+  /** The group epoch and the assignment epoch. Null unless the type is `consumer` or `streams`. */
   readonly epochs: { readonly group: number; readonly assignment: number } | null;
   readonly rights: readonly ('read' | 'delete')[];
   readonly memberList: readonly {
@@ -64,7 +64,7 @@ export interface GroupDetail extends GroupRow {
     readonly clientId: string;
     readonly host: string;
     readonly partitions: readonly { readonly topic: string; readonly partition: number }[];
-    /** The member's epoch and target assignment. Null unless the group's type is `consumer`. */
+    /** The member's epoch and target assignment. Null in a classic group. */
     readonly target: {
       readonly epoch: number;
       readonly partitions: readonly { readonly topic: string; readonly partition: number }[];
@@ -87,6 +87,47 @@ export interface GroupDetail extends GroupRow {
   })[];
   /** Null unless this is a share group. */
   readonly share: ShareDetail | null;
+  /** Null unless this is a streams group. */
+  readonly streams: StreamsDetail | null;
+}
+
+/** A streams group's topology and tasks. */
+export interface StreamsDetail {
+  /** Why no tasks can be assigned. Null unless the group's state is NotReady. */
+  readonly notReadyReason: string | null;
+  readonly subtopologies: readonly {
+    readonly id: string;
+    readonly sourceTopics: readonly string[];
+    readonly repartitionSourceTopics: readonly string[];
+    readonly repartitionSinkTopics: readonly string[];
+    readonly changelogTopics: readonly string[];
+  }[];
+  readonly tasks: readonly {
+    /** The subtopology id and the partition number, such as 1_0. */
+    readonly id: string;
+    readonly subtopologyId: string;
+    /** The lag of the task's input partitions, or null if that of one is unknown. */
+    readonly lag: number | null;
+    readonly activeMemberId: string | null;
+    readonly standbyMemberIds: readonly string[];
+  }[];
+}
+
+export interface Processors {
+  /** Null unless this is a streams group whose application has sent its topology description. */
+  readonly processors: {
+    readonly subtopologies: readonly { readonly id: string; readonly nodes: readonly ProcessorNode[] }[];
+    readonly globalStores: readonly { readonly nodes: readonly ProcessorNode[] }[];
+  } | null;
+}
+
+export interface ProcessorNode {
+  readonly name: string;
+  readonly type: 'source' | 'processor' | 'sink';
+  /** The topics that a source reads or a sink writes. */
+  readonly topics: readonly string[];
+  readonly stores: readonly string[];
+  readonly successors: readonly string[];
 }
 
 /** A share group's in-flight records. */

@@ -43,6 +43,7 @@ export async function shareGroupOf(
     protocol: group.protocol,
     epochs: null,
     memberList: membersOf(group),
+    streams: null,
     offsets,
   };
 }

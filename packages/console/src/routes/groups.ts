@@ -4,6 +4,7 @@
 import {
   deleteGroups,
   describeGroup,
+  describeProcessors,
   describeShareGroup,
   fetchOffsets,
   maxAssignmentElements,
@@ -25,12 +26,13 @@ import {
   type ClusterState,
   type Fields,
 } from '@jackdaw/http';
-import type { GroupDetail, GroupRow, OffsetChange, ShareDetail } from '../contract.ts';
+import type { GroupDetail, GroupRow, OffsetChange, Processors, ShareDetail } from '../contract.ts';
 import type { ClusterStats, KnownGroup } from '../stats/cluster-stats.ts';
 import type { Call, Route } from '../http/call.ts';
 import { lagsOf, progressOf, withProgress, type BasicDetail } from '../groups/group-progress.ts';
 import { applyReset, planExactReset, planReset } from '../groups/offset-reset.ts';
 import { locksOf, membersOf, shareGroupOf, sumOf } from '../groups/share-groups.ts';
+import { streamsDetailOf } from '../groups/streams-groups.ts';
 import { VisibleLag } from '../groups/visible-lag.ts';
 import { expectOffsetsAlone, offsetsByPartition } from './previewed-offsets.ts';
 import { expectSuccess } from './topics.ts';
@@ -71,6 +73,13 @@ export const groupRoutes: readonly Route[] = [
     },
   },
   { method: 'GET', path: '/groups/:name', handle: async (call) => withProgress(call, await detailOf(call)) },
+  {
+    method: 'GET',
+    path: '/groups/:name/processors',
+    handle: async ({ withClient, name }): Promise<Processors> => ({
+      processors: await withClient((cluster) => describeProcessors(cluster, name)),
+    }),
+  },
   {
     method: 'DELETE',
     path: '/groups/:name',
@@ -174,6 +183,7 @@ async function detailOf(call: Call): Promise<BasicDetail> {
     rights: groupRights(rights, id),
     memberList: membersOf(group),
     share: null,
+    streams: streamsDetailOf(group, offsets),
   };
 }
 

@@ -65,7 +65,7 @@ export function partitionPath({ topic, partition }: TopicPartition): string {
 async function findGroup({ withClient }: Call, groupId: string): Promise<GroupDescription | null> {
   const { group, error } = await withClient((cluster) => describeGroup(cluster, groupId, maxAssignmentElements));
   if (error !== undefined && error.codeName !== 'GROUP_ID_NOT_FOUND') throw error;
-  return group === undefined || group.state === 'Dead' ? null : group;
+  return group === undefined || group.state === 'Dead' || group.type === 'streams' ? null : group;
 }
 
 async function listAll(call: Call): Promise<RouteResponse> {

@@ -1,9 +1,18 @@
 /**
- * `jackdaw group describe`: shows a group's offsets and lag per partition, its members, or its state.
+ * `jackdaw group describe`: shows a group's offsets and lag per partition, its members or its state, or a streams group's tasks
+ * or topology.
  */
-import { listGroups, partitionKey, type Cluster, type GroupLag, type LagOptions, type LagStatus } from '@jackdaw/client';
+import {
+  describeProcessors,
+  listGroups,
+  partitionKey,
+  type Cluster,
+  type GroupLag,
+  type LagOptions,
+  type LagStatus,
+} from '@jackdaw/client';
 import { defineCommand, type Context } from '../../command.ts';
-import { describeFailure, exitCodes, failureLines, type ExitCode } from '../../failure.ts';
+import { describeFailure, exitCodes, failureLines, UsageError, type ExitCode } from '../../failure.ts';
 import { viewGroup, type GroupRow, type GroupView } from '../../group-view.ts';
 import { expectNames, flag, repeated } from '../../input/options.ts';
 import { describeLags, stuckAfterOption } from '../../lag/group-lags.ts';
@@ -11,10 +20,13 @@ import { lagFieldsOf, noHistoryWarning, reportWarnings, secondsText, trendSenten
 import { kafkaGroupMembers, kafkaGroupOffsets, kafkaGroupState } from '../../output/kafka-groups.ts';
 import { kafkaShareMembers, kafkaShareOffsets, kafkaShareState } from '../../output/kafka-share-groups.ts';
 import { listingLines, type Listing } from '../../output/output.ts';
+import { printable } from '../../output/printable.ts';
+import { taskRowsOf, tasksListing, topologyLines } from '../../output/streams-groups.ts';
 import type { Column } from '../../output/table.ts';
 import { SilentBrokers } from '../../silent-brokers.ts';
 
 type Aspect = 'offsets' | 'members' | 'state';
+type StreamsAspect = 'tasks' | 'topology';
 
 export const command = defineCommand({
   build: (yargs) =>
@@ -25,14 +37,24 @@ export const command = defineCommand({
       .option('offsets', flag('Offsets and lag by partition (the default)'))
       .option('members', flag('Members and their assignments'))
       .option('state', flag('Coordinator, assignor, state, number of members'))
-      .option('lag-only', flag('Only partitions with lag'))
+      .option('tasks', flag("A streams group's tasks, with their lag and members"))
+      .option('topology', flag("A streams group's topics and processors"))
+      .option('lag-only', flag('Only partitions or tasks with lag'))
       .option('stuck-after', stuckAfterOption),
   run: async (args, context) => {
+    const streamsAspect = streamsAspectOf(args);
     const cluster = await context.connect();
     const silent = new SilentBrokers();
     const names = args['all-groups']
-      ? (await listGroups(cluster, silent)).map((group) => group.groupId)
+      ? (await listGroups(cluster, { onSilent: silent.onSilent, types: streamsAspect === null ? [] : ['streams'] })).map(
+          (group) => group.groupId,
+        )
       : expectNames('group', args.groups, args.group);
+    if (streamsAspect !== null) {
+      const options = { aspect: streamsAspect, isLagOnly: args['lag-only'] === true, stuckAfterMs: args['stuck-after'] };
+      const code = await describeStreamsGroups(context, cluster, names, options);
+      return code === exitCodes.done ? silent.report(context.out, 'the groups that they coordinate') : code;
+    }
     const aspect: Aspect = args.members ? 'members' : args.state ? 'state' : 'offsets';
     const showsLag = aspect === 'offsets' && context.out.format !== 'name' && context.out.format !== 'kafka';
     const lagOptions = showsLag ? { stuckAfterMs: args['stuck-after'] } : undefined;
@@ -49,13 +71,78 @@ export const command = defineCommand({
     const { lags, isFromBrokers } = await describeLags(cluster, showsLag ? views : []);
     if (!isFromBrokers && args['stuck-after'] !== undefined) context.out.warn(noHistoryWarning);
     if (views.length > 0) await printViews(context, views, { aspect, whenEmpty, lags });
+    for (const view of views) reportNotReady(context, view);
     const code = exitCodeOf(failures, names.length);
     return code === exitCodes.done ? silent.report(context.out, 'the groups that they coordinate') : code;
   },
 });
 
+function streamsAspectOf(flags: Partial<Record<Aspect | StreamsAspect, boolean | undefined>>): StreamsAspect | null {
+  const [aspect, other] = (['tasks', 'topology', 'offsets', 'members', 'state'] as const).filter((name) => flags[name] === true);
+  if (aspect !== 'tasks' && aspect !== 'topology') return null;
+  if (other !== undefined) throw new UsageError(`--${aspect} and --${other} cannot be combined: give one of them`);
+  return aspect;
+}
+
+interface StreamsOptions {
+  readonly aspect: StreamsAspect;
+  readonly isLagOnly: boolean;
+  readonly stuckAfterMs: LagOptions['stuckAfterMs'];
+}
+
+async function describeStreamsGroups(
+  context: Context,
+  cluster: Cluster,
+  names: readonly string[],
+  { aspect, isLagOnly, stuckAfterMs }: StreamsOptions,
+): Promise<ExitCode> {
+  const { out } = context;
+  const views: GroupView[] = [];
+  for (const name of names) {
+    const view = await viewOrExplain(context, cluster, name, aspect === 'tasks' ? { stuckAfterMs } : undefined);
+    if (view?.group.type === 'streams') views.push(view);
+    else if (view !== undefined) {
+      const message = `--${aspect} needs a streams group, but "${name}" is a ${view.group.type} group`;
+      out.errorLines(
+        failureLines(describeFailure(new UsageError(`${message}: run the application with group.protocol=streams`))),
+      );
+    }
+  }
+  if (views.length === 0 && names.length > 0) return exitCodes.failed;
+  if (aspect === 'topology') await printTopologies(context, cluster, views);
+  else {
+    const { lags } = await describeLags(cluster, views);
+    const rows = views.flatMap((view) => taskRowsOf(view, lags.get(view.group.groupId)));
+    const whenEmpty = rows.length > 0 ? 'no task has lag' : 'no tasks';
+    await out.listing({ ...tasksListing(isLagOnly ? rows.filter(mayLag) : rows), whenEmpty });
+    for (const lag of lags.values()) reportWarnings(out, lag);
+  }
+  for (const view of views) reportNotReady(context, view);
+  return exitCodeOf(names.length - views.length, names.length);
+}
+
+async function printTopologies({ out }: Context, cluster: Cluster, views: readonly GroupView[]): Promise<void> {
+  const topologies = [];
+  for (const { groupId, streams } of views.map(({ group }) => group)) {
+    if (streams === undefined) continue;
+    const processors = await describeProcessors(cluster, groupId);
+    if (processors === null)
+      out.note(`the processors of ${groupId} are unknown until a member with Kafka Streams 4.4 or later runs`);
+    const data = { groupId, subtopologies: streams.subtopologies, processors };
+    topologies.push({ data, lines: [`group ${groupId}`, ...topologyLines(streams, processors)] });
+  }
+  const lines = topologies.flatMap((topology) => topology.lines.map(printable));
+  const name = views.map(({ group }) => group.groupId).join('\n');
+  await out.sheet({ data: topologies.map(({ data }) => data), name, lines: () => lines });
+}
+
+function reportNotReady({ out }: Context, { group }: GroupView): void {
+  const reason = group.streams?.notReadyReason ?? null;
+  if (reason !== null) out.warn(`${group.groupId} is not ready: ${reason}`);
+}
+
 /** A partition whose lag is unknown may have unread records. */
-function mayLag({ lag }: GroupRow): boolean {
+function mayLag({ lag }: Pick<GroupRow, 'lag'>): boolean {
   return lag !== 0;
 }
 
@@ -221,18 +308,26 @@ function membersListing(views: readonly GroupView[]): Listing<MemberRow> {
       { header: 'CLIENT', value: (row) => row.clientId },
       { header: '#PARTITIONS', align: 'right', value: (row) => row.partitions.length },
       { header: 'ASSIGNMENT', value: (row) => partitionNames(row.partitions), wide: true },
-      ...(hasConsumerGroup(views) ? assigned : []),
+      ...(hasEpochs(views) ? assigned : []),
+      ...(views.some(({ group }) => group.type === 'streams') ? streamsColumns : []),
     ],
     name: (row) => row.memberId,
   };
 }
 
+const streamsColumns: readonly Column<MemberRow>[] = [
+  { header: 'ACTIVE TASKS', value: (row) => row.streams?.activeTasks.join(',') ?? null },
+  { header: 'STANDBY TASKS', value: (row) => row.streams?.standbyTasks.join(',') ?? null },
+  { header: 'PROCESS', value: (row) => row.streams?.processId ?? null, wide: true },
+  { header: 'ENDPOINT', value: (row) => row.streams?.endpoint ?? null, wide: true },
+];
+
 function partitionNames(partitions: MemberRow['partitions']): string {
   return partitions.map((one) => `${one.topic}-${one.partition}`).join(',');
 }
 
-function hasConsumerGroup(views: readonly GroupView[]): boolean {
-  return views.some(({ group }) => group.type === 'consumer');
+function hasEpochs(views: readonly GroupView[]): boolean {
+  return views.some(({ group }) => group.type === 'consumer' || group.type === 'streams');
 }
 
 function stateListing(views: readonly GroupView[]): Listing<GroupView['group']> {
@@ -249,7 +344,7 @@ function stateListing(views: readonly GroupView[]): Listing<GroupView['group']> 
       { header: 'ASSIGNOR', value: (row) => row.protocol },
       { header: 'STATE', value: (row) => row.state, tone: (row) => (row.state === 'Stable' ? 'good' : 'warn') },
       { header: '#MEMBERS', align: 'right', value: (row) => row.members.length },
-      ...(hasConsumerGroup(views) ? epochs : []),
+      ...(hasEpochs(views) ? epochs : []),
     ],
     name: (row) => row.groupId,
   };
