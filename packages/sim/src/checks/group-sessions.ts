@@ -24,6 +24,7 @@ const expiredMarks: ReadonlySet<string> = new Set([
   'groups: session of a member ended',
   'groups: session of a consumer ended',
   'groups: session of a share consumer ended',
+  'groups: session of a streams member ended',
 ]);
 /** Extra time that allows for slow clocks, and for the delay until the coordinator's next session check. */
 const slackMs = 1_500;

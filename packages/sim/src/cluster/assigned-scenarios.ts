@@ -68,3 +68,20 @@ const partedCoordinators: Scenario = (prng) => ({
 });
 
 export const assignedScenarios: readonly Scenario[] = [killedCoordinators, wrongClocks, partedCoordinators];
+
+/** The same faults and intervals, with a streams group in place of the consumer group. */
+export const streamsScenarios: readonly Scenario[] = assignedScenarios.map((scenario) => (prng, plan) => {
+  const drawn = scenario(prng, plan);
+  const settings = Object.entries(drawn.settings ?? {}).map(
+    ([key, value]) => [key.replace('group.consumer.', 'group.streams.'), value] as const,
+  );
+  return {
+    ...drawn,
+    settings: {
+      ...Object.fromEntries(settings),
+      'group.streams.num.standby.replicas': '1',
+      'group.streams.initial.rebalance.delay.ms': pick(prng, ['0', '200']),
+    },
+    workload: { ...drawn.workload, assignedMembers: 0, streamsProcesses: prng.between(2, 3) },
+  };
+});

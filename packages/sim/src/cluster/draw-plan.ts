@@ -8,7 +8,7 @@ import { drawFaults } from '../faults/draw-faults.ts';
 import type { WorkloadPlan } from '../workload/plan.ts';
 import { rightClock, type ClockFault } from '../world/process.ts';
 import type { WorldKnobs } from '../world/world.ts';
-import { assignedScenarios } from './assigned-scenarios.ts';
+import { assignedScenarios, streamsScenarios } from './assigned-scenarios.ts';
 import { compactionScenarios } from './compaction-scenarios.ts';
 import { diskScenarios } from './disk-scenarios.ts';
 import { duplicateScenarios } from './duplicate-scenarios.ts';
@@ -49,6 +49,8 @@ export function drawPlan(seed: number): RunPlan {
   const faults = drawFaults(prng, { chaosMs, nodes });
   const buggify = prng.chance(0.5) ? 0 : 0.1 + prng.float() * 0.4;
   const plan = { seed, knobs, nodes, voters: layout.voters, settings, topics, workload, faults, chaosMs, buggify };
+  const ofStreams = new Prng(seed ^ 0x7374726d);
+  if (seed >= firstStreamsSeed && seed < firstLaterSeed) return withScenario(ofStreams, plan, streamsScenarios);
   const ofLater = new Prng(seed ^ 0x64757489);
   if (ofLater.chance(deliveredLaterChance) || seed >= firstLaterSeed) return withScenario(ofLater, plan, laterScenarios);
   const ofQuorum = new Prng(seed ^ 0x71756f72);
@@ -82,11 +84,13 @@ export function drawPlan(seed: number): RunPlan {
   const ofShares = new Prng(seed ^ 0x73686172);
   if (ofShares.chance(shareScenarioChance)) return withScenario(ofShares, plan, shareScenarios);
   if (!ofAssigned.chance(assignedScenarioChance)) return plan;
-  return withScenario(ofAssigned, plan, assignedScenarios);
+  return withScenario(ofAssigned, plan, ofStreams.chance(streamsScenarioChance) ? streamsScenarios : assignedScenarios);
 }
 
 /** Seeds at or above this value always run a delayed-delivery scenario, so that a batch can focus on that feature. */
 export const firstLaterSeed = 4_000_000_000;
+/** Seeds from this value up to `firstLaterSeed` always run a streams group. */
+const firstStreamsSeed = 3_900_000_000;
 /** The probability that any other seed runs a delayed-delivery scenario. */
 const deliveredLaterChance = 0.04;
 /** The probability that a run uses one of the general-purpose scenarios in scenarios.ts. */
@@ -129,6 +133,8 @@ const duplicateScenarioChance = 0.2;
 const shareScenarioChance = 0.5;
 /** The probability that any remaining run gets a KIP-848 consumer group scenario. */
 const assignedScenarioChance = 0.8;
+/** The probability that such a scenario has a streams group instead. */
+const streamsScenarioChance = 0.3;
 
 /** Returns a fault-free plan for tests, with three nodes, one topic and a light workload. */
 export function calmPlan(seed: number): RunPlan {

@@ -1,6 +1,6 @@
 /**
- * Kills the coordinator of the KIP-848 group at a chosen step of a rebalance: while a change is being written, before the
- * target assignment is computed, or while members are revoking or waiting for partitions.
+ * Kills the coordinator of the KIP-848 or streams group at a chosen step of a rebalance: while a change is being written,
+ * before the target assignment is computed, or while members are revoking or waiting for partitions.
  */
 import { sometimes } from '@jackdaw/base';
 import { viewOfGroup } from '../workload/assigned-owners.ts';

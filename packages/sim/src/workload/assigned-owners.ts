@@ -1,5 +1,6 @@
 /**
- * Tracks the partitions that the KIP-848 group's members believe they own, and checks that no two own the same one (D5).
+ * Tracks the partitions that the KIP-848 group's members believe they own, and checks that no two own the same one (D5). For
+ * a streams group, it tracks tasks and their state directories in the same way (D18).
  *
  * A member that has been removed but does not know it yet is ignored. Membership is taken from the current coordinator.
  */
@@ -9,7 +10,7 @@ import type { WorkloadContext } from './context.ts';
 import { coordinationOf } from './leaders.ts';
 import { assignedGroup } from './plan.ts';
 
-/** A set of partitions, each written as `<topicId>/<partition>`. */
+/** A set of partitions, each written as `<topicId>/<partition>`, or of a stream thread's claims. */
 export type PartitionKeys = ReadonlySet<string>;
 
 /** Returns the group's state on its coordinator, or undefined if there is no coordinator or no such group. */

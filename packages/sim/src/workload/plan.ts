@@ -21,6 +21,8 @@ export interface WorkloadPlan {
   readonly roughMembers: number;
   /** The number of members in the KIP-848 consumer group. Its topics are created, expanded and deleted during the run. */
   readonly assignedMembers?: number;
+  /** The number of processes in the streams group. A run has either this group or the KIP-848 consumer group. */
+  readonly streamsProcesses?: number;
   /** The number of consumers in the share group. The group subscribes to all topics in the run's plan. */
   readonly shareWorkers?: number;
   /** The share group's delivery count limit. */
@@ -97,7 +99,7 @@ export interface WorkloadPlan {
 export const uncleanPrefix = 'unclean-';
 /** The topic that is repeatedly deleted and recreated. */
 export const tenantTopic = 'phoenix';
-/** The id of the KIP-848 consumer group. */
+/** The id of the KIP-848 consumer group, or of the streams group. */
 export const assignedGroup = 'the-assigned-group';
 export const shareGroup = 'the-share-group';
 /** The topic that only guests use. */

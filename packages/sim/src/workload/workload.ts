@@ -25,6 +25,7 @@ import { startRepeater } from './repeater.ts';
 import { startSeeker } from './seeker.ts';
 import { startRoughMembers } from './rough-members.ts';
 import { startShareGroup } from './share-group.ts';
+import { startStreamsGroup } from './streams-group.ts';
 import { senderPrefix, startSenders } from './senders.ts';
 import { startCopiers } from './copier.ts';
 import { closeLogs, startTransactors } from './transactors.ts';
@@ -70,6 +71,7 @@ export class SimWorkload {
     startGroup(context);
     startRoughMembers(context);
     startAssignedGroup(context);
+    startStreamsGroup(context);
     startShareGroup(context);
     this.#later.start();
     startObservers(context);
