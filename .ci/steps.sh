@@ -61,6 +61,7 @@ step "fuzz: a live broker" 10 program dist/test/hardening/fuzz-live.js 100000
 suite clients "Kafka's Java tools, and client libraries in several languages and versions"
 step "Kafka's Java tools" 16 bash test/clients/java/run.sh
 step "client telemetry in the console" 10 program dist/test/clients/telemetry.js
+step "Kafka Streams in a streams group" 10 program dist/test/clients/streams/main.js
 step "client matrix: a slice" 8 program dist/test/clients/matrix/main.js --slice --minutes 5
 step "client matrix with TLS and SASL: a slice" 5 program dist/test/clients/matrix/main.js --secure --slice --quick --minutes 3
 

@@ -63,6 +63,12 @@ export const elsewhere: readonly Elsewhere[] = [
     words: 'docs/migration.md',
   },
   {
+    command: /^jackdaw group describe billing --(tasks|topology)$/,
+    step: 'Kafka Streams in a streams group',
+    file: 'test/clients/streams/main.ts',
+    words: "'describe', groupId, '--tasks'",
+  },
+  {
     command: /^connect-mirror-maker\.sh /,
     step: 'client matrix: a slice',
     file: 'test/clients/matrix/drivers/mirror.ts',

@@ -97,7 +97,7 @@ async function migrate(stage: Stage): Promise<void> {
   const [history] = await describeConfigs(to, [{ type: 'topic', name: 'history' }], { keys: ['retention.ms'] });
   assert.equal(history?.entries[0]?.value, String(365 * dayMs));
   assert.deepEqual(await aclsOf(to), await aclsOf(from));
-  await Promise.all([words.run(to, stage.jackdawAddress, 'classic'), connect.run(to, stage.jackdawAddress)]);
+  await Promise.all([words.run(to, stage.jackdawAddress, 'streams'), connect.run(to, stage.jackdawAddress)]);
   await Promise.all([words.expectExact(stage.jackdawAddress), connect.expectExact(to)]);
   assert.deepEqual(stage.jackdaw.crashes, []);
 }

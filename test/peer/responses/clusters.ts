@@ -50,6 +50,9 @@ const settings = {
   // Assign partitions in the response to the heartbeat that requests them.
   'group.consumer.assignment.interval.ms': '0',
   'group.share.assignment.interval.ms': '0',
+  'group.streams.assignment.interval.ms': '0',
+  'group.streams.initial.rebalance.delay.ms': '0',
+  'group.streams.topology.description.plugin.class': 'org.apache.kafka.server.streams.InMemoryTopologyDescriptionPlugin',
   // Long timeouts keep leaders from moving on a busy machine.
   'broker.session.timeout.ms': '60000',
   'controller.quorum.election.timeout.ms': '5000',

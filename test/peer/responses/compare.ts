@@ -23,7 +23,7 @@ const measured: ReadonlySet<string> = new Set([
   'lastCaughtUpTimestamp',
   'lastTimestamp',
 ]);
-const texts: ReadonlySet<string> = new Set(['errorMessage', 'batchIndexErrorMessage']);
+const texts: ReadonlySet<string> = new Set(['errorMessage', 'batchIndexErrorMessage', 'statusDetail']);
 /** Values from here on are treated as wall-clock times. The test requests use smaller timestamps. */
 const firstWallMs = 1_700_000_000_000;
 const uuidPattern = /[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}/g;

@@ -18,6 +18,7 @@ const ownQuorum = 'the metadata log is another one: other offsets, and voters ha
 const noLogStart = 'Kafka tells it beside some errors and not beside others; no client looks there';
 const keepsInstanceId = 'a member keeps its instance id as long as it lives; in Kafka it would have both';
 const hasText = 'a rejection says what was rejected; Kafka leaves the text out here';
+const firstHeartbeatLost = 'Kafka drops the offsets and partition counts from the heartbeat that creates a group';
 const saysMore = 'Jackdaw says what is wrong with the records';
 
 export const knownDifferences: readonly KnownDifference[] = [
@@ -115,6 +116,42 @@ export const knownDifferences: readonly KnownDifference[] = [
   { api: 'ShareGroupDescribe', label: 'the same group twice', path: 'groups', reason: 'each group is answered once' },
   { api: 'ShareGroupHeartbeat', label: 'no member id', path: 'errorMessage', reason: hasText },
   { api: 'ShareGroupHeartbeat', label: 'a member id that is too long', path: 'errorMessage', reason: hasText },
+  { api: 'StreamsGroupDescribe', label: 'one group twice', path: 'groups', reason: 'each group is answered once' },
+  { api: 'StreamsGroupDescribe', path: 'groups.members.taskOffsets', reason: firstHeartbeatLost },
+  ...['without a description', 'a static member is away'].map((label) => ({
+    api: 'StreamsGroupDescribe',
+    label,
+    path: 'groups.topology.subtopologies.stateChangelogTopics.partitions',
+    reason: firstHeartbeatLost,
+  })),
+  ...['an index out of range', 'a subtopology id twice'].map((label) => ({
+    api: 'StreamsGroupHeartbeat',
+    label,
+    path: '',
+    reason: 'Kafka fails with UNKNOWN_SERVER_ERROR; Jackdaw returns STREAMS_INVALID_TOPOLOGY with the reason',
+  })),
+  {
+    api: 'StreamsGroupHeartbeat',
+    path: 'heartbeatIntervalMs',
+    reason: 'a member that waits for tasks or internal topics gets a shorter heartbeat interval',
+  },
+  {
+    api: 'StreamsGroupHeartbeat',
+    path: 'endpointInformationEpoch',
+    reason: "it counts from the time, not from 0, so that a new coordinator does not repeat its predecessor's epochs",
+  },
+  {
+    api: 'StreamsGroupHeartbeat',
+    label: 'reports other tasks than it was given',
+    path: '',
+    reason: 'the member may have lost the response with its tasks, so it gets them again',
+  },
+  {
+    api: 'StreamsGroupHeartbeat',
+    label: 'joins again',
+    path: '',
+    reason: 'a static member that was fenced, or lost the response, is readmitted; Kafka returns the fatal UNRELEASED_INSTANCE_ID',
+  },
   {
     api: 'TxnOffsetCommit',
     label: 'unknown topic',

@@ -22,6 +22,7 @@ import { recordQuestions } from './questions/records.ts';
 import { shareGroupQuestions } from './questions/share-groups.ts';
 import { shareStateQuestions } from './questions/share-states.ts';
 import { prepareTelemetry, telemetryQuestions } from './questions/telemetry.ts';
+import { streamsGroupQuestions } from './questions/streams-groups.ts';
 import { missingBrokerQuestions, topicQuestions } from './questions/topics.ts';
 import { knownDifferences, knownAuthorizationDifferences } from './known-differences.ts';
 import { isKnown, report } from './report.ts';
@@ -48,6 +49,7 @@ const allQuestions = [
   ...shareStateQuestions,
   ...groupConfigQuestions,
   ...telemetryQuestions,
+  ...streamsGroupQuestions,
 ];
 
 /** APIs whose effects would disturb the other requests. The transaction, quorum and feature tests cover them instead. */
