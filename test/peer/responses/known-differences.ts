@@ -150,7 +150,8 @@ export const knownDifferences: readonly KnownDifference[] = [
     api: 'StreamsGroupHeartbeat',
     label: 'joins again',
     path: '',
-    reason: 'a static member that was fenced, or lost the response, is readmitted; Kafka returns the fatal UNRELEASED_INSTANCE_ID',
+    reason:
+      'a static member that was fenced, or lost the response, is readmitted; Kafka returns the fatal UNRELEASED_INSTANCE_ID',
   },
   {
     api: 'TxnOffsetCommit',
