@@ -288,6 +288,8 @@ test('the CLI manages subscriptions, and shows unknown values as dashes', async 
   await cluster.waitFor('the subscription', isListed);
   assert.match((await runJackdaw(cluster, 'client subscribe --metrics org.apache.*')).stderr, /would match no metric/);
   assert.equal((await runJackdaw(cluster, 'client unsubscribe')).code, 0);
+  // The two spaces pass an empty argument.
+  assert.equal((await runJackdaw(cluster, 'client subscribe standby --metrics  --interval 1m')).code, 0);
   assert.match((await runJackdaw(cluster, 'client unsubscribe nothing')).stderr, /RESOURCE_NOT_FOUND/);
   assert.match((await runJackdaw(cluster, 'client describe nobody')).stderr, /RESOURCE_NOT_FOUND/);
   assert.equal(await (await subscribed('slow-listed')).push(healthy), 'NONE');

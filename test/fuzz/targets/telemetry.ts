@@ -18,10 +18,12 @@ interface Decoded {
   readonly seriesCount: number;
 }
 
-const { decodePush, parseSeries } = await internal<{
+const { decodePush } = await internal<{
   decodePush: (push: { codec: CodecId; payload: Uint8Array; maxDecompressedBytes: number }) => Decoded | { kind: 'rejected' };
-  parseSeries: (encodedSeries: Uint8Array) => { series: readonly unknown[] };
 }>('broker/telemetry/decode-push');
+const { parseSeries } = await internal<{
+  parseSeries: (encodedSeries: Uint8Array) => { series: readonly unknown[] };
+}>('broker/telemetry/retained-series');
 
 const codecs = [codecNone, codecGzip, codecSnappy, codecLz4, codecZstd] as const;
 

@@ -2,10 +2,11 @@
  * Decompresses and decodes the payload of one PushTelemetry request. This runs in a worker thread, and its result has a bounded
  * size whatever the payload contains.
  */
-import { errorMessageOf, utf8Decode, utf8Encode } from '@jackdaw/base';
-import { DecompressedTooLargeError, ErrorCode, summaryMetrics, type CodecId, type SeriesKind } from '@jackdaw/protocol';
+import { errorMessageOf, utf8Encode } from '@jackdaw/base';
+import { DecompressedTooLargeError, ErrorCode, summaryMetrics, type CodecId } from '@jackdaw/protocol';
 import { nodeCodecs } from '../codecs/codecs.ts';
-import { readMetricsData, type DataPoint, type Label } from './otlp-reader.ts';
+import { readMetricsData, type DataPoint } from './otlp-reader.ts';
+import type { Series } from './retained-series.ts';
 
 export interface Push {
   readonly codec: CodecId;
@@ -26,21 +27,13 @@ export interface DecodedPush {
   readonly latencyMaxMs: number;
   readonly retries: CounterReading | null;
   readonly errors: CounterReading | null;
-  /** The retained series, for {@link parseSeries}. The event loop stores them unparsed until a user asks for them. */
+  /** The retained series, for `parseSeries`. The event loop stores them unparsed until a user asks for them. */
   readonly encodedSeries: Uint8Array;
   /** The number of series in the push, including those that were not retained. */
   readonly seriesCount: number;
 }
 
 export type PushResult = DecodedPush | { readonly kind: 'rejected'; readonly errorCode: ErrorCode; readonly reason: string };
-
-/** The value is null if it is not finite. */
-type Series = readonly [name: string, labels: readonly Label[], kind: SeriesKind, value: number | null];
-
-interface RetainedSeries {
-  readonly attributes: readonly Label[];
-  readonly series: readonly Series[];
-}
 
 const maxSeriesPerInstance = 2_000;
 const maxSeriesBytesPerInstance = 256 * 1024;
@@ -69,10 +62,6 @@ export function decodePush({ codec, payload, maxDecompressedBytes }: Push): Push
     }
     return { kind: 'rejected', errorCode: ErrorCode.INVALID_RECORD, reason: errorMessageOf(error) };
   }
-}
-
-export function parseSeries(encodedSeries: Uint8Array): RetainedSeries {
-  return JSON.parse(utf8Decode(encodedSeries)) as RetainedSeries;
 }
 
 function decodeMetrics(message: Uint8Array): DecodedPush {

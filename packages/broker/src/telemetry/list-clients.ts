@@ -4,9 +4,8 @@ import { seriesKinds, telemetryStates, type DescribeClientsRequest, type Describ
 import type { Connection } from '../net/connection.ts';
 import { principalText } from '../security/principal.ts';
 import { addressOf, softwareOf } from './client-identity.ts';
-import { parseSeries } from './decode-push.ts';
 import { liveConnectionOf, type InstanceEntry } from './instance-table.ts';
-import type { Label } from './otlp-reader.ts';
+import { parseSeries, type Label } from './retained-series.ts';
 import type { TelemetryService } from './telemetry-service.ts';
 
 type ListedClient = DescribeClientsResponse['clients'][number];

@@ -5,8 +5,7 @@
  */
 import type { SeriesKind } from '@jackdaw/protocol';
 import protobuf from 'protobufjs/minimal.js';
-
-export type Label = readonly [name: string, value: string];
+import type { Label } from './retained-series.ts';
 
 export interface DataPoint {
   readonly name: string;

@@ -31,7 +31,7 @@ export const command = defineCommand({
     const changes = Object.entries(configs).map(([key, value]) => ({ key, value, operation: 'set' as const }));
     const outcome = await alterConfigs(await context.connect(), { type: 'client-metrics', name }, changes);
     const exitCode = await printOutcomes(context.out, [outcome], { done: 'subscribed' });
-    if (outcome.error === undefined) {
+    if (outcome.error === undefined && prefixes.length > 0) {
       const restart = "restart those that connected before the cluster's first subscription";
       context.out.note(`clients will push metrics every ${formatDuration(interval)}; ${restart}`);
     }
