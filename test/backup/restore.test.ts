@@ -11,6 +11,7 @@ import {
   createAcls,
   deleteRecords,
   describeConfigs,
+  describeGroup,
   fetchGroupPositions,
   fetchOffsets,
   listAcls,
@@ -21,6 +22,7 @@ import {
   type Acl,
   type Cluster,
 } from '@jackdaw/client';
+import { StreamThread, topologyOf } from '../streams/stream-thread.ts';
 import { BackedUpCluster, key } from './backed-up-cluster.ts';
 
 const source = '--from store --key-file key';
@@ -64,6 +66,8 @@ test('a restored cluster has the records, offsets, schedules and security metada
     },
   ]);
   await commitOffsets(client, 'billing', { offsets: [{ ...orders, offset: 2 }] });
+  await commitOffsets(client, 'counting', { offsets: [{ ...orders, offset: 4 }] });
+  assert.equal((await new StreamThread(client, 'counting', topologyOf('orders')).heartbeat()).errorCode, 0);
   await alterShareOffsets(client, 'workers', [{ ...orders, offset: 3 }]);
   await setPassword(client, 'secretive-user', { password: 'secret', mechanisms: ['SCRAM-SHA-512'], iterations: 4096 });
   const resource = { resourceType: 'TOPIC', resourceName: 'orders', patternType: 'LITERAL' } as const;
@@ -94,6 +98,8 @@ test('a restored cluster has the records, offsets, schedules and security metada
   assert.deepEqual(await restored.values('orders'), ['one', 'two', 'committed', 'behind the open transaction']);
   assert.deepEqual(await overridesOf(to, 'orders'), { 'retention.ms': '-1' });
   assert.equal((await fetchOffsets(to, 'billing'))[0]?.offset, 2);
+  assert.equal((await fetchOffsets(to, 'counting'))[0]?.offset, 4);
+  assert.equal((await describeGroup(to, 'counting')).group?.type, 'streams');
   assert.equal((await fetchGroupPositions(to, 'workers'))[0]?.offset, 3);
   assert.deepEqual(await listUsers(to), users);
   assert.deepEqual(await listAcls(to), [acl]);

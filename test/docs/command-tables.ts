@@ -63,7 +63,7 @@ export const elsewhere: readonly Elsewhere[] = [
     words: 'docs/migration.md',
   },
   {
-    command: /^jackdaw group describe billing --(tasks|topology)$/,
+    command: /^jackdaw group describe invoicing/,
     step: 'Kafka Streams in a streams group',
     file: 'test/clients/streams/main.ts',
     words: "'describe', groupId, '--tasks'",

@@ -237,5 +237,7 @@ export const knownAuthorizationDifferences: readonly KnownDifference[] = [
   { api: 'ShareGroupHeartbeat', path: 'errorMessage', reason: hasText },
   { api: 'ShareGroupHeartbeat', label: 'no member id', path: 'errorCode', reason: rightsFirst },
   { api: 'ShareGroupHeartbeat', label: 'a member id that is too long', path: 'errorCode', reason: rightsFirst },
+  { api: 'StreamsGroupHeartbeat', path: 'errorMessage', reason: hasText },
+  { api: 'StreamsGroupTopologyDescriptionUpdate', path: 'errorMessage', reason: hasText },
   { api: 'SyncGroup', label: 'no protocol', path: 'errorCode', reason: rightsFirst },
 ];

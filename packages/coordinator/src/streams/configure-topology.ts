@@ -27,7 +27,7 @@ export interface ConfiguredTopology {
   readonly missingTopics: readonly InternalTopic[];
 }
 
-const maxListedTopics = 3;
+const maxListedNames = 3;
 
 /** The result is meaningful only for a topology that has passed `validateTopology`, but no topology makes this throw. */
 export function configureTopology(topology: Topology, topics: TopicResolver): ConfiguredTopology {
@@ -35,7 +35,7 @@ export function configureTopology(topology: Topology, topics: TopicResolver): Co
   const counts = new PartitionCounts(topics);
   const missingSources = subtopologies.flatMap(({ sourceTopics }) => sourceTopics).filter((name) => !counts.exists(name));
   if (missingSources.length > 0) {
-    return unconfigured(StreamsStatus.MISSING_SOURCE_TOPICS, `Source topics ${summarizeTopics(missingSources)} are missing.`);
+    return unconfigured(StreamsStatus.MISSING_SOURCE_TOPICS, `Source topics ${summarizeNames(missingSources)} are missing.`);
   }
 
   deriveRepartitionCounts(topology, counts);
@@ -63,7 +63,7 @@ export function configureTopology(topology: Topology, topics: TopicResolver): Co
       return unconfigured(StreamsStatus.INCORRECTLY_PARTITIONED_TOPICS, detail);
     }
   }
-  const statusDetail = `Internal topics are missing: ${summarizeTopics(missing.keys())}`;
+  const statusDetail = `Internal topics are missing: ${summarizeNames(missing.keys())}`;
   return {
     problem: missing.size === 0 ? null : { statusCode: StreamsStatus.MISSING_INTERNAL_TOPICS, statusDetail },
     taskCounts,
@@ -72,11 +72,11 @@ export function configureTopology(topology: Topology, topics: TopicResolver): Co
   };
 }
 
-/** Names the first few topics. */
-export function summarizeTopics(names: Iterable<string>): string {
+/** Lists the first few names, and counts the others. */
+export function summarizeNames(names: Iterable<string>): string {
   const sorted = [...new Set(names)].sort();
-  const listed = sorted.slice(0, maxListedTopics).join(', ');
-  return sorted.length > maxListedTopics ? `${listed} and ${sorted.length - maxListedTopics} more` : listed;
+  const listed = sorted.slice(0, maxListedNames).join(', ');
+  return sorted.length > maxListedNames ? `${listed} and ${sorted.length - maxListedNames} more` : listed;
 }
 
 class PartitionCounts {

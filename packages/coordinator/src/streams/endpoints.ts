@@ -10,6 +10,11 @@ import type { EndpointTable, StreamsGroup } from './group.ts';
 import { type AnyTasks, listOfTasks } from './tasks.ts';
 import { inputsOf } from './topology.ts';
 
+type PartitionList = EndpointTable[number]['activePartitions'];
+
+/** A member's set of tasks never changes. Each step of a rebalance rebuilds the table, and must not convert them all again. */
+const partitionLists = new WeakMap<AnyTasks, { readonly metadataHash: number; readonly list: PartitionList }>();
+
 export function currentEndpoints(state: ShardState, group: StreamsGroup): { epoch: number; table: EndpointTable } {
   const { extension, metadataHash } = group;
   if (extension.endpoints?.metadataHash !== metadataHash) {
@@ -21,7 +26,7 @@ export function currentEndpoints(state: ShardState, group: StreamsGroup): { epoc
   return { epoch: table.length === 0 ? 0 : extension.endpointEpoch, table };
 }
 
-function buildTable({ topics }: ShardState, { members, extension }: StreamsGroup): EndpointTable {
+function buildTable({ topics }: ShardState, { members, extension, metadataHash }: StreamsGroup): EndpointTable {
   const withEndpoint = [...members.values()].flatMap(({ profile: { userEndpoint }, progress }) =>
     userEndpoint === null ? [] : [{ userEndpoint, ...progress.assigned }],
   );
@@ -36,17 +41,20 @@ function buildTable({ topics }: ShardState, { members, extension }: StreamsGroup
     counts.sort((a, b) => b.count - a.count);
     inputs.set(subtopologyId, counts);
   }
-  const partitionsOf = (tasks: AnyTasks): EndpointTable[number]['activePartitions'] => {
-    const result = [];
+  const partitionsOf = (tasks: AnyTasks): PartitionList => {
+    const known = partitionLists.get(tasks);
+    if (known?.metadataHash === metadataHash) return known.list;
+    const list = [];
     for (const task of listOfTasks(tasks)) {
       let { partitions } = task;
       for (const { topic, count } of inputs.get(task.subtopologyId) ?? []) {
         partitions = partitions.filter((partition) => partition < count);
         if (partitions.length === 0) break;
-        result.push({ topic, partitions });
+        list.push({ topic, partitions });
       }
     }
-    return result;
+    partitionLists.set(tasks, { metadataHash, list });
+    return list;
   };
   return withEndpoint.map(({ userEndpoint, active, standby }) => ({
     userEndpoint,

@@ -61,6 +61,8 @@ export class StreamsExtension implements GroupExtension<StreamsSchema> {
   nextTopicCreationMs = Number.NEGATIVE_INFINITY;
   /** Why the last attempt to create internal topics failed, or null. */
   topicCreationFailure: string | null = null;
+  /** Why the member that was last asked to create internal topics may not do so, or null. */
+  topicCreationDenial: string | null = null;
   #topology: Topology | null = null;
   #configured: { readonly topicsVersion: number; readonly value: ConfiguredTopology } | null = null;
 

@@ -7,7 +7,7 @@ import type { StreamsGroupHeartbeatResponse } from '../messages.ts';
 import { type EmptyHeartbeatResponse, heartbeatError, heartbeatSuccess, joinEpoch } from '../modern/heartbeat.ts';
 import { nextHeartbeatMs } from '../modern/heartbeat.ts';
 import type { ShardState } from '../shard-state.ts';
-import type { Status } from './configure-topology.ts';
+import { summarizeNames, type Status } from './configure-topology.ts';
 import { claimDescriptionRequest } from './description.ts';
 import { currentEndpoints } from './endpoints.ts';
 import type { StreamsGroup, StreamsMember } from './group.ts';
@@ -112,9 +112,10 @@ function statusesOf(state: ShardState, group: StreamsGroup, { heartbeat: { conte
     add(StreamsStatus.SHUTDOWN_APPLICATION, `Member ${shutdownRequester} failed, and requested a shutdown of the application.`);
   }
   const { requiredTags } = state.streamsConfigOf(group.groupId);
-  const missingTags = requiredTags.filter((tag) => !clientTags.some(({ key }) => key === tag));
+  const tags = new Set(clientTags.map(({ key }) => key));
+  const missingTags = requiredTags.filter((tag) => !tags.has(tag));
   if (missingTags.length > 0 && context.apiVersion >= descriptionVersion) {
-    const configs = missingTags.map((tag) => `client.tag.${tag}`).join(', ');
+    const configs = summarizeNames(missingTags.map((tag) => `client.tag.${tag}`));
     add(StreamsStatus.MISSING_CLIENT_TAGS, `The group requires client tags that this member lacks. Set ${configs}.`);
   }
   return statuses;

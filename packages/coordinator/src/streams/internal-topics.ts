@@ -5,7 +5,7 @@
  */
 import type { ShardState } from '../shard-state.ts';
 import type { InternalTopicCreator } from '../types.ts';
-import { summarizeTopics, type Status } from './configure-topology.ts';
+import { summarizeNames, type Status } from './configure-topology.ts';
 import type { StreamsGroup } from './group.ts';
 
 /** The minimum time between attempts. */
@@ -22,10 +22,9 @@ export function maybeCreateInternalTopics(
   if (missingTopics.length === 0 || creator === undefined || state.deadlines.nowMs < extension.nextTopicCreationMs) return;
   // As in Kafka, a member that may not create all of the topics creates none. Another member may have the permission.
   const denied = creator.findUnauthorized(missingTopics.map(({ name }) => name));
-  if (denied.length > 0) {
-    extension.topicCreationFailure = `The application is not authorized to CREATE ${summarizeTopics(denied)}.`;
-    return;
-  }
+  extension.topicCreationDenial =
+    denied.length === 0 ? null : `The application is not authorized to CREATE ${summarizeNames(denied)}.`;
+  if (denied.length > 0) return;
   extension.nextTopicCreationMs = Number.POSITIVE_INFINITY;
   creator.create(missingTopics, (failure) => {
     extension.topicCreationFailure = failure;
@@ -36,7 +35,7 @@ export function maybeCreateInternalTopics(
 /** Returns the status of a group whose topics are missing or incorrectly partitioned, or null if it is ready. */
 export function topicStatusOf(state: ShardState, { extension }: StreamsGroup): Status | null {
   const { problem = null, missingTopics = [] } = extension.configuredFor(state.topics) ?? {};
-  const failure = extension.topicCreationFailure;
+  const failure = extension.topicCreationDenial ?? extension.topicCreationFailure;
   if (problem === null || missingTopics.length === 0 || failure === null) return problem;
   return { ...problem, statusDetail: `${problem.statusDetail}. ${failure}` };
 }

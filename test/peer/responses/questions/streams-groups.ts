@@ -33,8 +33,14 @@ type Subtopology = NonNullable<Beat['topology']>['subtopologies'][number];
 const inEveryVersion: QuestionOptions = { to: 'coordinator' };
 /** A request that changes the group is sent in one version only. */
 const once: QuestionOptions = { to: 'coordinator', versions: [1, 1] };
-/** The number of epochs depends on whether the coordinator sees the internal topics appear together. */
-const withoutEpochs: QuestionOptions = { ...once, without: ['memberEpoch', 'groupEpoch', 'assignmentEpoch'] };
+/**
+ * Ignores what depends on timing. The number of epochs depends on whether the coordinator sees the internal topics appear
+ * together. Kafka asks a restarted application for its description only after a backoff, whereas Jackdaw asks at once.
+ */
+const withoutEpochs: QuestionOptions = {
+  ...once,
+  without: ['memberEpoch', 'groupEpoch', 'assignmentEpoch', 'topologyDescriptionRequired'],
+};
 const until = (isDone: (response: StreamsGroupHeartbeatResponse) => boolean): QuestionOptions => ({
   ...withoutEpochs,
   until: (body) => {
@@ -157,7 +163,7 @@ const topicQuestions = [
     'a fixed count that differs',
     topologyOf({ sourceTopics: ['led'], repartitionSourceTopics: [internal('left', 3)], copartitionGroups: joinedRepartition }),
   ),
-  creating('internal topics are missing', {}),
+  creating('internal topics are missing', {}, withoutEpochs),
   creating(
     'internal topics have been created',
     {},
