@@ -7,6 +7,7 @@ import type { Socket } from 'node:net';
 import type { HttpTls } from '../security/broker-security.ts';
 import { HttpPipelining } from './http-pipelining.ts';
 import { HttpReadPacing } from './http-read-pacing.ts';
+import { HttpStartPacing } from './http-start-pacing.ts';
 
 type HttpOptions = Parameters<typeof createServer>[0];
 type Listener = (request: IncomingMessage, response: ServerResponse) => void;
@@ -17,23 +18,27 @@ const absoluteTarget = /^https?:\/\/([^/?#@]+)([/?].*)?$/i;
 /** Creates an HTTPS server, or HTTP if `tls` is null. `handle` gets one request per connection at a time, in origin form. */
 export function newHttpServer(tls: HttpTls | null, options: HttpOptions, handle: Listener): Server {
   const pipelining = new HttpPipelining();
+  const starts = new HttpStartPacing();
   const inTurn =
     (respond: Listener): Listener =>
-    (request, response) =>
-      pipelining.admit(request, response, () => {
+    (request, response) => {
+      const start = (): void => {
         if (request.httpVersion === '1.1' && request.headers.host === undefined) {
           response.writeHead(400, { connection: 'close' }).end();
           return;
         }
         toOriginForm(request);
         respond(request, response);
-      });
+      };
+      pipelining.admit(request, response, () => starts.admit(request.socket, start));
+    };
   // By default, Node itself rejects a missing Host or an unknown Expect header, and such requests would bypass the limit.
   const server = newServer(tls, { ...options, requireHostHeader: false }, inTurn(handle));
   server.on(
     'checkExpectation',
     inTurn((_request, response) => response.writeHead(417).end()),
   );
+  server.on('connection', () => starts.onAccepted());
   const pacing = new HttpReadPacing();
   server.on(tls === null ? 'connection' : 'secureConnection', (socket: Socket) => pacing.add(socket));
   return server;
