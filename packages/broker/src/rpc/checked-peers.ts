@@ -2,7 +2,8 @@
  * Verifies that a peer is the broker that it claims to be: its certificate must be valid for one of that broker's addresses.
  *
  * The same CA often signs client certificates, and those must not grant access to the inter-broker port. A known node's
- * certificate must therefore name one of its known hosts, and a new node's must name a host that it registers with.
+ * certificate must therefore name one of its known hosts, and a new node's must name a host that it registers with. A peer
+ * chooses that host itself, so a user's common name could match it. Only subject alternative names count there.
  */
 import type { X509Certificate } from 'node:crypto';
 import type { NodeId } from '@jackdaw/base';
@@ -34,9 +35,12 @@ export function withCheckedPeers(handlers: RpcHandlers, directory: PeerDirectory
   if (!directory.areNamesChecked) return handlers;
   const mayBe = (certificate: X509Certificate | null, nodeId: NodeId, named: readonly string[] = []): boolean => {
     if (certificate === null) return directory.allowsPlaintextPeers;
-    const hosts = [...directory.hostsOf(nodeId), ...named];
-    // An unregistered node only reads, so accept any host certificate (one with a subject alternative name), but no user's.
-    const isItself = hosts.length === 0 ? certificate.subjectAltName !== undefined : isNamedFor(certificate, hosts);
+    const known = directory.hostsOf(nodeId);
+    // An unregistered node only reads, so accept any host's certificate, but no user's.
+    const isItself =
+      known.length === 0 && named.length === 0
+        ? namesAnyHost(certificate)
+        : isNamedFor(certificate, known) || isNamedFor(certificate, named, { subject: 'never' });
     if (!isItself) directory.onRejected(nodeId, certificate);
     return isItself;
   };
@@ -71,6 +75,11 @@ export function withCheckedPeers(handlers: RpcHandlers, directory: PeerDirectory
       }),
     }),
   };
+}
+
+/** Users' certificates may have alternative names too, such as an email address or a URI. Node quotes names with commas. */
+function namesAnyHost({ subjectAltName = '' }: X509Certificate): boolean {
+  return subjectAltName.split(', ').some((name) => name.startsWith('DNS:') || name.startsWith('IP Address:'));
 }
 
 function checkingMessages<In, Out>(

@@ -5,7 +5,7 @@
  * TLS is handled below HTTP/2, so that an unauthenticated peer never reaches gRPC, and new certificates apply from the next
  * connection. While a cluster migrates to TLS, a port may accept plaintext too (`isOptional`).
  */
-import type { X509Certificate } from 'node:crypto';
+import type { X509Certificate, X509CheckOptions } from 'node:crypto';
 import { isIP, type Socket } from 'node:net';
 import { checkServerIdentity, connect, type ConnectionOptions, type TLSSocket } from 'node:tls';
 
@@ -118,6 +118,8 @@ export function acceptLink(socket: Socket, security: LinkSecurity, take: (socket
 }
 
 /** Whether the certificate is valid for one of the hosts. */
-export function isNamedFor(certificate: X509Certificate, hosts: readonly string[]): boolean {
-  return hosts.some((host) => (isIP(host) === 0 ? certificate.checkHost(host) : certificate.checkIP(host)) !== undefined);
+export function isNamedFor(certificate: X509Certificate, hosts: readonly string[], options?: X509CheckOptions): boolean {
+  return hosts.some(
+    (host) => (isIP(host) === 0 ? certificate.checkHost(host, options) : certificate.checkIP(host)) !== undefined,
+  );
 }

@@ -124,7 +124,7 @@ function chainProblem(chain: readonly X509Certificate[], nowMs: number): Validat
 }
 
 export const clientAuth = '1.3.6.1.5.5.7.3.2';
-const serverAuth = '1.3.6.1.5.5.7.3.1';
+export const serverAuth = '1.3.6.1.5.5.7.3.1';
 const anyUsage = '2.5.29.37.0';
 
 export function allowsKeyUsage(certificate: X509Certificate, usage: string): boolean {

@@ -5,11 +5,12 @@
  * protocol and the inter-broker protocol applies. SSL and SASL_SSL use mutual TLS. SASL_PLAINTEXT has no certificates, so it
  * uses TLS with a pre-shared key derived from the brokers' SASL login.
  */
+import type { X509Certificate } from 'node:crypto';
 import type { BrokerConfig } from '../config/broker-config.ts';
 import { previousPasswordOf } from '../config/permissive-settings.ts';
 import type { Notices } from '../logging/notices.ts';
 import { linkProtocols, type LinkSecurity } from '../rpc/link-security.ts';
-import { clientAuth, allowsKeyUsage, chainsToTrustStore } from './certificate-rules.ts';
+import { clientAuth, allowsKeyUsage, chainsToTrustStore, serverAuth } from './certificate-rules.ts';
 import { ListenerSettings } from './listener-settings.ts';
 import { brokerLoginOf, SaslSettingError, type BrokerLogin } from './sasl-settings.ts';
 import { sharedSecret } from './shared-secret.ts';
@@ -39,9 +40,15 @@ export function linkSecurityOf(config: BrokerConfig, open: () => TlsContexts, lo
     if (before !== null && chainsToTrustStore(before)) expectTrustedHere(identity, settings);
   });
   const others = { ALPNProtocols: [...linkProtocols] };
-  const acceptor = new TlsAcceptor({ contexts, clientAuth: 'required', handshakeTimeoutMs, others });
+  const acceptor = new TlsAcceptor({ contexts, clientAuth: 'required', handshakeTimeoutMs, others, checkCertificate });
   const areNamesChecked = settings.string('ssl.endpoint.identification.algorithm') !== '';
   return { ...common, acceptor, client: () => contexts.options, areNamesChecked };
+}
+
+/** The brokers' CA may also sign client certificates. */
+function checkCertificate(certificate: X509Certificate): string | null {
+  if (allowsKeyUsage(certificate, serverAuth)) return null;
+  return "the certificate is a client's, not a broker's (extendedKeyUsage lacks serverAuth)";
 }
 
 /** A broker is both a TLS server and a TLS client, so its certificate must allow both uses and it needs a trust store. */

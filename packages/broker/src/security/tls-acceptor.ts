@@ -4,6 +4,7 @@
  * Node's TLS server does the handshake without listening on a port. Client certificates are verified here, so that a rejection
  * can name the certificate's subject.
  */
+import type { X509Certificate } from 'node:crypto';
 import type { Buffer } from 'node:buffer';
 import type { Socket } from 'node:net';
 import { createServer, type SecureContext, type Server, type TLSSocket, type TlsOptions } from 'node:tls';
@@ -20,6 +21,8 @@ export interface TlsAcceptorOptions {
   readonly handshakeTimeoutMs: number;
   /** Additional TLS options, such as a pre-shared key or ALPN. */
   readonly others?: TlsOptions;
+  /** Returns the reason to reject a trusted client certificate, or null. */
+  readonly checkCertificate?: (certificate: X509Certificate) => string | null;
 }
 
 export interface HandshakeFailure {
@@ -38,10 +41,12 @@ interface Handshake {
 export class TlsAcceptor {
   readonly #server: Server;
   readonly #clientAuth: ClientAuth;
+  readonly #checkCertificate: TlsAcceptorOptions['checkCertificate'];
   /** Handshakes in progress, keyed by client address and port. The listener's connection limit bounds their number. */
   readonly #handshakes = new Map<string, Handshake & { readonly socket: Socket }>();
 
-  constructor({ contexts, clientAuth, handshakeTimeoutMs, others = {} }: TlsAcceptorOptions) {
+  constructor({ contexts, clientAuth, handshakeTimeoutMs, others = {}, checkCertificate }: TlsAcceptorOptions) {
+    this.#checkCertificate = checkCertificate;
     this.#clientAuth = clientAuth;
     this.#server = createServer({
       ...contexts?.options,
@@ -69,8 +74,9 @@ export class TlsAcceptor {
   }
 
   #onSecure(socket: TLSSocket): void {
-    const certificate = socket.getPeerX509Certificate()?.raw ?? null;
-    const problem = this.#problemOf(socket, certificate !== null);
+    const presented = socket.getPeerX509Certificate();
+    const certificate = presented?.raw ?? null;
+    const problem = this.#problemOf(socket, presented);
     const key = keyOf(socket);
     const handshake = this.#handshakes.get(key);
     if (problem !== null) {
@@ -85,11 +91,11 @@ export class TlsAcceptor {
   }
 
   /** Checks for a certificate first, because Node also reports a resumed session without a certificate as `authorized`. */
-  #problemOf(socket: TLSSocket, hasCertificate: boolean): string | null {
+  #problemOf(socket: TLSSocket, certificate: X509Certificate | undefined): string | null {
     if (this.#clientAuth === 'none') return null;
-    if (!hasCertificate)
+    if (certificate === undefined)
       return this.#clientAuth === 'requested' ? null : 'the client presented no certificate (ssl.client.auth=required)';
-    if (socket.authorized) return null;
+    if (socket.authorized) return this.#checkCertificate?.(certificate) ?? null;
     return `the client's certificate was rejected: ${tlsFailureText(socket.authorizationError)}`;
   }
 

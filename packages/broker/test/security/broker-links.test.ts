@@ -1,13 +1,15 @@
 /** Tests mutual authentication between brokers, and that other clients cannot use the inter-broker port. */
 import assert from 'node:assert/strict';
+import { X509Certificate } from 'node:crypto';
 import { connect as connectTls, type ConnectionOptions } from 'node:tls';
 import { test, type TestContext } from 'node:test';
 import { Cluster, createTopics, describeCluster } from '@jackdaw/client';
 import { freePorts } from '@jackdaw/testing';
 import { issueCertificate, type IssuedCertificate } from '@jackdaw/pki';
+import { withCheckedPeers } from '../../src/rpc/checked-peers.ts';
 import { createGrpcNetwork } from '../../src/rpc/grpc-network.ts';
 import type { LinkSecurity } from '../../src/rpc/link-security.ts';
-import type { RpcMethod } from '../../src/rpc/rpc-network.ts';
+import { noStreamEvents, type RpcHandlers, type RpcMethod } from '../../src/rpc/rpc-network.ts';
 import { rpcMethods } from '../../src/rpc/services.ts';
 import { authority, certificateOf, days, loopback, startSecured, tlsSettings, type Secured } from './secured-brokers.ts';
 
@@ -65,8 +67,12 @@ test('three brokers form a cluster with mutual TLS, and other clients are reject
   for (const options of bad) assert.equal(await staysOpen(port, options), false, JSON.stringify(Object.keys(options)));
   assert.ok(rejections('has expired') > 0);
 
-  // The same CA also signs client certificates, but those do not match any broker's address.
-  for (const own of [certificateOf('alice'), certificateOf('elsewhere', ['elsewhere.example'])]) {
+  // The same CA also signs client certificates, even ones that name a broker's host.
+  const ofClient = issueCertificate({ commonName: 'localhost', hosts: loopback, usage: 'client', ...days(0, 10) }, authority);
+  assert.equal(await staysOpen(port, shown(ofClient)), false);
+  assert.ok(rejections('lacks serverAuth') > 0);
+  const ofUser = issueCertificate({ commonName: 'alice', usage: 'both', ...days(0, 10) }, authority);
+  for (const own of [ofUser, certificateOf('elsewhere', ['elsewhere.example'])]) {
     // Console connections can act as any user, so they too are restricted to brokers.
     const { raftLink, peerLink, peerClient, peerStats } = rpcMethods;
     const opened = [
@@ -78,6 +84,29 @@ test('three brokers form a cluster with mutual TLS, and other clients are reject
     for (const end of await Promise.all(opened)) assert.match(end, /not valid for any address of this broker/);
   }
   assert.ok(rejections('inter-broker link rejected: the certificate does not match any address of broker 2') > 0);
+});
+
+test('an unknown node needs a host as an alternative name: a common name or an email address is not enough', () => {
+  const isAccepted = (certificate: X509Certificate, address: string): boolean => {
+    let isOpened = false;
+    const handlers = { raftLink: () => ((isOpened = true), noStreamEvents) } as unknown as RpcHandlers;
+    const { raftLink } = withCheckedPeers(handlers, {
+      hostsOf: () => [],
+      nodeIds: () => [],
+      mayVotersMove: () => true,
+      areNamesChecked: true,
+      allowsPlaintextPeers: false,
+      onRejected: () => undefined,
+    });
+    const stream = { cancel: () => undefined } as unknown as Parameters<typeof raftLink>[0];
+    raftLink(stream, { 'jackdaw-node-id': '9', 'jackdaw-address': address }, certificate);
+    return isOpened;
+  };
+  const ofUser = new X509Certificate(issueCertificate({ commonName: 'alice', usage: 'both', ...days(0, 10) }).certificate);
+  const ofHost = new X509Certificate(certificateOf('broker', ['alice']).certificate);
+  assert.deepEqual([isAccepted(ofUser, 'alice:9093'), isAccepted(ofHost, 'alice:9093')], [false, true]);
+  const withEmail = { subjectAltName: 'email:alice@example.com' } as X509Certificate;
+  assert.deepEqual([isAccepted(withEmail, ''), isAccepted(ofHost, '')], [false, true]);
 });
 
 test('brokers trust an intermediate CA, and reject a broker from another cluster', async (context) => {
