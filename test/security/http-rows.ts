@@ -89,6 +89,25 @@ export const httpRows: Rows = {
     assert.ok(!(await cluster.values('slow')).includes('throttled'));
   },
 
+  'Use the cookie of a console session from another address': async (tenants) => {
+    const { blue, grant, revoke } = tenants;
+    await topicOfBlue(tenants, 'blue.host');
+    const denial = { ...allow('blue', 'ALL', 'TOPIC:blue.host'), permission: 'DENY', host: '127.0.0.2' } as const;
+    await grant(denial);
+    const produceFrom = async (localAddress: string): Promise<number | undefined> => {
+      const headers = { cookie: blue.console.cookie, 'x-jackdaw-console': '1', 'content-type': 'application/json' };
+      const sent = request(`http://127.0.0.1:${blue.console.port}/api/v1/topics/blue.host/messages`, {
+        method: 'POST',
+        headers,
+        localAddress,
+      });
+      const [response] = (await once(sent.end('{"value":{"text":"x"}}'), 'response')) as [IncomingMessage];
+      return response.resume().statusCode;
+    };
+    assert.deepEqual([await produceFrom('127.0.0.1'), await produceFrom('127.0.0.2')], [200, 404]);
+    await revoke(denial);
+  },
+
   'Keep a stream open with the cookie of a console session': async (tenants) => {
     const { blue, cluster } = tenants;
     await topicOfBlue(tenants, 'blue.logout');

@@ -65,10 +65,9 @@ export function checkMirrorChange(
   }
 
   const aclSync = given.has(aclSyncKey) || replacesAll ? given.get(aclSyncKey) : before.get(aclSyncKey);
-  const choosesAcls =
-    aclSync?.trim().toLowerCase() === 'true' && changed.some((name) => name === aclSyncKey || isMirrorConnectionKey(name));
+  const choosesAcls = aclSync?.trim().toLowerCase() === 'true' && changed.some(determinesCopiedAcls);
   if (choosesAcls && !access.allows(alterCluster, clusterResourceName)) {
-    const message = `${aclSyncKey}=true creates ACLs: enabling it or changing its source needs ALTER on the cluster.`;
+    const message = `${aclSyncKey}=true creates ACLs: enabling it or changing its source or prefix needs ALTER on the cluster.`;
     return apiError('CLUSTER_AUTHORIZATION_FAILED', message);
   }
   const problem =
@@ -76,6 +75,11 @@ export function checkMirrorChange(
     jaasProblem(given.get(jaasKey) ?? '') ??
     malformedPem(given);
   return problem === null ? null : apiError('INVALID_CONFIG', problem);
+}
+
+/** The prefix is part of the copied ACLs' topic names. */
+function determinesCopiedAcls(name: string): boolean {
+  return name === aclSyncKey || name === 'prefix' || isMirrorConnectionKey(name);
 }
 
 /** Rejects a change that the mirror's next sync would undo. */

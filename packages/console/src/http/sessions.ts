@@ -100,7 +100,9 @@ export class Sessions {
     session.usedMs = now;
     this.#sessions.delete(token);
     this.#sessions.set(token, session);
-    return session.user;
+    // Host ACLs apply to the address of this request, which may differ from that of the login.
+    const address = addressOf(request);
+    return address === session.user.address ? session.user : { ...session.user, address };
   }
 
   #evictOne(): void {
