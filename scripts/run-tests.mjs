@@ -4,12 +4,16 @@
 //   npm test -- --slow        only the slow ones
 //   npm test -- raft tidy     the files, slow or not, whose compiled path contains one of the words
 //
+// Without words, the fast files run in batches (test-batches.mjs). Otherwise each file has its own process.
 // Other options are passed to node. The fault harness, fuzzers and benchmarks are not test files; .ci/run starts them.
 import { spawn } from 'node:child_process';
-import { existsSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { linkPackages } from './link-packages.mjs';
 import { projectFiles, root } from './project-files.mjs';
 import { isSlow, limitTests, slowTests } from './slow-tests.mjs';
+import { writeBatches } from './test-batches.mjs';
 
 /** Tests that start brokers slow each other down, so assume only two cores. */
 const concurrency = 2;
@@ -40,11 +44,14 @@ if (problems.length > 0) {
   // A failed test may leave a client behind that reconnects forever. --test-force-exit keeps that from becoming a hang.
   const options = ['--test', '--test-force-exit', `--test-concurrency=${concurrency}`, '--test-reporter=spec', ...flags];
   const env = cluster === null ? process.env : { ...process.env, [bootstrapVariable]: cluster.bootstrapServers };
-  const child = spawn(process.execPath, ['--import', preload, ...options, ...files], { cwd: root, stdio: 'inherit', env });
+  const scratch = mkdtempSync(join(tmpdir(), 'jackdaw-tests-'));
+  const modules = words.length > 0 || wantsSlow ? files : writeBatches(files, scratch);
+  const child = spawn(process.execPath, ['--import', preload, ...options, ...modules], { cwd: root, stdio: 'inherit', env });
   // On a signal, stop the tests first and then the cluster that they use.
   for (const signal of /** @type {const} */ (['SIGINT', 'SIGTERM', 'SIGHUP'])) process.on(signal, () => child.kill(signal));
   child.on('exit', (code) => {
     process.exitCode = code ?? 1;
+    rmSync(scratch, { recursive: true });
     void cluster?.stop();
   });
 }

@@ -58,6 +58,7 @@ export const slowTests = [
   'packages/log/dist/test/reading/header-damage',
   'packages/broker/dist/test/security/rolling-change',
   'packages/broker/dist/test/security/certificates',
+  'packages/broker/dist/test/security/prepared-acls',
   'packages/cli/dist/test/dev/closed-cluster',
   'packages/cli/dist/test/dev/copied-directory',
   'packages/cli/dist/test/dev/grown-cluster',

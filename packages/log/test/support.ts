@@ -7,7 +7,6 @@ import { encodeBatch, type BatchToWrite } from '@jackdaw/protocol';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { after } from 'node:test';
 import type { Fs } from '../src/disk/fs.ts';
 import { defaultLogConfig, type LogConfig } from '../src/log-config.ts';
 import { LogFlusher } from '../src/flush/log-flusher.ts';
@@ -40,7 +39,8 @@ export function temporaryDirectory(): string {
 }
 
 const temporaryDirectories: string[] = [];
-after(() => {
+// Not an `after` hook, because several test files may share this module.
+process.on('exit', () => {
   for (const directory of temporaryDirectories) rmSync(directory, { recursive: true });
 });
 

@@ -1,0 +1,46 @@
+// Groups test files into batches that share a process. Loading the broker's modules takes longer than most test files run.
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { root } from './project-files.mjs';
+
+const filesPerBatch = 12;
+/** A test file needs its own process if it contains one of these: it changes or measures the whole process. */
+const processWide = [
+  /process\.(chdir|on|once|exitCode|memoryUsage|getActiveResourcesInfo)\b/,
+  /\b(globalThis|setProbes|node:v8|monitorEventLoopDelay)\b/,
+  /^(const \S+ = )?await /m,
+  /process\.env\S+ = /,
+  // This module closes its browser after the first test file that imports it.
+  /\/browser-test\.js/,
+];
+
+/**
+ * Writes one module for each batch into `directory`. In it, each test file is a suite, so its hooks apply only to its own tests.
+ *
+ * @param {string[]} files Compiled test files, relative to the root and sorted.
+ * @param {string} directory
+ * @returns {string[]} The modules to run: the batches, and the files that need their own process.
+ */
+export function writeBatches(files, directory) {
+  const alone = files.filter(needsOwnProcess);
+  const shared = files.filter((path) => !alone.includes(path));
+  const batches = Array.from({ length: Math.ceil(shared.length / filesPerBatch) }, (_unused, index) => {
+    const path = join(directory, `batch-${String(index).padStart(3, '0')}.mjs`);
+    const suites = shared.slice(index * filesPerBatch, (index + 1) * filesPerBatch).map(suiteSource);
+    writeFileSync(path, ["import { describe } from 'node:test';", ...suites].join('\n'));
+    return path;
+  });
+  return [...batches, ...alone];
+}
+
+/** @param {string} path */
+function needsOwnProcess(path) {
+  const source = readFileSync(root + path, 'utf8');
+  return processWide.some((pattern) => pattern.test(source));
+}
+
+/** @param {string} path */
+function suiteSource(path) {
+  return `describe(${JSON.stringify(path)}, async () => void (await import(${JSON.stringify(pathToFileURL(root + path).href)})));`;
+}
