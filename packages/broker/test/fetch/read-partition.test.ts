@@ -51,7 +51,8 @@ function slowBroker() {
   const lifecycle = { isOutOfTouch: false };
   const responseMemory = new ResponseMemory(systemPlatform);
   const readAhead = new ReadAhead({ setTimer: () => ({ cancel: () => undefined }) });
-  const broker: unknown = { image: () => image, replicas: { getById: () => replica }, lifecycle, responseMemory, readAhead };
+  const [replicas, topicConfigs] = [{ getById: () => replica }, { of: () => ({ isRestoreIncomplete: false }) }];
+  const broker: unknown = { image: () => image, replicas, topicConfigs, lifecycle, responseMemory, readAhead };
   const read = { kind: 'records', chunks: [new Uint8Array(70)], sizeBytes: 70, nextOffset: 10 };
   return { broker: broker as BrokerServices, localReplica: replica, lifecycle, asked, finish: () => finish(read) };
 }

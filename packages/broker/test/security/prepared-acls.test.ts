@@ -7,6 +7,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { Cluster, createAcls, createTopics, deleteAcls, listAcls, Producer, type Acl, type ClientOptions } from '@jackdaw/client';
 import { freePorts } from '@jackdaw/testing';
 import { startSecured, type Secured } from './secured-brokers.ts';
@@ -20,7 +21,7 @@ function allow(operation: Acl['operation'], name = 'alice'): Acl {
   return { ...topic, principal: `User:${name}`, host: '*', operation, permission: 'ALLOW' };
 }
 
-test('ACLs can be created before a rolling restart enables the authorizer under load', async (context) => {
+test('ACLs can be created before a rolling restart enables the authorizer under load', { timeout: 120_000 }, async (context) => {
   const root = mkdtempSync(join(tmpdir(), 'jackdaw-prepared-'));
   context.after(() => rmSync(root, { recursive: true, force: true }));
   const ports = await freePorts(2 * ids.length);
@@ -62,6 +63,8 @@ test('ACLs can be created before a rolling restart enables the authorizer under 
     [undefined, undefined],
   );
   assert.equal((await deleteAcls(admin, [{ operation: 'READ' }], prepared)).length, 1);
+  // The broker that lists them may not have applied the deletion yet.
+  while ((await listAcls(admin, {}, prepared)).length !== 1) await sleep(10, undefined, { signal: context.signal });
   assert.deepEqual(await listAcls(admin, {}, prepared), [allow('WRITE')]);
 
   const writing = write(await connect(loginOf('alice')));
