@@ -146,6 +146,8 @@ export function testStoreContract(name: string, openEmpty: (t: TestContext) => O
     assert.equal(await list('t/', { maxKeys: 2 }), 't/a/1 t/a/2 …');
     assert.equal(await list('t/', { startAfter: 't/a/1', maxKeys: 2 }), 't/a/2 t/b/x/1 …');
     assert.equal(await list('t/a/', { startAfter: 's' }), 't/a/1 t/a/2');
+    assert.equal(await list('t/a/', { startAfter: 't/a/' }), 't/a/1 t/a/2');
+    assert.equal(await list('t/a/', { startAfter: 't/a/0' }), 't/a/1 t/a/2');
     assert.equal(await list('t/a/', { startAfter: 't/b' }), '');
     assert.equal(await list('t/', { delimiter: '/' }), 't/c t/a/ t/b/ t/d/');
     assert.equal(await list('t/', { delimiter: '/', maxKeys: 1 }), 't/a/ …');

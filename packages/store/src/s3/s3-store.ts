@@ -94,7 +94,8 @@ export class S3Store implements ObjectStore {
       'max-keys': String(pageSizeOf(options)),
       ...(delimiter !== undefined && { delimiter }),
       // MinIO rejects a start that lies outside the prefix.
-      ...(startAfter.startsWith(prefix) && startAfter !== '' && { 'start-after': this.#prefix + startAfter }),
+      // SeaweedFS lists nothing after a key that equals the prefix.
+      ...(startAfter.startsWith(prefix) && startAfter !== prefix && { 'start-after': this.#prefix + startAfter }),
     };
     return await this.#calls.run(`LIST ${this.url}/${prefix}`, options, async (call) => {
       let continuation = {};
