@@ -1,5 +1,5 @@
 /** The parts of the broker that backup needs. */
-import type { EventLoop, NodeId, RaftIndex, Randomness, Timers } from '@jackdaw/base';
+import type { EventLoop, NodeId, RaftIndex, Randomness, Scheduler, Timers } from '@jackdaw/base';
 import { hasBackupCapability, type ConfigView, type MetadataImage } from '@jackdaw/metadata';
 import type { PeerClient } from '../peers/peer-client.ts';
 import type { ControllerClient } from '../quorum/controller-client.ts';
@@ -12,6 +12,8 @@ export interface BackupBroker extends EventLoop {
   readonly nodeId: NodeId;
   readonly incarnationId: string;
   readonly view: ConfigView;
+  readonly scheduler: Scheduler;
+  /** These stop with the broker. */
   readonly timers: Timers;
   readonly random: Randomness;
   readonly memoryLimitBytes: number;

@@ -5,7 +5,7 @@
  * with a new cut. The time until the next round is used to repack, and garbage is collected in the background.
  */
 import { errorMessageOf, expectDefined, InvariantError, type Timer } from '@jackdaw/base';
-import { jackdawLevels } from '@jackdaw/metadata';
+import { jackdawLevels, type MetadataDelta } from '@jackdaw/metadata';
 import { checkFeatureLevel } from '../quorum/feature-level.ts';
 import { BackupFolder, type FolderAccess } from '../restore-points/backup-folder.ts';
 import type { BackupKey } from '../restore-points/backup-key.ts';
@@ -26,6 +26,7 @@ const maxCollectionIntervalMs = 3_600_000;
 const memoryBytesPerExtent = 2048;
 /** A single failed round is usual after a leader change, and is not reported. */
 const toleratedFailures = 2;
+const tombstoneKeys = ['delete.retention.ms', 'log.cleaner.delete.retention.ms'];
 
 export class BackupLeader {
   readonly #broker: BackupBroker;
@@ -68,7 +69,10 @@ export class BackupLeader {
     return [ofRounds, this.#keyProblem, this.#collectionProblem].filter((problem) => problem !== null);
   }
 
-  onMetadata(): void {
+  onMetadata({ changedConfigs }: MetadataDelta): void {
+    for (const { names } of changedConfigs.values()) {
+      if (tombstoneKeys.some((key) => names.has(key))) this.#chain?.onTombstoneRetentionChanged();
+    }
     this.#peers.onMetadata();
     // The interval may have changed.
     if (this.#timer !== null && this.#failures === 0) this.#schedule();
@@ -149,13 +153,12 @@ export class BackupLeader {
   async #collect(chain: PointChain): Promise<void> {
     const { view, clock, retentionNowMs, warn } = this.#broker;
     const { folder } = chain;
-    const retentionMs = view.number('jackdaw.backup.retention.ms');
     this.#collectedMs = Infinity;
     try {
-      const windowStartMs = retentionNowMs() - retentionMs;
       const missing = await collectGarbage({
         folder,
-        windowStartMs,
+        nowMs: retentionNowMs(),
+        windowMs: view.number('jackdaw.backup.retention.ms'),
         needed: chain.bundles(),
         shouldContinue: () => !this.#isClosed,
       });

@@ -5,7 +5,7 @@
  */
 import { errorMessageOf, InvariantError, type NodeId, type Timer } from '@jackdaw/base';
 import { ReadBuffers } from '@jackdaw/log';
-import { configResourceTypes, restoreIncompleteKey } from '@jackdaw/metadata';
+import { configResourceTypes, restoreIncompleteKey, type MetadataDelta } from '@jackdaw/metadata';
 import {
   cutSteps,
   ErrorCode,
@@ -60,21 +60,21 @@ export class BackupService implements BrokerFeature {
 
   /** `settings` is null if backup is disabled on this broker. The service closes the store. */
   constructor(broker: BackupBroker, settings: { readonly store: ObjectStore; readonly encryptionKey: string } | null) {
-    const { clock, scheduler, timers } = broker;
+    const { clock, scheduler } = broker;
     this.#broker = broker;
     this.#enabled = settings && {
-      access: { store: settings.store, clock, scheduler, timers, attempts: storeAttempts },
+      access: { store: settings.store, clock, scheduler, attempts: storeAttempts },
       key: new BackupKey(settings.encryptionKey),
     };
     this.#maxUploads = Math.min(maxUploads, Math.ceil(broker.memoryLimitBytes / memoryBytesPerUpload));
   }
 
-  onMetadata(): void {
+  onMetadata(delta: MetadataDelta): void {
     const { nodeId, incarnationId, image, clock } = this.#broker;
     // Until this process has registered, the image is that of an earlier one.
     const isRegistered = image().brokers.get(nodeId)?.incarnationId === incarnationId;
     const leaderId = isRegistered ? backupLeaderOf(image()) : null;
-    if (leaderId === this.#leaderId) return this.#leader?.onMetadata();
+    if (leaderId === this.#leaderId) return this.#leader?.onMetadata(delta);
     if (this.#leaderId === null) this.#enabledSinceMs = clock.monotonicMs();
     this.#rememberOwnPoint();
     this.#leaderId = leaderId;
@@ -88,6 +88,8 @@ export class BackupService implements BrokerFeature {
   /** Handles CutBackup. */
   async cut({ roundId, step }: CutBackupRequest): Promise<CutBackupResponse> {
     const response = { errorMessage: null, keyId: this.#enabled?.key.id ?? '', maxUploads: this.#maxUploads, partitions: [] };
+    // A restarted process may still be the leader of its predecessor's partitions in the metadata, and would report none of them.
+    if (this.#leaderId === null) return { ...response, errorMessage: 'it is starting, or its metadata is behind' };
     if (step === cutSteps.prepare && !this.#isClosed) {
       this.#round?.finish();
       this.#round = new LocalRound(this.#broker, roundId);

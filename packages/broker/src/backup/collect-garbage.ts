@@ -5,23 +5,27 @@
  * at most that of the oldest retained point, and that this point does not list, is in no later point either (H10). The rule needs
  * no clock and no lock, and holds even if a former backup leader is still running it.
  */
+import { isBackupError } from '../restore-points/backup-error.ts';
 import type { BackupFolder } from '../restore-points/backup-folder.ts';
 import type { Bundle, BundleId } from '../restore-points/catalog.ts';
+import type { PointHeader } from '../restore-points/point-format.ts';
 
 export interface Collection {
   readonly folder: BackupFolder;
-  /** The newest point up to this time is retained, so that the whole window can be restored. */
-  readonly windowStartMs: number;
+  readonly nowMs: number;
+  readonly windowMs: number;
   /** The bundles of the newest point. */
   readonly needed: ReadonlySet<Bundle>;
   readonly shouldContinue: () => boolean;
 }
 
 const parallelDeletions = 8;
+const maxClockErrorMs = 86_400_000;
 
 /** Returns the needed bundles that are not in the store. Rejects with StoreError or BackupError. */
-export async function collectGarbage({ folder, windowStartMs, needed, shouldContinue }: Collection): Promise<Bundle[]> {
-  const header = await folder.pointAt(windowStartMs);
+export async function collectGarbage(collection: Collection): Promise<Bundle[]> {
+  const { folder, needed, shouldContinue } = collection;
+  const header = await lastExpiredPoint(collection);
   const oldestSequence = header?.sequence ?? 0;
   const deletions = new Deletions(folder);
   for await (const { sequence } of folder.points(0)) {
@@ -41,6 +45,25 @@ export async function collectGarbage({ folder, windowStartMs, needed, shouldCont
   }
   await deletions.flush();
   return [...missing.values()];
+}
+
+/**
+ * Finds the last point before the window. It is retained, so that the window's start can be restored. The search goes through the
+ * points in order, because a leader with a wrong clock may have written one that looks older than its predecessors.
+ */
+async function lastExpiredPoint({ folder, nowMs, windowMs, shouldContinue }: Collection): Promise<PointHeader | null> {
+  let last: PointHeader | null = null;
+  for await (const { sequence } of folder.points(0)) {
+    const header = await folder.readHeader(sequence).catch((error: unknown) => {
+      if (!isBackupError(error, 'BACKUP_DAMAGED')) throw error;
+      return null;
+    });
+    // A point with an unknown time expires with its successor.
+    if (header === null || header.timeMs > nowMs + maxClockErrorMs) continue;
+    if (header.timeMs > nowMs - windowMs || !shouldContinue()) break;
+    last = header;
+  }
+  return last;
 }
 
 function nameOf({ sequence, id }: BundleId): string {

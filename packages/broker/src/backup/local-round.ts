@@ -8,6 +8,7 @@
 import type { Timer } from '@jackdaw/base';
 import { internalTopics } from '@jackdaw/metadata';
 import { cutSteps, type CutBackupResponse } from '@jackdaw/protocol';
+import type { PartitionLeader } from '@jackdaw/replication';
 import { schemasTopic } from '../registry/schema-topic.ts';
 import type { Partition } from '../replica/partition.ts';
 import type { CommitHold } from '../transactions/marker-sender.ts';
@@ -15,6 +16,8 @@ import type { BackupBroker } from './backup-broker.ts';
 
 export type PartitionCut = CutBackupResponse['partitions'][number];
 
+/** The leader epoch of a partition whose leader cannot report its offsets yet. */
+const notReadyEpoch = -1;
 /** The longest time for which a cut delays commits and scheduled deliveries. */
 export const maxHoldMs = 2_000;
 /** A round ends if the backup leader sends nothing for this long. */
@@ -99,14 +102,11 @@ export class LocalRound {
     throw new Error('a committed transaction is waiting for a partition that is offline or below min.insync.replicas');
   }
 
-  /**
-   * Returns the partitions of the transaction log that were loaded before the hold. A coordinator that loads later may find a
-   * commit that its predecessor has sent in part, and the hold would keep it from finishing that.
-   */
+  /** Returns the partitions of the transaction log, as they were before the hold. */
   async #beginHold(): Promise<PartitionCut[]> {
-    const { markers, timers, transactions } = this.#broker;
+    const { markers, timers } = this.#broker;
     if (this.#hold !== null) throw new Error('the round is already holding commits');
-    const loaded = this.#cut(cutSteps.hold).filter(({ partition }) => transactions.isLoaded(partition));
+    const loaded = this.#cut(cutSteps.hold);
     const hold = { commits: markers.holdCommits(), timer: timers.setTimer(maxHoldMs, () => this.#release()), deliveries: [] };
     this.#hold = hold;
     await hold.commits.drained;
@@ -123,29 +123,43 @@ export class LocalRound {
     for (const deliver of hold.deliveries) deliver();
   }
 
-  /** Leaves out the partitions whose committed records or log start offset this leader does not know yet. */
+  /** Leaves out only the partitions whose log is still being created. */
   #cut(step: number): PartitionCut[] {
     const cuts: PartitionCut[] = [];
     for (const replica of this.#replicasOf(step)) {
-      const { topicId, partition, leader, bounds, remote, size } = replica;
-      if (leader?.isHighWatermarkReady !== true || remote?.manifest === null) continue;
+      const { topicId, partition, leader, bounds, size } = replica;
+      if (!replica.isOpen && replica.storageFailure === null) continue;
+      if (leader === null || !this.#isReady(replica, leader)) {
+        cuts.push({ topicId, partition, leaderEpoch: notReadyEpoch, startOffset: -1, endOffset: -1, sizeBytes: 0 });
+        continue;
+      }
       const endOffset = leader.highWatermark;
       const startOffset = Math.min(bounds.logStartOffset, endOffset);
       cuts.push({ topicId, partition, leaderEpoch: leader.leaderEpoch, startOffset, endOffset, sizeBytes: size?.sizeBytes ?? 0 });
-      // A record from after the cut must not replace one from before it.
+      // A record from after the cut must not replace one from before it (H9).
       replica.compactionLimit = endOffset;
       this.#pinned.add(replica);
     }
     return cuts;
   }
 
+  /**
+   * A new leader must know the committed records and the log start offset. A transaction coordinator must have loaded before the
+   * hold: it may find a commit that its predecessor has sent in part, and the hold would keep it from finishing that.
+   */
+  #isReady({ topicName, partition, bounds }: Partition, leader: PartitionLeader): boolean {
+    if (topicName === internalTopics.transactionState) return this.#broker.transactions.isLoaded(partition);
+    return leader.isHighWatermarkReady && bounds.reportedLogStartOffset >= 0;
+  }
+
   *#replicasOf(step: number): Generator<Partition> {
-    const { replicas, topicConfigs } = this.#broker;
-    for (const [topicName, ofTopic] of stepsOfTopics) if (ofTopic === step) yield* replicas.ofTopic(topicName);
+    const { nodeId, replicas, topicConfigs } = this.#broker;
+    const isLed = (replica: Partition): boolean => replica.leaderId === nodeId;
+    for (const [topicName, ofTopic] of stepsOfTopics) if (ofTopic === step) yield* [...replicas.ofTopic(topicName)].filter(isLed);
     if (step !== cutSteps.schedules && step !== cutSteps.records) return;
     for (const replica of replicas.partitions()) {
-      if (replica.leader === null || stepsOfTopics.has(replica.topicName)) continue;
-      if ((topicConfigs.scheduledOf(replica.topicName) !== null) === (step === cutSteps.schedules)) yield replica;
+      if (!isLed(replica) || stepsOfTopics.has(replica.topicName) || this.#pinned.has(replica)) continue;
+      if (step === cutSteps.records || topicConfigs.scheduledOf(replica.topicName) !== null) yield replica;
     }
   }
 }

@@ -25,6 +25,7 @@ export class PointChain {
   #head: ListedPoint | null = null;
   #partitions = new Map<string, TrackedPartition>();
   #hasConditionalWrites = false;
+  #hasTombstoneRetentionChanged = false;
 
   constructor(broker: BackupBroker, folder: BackupFolder) {
     this.#broker = broker;
@@ -45,17 +46,25 @@ export class PointChain {
     this.#hasConditionalWrites = true;
   }
 
+  /** A tombstone expires under the retention that applied when it was compacted, which may have been shorter than it is now. */
+  onTombstoneRetentionChanged(): void {
+    this.#hasTombstoneRetentionChanged = true;
+  }
+
   /** Forgets the partitions and extents that a point at this cut does not need. */
   async entriesFor({ partitions, timeMs }: Cut): Promise<CutEntry[]> {
     const slices = new Slices('backup', this.#broker);
     const kept = new Map<string, TrackedPartition>();
     const entries: CutEntry[] = [];
+    const mayMissTombstones = this.#hasTombstoneRetentionChanged;
+    this.#hasTombstoneRetentionChanged = false;
     for (const cut of partitions) {
       if (slices.isOver) await new Promise<void>(slices.next);
       const key = partitionKeyOf(cut);
       const tracked = this.#partitions.get(key) ?? new TrackedPartition({ ...cut, extents: [] }, timeMs);
       const config = this.#broker.topicConfigs.of(cut.topicName);
       tracked.onCut(cut, config);
+      if (mayMissTombstones) tracked.distrustCompaction();
       kept.set(key, tracked);
       entries.push({ tracked, cut, config });
     }

@@ -32,6 +32,7 @@ export interface Cut {
 }
 
 const { hold, groups, shareState, schedules, records, schemas, release } = cutSteps;
+const empty = { startOffset: 0, endOffset: 0, sizeBytes: 0 };
 
 /** Takes a cut, and keeps the brokers' rounds open until `use` has settled. Rejects with the reason if the cut fails. */
 export async function withCut<T>(broker: BackupBroker, peers: BackupPeers, use: (cut: Cut) => Promise<T>): Promise<T> {
@@ -47,7 +48,7 @@ export async function withCut<T>(broker: BackupBroker, peers: BackupPeers, use: 
     const timeMs = Math.floor(broker.clock.wallMs());
     await peers.confirmMetadata();
     const image = broker.image().clone();
-    const partitions = await confirmedPartitions(broker, image, reports);
+    const partitions = await confirmedPartitions(broker, image, reports, brokerIds);
     const brokers = new Map(brokerIds.map((id, i) => [id, expectDefined(prepared[i], 'every broker has responded')]));
     return await use({ roundId, timeMs, image, partitions, brokers });
   } finally {
@@ -75,20 +76,26 @@ async function confirmedPartitions(
   broker: BackupBroker,
   image: MetadataImage,
   reports: readonly CutBackupResponse[],
+  brokerIds: readonly NodeId[],
 ): Promise<CutPartition[]> {
   const slices = new Slices('backup', broker);
   const reported = new Map<string, PartitionCut>();
+  const unconfirmed = new Set<string>();
   for (const report of reports) {
     if (slices.isOver) await new Promise<void>(slices.next);
     for (const cut of report.partitions) {
       if (image.partition(cut.topicId, cut.partition)?.leaderEpoch === cut.leaderEpoch) reported.set(partitionKeyOf(cut), cut);
+      else unconfirmed.add(partitionKeyOf(cut));
     }
   }
   const confirmed: CutPartition[] = [];
   for (const { id: topicId, name: topicName, partitions } of image.topicsById.values()) {
     if (slices.isOver) await new Promise<void>(slices.next);
-    for (const [partition, { leader: leaderId }] of partitions) {
-      const cut = reported.get(partitionKeyOf({ topicId, partition }));
+    for (const [partition, { leader: leaderId, leaderEpoch }] of partitions) {
+      const key = partitionKeyOf({ topicId, partition });
+      // A partition is empty if its first and only leader had not created it yet. Busy topic creation thus stops no cut.
+      const isNew = leaderEpoch === 0 && brokerIds.includes(leaderId) && !unconfirmed.has(key);
+      const cut = reported.get(key) ?? (isNew ? { topicId, partition, leaderEpoch, ...empty } : undefined);
       if (cut === undefined) throw new Error(`the leader of partition ${topicName}-${partition} has changed or is not ready`);
       // A restore aborts all open transactions, so it has no use for their state.
       if (topicName !== internalTopics.transactionState) confirmed.push({ ...cut, topicName, leaderId });

@@ -102,6 +102,11 @@ export class TrackedPartition implements PartitionBackup {
   /** Drops the extents that end after `offset`, so that their records are uploaded again. */
   dropAfter(offset: Offset): void {
     this.extents = this.extents.filter(({ endOffset }) => endOffset <= offset);
+    this.distrustCompaction();
+  }
+
+  /** Has the whole log uploaded again if its next records have been compacted. */
+  distrustCompaction(): void {
     this.#safeSinceMs = 0;
   }
 

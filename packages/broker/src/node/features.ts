@@ -115,7 +115,7 @@ function createTier({
 
 function createBackup(dependencies: FeatureDependencies): BackupService {
   const { environment, coordinators, image, whenApplied, replicas, topicConfigs, controller, peers, logManager } = dependencies;
-  const { config, platform, incarnationId, log } = environment;
+  const { config, platform, incarnationId, timers, log } = environment;
   return new BackupService(
     {
       nodeId: config.nodeId,
@@ -123,7 +123,7 @@ function createBackup(dependencies: FeatureDependencies): BackupService {
       view: config.view,
       clock: platform.clock,
       scheduler: platform.scheduler,
-      timers: platform.scheduler,
+      timers,
       random: platform.random,
       memoryLimitBytes: memoryLimitOf(platform),
       image,

@@ -7,7 +7,7 @@
  * A point's key has no time in it, so that two leaders that write the same point collide. A search by time therefore reads
  * headers, of which it needs a logarithmic number. Calls that fail because the store is unavailable are retried.
  */
-import type { EventLoop, Timers } from '@jackdaw/base';
+import type { Clock, Scheduler } from '@jackdaw/base';
 import { crc32c } from '@jackdaw/protocol';
 import { StoreError, type ObjectInfo, type ObjectStore, type StoreErrorKind } from '@jackdaw/store';
 import { sleep } from '../time/sleep.ts';
@@ -15,9 +15,10 @@ import { backupDamaged, isBackupError, type BackupError } from './backup-error.t
 import type { BundleId, Extent } from './catalog.ts';
 import { decodePoint, decodePointHeader, maxHeaderBytes, type PointHeader, type RestorePoint } from './point-format.ts';
 
-export interface FolderAccess extends EventLoop {
+export interface FolderAccess {
   readonly store: ObjectStore;
-  readonly timers: Timers;
+  readonly clock: Clock;
+  readonly scheduler: Scheduler;
   /** How often a call is attempted. The backoff doubles each time. */
   readonly attempts: number;
 }
@@ -162,14 +163,14 @@ export function isStoreError(error: unknown, kind: StoreErrorKind): boolean {
   return error instanceof StoreError && error.kind === kind;
 }
 
-async function retrying<T>({ timers, attempts }: FolderAccess, call: () => Promise<T>): Promise<T> {
+async function retrying<T>({ scheduler, attempts }: FolderAccess, call: () => Promise<T>): Promise<T> {
   for (let attempt = 1; ; attempt++) {
     try {
       return await call();
     } catch (error) {
       if (attempt >= attempts || !isStoreError(error, 'unavailable')) throw error;
     }
-    await sleep(timers, firstBackoffMs * 2 ** (attempt - 1));
+    await sleep(scheduler, firstBackoffMs * 2 ** (attempt - 1));
   }
 }
 

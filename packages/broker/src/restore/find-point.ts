@@ -31,7 +31,7 @@ export async function findBackups(
   { clock, scheduler }: Pick<Platform, 'clock' | 'scheduler'>,
   backupId: string | null,
 ): Promise<BackupFolder[]> {
-  const access = { store, clock, scheduler, timers: scheduler };
+  const access = { store, clock, scheduler };
   const ids = (await BackupFolder.listAll({ ...access, attempts: firstAttempts })).map((folder) => folder.backupId);
   const chosen = ids.filter((id) => backupId === null || id === backupId);
   if (chosen.length > 0) return chosen.map((id) => new BackupFolder({ ...access, attempts: patientAttempts }, id));

@@ -22,15 +22,15 @@ function partitionOf(extents: readonly Extent[], startOffset = 0): PartitionBack
   return { topicId: 'AAAAAAAAAAAAAAAAAAAAAQ', partition: 0, leaderEpoch: 1, startOffset, extents };
 }
 
-function pointOf(sequence: number, bundles: readonly Bundle[]): Promise<Buffer> {
-  const header = { sequence, timeMs: sequence * 1_000, clusterId: 'c', keyId: key.id, topics: 1, partitions: 1, sizeBytes: 1 };
+function pointOf(sequence: number, bundles: readonly Bundle[], timeMs = sequence * 1_000): Promise<Buffer> {
+  const header = { sequence, timeMs, clusterId: 'c', keyId: key.id, topics: 1, partitions: 1, sizeBytes: 1 };
   const partitions = [partitionOf(bundles.map((bundle, i) => extentIn(bundle, i * 10)))];
   return encodePoint({ header, partitions, metadata }, key, systemPlatform);
 }
 
 function newFolder(): { folder: BackupFolder; store: MemoryStore } {
   const store = new MemoryStore(systemPlatform.clock);
-  return { store, folder: new BackupFolder({ ...systemPlatform, store, timers: systemPlatform.scheduler, attempts: 1 }, 'ab') };
+  return { store, folder: new BackupFolder({ ...systemPlatform, store, attempts: 1 }, 'ab') };
 }
 
 test('backup needs a store and a long key, and no error shows the key', () => {
@@ -95,7 +95,13 @@ test('H10: garbage collection keeps the point at the start of the window, its bu
   ];
   for (const [i, bundles] of points.entries()) await store.put(folder.pointKey(i + 1), await pointOf(i + 1, bundles));
   const collect = (windowStartMs: number): Promise<Bundle[]> =>
-    collectGarbage({ folder, windowStartMs, needed: new Set([kept, lost]), shouldContinue: () => true });
+    collectGarbage({
+      folder,
+      nowMs: windowStartMs + 10,
+      windowMs: 10,
+      needed: new Set([kept, lost]),
+      shouldContinue: () => true,
+    });
   const keysOf = (bundles: Bundle[], sequences: number[]): string[] => [
     ...bundles.map((bundle) => folder.bundleKey(bundle)),
     ...sequences.map((sequence) => folder.pointKey(sequence)),
@@ -106,6 +112,15 @@ test('H10: garbage collection keeps the point at the start of the window, its bu
   assert.deepEqual(store.keys().toSorted(), keysOf([kept, dropped, inFlight], [2, 3]));
   await collect(1e9);
   assert.deepEqual(store.keys().toSorted(), keysOf([kept, inFlight], [3]));
+});
+
+test('H10: a point from a wrong clock neither expires its predecessors nor stops garbage collection', async () => {
+  const { folder, store } = newFolder();
+  for (const [i, timeMs] of [1e12, 1_000, 9_000, 0, 0, 0, 0].entries()) {
+    await store.put(folder.pointKey(i + 1), await pointOf(i + 1, [], timeMs));
+  }
+  await collectGarbage({ folder, nowMs: 10_000, windowMs: 5_000, needed: new Set(), shouldContinue: () => true });
+  assert.equal((await folder.firstPointFrom(0))?.sequence, 2);
 });
 
 test('a partition that gets a small extent for every point keeps a logarithmic number of them', () => {

@@ -13,7 +13,7 @@ import type { Context } from '../command.ts';
 import { CommandError, UsageError } from '../failure.ts';
 import type { GlobalArgs } from '../global-args.ts';
 import { integer, repeated, text } from '../input/options.ts';
-import { parseTimestamp } from '../input/quantities.ts';
+import { formatDuration, parseTimestamp } from '../input/quantities.ts';
 import { loadServerConfig } from '../server-config.ts';
 
 export interface StoreArgs extends GlobalArgs {
@@ -36,6 +36,8 @@ export interface Source {
 }
 
 const dayMs = 86_400_000;
+/** A point this much older than the requested time suggests an outage of the backup, or a mistaken time zone. */
+const unusualGapMs = 600_000;
 
 export function configOptions(yargs: Argv<GlobalArgs>): Argv<GlobalArgs & Pick<StoreArgs, 'config' | 'set'>> {
   return yargs
@@ -95,6 +97,12 @@ export function withPoint<T>(args: PointArgs, context: Context, work: (point: Op
     const choice = { backupId: args.backup ?? null, point, encryptionKey };
     const open = await (await fromBroker('openPoint'))(store, platform, choice, ({ message }) => skipped.add(message));
     for (const message of skipped) context.out.warn(`${message}, and is ignored`);
+    const gapMs = 'atMs' in point && point.atMs < Infinity ? point.atMs - open.header.timeMs : 0;
+    if (gapMs > unusualGapMs) {
+      context.out.warn(
+        `the newest point up to ${new Date(open.header.timeMs + gapMs).toISOString()} is ${formatDuration(gapMs)} older`,
+      );
+    }
     return await work(open);
   });
 }
