@@ -1,13 +1,15 @@
 /**
- * Benchmarks tiered storage against a real S3 server:
+ * Benchmarks tiered storage and backup against a real S3 server:
  *
  * - produce throughput of a tiered topic, relative to an ordinary one
+ * - the same in a second cluster that also has backup enabled
  * - the speed of a consumer that reads the tier, relative to a plain download of the same objects
  * - the p99 latency of a tail consumer during that read, relative to an idle broker
  *
  *   bash test/storage/run.sh seaweedfs node dist/bench/tier.js [--mb 2048] [--rounds 4] [--brokers 1] [--tail-seconds 10]
  *
- * The two topics take turns, and each round writes an equal part of `--mb`. The tier is read by a separate process.
+ * The three topics take turns, and each round writes an equal part of `--mb`. The backup makes a point every second, so that it
+ * uploads while the producer writes. The tier is read by a separate process.
  */
 import { fork } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
@@ -18,7 +20,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
-import { apis, Cluster, Consumer, createTopics, fetchBatches, Producer } from '@jackdaw/client';
+import { apis, Cluster, Consumer, createTopics, describeBackup, fetchBatches, Producer } from '@jackdaw/client';
 import { batchLastOffset, eachBatch, encodeBatch, ErrorCode, errorName } from '@jackdaw/protocol';
 import { listAll, openStore, resolveStoreSettings } from '@jackdaw/store';
 import { startBrokerProcesses } from '../test/tier/broker-processes.ts';
@@ -55,16 +57,25 @@ async function runBenchmark(): Promise<void> {
   if (!endpoint.startsWith('http://127.0.0.1:')) throw new BenchError('there is no S3 server: run this with test/storage/run.sh');
   const url = `s3://${S3_BUCKET}/bench-${randomBytes(4).toString('hex')}`;
   const directory = mkdtempSync(join(tmpdir(), 'jackdaw-bench-tier-'));
-  const brokers = await startBrokerProcesses(countOf('brokers'), directory, [
-    `jackdaw.store.url=${url}`,
+  const settings = [
     `jackdaw.store.endpoint=${endpoint}`,
     `jackdaw.store.access.key.id=${AWS_ACCESS_KEY_ID}`,
     `jackdaw.store.secret.access.key=${AWS_SECRET_ACCESS_KEY}`,
     'remote.log.manager.task.interval.ms=200',
+  ];
+  const brokers = await startBrokerProcesses(countOf('brokers'), directory, [...settings, `jackdaw.store.url=${url}`]);
+  const backedUpBrokers = await startBrokerProcesses(countOf('brokers'), join(directory, 'backed-up'), [
+    ...settings,
+    `jackdaw.store.url=${url}-backed-up`,
+    'jackdaw.backup.enable=true',
+    `jackdaw.backup.encryption.key=${randomBytes(32).toString('hex')}`,
+    'jackdaw.backup.interval.ms=1000',
   ]);
   const cluster = await Cluster.connect({ bootstrapServers: brokers.bootstrapServers });
+  const backedUp = await Cluster.connect({ bootstrapServers: backedUpBrokers.bootstrapServers });
   try {
-    const tieredEnd = await compareProducing(cluster);
+    const tieredEnd = await compareProducing(cluster, backedUp);
+    await backedUpBrokers.killAll();
     const download = await downloadPieces(url, endpoint);
     const tailMs = countOf('tail-seconds') * 1_000;
     await tailP99Ms(cluster, sleep(tailMs / 5));
@@ -81,8 +92,8 @@ async function runBenchmark(): Promise<void> {
     report('reading, MiB/s', ['plain download', download], ['consumer', readRate]);
     report("tail consumer's p99, ms", ['idle', idleP99Ms], ['while the tier is read', busyP99Ms]);
   } finally {
-    await cluster.close();
-    await brokers.killAll();
+    await Promise.all([cluster.close(), backedUp.close()]);
+    await Promise.all([brokers.killAll(), backedUpBrokers.killAll()]);
     rmSync(directory, { recursive: true, force: true });
   }
 }
@@ -92,7 +103,7 @@ function report(what: string, [baseName, base]: [string, number], [name, value]:
 }
 
 /** Resolves to the offset below which the tiered topic's records are only in the store. */
-async function compareProducing(cluster: Cluster): Promise<number> {
+async function compareProducing(cluster: Cluster, backedUp: Cluster): Promise<number> {
   const [rounds, replicationFactor] = [countOf('rounds'), countOf('brokers')];
   const roundBytes = (countOf('mb') * mebibyte) / rounds;
   const common = { 'segment.bytes': String(Math.max(mebibyte, Math.min(128 * mebibyte, Math.floor(roundBytes / 4)))) };
@@ -102,26 +113,45 @@ async function compareProducing(cluster: Cluster): Promise<number> {
     tail: {},
   };
   const topics = Object.entries(configsByTopic).map(([name, configs]) => ({ name, partitions: 1, replicationFactor, configs }));
-  for (const { error } of await createTopics(cluster, topics)) if (error !== undefined) throw error;
-  await produce(cluster, 'plain', roundBytes / 4);
-  const seconds = { plain: 0, tiered: 0, uploading: 0 };
+  for (const one of [cluster, backedUp]) {
+    for (const { error } of await createTopics(one, topics)) if (error !== undefined) throw error;
+    await produce(one, 'plain', roundBytes / 4);
+  }
+  await nextRestorePoint(backedUp);
+  const seconds = { plain: 0, tiered: 0, uploading: 0, backedUp: 0, backingUp: 0 };
   let end = 0;
   for (let round = 0; round < rounds; round++) {
     seconds.plain += (await produce(cluster, 'plain', roundBytes)).seconds;
-    const startMs = performance.now();
     const written = await produce(cluster, 'tiered', roundBytes);
     end += written.records;
-    // The uploads of this round must not slow down the next one.
-    while ((await localStartOf(cluster)) < end) {
-      if (performance.now() - startMs > 600_000) throw new BenchError('the uploads do not end');
-      await sleep(100);
-    }
     seconds.tiered += written.seconds;
-    seconds.uploading += (performance.now() - startMs) / 1_000 - written.seconds;
+    // The uploads of one turn must not slow down the next.
+    seconds.uploading += await secondsUntil(async () => (await localStartOf(cluster)) >= end);
+    seconds.backedUp += (await produce(backedUp, 'tiered', roundBytes)).seconds;
+    seconds.backingUp += await nextRestorePoint(backedUp);
+    await secondsUntil(async () => (await localStartOf(backedUp)) >= end);
   }
-  report('producing, MiB/s', ['without a tier', countOf('mb') / seconds.plain], ['tiered', countOf('mb') / seconds.tiered]);
+  const rateOf = (total: number): number => countOf('mb') / total;
+  report('producing, MiB/s', ['without a tier', rateOf(seconds.plain)], ['tiered', rateOf(seconds.tiered)]);
+  report('producing, MiB/s', ['with neither', rateOf(seconds.plain)], ['with tier and backup', rateOf(seconds.backedUp)]);
   console.log(`the disk was empty ${(seconds.uploading / rounds).toFixed(1)} s after a round, with a local retention of 2 s`);
+  console.log(`a restore point had all records ${(seconds.backingUp / rounds).toFixed(1)} s after a round`);
   return end;
+}
+
+/** Resolves to the number of seconds that it took. */
+function nextRestorePoint(cluster: Cluster): Promise<number> {
+  const afterMs = Date.now();
+  return secondsUntil(async () => ((await describeBackup(cluster)).newestPoint?.timeMs ?? 0) > afterMs);
+}
+
+async function secondsUntil(isDone: () => Promise<boolean>): Promise<number> {
+  const startMs = performance.now();
+  while (!(await isDone())) {
+    if (performance.now() - startMs > 600_000) throw new BenchError('the uploads do not end');
+    await sleep(100);
+  }
+  return (performance.now() - startMs) / 1_000;
 }
 
 async function produce(cluster: Cluster, name: string, bytes: number): Promise<{ seconds: number; records: number }> {
