@@ -83,6 +83,8 @@ suite storage 'object storage against real S3 servers. Needs micromamba'
 step "object store: SeaweedFS" 10 bash test/storage/run.sh seaweedfs node packages/store/dist/test/real-servers/main.js
 step "object store: MinIO" 10 bash test/storage/run.sh minio node packages/store/dist/test/real-servers/main.js
 step "tiered storage: killed brokers and store" 12 program dist/test/tier/kills/main.js
+step "backup: killed brokers and SeaweedFS" 10 program dist/test/backup/kills/main.js --server seaweedfs
+step "backup: killed brokers and MinIO" 10 program dist/test/backup/kills/main.js --server minio
 step "bench: tiered storage, short" 6 bash test/storage/run.sh seaweedfs node dist/bench/tier.js --mb 64 --tail-seconds 2
 
 suite upgrade 'rolling upgrades from the older releases (the gate covers the latest)'

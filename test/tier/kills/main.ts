@@ -23,10 +23,9 @@ import {
   TimeoutError,
   TransactionalProducer,
 } from '@jackdaw/client';
-import { freePorts } from '@jackdaw/testing';
 import { MissingProgramError } from '../../peer/missing-program.ts';
+import { S3Server } from '../../storage/s3-server.ts';
 import { startBrokerProcesses } from '../broker-processes.ts';
-import { Minio } from './minio.ts';
 
 const { values } = parseArgs({ options: { cycles: { type: 'string', default: '3' } } });
 const cycles = Number(values.cycles);
@@ -61,7 +60,7 @@ try {
 }
 
 async function run(): Promise<void> {
-  const store = new Minio(directory, (await freePorts(1))[0] ?? 0);
+  const store = await S3Server.install('minio', directory);
   cleanUps.push(() => store.kill());
   await store.start();
   const settings = [...store.settings, 'remote.log.manager.task.interval.ms=500', 'transaction.state.log.num.partitions=1'];

@@ -33,7 +33,7 @@ const compacted = { 'cleanup.policy': 'compact', 'segment.ms': '1000', 'min.clea
 const topics: readonly NewTopic[] = [
   { name: 'ledger', partitions: ledgerPartitions.length },
   { name: 'events', partitions: 1, configs: tieredConfigs },
-  { name: 'state', partitions: 1, configs: { ...compacted, 'delete.retention.ms': '3000' } },
+  { name: 'state', partitions: 1, configs: compacted },
   { name: 'due', partitions: 1 },
   { name: 'later', partitions: 1, configs: { 'jackdaw.schedule.enable': 'true' } },
   { name: 'idle', partitions: 3 },

@@ -1,4 +1,5 @@
 /** Compares restore points and restored clusters with what the applications were acknowledged. */
+import { expectDefined } from '@jackdaw/base';
 import { findBackups, openPoint, type BackupFolder, type OpenPoint } from '@jackdaw/broker';
 import { CheckFailure } from '../checks/check.ts';
 import type { TierStage } from '../tier/tier-stage.ts';
@@ -6,6 +7,9 @@ import { eventsGroup, ledgerPartitions, writers, type BackupApplications, type E
 import { contentOfPoint, lastDeliveryMsOf, type Content, type PartitionContent } from './point-content.ts';
 
 export const encryptionKey = 'the key of all simulated backups.';
+
+/** The limit on a hold, plus the difference between the clocks. */
+const maxCutMs = 2_500;
 
 /** Checks every point that appears in the store, which it reads without faults. */
 export class PointWatch {
@@ -51,8 +55,20 @@ export class PointWatch {
     }
   }
 
-  /** Returns a bundle that no point needs, although it is older than all of them. */
+  /** Waits for a point whose cut begins after this call. */
+  async nextPoint(): Promise<OpenPoint> {
+    const { world, nodes } = this.#stage;
+    const afterMs = world.wallMs + maxCutMs;
+    await this.#stage.until('PointsContinue', 150_000, () => {
+      if ((this.newest?.header.timeMs ?? 0) > afterMs) return null;
+      return nodes.flatMap(({ services }) => services?.features.backup.warnings()).join();
+    });
+    return expectDefined(this.newest, 'the wait has ended');
+  }
+
+  /** Describes what garbage collection has yet to delete: the first point, or a bundle that is older than all points. */
   garbage(): string | null {
+    if (this.retained[0] === 1) return 'the first point';
     const needed = new Set([...this.#needs.values()].flat());
     const firstKept = this.#folder?.bundleKey({ sequence: this.retained[0] ?? 0, id: 0 }) ?? '';
     const prefix = firstKept.slice(0, firstKept.lastIndexOf('/'));

@@ -1,6 +1,6 @@
 /** What can happen to a cluster with continuous backup. Each fault ends before the next one begins. */
 import { expectDefined } from '@jackdaw/base';
-import { createTopics, deleteRecords, deleteTopics, electLeaders, Producer, type Cluster } from '@jackdaw/client';
+import { alterConfigs, createTopics, deleteRecords, deleteTopics, electLeaders, Producer, type Cluster } from '@jackdaw/client';
 import { CheckFailure } from '../checks/check.ts';
 import type { SimNode } from '../node/sim-node.ts';
 import { crash, isolate, leaderOf, whileStoreHangs } from '../tier/tier-faults.ts';
@@ -40,32 +40,31 @@ export const backupFaults: Readonly<Record<string, (context: BackupContext) => P
     for (const [from, to] of links) network.slow(from, to, 0);
   },
 
-  // The outage outlasts the retention of tombstones.
-  'store hangs': ({ stage, applications }) =>
-    whileStoreHangs(stage, async () => {
-      await stage.sleep(5_000);
-      const [events, commits] = [applications.events.size, applications.committed.size];
-      await stage.sleep(5_000);
-      if (applications.events.size < events + 5 || applications.committed.size < commits + 5) {
-        throw new CheckFailure('ProducersAreUnaffected', 'the applications have slowed down while the store hangs');
-      }
-      await stage.until('OutageIsReported', 30_000, () => {
-        const silent = stage.nodes.find(({ services }) => services?.features.backup.warnings().length === 0);
-        return silent === undefined ? null : `${silent.host} has no warning`;
-      });
-    }),
+  'store hangs': (context) =>
+    whileTombstonesExpire(context, () => whileStoreHangs(context.stage, () => expectOutageIsHarmless(context))),
 
   // Compaction runs between a cut and its upload.
-  'store is slow': async ({ stage }) => {
-    const { weather } = stage.store;
-    stage.store.weather = { ...weather, maxLatencyMs: 4_000 };
-    await stage.sleep(stage.prng.between(15_000, 30_000));
-    stage.store.weather = weather;
-  },
+  'store is slow': (context) =>
+    whileTombstonesExpire(context, async () => {
+      const { stage } = context;
+      const { weather } = stage.store;
+      stage.store.weather = { ...weather, maxLatencyMs: 4_000 };
+      await stage.sleep(stage.prng.between(15_000, 30_000));
+      stage.store.weather = weather;
+    }),
 
   'delete records': async ({ stage, cluster, applications }) => {
     const [beforeOffset = 0] = stage.prng.shuffled([...applications.events.keys()]);
     await stage.retrying('delete records', () => deleteRecords(cluster, [{ topic: 'events', partition: 0, beforeOffset }]));
+  },
+
+  'create topics': async ({ stage, cluster }) => {
+    const names = Array.from({ length: 20 }, (_, i) => `new-${Math.floor(stage.world.loop.nowMs)}-${i}`);
+    for (const name of names) {
+      await stage.retrying('create a topic', () => createTopics(cluster, [{ name, partitions: 1 }]));
+      await stage.sleep(stage.prng.below(200));
+    }
+    await stage.retrying('delete the topics', () => deleteTopics(cluster, names));
   },
 
   'elect a stale replica': electStaleReplica,
@@ -73,6 +72,34 @@ export const backupFaults: Readonly<Record<string, (context: BackupContext) => P
 
 function anyNode(stage: TierStage): SimNode {
   return stage.node(stage.prng.between(1, stage.nodes.length));
+}
+
+/** Tombstones are kept during the other faults, because a follower that is down for longer than that would miss some itself. */
+async function whileTombstonesExpire({ stage, cluster, watch }: BackupContext, during: () => Promise<void>): Promise<void> {
+  const setRetention = (value: string): Promise<void> =>
+    stage.until('Convergence', 60_000, async () => {
+      const change = { key: 'delete.retention.ms', operation: 'set', value } as const;
+      return (await alterConfigs(cluster, { type: 'topic', name: 'state' }, [change])).error?.message ?? null;
+    });
+  await setRetention('3000');
+  await watch.nextPoint();
+  await during();
+  if (stage.prng.chance(0.5)) await watch.nextPoint();
+  await setRetention('86400000');
+  await stage.sleep(5_000);
+}
+
+async function expectOutageIsHarmless({ stage, applications }: BackupContext): Promise<void> {
+  await stage.sleep(5_000);
+  const [events, commits] = [applications.events.size, applications.committed.size];
+  await stage.sleep(5_000);
+  if (applications.events.size < events + 5 || applications.committed.size < commits + 5) {
+    throw new CheckFailure('ProducersAreUnaffected', 'the applications have slowed down while the store hangs');
+  }
+  await stage.until('OutageIsReported', 30_000, () => {
+    const silent = stage.nodes.find(({ services }) => services?.features.backup.warnings().length === 0);
+    return silent === undefined ? null : `${silent.host} has no warning`;
+  });
 }
 
 /** After an unclean election, the next point has the new leader's records, although the backup has others at their offsets. */
@@ -88,14 +115,13 @@ async function electStaleReplica({ stage, cluster, watch }: BackupContext): Prom
     await producer.close();
     return values;
   };
-  const whenBackedUp = (expected: readonly string[]): Promise<void> =>
-    stage.until('BackupAgreesWithLeader', 120_000, async () => {
-      const found = watch.newest && (await (await contentOfPoint(watch.newest)).partition(name, 0));
-      const values = found?.records.map(({ value }) => value).join();
-      return values === expected.join() ? null : `the newest point has ${values} in ${name}`;
-    });
+  const expectBackedUp = async (expected: readonly string[]): Promise<void> => {
+    const content = await contentOfPoint(await watch.nextPoint());
+    const values = (await content.partition(name, 0)).records.map(({ value }) => value).join();
+    if (values !== expected.join()) throw new CheckFailure('BackupAgreesWithLeader', `${content.name} has ${values} in ${name}`);
+  };
   const shared = await write('shared', stage.prng.between(1, 6));
-  await whenBackedUp(shared);
+  await expectBackedUp(shared);
   const leader = await leaderOf(stage, name, 0);
   const stale = expectDefined(
     stage.nodes.find((node) => node !== leader && node.services?.replicas.get(name, 0) !== undefined),
@@ -105,7 +131,7 @@ async function electStaleReplica({ stage, cluster, watch }: BackupContext): Prom
     stale.services?.replicas.get(name, 0)?.highWatermark === shared.length ? null : `${name} is not replicated`,
   );
   stale.kill('killed', 'processOnly');
-  await whenBackedUp([...shared, ...(await write('lost', stage.prng.between(1, 4)))]);
+  await expectBackedUp([...shared, ...(await write('lost', stage.prng.between(1, 4)))]);
   let replaced: string[] = [];
   // Without the store, no round sees the new leader's log while it is still shorter than the backup.
   await whileStoreHangs(stage, async () => {
@@ -115,9 +141,9 @@ async function electStaleReplica({ stage, cluster, watch }: BackupContext): Prom
       await electLeaders(cluster, 'unclean', [topicPartition]);
       return stale.services?.replicas.get(name, 0)?.leader ? null : `${name} has no leader`;
     });
-    replaced = await write('new', stage.prng.between(2, 8));
+    replaced = await write('new', stage.prng.between(3, 8));
     leader.start();
   });
-  await whenBackedUp([...shared, ...replaced]);
+  await expectBackedUp([...shared, ...replaced]);
   await stage.retrying('delete the topic', () => deleteTopics(cluster, [name]));
 }

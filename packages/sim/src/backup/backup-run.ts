@@ -8,7 +8,7 @@ import { deleteTopics, Producer } from '@jackdaw/client';
 import { CheckFailure } from '../checks/check.ts';
 import { Trace } from '../kernel/trace.ts';
 import { dataDirectory, type SimNode } from '../node/sim-node.ts';
-import { calmStore } from '../tier/faulty-store.ts';
+import { calmStore, maxLateMs } from '../tier/faulty-store.ts';
 import { runOn, type TierPlan, type TierRunResult } from '../tier/tier-run.ts';
 import { TierStage } from '../tier/tier-stage.ts';
 import { BackupApplications } from './backup-applications.ts';
@@ -62,34 +62,27 @@ async function play(stage: TierStage, { faults, flakiness }: TierPlan): Promise<
   }
   stage.note('the store is calm');
   store.weather = calmStore;
-  const underLoad = await nextPoint(context);
+  const underLoad = await watch.nextPoint();
   await applications.stop();
-  const last = await nextPoint(context);
+  const last = await watch.nextPoint();
   await expectComplete(last, applications);
-  await stage.until('GarbageIsDeleted', 2 * windowMs, () => watch.garbage());
+  await stage.until('GarbageIsDeleted', 3 * windowMs, () => watch.garbage());
 
   stage.note('all disks are lost');
   for (const node of stage.nodes) node.kill('power', 'random');
-  await stage.sleep(1_000);
+  // The source's own deletions may still be on their way.
+  await stage.sleep(maxLateMs);
   source.isAlive = false;
   const objects = world.store.keys().map((key) => [key, world.store.peek(key)] as const);
   store.weather = { ...flaky, lateCalls: 0 };
-  const earlier = watch.retained.find((sequence) => sequence >= underLoad.header.sequence - 3) ?? last.header.sequence;
+  // The restores need points that have not expired yet.
+  const [earlier = 0, latest = 0] = [underLoad.header.sequence, last.header.sequence].map((wanted) =>
+    watch.retained.find((sequence) => sequence >= wanted),
+  );
   await restoreAndCheck(context, { backupId: last.folder.backupId, sequence: earlier, ids: [1, 2, 3] });
-  await restoreAndCheck(context, { backupId: last.folder.backupId, sequence: last.header.sequence, ids: [prng.between(1, 5)] });
+  await restoreAndCheck(context, { backupId: last.folder.backupId, sequence: latest, ids: [prng.between(1, 5)] });
   const changed = objects.find(([key, bytes]) => world.store.peek(key) !== bytes);
   if (changed !== undefined) throw new CheckFailure('SourceIsUntouched', `${changed[0]} has been changed or deleted`);
-}
-
-/** Waits for a point whose cut is taken after this call. */
-async function nextPoint({ stage, watch }: BackupContext): Promise<OpenPoint> {
-  const afterMs = stage.world.wallMs + 1_000;
-  await stage.until('PointsContinue', 150_000, () =>
-    (watch.newest?.header.timeMs ?? 0) > afterMs
-      ? null
-      : stage.nodes.flatMap(({ services }) => services?.features.backup.warnings()).join(),
-  );
-  return expectDefined(watch.newest, 'the wait has ended');
 }
 
 async function expectComplete(point: OpenPoint, { committed, events }: BackupApplications): Promise<void> {

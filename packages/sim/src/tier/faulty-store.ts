@@ -22,7 +22,7 @@ export const calmStore: StoreWeather = { maxLatencyMs: 40, failures: 0, lostResp
 
 /** The real stores give up on a call that stalls for this long. */
 const stallTimeoutMs = 30_000;
-const maxLateMs = 15_000;
+export const maxLateMs = 15_000;
 
 export class FaultyStore {
   weather = calmStore;
