@@ -172,6 +172,7 @@ const constants: readonly (readonly [limit: RegExp, constant: string])[] = [
   [/^time for an HTTP request's body$/, 'http/bodyTimeoutMs'],
   [/^idle time of an HTTP connection$/, 'broker/keepAliveTimeoutMs/web-server.ts'],
   [/^HTTP logins that wait for their password or token check/, 'broker/maxWaiting/login-queue.ts'],
+  [/^TLS handshakes in progress from one address/, 'broker/maxHandshakesPerAddress'],
   [/^requests that one address starts on one port/, 'broker/maxStartsPerTurn'],
   [/^memory for gateway requests, shared$/, 'gateway/maxGatewayBytes'],
   [/^memory for records fetched ahead for event streams and consumers, shared$/, 'gateway/maxPrefetchBytes'],

@@ -5,6 +5,7 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import { createServer as createTlsServer } from 'node:https';
 import type { Socket } from 'node:net';
 import type { HttpTls } from '../security/broker-security.ts';
+import { paceHandshakes } from '../security/handshake-pacing.ts';
 import { HttpPipelining } from './http-pipelining.ts';
 import { HttpReadPacing } from './http-read-pacing.ts';
 import { HttpStartPacing } from './http-start-pacing.ts';
@@ -57,6 +58,7 @@ function newServer(tls: HttpTls | null, options: HttpOptions, listener: Listener
     },
     listener,
   );
+  paceHandshakes(server);
   tls.serve(server);
   return server;
 }

@@ -8,6 +8,7 @@ import type { X509Certificate } from 'node:crypto';
 import type { Buffer } from 'node:buffer';
 import type { Socket } from 'node:net';
 import { createServer, type SecureContext, type Server, type TLSSocket, type TlsOptions } from 'node:tls';
+import { paceHandshakes } from './handshake-pacing.ts';
 import type { TlsContexts } from './tls-contexts.ts';
 import { tlsFailureText } from './tls-failures.ts';
 import { sendCertificateAlert } from './tls-alert.ts';
@@ -56,6 +57,7 @@ export class TlsAcceptor {
       rejectUnauthorized: false,
       ...(contexts !== null && { SNICallback: (name: string, choose: ChooseContext) => choose(null, contexts.contextFor(name)) }),
     });
+    paceHandshakes(this.#server);
     contexts?.serve(this.#server, others);
     this.#server.on('secureConnection', (socket) => this.#onSecure(socket));
     this.#server.on('tlsClientError', (error, socket) => {
