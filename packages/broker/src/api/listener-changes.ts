@@ -12,11 +12,13 @@ import { readTlsIdentity, TlsSettingError, type TlsIdentity } from '../security/
 import type { BrokerServices } from './broker-services.ts';
 import type { AlteredResource } from './config-alterations.ts';
 
-/** Listeners read these keys only when they open. A user removed by a dynamic change could still authenticate. */
+/** Listeners read these keys only when they open. A dynamic change would report success, and keep no one out. */
 const startupOnlyKeys: ReadonlySet<string> = new Set([
   'sasl.enabled.mechanisms',
   'sasl.jaas.config',
   'sasl.mechanism.inter.broker.protocol',
+  'ssl.client.auth',
+  'ssl.endpoint.identification.algorithm',
 ]);
 
 export function checkListenerChanges(
@@ -32,9 +34,10 @@ export function checkListenerChanges(
     return apiError('INVALID_REQUEST', `${name}: cannot resolve a config provider reference; ${remedy}`);
   }
   for (const { name, value } of configs) {
-    const isStartupOnly = startupOnlyKeys.has(brokerKeyNamed(name)?.name ?? '');
-    if (!isStartupOnly || value === null) continue;
-    const remedy = "set it in the broker's config file and restart, or use SCRAM users, which can be changed at run time";
+    const key = brokerKeyNamed(name)?.name ?? '';
+    if (!startupOnlyKeys.has(key) || value === null) continue;
+    const alternative = key.startsWith('sasl.') ? ', or use SCRAM users, which can be changed at run time' : '';
+    const remedy = `set it in the broker's config file and restart${alternative}`;
     return apiError('INVALID_REQUEST', `${name} is read only at startup: ${remedy}`);
   }
   const changes = configs.flatMap(({ name, value }) => {

@@ -52,12 +52,20 @@ export async function verifyToken(
   };
   const claims = await keys.firstOf(keyId, (key) => claimsSignedBy(key, text, options));
   if (claims === null) throw new TokenError("its signature does not match any of the provider's keys");
-  const subject = Object.hasOwn(claims, rules.subjectClaim) ? claims[rules.subjectClaim] : undefined;
-  if (typeof subject !== 'string' || subject.trim() === '')
-    throw new TokenError(`it has no subject claim (${rules.subjectClaim})`);
+  const claim = Object.hasOwn(claims, rules.subjectClaim) ? claims[rules.subjectClaim] : undefined;
+  const subject = typeof claim === 'string' ? trimAscii(claim) : '';
+  if (subject.trim() === '') throw new TokenError(`it has no subject claim (${rules.subjectClaim})`);
   const expiresMs = Number(claims.exp) * 1_000;
   if (!Number.isSafeInteger(Math.round(expiresMs))) throw new TokenError('exp is not a valid timestamp');
-  return { subject: subject.trim(), expiresMs };
+  return { subject, expiresMs };
+}
+
+/** Trims like Java, and so like Kafka. JavaScript's `trim` would also make `admin` of a name that ends in a no-break space. */
+function trimAscii(text: string): string {
+  let [start, end] = [0, text.length];
+  while (start < end && text.charCodeAt(start) <= 0x20) start++;
+  while (start < end && text.charCodeAt(end - 1) <= 0x20) end--;
+  return text.slice(start, end);
 }
 
 function keyIdOf(text: string): string | null {

@@ -7,7 +7,7 @@ import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { X509Certificate } from 'node:crypto';
 import { errorMessageOf, minOf } from '@jackdaw/base';
-import type { BrokerKey } from '@jackdaw/metadata';
+import type { BrokerKey, StringKey } from '@jackdaw/metadata';
 import { KeyStoreError, readKeyStore, readPem, type KeyEntry, type KeyStore } from '@jackdaw/pki';
 import type { ListenerSettings } from './listener-settings.ts';
 
@@ -57,9 +57,15 @@ const changeableTexts: readonly BrokerKey[] = [
   'ssl.cipher.suites',
 ];
 
+/** Inline PEM text overrides a file, unless the file is the listener's own and the text is the whole broker's. */
+function inlineText(settings: ListenerSettings, key: StringKey, fileKey: StringKey): string | null {
+  const hasOwnFile = settings.prefixedText(fileKey) !== null && settings.prefixedText(key) === null;
+  return hasOwnFile ? null : settings.string(key);
+}
+
 function keyStoreOf(settings: ListenerSettings): KeyStore {
-  const key = settings.string('ssl.keystore.key');
-  const chain = settings.string('ssl.keystore.certificate.chain');
+  const key = inlineText(settings, 'ssl.keystore.key', 'ssl.keystore.location');
+  const chain = inlineText(settings, 'ssl.keystore.certificate.chain', 'ssl.keystore.location');
   const keyPassword = settings.string('ssl.key.password');
   if (key !== null || chain !== null) {
     if (key === null)
@@ -90,7 +96,7 @@ function readKeyFile(path: string): Buffer {
 }
 
 function trustStoreOf(settings: ListenerSettings): KeyStore | null {
-  const text = settings.string('ssl.truststore.certificates');
+  const text = inlineText(settings, 'ssl.truststore.certificates', 'ssl.truststore.location');
   if (text !== null) return explained(settings.nameOf('ssl.truststore.certificates'), () => readPem(unfolded(text), null));
   const path = settings.string('ssl.truststore.location');
   if (path === null) return null;
@@ -102,7 +108,8 @@ function trustStoreOf(settings: ListenerSettings): KeyStore | null {
 }
 
 function keyStoreKey(settings: ListenerSettings): string {
-  return settings.nameOf(settings.string('ssl.keystore.key') === null ? 'ssl.keystore.location' : 'ssl.keystore.key');
+  const key = inlineText(settings, 'ssl.keystore.key', 'ssl.keystore.location');
+  return settings.nameOf(key === null ? 'ssl.keystore.location' : 'ssl.keystore.key');
 }
 
 /** Restores the line breaks that OpenSSL requires in PEM text. Config files and environment variables often lose them. */

@@ -138,6 +138,8 @@ test('a token needs a subject and a valid audience, issuer and lifetime', async 
     [{ nbf: nowSeconds + 31 }, /not valid yet/],
     [{ sub: undefined }, /no subject claim/],
     [{ sub: '  ' }, /no subject claim/],
+    [{ sub: ' admin\n' }, /^admin(?!\n)/],
+    [{ sub: '\u00a0admin' }, /^\u00a0admin/],
     [{ sub: 7 }, /no subject claim/],
     [{ sub: 'x'.repeat(10_000) }, /too long/],
   ];

@@ -15,11 +15,12 @@ ssl.cipher.suites list '' - broker medium
   Allowed cipher suites, by their Java or OpenSSL names. Defaults to those of Node.js.
 ssl.client.auth string none {required,requested,none} broker medium
   Whether a client certificate is required, optional (requested) or not requested (none). As in Kafka, a SASL listener uses this
-  config only if it has the listener prefix.
+  config only if it has the listener prefix. Read at startup; a dynamic value is rejected.
 ssl.enabled.protocols list TLSv1.2,TLSv1.3 - broker medium
   Allowed TLS versions. Versions older than 1.2 are ignored.
 ssl.endpoint.identification.algorithm string https - broker low
-  Hostname verification between brokers: https enables it. If empty, only the certificate chain is verified.
+  Hostname verification between brokers: https enables it. If empty, only the certificate chain is verified. Read at startup; a
+  dynamic value is rejected.
 ssl.key.password password null - broker medium
   Password of the private key. Defaults to the keystore password.
 ssl.keystore.certificate.chain password null - broker medium
