@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path';
 import type { BrokerConfig } from '@jackdaw/broker';
 import { UsageError } from '../failure.ts';
 import { configuredPorts, instanceDirectory, unitPortShift } from '../server-instance.ts';
-import { directoriesOf, firstInstanceWithReplicas, highestFormattedInstance, storedNodeId } from './unit-state.ts';
+import { directoriesOf, firstInstanceWithReplicas, highestFormattedInstance, wouldFormCluster } from './unit-state.ts';
 
 interface CheckedBroker {
   readonly instance: number;
@@ -59,11 +59,6 @@ export function expectNoSecondCluster(config: BrokerConfig): void {
     'add --join HOST:PORT with the controller listener of a running instance; ' +
       "for a new cluster, move the other instances' directories away",
   );
-}
-
-function wouldFormCluster(config: BrokerConfig): boolean {
-  const isSoleVoter = config.bootstrapServers.length === 0 && config.voters.every(({ id }) => id === config.nodeId);
-  return isSoleVoter && storedNodeId(config, 1) === null;
 }
 
 export function expectOwnIds({ voters }: BrokerConfig, brokers: readonly CheckedBroker[]): void {

@@ -69,6 +69,7 @@ export async function planUnit(args: UnitArgs, context: Context, { config }: Goo
   }
   if (count > 1) expectUsable(config, count);
   if (count > 1) expectFirstHasData(config);
+  else if (args.brokers !== undefined) expectNoSecondCluster(config);
   const brokers: PlannedBroker[] = [];
   for (let instance = 1; instance <= count; instance++) {
     const own = count === 1 ? config : (await loadServerConfig(args, context, instance)).config;

@@ -77,6 +77,12 @@ export function directoriesOf({ logDirs, metadataLogDir }: Directories): string 
   return [...new Set([...logDirs, metadataLogDir])].join(',');
 }
 
+/** Whether the broker has no data, and knows no other voter to ask for the cluster. */
+export function wouldFormCluster(config: BrokerConfig): boolean {
+  const isSoleVoter = config.bootstrapServers.length === 0 && config.voters.every(({ id }) => id === config.nodeId);
+  return isSoleVoter && storedNodeId(config, 1) === null;
+}
+
 /** Throws if a broker that the supervisor restarts would come back as a different broker, and abandon its replicas. */
 export function expectSameBroker(
   config: BrokerConfig,
@@ -86,6 +92,11 @@ export function expectSameBroker(
   if (directories !== before.directories) {
     throw new CommandError('CONFIG', `its directories have changed from ${before.directories} to ${directories}`, {
       hint: 'undo the change to the config, or restart the whole unit',
+    });
+  }
+  if (before.hasServed && wouldFormCluster(config)) {
+    throw new CommandError('CONFIG', `its data has disappeared from ${directories}, and it would form a new, empty cluster`, {
+      hint: "mount or restore that directory. If the cluster has other voters, restart the unit with --join and one's address",
     });
   }
   if (before.hasServed && !config.view.isSet('node.id') && storedNodeId(config, 1) === null) {

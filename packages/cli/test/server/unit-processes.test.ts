@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, rmSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, renameSync, rmSync, readFileSync, writeFileSync } from 'node:fs';
 import { get } from 'node:https';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
@@ -248,6 +248,19 @@ test('--instance 1 without data does not form a second cluster beside instances 
   mkdirSync(join(directory, 'data-2', 'orders-0'));
   assert.match((await check()).stderr, /instance 2 has replicas: instance 1 would form a second cluster\nhint: add --join/);
   assert.equal((await check('--join', 'localhost:9202')).code, 0);
+  const asUnit = await jackdaw(['server', 'check-config', '--data-dir', join(directory, 'data'), '--brokers', '1']);
+  assert.match(asUnit.stderr, /instance 1 would form a second cluster/);
+});
+
+test('a sole voter that has lost its data is not restarted into a new cluster', needsSignals, async (context) => {
+  const { start, directory, adminPort } = await newMachine(context);
+  const unit = start('--brokers', '2', '--node-id', '1');
+  await unit.whenServing();
+  process.kill(unit.pidOf(1), 'SIGKILL');
+  renameSync(join(directory, 'data'), join(directory, 'unmounted'));
+  await until('it refuses', () => (unit.output.stdout + unit.output.stderr).includes('it would form a new, empty cluster'));
+  assert.match(await fetchText(adminPort, '/health/ready'), /^503/);
+  assert.ok(!existsSync(join(directory, 'data', 'meta.properties')));
 });
 
 test('a config from a pipe is rejected if it would be read twice', { skip: process.platform === 'win32' }, async (context) => {
