@@ -148,6 +148,12 @@ export const knownDifferences: readonly KnownDifference[] = [
   },
   {
     api: 'StreamsGroupHeartbeat',
+    label: 'a second thread has the same endpoint',
+    path: 'partitionsByUserEndpoint',
+    reason: "an endpoint's threads share one entry, because Kafka Streams 4.2.0 keeps only the last entry of each endpoint",
+  },
+  {
+    api: 'StreamsGroupHeartbeat',
     label: 'joins again',
     path: '',
     reason:

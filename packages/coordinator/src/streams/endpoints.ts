@@ -1,9 +1,13 @@
 /**
  * The table that shows each member which endpoint serves which partitions, so that applications can route interactive queries.
  *
+ * Kafka sends an entry for each thread. Here the threads of an endpoint share one entry, because Kafka Streams 4.2.0 keeps only
+ * the last entry of each endpoint.
+ *
  * A member receives the table whenever its endpoint epoch differs from the group's. The epoch is not stored. It is 0 for an empty
  * table, and otherwise counts up from the wall-clock time, so that a new coordinator does not repeat its predecessor's epochs.
  */
+import { expectDefined, grouped } from '@jackdaw/base';
 import { int32Max } from '@jackdaw/protocol';
 import type { ShardState } from '../shard-state.ts';
 import type { EndpointTable, StreamsGroup } from './group.ts';
@@ -56,9 +60,10 @@ function buildTable({ topics }: ShardState, { members, extension, metadataHash }
     partitionLists.set(tasks, { metadataHash, list });
     return list;
   };
-  return withEndpoint.map(({ userEndpoint, active, standby }) => ({
-    userEndpoint,
-    activePartitions: partitionsOf(active),
-    standbyPartitions: partitionsOf(standby),
+  const byEndpoint = grouped(withEndpoint, ({ userEndpoint: { host, port } }) => `${host}:${port}`);
+  return Array.from(byEndpoint.values(), (threads) => ({
+    userEndpoint: expectDefined(threads[0], 'every endpoint has a thread').userEndpoint,
+    activePartitions: threads.flatMap(({ active }) => partitionsOf(active)),
+    standbyPartitions: threads.flatMap(({ standby }) => partitionsOf(standby)),
   }));
 }

@@ -225,6 +225,10 @@ test('the endpoint table is sent after every change, including a departure and a
   assert.deepEqual(tableOf('a1'), ['a1 orders:0', 'b1 orders:1']);
   app.beat('b1', { memberEpoch: -1 });
   assert.deepEqual(tableOf('a1'), ['a1 orders:0,1']);
+  app.beat('a2', { userEndpoint: { host: 'a1', port: 80 } });
+  app.settle('a1', 'a2');
+  app.thread('a1').endpointEpoch = -1;
+  assert.deepEqual(tableOf('a1'), ['a1 orders:0,orders:1'], 'the threads of an endpoint share an entry');
 });
 
 test('one member at a time is asked for the topology description, and a new coordinator asks again', () => {

@@ -74,7 +74,7 @@ export const streamsGroupHeartbeatResponse = message(
     warmupTasks: changedTasks,
     topologyDescriptionRequired: since(1, boolean, false),
     endpointInformationEpoch: int32,
-    /** One entry for each member that has an endpoint. Null if the member's `endpointInformationEpoch` is current. */
+    /** An endpoint may have several entries. Null if the member's `endpointInformationEpoch` is current. */
     partitionsByUserEndpoint: withDefault(
       nullable(array({ userEndpoint: endpoint, activePartitions: topicPartitions, standbyPartitions: topicPartitions })),
       null,

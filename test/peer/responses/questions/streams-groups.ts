@@ -314,6 +314,14 @@ const standbyQuestions = [
   standing('the second process leaves', { memberId: 'two', memberEpoch: -1 }),
 ];
 
+const threads = beats('two threads', { ...table, ...endpoint(1), processId: 'p' });
+const threadQuestions = [
+  threads('the first thread joins', {}),
+  threads('a second thread has the same endpoint', { memberId: 'two' }),
+  threads('the first thread leaves', { memberEpoch: -1 }),
+  threads('the second thread leaves', { memberId: 'two', memberEpoch: -1 }),
+];
+
 const statics = beats('static streams', { ...table, instanceId: 'first', processId: 'p' });
 const instance = { instanceId: 'first' };
 const staticQuestions = [
@@ -335,5 +343,6 @@ export const streamsGroupQuestions: readonly Question[] = [
   ...topicQuestions,
   ...streamingQuestions,
   ...standbyQuestions,
+  ...threadQuestions,
   ...staticQuestions,
 ];
