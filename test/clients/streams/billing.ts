@@ -39,6 +39,10 @@ export class Billing {
     this.#brokers = brokers;
     this.#cluster = cluster;
     this.#producer = new Producer(cluster);
+    // A signal may end this process before `close` runs.
+    process.once('exit', () => {
+      for (const { child } of this.#instances.values()) child.kill('SIGKILL');
+    });
   }
 
   async prepare(): Promise<void> {

@@ -47,7 +47,6 @@ const stopAll = async (): Promise<void> => {
     await Promise.all([brokers.stopAll('SIGKILL'), cluster.close()]);
   }
 };
-for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => void stopAll().finally(() => process.exit(1)));
 
 try {
   await billing.prepare();
