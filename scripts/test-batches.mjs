@@ -42,5 +42,6 @@ function needsOwnProcess(path) {
 
 /** @param {string} path */
 function suiteSource(path) {
-  return `describe(${JSON.stringify(path)}, async () => void (await import(${JSON.stringify(pathToFileURL(root + path).href)})));`;
+  const url = pathToFileURL(root + path).href;
+  return `describe(${JSON.stringify(path)}, async () => void (await import(${JSON.stringify(url)})));`;
 }
