@@ -14,7 +14,6 @@ import { RaftLog } from './log.ts';
 import type { RaftMessage } from './messages.ts';
 import type { Duplicate, Progress } from './progress.ts';
 import type { Divergence, HardState, RaftRole, VoterChange, VoterChangeState } from './types.ts';
-import type { UnverifiedLog } from './unverified-log.ts';
 
 /** A requested voter change that has not completed. */
 export interface PendingChange {
@@ -108,6 +107,19 @@ export interface RaftCore {
   changeState: VoterChangeState[];
   /** The last hard state that the driver has persisted. A candidate's vote for itself counts only once it is here. */
   durable: HardState;
+}
+
+export interface LogEnd {
+  readonly lastTerm: Term;
+  readonly lastIndex: RaftIndex;
+}
+
+/** See unverified-log.ts. */
+export interface UnverifiedLog {
+  /** The log end in each voter's latest pre-vote. */
+  readonly logEnds: Map<NodeId, LogEnd>;
+  /** The highest commit index that a leader has reported. */
+  leaderCommitIndex: RaftIndex;
 }
 
 export function createCore(options: RaftOptions): RaftCore {

@@ -9,21 +9,9 @@
  * The restriction ends when the node has caught up with a leader. A sole voter has no one to ask, and is not restricted.
  */
 
-import type { NodeId, RaftIndex, Term } from '@jackdaw/base';
-import { isCounted, otherVoters, type RaftCore } from './core.ts';
+import type { RaftIndex } from '@jackdaw/base';
+import { isCounted, otherVoters, type LogEnd, type RaftCore } from './core.ts';
 import type { PreVote } from './messages.ts';
-
-export interface LogEnd {
-  readonly lastTerm: Term;
-  readonly lastIndex: RaftIndex;
-}
-
-export interface UnverifiedLog {
-  /** The log end in each voter's latest pre-vote. */
-  readonly logEnds: Map<NodeId, LogEnd>;
-  /** The highest commit index that a leader has reported. */
-  leaderCommitIndex: RaftIndex;
-}
 
 export function recordLogEnd(core: RaftCore, { from, directoryId, lastTerm, lastIndex }: PreVote): void {
   if (isCounted(core, from, directoryId)) core.unverifiedLog?.logEnds.set(from, { lastTerm, lastIndex });
