@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path';
 import type { BrokerConfig } from '@jackdaw/broker';
 import { UsageError } from '../failure.ts';
 import { configuredPorts, instanceDirectory, unitPortShift } from '../server-instance.ts';
-import { directoriesOf, firstInstanceWithReplicas, highestFormattedInstance, wouldFormCluster } from './unit-state.ts';
+import { directoriesOf, firstUsedInstance, highestFormattedInstance, storedNodeId, wouldFormCluster } from './unit-state.ts';
 
 interface CheckedBroker {
   readonly instance: number;
@@ -41,21 +41,23 @@ export function expectUsable(config: BrokerConfig, count: number): void {
 
 /** A sole voter without data would form a new, empty cluster, which the other instances could not join. */
 export function expectFirstHasData(config: BrokerConfig): void {
-  const highest = highestFormattedInstance(config);
-  if (!wouldFormCluster(config) || highest === 1) return;
+  if (!wouldFormCluster(config)) return;
+  // All instances of a new cluster may have been formatted in advance.
+  const other = storedNodeId(config, 1) === null ? highestFormattedInstance(config) : (firstUsedInstance(config) ?? 1);
+  if (other === 1) return;
   throw new UsageError(
-    `${directoriesOf(config)} is empty, but instance ${highest} has data: instance 1 would form a new cluster`,
+    `${directoriesOf(config)} has no metadata, but instance ${other} has data: instance 1 would form a new cluster`,
     "mount or restore that directory, or add --join with another voter's address if the cluster has one; " +
       "for a new cluster, move the other instances' directories away",
   );
 }
 
-/** Separate instances of a new cluster start in any order, so only replicas show that the cluster already exists. */
+/** Separate instances of a new cluster start in any order, so a formatted directory does not show that the cluster exists. */
 export function expectNoSecondCluster(config: BrokerConfig): void {
-  const other = wouldFormCluster(config) ? firstInstanceWithReplicas(config) : null;
+  const other = wouldFormCluster(config) ? firstUsedInstance(config) : null;
   if (other === null) return;
   throw new UsageError(
-    `${directoriesOf(config)} is empty, but instance ${other} has replicas: instance 1 would form a second cluster`,
+    `${directoriesOf(config)} has no metadata, but instance ${other} has data: instance 1 would form a second cluster`,
     'add --join HOST:PORT with the controller listener of a running instance; ' +
       "for a new cluster, move the other instances' directories away",
   );

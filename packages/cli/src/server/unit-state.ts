@@ -20,6 +20,7 @@ export interface UnitState {
 type Directories = Pick<BrokerConfig, 'logDirs' | 'metadataLogDir'>;
 
 const fileName = 'brokers.json';
+const registrationFile = 'last-registration.json';
 /** Directories that end in `-delete` or `-stray` no longer belong to a replica. */
 const replicaDirectory = /-\d+(\.[\w-]+-future)?$/;
 
@@ -64,11 +65,11 @@ export function storedNodeId(first: Directories, instance: number): number | nul
   return Number.isInteger(id) ? id : null;
 }
 
-/** Returns the lowest instance after the first that has a replica, or null. */
-export function firstInstanceWithReplicas({ logDirs }: Directories): number | null {
+/** Returns the lowest instance after the first that has a replica or has registered with a cluster, or null. */
+export function firstUsedInstance({ logDirs }: Directories): number | null {
   for (let instance = 2; instance <= maxBrokers; instance++) {
     const entries = logDirs.flatMap((path) => entriesOf(instanceDirectory(path, instance)));
-    if (entries.some((name) => replicaDirectory.test(name))) return instance;
+    if (entries.some((name) => name === registrationFile || replicaDirectory.test(name))) return instance;
   }
   return null;
 }
@@ -77,10 +78,10 @@ export function directoriesOf({ logDirs, metadataLogDir }: Directories): string 
   return [...new Set([...logDirs, metadataLogDir])].join(',');
 }
 
-/** Whether the broker has no data, and knows no other voter to ask for the cluster. */
+/** Whether the broker has no metadata, even if it is formatted, and knows no other voter to ask for the cluster. */
 export function wouldFormCluster(config: BrokerConfig): boolean {
   const isSoleVoter = config.bootstrapServers.length === 0 && config.voters.every(({ id }) => id === config.nodeId);
-  return isSoleVoter && storedNodeId(config, 1) === null;
+  return isSoleVoter && !existsSync(join(config.metadataLogDir, 'raft', 'CURRENT'));
 }
 
 /** Throws if a broker that the supervisor restarts would come back as a different broker, and abandon its replicas. */

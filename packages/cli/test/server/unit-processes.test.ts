@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdirSync, renameSync, rmSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, rmSync, readFileSync, writeFileSync } from 'node:fs';
 import { get } from 'node:https';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
@@ -219,7 +219,7 @@ test('a unit warns about an instance whose data has disappeared', async (context
   assert.deepEqual(stdout.match(/instance \d ran before/g), ['instance 2 ran before']);
   rmSync(join(directory, 'data'), { recursive: true });
   const withoutVoter = await jackdaw(['server', 'check-config', '--data-dir', join(directory, 'data'), '--brokers', '4']);
-  assert.match(withoutVoter.stderr, /data is empty, but instance 3 has data/);
+  assert.match(withoutVoter.stderr, /data has no metadata, but instance 3 has data/);
   assert.equal(withoutVoter.code, 2);
 });
 
@@ -246,7 +246,7 @@ test('--instance 1 without data does not form a second cluster beside instances 
   mkdirSync(join(directory, 'data-2', 'raft'), { recursive: true });
   assert.equal((await check()).code, 0);
   mkdirSync(join(directory, 'data-2', 'orders-0'));
-  assert.match((await check()).stderr, /instance 2 has replicas: instance 1 would form a second cluster\nhint: add --join/);
+  assert.match((await check()).stderr, /instance 2 has data: instance 1 would form a second cluster\nhint: add --join/);
   assert.equal((await check('--join', 'localhost:9202')).code, 0);
   const asUnit = await jackdaw(['server', 'check-config', '--data-dir', join(directory, 'data'), '--brokers', '1']);
   assert.match(asUnit.stderr, /instance 1 would form a second cluster/);
@@ -257,10 +257,15 @@ test('a sole voter that has lost its data is not restarted into a new cluster', 
   const unit = start('--brokers', '2', '--node-id', '1');
   await unit.whenServing();
   process.kill(unit.pidOf(1), 'SIGKILL');
-  renameSync(join(directory, 'data'), join(directory, 'unmounted'));
+  const data = join(directory, 'data');
+  for (const name of readdirSync(data)) if (name !== 'meta.properties') rmSync(join(data, name), { recursive: true });
   await until('it refuses', () => (unit.output.stdout + unit.output.stderr).includes('it would form a new, empty cluster'));
   assert.match(await fetchText(adminPort, '/health/ready'), /^503/);
-  assert.ok(!existsSync(join(directory, 'data', 'meta.properties')));
+  assert.ok(!existsSync(join(data, 'raft')));
+  await unit.stop('SIGKILL');
+  const again = start('--brokers', '2', '--node-id', '1');
+  assert.equal(await again.ended, 2);
+  assert.match(again.output.stderr, /has no metadata, but instance 2 has data/);
 });
 
 test('a config from a pipe is rejected if it would be read twice', { skip: process.platform === 'win32' }, async (context) => {
