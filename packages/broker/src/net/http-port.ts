@@ -58,7 +58,7 @@ function newServer(tls: HttpTls | null, options: HttpOptions, listener: Listener
     },
     listener,
   );
-  paceHandshakes(server);
+  paceHandshakes(server, handshakeTimeoutMs);
   tls.serve(server);
   return server;
 }

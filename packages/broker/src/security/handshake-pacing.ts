@@ -17,8 +17,8 @@ interface Handshakes {
   readonly waiting: Set<Socket>;
 }
 
-/** Call this before adding other `connection` listeners, which are not delayed. */
-export function paceHandshakes(server: Server): void {
+/** Call this before adding other `connection` listeners, which are not delayed. `timeoutMs` limits the wait for the first byte. */
+export function paceHandshakes(server: Server, timeoutMs: number): void {
   const starters = server.listeners('connection') as ((this: Server, socket: Socket) => void)[];
   const byAddress = new Map<string | undefined, Handshakes>();
 
@@ -44,13 +44,20 @@ export function paceHandshakes(server: Server): void {
 
   server.removeAllListeners('connection');
   server.on('connection', (socket: Socket) => {
-    const address = socket.remoteAddress;
-    const handshakes = byAddress.get(address) ?? { running: new Map(), waiting: new Set() };
-    byAddress.set(address, handshakes);
     // An error closes the socket. Until TLS takes over, nothing else listens for it.
-    socket.on('error', () => undefined).once('close', () => handshakes.waiting.delete(socket));
-    handshakes.waiting.add(socket);
-    startWaiting(address, handshakes);
+    socket.on('error', () => undefined);
+    // A silent connection takes no slot.
+    const timer = setTimeout(() => socket.destroy(), timeoutMs).unref();
+    socket.once('close', () => clearTimeout(timer));
+    socket.once('readable', () => {
+      clearTimeout(timer);
+      if (socket.readableLength === 0) return void socket.destroy();
+      const address = socket.remoteAddress;
+      const handshakes = byAddress.get(address) ?? { running: new Map(), waiting: new Set() };
+      byAddress.set(address, handshakes);
+      handshakes.waiting.add(socket.once('close', () => handshakes.waiting.delete(socket)));
+      startWaiting(address, handshakes);
+    });
   });
   server.on('secureConnection', ({ remoteAddress, remotePort }) => byAddress.get(remoteAddress)?.running.get(remotePort)?.());
 }

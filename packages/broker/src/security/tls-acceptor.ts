@@ -57,7 +57,7 @@ export class TlsAcceptor {
       rejectUnauthorized: false,
       ...(contexts !== null && { SNICallback: (name: string, choose: ChooseContext) => choose(null, contexts.contextFor(name)) }),
     });
-    paceHandshakes(this.#server);
+    paceHandshakes(this.#server, handshakeTimeoutMs);
     contexts?.serve(this.#server, others);
     this.#server.on('secureConnection', (socket) => this.#onSecure(socket));
     this.#server.on('tlsClientError', (error, socket) => {

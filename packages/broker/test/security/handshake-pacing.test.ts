@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect as connectTcp, type AddressInfo, type Socket } from 'node:net';
 import { test } from 'node:test';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { connect, createServer } from 'node:tls';
 import { issueCertificate } from '@jackdaw/pki';
 import { maxHandshakesPerAddress, paceHandshakes } from '../../src/security/handshake-pacing.ts';
@@ -13,7 +14,7 @@ test('handshakes beyond the limit wait for a free or expired slot, and other add
   const server = createServer({ key, cert: certificate }, (socket) => socket.on('error', () => undefined).end('hello'));
   let started = 0;
   server.on('connection', () => started++);
-  paceHandshakes(server);
+  paceHandshakes(server, 60_000);
   const accepted: Socket[] = [];
   server.on('connection', (socket: Socket) => accepted.push(socket));
   await once(server.listen(0, '127.0.0.1'), 'listening');
@@ -27,17 +28,26 @@ test('handshakes beyond the limit wait for a free or expired slot, and other add
   const greeting = async (socket: Socket): Promise<string> =>
     String(await once(connect({ socket, rejectUnauthorized: false }), 'data'));
 
-  const idle: Socket[] = [];
-  for (let i = 0; i < maxHandshakesPerAddress; i++) idle.push(await open('127.0.0.1'));
-  const first = greeting(await open('127.0.0.1'));
-  assert.equal(await greeting(await open('127.0.0.2')), 'hello');
-  assert.equal(started, maxHandshakesPerAddress + 1);
-  idle[0]?.destroy();
-  assert.equal(await first, 'hello');
+  const stall = async (): Promise<Socket> => {
+    const [socket, before] = [await open('127.0.0.1'), started];
+    socket.write(Buffer.of(0x16));
+    while (started === before) await nextTurn();
+    return socket;
+  };
 
   await open('127.0.0.1');
+  const stalled: Socket[] = [];
+  for (let i = 0; i < maxHandshakesPerAddress; i++) stalled.push(await stall());
+  const first = greeting(await open('127.0.0.1'));
+  assert.equal(await greeting(await open('127.0.0.2')), 'hello');
+  assert.equal(started, maxHandshakesPerAddress + 1, 'neither the silent connection nor the waiting one has started');
+  stalled[0]?.destroy();
+  assert.equal(await first, 'hello');
+
+  await stall();
   const second = greeting(await open('127.0.0.1'));
-  assert.equal(started, maxHandshakesPerAddress + 3);
+  assert.equal(await greeting(await open('127.0.0.2')), 'hello');
+  assert.equal(started, maxHandshakesPerAddress + 4);
   context.mock.timers.tick(1_000);
   assert.equal(await second, 'hello');
 });

@@ -40,8 +40,7 @@ const ports: ReadonlyMap<string, Port> = new Map([
   ['clients, certificate requested', { hello: apiVersions, answers: ['nothing', ...good] }],
   // This listener ignores certificates and requires SASL.
   ['clients with a login', { hello: metadata, answers: [] }],
-  // A client certificate gets no further than HTTP/2 here. See test/security/broker-links.test.ts.
-  ['brokers', { hello: http2, alpn: 'h2', answers: good }],
+  ['brokers', { hello: http2, alpn: 'h2', answers: ['a broker'] }],
   ['admin', { hello: scrape, answers: good }],
 ]);
 
