@@ -8,7 +8,8 @@
 import { apiError, brokerKeyNamed, configResourceTypes, ConfigView, listenerKeyOf, type ApiError } from '@jackdaw/metadata';
 import { expectReplacement } from '../security/certificate-rules.ts';
 import { isLocationKey, ListenerSettings } from '../security/listener-settings.ts';
-import { readTlsIdentity, TlsSettingError, type TlsIdentity } from '../security/tls-identity.ts';
+import { checkTlsSettings } from '../security/tls-contexts.ts';
+import { TlsSettingError, type TlsIdentity } from '../security/tls-identity.ts';
 import type { BrokerServices } from './broker-services.ts';
 import type { AlteredResource } from './config-alterations.ts';
 
@@ -40,6 +41,11 @@ export function checkListenerChanges(
     const remedy = `set it in the broker's config file and restart${alternative}`;
     return apiError('INVALID_REQUEST', `${name} is read only at startup: ${remedy}`);
   }
+  const ignored = configs.find(({ name, value }) => value !== null && isIgnoredTlsName(name));
+  if (ignored !== undefined) {
+    const remedy = 'write it in lower case, as listener.name.<listener>.ssl.<key>';
+    return apiError('INVALID_REQUEST', `${ignored.name} would have no effect: ${remedy}`);
+  }
   const changes = configs.flatMap(({ name, value }) => {
     const found = listenerKeyOf(name);
     return found === null ? [] : [{ name, value, ...found }];
@@ -61,6 +67,13 @@ export function checkListenerChanges(
   return null;
 }
 
+/** A listener looks up a dynamic TLS setting only with its own prefix, in lower case. */
+function isIgnoredTlsName(name: string): boolean {
+  const found = listenerKeyOf(name);
+  if (found === null) return name === 'ssl.enabled.protocols' || name === 'ssl.cipher.suites';
+  return found.key.name.startsWith('ssl.') && (found.mechanism !== null || name !== name.toLowerCase());
+}
+
 function changed(view: ConfigView, changes: readonly { readonly name: string; readonly value: string | null }[]): ConfigView {
   const { dynamicBroker, dynamicDefault, staticBroker } = view.layers;
   const overrides = new Map(dynamicBroker);
@@ -78,7 +91,7 @@ function problemOf(
   { before, nowMs }: { readonly before: TlsIdentity | null; readonly nowMs: number },
 ): string | null {
   try {
-    const after = readTlsIdentity(settings);
+    const after = checkTlsSettings(settings);
     if (before !== null) expectReplacement(settings, { before, after, nowMs });
     return null;
   } catch (error) {

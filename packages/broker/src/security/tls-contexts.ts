@@ -2,7 +2,8 @@
  * The server-side TLS contexts of one listener, which are rebuilt when its certificates are replaced.
  *
  * Open connections keep the old certificate, and new connections get the new one. A replacement that cannot be read or would
- * break clients (a different subject, a missing host name) is logged and ignored.
+ * break clients (a different subject, a missing host name) is logged and ignored. A new trust store still applies then, because
+ * it may revoke a CA.
  */
 import { constants } from 'node:crypto';
 import { createSecureContext, type SecureContext, type SecureContextOptions, type Server, type TlsOptions } from 'node:tls';
@@ -10,7 +11,15 @@ import { errorMessageOf } from '@jackdaw/base';
 import { openSslCipher, protocolRange, trustOptions } from '@jackdaw/client/security';
 import { expectReplacement, nextRevalidationMs } from './certificate-rules.ts';
 import type { ListenerSettings } from './listener-settings.ts';
-import { fingerprintOf, pemOfChain, readTlsIdentity, soonestExpiry, TlsSettingError, type TlsIdentity } from './tls-identity.ts';
+import {
+  fingerprintOf,
+  pemOfChain,
+  readTlsIdentity,
+  soonestExpiry,
+  TlsSettingError,
+  trustStoreOf,
+  type TlsIdentity,
+} from './tls-identity.ts';
 
 interface Loaded {
   readonly identity: TlsIdentity;
@@ -84,18 +93,45 @@ export class TlsContexts {
   refresh(nowMs: number): boolean {
     const fingerprint = fingerprintOf(this.#settings);
     if (fingerprint === this.#loaded.fingerprint && nowMs < this.#revalidateAtMs) return false;
-    const { identity: before } = this.#loaded;
     this.#loaded = { ...this.#loaded, fingerprint };
     this.#revalidateAtMs = Number.POSITIVE_INFINITY;
+    try {
+      this.#replaceAll(nowMs);
+    } catch (error) {
+      this.#tryReplaceTrustStore();
+      throw error;
+    }
+    return true;
+  }
+
+  #replaceAll(nowMs: number): void {
+    const { identity: before } = this.#loaded;
     const next = load(this.#settings);
     const replacement = { before, after: next.identity, nowMs };
     this.#revalidateAtMs = nextRevalidationMs(replacement);
     expectReplacement(this.#settings, replacement);
-    for (const validate of this.#validators) validate(next.identity, before);
+    this.#activate(next);
     this.#revalidateAtMs = Number.POSITIVE_INFINITY;
+  }
+
+  /** Combines the configured trust store with the current keys, protocols and ciphers, if it is usable by itself. */
+  #tryReplaceTrustStore(): void {
+    try {
+      const trusted = trustStoreOf(this.#settings)?.trusted;
+      if (trusted === undefined) return;
+      const options = this.#loaded.options.map((one) => ({ ...one, ...trustOptions(trusted) }));
+      const contexts = options.map((one) => createSecureContext(one));
+      this.#activate({ ...this.#loaded, identity: { ...this.#loaded.identity, trusted }, options, contexts });
+    } catch (error) {
+      // The caller reports why the whole replacement failed.
+      if (!(error instanceof TlsSettingError)) throw error;
+    }
+  }
+
+  #activate(next: Loaded): void {
+    for (const validate of this.#validators) validate(next.identity, this.identity);
     this.#loaded = next;
     for (const [server, others] of this.#servers) this.#install(server, others);
-    return true;
   }
 
   /**
@@ -114,6 +150,11 @@ export class TlsContexts {
  * verification, even if the certificate has since expired or its CA has been removed from the trust store.
  */
 export const noResumption = constants.SSL_OP_NO_TICKET;
+
+/** Loads the certificates, protocols and ciphers without using them. Throws {@link TlsSettingError}. */
+export function checkTlsSettings(settings: ListenerSettings): TlsIdentity {
+  return load(settings).identity;
+}
 
 function load(settings: ListenerSettings): Loaded {
   const fingerprint = fingerprintOf(settings);

@@ -95,7 +95,7 @@ function readKeyFile(path: string): Buffer {
   return Buffer.concat(secretFiles.flatMap((name) => [readFileSync(join(path, name)), Buffer.from('\n')]));
 }
 
-function trustStoreOf(settings: ListenerSettings): KeyStore | null {
+export function trustStoreOf(settings: ListenerSettings): KeyStore | null {
   const text = inlineText(settings, 'ssl.truststore.certificates', 'ssl.truststore.location');
   if (text !== null) return explained(settings.nameOf('ssl.truststore.certificates'), () => readPem(unfolded(text), null));
   const path = settings.string('ssl.truststore.location');

@@ -11,20 +11,23 @@ import { ListenerSettings } from '../../src/security/listener-settings.ts';
 import { readTlsIdentity } from '../../src/security/tls-identity.ts';
 import { certificateOf, loopback, startSecured, tlsSettings } from './secured-brokers.ts';
 
-test('a dynamic change of a key that listeners read only at startup is rejected', async (context) => {
+test('a dynamic TLS setting that would not be applied is rejected', async (context) => {
   const { broker, bootstrapServers } = await startSecured(context, {
     listeners: 'PLAINTEXT://127.0.0.1:0,SSL://127.0.0.1:0',
     ...tlsSettings(),
   });
   const cluster = await Cluster.connect({ bootstrapServers });
   context.after(() => cluster.close());
-  for (const [name, value] of [
-    ['ssl.client.auth', 'required'],
-    ['ssl.endpoint.identification.algorithm', 'https'],
+  for (const [key, value, expected] of [
+    ['listener.name.ssl.ssl.client.auth', 'required', /is read only at startup/],
+    ['listener.name.ssl.ssl.endpoint.identification.algorithm', 'https', /is read only at startup/],
+    ['listener.name.ssl.ssl.cipher.suites', 'TLS_AES_256_GCM_SHA348', /none of these cipher suites/],
+    ['listener.name.ssl.ssl.enabled.protocols', 'TLSv1.4', /must include TLSv1.2 or TLSv1.3/],
+    ['listener.name.SSL.ssl.enabled.protocols', 'TLSv1.3', /would have no effect/],
+    ['ssl.enabled.protocols', 'TLSv1.3', /would have no effect/],
   ] as const) {
-    const change = { operation: 'set', key: `listener.name.ssl.${name}`, value } as const;
-    const { error } = await alterConfigs(cluster, { type: 'broker', name: String(broker.nodeId) }, [change]);
-    assert.match(String(error), /is read only at startup/);
+    const resource = { type: 'broker', name: String(broker.nodeId) } as const;
+    assert.match(String((await alterConfigs(cluster, resource, [{ operation: 'set', key, value }])).error), expected);
   }
 });
 

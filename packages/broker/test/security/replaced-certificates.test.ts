@@ -180,3 +180,16 @@ test('config validation warns once about certificates that peers will reject', (
   const unchecked = { 'advertised.listeners': 'SSL://kafka.example:9092', 'ssl.endpoint.identification.algorithm': '' };
   assert.doesNotMatch(warningsOf({ ...tlsSettings(), ...unchecked }), /certificate/);
 });
+
+test('a new trust store applies even if the new certificate is rejected', (context) => {
+  const { contexts, install, shown } = installed(context, textOf(brokers({})));
+  const before = shown();
+  install(textOf(brokers(days(-9, -2))), others.certificate);
+  assert.throws(() => contexts.refresh(Date.now()), /expired/);
+  assert.equal(shown(), before);
+  assert.deepEqual(
+    contexts.identity.trusted?.map(({ subject }) => subject),
+    ['CN=others'],
+  );
+  assert.ok(String(contexts.options.ca).includes(others.certificate.trim()));
+});
