@@ -54,7 +54,7 @@ export const groupRows: Record<string, (tenants: Tenants) => Promise<void>> = {
     await cluster.waitFor('tasks', () => thread.hasTasks(), 60_000);
 
     const topicConfigs = [{ key: 'mirror.name', value: 'any' }];
-    await reports(threadOf('red.copier', { name: 'red.copy', topicConfigs }), /needs ALTER_CONFIGS on the cluster/);
+    await reports(threadOf('red.copier', { name: 'red.copier-store', topicConfigs }), /needs ALTER_CONFIGS on the cluster/);
     assert.ifError((await alterQuotas(admin.kafka, { user: 'red' }, { controller_mutation_rate: 0.01 })).error);
     await settle();
     await reports(
@@ -66,15 +66,15 @@ export const groupRows: Record<string, (tenants: Tenants) => Promise<void>> = {
   },
 
   "Show a streams group's topology and processors": async ({ red, blue, grant, revoke }) => {
-    assert.equal(await red.createTopic('red.shown'), 'NONE');
-    await new StreamThread(red.kafka, 'red.shown', topologyOf('red.shown')).heartbeat();
-    assert.equal((await describeGroup(red.kafka, 'red.shown')).group?.streams?.tasks.length, 1);
-    assert.match(await blue.console.errorOf('GET', '/groups/red.shown/processors'), /GROUP_AUTHORIZATION_FAILED/);
-    const acl = allow('blue', 'DESCRIBE', 'GROUP:red.shown');
+    assert.equal(await red.createTopic('red.drawn'), 'NONE');
+    await new StreamThread(red.kafka, 'red.drawn', topologyOf('red.drawn')).heartbeat();
+    assert.equal((await describeGroup(red.kafka, 'red.drawn')).group?.streams?.tasks.length, 1);
+    assert.match(await blue.console.errorOf('GET', '/groups/red.drawn/processors'), /GROUP_AUTHORIZATION_FAILED/);
+    const acl = allow('blue', 'DESCRIBE', 'GROUP:red.drawn');
     await grant(acl);
-    assert.equal((await describeGroup(blue.kafka, 'red.shown')).error?.codeName, 'TOPIC_AUTHORIZATION_FAILED');
-    await assert.rejects(describeProcessors(blue.kafka, 'red.shown'), { codeName: 'TOPIC_AUTHORIZATION_FAILED' });
-    assert.match(await blue.console.errorOf('GET', '/groups/red.shown'), /TOPIC_AUTHORIZATION_FAILED/);
+    assert.equal((await describeGroup(blue.kafka, 'red.drawn')).error?.codeName, 'TOPIC_AUTHORIZATION_FAILED');
+    await assert.rejects(describeProcessors(blue.kafka, 'red.drawn'), { codeName: 'TOPIC_AUTHORIZATION_FAILED' });
+    assert.match(await blue.console.errorOf('GET', '/groups/red.drawn'), /TOPIC_AUTHORIZATION_FAILED/);
     await revoke(acl);
   },
 };
