@@ -17,7 +17,7 @@ interface Handshakes {
   readonly waiting: Set<Socket>;
 }
 
-/** Call this before adding other `connection` listeners, which are not delayed. `timeoutMs` limits the wait for the first byte. */
+/** Call this before adding other `connection` listeners, which are not delayed. `timeoutMs` applies to the first byte. */
 export function paceHandshakes(server: Server, timeoutMs: number): void {
   const starters = server.listeners('connection') as ((this: Server, socket: Socket) => void)[];
   const byAddress = new Map<string | undefined, Handshakes>();
