@@ -3,7 +3,7 @@
  * again once the mistake is corrected (B16).
  */
 import assert from 'node:assert/strict';
-import { mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
@@ -87,6 +87,20 @@ test('the only voter notices its missing metadata without partitions, and starts
   for (const name of readdirSync(two)) if (name !== 'meta.properties') rmSync(join(two, name), { recursive: true });
   mkdirSync(join(one, 'raft'));
   assert.equal((await (await BrokerProcess.start(options)).stop()).code, 0);
+});
+
+test('a node that was stopped while it joined a cluster does not elect itself', async (context) => {
+  const { one, options } = await singleNode(context);
+  const [absentPort] = await freePorts(1);
+  // A formatted node opens its storage without waiting for the quorum, as it would after one response.
+  mkdirSync(one);
+  writeFileSync(join(one, 'meta.properties'), 'version=1\ncluster.id=abc\nnode.id=1\ndirectory.id=AQIDBAUGBwgJCgsMDQ4PEA\n');
+  const settings = ['controller.quorum.voters=', `controller.quorum.bootstrap.servers=127.0.0.1:${absentPort}`];
+  const joining = new BrokerProcess({ ...options, settings });
+  while (joining.isRunning && !joining.output.includes('joining the cluster')) await sleep(50);
+  assert.ok(joining.isRunning, joining.output);
+  await joining.stop();
+  await expectRejected(options, 'was started to join a cluster', 'start it with --join');
 });
 
 test('B16: voters that all lack their metadata form no cluster, and a single one copies it from the others', async (context) => {

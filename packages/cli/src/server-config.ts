@@ -57,7 +57,7 @@ export async function loadServerConfig(args: ServerArgs, context: Context, unitI
   put('advertised.listeners', args['advertised-listeners']);
   put('log.dirs', args['data-dir']);
   put('controller.quorum.bootstrap.servers', args.join);
-  const sets = [...(args.set ?? [])];
+  let sets = [...(args.set ?? [])];
   const load = (): LoadedConfig => loadConfig({ file: args.config, env: context.env, sets, flags });
   const instance = unitInstance ?? args.instance;
   if (instance !== undefined && args.config !== undefined) expectRereadable(args.config, unitInstance !== undefined);
@@ -65,8 +65,11 @@ export async function loadServerConfig(args: ServerArgs, context: Context, unitI
   if (loaded.ok && instance !== undefined) {
     if (instance > 1) expectNotNested(loaded.config, instance);
     const derive = unitInstance === undefined ? instanceSettings : unitSettings;
-    // Append these settings so that they override earlier ones.
-    for (const [key, value] of derive(loaded.config, instance)) sets.push(`${key}=${value}`);
+    for (const [key, value] of derive(loaded.config, instance)) {
+      // The derived value replaces the given one, which would otherwise be reported as set twice.
+      flags.delete(key);
+      sets = [...sets.filter((set) => !set.startsWith(`${key}=`)), `${key}=${value}`];
+    }
     loaded = load();
   }
   if (!loaded.ok) {

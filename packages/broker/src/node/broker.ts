@@ -233,6 +233,7 @@ function portsOptions(parts: NodeParts): PortsOptions {
       ready: isReady(),
       image: core.metadata.image,
       voterIds: core.members.voterIds,
+      replacedVoterIds: core.replacedVoterIds,
       minIsrOf: (topicName) => services.topicConfigs.of(topicName).minInsyncReplicas,
       unreached: core.unreachedVoters.named.map(({ peer }) => peer),
       unreachedBy: parts.membership.lifecycle.unreachedBy,

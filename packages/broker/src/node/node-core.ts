@@ -14,11 +14,19 @@ import { ControllerService } from '../quorum/controller-service.ts';
 import { describeQuorum } from '../quorum/describe-quorum.ts';
 import { describeDivergence } from '../quorum/divergence.ts';
 import { MetadataState } from '../quorum/metadata-state.ts';
-import { describeWaitForMetadata, expectNoEarlierMetadata, hasRejoined, quorumDirectory } from '../quorum/missing-metadata.ts';
+import {
+  describeWaitForMetadata,
+  expectNoEarlierMetadata,
+  expectNotJoiner,
+  hasRejoined,
+  markJoiner,
+  quorumDirectory,
+} from '../quorum/missing-metadata.ts';
 import { QuorumDriver } from '../quorum/quorum-driver.ts';
 import { QuorumMembers } from '../quorum/quorum-members.ts';
 import { loadProducerIdFloor } from '../quorum/producer-id-floor.ts';
 import { RaftStore } from '../quorum/raft-store.ts';
+import { latestStoredVoters } from '../quorum/stored-image.ts';
 import { RaftTransport } from '../quorum/raft-transport.ts';
 import { boundListener } from '../config/bound-listener.ts';
 import { UnreachedVoters } from '../quorum/unreached-voters.ts';
@@ -339,6 +347,7 @@ export class NodeCore {
     const { fs, openDatabase, random, clock } = options.platform;
     const directory = quorumDirectory(options.config);
     makeDirectoryDurable(fs, directory);
+    markJoiner(fs, options.config);
     const database = await openDatabase(directory, options.onDamagedFile);
     const withDirectory = (error: unknown): never => {
       // Add the directory to the message, because the store does not know its path.
@@ -356,6 +365,12 @@ export class NodeCore {
     const floorContext = { hasLogs: options.hasLogs, wallMs: clock.wallMs() };
     const minProducerId = await loadProducerIdFloor(database, floorContext).catch(withDirectory);
     const store = await RaftStore.open(database, random).catch(withDirectory);
+    try {
+      if (latestStoredVoters(store.storage) === null) expectNotJoiner(fs, options.config);
+    } catch (error) {
+      await database.close();
+      throw error;
+    }
     return new NodeCore(options, { store, minProducerId, logVerification });
   }
 
@@ -365,6 +380,17 @@ export class NodeCore {
     const { voters, lastIndex } = this.quorum.status;
     if (this.#logVerification.isPending) return describeUnverifiedLog(quorumDirectory(config), voters.length);
     return hasLogs && lastIndex === 0 ? describeWaitForMetadata(config) : null;
+  }
+
+  /** The voters that do not count toward a majority, because their disk was replaced and they have not been readmitted yet. */
+  get replacedVoterIds(): NodeId[] {
+    const { id: ownId, directoryId: ownDirectoryId, voters, peers } = this.quorum.status;
+    const recorded = voters.find(({ id }) => id === ownId)?.directoryId ?? ownDirectoryId;
+    return [
+      ...(recorded === ownDirectoryId ? [] : [ownId]),
+      ...peers.filter(({ isCounted, directoryId }) => !isCounted && directoryId !== null).map(({ id }) => id),
+      ...[...(this.quorum.voters ?? [])].filter(([, { isVacant }]) => isVacant).map(([id]) => id),
+    ];
   }
 
   start(): void {

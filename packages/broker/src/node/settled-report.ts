@@ -22,6 +22,8 @@ export interface SettledInput {
   readonly image: MetadataImage;
   readonly minIsrOf: (topicName: string) => number;
   readonly voterIds: readonly NodeId[];
+  /** The voters with a replaced disk that do not count yet. `voterIds` may omit them. */
+  readonly replacedVoterIds: readonly NodeId[];
   /** The voters that this node cannot reach. */
   readonly unreached: readonly NodeId[];
   /** The brokers that have not connected to this one since it started. */
@@ -81,10 +83,16 @@ function reasonAbout({ count, names }: PartitionSample, what: string): string[] 
   return count === 0 ? [] : [`${count} partition(s) ${what}: ${someNames(names, count)}`];
 }
 
-function quorumReasons({ image, voterIds, unreached }: SettledInput): string[] {
-  if (voterIds.length < votersThatSpareOne) return [];
-  const away = voterIds.filter((id) => unreached.includes(id) || image.brokers.get(id)?.fenced === true);
-  if (hasVoterToSpare({ voters: voterIds.length, running: voterIds.length - away.length })) return [];
-  const downVoters = `${away.length} of ${voterIds.length} voters ${away.length > 1 ? 'are' : 'is'} down: ${away.join(', ')}`;
-  return [`the quorum cannot lose another voter while ${downVoters}`];
+function quorumReasons({ image, voterIds, replacedVoterIds, unreached }: SettledInput): string[] {
+  const all = [...new Set([...voterIds, ...replacedVoterIds])];
+  if (all.length < votersThatSpareOne) return [];
+  const down = all.filter((id) => unreached.includes(id) || image.brokers.get(id)?.fenced === true);
+  const replaced = all.filter((id) => replacedVoterIds.includes(id) && !down.includes(id));
+  if (hasVoterToSpare({ voters: all.length, running: all.length - down.length - replaced.length })) return [];
+  const describe = (ids: readonly NodeId[], state: string): string[] =>
+    ids.length === 0
+      ? []
+      : [`${ids.length} of ${all.length} voters ${ids.length > 1 ? 'are' : 'is'} ${state}: ${ids.join(', ')}`];
+  const causes = [...describe(down, 'down'), ...describe(replaced, 'catching up on a new disk')];
+  return [`the quorum cannot lose another voter while ${causes.join(', and ')}`];
 }

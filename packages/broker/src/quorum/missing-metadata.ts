@@ -17,6 +17,8 @@ import { wasRegisteredHere } from './last-registration.ts';
 
 const databaseName = 'raft';
 const formerDatabasePrefix = 'raft.old.';
+/** An empty file in the database's directory, which shows that the node was started to join an existing cluster. */
+const joinerFile = 'joiner';
 
 export class MissingMetadataError extends Error {
   override readonly name = 'MissingMetadataError';
@@ -66,10 +68,30 @@ export function checkQuorumDirectory(fs: Fs, config: BrokerConfig): void {
   expectNoEarlierMetadata(fs, config);
 }
 
+/** Records that a node without initial voters joins an existing cluster. Call this before the database is created. */
+export function markJoiner(fs: Fs, config: BrokerConfig): void {
+  const path = join(quorumDirectory(config), joinerFile);
+  if (config.voters.length > 0 || fs.stat(path) !== null) return;
+  fs.close(fs.open(path, 'write'));
+  fs.syncDirectoryNow(quorumDirectory(config));
+}
+
+/**
+ * Call this if the log has no voter set. Throws MissingMetadataError if a node that set out to join a cluster is now configured
+ * as the only voter: it would elect itself, and serve with some or none of that cluster's metadata.
+ */
+export function expectNotJoiner(fs: Fs, config: BrokerConfig): void {
+  if (!isOnlyVoter(config) || fs.stat(join(quorumDirectory(config), joinerFile)) === null) return;
+  throw new MissingMetadataError(
+    `this node was started to join a cluster, and ${quorumDirectory(config)} does not know that cluster's voters`,
+    'start it with --join or controller.quorum.bootstrap.servers again. To start a new cluster instead, move everything out of ' +
+      [...new Set([...config.logDirs, config.metadataLogDir])].join(' and '),
+  );
+}
+
 /** Call this if the database is absent or unused. Throws MissingMetadataError if this is the only voter and it has run before. */
 export function expectNoEarlierMetadata(fs: Fs, config: BrokerConfig): void {
-  const isOnlyVoter = config.voters.length === 1 && config.voters[0]?.id === config.nodeId;
-  if (!isOnlyVoter || config.bootstrapServers.length > 0) return;
+  if (!isOnlyVoter(config) || config.bootstrapServers.length > 0) return;
   const evidence = config.logDirs.flatMap((path) => describeEarlierUse(fs, path) ?? []);
   if (evidence.length === 0) return;
   throw new MissingMetadataError(
@@ -86,6 +108,10 @@ export function describeWaitForMetadata(config: BrokerConfig): string {
     'leader, and will not form a new cluster. If no leader appears, mount the disk that holds the metadata, or correct ' +
     'log.dirs or metadata.log.dir. To start a new cluster without the old topics, empty the log directories of every node'
   );
+}
+
+function isOnlyVoter({ voters, nodeId }: BrokerConfig): boolean {
+  return voters.length === 1 && voters[0]?.id === nodeId;
 }
 
 function describeEarlierUse(fs: Fs, directory: string): string | null {

@@ -17,6 +17,7 @@ function report(partitions: { isr: number[]; replicas?: number[]; addingReplicas
     nodeId: 1,
     minIsrOf: () => 2,
     voterIds: [1, 2, 3],
+    replacedVoterIds: [],
     unreached: [],
     unreachedBy: [],
     ...more,
@@ -46,4 +47,16 @@ test('an unreachable voter leaves the quorum with no voter to spare', () => {
     'the quorum cannot lose another voter while 1 of 3 voters is down: 3',
   ]);
   assert.equal(report([], { voterIds: [1] }).isOk, true, 'a single voter is never spared, and not waited for');
+});
+
+test('a voter with a replaced disk does not count, whether or not the leader has vacated its seat yet', () => {
+  for (const voterIds of [
+    [1, 2, 3],
+    [2, 3],
+  ]) {
+    assert.deepEqual(report([], { voterIds, replacedVoterIds: [1] }).reasons, [
+      'the quorum cannot lose another voter while 1 of 3 voters is catching up on a new disk: 1',
+    ]);
+  }
+  assert.equal(report([], { voterIds: [2, 3, 4, 5], replacedVoterIds: [1] }).isOk, true);
 });

@@ -6,7 +6,15 @@ import { dirname, join } from 'node:path';
 import type { BrokerConfig } from '@jackdaw/broker';
 import { UsageError } from '../failure.ts';
 import { configuredPorts, instanceDirectory, unitPortShift } from '../server-instance.ts';
-import { directoriesOf, firstUsedInstance, highestFormattedInstance, storedNodeId, wouldFormCluster } from './unit-state.ts';
+import {
+  directoriesOf,
+  firstUsedInstance,
+  highestFormattedInstance,
+  initialVoterIds,
+  storedClusterId,
+  storedNodeId,
+  wouldFormCluster,
+} from './unit-state.ts';
 
 interface CheckedBroker {
   readonly instance: number;
@@ -61,6 +69,23 @@ export function expectNoSecondCluster(config: BrokerConfig): void {
     'add --join HOST:PORT with the controller listener of a running instance; ' +
       "for a new cluster, move the other instances' directories away",
   );
+}
+
+/** Brokers of two clusters would each be healthy, and clients would see different topics on different ports. */
+export function expectOneCluster(first: BrokerConfig, brokers: readonly CheckedBroker[], votersFile: string): void {
+  const clusterId = storedClusterId(first, 1);
+  const laterIds = new Set(brokers.slice(1).map(({ nodeId }) => nodeId));
+  for (const { instance, config } of brokers.slice(1)) {
+    const hint = `move ${directoriesOf(config)} away, and instance ${instance} will join the cluster of instance 1`;
+    const otherId = storedClusterId(first, instance);
+    if (clusterId !== null && otherId !== null && otherId !== clusterId) {
+      throw new UsageError(`instance 1 belongs to cluster ${clusterId}, but instance ${instance} belongs to ${otherId}`, hint);
+    }
+    const voterIds = initialVoterIds(join(config.metadataLogDir, votersFile));
+    if (voterIds.length > 0 && voterIds.every((id) => laterIds.has(id))) {
+      throw new UsageError(`instance ${instance} was formatted with its own quorum, so it would form a second cluster`, hint);
+    }
+  }
 }
 
 export function expectOwnIds({ voters }: BrokerConfig, brokers: readonly CheckedBroker[]): void {

@@ -12,6 +12,7 @@ import { automaticCount, checkMachineSize, type RequestedBrokers } from './broke
 import {
   expectFirstHasData,
   expectNoSecondCluster,
+  expectOneCluster,
   expectOwnIds,
   expectSameDisk,
   expectSeparateDirectories,
@@ -82,6 +83,7 @@ export async function planUnit(args: UnitArgs, context: Context, { config }: Goo
   }
   expectSeparateDirectories(brokers);
   expectOwnIds(config, brokers);
+  expectOneCluster(config, brokers, await fromBroker('initialVotersFile'));
   if (count > 1) expectSameDisk(config, count);
   return { config, brokers, isShrinking, warnings };
 }

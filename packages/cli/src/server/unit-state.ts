@@ -65,6 +65,19 @@ export function storedNodeId(first: Directories, instance: number): number | nul
   return Number.isInteger(id) ? id : null;
 }
 
+export function storedClusterId(first: Directories, instance: number): string | null {
+  return metaOf(first, instance)?.get('cluster.id') ?? null;
+}
+
+/** Returns the ids that `server format` wrote to a file of initial voters. The broker reports a damaged file. */
+export function initialVoterIds(path: string): number[] {
+  try {
+    return (JSON.parse(readFileSync(path, 'utf8')) as { voters: { id: number }[] }).voters.map(({ id }) => id);
+  } catch {
+    return [];
+  }
+}
+
 /** Returns the lowest instance after the first that has a replica or has registered with a cluster, or null. */
 export function firstUsedInstance({ logDirs }: Directories): number | null {
   for (let instance = 2; instance <= maxBrokers; instance++) {

@@ -252,6 +252,23 @@ test('--instance 1 without data does not form a second cluster beside instances 
   assert.match(asUnit.stderr, /instance 1 would form a second cluster/);
 });
 
+test('a unit refuses instances that were formatted for different clusters or quorums', async (context) => {
+  const { directory } = await newMachine(context);
+  const run = (...args: string[]) => jackdaw(['server', ...args, '--data-dir', join(directory, 'data'), '--node-id', '1']);
+  const checkAfter = async (...flags: string[]) => {
+    rmSync(join(directory, 'data-2'), { recursive: true, force: true });
+    const formatted = await run('format', '--instance', '2', ...flags);
+    return formatted.stderr + (await run('check-config', '--brokers', '2')).stderr;
+  };
+  await run('format', '--standalone', '-t', 'abc');
+  assert.match(
+    await checkAfter('--standalone', '-t', 'abc'),
+    /cannot run under --brokers[^]*2 was formatted with its own quorum/,
+  );
+  assert.match(await checkAfter('-t', 'xyz'), /instance 1 belongs to cluster abc, but instance 2 belongs to xyz/);
+  assert.doesNotMatch(await checkAfter('-t', 'abc'), /error|set twice/);
+});
+
 test('a sole voter that has lost its data is not restarted into a new cluster', needsSignals, async (context) => {
   const { start, directory, adminPort } = await newMachine(context);
   const unit = start('--brokers', '2', '--node-id', '1');

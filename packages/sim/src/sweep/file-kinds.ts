@@ -45,6 +45,7 @@ export const fileKinds: ReadonlyMap<string, FileKind> = new Map([
   ['.kafka_cleanshutdown', required(/^\.kafka_cleanshutdown$/)],
   ['meta.properties', required(/^meta\.properties$/)],
   ['last-registration.json', required(/^last-registration\.json$/)],
+  ['joiner', optional(/^joiner$/)],
   ['.lock', optional(/^\.lock(-held)?$/)],
   ['.jackdaw-failed', optional(/^\.jackdaw-failed$/)],
 ]);

@@ -57,6 +57,8 @@ export const command = defineCommand({
     const voters = await firstVoters(args, config);
     if (args.standalone && voters === null)
       context.out.warn('--standalone has no effect, because controller.quorum.voters is set');
+    if (args.standalone && (args.instance ?? 1) > 1)
+      context.out.warn(`with --standalone, instance ${args.instance} forms its own cluster, and cannot run under --brokers`);
     const directories = config.logDirs.map((dir) => ({ dir, existing: readMeta(dir) }));
     const formatted = directories.find(({ existing }) => existing !== undefined)?.existing?.get('cluster.id');
     const clusterId = given ?? config.clusterId ?? formatted ?? (await idOfVoters(config, voters)) ?? randomClusterId();
