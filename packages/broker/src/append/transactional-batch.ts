@@ -3,22 +3,16 @@ import { expectDefined } from '@jackdaw/base';
 import type { Verification } from '@jackdaw/log';
 import { batchBaseSequence, batchProducerEpoch, batchProducerId, ErrorCode, errorName } from '@jackdaw/protocol';
 import { checkTransactionsEnabled } from '../transactions/transactions-enabled.ts';
-import { produceErrorOf } from '../transactions/verify-transaction.ts';
+import { firstVersionThatAddsPartitions, produceErrorOf } from '../transactions/verify-transaction.ts';
 import type { AppendRequest } from './append-request.ts';
 import { writeBatch, type CheckedBatch } from './write-batch.ts';
-
-/** Producers understand TRANSACTION_ABORTABLE from this version on. */
-const firstVersionWithAbortable = 11;
-/** From this version on, the broker adds partitions to the transaction on the producer's behalf. */
-const firstVersionThatAddsPartitions = 12;
 
 /** Writes the batch immediately if its transaction is open in this partition. Otherwise queues it for `appendFirstBatches`. */
 export function appendTransactional(request: AppendRequest, batch: CheckedBatch): void {
   const { broker, body, version, firstBatches } = request;
   const { leaderPartition, valid, result } = batch;
-  const isAbortableKnown = version >= firstVersionWithAbortable;
   const disabled = checkTransactionsEnabled(broker);
-  if (disabled !== null) return result.fail(produceErrorOf(disabled.errorCode, { isAbortableKnown }), disabled.errorMessage);
+  if (disabled !== null) return result.fail(produceErrorOf(disabled.errorCode, version), disabled.errorMessage);
   // Kafka returns this error for a transactional batch without a transactional id.
   if (body.transactionalId === null) return result.fail(ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
   const producerId = batchProducerId(valid.batches, 0);
@@ -35,7 +29,7 @@ export function appendTransactional(request: AppendRequest, batch: CheckedBatch)
     if (replica.leader !== leader) return result.fail(ErrorCode.NOT_LEADER_OR_FOLLOWER);
     if (errorCode !== ErrorCode.NONE) {
       const message = `the transaction coordinator returned ${errorName(errorCode)}`;
-      return result.fail(produceErrorOf(errorCode, { isAbortableKnown }), message);
+      return result.fail(produceErrorOf(errorCode, version), message);
     }
     const leaderError = leader.checkAppend(body.acks);
     return leaderError === ErrorCode.NONE ? writeWithinLimit(request, batch, verification) : result.fail(leaderError);

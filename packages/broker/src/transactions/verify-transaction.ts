@@ -45,14 +45,20 @@ export async function verifyTransaction(broker: TransactionalBroker, params: Ver
   }
 }
 
-/** Maps a coordinator error to one that producers understand in a Produce response. */
-export function produceErrorOf(errorCode: ErrorCode, { isAbortableKnown }: { readonly isAbortableKnown: boolean }): ErrorCode {
+/** Producers understand TRANSACTION_ABORTABLE from this version of Produce on. */
+const firstVersionWithAbortable = 11;
+/** From this version of Produce on, the broker adds partitions to the transaction on the producer's behalf. */
+export const firstVersionThatAddsPartitions = 12;
+
+/** Maps a coordinator error to one that producers understand in this version of the Produce response. */
+export function produceErrorOf(errorCode: ErrorCode, version: number): ErrorCode {
   switch (errorCode) {
     case ErrorCode.PRODUCER_FENCED:
       return ErrorCode.INVALID_PRODUCER_EPOCH;
     case ErrorCode.TRANSACTION_ABORTABLE:
-      return isAbortableKnown ? errorCode : ErrorCode.INVALID_TXN_STATE;
+      return version >= firstVersionWithAbortable ? errorCode : ErrorCode.INVALID_TXN_STATE;
     case ErrorCode.CONCURRENT_TRANSACTIONS:
+      return version >= firstVersionThatAddsPartitions ? errorCode : ErrorCode.NOT_ENOUGH_REPLICAS;
     case ErrorCode.NETWORK_EXCEPTION:
     case ErrorCode.COORDINATOR_LOAD_IN_PROGRESS:
     case ErrorCode.COORDINATOR_NOT_AVAILABLE:

@@ -5,6 +5,7 @@ import type { Verification } from '@jackdaw/log';
 import { ErrorCode, type AddPartitionsToTxnRequestDraft } from '@jackdaw/protocol';
 import type { BrokerServices } from '../../src/api/broker-services.ts';
 import { FirstBatches, type FirstBatch } from '../../src/transactions/first-batches.ts';
+import { produceErrorOf } from '../../src/transactions/verify-transaction.ts';
 import { imageOfTopics } from '../test-images.ts';
 
 const transaction = { transactionalId: 'id', mayAdd: true };
@@ -113,4 +114,9 @@ test('C7: in the older protocol, a marker during verification ends the attempt',
   fixture.answer(ErrorCode.NONE);
   await sent;
   assert.deepEqual(fixture.settled, ['0: 0, but over']);
+});
+
+test('CONCURRENT_TRANSACTIONS reaches only the producers that let the broker add their partitions, as in Kafka', () => {
+  assert.equal(produceErrorOf(ErrorCode.CONCURRENT_TRANSACTIONS, 11), ErrorCode.NOT_ENOUGH_REPLICAS);
+  assert.equal(produceErrorOf(ErrorCode.CONCURRENT_TRANSACTIONS, 12), ErrorCode.CONCURRENT_TRANSACTIONS);
 });
