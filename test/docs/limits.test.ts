@@ -50,6 +50,7 @@ const constants: readonly (readonly [limit: RegExp, constant: string])[] = [
   [/^tasks of a group/, 'coordinator/maxTasksPerGroup'],
   [/^encoded size of a topology$/, 'coordinator/maxTopologyBytes'],
   [/^subtopologies$/, 'coordinator/maxSubtopologies'],
+  [/^co-partition groups/, 'coordinator/maxCopartitionGroups'],
   [/^length of a subtopology id/, 'coordinator/maxSubtopologyIdLength'],
   [/^encoded size of a topology description/, 'coordinator/maxTopologyDescriptionBytes'],
   [/^client tags of a member/, 'coordinator/maxClientTags'],

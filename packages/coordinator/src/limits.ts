@@ -34,6 +34,7 @@ export const maxMemberIdLength = 10_000;
 /** The limits on a streams group's topology, which is one record. Exceeding one returns STREAMS_INVALID_TOPOLOGY. */
 export const maxTopologyBytes = 512 * 1024;
 export const maxSubtopologies = 1_000;
+export const maxCopartitionGroups = 2_000;
 export const maxSubtopologyIdLength = 32;
 /** The limit on a streams group's active and standby tasks. Exceeding it returns GROUP_MAX_SIZE_REACHED. */
 export const maxTasksPerGroup = 50_000;

@@ -3,7 +3,7 @@
  */
 import type { ValidationError } from '@jackdaw/base';
 import { encodeBody, streamsGroupTopologyValue } from '@jackdaw/protocol';
-import { maxSubtopologies, maxSubtopologyIdLength, maxTopologyBytes } from '../limits.ts';
+import { maxCopartitionGroups, maxSubtopologies, maxSubtopologyIdLength, maxTopologyBytes } from '../limits.ts';
 import { inputsOf, topologyOf, type Subtopology, type Topology, type TopologySpec } from './topology.ts';
 
 export function validateTopology(spec: TopologySpec): ValidationError | null {
@@ -11,6 +11,10 @@ export function validateTopology(spec: TopologySpec): ValidationError | null {
   const { length } = spec.subtopologies;
   if (length > maxSubtopologies) {
     return `The topology has ${length} subtopologies; the limit is ${maxSubtopologies}. Split the application.`;
+  }
+  const groups = spec.subtopologies.reduce((sum, { copartitionGroups }) => sum + copartitionGroups.length, 0);
+  if (groups > maxCopartitionGroups) {
+    return `The topology has ${groups} co-partition groups; the limit is ${maxCopartitionGroups}. Split the application.`;
   }
   const bytes = encodeBody(streamsGroupTopologyValue, 0, spec).length;
   if (bytes > maxTopologyBytes)
