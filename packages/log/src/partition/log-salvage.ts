@@ -29,7 +29,7 @@ import { maxRelativeOffset } from '../segment/offset-index.ts';
 import { readSavedOffsetIndex } from '../segment/saved-offset-indexes.ts';
 import { readSavedTransactions } from '../segment/saved-transactions.ts';
 import type { AbortedTransaction } from '../segment/transaction-index-file.ts';
-import { abortedWithin, abortMarkerFor, openTransactions, reportUnknownOutcomes, type OffsetRange } from './lost-markers.ts';
+import { abortedWithin, encodeLostMarker, openTransactions, reportUnknownOutcomes, type OffsetRange } from './lost-markers.ts';
 import type { MaintainedLog } from './maintained-log.ts';
 import { withoutMisplacedBatches } from './misplaced-batches.ts';
 import { appendReplicated } from './replicated-append.ts';
@@ -195,7 +195,7 @@ async function skipTo(
   for (const transaction of restored) {
     if (transaction.lastOffset < log.logEndOffset) continue;
     appendEmptyBatch(log, transaction.lastOffset);
-    log.appendAsFollower(abortMarkerFor(transaction, producers, log.latestEpoch() ?? 0));
+    log.appendAsFollower(encodeLostMarker(transaction, producers, log.latestEpoch() ?? 0));
   }
   appendEmptyBatch(log, offset);
 }

@@ -1,8 +1,9 @@
 /**
- * Recreates the abort markers in a range of offsets that a partition's only replica has lost.
+ * Recreates the transaction markers in a range of offsets that a partition's only replica has lost.
  *
  * Without its marker, a transaction would merge with the producer's next one and share its outcome. The transaction index
- * records where each abort marker was. Commit markers are not recorded anywhere, so their possible loss is reported.
+ * records where each abort marker was. Commit markers are not recorded anywhere, so their possible loss is reported,
+ * unless a later abort by the same producer proves it.
  */
 import type { LeaderEpoch, Offset } from '@jackdaw/base';
 import { encodeEndTxnMarker } from '@jackdaw/protocol';
@@ -26,9 +27,41 @@ export function abortedWithin(aborted: Iterable<AbortedTransaction>, lost: Offse
   return found;
 }
 
-/** Builds a replacement abort marker. It uses the producer's current epochs, so it fences no producer or coordinator. */
-export function abortMarkerFor(
-  { producerId, lastOffset }: AbortedTransaction,
+export interface LostMarker {
+  readonly producerId: number;
+  readonly lastOffset: Offset;
+  readonly isCommit?: boolean;
+}
+
+/**
+ * Returns the markers that were certainly in `lost`, in offset order. `aborted` are the aborts within it, from a complete index,
+ * and `open` the transactions that were open where it begins.
+ *
+ * A transaction that started before its producer's first abort there was committed in between. Without that commit marker, the
+ * abort marker would apply to it too. Its exact offset is unknown, so it takes the first free one.
+ */
+export function markersWithin(
+  aborted: readonly AbortedTransaction[],
+  open: readonly OpenTransaction[],
+  lost: OffsetRange,
+): LostMarker[] {
+  const markers: LostMarker[] = [...aborted];
+  const usedOffsets = new Set(aborted.map(({ lastOffset }) => lastOffset));
+  const startOffsets = new Map(open.map(({ producerId, currentTxnStartOffset }) => [producerId, currentTxnStartOffset]));
+  let freeOffset = lost.firstOffset;
+  for (const { producerId, firstOffset } of aborted.toSorted((a, b) => a.firstOffset - b.firstOffset)) {
+    const startOffset = startOffsets.get(producerId) ?? firstOffset;
+    startOffsets.delete(producerId);
+    while (usedOffsets.has(freeOffset)) freeOffset++;
+    if (startOffset < firstOffset && freeOffset < firstOffset)
+      markers.push({ producerId, lastOffset: freeOffset++, isCommit: true });
+  }
+  return markers.sort((a, b) => a.lastOffset - b.lastOffset);
+}
+
+/** Builds a replacement marker. It uses the producer's current epochs, so it fences no producer or coordinator. */
+export function encodeLostMarker(
+  { producerId, lastOffset, isCommit = false }: LostMarker,
   producers: ProducerState,
   leaderEpoch: LeaderEpoch,
 ): Uint8Array {
@@ -37,7 +70,7 @@ export function abortMarkerFor(
     producerId,
     producerEpoch: producer?.producerEpoch ?? 0,
     coordinatorEpoch: Math.max(0, producer?.coordinatorEpoch ?? 0),
-    isCommit: false,
+    isCommit,
     timestamp: producer?.lastTimestamp ?? -1,
     baseOffset: lastOffset,
     leaderEpoch,

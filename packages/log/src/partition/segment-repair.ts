@@ -15,7 +15,14 @@ import type { ActiveProducer } from '../producers/producer-state.ts';
 import { readIntactBatches } from '../segment/intact-batches.ts';
 import { OffsetIndex } from '../segment/offset-index.ts';
 import type { Segment } from '../segment/segment.ts';
-import { abortedWithin, abortMarkerFor, openTransactions, reportUnknownOutcomes, type OffsetRange } from './lost-markers.ts';
+import {
+  abortedWithin,
+  encodeLostMarker,
+  markersWithin,
+  openTransactions,
+  reportUnknownOutcomes,
+  type OffsetRange,
+} from './lost-markers.ts';
 import { withoutMisplacedBatches } from './misplaced-batches.ts';
 import type { OpenLog } from './open-log.ts';
 
@@ -89,8 +96,9 @@ async function copyIntactBatches(log: OpenLog, segment: Segment, file: Compacted
     const range = { firstOffset: nextOffset, lastOffset: offset - 1 };
     lost.push(range);
     // A consumer drops a producer's records until it sees the abort marker.
-    for (const aborted of abortedWithin(segment.aborted.entries(range.firstOffset), range)) {
-      add(abortMarkerFor(aborted, producers, epochs.epochForOffset(aborted.lastOffset) ?? noLeaderEpoch));
+    const aborted = abortedWithin(segment.aborted.entries(range.firstOffset), range);
+    for (const marker of markersWithin(aborted, openTransactions(replayed), range)) {
+      add(encodeLostMarker(marker, producers, epochs.epochForOffset(marker.lastOffset) ?? noLeaderEpoch));
     }
     undecided.push({ range, open: openTransactions(replayed) });
   };

@@ -362,6 +362,17 @@ test('a repair reports a transaction whose commit marker is lost, but not one wh
   }
 });
 
+test('a repair keeps a transaction committed if its marker is lost together with a later abort', async () => {
+  const disk = await stoppedLog('clean', [9]);
+  for (const batch of [5, 4, 3]) overwrite(disk, pathOf(0), { batch, from: 43 });
+  const { manager, reports } = await open(disk);
+  await logOf(manager, 't').upkeep.repair(3);
+  await manager.shutdown({ brokerEpoch: 1 });
+  assert.deepEqual(reports, []);
+  disk.unlink(pathOf(0, '.txnindex'));
+  assert.deepEqual(await committedOffsets(logOf((await open(disk)).manager, 't')), [2, 6, 10]);
+});
+
 test('a transaction whose commit marker is lost is reported', async () => {
   const disk = await stoppedLog('clean', [3, 4]);
   disk.unlink(pathOf(3));
