@@ -27,6 +27,9 @@ export interface Cleaning {
 const minPauseMs = 10;
 /** Longer sleeps are split up, because closing a log waits for its compaction. */
 const maxPauseMs = 500;
+/** A step that takes longer, for example because a small batch decompresses to many megabytes, is followed by a pause. */
+const freeStepMs = 20;
+const pausePerBusyMs = 4;
 
 /** Logs with an unreadable batch (Kafka's uncleanable partitions). */
 const uncleanable = new WeakSet<PartitionLog>();
@@ -55,10 +58,11 @@ export async function cleanLogs(broker: MaintainedBroker, cleaning: Cleaning): P
   });
 }
 
-/** Throttles compaction reads to `log.cleaner.io.max.bytes.per.second`. */
-function pacer({ config, timers }: MaintainedBroker): CompactionRun['throttle'] {
+/** Throttles compaction reads to `log.cleaner.io.max.bytes.per.second`, and leaves most of the event loop to requests. */
+export function pacer({ config, timers }: Pick<MaintainedBroker, 'config' | 'timers'>): CompactionRun['throttle'] {
   let owedMs = 0;
-  return async (bytes, shouldContinue) => {
+  return async (bytes, shouldContinue, busyMs) => {
+    owedMs += Math.max(0, busyMs - freeStepMs) * pausePerBusyMs;
     owedMs += (bytes * 1_000) / config.view.number('log.cleaner.io.max.bytes.per.second');
     while (owedMs >= minPauseMs && shouldContinue()) {
       const pauseMs = Math.min(owedMs, maxPauseMs);

@@ -8,7 +8,7 @@
  * Offsets are preserved and stay contiguous (`CompactedFile`). Each producer's latest batches keep at least their headers, so
  * that producer state rebuilt from the log still detects duplicates (C1). For transactions, see `CompactedTransactions`.
  */
-import { sometimes, type Offset } from '@jackdaw/base';
+import { sometimes, type Clock, type Offset } from '@jackdaw/base';
 import {
   batchBaseOffset,
   batchBaseSequence,
@@ -44,7 +44,9 @@ import { OffsetMap } from './offset-map.ts';
 import { replaceSegments, type SwappedLog } from './segment-swap.ts';
 import type { Segment } from '../segment/segment.ts';
 
-export interface CompactableLog extends RewrittenLog, SwappedLog, Pick<ReadableLog, 'readEnds'> {}
+export interface CompactableLog extends RewrittenLog, SwappedLog, Pick<ReadableLog, 'readEnds'> {
+  readonly clock: Clock;
+}
 
 export interface CompactionOptions {
   readonly codecs: Codecs;
@@ -52,8 +54,11 @@ export interface CompactionOptions {
   readonly nowMs: number;
   /** The capacity of the offset map. If the log has more keys, the remainder is compacted in a later round. */
   readonly maxKeys: number;
-  /** Throttles the compaction; awaited after each read. Must resolve promptly once the callback returns false. */
-  readonly throttle: (bytes: number, isWanted: () => boolean) => Promise<void>;
+  /**
+   * Throttles the compaction; awaited after each read, whose processing blocked the event loop for `busyMs`. Must resolve
+   * promptly once the callback returns false.
+   */
+  readonly throttle: (bytes: number, isWanted: () => boolean, busyMs: number) => Promise<void>;
   /** Awaited after a read that decompressed to several megabytes. */
   readonly waitForMemory?: (() => Promise<void>) | undefined;
   /** Polled during the compaction. Returning false cancels it. */
@@ -181,6 +186,7 @@ class Compaction {
       offset = result.nextOffset;
       this.#decompressedBytes = 0;
       let visitedBytes = 0;
+      const startMs = this.#log.clock.monotonicMs();
       for (const batch of batchesOf(result.chunks)) {
         // The remaining batches are read again, which yields to the event loop.
         if (this.#decompressedBytes >= maxDecompressedBytesPerRead) {
@@ -190,8 +196,9 @@ class Compaction {
         if (!this.#abortIfUnreadable(batch, () => visit(batch))) return false;
         visitedBytes += batch.length;
       }
+      const busyMs = this.#log.clock.monotonicMs() - startMs;
       if (this.#decompressedBytes >= maxDecompressedBytesPerRead) await this.#options.waitForMemory?.();
-      await this.#options.throttle(visitedBytes, () => !this.isOver);
+      await this.#options.throttle(visitedBytes, () => !this.isOver, busyMs);
     }
     return true;
   }
