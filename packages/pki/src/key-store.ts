@@ -26,6 +26,8 @@ export interface KeyStore {
   readonly trusted: readonly X509Certificate[];
   /** Certificates that are stored with the keys but are not part of any key's chain. */
   readonly loose: readonly X509Certificate[];
+  /** Whether the keystore contains a certificate revocation list, which is not applied. */
+  readonly hasRevocationList: boolean;
 }
 
 export interface StorePasswords {
@@ -66,7 +68,7 @@ export function readPem(text: string, keyPassword: string | null): KeyStore {
  * Returns what is wrong without quoting the text, or null.
  */
 export function pemProblem(text: string, expected: 'PRIVATE KEY' | 'CERTIFICATE'): string | null {
-  const blocks = [...text.matchAll(pemBlock)].filter(([, label = '']) => label.endsWith(expected));
+  const blocks = pemBlocksOf(text).filter(([, label = '']) => label.endsWith(expected));
   if (blocks.length === 0) return `it has no complete ${expected.toLowerCase()}`;
   for (const [block, , body = ''] of blocks) {
     try {
@@ -107,15 +109,21 @@ function readWithEither(bytes: Buffer, store: string, key: string | null): Store
 
 const pemBlock = /-----BEGIN ([A-Z0-9 ]+)-----((?:[^-]|-(?!----))*)-----END \1-----/g;
 
+/** Like OpenSSL, this skips a block that is commented out. */
+function pemBlocksOf(text: string): RegExpExecArray[] {
+  return [...text.replaceAll(/^[ \t]*(?:#|;|\/\/).*$/gm, '').matchAll(pemBlock)];
+}
+
 function storedPem(text: string, password: string | null): StoredKeys {
   const keys: Buffer[] = [];
   const others: Buffer[] = [];
-  for (const [block, label = '', body = ''] of text.matchAll(pemBlock)) {
+  const blocks = pemBlocksOf(text);
+  for (const [block, label = '', body = ''] of blocks) {
     if (label.endsWith('PRIVATE KEY')) keys.push(keyInPem(block, password));
     else if (/^(X509 |TRUSTED )?CERTIFICATE$/.test(label)) others.push(Buffer.from(body, 'base64'));
   }
   if (keys.length + others.length === 0) throw new KeyStoreError('it contains no certificate and no key');
-  return { keys, trusted: [], others };
+  return { keys, trusted: [], others, hasRevocationList: blocks.some(([, label]) => label === 'X509 CRL') };
 }
 
 function keyInPem(block: string, password: string | null): Buffer {
@@ -160,7 +168,7 @@ function isUnsupported(error: unknown): boolean {
   return error instanceof Error && 'code' in error && /UNSUPPORTED|UNKNOWN_(CIPHER|PBE)/.test(String(error.code));
 }
 
-function assembled({ keys, trusted, others }: StoredKeys): KeyStore {
+function assembled({ keys, trusted, others, hasRevocationList = false }: StoredKeys): KeyStore {
   const certificates = others.map((der) => new X509Certificate(der));
   const entries = keys.map((der) => {
     const key = createPrivateKey({ key: der, format: 'der', type: 'pkcs8' });
@@ -170,7 +178,12 @@ function assembled({ keys, trusted, others }: StoredKeys): KeyStore {
   // Without keys, every certificate is trusted. With keys, Java also trusts each key's own certificate.
   const implied = entries.length === 0 ? certificates : entries.flatMap(({ chain }) => chain.slice(0, 1));
   const isLoose = (one: X509Certificate): boolean => !entries.some(({ chain }) => chain.some(({ raw }) => raw.equals(one.raw)));
-  return { entries, trusted: [...marked, ...implied], loose: entries.length === 0 ? [] : certificates.filter(isLoose) };
+  return {
+    entries,
+    trusted: [...marked, ...implied],
+    loose: entries.length === 0 ? [] : certificates.filter(isLoose),
+    hasRevocationList,
+  };
 }
 
 function chainOf(key: KeyObject, certificates: readonly X509Certificate[]): X509Certificate[] {

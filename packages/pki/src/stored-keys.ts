@@ -8,4 +8,5 @@ export interface StoredKeys {
   readonly trusted: readonly Buffer[];
   /** All other certificates, such as the chains of the keys. */
   readonly others: readonly Buffer[];
+  readonly hasRevocationList?: boolean;
 }

@@ -25,6 +25,8 @@ export interface LinkSecurity {
   readonly acceptor: LinkAcceptor;
   /** Returns the options for an outgoing connection. It is called each time, so that new certificates take effect. */
   readonly client: () => ConnectionOptions;
+  /** Called before an outgoing handshake. The result receives the connection, to close it if the peer's CA is removed. */
+  readonly beginHandshake?: () => (socket: TLSSocket) => void;
   /** The options to try next, in order, if the peer rejects the handshake. They are needed while a password is rotated. */
   readonly fallbacks?: readonly ConnectionOptions[];
   /** Whether certificates must match the peer's host name (`ssl.endpoint.identification.algorithm`). */
@@ -65,6 +67,7 @@ export async function secureLink(first: Socket, target: LinkTarget, again: () =>
 
 function handshake(socket: Socket, options: ConnectionOptions, { security, host }: LinkTarget): Promise<TLSSocket> {
   const { areNamesChecked } = security;
+  const onSecure = security.beginHandshake?.();
   return new Promise((resolve, reject) => {
     const secured = connect({
       ...options,
@@ -82,6 +85,7 @@ function handshake(socket: Socket, options: ConnectionOptions, { security, host 
     secured.once('secureConnect', () => {
       clearTimeout(timer);
       secured.off('close', onClose);
+      onSecure?.(secured);
       resolve(secured);
     });
   });

@@ -13,6 +13,7 @@ import type { ListenerConfig } from '../config/network-config.ts';
 import type { Platform } from '../platform/platform.ts';
 import { hostOf, type PeerDirectory } from '../rpc/checked-peers.ts';
 import type { LinkSecurity } from '../rpc/link-security.ts';
+import { revocationListIgnored } from './certificate-rules.ts';
 import type { ConfiguredUsers } from './configured-users.ts';
 import { linkSecurityOf } from './link-settings.ts';
 import type { ListenerGuard, SecurityLog } from './listener-guard.ts';
@@ -169,6 +170,7 @@ export class BrokerSecurity {
           const expires = new Date(contexts.expiresMs).toISOString();
           this.#log.info({ listener: name, expires }, 'reloaded the TLS certificates');
           this.#lastExpiryWarningMs.delete(name);
+          if (contexts.identity.hasRevocationList === true) this.#log.warn({}, `listener ${name}: ${revocationListIgnored}`);
         }
       } catch (error) {
         this.#log.error(error, `failed to load the new certificates of listener ${name}; keeping the old ones`);

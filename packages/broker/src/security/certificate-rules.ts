@@ -47,6 +47,7 @@ export function certificateWarnings(identity: TlsIdentity, { host, nowMs }: { ho
     ...problems.flatMap((problem) => (problem === null ? [] : [`${problem}: clients and brokers will reject it`])),
     ...(isNamed ? [] : [`its certificate does not match the advertised host ${host}: clients and brokers will reject it`]),
     ...trustWarnings(identity, nowMs),
+    ...(identity.hasRevocationList === true ? [revocationListIgnored] : []),
   ];
 }
 
@@ -174,3 +175,6 @@ function subjectOfEntry({ chain: [leaf] }: KeyEntry): string {
 function isoOf(date: string): string {
   return new Date(date).toISOString();
 }
+
+export const revocationListIgnored =
+  'its trust store has a certificate revocation list, which is not supported: deny the principal with an ACL, or replace the CA';

@@ -6,6 +6,7 @@
  * uses TLS with a pre-shared key derived from the brokers' SASL login.
  */
 import type { X509Certificate } from 'node:crypto';
+import type { TLSSocket } from 'node:tls';
 import type { BrokerConfig } from '../config/broker-config.ts';
 import { previousPasswordOf } from '../config/permissive-settings.ts';
 import type { Notices } from '../logging/notices.ts';
@@ -42,7 +43,8 @@ export function linkSecurityOf(config: BrokerConfig, open: () => TlsContexts, lo
   const others = { ALPNProtocols: [...linkProtocols] };
   const acceptor = new TlsAcceptor({ contexts, clientAuth: 'required', handshakeTimeoutMs, others, checkCertificate });
   const areNamesChecked = settings.string('ssl.endpoint.identification.algorithm') !== '';
-  return { ...common, acceptor, client: () => contexts.options, areNamesChecked };
+  const beginHandshake = (): ((socket: TLSSocket) => void) => contexts.connections.beginHandshake();
+  return { ...common, acceptor, client: () => contexts.options, beginHandshake, areNamesChecked };
 }
 
 /** The brokers' CA may also sign client certificates. */

@@ -12,6 +12,7 @@ import { paceHandshakes } from './handshake-pacing.ts';
 import type { TlsContexts } from './tls-contexts.ts';
 import { tlsFailureText } from './tls-failures.ts';
 import { sendCertificateAlert } from './tls-alert.ts';
+import { connectionKey } from './trusted-connections.ts';
 
 export type ClientAuth = 'none' | 'requested' | 'required';
 
@@ -68,7 +69,7 @@ export class TlsAcceptor {
 
   /** Calls exactly one of the two callbacks, once. The acceptor takes ownership of the socket, so callers must not destroy it. */
   accept(socket: Socket, handshake: Handshake): void {
-    const key = keyOf(socket);
+    const key = connectionKey(socket);
     this.#handshakes.set(key, { ...handshake, socket });
     // The client may disconnect without sending any TLS data.
     socket.once('close', () => this.#fail(key, { reason: 'the client disconnected during the handshake', certificate: null }));
@@ -79,7 +80,7 @@ export class TlsAcceptor {
     const presented = socket.getPeerX509Certificate();
     const certificate = presented?.raw ?? null;
     const problem = this.#problemOf(socket, presented);
-    const key = keyOf(socket);
+    const key = connectionKey(socket);
     const handshake = this.#handshakes.get(key);
     if (problem !== null) {
       if (handshake !== undefined) sendCertificateAlert(handshake.socket, socket);
@@ -102,7 +103,7 @@ export class TlsAcceptor {
   }
 
   #settle(socket: TLSSocket, failure: HandshakeFailure): void {
-    this.#fail(keyOf(socket), failure);
+    this.#fail(connectionKey(socket), failure);
   }
 
   #fail(key: string, failure: HandshakeFailure): void {
@@ -115,8 +116,4 @@ export class TlsAcceptor {
 /** Destroys the socket in a later turn, because OpenSSL is still using the connection during the handshake callback. */
 export function dropSecured(socket: TLSSocket): void {
   setImmediate(() => socket.destroy());
-}
-
-function keyOf(socket: Socket): string {
-  return `${socket.remoteAddress} ${socket.remotePort} ${socket.localPort}`;
 }

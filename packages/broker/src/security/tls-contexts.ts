@@ -20,6 +20,7 @@ import {
   trustStoreOf,
   type TlsIdentity,
 } from './tls-identity.ts';
+import { TrustedConnections } from './trusted-connections.ts';
 
 interface Loaded {
   readonly identity: TlsIdentity;
@@ -33,6 +34,7 @@ interface Loaded {
 export type CertificateValidator = (identity: TlsIdentity, before: TlsIdentity | null) => void;
 
 export class TlsContexts {
+  readonly connections: TrustedConnections;
   readonly #settings: ListenerSettings;
   readonly #servers = new Map<Server, TlsOptions>();
   readonly #validators: CertificateValidator[] = [];
@@ -44,6 +46,7 @@ export class TlsContexts {
   constructor(settings: ListenerSettings) {
     this.#settings = settings;
     this.#loaded = load(settings);
+    this.connections = new TrustedConnections(this.identity.trusted);
   }
 
   get listener(): string {
@@ -77,6 +80,7 @@ export class TlsContexts {
    */
   serve(server: Server, others: TlsOptions = {}): void {
     this.#servers.set(server, others);
+    this.connections.watch(server);
     this.#install(server, others);
   }
 
@@ -132,6 +136,7 @@ export class TlsContexts {
     for (const validate of this.#validators) validate(next.identity, this.identity);
     this.#loaded = next;
     for (const [server, others] of this.#servers) this.#install(server, others);
+    this.connections.onTrustStore(next.identity.trusted);
   }
 
   /**

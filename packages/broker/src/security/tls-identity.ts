@@ -18,6 +18,8 @@ export interface TlsIdentity {
   readonly trusted: readonly X509Certificate[] | null;
   /** True if the key store has certificates that are not part of any key's chain. */
   readonly hasLoose: boolean;
+  /** True if the trust store has a certificate revocation list, which is not applied. */
+  readonly hasRevocationList?: boolean;
 }
 
 /** An invalid TLS setting. `key` names the config to correct. */
@@ -37,7 +39,8 @@ export function readTlsIdentity(settings: ListenerSettings): TlsIdentity {
   if (entries.length === 0) {
     throw new TlsSettingError(keyStoreKey(settings), 'it contains no private key, so the broker cannot authenticate itself');
   }
-  return { entries, trusted: trustStoreOf(settings)?.trusted ?? null, hasLoose: loose.length > 0 };
+  const { trusted = null, hasRevocationList = false } = trustStoreOf(settings) ?? {};
+  return { entries, trusted, hasLoose: loose.length > 0, hasRevocationList };
 }
 
 /** Returns a string that changes when the certificates are replaced. It covers file metadata and inline settings. */

@@ -3,6 +3,7 @@
  */
 import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
+import { once } from 'node:events';
 import { mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -109,31 +110,47 @@ test('each port responds only to permitted clients, on new and resumed TLS sessi
   assert.ok(lines('the client presented no certificate').length > 0);
 });
 
-test('a client whose CA was removed from the trust store cannot resume its session', async (context) => {
-  const directory = mkdtempSync(join(tmpdir(), 'jackdaw-identities-'));
-  context.after(() => rmSync(directory, { recursive: true, force: true }));
-  const file = join(directory, 'trusted.pem');
-  const trust = (...trusted: IssuedCertificate[]): void => {
-    writeFileSync(`${file}.new`, trusted.map(({ certificate }) => certificate).join(''));
-    renameSync(`${file}.new`, file);
-  };
-  trust(authority, others);
-  const { 'ssl.truststore.certificates': _, ...own } = tlsSettings();
-  const { broker, lines } = await startSecured(context, {
-    listeners: 'SSL://127.0.0.1:0',
-    'ssl.client.auth': 'required',
-    'ssl.truststore.location': file,
-    ...own,
-  });
-  const options = shown(certificateOf('alice', [], others));
-  const port = { hello: apiVersions, answers: [] };
-  const first = await visit(broker.port, port, options);
-  assert.ok(first.answer > 0);
-  trust(authority);
-  for (const endMs = performance.now() + 20_000; lines('reloaded the TLS certificates').length === 0;) {
-    assert.ok(performance.now() < endMs, 'the new trust store is read');
-    await new Promise((resolve) => void setTimeout(resolve, 100));
-  }
-  const second = await visit(broker.port, port, { ...options, ...(first.session && { session: first.session }) });
-  assert.equal(second.answer, 0);
-});
+test(
+  'a client whose CA is no longer trusted is disconnected, and cannot resume its session',
+  { timeout: 60_000 },
+  async (context) => {
+    const directory = mkdtempSync(join(tmpdir(), 'jackdaw-identities-'));
+    context.after(() => rmSync(directory, { recursive: true, force: true }));
+    const file = join(directory, 'trusted.pem');
+    const trust = (...trusted: IssuedCertificate[]): void => {
+      writeFileSync(`${file}.new`, trusted.map(({ certificate }) => certificate).join(''));
+      renameSync(`${file}.new`, file);
+    };
+    trust(authority, others);
+    const { 'ssl.truststore.certificates': _, ...own } = tlsSettings();
+    const { broker, lines } = await startSecured(context, {
+      listeners: 'SSL://127.0.0.1:0',
+      'ssl.client.auth': 'required',
+      'ssl.truststore.location': file,
+      ...own,
+    });
+    const options = shown(certificateOf('alice', [], others));
+    const port = { hello: apiVersions, answers: [] };
+    const first = await visit(broker.port, port, options);
+    assert.ok(first.answer > 0);
+    const hold = async (identity: IssuedCertificate) => {
+      const socket = connect({ host: '127.0.0.1', port: broker.port, ca: authority.certificate, ...shown(identity) });
+      context.after(() => socket.destroy());
+      socket.on('error', () => undefined).write(apiVersions);
+      await once(socket, 'data');
+      return socket;
+    };
+    const [kept, revoked] = [await hold(certificateOf('bob')), await hold(certificateOf('alice', [], others))];
+    const whenClosed = new Promise((resolve) => void revoked.once('close', resolve));
+    trust(authority, { ...others, certificate: others.certificate.replaceAll(/^(?=.)/gm, '# ') });
+    for (const endMs = performance.now() + 20_000; lines('reloaded the TLS certificates').length === 0;) {
+      assert.ok(performance.now() < endMs, 'the new trust store is read');
+      await new Promise((resolve) => void setTimeout(resolve, 100));
+    }
+    const second = await visit(broker.port, port, { ...options, ...(first.session && { session: first.session }) });
+    assert.equal(second.answer, 0);
+    await whenClosed;
+    kept.write(apiVersions);
+    await once(kept, 'data');
+  },
+);
