@@ -3,6 +3,7 @@
  *
  * - produce throughput of a tiered topic, relative to an ordinary one
  * - the same in a second cluster that also has backup enabled
+ * - the brokers' CPU time for both, including the uploads.
  * - the speed of a consumer that reads the tier, relative to a plain download of the same objects
  * - the p99 latency of a tail consumer during that read, relative to an idle broker
  *
@@ -11,7 +12,7 @@
  * The three topics take turns, and each round writes an equal part of `--mb`. The backup makes a point every second, so that it
  * uploads while the producer writes. The tier is read by a separate process.
  */
-import { fork } from 'node:child_process';
+import { execFileSync, fork } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -24,6 +25,7 @@ import { apis, Cluster, Consumer, createTopics, describeBackup, fetchBatches, Pr
 import { batchLastOffset, eachBatch, encodeBatch, ErrorCode, errorName } from '@jackdaw/protocol';
 import { listAll, openStore, resolveStoreSettings } from '@jackdaw/store';
 import { startBrokerProcesses } from '../test/tier/broker-processes.ts';
+import { cpuSeconds } from './measure/proc.ts';
 import { BenchError } from './run/bench-error.ts';
 
 const { values } = parseArgs({
@@ -74,8 +76,10 @@ async function runBenchmark(): Promise<void> {
   const cluster = await Cluster.connect({ bootstrapServers: brokers.bootstrapServers });
   const backedUp = await Cluster.connect({ bootstrapServers: backedUpBrokers.bootstrapServers });
   try {
-    const tieredEnd = await compareProducing(cluster, backedUp);
+    const tieredEnd = await compareProducing(cluster, backedUp, [...brokers.pids(), ...backedUpBrokers.pids()]);
     await backedUpBrokers.killAll();
+    // Otherwise the tail's fsyncs would wait for the write-back of the S3 server's files.
+    execFileSync('sync');
     const download = await downloadPieces(url, endpoint);
     const tailMs = countOf('tail-seconds') * 1_000;
     await tailP99Ms(cluster, sleep(tailMs / 5));
@@ -103,7 +107,7 @@ function report(what: string, [baseName, base]: [string, number], [name, value]:
 }
 
 /** Resolves to the offset below which the tiered topic's records are only in the store. */
-async function compareProducing(cluster: Cluster, backedUp: Cluster): Promise<number> {
+async function compareProducing(cluster: Cluster, backedUp: Cluster, pids: readonly number[]): Promise<number> {
   const [rounds, replicationFactor] = [countOf('rounds'), countOf('brokers')];
   const roundBytes = (countOf('mb') * mebibyte) / rounds;
   const common = { 'segment.bytes': String(Math.max(mebibyte, Math.min(128 * mebibyte, Math.floor(roundBytes / 4)))) };
@@ -119,24 +123,42 @@ async function compareProducing(cluster: Cluster, backedUp: Cluster): Promise<nu
   }
   await nextRestorePoint(backedUp);
   const seconds = { plain: 0, tiered: 0, uploading: 0, backedUp: 0, backingUp: 0 };
+  const cpu = { plain: 0, tiered: 0, backedUp: 0 };
+  let cpuBefore = totalCpuSeconds(pids);
+  const endTurn = (name: keyof typeof cpu): void => {
+    const now = totalCpuSeconds(pids);
+    cpu[name] += ((now - cpuBefore) * 1024) / countOf('mb');
+    cpuBefore = now;
+    execFileSync('sync');
+  };
   let end = 0;
   for (let round = 0; round < rounds; round++) {
     seconds.plain += (await produce(cluster, 'plain', roundBytes)).seconds;
+    endTurn('plain');
     const written = await produce(cluster, 'tiered', roundBytes);
     end += written.records;
     seconds.tiered += written.seconds;
     // The uploads of one turn must not slow down the next.
     seconds.uploading += await secondsUntil(async () => (await localStartOf(cluster)) >= end);
+    endTurn('tiered');
     seconds.backedUp += (await produce(backedUp, 'tiered', roundBytes)).seconds;
     seconds.backingUp += await nextRestorePoint(backedUp);
     await secondsUntil(async () => (await localStartOf(backedUp)) >= end);
+    endTurn('backedUp');
   }
   const rateOf = (total: number): number => countOf('mb') / total;
   report('producing, MiB/s', ['without a tier', rateOf(seconds.plain)], ['tiered', rateOf(seconds.tiered)]);
   report('producing, MiB/s', ['with neither', rateOf(seconds.plain)], ['with tier and backup', rateOf(seconds.backedUp)]);
+  report("brokers' CPU, s/GiB", ['without a tier', cpu.plain], ['tiered', cpu.tiered]);
+  report("brokers' CPU, s/GiB", ['with neither', cpu.plain], ['with tier and backup', cpu.backedUp]);
   console.log(`the disk was empty ${(seconds.uploading / rounds).toFixed(1)} s after a round, with a local retention of 2 s`);
   console.log(`a restore point had all records ${(seconds.backingUp / rounds).toFixed(1)} s after a round`);
   return end;
+}
+
+function totalCpuSeconds(pids: readonly number[]): number {
+  const { user, system } = cpuSeconds(pids);
+  return user + system;
 }
 
 /** Resolves to the number of seconds that it took. */

@@ -7,6 +7,7 @@ export interface BrokerProcesses {
   readonly bootstrapServers: string;
   /** Sends SIGKILL to the broker with this index, runs `whileDown`, and starts the broker again. */
   crash(index: number, whileDown: () => Promise<void>): Promise<void>;
+  pids(): number[];
   killAll(): Promise<void>;
 }
 
@@ -43,6 +44,7 @@ export async function startBrokerProcesses(
       brokers[index] = restarted;
       await restarted.whenServing();
     },
+    pids: () => brokers.map(({ pid }) => pid),
     killAll: async () => void (await Promise.all(brokers.map((broker) => broker.kill()))),
   };
 }
