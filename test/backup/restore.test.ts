@@ -180,7 +180,19 @@ test('a damaged object fails verify and leaves a restore unfinished, and is uplo
   );
   await cluster.nextPoint();
   await jackdaw.stop();
+  await cluster.expect(`backup verify ${source}`, 0, /Result:? +intact/);
+  writeFileSync(cluster.objects('points').at(-1) ?? '', 'corrupt');
+  await cluster.expect(`backup verify ${source}`, 1, /a newer point is damaged/);
   assert.deepEqual(await (await cluster.restore({})).values('orders'), ['one']);
+});
+
+test('an overdue point is reported although nothing has failed', async (t) => {
+  const config = { 'jackdaw.backup.max.bytes.per.second': 1024 };
+  const cluster = await BackedUpCluster.start(t, { topics: { orders: { partitions: 1 } }, config });
+  await cluster.nextPoint();
+  await cluster.jackdaw.produce('orders', ['x'.repeat(500_000)]);
+  await cluster.whenHealthReports(/backup has made no restore point for \d s/);
+  await cluster.expect('backup status --exit-code', 1, /State:? +failing/);
 });
 
 test('idle partitions cause no uploads, and an offline partition stops the points and is reported by every broker', async (t) => {

@@ -8,6 +8,7 @@ import { isSamePiece, pieceIndexFor, tierEndOf, type Manifest, type Piece, type 
 
 /** The leader's log at the time of a change. */
 export interface LeaderLog {
+  readonly quorumGeneration: number;
   readonly leaderEpoch: LeaderEpoch;
   /** The first offset on the leader's disk. */
   readonly localStartOffset: Offset;
@@ -20,27 +21,27 @@ export interface LeaderLog {
 const maxEpochs = 10_000;
 
 /**
- * Returns a new leader's first version of the manifest. Writing it fences the previous leaders (H2). Records that differ from the
- * leader's log are retired (H3).
+ * Returns a new leader's first version of the manifest. Writing it fences the previous leaders (H2). The records from
+ * `divergence` on are retired (H3).
  */
-export function claimManifest(found: Manifest | null, log: LeaderLog): Manifest {
-  const { leaderEpoch, localStartOffset } = log;
+export function claimManifest(found: Manifest | null, log: LeaderLog, divergence: Offset | null): Manifest {
+  const { quorumGeneration, leaderEpoch, localStartOffset } = log;
+  const owner = { quorumGeneration, leaderEpoch };
   if (found === null) {
-    return { leaderEpoch, revision: 0, startOffset: localStartOffset, copiedEndOffset: 0, epochs: [], pieces: [], retired: [] };
+    return { ...owner, revision: 0, startOffset: localStartOffset, copiedEndOffset: 0, epochs: [], pieces: [], retired: [] };
   }
-  assert(found.leaderEpoch <= leaderEpoch, 'a fenced leader does not write the manifest', found.leaderEpoch);
-  if (found.leaderEpoch === leaderEpoch) return found;
-  const divergence = divergenceOf(found, log);
   const kept = divergence === null ? found : truncated(found, divergence, log.nowMs);
   const startOffset = kept.pieces.length === 0 ? Math.max(kept.startOffset, localStartOffset) : kept.startOffset;
-  return withEpochs({ ...kept, leaderEpoch, startOffset }, log);
+  return withEpochs({ ...kept, ...owner, startOffset }, log);
 }
 
 /**
- * Returns the first offset at which the tier and a new leader's log differ, or null if they agree. It is never below the local
- * start offset, so only records that the log replaces, or that lie beyond its end, are ever given up.
+ * Returns the first offset at which the leader epochs show that another leader's manifest differs from the log, or null. It is
+ * never below the local start offset, so only records that the log replaces, or that lie beyond its end, are ever given up.
  */
-export function divergenceOf(manifest: Manifest, { epochs, localStartOffset }: LeaderLog): Offset | null {
+export function divergenceOf(manifest: Manifest, { leaderEpoch, epochs, localStartOffset }: LeaderLog): Offset | null {
+  // The cluster has forgotten this writer, so its disks are older than the store, and none of the writer's changes count.
+  if (manifest.leaderEpoch >= leaderEpoch) return localStartOffset < tierEndOf(manifest) ? localStartOffset : null;
   const differs = (offset: Offset): boolean => {
     const local = epochAt(epochs, offset);
     if (local === null) return false;

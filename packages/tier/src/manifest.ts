@@ -23,18 +23,21 @@ export interface Piece extends PieceId {
   readonly maxTimestamp: number;
   /** The wall-clock time by which the uploading broker had appended all of the batches. */
   readonly lastAppendMs: number;
+  /** The CRC of the object's last batch, which a new leader compares with its log (H3). */
+  readonly lastBatchCrc: number;
   readonly isTruncated: boolean;
 }
 
 export interface RetiredPiece extends PieceId {
   readonly sizeBytes: number;
   readonly retiredAtMs: number;
-  /** True if a leader's log did not have these records, usually after an unclean election. */
+  /** True if a leader's log did not have these records, after an unclean election or a rollback of the disks. */
   readonly isDiverged: boolean;
 }
 
 export interface Manifest {
-  /** The epoch of the leader that wrote this version. */
+  /** The quorum generation and the epoch of the leader that wrote this version. */
+  readonly quorumGeneration: number;
   readonly leaderEpoch: LeaderEpoch;
   /** Counts the versions. An ETag may be a hash of the content, so no two versions may be equal. */
   readonly revision: number;
@@ -51,7 +54,7 @@ export interface Manifest {
 
 /** The magic number is "JDMF". */
 const format = { name: 'manifest', magic: 0x4a444d46 };
-const pieceBytes = 49;
+const pieceBytes = 53;
 const retiredBytes = 33;
 
 /** Returns the offset at which the next upload starts. Every record below it is in a piece, or has been deleted. */
@@ -70,6 +73,7 @@ export function isSamePiece(a: PieceId, b: PieceId): boolean {
 
 export function encodeManifest(manifest: Manifest): Uint8Array {
   return encodeEnvelope(format, (writer) => {
+    writer.int32(manifest.quorumGeneration);
     writer.int32(manifest.leaderEpoch);
     writer.int64(manifest.revision);
     writer.int64(manifest.startOffset);
@@ -83,6 +87,7 @@ export function encodeManifest(manifest: Manifest): Uint8Array {
 /** Throws TierFormatError. */
 export function decodeManifest(bytes: Uint8Array): Manifest {
   return decodeEnvelope(format, bytes, (reader) => ({
+    quorumGeneration: reader.int32(),
     leaderEpoch: reader.int32(),
     revision: reader.int64(),
     startOffset: reader.int64(),
@@ -101,6 +106,7 @@ function writePiece(writer: Writer, piece: Piece): void {
   writer.uint32(piece.footerBytes);
   writer.float64(piece.maxTimestamp);
   writer.float64(piece.lastAppendMs);
+  writer.uint32(piece.lastBatchCrc);
   writer.boolean(piece.isTruncated);
 }
 
@@ -113,6 +119,7 @@ function readPiece(reader: Reader): Piece {
     footerBytes: reader.uint32(),
     maxTimestamp: reader.float64(),
     lastAppendMs: reader.float64(),
+    lastBatchCrc: reader.uint32(),
     isTruncated: reader.boolean(),
   };
 }

@@ -39,7 +39,7 @@ export interface LocalLog {
   readonly nowMs: number;
 }
 
-/** How long the pieces that an unclean election has replaced stay in the store, for an operator to recover records from. */
+/** How long pieces stay in the store after an unclean election or a rollback has replaced them, for an operator to recover. */
 export const divergedRetentionMs = 7 * 86_400_000;
 
 /** Returns the offset up to which records are due for upload. */

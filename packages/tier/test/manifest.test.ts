@@ -17,12 +17,14 @@ import {
   withoutRetired,
   withPiece,
   withStart,
+  type LeaderLog,
   type Manifest,
 } from '../src/index.ts';
 import { logOf, manifestOf, pieceOf } from './manifests.ts';
 
 const writer = logOf([1, 0], [3, 150]);
 const threePieces = manifestOf(writer, pieceOf(0, 100), pieceOf(100, 200), pieceOf(200, 300));
+const claim = (found: Manifest, log: LeaderLog): Manifest => claimManifest(found, log, divergenceOf(found, log));
 const rangesOf = ({ pieces }: Manifest): string => pieces.map(({ baseOffset, endOffset }) => `${baseOffset}-${endOffset}`).join();
 
 test('a manifest survives encoding, and every flipped bit or missing byte is detected', () => {
@@ -40,7 +42,6 @@ test('repeating a change has no effect', () => {
   assert.equal(withPiece(threePieces, pieceOf(200, 300), writer), threePieces);
   assert.equal(withStart(threePieces, 0, writer), threePieces);
   assert.equal(withoutRetired(threePieces, [pieceOf(0, 100)]), threePieces);
-  assert.equal(claimManifest(threePieces, writer), threePieces);
 });
 
 test('a higher start offset retires only the pieces that end at or below it', () => {
@@ -57,12 +58,12 @@ test('a piece whose records were deleted during its upload is retired at once', 
 });
 
 test('H3: a cleanly elected leader keeps every piece, and the epochs that its log has forgotten', () => {
-  const manifest = claimManifest(threePieces, logOf([3, 250], [4, 320]));
+  const manifest = claim(threePieces, logOf([3, 250], [4, 320]));
   assert.deepEqual(manifest, { ...threePieces, leaderEpoch: 4 });
 });
 
 test('H3: an uncleanly elected leader retires the records beyond its log', () => {
-  const manifest = claimManifest(threePieces, logOf([1, 50], [4, 130]));
+  const manifest = claim(threePieces, logOf([1, 50], [4, 130]));
   assert.equal(rangesOf(manifest), '0-100,100-130');
   assert.deepEqual([manifest.pieces[1]?.isTruncated, tierEndOf(manifest)], [true, 130]);
   assert.deepEqual(
@@ -79,12 +80,18 @@ test('H3: divergence is found where an epoch is longer in the log than in the ti
 
 test('H3: the start offset of a lost branch does not hide the records that replaced it', () => {
   const deleted = withStart(threePieces, 280, writer);
-  const manifest = claimManifest(deleted, logOf([1, 0], [4, 40], [5, 600]));
+  const manifest = claim(deleted, logOf([1, 0], [4, 40], [5, 600]));
   assert.deepEqual([manifest.startOffset, tierEndOf(manifest), manifest.pieces], [40, 40, []]);
 });
 
 test('H3: records below the local start offset are never given up, even if the epochs contradict each other', () => {
-  assert.equal(rangesOf(claimManifest(threePieces, logOf([2, 200], [4, 400]))), '0-100,100-200');
+  assert.equal(rangesOf(claim(threePieces, logOf([2, 200], [4, 400]))), '0-100,100-200');
+});
+
+test("H3: a manifest of the leader's own epoch or a later one keeps only the records that have left the disk", () => {
+  assert.equal(rangesOf(claim(threePieces, logOf([1, 120], [3, 150]))), '0-100,100-120');
+  const manifest = claim(withStart(threePieces, 280, writer), logOf([1, 50], [2, 150]));
+  assert.deepEqual([manifest.leaderEpoch, manifest.startOffset, tierEndOf(manifest)], [2, 50, 50]);
 });
 
 test('an epoch that the log has forgotten ends where the tier says', () => {

@@ -90,7 +90,11 @@ test('a time index alone does not expire a segment that the tier lacks', () => {
 });
 
 test('retired pieces are deleted after the delay, and diverged ones after a week', () => {
-  const manifest = claimManifest(withStart(manifestOf(writer, pieceOf(0, 100), pieceOf(100, 200)), 100, writer), logOf([1, 100]));
+  const manifest = claimManifest(
+    withStart(manifestOf(writer, pieceOf(0, 100), pieceOf(100, 200)), 100, writer),
+    logOf([1, 100]),
+    100,
+  );
   const countAt = (ageMs: number): number => deletablePieces(manifest, 1_000 + ageMs, 60).length;
   assert.deepEqual([59, 60, divergedRetentionMs - 1, divergedRetentionMs].map(countAt), [0, 1, 1, 2]);
 });

@@ -146,8 +146,20 @@ export class BackupLeader {
     const extents = entries.reduce((sum, { tracked }) => sum + tracked.extents.length, 0);
     this.#upload = new CutUpload(this.#targetOf(chain), cut, memoryLimitBytes / memoryBytesPerExtent - extents);
     await this.#upload.run(entries);
+    this.#logDivergence(entries);
     await chain.append(cut, this.#key);
     return entries;
+  }
+
+  #logDivergence(entries: readonly CutEntry[]): void {
+    const diverged = entries.filter(({ tracked }) => tracked.hasDiverged);
+    const first = diverged[0]?.cut;
+    if (first === undefined) return;
+    for (const { tracked } of diverged) tracked.hasDiverged = false;
+    this.#broker.warn(
+      `the backup of ${diverged.length} partition(s), such as ${first.topicName}-${first.partition}, differed from the log ` +
+        'after an unclean election or a rollback of the disks; new restore points follow the log',
+    );
   }
 
   async #collect(chain: PointChain): Promise<void> {

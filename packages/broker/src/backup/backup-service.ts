@@ -32,7 +32,7 @@ const storeAttempts = 3;
 const maxPollIntervalMs = 5_000;
 const describeTimeoutMs = 3_000;
 /** A point is late after two intervals plus this time. */
-const lateGraceMs = 15_000;
+const lateGraceMs = 5_000;
 /** A broker handles one upload for each of these in its memory, and at most `maxUploads`. */
 const memoryBytesPerUpload = 256 * 1024 * 1024;
 const maxUploads = 4;

@@ -2,11 +2,13 @@
  * The backup leader's copy of the newest restore point, plus what has been uploaded since.
  *
  * Each point is written with `If-None-Match`, under the number after its predecessor's. If two brokers both act as the leader,
- * one of them fails, and continues from the other's point. The store is thus the only record of the backup.
+ * one of them fails, and continues from the other's point. The store is thus the only record of the backup. A point of a
+ * later quorum generation is never continued, because the voters that it has replaced may still form a cluster of their own.
  */
 import { Slices } from '@jackdaw/base';
 import { encodeSnapshotInSteps, type MetadataImage } from '@jackdaw/metadata';
 import { checkConditionalWrites } from '@jackdaw/store';
+import { describeLaterGeneration, generationOf } from '../quorum/generation.ts';
 import { isBackupError } from '../restore-points/backup-error.ts';
 import type { BackupFolder, ListedPoint } from '../restore-points/backup-folder.ts';
 import type { BackupKey } from '../restore-points/backup-key.ts';
@@ -61,7 +63,7 @@ export class PointChain {
     for (const cut of partitions) {
       if (slices.isOver) await new Promise<void>(slices.next);
       const key = partitionKeyOf(cut);
-      const tracked = this.#partitions.get(key) ?? new TrackedPartition({ ...cut, extents: [] }, timeMs);
+      const tracked = this.#partitions.get(key) ?? new TrackedPartition({ ...cut, mayBeCompacted: false, extents: [] }, timeMs);
       const config = this.#broker.topicConfigs.of(cut.topicName);
       tracked.onCut(cut, config);
       if (mayMissTombstones) tracked.distrustCompaction();
@@ -80,6 +82,7 @@ export class PointChain {
       sequence,
       timeMs,
       clusterId: image.clusterId ?? '',
+      quorumGeneration: generationOf(image.appliedIndex) ?? 0,
       keyId: key.id,
       topics: new Set(partitions.map(({ topicId }) => topicId)).size,
       partitions: partitions.length,
@@ -118,11 +121,27 @@ export class PointChain {
   async #load(): Promise<void> {
     const head = await this.folder.newestPoint();
     const point = head && (await this.#readIfIntact(head.sequence));
+    if (head !== null) this.#expectOwnGeneration(point?.header ?? (await this.#newestIntactHeader()));
     if (head === null) this.#broker.warn(`the restore points have disappeared from ${this.folder.store.url}; starting over`);
     const timeMs = point?.header.timeMs ?? 0;
     this.#partitions = new Map(point?.partitions.map((backup) => [partitionKeyOf(backup), new TrackedPartition(backup, timeMs)]));
     this.#head = head;
     this.newest = point?.header ?? null;
+  }
+
+  #expectOwnGeneration(newest: PointHeader | null): void {
+    const own = generationOf(this.#broker.image().appliedIndex) ?? 0;
+    if (newest === null || newest.quorumGeneration <= own) return;
+    throw new Error(describeLaterGeneration(`point ${newest.sequence}`, newest.quorumGeneration, own));
+  }
+
+  async #newestIntactHeader(): Promise<PointHeader | null> {
+    try {
+      return await this.folder.pointAt(Infinity);
+    } catch (error) {
+      if (!isBackupError(error, 'NEWER_BACKUP')) throw error;
+      return null;
+    }
   }
 
   /** Continuing from an earlier point instead could revive bundles that are being collected. */

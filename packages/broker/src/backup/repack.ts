@@ -114,7 +114,7 @@ function rangeOf({ tracked, run }: Repack): UploadRange {
   const { topicId, partition, leaderEpoch, startOffset } = tracked;
   const fromOffset = Math.max(startOffset, run.extents[0]?.baseOffset ?? startOffset);
   const toOffset = run.extents.at(-1)?.endOffset ?? fromOffset;
-  return { topicId, partition, leaderEpoch, fromOffset, toOffset, previousEpoch: -1, allowsCompacted: true };
+  return { topicId, partition, leaderEpoch, fromOffset, toOffset, previousEpoch: -1, previousCrc: -1, allowsCompacted: true };
 }
 
 /**

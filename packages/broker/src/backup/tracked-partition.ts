@@ -3,6 +3,10 @@
  *
  * Usually that is just the new records. Extents are dropped and uploaded again if they do not match the leader's log after an
  * unclean election, or if compaction has made them unsafe or wasteful.
+ *
+ * Leader epochs show that for the extents that this backup leader has uploaded. Those that it finds in the store may come from a
+ * past that the cluster has forgotten, if its disks were restored from an older copy, and the epochs are then used again. So they
+ * count only once the log is found to have their last batch.
  */
 import type { LeaderEpoch, Offset } from '@jackdaw/base';
 import type { TopicConfig } from '@jackdaw/metadata';
@@ -21,9 +25,12 @@ export class TrackedPartition implements PartitionBackup {
   readonly partition: number;
   leaderEpoch: LeaderEpoch;
   startOffset: Offset;
+  mayBeCompacted: boolean;
   extents: Extent[];
   /** Set after records were deleted before they could be uploaded. The partition then goes first. */
   isUrgent = false;
+  /** Set when extents were dropped because the log has other records, until that has been logged. */
+  hasDiverged = false;
   /**
    * No tombstone or marker that the extents depend on had been compacted at this time. Each therefore stays in the log for
    * `delete.retention.ms` from then on.
@@ -31,12 +38,15 @@ export class TrackedPartition implements PartitionBackup {
   #safeSinceMs: number;
   /** Whether all extents were uploaded for the current cut, with compaction paused. */
   #isFresh = false;
+  /** False while the extents are those of a point in the store, and have not been compared with the log. */
+  #isConfirmed = false;
 
-  constructor({ topicId, partition, leaderEpoch, startOffset, extents }: PartitionBackup, timeMs: number) {
+  constructor({ topicId, partition, leaderEpoch, startOffset, mayBeCompacted, extents }: PartitionBackup, timeMs: number) {
     this.topicId = topicId;
     this.partition = partition;
     this.leaderEpoch = leaderEpoch;
     this.startOffset = startOffset;
+    this.mayBeCompacted = mayBeCompacted;
     this.extents = [...extents];
     this.#safeSinceMs = timeMs;
   }
@@ -44,7 +54,14 @@ export class TrackedPartition implements PartitionBackup {
   /** Drops the extents that a point at this cut does not need. */
   onCut(cut: CutPartition, config: CompactionConfig): void {
     this.#isFresh = false;
-    if (endOffsetOf(this) > cut.endOffset) this.#rewind(cut, cut.endOffset);
+    // The log may have records again that the forgotten past had deleted or compacted.
+    const mayLackRecords = cut.startOffset < this.startOffset || (this.mayBeCompacted && !config.isCompacting);
+    if (!this.#isConfirmed && mayLackRecords) this.extents = [];
+    this.mayBeCompacted ||= config.isCompacting;
+    if (endOffsetOf(this) > cut.endOffset) {
+      this.hasDiverged = true;
+      this.#rewind(cut, cut.endOffset);
+    }
     // A new leader may have an earlier log start offset than its predecessor.
     this.startOffset = Math.max(this.startOffset, cut.startOffset);
     if ((this.extents[0]?.endOffset ?? Infinity) <= this.startOffset) {
@@ -60,18 +77,21 @@ export class TrackedPartition implements PartitionBackup {
     if (last === undefined) {
       this.leaderEpoch = leaderEpoch;
       this.startOffset = cut.startOffset;
+      this.mayBeCompacted = config.isCompacting;
       this.#safeSinceMs = cutMs;
       this.#isFresh = true;
+      this.#isConfirmed = true;
     }
     const fromOffset = endOffsetOf(this);
     const previousEpoch = last === undefined || this.leaderEpoch === leaderEpoch ? -1 : last.lastEpoch;
-    if (fromOffset === toOffset && previousEpoch < 0) {
+    const previousCrc = last === undefined || this.#isConfirmed ? -1 : last.lastBatchCrc;
+    if (fromOffset === toOffset && previousEpoch < 0 && previousCrc < 0) {
       this.#safeSinceMs = cutMs;
       return null;
     }
     // Half of the retention leaves a margin for the brokers' clocks (H9).
     const allowsCompacted = this.#isFresh || nowMs - this.#safeSinceMs < config.deleteRetentionMs / 2;
-    return { topicId, partition, leaderEpoch, fromOffset, toOffset, previousEpoch, allowsCompacted };
+    return { topicId, partition, leaderEpoch, fromOffset, toOffset, previousEpoch, previousCrc, allowsCompacted };
   }
 
   /** Applies the result of `nextRange`. Returns the reason if the partition cannot reach the cut, and otherwise null. */
@@ -82,9 +102,12 @@ export class TrackedPartition implements PartitionBackup {
         const extent = extentOf(range, result, bundles, 0);
         if (extent !== null) this.extents.push(extent);
         this.leaderEpoch = cut.leaderEpoch;
+        this.#isConfirmed = true;
         return null;
       }
       case uploadOutcomes.diverged:
+        // In a compacted log, the usual cause is that the batch has been compacted.
+        this.hasDiverged ||= !this.mayBeCompacted;
         this.#rewind(cut, range.fromOffset - 1);
         return null;
       case uploadOutcomes.compacted:
@@ -110,16 +133,20 @@ export class TrackedPartition implements PartitionBackup {
     this.#safeSinceMs = 0;
   }
 
-  /** After an unclean election, the log start offset is the new leader's too, even if it is earlier. */
+  /**
+   * After an unclean election, the log start offset is the new leader's too, even if it is earlier. Compacted extents cannot be
+   * kept in part, because they may lack records that only the dropped ones had replaced.
+   */
   #rewind(cut: CutPartition, offset: Offset): void {
     this.dropAfter(offset);
-    if (cut.startOffset < this.startOffset) this.extents = [];
+    if (cut.startOffset < this.startOffset || this.mayBeCompacted) this.extents = [];
   }
 }
 
 /** Returns null if the range was empty. */
 export function extentOf(range: UploadRange, result: UploadResult, bundles: readonly Bundle[], level: number): Extent | null {
-  const { endOffset, lastEpoch, position, sizeBytes, crc } = result;
+  const { endOffset, lastEpoch, lastBatchCrc, position, sizeBytes, crc } = result;
   const bundle = bundles[result.bundle];
-  return bundle ? { baseOffset: range.fromOffset, endOffset, lastEpoch, bundle, position, sizeBytes, crc, level } : null;
+  if (bundle === undefined) return null;
+  return { baseOffset: range.fromOffset, endOffset, lastEpoch, lastBatchCrc, bundle, position, sizeBytes, crc, level };
 }

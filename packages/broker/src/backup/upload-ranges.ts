@@ -8,6 +8,7 @@ import { Slices } from '@jackdaw/base';
 import type { ReadBuffers } from '@jackdaw/log';
 import {
   batchBaseOffset,
+  batchCrc,
   batchLastOffset,
   batchLeaderEpoch,
   batchRecordsCount,
@@ -45,7 +46,16 @@ interface CopiedRange {
   readonly chunks: readonly Buffer[];
 }
 
-const nothing = { errorCode: ErrorCode.NONE, bundle: -1, position: 0, sizeBytes: 0, crc: 0, endOffset: -1, lastEpoch: -1 };
+const nothing = {
+  errorCode: ErrorCode.NONE,
+  bundle: -1,
+  position: 0,
+  sizeBytes: 0,
+  crc: 0,
+  endOffset: -1,
+  lastEpoch: -1,
+  lastBatchCrc: 0,
+};
 
 /** Rejects with StoreError. */
 export async function uploadRanges(context: UploadContext, request: UploadBackupRequest): Promise<UploadBackupResponse> {
@@ -98,9 +108,26 @@ async function copyRange(context: UploadContext, range: UploadRange, maxBytes: n
     if (replica.reader.epochForOffset(range.fromOffset - 1) !== range.previousEpoch) return without(uploadOutcomes.diverged);
   }
   round?.pauseCompaction(replica);
+  const mismatch = range.previousCrc < 0 ? null : await checkPreviousBatch({ replica, leader }, range);
+  if (mismatch !== null) return mismatch;
   const copy = await copyBatches({ replica, leader }, range, { maxBytes, slices, buffers: context.buffers });
   if (copy.result.endOffset === range.toOffset) round?.resumeCompaction(replica);
   return copy;
+}
+
+/** Returns null if the log's batch before the range is the backup's last one. Compaction may have removed or rewritten it. */
+async function checkPreviousBatch(source: LeaderReplica, { fromOffset, previousCrc }: UploadRange): Promise<CopiedRange | null> {
+  const read = await readBothTiers(source, {
+    fetchOffset: fromOffset - 1,
+    maxOffset: fromOffset,
+    maxBytes: 1,
+    minOneBatch: true,
+  });
+  if (isError(read)) return unreadable(read);
+  if (read.kind === 'corrupt') return unreadable(ErrorCode.CORRUPT_MESSAGE);
+  if (read.kind === 'outOfRange') return without(uploadOutcomes.deleted);
+  const [batch] = read.chunks;
+  return batch !== undefined && batchCrc(batch, 0) === previousCrc ? null : without(uploadOutcomes.diverged);
 }
 
 async function copyBatches(
@@ -128,6 +155,7 @@ async function copyBatches(
       if (!allowsCompacted && batchRecordsCount(bytes, position) < offsets) return without(uploadOutcomes.compacted);
       result.endOffset = endOffset;
       result.lastEpoch = batchLeaderEpoch(bytes, position);
+      result.lastBatchCrc = batchCrc(bytes, position);
     }
     result.crc = crc32c(bytes, 0, bytes.length, result.crc);
     result.sizeBytes += bytes.length;

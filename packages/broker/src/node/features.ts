@@ -83,6 +83,7 @@ export function createFeatures(dependencies: FeatureDependencies): BrokerFeature
 function createTier({
   environment,
   image,
+  whenApplied,
   topicConfigs,
   controller,
   logManager,
@@ -101,6 +102,7 @@ function createTier({
     random: platform.random,
     codecs: nodeCodecs,
     image,
+    whenApplied,
     retentionNowMs: () => logManager.trustedWallMs(),
     topicConfigs,
     controller,

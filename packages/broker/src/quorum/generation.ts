@@ -18,6 +18,14 @@ export function generationOf(lastIndex: RaftIndex): number | null {
   return lastIndex === 0 ? null : Math.floor(lastIndex / entriesPerGeneration);
 }
 
+/** Explains why a cluster may not continue an object in the store that a later generation has written. */
+export function describeLaterGeneration(object: string, found: number, own: number): string {
+  return (
+    `${object} is from quorum generation ${found}, but this cluster is in generation ${own}; stop these nodes if a recovered ` +
+    'quorum has replaced them, and otherwise run `jackdaw server recover-quorum` again'
+  );
+}
+
 export function firstIndexOfNextGeneration(lastIndex: RaftIndex): RaftIndex {
   return (Math.floor(lastIndex / entriesPerGeneration) + 1) * entriesPerGeneration;
 }

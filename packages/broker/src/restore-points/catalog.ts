@@ -22,8 +22,9 @@ export interface Extent {
   /** The first batch may begin before this offset. */
   readonly baseOffset: Offset;
   readonly endOffset: Offset;
-  /** The leader epoch of the last batch. */
+  /** The leader epoch and the CRC of the last batch. */
   readonly lastEpoch: LeaderEpoch;
+  readonly lastBatchCrc: number;
   readonly bundle: Bundle;
   readonly position: number;
   readonly sizeBytes: number;
@@ -39,6 +40,8 @@ export interface PartitionBackup {
   /** The epoch of the leader whose log the extents are known to match. */
   readonly leaderEpoch: LeaderEpoch;
   readonly startOffset: Offset;
+  /** Whether the topic was compacted while any of the extents were in the catalog. */
+  readonly mayBeCompacted: boolean;
   /** In order and without gaps. The first contains the start offset. */
   readonly extents: readonly Extent[];
 }

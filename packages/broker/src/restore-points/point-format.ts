@@ -21,6 +21,8 @@ export interface PointHeader {
   /** The wall-clock time at which the offsets had been recorded. */
   readonly timeMs: number;
   readonly clusterId: string;
+  /** It never decreases from one point to the next. */
+  readonly quorumGeneration: number;
   readonly keyId: string;
   readonly topics: number;
   readonly partitions: number;
@@ -131,6 +133,7 @@ function writeHeader(writer: Writer, header: PointHeader): void {
   writer.int64(header.sequence);
   writer.int64(header.timeMs);
   writer.string(header.clusterId.slice(0, maxClusterIdLength));
+  writer.int32(header.quorumGeneration);
   writer.string(header.keyId);
   writer.int32(header.topics);
   writer.int32(header.partitions);
@@ -144,6 +147,7 @@ function readHeader(bytes: Uint8Array, reader: Reader, sequence: number): PointH
     sequence: reader.int64(),
     timeMs: reader.int64(),
     clusterId: reader.string(),
+    quorumGeneration: reader.int32(),
     keyId: reader.string(),
     topics: reader.int32(),
     partitions: reader.int32(),
@@ -162,11 +166,13 @@ function writePartition(writer: Writer, backup: PartitionBackup, indexOf: (bundl
   writer.unsignedVarint(backup.partition);
   writer.int32(backup.leaderEpoch);
   writer.int64(backup.startOffset);
+  writer.boolean(backup.mayBeCompacted);
   writer.int64(backup.extents[0]?.baseOffset ?? backup.startOffset);
   writer.unsignedVarint(backup.extents.length);
   for (const extent of backup.extents) {
     writer.int64(extent.endOffset);
     writer.int32(extent.lastEpoch);
+    writer.uint32(extent.lastBatchCrc);
     writer.unsignedVarint(indexOf(extent.bundle));
     writer.unsignedVarint(extent.position);
     writer.unsignedVarint(extent.sizeBytes);
@@ -177,6 +183,7 @@ function writePartition(writer: Writer, backup: PartitionBackup, indexOf: (bundl
 
 function readPartition(reader: Reader, bundles: readonly Bundle[]): PartitionBackup {
   const [topicId, partition, leaderEpoch, startOffset] = [reader.uuid(), reader.unsignedVarint(), reader.int32(), reader.int64()];
+  const mayBeCompacted = reader.boolean();
   const firstOffset = reader.int64();
   const extents: Extent[] = [];
   for (let left = reader.unsignedVarint(); left > 0; left--) {
@@ -184,6 +191,7 @@ function readPartition(reader: Reader, bundles: readonly Bundle[]): PartitionBac
       baseOffset: extents.at(-1)?.endOffset ?? firstOffset,
       endOffset: reader.int64(),
       lastEpoch: reader.int32(),
+      lastBatchCrc: reader.uint32(),
       bundle: expectDefined(bundles[reader.unsignedVarint()], 'an extent is in a listed bundle'),
       position: reader.unsignedVarint(),
       sizeBytes: reader.unsignedVarint(),
@@ -191,5 +199,5 @@ function readPartition(reader: Reader, bundles: readonly Bundle[]): PartitionBac
       level: reader.unsignedVarint(),
     });
   }
-  return { topicId, partition, leaderEpoch, startOffset, extents };
+  return { topicId, partition, leaderEpoch, startOffset, mayBeCompacted, extents };
 }

@@ -17,6 +17,8 @@ export interface PointChoice {
 export interface OpenPoint extends RestorePoint {
   readonly folder: BackupFolder;
   readonly image: MetadataImage;
+  /** The problems of the corrupt points that follow this one directly, and that a search by time may otherwise have chosen. */
+  readonly skipped: readonly string[];
 }
 
 /** A restore may take hours, and rides out an outage of about a minute. */
@@ -51,9 +53,11 @@ export async function openPoint(
   const sequence = 'sequence' in choice ? choice.sequence : (await folder.pointAt(choice.atMs, onDamaged))?.sequence;
   const point = sequence === undefined ? null : await folder.readPoint(sequence);
   if (point === null) throw await noSuchPoint(folder, choice);
+  const skipped: string[] = [];
+  if ('atMs' in choice) await folder.firstPointFrom(point.header.sequence + 1, ({ message }) => skipped.push(message));
   try {
     const image = decodeSnapshot(point.openMetadata(new BackupKey(encryptionKey)), { index: 0, term: 0 });
-    return { ...point, folder, image };
+    return { ...point, folder, image, skipped };
   } catch (error) {
     if (!(error instanceof MetadataFormatError)) throw error;
     throw new BackupError('NEWER_BACKUP', error.message, 'use the release that made the backup, or a later one');

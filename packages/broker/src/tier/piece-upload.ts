@@ -3,8 +3,8 @@
  * verifies their CRCs.
  */
 import { maxOf, pushAll, type Offset, type Randomness } from '@jackdaw/base';
-import type { ReadBuffers } from '@jackdaw/log';
-import { ErrorCode, errorName, isError } from '@jackdaw/protocol';
+import type { ReadBuffers, ReadOptions, ReadResult } from '@jackdaw/log';
+import { batchBaseOffset, batchCrc, ErrorCode, errorName, isError } from '@jackdaw/protocol';
 import {
   encodeFooter,
   epochsBetween,
@@ -23,6 +23,7 @@ import { asBuffer, type TierStore } from './tier-store.ts';
 
 export interface PlannedUpload extends PiecePlan {
   readonly lastAppendMs: number;
+  readonly lastBatchCrc: number;
 }
 
 export interface UploadContext extends Leadership {
@@ -70,16 +71,34 @@ export async function planUpload(
   if (dataBytes === 0) return null;
   aborted.sort((a, b) => a.lastOffset - b.lastOffset);
   const epochs = epochsBetween(replica.reader.localEpochs, baseOffset, endOffset);
-  return { baseOffset, endOffset, dataBytes, epochs, aborted, lastAppendMs: maxOf(appendTimes) };
+  const lastBatchCrc = (await localCrcAt({ replica, leader }, endOffset - 1)) ?? 0;
+  return { baseOffset, endOffset, dataBytes, epochs, aborted, lastAppendMs: maxOf(appendTimes), lastBatchCrc };
+}
+
+/** Resolves to the CRC of the local batch that has this offset, or to null if the log has a gap there. */
+export async function localCrcAt({ replica, leader }: Leadership, offset: Offset): Promise<number | null> {
+  const limits = { maxOffset: replica.bounds.logEndOffset, maxBytes: 1, minOneBatch: true };
+  const [batch] = (await readLocal({ replica, leader }, { ...limits, fetchOffset: offset })).chunks;
+  return batch === undefined || batchBaseOffset(batch, 0) > offset ? null : batchCrc(batch, 0);
 }
 
 /** Resolves once the store has returned the piece's footer, which shows that the whole object is there. */
 export async function uploadPiece(context: UploadContext, plan: PlannedUpload): Promise<Piece> {
   const { store, prefix, signal, random } = context;
-  const { baseOffset, endOffset, dataBytes, lastAppendMs } = plan;
+  const { baseOffset, endOffset, dataBytes, lastAppendMs, lastBatchCrc } = plan;
   const uploadId = Math.floor(random.float() * uploadIdBound);
   const footerBytes = footerBytesOf(plan);
-  const piece = { baseOffset, uploadId, endOffset, dataBytes, footerBytes, maxTimestamp: -1, lastAppendMs, isTruncated: false };
+  const piece = {
+    baseOffset,
+    uploadId,
+    endOffset,
+    dataBytes,
+    footerBytes,
+    maxTimestamp: -1,
+    lastAppendMs,
+    lastBatchCrc,
+    isTruncated: false,
+  };
   const key = pieceKeyOf(prefix, piece);
   await store.objects.put(key, { sizeBytes: dataBytes + footerBytes, chunks: () => chunksOf(context, plan) }, { signal });
   const { body } = await store.objects.get(key, { range: footerRangeOf(piece), signal });
@@ -90,10 +109,7 @@ async function* chunksOf({ replica, leader, buffers }: UploadContext, plan: Plan
   const indexer = new PieceIndexer(plan);
   const limits = { maxOffset: plan.endOffset, maxBytes: readBytes, minOneBatch: true, buffers };
   for (let fetchOffset = plan.baseOffset; fetchOffset < plan.endOffset;) {
-    const read = await replica.reader.read(leader, { ...limits, fetchOffset });
-    if (isError(read)) throw readError(read);
-    if (read.kind === 'corrupt') throw new Error(`the local log is corrupt at offset ${read.baseOffset}`);
-    if (read.kind === 'outOfRange') throw readError(ErrorCode.OFFSET_OUT_OF_RANGE);
+    const read = await readLocal({ replica, leader }, { ...limits, fetchOffset });
     if (read.sizeBytes === 0) break;
     for (const chunk of read.chunks) {
       indexer.add(chunk);
@@ -103,6 +119,14 @@ async function* chunksOf({ replica, leader, buffers }: UploadContext, plan: Plan
     fetchOffset = read.nextOffset;
   }
   yield asBuffer(encodeFooter(indexer.finish()));
+}
+
+async function readLocal({ replica, leader }: Leadership, options: ReadOptions): Promise<Extract<ReadResult, { kind: 'data' }>> {
+  const read = await replica.reader.read(leader, options);
+  if (isError(read)) throw readError(read);
+  if (read.kind === 'corrupt') throw new Error(`the local log is corrupt at offset ${read.baseOffset}`);
+  if (read.kind === 'outOfRange') throw readError(ErrorCode.OFFSET_OUT_OF_RANGE);
+  return read;
 }
 
 function readError(errorCode: ErrorCode): Error {

@@ -27,6 +27,7 @@ import {
   type TierSettings,
 } from '@jackdaw/tier';
 import type { Leadership, LeaderTask } from '../features/leader-tasks.ts';
+import { generationOf } from '../quorum/generation.ts';
 import {
   unavailable,
   unknownRemoteLog,
@@ -38,7 +39,7 @@ import {
 } from '../replica/remote-log.ts';
 import { sleep } from '../time/sleep.ts';
 import { ManifestWriter } from './manifest-writer.ts';
-import { planUpload, uploadPiece } from './piece-upload.ts';
+import { localCrcAt, planUpload, uploadPiece } from './piece-upload.ts';
 import { readRemote, searchPieces, type TierView } from './remote-reads.ts';
 import type { TierStats } from './tier-metrics.ts';
 import type { TierResources } from './tier-resources.ts';
@@ -85,17 +86,23 @@ export class TierLeader implements LeaderTask, RemoteLog {
       signal: this.#aborter.signal,
       inTurn: (change) => resources.inTurn('manifest', replica, change),
       leaderLog: () => ({
+        quorumGeneration: generationOf(broker.image().appliedIndex) ?? 0,
         leaderEpoch: leader.leaderEpoch,
         localStartOffset: replica.bounds.localLogStartOffset,
         epochs: replica.reader.localEpochs,
         nowMs: broker.retentionNowMs(),
       }),
+      localCrcAt: (offset) => localCrcAt(leadership, offset),
+      isStillLeader: async () => {
+        await store.confirmMetadata();
+        return broker.image().partition(replica.topicId, replica.partition)?.leaderEpoch === leader.leaderEpoch;
+      },
       onChanged: (manifest) => this.#onManifest(manifest),
       onDiverged: (startOffset, endOffset) =>
         broker.warn(
           { topic: replica.topicName, partition: replica.partition, startOffset, endOffset },
-          `the new leader of ${replica.name} lacks the tiered records from offset ${startOffset} to ${endOffset}, so they are ` +
-            `removed from the log; their pieces stay under ${prefix} for seven days`,
+          `the tiered records of ${replica.name} from offset ${startOffset} to ${endOffset} are replaced by the log, ` +
+            `after an unclean election or a rollback of the disks; their pieces stay under ${prefix} for seven days`,
         ),
     });
     replica.remote = this;

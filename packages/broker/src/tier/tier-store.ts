@@ -7,10 +7,11 @@
  * (H1, H4).
  */
 import { errorMessageOf } from '@jackdaw/base';
-import { errorName, ErrorCode, uuidBytes, uuidOf } from '@jackdaw/protocol';
+import { errorName, ErrorCode, uuidBytes, uuidOf, type UpdateTiersRequest, type UpdateTiersResponse } from '@jackdaw/protocol';
 import { checkConditionalWrites, StoreError, type GetOptions, type ObjectStore } from '@jackdaw/store';
 import { clusterPrefixOf, storeIdKeyOf, type TopicGeneration } from '@jackdaw/tier';
 import { controllerApis } from '../quorum/controller-apis.ts';
+import { withTimeout } from '../rpc/pending-calls.ts';
 import type { TieringBroker } from './tiering-broker.ts';
 
 /** A check that takes longer is reported in the broker's health. */
@@ -68,8 +69,18 @@ export class TierStore {
   }
 
   /** Tells the controller that these generations have no objects left. */
-  async reportPurged(purged: readonly TopicGeneration[]): Promise<void> {
-    if (this.#verifiedId !== null) await this.#updateTiers(this.#verifiedId, purged);
+  async reportPurged(purged: TopicGeneration[]): Promise<void> {
+    if (this.#verifiedId !== null) await this.#updateTiers({ storeId: this.#verifiedId, purged, needsCommit: false });
+  }
+
+  /** Resolves once the local image has every change that was committed before this call. */
+  async confirmMetadata(): Promise<void> {
+    const { timers, whenApplied } = this.#broker;
+    const storeId = this.#verifiedId;
+    const response = storeId === null ? null : await this.#updateTiers({ storeId, purged: [], needsCommit: true });
+    if (response?.storeId !== storeId) throw new Error(`${this.objects.url} is no longer the cluster's store`);
+    const timeoutError = (): Error => new Error('the metadata of this broker is behind');
+    await withTimeout(whenApplied(response.metadataOffset), { timers, timeoutMs: controllerTimeoutMs, timeoutError });
   }
 
   async #runCheck(): Promise<boolean> {
@@ -99,7 +110,7 @@ export class TierStore {
     let found = await this.#readId();
     if (expected === null) {
       found ??= await this.#createId();
-      expected = await this.#updateTiers(found, []);
+      expected = (await this.#updateTiers({ storeId: found, purged: [], needsCommit: false })).storeId;
     }
     this.#verifiedId = found === expected ? found : null;
     if (expected === null || found === expected) return;
@@ -127,10 +138,9 @@ export class TierStore {
     }
   }
 
-  /** Resolves to the id of the cluster's store. */
-  async #updateTiers(storeId: string, purged: readonly TopicGeneration[]): Promise<string | null> {
-    const response = await this.#broker.controller.call(controllerApis.updateTiers, { storeId, purged }, controllerTimeoutMs);
-    if (response.errorCode === ErrorCode.NONE) return response.storeId;
+  async #updateTiers(request: UpdateTiersRequest): Promise<UpdateTiersResponse> {
+    const response = await this.#broker.controller.call(controllerApis.updateTiers, request, controllerTimeoutMs);
+    if (response.errorCode === ErrorCode.NONE) return response;
     throw new Error(`the controller rejected UpdateTiers: ${response.errorMessage ?? errorName(response.errorCode)}`);
   }
 }

@@ -1,5 +1,5 @@
 /** The parts of the broker that tiered storage needs. */
-import type { EventLoop, NodeId, Randomness, Timers } from '@jackdaw/base';
+import type { EventLoop, NodeId, RaftIndex, Randomness, Timers } from '@jackdaw/base';
 import type { ConfigView, MetadataImage } from '@jackdaw/metadata';
 import type { Codecs } from '@jackdaw/protocol';
 import type { ResponseMemory } from '../net/response-memory.ts';
@@ -15,6 +15,7 @@ export interface TieringBroker extends EventLoop {
   readonly codecs: Codecs;
   /** Returns the latest committed metadata image. Call it again after every await. */
   readonly image: () => MetadataImage;
+  readonly whenApplied: (index: RaftIndex) => Promise<void>;
   /** The wall clock, without the sudden jumps that would make retention delete records (B19). */
   readonly retentionNowMs: () => number;
   readonly topicConfigs: Pick<TopicConfigs, 'of' | 'tierSettingsOf'>;

@@ -1,9 +1,11 @@
 /** The backup's rules that need no cluster: its configs, the format of points, searches, merging and garbage collection. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { uploadOutcomes } from '@jackdaw/protocol';
 import { MemoryStore } from '@jackdaw/store';
 import { collectGarbage } from '../../src/backup/collect-garbage.ts';
 import { runToMerge, runToMove } from '../../src/backup/repack.ts';
+import { TrackedPartition } from '../../src/backup/tracked-partition.ts';
 import { loadConfig } from '../../src/load-config.ts';
 import { systemPlatform } from '../../src/platform/system-platform.ts';
 import { BackupFolder } from '../../src/restore-points/backup-folder.ts';
@@ -15,15 +17,25 @@ const key = new BackupKey('k'.repeat(32));
 const metadata = Buffer.from('the metadata');
 
 function extentIn(bundle: Bundle, baseOffset: number, level = 0): Extent {
-  return { baseOffset, endOffset: baseOffset + 10, lastEpoch: 1, bundle, position: 0, sizeBytes: 100, crc: 2 ** 32 - 1, level };
+  return {
+    baseOffset,
+    endOffset: baseOffset + 10,
+    lastEpoch: 1,
+    lastBatchCrc: 7,
+    bundle,
+    position: 0,
+    sizeBytes: 100,
+    crc: 2 ** 32 - 1,
+    level,
+  };
 }
 
 function partitionOf(extents: readonly Extent[], startOffset = 0): PartitionBackup {
-  return { topicId: 'AAAAAAAAAAAAAAAAAAAAAQ', partition: 0, leaderEpoch: 1, startOffset, extents };
+  return { topicId: 'AAAAAAAAAAAAAAAAAAAAAQ', partition: 0, leaderEpoch: 1, startOffset, mayBeCompacted: true, extents };
 }
 
 function pointOf(sequence: number, bundles: readonly Bundle[], timeMs = sequence * 1_000): Promise<Buffer> {
-  const header = { sequence, timeMs, clusterId: 'c', keyId: key.id, topics: 1, partitions: 1, sizeBytes: 1 };
+  const header = { sequence, timeMs, clusterId: 'c', quorumGeneration: 2, keyId: key.id, topics: 1, partitions: 1, sizeBytes: 1 };
   const partitions = [partitionOf(bundles.map((bundle, i) => extentIn(bundle, i * 10)))];
   return encodePoint({ header, partitions, metadata }, key, systemPlatform);
 }
@@ -121,6 +133,24 @@ test('H10: a point from a wrong clock neither expires its predecessors nor stops
   }
   await collectGarbage({ folder, nowMs: 10_000, windowMs: 5_000, needed: new Set(), shouldContinue: () => true });
   assert.equal((await folder.firstPointFrom(0))?.sequence, 2);
+});
+
+test('H9: compacted extents from the store are dropped altogether if the log is shorter, differs, or is not compacted', () => {
+  const bundle = { sequence: 1, id: 1, sizeBytes: 200 };
+  const backup = partitionOf([extentIn(bundle, 0), extentIn(bundle, 10)]);
+  const keptOf = (endOffset: number, isCompacting: boolean, outcome: number = uploadOutcomes.uploaded): number => {
+    const cut = { ...backup, topicName: 'kv', leaderId: 1, endOffset, sizeBytes: 200 };
+    const config = { isCompacting, deleteRetentionMs: 1_000 };
+    const tracked = new TrackedPartition(backup, 0);
+    tracked.onCut(cut, config);
+    const range = tracked.nextRange(cut, config, 0, 0) ?? assert.fail('the extents are not compared with the log');
+    tracked.onResult(cut, range, { ...extentIn(bundle, 0), outcome, errorCode: 0, bundle: -1 }, []);
+    return tracked.extents.length;
+  };
+  assert.deepEqual(
+    [keptOf(20, true), keptOf(10, true), keptOf(20, true, uploadOutcomes.diverged), keptOf(20, false)],
+    [2, 0, 0, 0],
+  );
 });
 
 test('a partition that gets a small extent for every point keeps a logarithmic number of them', () => {

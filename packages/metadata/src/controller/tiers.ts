@@ -90,18 +90,22 @@ export function missingTierRecords(image: MetadataImage, { prng }: ControllerCon
 }
 
 /** UpdateTiers: adopts the first store that a broker reports, and forgets the generations that were purged from that store. */
-export function updateTiers({ tiers }: MetadataImage, request: UpdateTiersRequest): OperationResult<UpdateTiersResponseDraft> {
+export function updateTiers(
+  { tiers }: MetadataImage,
+  request: UpdateTiersRequest,
+  { nextIndex }: ControllerContext,
+): OperationResult<UpdateTiersResponseDraft> {
   const storeId = tiers.isEmpty ? null : (tiers.storeId ?? request.storeId);
   const records: MetadataRecord[] = [];
   if (storeId === request.storeId) {
-    if (tiers.storeId === null) records.push({ type: 'tierStore', storeId });
+    if (tiers.storeId === null || request.needsCommit) records.push({ type: 'tierStore', storeId });
     for (const tier of request.purged) if (tiers.isDeleting(tier)) records.push(tierRecordOf(tier, 'purged'));
   }
-  return { records, response: { ...noError, storeId }, events: [] };
+  return { records, response: { ...noError, storeId, metadataOffset: records.length > 0 ? nextIndex : -1 }, events: [] };
 }
 
 export function failedUpdateTiers(error: ApiError): UpdateTiersResponseDraft {
-  return { ...error, storeId: null };
+  return { ...error, storeId: null, metadataOffset: -1 };
 }
 
 function invalidConfig(message: string | null): ApiError | null {

@@ -50,7 +50,7 @@ test("H6: a generation is remembered until a broker has purged it from the clust
   cluster.handle(ApiKey.DeleteTopics, { topics: [], topicNames: ['orders'], timeoutMs: 1_000 });
   const deleting = [...cluster.image.tiers.deleting.values()];
   assert.equal(new Set(deleting.map(({ generation }) => generation)).size, 2);
-  assert.deepEqual(report('second', deleting), { errorCode: 0, errorMessage: null, storeId: 'first' });
+  assert.deepEqual(report('second', deleting), { errorCode: 0, errorMessage: null, storeId: 'first', metadataOffset: -1 });
   assert.equal(cluster.image.tiers.deleting.size, 2);
   report('first', deleting);
   assert.deepEqual([cluster.image.tiers.isEmpty, cluster.image.tiers.storeId], [true, null]);

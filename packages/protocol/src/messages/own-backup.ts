@@ -80,7 +80,7 @@ export type CutBackupResponse = Body<typeof cutBackupResponse>;
 
 /**
  * - `uploaded`: the broker has uploaded all of the range, or the start of it.
- * - `diverged`: the record before the range has another leader epoch than the backup's.
+ * - `diverged`: the batch before the range is not the one that the backup has.
  * - `compacted`: compaction has removed records from the range, and the request does not allow that.
  * - `deleted`: the start of the range is below the log start offset.
  * - `unreadable`: the broker is no longer the leader, or cannot read the range.
@@ -105,6 +105,8 @@ export const uploadBackupRequest = message(
       toOffset: int64,
       /** The leader epoch that the record before `fromOffset` must have, or −1. */
       previousEpoch: int32,
+      /** The CRC of the batch that must end at `fromOffset`, or −1. */
+      previousCrc: int64,
       allowsCompacted: boolean,
     }),
   },
@@ -130,6 +132,7 @@ export const uploadBackupResponse = message(
       crc: uint32,
       endOffset: int64,
       lastEpoch: int32,
+      lastBatchCrc: uint32,
     }),
   },
 );

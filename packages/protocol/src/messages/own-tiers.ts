@@ -3,7 +3,7 @@
  * far above Kafka's, and require `jackdaw.version` 3.
  */
 import type { Body, Draft } from '../schema.ts';
-import { array, int16, int64, int8, message, nullable, string, uuid } from '../schema.ts';
+import { array, boolean, int16, int64, int8, message, nullable, string, uuid } from '../schema.ts';
 
 /** Sets the state of the objects that a topic writes between enabling its tier and disabling it. */
 export const tierRecord = message(
@@ -31,6 +31,8 @@ export const updateTiersRequest = message(
     storeId: string,
     /** The generations whose objects have been deleted. */
     purged: array({ topicId: uuid, generation: int64 }),
+    /** Has the controller commit an entry even if nothing changes, which shows that it has not been replaced. */
+    needsCommit: boolean,
   },
 );
 export type UpdateTiersRequest = Body<typeof updateTiersRequest>;
@@ -42,6 +44,9 @@ export const updateTiersResponse = message(
     errorMessage: nullable(string),
     /** The id of the cluster's store. Null on error, and if the cluster has no tiered topics. */
     storeId: nullable(string),
+    /** The index of the entry that was committed, or −1. */
+    metadataOffset: int64,
   },
 );
+export type UpdateTiersResponse = Body<typeof updateTiersResponse>;
 export type UpdateTiersResponseDraft = Draft<typeof updateTiersResponse>;

@@ -17,24 +17,31 @@ export const command = defineCommand({
       const { out } = context;
       const { topics, partitions, sizeBytes } = point.header;
       const problems = await (await fromBroker('verifyPoint'))(point, byteProgress(out, 'verified', sizeBytes));
-      const isIntact = problems.length === 0;
+      const { skipped } = point;
+      const isIntact = problems.length === 0 && skipped.length === 0;
+      const damage = problems.length > 0 ? `${problems.length} partition(s) are damaged` : 'a newer point is damaged';
       const shown = problems.slice(0, maxShownProblems);
       await out.sheet({
-        data: { ...pointDataOf(point), topics, partitions, sizeBytes, isIntact, problems },
+        data: { ...pointDataOf(point), topics, partitions, sizeBytes, isIntact, problems, skippedPoints: skipped },
         name: isIntact ? 'intact' : 'damaged',
         lines: (paint) =>
           renderFacts(
             [
               ...pointFactsOf(point),
               ['Content', `${topics} topic(s), ${partitions} partition(s), ${formatBytes(sizeBytes)}`],
-              isIntact ? ['Result', 'intact', 'good'] : ['Result', `${problems.length} partition(s) are damaged`, 'bad'],
+              isIntact ? ['Result', 'intact', 'good'] : ['Result', damage, 'bad'],
+              ...skipped.slice(0, maxShownProblems).map((problem) => ['Problem', problem, 'bad'] as const),
               ...shown.map(({ topic, partition, problem }) => ['Problem', `${topic}-${partition}: ${problem}`, 'bad'] as const),
             ],
             paint,
           ),
       });
       if (isIntact) return exitCodes.done;
-      out.note('delete the corrupt objects: the cluster uploads missing records again, and later points are then intact');
+      out.note(
+        problems.length > 0
+          ? 'delete the corrupt objects: the cluster uploads missing records again, and later points are then intact'
+          : `point ${point.header.sequence} is intact, and a restore would use it instead`,
+      );
       return exitCodes.failed;
     }),
 });

@@ -1,0 +1,95 @@
+/** Tests that the log wins over the tier when the cluster's disks are older than the store (H3). */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { deleteRecords, deleteTopics } from '@jackdaw/client';
+import { copyDisks, named, restartAll } from './disk-copy.ts';
+import { listed, tiered, TieredCluster, valuesOf } from './tiered-cluster.ts';
+
+const keptOnDisk = { ...tiered, 'local.retention.ms': '3600000' };
+const [old, base, undone, real] = [named('old', 10), named('base', 100), named('undone', 100), named('real', 150)];
+
+async function offload(cluster: TieredCluster): Promise<void> {
+  assert.equal(await cluster.configure('orders', tiered), null);
+  await cluster.whenOffloaded('orders');
+}
+
+/** In the copy, the `old` records are only in the store, and the `base` records only on disk. `undone` follows the copy. */
+async function copyAndContinue(cluster: TieredCluster, restarts = 0): Promise<() => void> {
+  const { jackdaw } = cluster;
+  await jackdaw.createTopic('orders', { configs: tiered });
+  await jackdaw.produce('orders', old);
+  await cluster.whenOffloaded('orders');
+  assert.equal(await cluster.configure('orders', keptOnDisk), null);
+  await jackdaw.produce('orders', base);
+  const rollBack = await copyDisks(jackdaw);
+  for (let i = 0; i < restarts; i++) await restartAll(jackdaw);
+  await jackdaw.produce('orders', undone);
+  await offload(cluster);
+  return rollBack;
+}
+
+/** Writes the `real` records in a leader epoch that the store has seen, and lets only a later leader reach the store. */
+async function rollBackWithoutStore(cluster: TieredCluster, rollBack: () => void): Promise<void> {
+  let remount = (): void => undefined;
+  await restartAll(cluster.jackdaw, () => {
+    rollBack();
+    remount = cluster.unmountStore();
+  });
+  await cluster.jackdaw.produce('orders', real);
+  await restartAll(cluster.jackdaw, remount);
+}
+
+async function expectInTier(cluster: TieredCluster, values: readonly string[]): Promise<void> {
+  await offload(cluster);
+  assert.deepEqual(await cluster.jackdaw.values('orders'), values);
+  assert.doesNotMatch(await cluster.adminPage('/health/ready'), /tier/);
+}
+
+for (const [epoch, brokers, restarts] of [
+  ['the same', 1, 0],
+  ['a later', 3, 2],
+] as const) {
+  test(`H3: after a rollback, the log replaces the records in a manifest of ${epoch} leader epoch`, async (context) => {
+    const cluster = await TieredCluster.start(context, brokers);
+    await restartAll(cluster.jackdaw, await copyAndContinue(cluster, restarts));
+    await cluster.jackdaw.produce('orders', real);
+    await expectInTier(cluster, [...old, ...base, ...real]);
+    assert.match(cluster.jackdaw.logs(), /tiered records of orders-0 from offset 10 to 210 are replaced/);
+  });
+}
+
+test('H3: a rollback is noticed although the leader epochs of the log and the manifest agree', async (context) => {
+  const cluster = await TieredCluster.start(context);
+  await rollBackWithoutStore(cluster, await copyAndContinue(cluster));
+  await expectInTier(cluster, [...old, ...base, ...real]);
+});
+
+test('H1: a deletion that was rolled back removes nothing from the disk', async (context) => {
+  const cluster = await TieredCluster.start(context);
+  const rollBack = await copyAndContinue(cluster);
+  await deleteRecords(cluster.client, [{ topic: 'orders', partition: 0, beforeOffset: 210 }]);
+  await rollBackWithoutStore(cluster, rollBack);
+  await expectInTier(cluster, [...base, ...real]);
+});
+
+test('a topic that was deleted after the copy returns with the records on its disks', async (context) => {
+  const cluster = await TieredCluster.start(context);
+  const rollBack = await copyAndContinue(cluster);
+  await deleteTopics(cluster.client, ['orders']);
+  await cluster.jackdaw.waitFor('the purge', () => Promise.resolve(cluster.objects('manifest').length === 0));
+  await restartAll(cluster.jackdaw, rollBack);
+  await expectInTier(cluster, base);
+});
+
+test('an ordinary restart keeps the pieces of records that are still on disk', async (context) => {
+  const cluster = await TieredCluster.start(context);
+  const { jackdaw } = cluster;
+  await jackdaw.createTopic('orders', { configs: keptOnDisk });
+  await jackdaw.produce('orders', valuesOf(3_000));
+  await jackdaw.waitFor('a piece', async () => (await cluster.list('orders', listed.latestTiered)).offset > 0);
+  await restartAll(jackdaw);
+  await jackdaw.broker(1).kill();
+  await jackdaw.broker(1).start();
+  await expectInTier(cluster, valuesOf(3_000));
+  assert.equal(cluster.objects('.piece').filter((path) => path.includes(`${'0'.repeat(20)}-`)).length, 1);
+});
