@@ -49,7 +49,7 @@ export async function openStorage(environment: NodeEnvironment): Promise<NodeSto
     });
     opening = openCore(environment, logManager);
     const core = await Promise.race([opening, hasFailed]);
-    attachFence(environment, core);
+    attachFence(environment, core, logManager.clusterId);
     const onDamage = (): void => forgetLastRegistration(platform.fs, config.logDirs);
     await removeImpossibleEpochs(logManager, { metadata: core.quorum.storage, onDamage });
     // This comes last, so that a saved registration proves that the database has existed (quorum/missing-metadata.ts).
@@ -64,9 +64,10 @@ export async function openStorage(environment: NodeEnvironment): Promise<NodeSto
   }
 }
 
-function attachFence({ fence, config, platform, log, events }: NodeEnvironment, core: NodeCore): void {
+function attachFence({ fence, config, platform, log, events }: NodeEnvironment, core: NodeCore, clusterId: string): void {
   let isStopping = false;
   fence.attach({
+    clusterId,
     lastIndex: () => core.quorum.storage.lastIndex(),
     onRejected: () => log.warnRateLimited({}, 'rejected a connection from a node of another quorum generation'),
     onSuperseded: () => {

@@ -19,6 +19,7 @@ import {
 } from '../rpc/rpc-network.ts';
 import { rpcMethods } from '../rpc/services.ts';
 import { generationOf } from './generation.ts';
+import { clusterMismatch } from './raft-transport.ts';
 
 /** Absent in generation 0, as in releases that cannot recover a quorum. */
 const generationHeader = 'jackdaw-quorum-generation';
@@ -26,6 +27,7 @@ const anyGeneration = 'any';
 const rejectionText = 'the peer is in quorum generation ';
 
 export interface FenceListener {
+  readonly clusterId: string;
   /** Returns the last index of this node's metadata log. */
   readonly lastIndex: () => RaftIndex;
   readonly onSuperseded: () => void;
@@ -99,6 +101,8 @@ export class GenerationFence {
       const own = this.#generation;
       const theirs = headers[generationHeader] ?? '0';
       if (own === null || theirs === anyGeneration || theirs === String(own)) return handler(stream, headers);
+      // The handler rejects another cluster's node, which must not conclude that its own quorum was recovered.
+      if (clusterMismatch(headers, this.#listener?.clusterId ?? '') !== null) return handler(stream, headers);
       this.#listener?.onRejected();
       stream.cancel(new Error(`${rejectionText}${own}`));
       return noStreamEvents;

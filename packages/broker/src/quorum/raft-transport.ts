@@ -227,7 +227,7 @@ const clusterIdHeader = 'jackdaw-cluster-id';
 const addressHeader = 'jackdaw-address';
 
 /** Returns an error if the stream is from another cluster, or null. An unknown cluster id on either side matches anything. */
-function clusterMismatch(headers: RpcHeaders, own: string): ValidationError | null {
+export function clusterMismatch(headers: RpcHeaders, own: string): ValidationError | null {
   const theirs = headers[clusterIdHeader] ?? '';
   return own !== '' && theirs !== '' && own !== theirs ? `cluster id ${theirs} does not match ${own}` : null;
 }

@@ -11,12 +11,17 @@ const recovered = firstIndexOfNextGeneration(original);
 const services = ['raftLink', 'controllerLink', 'fetch', 'peerLink', 'peerClient', 'peerStats'] as const;
 
 /** Opens a stream from a node with one log end to a node with another, and records what happens. */
-function connect(service: (typeof services)[number], ends: { from: number; to: number }) {
+function connect(service: (typeof services)[number], ends: { from: number; to: number }, clusterId = 'own') {
   const outcome: string[] = [];
   const [client, server] = [new GenerationFence(), new GenerationFence()];
   const onRejected = (): void => undefined;
-  client.attach({ lastIndex: () => ends.from, onRejected, onSuperseded: () => outcome.push('superseded') });
-  server.attach({ lastIndex: () => ends.to, onRejected, onSuperseded: () => assert.fail('a caller cannot stop a server') });
+  client.attach({ clusterId, lastIndex: () => ends.from, onRejected, onSuperseded: () => outcome.push('superseded') });
+  server.attach({
+    clusterId: 'own',
+    lastIndex: () => ends.to,
+    onRejected,
+    onSuperseded: () => assert.fail('a caller cannot stop a server'),
+  });
   const accept = (): RpcStreamEvents<unknown> => ({ onMessage: () => outcome.push('delivered'), onEnd: () => undefined });
   const handlers = Object.fromEntries(services.map((name) => [name, accept])) as unknown as RpcHandlers;
   const handler = server.incoming(handlers)[service] as RpcStreamHandler<unknown, unknown>;
@@ -29,7 +34,7 @@ function connect(service: (typeof services)[number], ends: { from: number; to: n
     serverEvents = handler({ queuedMessages: 0, write: () => true, end: () => undefined, cancel }, headers);
   };
   const channel = client.outgoing({ channel: () => ({ open }) } as unknown as RpcNetwork).channel('peer', 'control');
-  channel.open(rpcMethods.raftLink, {}, { onMessage: () => undefined, onEnd: () => undefined });
+  channel.open(rpcMethods.raftLink, { 'jackdaw-cluster-id': clusterId }, { onMessage: () => undefined, onEnd: () => undefined });
   return (): string => {
     serverEvents?.onMessage({});
     return outcome.splice(0).join(' ');
@@ -54,4 +59,8 @@ test('an empty node drops its Raft stream from a former voter once it has a reco
   assert.equal(send(), 'delivered');
   ends.to = recovered;
   assert.equal(send(), 'rejected');
+});
+
+test('a node of another cluster is left to the cluster id check, and is not told that its quorum was recovered', () => {
+  assert.equal(connect('raftLink', { from: original, to: recovered }, 'other')(), 'delivered');
 });
