@@ -103,6 +103,20 @@ test('a node that was stopped while it joined a cluster does not elect itself', 
   await expectRejected(options, 'was started to join a cluster', 'start it with --join');
 });
 
+test('a node that has formed its own cluster does not ignore the address of another one', async (context) => {
+  const [own, other] = [(await singleNode(context)).options, (await singleNode(context)).options];
+  await (await BrokerProcess.start({ ...own, nodeId: 2 })).stop();
+  const settings = ['controller.quorum.voters=', `controller.quorum.bootstrap.servers=127.0.0.1:${other.controllerPort}`];
+  const early = await BrokerProcess.start({ ...own, nodeId: 2, settings });
+  const founder = await BrokerProcess.start(other);
+  for (let retry = 0; !early.output.includes('which belongs to cluster') && retry < 300; retry++) await sleep(100);
+  assert.match((await early.stop()).output, /only voter of cluster .* which belongs to cluster/);
+  const { code, output } = await new BrokerProcess({ ...own, nodeId: 2, settings }).whenEnded();
+  assert.equal(code, 1);
+  assert.match(output, /error: OTHER_CLUSTER: this node is the only voter of cluster/);
+  await founder.stop();
+});
+
 test('B16: voters that all lack their metadata form no cluster, and a single one copies it from the others', async (context) => {
   const directory = newDirectory(context);
   await using cluster = await TestCluster.start({ brokers: 3, directory, topics: { orders: { replicationFactor: 3 } } });

@@ -10,6 +10,7 @@ import type { BrokerConfig } from '../config/broker-config.ts';
 import { recurringWarnings } from '../config/recurring-warnings.ts';
 import type { HealthReport } from '../observability/admin-server.ts';
 import { describeDivergence } from '../quorum/divergence.ts';
+import { ForeignQuorumCheck } from '../quorum/foreign-quorum.ts';
 import { withCheckedPeers } from '../rpc/checked-peers.ts';
 import { highWatermark } from '../storage/maintenance.ts';
 import { NodeEnvironment } from './environment.ts';
@@ -55,13 +56,22 @@ class RunningNode implements Broker {
   readonly nodeId: number;
   readonly whenReady: Promise<void>;
   readonly #parts: NodeParts;
+  readonly #foreignQuorum: ForeignQuorumCheck;
   #closing: Promise<void> | null = null;
 
   constructor(parts: NodeParts) {
-    const { config, health, events } = parts.environment;
+    const { config, health, events, platform, log } = parts.environment;
     this.nodeId = config.nodeId;
     this.whenReady = health.whenReady;
     this.#parts = parts;
+    this.#foreignQuorum = new ForeignQuorumCheck({
+      config,
+      rpc: platform.rpc,
+      timers: platform.scheduler,
+      clusterId: parts.logManager.clusterId,
+      voterIds: () => parts.core.members.voterIds,
+      onFound: (error) => log.error(undefined, `${error.message}; ${error.remedy}`),
+    });
     events.on('fatal', (error) => this.#onFatal(error));
   }
 
@@ -104,7 +114,8 @@ class RunningNode implements Broker {
     const memoryWarning = memoryWarningOf(config.view, platform);
     if (memoryWarning !== null) log.warn({}, memoryWarning);
     options.onAssembled?.(services);
-    await ports.open(portsOptions(this.#parts));
+    await this.#foreignQuorum.start();
+    await ports.open(portsOptions(this.#parts, this.#foreignQuorum));
     await web?.start();
     membership.start(() => {
       core.start();
@@ -156,6 +167,7 @@ class RunningNode implements Broker {
     environment.health.onStopping(new Error('the broker was stopped before it became ready'));
     membership.stop();
     ownVote?.close();
+    this.#foreignQuorum.close();
     this.#parts.passwordResets.close();
     // A failed disk may also hang, so leave the cluster first to let the other nodes notice immediately.
     const leaving = isClean ? null : this.#leaveCluster();
@@ -217,12 +229,13 @@ class RunningNode implements Broker {
   }
 }
 
-function portsOptions(parts: NodeParts): PortsOptions {
+function portsOptions(parts: NodeParts, foreignQuorum: ForeignQuorumCheck): PortsOptions {
   const { core, replica, services, dispatcher, peerService, metrics, console: consoleCore, environment } = parts;
   const { security, health, config, platform } = environment;
   const isReady = (): HealthReport => {
     const { divergence } = core.quorum;
     if (divergence !== null) return { isOk: false, reasons: [describeDivergence(divergence)] };
+    if (foreignQuorum.problem !== null) return { isOk: false, reasons: [foreignQuorum.problem] };
     const report = health.ready(core.unreachedVoters.named, services.logManager.failed, parts.features.warnings());
     const { missingMetadata } = core;
     return missingMetadata === null ? report : { ...report, isOk: false, reasons: [missingMetadata, ...report.reasons] };

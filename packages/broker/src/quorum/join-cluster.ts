@@ -135,15 +135,20 @@ interface NoQuorum {
   readonly reason: string;
 }
 
-async function findQuorum({ bootstrapServers }: BrokerConfig, options: JoinOptions): Promise<FoundQuorum> {
+/** Waits while the addresses lead to different clusters, unless one of them is the configured cluster. */
+async function findQuorum({ bootstrapServers, clusterId }: BrokerConfig, options: JoinOptions): Promise<FoundQuorum> {
   const { signal, timers, onWaiting } = options;
   for (let backoffMs = initialBackoffMs; ; backoffMs = Math.min(2 * backoffMs, maxBackoffMs)) {
     const results = await Promise.all(bootstrapServers.map((address) => queryQuorum(address, options)));
     signal?.throwIfAborted();
-    const found = results.filter((result) => result.view !== null);
+    const all = results.filter((result) => result.view !== null);
+    const found = all.some((one) => one.clusterId === clusterId) ? all.filter((one) => one.clusterId === clusterId) : all;
     const newest = found.toSorted((a, b) => b.view.commitIndex - a.view.commitIndex)[0];
-    if (newest !== undefined) return newest;
-    const reasons = results.flatMap((result) => (result.view === null ? [[result.address, result.reason] as const] : []));
+    if (newest !== undefined && found.every((one) => one.clusterId === newest.clusterId)) return newest;
+    const reasons = results.map((result): [string, string] => [
+      result.address,
+      result.view === null ? result.reason : `it belongs to cluster ${result.clusterId}, but another address does not`,
+    ]);
     onWaiting(Object.fromEntries(reasons));
     await sleep(timers, backoffMs);
     signal?.throwIfAborted();

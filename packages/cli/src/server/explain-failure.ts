@@ -26,6 +26,8 @@ export function explainStart(error: unknown, config: BrokerConfig): unknown {
   if (!(error instanceof Error) || error instanceof CommandError) return error;
   if (error.name === 'MissingMetadataError' && 'remedy' in error)
     return new CommandError('METADATA_MISSING', error.message, { hint: String(error.remedy), cause: error });
+  if (error.name === 'ForeignQuorumError' && 'remedy' in error)
+    return new CommandError('OTHER_CLUSTER', error.message, { hint: String(error.remedy), cause: error });
   if (error.name === 'SupersededError' && 'remedy' in error)
     return new CommandError('QUORUM_RECOVERED', error.message, { hint: String(error.remedy), cause: error });
   if (error.name === 'BackupError' && 'code' in error && 'remedy' in error)

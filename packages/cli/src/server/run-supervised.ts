@@ -28,7 +28,11 @@ export async function runSupervised(args: ServerArgs, context: Context, instance
     if (start === null) return exitCodes.done;
     expectSameBroker(loaded.config, start);
     const platform = (await fromBroker('platformForOneOf'))(start.brokers);
-    const config = { ...loaded.config, log: { ...loaded.config.log, instance } };
+    const config = {
+      ...loaded.config,
+      clusterId: loaded.config.clusterId ?? start.clusterId,
+      log: { ...loaded.config.log, instance },
+    };
     await runBroker(
       { ...loaded, config },
       {
@@ -37,7 +41,8 @@ export async function runSupervised(args: ServerArgs, context: Context, instance
         start: {
           platform,
           supervision: link.supervision(start.adminPort),
-          onAssembled: (services) => void link.send({ type: 'identified', nodeId: services.config.nodeId }),
+          onAssembled: (services) =>
+            void link.send({ type: 'identified', nodeId: services.config.nodeId, clusterId: services.clusterId() }),
         },
       },
     );

@@ -28,6 +28,7 @@ export interface SupervisorOptions {
 export interface Member {
   readonly instance: number;
   readonly directories: string;
+  readonly isNew: boolean;
   nodeId: number | null;
   /** Null while the broker is down. */
   child: BrokerChild | null;
@@ -58,6 +59,7 @@ export class Supervisor {
   readonly #options: SupervisorOptions;
   readonly #members: Member[];
   #adminPort = 0;
+  #clusterId: string | null = null;
   #mayServe: boolean;
   #hasStarted = false;
   #isStopping = false;
@@ -68,9 +70,10 @@ export class Supervisor {
 
   constructor(options: SupervisorOptions) {
     this.#options = options;
-    this.#members = options.brokers.map(({ instance, directories, nodeId, wasVoter }) => ({
+    this.#members = options.brokers.map(({ instance, directories, isNew, nodeId, wasVoter }) => ({
       instance,
       directories,
+      isNew,
       nodeId,
       child: null,
       phase: 'loading',
@@ -159,11 +162,8 @@ export class Supervisor {
       // A process does not listen for messages until it has loaded its code.
       if (this.#isStopping) member.child?.send({ type: 'stop' });
       this.#startLoaded();
-    } else if (message.type === 'identified') {
-      member.nodeId = message.nodeId;
-      if (member.instance === 1) this.#reportVoters();
-      this.#startLoaded();
-    } else if (message.type === 'joined') this.#onJoined(member);
+    } else if (message.type === 'identified') this.#onIdentified(member, message);
+    else if (message.type === 'joined') this.#onJoined(member);
     else if (message.type === 'ready') this.#onReady(member, message.port);
     else if (message.type === 'voter' && message.isVoter !== member.isVoter) {
       member.isVoter = message.isVoter;
@@ -171,16 +171,33 @@ export class Supervisor {
     }
   }
 
+  #onIdentified(member: Member, { nodeId, clusterId }: { readonly nodeId: number; readonly clusterId: string }): void {
+    member.nodeId = nodeId;
+    this.#clusterId ??= clusterId;
+    if (clusterId !== this.#clusterId) {
+      const message = `it belongs to cluster ${clusterId}, but another broker of the unit belongs to ${this.#clusterId}`;
+      const hint = 'correct --join or the voters, or move away the directories of the instance that is in the wrong cluster';
+      this.#failure ??= failureOf(member, { code: 'OTHER_CLUSTER', message, hint });
+      return this.stop();
+    }
+    if (member.instance === 1) this.#reportVoters();
+    this.#startLoaded();
+  }
+
   #reportVoters(): void {
     this.#options.onVoters(this.#members.filter(({ isVoter }) => isVoter).map(({ instance }) => instance));
   }
 
-  /** Brokers without an id ask the cluster for one in turn, so that the ids are in the order of the ports and directories. */
+  /**
+   * Brokers without an id ask the cluster for one in turn, so that the ids are in the order of the ports and directories. A new
+   * broker waits until the unit's cluster is known, because the configured addresses may lead to another one.
+   */
   #startLoaded(): void {
     if (this.#isStopping) return;
     const nextWithoutId = this.#members.find(({ nodeId }) => nodeId === null);
     for (const member of this.#members) {
       if (member.phase !== 'loaded' || (member.nodeId === null && member !== nextWithoutId)) continue;
+      if (member.isNew && member.instance > 1 && this.#clusterId === null) continue;
       member.phase = 'starting';
       member.child?.send({
         type: 'start',
@@ -188,6 +205,7 @@ export class Supervisor {
         adminPort: this.#adminPort,
         directories: member.directories,
         hasServed: member.port !== null,
+        clusterId: this.#clusterId,
       });
       if (this.#mayServe) member.child?.send({ type: 'serve' });
     }

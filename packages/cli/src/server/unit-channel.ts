@@ -13,6 +13,8 @@ export type SupervisorMessage =
       /** The broker's directories when the unit started. */
       readonly directories: string;
       readonly hasServed: boolean;
+      /** The cluster that the broker must belong to, or null if no broker of the unit has reported it yet. */
+      readonly clusterId: string | null;
     }
   /** The broker may serve clients as soon as it has joined the cluster. */
   | { readonly type: 'serve' }
@@ -23,7 +25,7 @@ export type SupervisorMessage =
 export type BrokerMessage =
   /** The process has loaded its config, and waits for `start`. */
   | { readonly type: 'loaded' }
-  | { readonly type: 'identified'; readonly nodeId: number }
+  | { readonly type: 'identified'; readonly nodeId: number; readonly clusterId: string }
   | { readonly type: 'joined' }
   | { readonly type: 'ready'; readonly port: number }
   | { readonly type: 'voter'; readonly isVoter: boolean }

@@ -79,12 +79,28 @@ export function expectOneCluster(first: BrokerConfig, brokers: readonly CheckedB
     const hint = `move ${directoriesOf(config)} away, and instance ${instance} will join the cluster of instance 1`;
     const otherId = storedClusterId(first, instance);
     if (clusterId !== null && otherId !== null && otherId !== clusterId) {
-      throw new UsageError(`instance 1 belongs to cluster ${clusterId}, but instance ${instance} belongs to ${otherId}`, hint);
+      throw new UsageError(
+        `instance 1 belongs to cluster ${clusterId}, but instance ${instance} belongs to ${otherId}`,
+        'move away the directories of the instance that is in the wrong cluster. If that is instance 1, start with --join',
+      );
     }
     const voterIds = initialVoterIds(join(config.metadataLogDir, votersFile));
     if (voterIds.length > 0 && voterIds.every((id) => laterIds.has(id))) {
       throw new UsageError(`instance ${instance} was formatted with its own quorum, so it would form a second cluster`, hint);
     }
+  }
+}
+
+/** Without `node.id`, the cluster assigns the ids of the later instances. They differ from those that are derived from it. */
+export function expectStoredIds(first: BrokerConfig, brokers: readonly CheckedBroker[]): void {
+  if (storedNodeId(first, 1) !== brokers[0]?.nodeId) return;
+  for (const { instance, nodeId } of brokers.slice(1)) {
+    const storedId = storedNodeId(first, instance);
+    if (storedId === null || storedId === nodeId) continue;
+    throw new UsageError(
+      `instance ${instance} is broker ${storedId}, but node.id=${first.nodeId} would make it broker ${nodeId}`,
+      'remove node.id: this unit was created without it, and its brokers keep their ids in their directories',
+    );
   }
 }
 

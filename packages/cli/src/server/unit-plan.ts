@@ -16,6 +16,7 @@ import {
   expectOwnIds,
   expectSameDisk,
   expectSeparateDirectories,
+  expectStoredIds,
   expectUsable,
 } from './unit-checks.ts';
 import {
@@ -83,6 +84,7 @@ export async function planUnit(args: UnitArgs, context: Context, { config }: Goo
   }
   expectSeparateDirectories(brokers);
   expectOwnIds(config, brokers);
+  expectStoredIds(config, brokers);
   expectOneCluster(config, brokers, await fromBroker('initialVotersFile'));
   if (count > 1) expectSameDisk(config, count);
   return { config, brokers, isShrinking, warnings };

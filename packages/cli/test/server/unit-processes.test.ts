@@ -267,6 +267,8 @@ test('a unit refuses instances that were formatted for different clusters or quo
   );
   assert.match(await checkAfter('-t', 'xyz'), /instance 1 belongs to cluster abc, but instance 2 belongs to xyz/);
   assert.doesNotMatch(await checkAfter('-t', 'abc'), /error|set twice/);
+  writeFileSync(join(directory, 'data-2', 'meta.properties'), 'cluster.id=abc\nnode.id=2\n');
+  assert.match((await run('check-config', '--brokers', '2')).stderr, /is broker 2, but node.id=1 would make it broker 1001/);
 });
 
 test('a sole voter that has lost its data is not restarted into a new cluster', needsSignals, async (context) => {

@@ -77,12 +77,22 @@ function supervise(nodeIds: readonly (number | null)[], { isNew = false } = {}) 
 test('new brokers get their ids in order, and none serves until all have joined', () => {
   const { send, take } = supervise([1, null, null], { isNew: true });
   send({ type: 'loaded' }, 3, 2, 1);
-  assert.equal(take(), 'spawn 1, spawn 2, spawn 3, start 2, start 1');
-  send({ type: 'identified', nodeId: 2 }, 2);
+  assert.equal(take(), 'spawn 1, spawn 2, spawn 3, start 1');
+  send({ type: 'identified', nodeId: 1, clusterId: 'a' }, 1);
+  assert.equal(take(), 'start 2');
+  send({ type: 'identified', nodeId: 2, clusterId: 'a' }, 2);
   send({ type: 'joined' }, 1, 2);
   assert.equal(take(), 'start 3');
   send({ type: 'joined' }, 3);
   assert.equal(take(), 'serve 1, serve 2, serve 3');
+});
+
+test('a unit whose brokers belong to different clusters stops', async () => {
+  const { send, exit, ended } = supervise([1, 2]);
+  send({ type: 'identified', nodeId: 1, clusterId: 'a' }, 1);
+  send({ type: 'identified', nodeId: 2, clusterId: 'b' }, 2);
+  for (const instance of [2, 1]) exit(instance);
+  await assert.rejects(ended, /it belongs to cluster b, but another broker of the unit belongs to a/);
 });
 
 test('brokers wait 30 s at most for a new sibling, and not at all for one with data', () => {
