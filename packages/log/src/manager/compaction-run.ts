@@ -1,6 +1,9 @@
 /**
  * One compaction round over all of a broker's logs (Kafka's LogCleaner). Eligible logs are compacted one at a time, dirtiest
  * first.
+ *
+ * A few kilobytes can decompress to minutes of work. A long round is therefore suspended regularly for a quick pass, which
+ * compacts the other logs that need little time and memory.
  */
 import { Slices, type EventLoop, type Offset } from '@jackdaw/base';
 import type { CompactionOptions, CompactionResult } from '../compaction/compaction.ts';
@@ -15,35 +18,89 @@ export interface CompactionRun extends Omit<CompactionOptions, 'nowMs'> {
   readonly onResult: (log: PartitionLog, result: CompactionResult) => void;
 }
 
+export interface CompactionRound extends CompactionRun {
+  readonly logs: () => readonly PartitionLog[];
+  readonly nowMs: () => number;
+  readonly loop: EventLoop;
+}
+
+/** The processing time between two quick passes, and the most that a log may take in one. */
+const turnMs = 250;
+/** The size of a quick pass's offset map, which exists beside that of the suspended compaction. */
+const maxQuickKeys = 100_000;
+
 /** Returns whether any log was compacted. A log whose compaction fails is retried in the next round. */
-export async function runCompactions(
-  logs: readonly PartitionLog[],
-  run: CompactionRun & { readonly nowMs: number; readonly loop: EventLoop },
-): Promise<boolean> {
-  const rangeOf = (log: PartitionLog): CompactionRange | null => log.upkeep.compactionRange(run.nowMs, run.cleanupLimitOf(log));
-  const due: { readonly log: PartitionLog; readonly dirtyShare: number }[] = [];
-  const slices = new Slices('compaction', run.loop);
-  for (const log of logs) {
-    if (slices.isOver) await new Promise<void>(slices.next);
-    const range = log.config.isCompact && run.mayCompact(log) ? rangeOf(log) : null;
-    if (range !== null && isDue(log, range)) due.push({ log, dirtyShare: range.dirtyRatio });
-  }
-  due.sort((a, b) => b.dirtyShare - a.dirtyShare);
+export async function runCompactions(round: CompactionRound): Promise<boolean> {
   let hasCompacted = false;
-  for (const { log } of due) {
-    // Recompute the range, because the log may have changed while others were compacted.
-    const range = run.shouldContinue() ? rangeOf(log) : null;
-    if (range === null) continue;
-    try {
-      const result = await log.upkeep.compact(range, run);
-      run.onResult(log, result);
+  const run: CompactionRound = {
+    ...round,
+    onResult: (log, result) => {
       hasCompacted ||= result.kind === 'compacted';
-    } catch (error) {
-      // A full disk is retried in the next round, and a failed disk has already gone offline.
-      if (!(error instanceof StorageError)) throw error;
-    }
+      round.onResult(log, result);
+    },
+  };
+  const slowLogs = new Set<PartitionLog>();
+  let usedMs = 0;
+  for (const log of await dueLogs(run)) {
+    await compact(log, {
+      ...run,
+      throttle: async (bytes, isWanted, busyMs) => {
+        await run.throttle(bytes, isWanted, busyMs);
+        usedMs += busyMs;
+        if (usedMs < turnMs) return;
+        usedMs = 0;
+        slowLogs.add(log);
+        await runQuickPass({ ...run, shouldContinue: isWanted }, slowLogs);
+      },
+    });
   }
   return hasCompacted;
+}
+
+/** Gives each eligible log one turn. One that needs more is added to `slowLogs`, and waits for its place in a round. */
+async function runQuickPass(run: CompactionRound, slowLogs: Set<PartitionLog>): Promise<void> {
+  for (const log of await dueLogs({ ...run, mayCompact: (one) => !slowLogs.has(one) && run.mayCompact(one) })) {
+    let usedMs = 0;
+    const result = await compact(log, {
+      ...run,
+      maxKeys: Math.min(run.maxKeys, maxQuickKeys),
+      shouldContinue: () => usedMs < turnMs && run.shouldContinue(),
+      throttle: async (bytes, isWanted, busyMs) => {
+        await run.throttle(bytes, isWanted, busyMs);
+        usedMs += busyMs;
+      },
+    });
+    if (result?.kind !== 'compacted') slowLogs.add(log);
+  }
+}
+
+async function dueLogs(run: CompactionRound): Promise<PartitionLog[]> {
+  const due: { readonly log: PartitionLog; readonly dirtyRatio: number }[] = [];
+  const slices = new Slices('compaction', run.loop);
+  const nowMs = run.nowMs();
+  for (const log of run.logs()) {
+    if (slices.isOver) await new Promise<void>(slices.next);
+    const range = log.config.isCompact && run.mayCompact(log) ? log.upkeep.compactionRange(nowMs, run.cleanupLimitOf(log)) : null;
+    if (range !== null && isDue(log, range)) due.push({ log, dirtyRatio: range.dirtyRatio });
+  }
+  return due.sort((a, b) => b.dirtyRatio - a.dirtyRatio).map(({ log }) => log);
+}
+
+/** Resolves to null if there was nothing to do, or if the disk failed. */
+async function compact(log: PartitionLog, run: CompactionRound): Promise<CompactionResult | null> {
+  const nowMs = run.nowMs();
+  // Recompute the range, because the log may have changed while others were compacted.
+  const range = run.shouldContinue() ? log.upkeep.compactionRange(nowMs, run.cleanupLimitOf(log)) : null;
+  if (range === null) return null;
+  try {
+    const result = await log.upkeep.compact(range, { ...run, nowMs });
+    run.onResult(log, result);
+    return result;
+  } catch (error) {
+    // A full disk is retried in the next round, and a failed disk has already gone offline.
+    if (!(error instanceof StorageError)) throw error;
+    return null;
+  }
 }
 
 function isDue(log: PartitionLog, { dirtyRatio, isOverdue }: CompactionRange): boolean {

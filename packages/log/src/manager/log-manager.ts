@@ -287,7 +287,12 @@ export class LogManager {
 
   /** Compacts the eligible logs, highest dirty ratio first. */
   async runCompaction(run: CompactionRun): Promise<void> {
-    const hasCompacted = await runCompactions([...this.logs()], { ...run, nowMs: this.trustedWallMs(), loop: this.#loop });
+    const hasCompacted = await runCompactions({
+      ...run,
+      logs: () => [...this.logs()],
+      nowMs: () => this.trustedWallMs(),
+      loop: this.#loop,
+    });
     if (hasCompacted) for (const directory of this.#directories) await directory.checkpointCompactedOffsets();
   }
 
