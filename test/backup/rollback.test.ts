@@ -3,23 +3,35 @@ import assert from 'node:assert/strict';
 import { renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { commitOffsets, deleteRecords, deleteTopics, fetchOffsets } from '@jackdaw/client';
+import { apis, commitOffsets, deleteRecords, deleteTopics, fetchOffsets } from '@jackdaw/client';
+import { encodeBatch } from '@jackdaw/protocol';
 import { copyDisks, named, restartAll } from '../tier/disk-copy.ts';
 import { BackedUpCluster } from './backed-up-cluster.ts';
 
 const [base, undone, real] = [named('base', 10), named('undone', 10), named('real', 10)];
 
 test('H9: after a rollback, new points have the new history, and earlier points the old one', async (t) => {
-  const names = ['longer', 'equal', 'shorter', 'trimmed', 'deleted'];
+  const names = ['longer', 'equal', 'shorter', 'trimmed', 'deleted', 'replayed'];
   const cluster = await BackedUpCluster.start(t, { topics: Object.fromEntries(names.map((name) => [name, { partitions: 1 }])) });
   const { jackdaw, client } = cluster;
   const commit = (group: string): Promise<unknown> =>
     commitOffsets(client, group, { offsets: [{ topic: 'equal', partition: 0, offset: 5 }] });
+  // The last batch is the same in both histories, byte for byte.
+  const timestamp = Date.now();
+  const replay = async (first: string): Promise<void> => {
+    for (const value of [first, 'same']) {
+      const records = encodeBatch({ records: [{ key: null, value: Buffer.from(value), timestamp }] });
+      const request = { acks: -1, timeoutMs: 30_000, topicData: [{ name: 'replayed', partitionData: [{ index: 0, records }] }] };
+      const { responses } = await client.callNode(1, apis.produce, request, { maxVersion: 12 });
+      assert.equal(responses[0]?.partitionResponses[0]?.errorCode, 0);
+    }
+  };
   for (const name of names) await jackdaw.produce(name, base);
   await commit('base');
   await cluster.nextPoint();
   const rollBack = await copyDisks(jackdaw);
   for (const name of ['longer', 'equal', 'shorter']) await jackdaw.produce(name, undone);
+  await replay('undone');
   await deleteRecords(client, [{ topic: 'trimmed', partition: 0, beforeOffset: 5 }]);
   await deleteTopics(client, ['deleted']);
   await commit('undone');
@@ -35,14 +47,15 @@ test('H9: after a rollback, new points have the new history, and earlier points 
   await jackdaw.produce('longer', [...real, 'more']);
   await jackdaw.produce('equal', real);
   await commit('real');
+  await replay('real');
   rmSync(store);
   renameSync(`${store}-away`, store);
   await cluster.nextPoint();
-  assert.match(jackdaw.logs(), /the backup of \d partition\(s\), such as \S+, differed from the log/);
+  assert.match(jackdaw.logs(), /the newest restore point is later than the cluster's metadata/);
   await jackdaw.stop();
 
   const restored = await cluster.restore({});
-  const expected = [[...base, ...real, 'more'], [...base, ...real], base, base, base];
+  const expected = [[...base, ...real, 'more'], [...base, ...real], base, base, base, [...base, 'real', 'same']];
   assert.deepEqual(await Promise.all(names.map((name) => restored.values(name))), expected);
   const to = await restored.client();
   const offsets = await Promise.all(['base', 'undone', 'real'].map(async (group) => (await fetchOffsets(to, group))[0]?.offset));

@@ -57,4 +57,5 @@ export interface ImageContents {
   readonly nextNodeId: number;
   readonly firstUsersEnd: RaftIndex | null;
   readonly backupId: string | null;
+  readonly backupSequence: number;
 }

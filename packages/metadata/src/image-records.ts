@@ -29,7 +29,7 @@ export function* recordsOf(image: ImageContents): Generator<MetadataRecord, void
   }
   if (hasMirrorRecords(image)) yield* image.mirrors.toRecords();
   yield* image.tiers.toRecords();
-  if (image.backupId !== null) yield { type: 'backup', backupId: image.backupId };
+  if (image.backupId !== null) yield { type: 'backup', backupId: image.backupId, pointSequence: image.backupSequence };
   if (image.nextProducerId > 0) {
     yield { type: 'producerIds', brokerId: -1, brokerEpoch: -1, nextProducerId: image.nextProducerId };
   }

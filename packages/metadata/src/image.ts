@@ -57,6 +57,8 @@ export class MetadataImage {
   firstUsersEnd: RaftIndex | null = null;
   /** Names the cluster's backup in the object store. Null until backup has been enabled. */
   backupId: string | null = null;
+  /** The latest restore point that the cluster has begun. A later one in the store shows that the disks were rolled back. */
+  backupSequence = 0;
   readonly #topicsById = new Map<string, TopicImage & { readonly partitions: Map<number, PartitionRegistration> }>();
   readonly #topicIdsByName = new Map<string, string>();
   /** Maps the normalized form of each topic name that contains `.` or `_` to the actual name. */
@@ -189,6 +191,7 @@ export class MetadataImage {
         return this.#tiers.replay(record);
       case 'backup':
         this.backupId = record.backupId;
+        this.backupSequence = record.pointSequence;
         return;
       default:
         return this.#access.replay(record, delta?.access);
@@ -205,6 +208,7 @@ export class MetadataImage {
     copy.nextNodeId = this.nextNodeId;
     copy.firstUsersEnd = this.firstUsersEnd;
     copy.backupId = this.backupId;
+    copy.backupSequence = this.backupSequence;
     for (const [id, topic] of this.#topicsById) copy.#topicsById.set(id, { ...topic, partitions: new Map(topic.partitions) });
     for (const [name, id] of this.#topicIdsByName) copy.#topicIdsByName.set(name, id);
     for (const [unified, name] of this.#collidingNames) copy.#collidingNames.set(unified, name);

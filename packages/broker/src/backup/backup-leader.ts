@@ -109,7 +109,7 @@ export class BackupLeader {
     this.#timer = null;
     try {
       const chain = await this.#syncChain();
-      const entries = await withCut(this.#broker, this.#peers, (cut) => this.#makePoint(chain, cut));
+      const entries = await withCut(this.#broker, this.#peers, chain.sequenceToRecord, (cut) => this.#makePoint(chain, cut));
       this.#startedMs = startedMs;
       this.#failures = 0;
       if (this.#isCollectionDue) void this.#collect(chain);
@@ -130,7 +130,7 @@ export class BackupLeader {
     if (image().backupId === null) await this.#peers.confirmMetadata();
     const backupId = expectDefined(image().backupId, 'the controller has assigned a backup id');
     const chain = (this.#chain ??= new PointChain(this.#broker, new BackupFolder(this.#access, backupId)));
-    await chain.sync();
+    await chain.sync(() => this.#peers.confirmMetadata());
     if (this.#missingBundles.length > 0) chain.dropBundles(new Set(this.#missingBundles));
     this.#missingBundles = [];
     if (this.#isClosed) throw new Error('this broker is no longer the backup leader');

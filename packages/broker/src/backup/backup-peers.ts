@@ -33,10 +33,10 @@ export class BackupPeers {
   }
 
   /** Resolves once the local image has the backup id, and every change that was committed before this call. */
-  async confirmMetadata(): Promise<void> {
+  async confirmMetadata(pointSequence = 0): Promise<void> {
     const { controller, random, timers, whenApplied } = this.#broker;
     const proposedId = Buffer.from(random.bytes(backupIdBytes)).toString('hex');
-    const response = await controller.call(controllerApis.confirmBackup, { proposedId }, controllerTimeoutMs);
+    const response = await controller.call(controllerApis.confirmBackup, { proposedId, pointSequence }, controllerTimeoutMs);
     if (response.errorCode !== ErrorCode.NONE) throw new Error(response.errorMessage ?? errorName(response.errorCode));
     const timeoutError = (): Error => new Error('the metadata of the backup leader is behind');
     await withTimeout(whenApplied(response.metadataOffset), { timers, timeoutMs: controllerTimeoutMs, timeoutError });

@@ -2,7 +2,7 @@
  * The backup leader's copy of the newest restore point, plus what has been uploaded since.
  *
  * Each point is written with `If-None-Match`, under the number after its predecessor's. If two brokers both act as the leader,
- * one of them fails, and continues from the other's point. The store is thus the only record of the backup. A point of a
+ * one of them fails, and continues from the other's point. The metadata records only the latest number. A point of a
  * later quorum generation is never continued, because the voters that it has replaced may still form a cluster of their own.
  */
 import { Slices } from '@jackdaw/base';
@@ -19,6 +19,10 @@ import type { Cut } from './take-cut.ts';
 import { TrackedPartition } from './tracked-partition.ts';
 import type { CutEntry } from './upload-cut.ts';
 
+const unknownHeadWarning =
+  "the newest restore point is later than the cluster's metadata, as after a rollback of the disks, " +
+  'so the backup uploads all records again';
+
 export class PointChain {
   readonly folder: BackupFolder;
   /** Null if there is no point, or the newest is corrupt. */
@@ -26,6 +30,8 @@ export class PointChain {
   readonly #broker: BackupBroker;
   #head: ListedPoint | null = null;
   #partitions = new Map<string, TrackedPartition>();
+  /** Whether the store's newest point is from a past that the cluster has forgotten. */
+  #isHeadUnknown = false;
   #hasConditionalWrites = false;
   #hasTombstoneRetentionChanged = false;
 
@@ -38,9 +44,14 @@ export class PointChain {
     return (this.#head?.sequence ?? 0) + 1;
   }
 
+  /** The number that a round records in the metadata. It is 0 while that would make the next leader trust an unknown point. */
+  get sequenceToRecord(): number {
+    return this.#isHeadUnknown ? 0 : this.nextSequence;
+  }
+
   /** Continues from the store's newest point, unless that is the one in memory. Rejects with StoreError. */
-  async sync(): Promise<void> {
-    if (!(await this.#isCurrent())) await this.#load();
+  async sync(catchUpMetadata: () => Promise<void>): Promise<void> {
+    if (!(await this.#isCurrent())) await this.#load(catchUpMetadata);
     if (this.#hasConditionalWrites) return;
     // Under a bundle's name, the test object is collected if the check is interrupted.
     const id = Math.floor(this.#broker.random.float() * bundleIdBound);
@@ -91,6 +102,7 @@ export class PointChain {
     const bytes = await encodePoint({ header, partitions, metadata: await this.#snapshotOf(image) }, key, this.#broker);
     const { etag } = await folder.retrying(() => folder.store.put(folder.pointKey(sequence), bytes, { ifAbsent: true }));
     this.#head = { sequence, etag };
+    this.#isHeadUnknown = false;
     this.newest = header;
   }
 
@@ -118,13 +130,17 @@ export class PointChain {
     return hasHead;
   }
 
-  async #load(): Promise<void> {
+  async #load(catchUpMetadata: () => Promise<void>): Promise<void> {
     const head = await this.folder.newestPoint();
     const point = head && (await this.#readIfIntact(head.sequence));
     if (head !== null) this.#expectOwnGeneration(point?.header ?? (await this.#newestIntactHeader()));
     if (head === null) this.#broker.warn(`the restore points have disappeared from ${this.folder.store.url}; starting over`);
+    await catchUpMetadata();
+    this.#isHeadUnknown = head !== null && head.sequence > this.#broker.image().backupSequence;
+    if (this.#isHeadUnknown) this.#broker.warn(unknownHeadWarning);
     const timeMs = point?.header.timeMs ?? 0;
-    this.#partitions = new Map(point?.partitions.map((backup) => [partitionKeyOf(backup), new TrackedPartition(backup, timeMs)]));
+    const backups = this.#isHeadUnknown ? [] : (point?.partitions ?? []);
+    this.#partitions = new Map(backups.map((backup) => [partitionKeyOf(backup), new TrackedPartition(backup, timeMs)]));
     this.#head = head;
     this.newest = point?.header ?? null;
   }

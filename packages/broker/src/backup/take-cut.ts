@@ -35,7 +35,12 @@ const { hold, groups, shareState, schedules, records, schemas, release } = cutSt
 const empty = { startOffset: 0, endOffset: 0, sizeBytes: 0 };
 
 /** Takes a cut, and keeps the brokers' rounds open until `use` has settled. Rejects with the reason if the cut fails. */
-export async function withCut<T>(broker: BackupBroker, peers: BackupPeers, use: (cut: Cut) => Promise<T>): Promise<T> {
+export async function withCut<T>(
+  broker: BackupBroker,
+  peers: BackupPeers,
+  pointSequence: number,
+  use: (cut: Cut) => Promise<T>,
+): Promise<T> {
   const roundId = Buffer.from(broker.random.bytes(8)).toString('hex');
   const brokerIds = await participantsOf(broker);
   const runStep = (step: number): Promise<CutBackupResponse[]> =>
@@ -46,7 +51,7 @@ export async function withCut<T>(broker: BackupBroker, peers: BackupPeers, use: 
     const reports: CutBackupResponse[] = [];
     for (const step of [hold, groups, shareState, schedules, records, schemas, release]) pushAll(reports, await runStep(step));
     const timeMs = Math.floor(broker.clock.wallMs());
-    await peers.confirmMetadata();
+    await peers.confirmMetadata(pointSequence);
     const image = broker.image().clone();
     const partitions = await confirmedPartitions(broker, image, reports, brokerIds);
     const brokers = new Map(brokerIds.map((id, i) => [id, expectDefined(prepared[i], 'every broker has responded')]));

@@ -12,16 +12,18 @@ import type { ControllerContext, OperationResult } from './operation.ts';
 
 export function confirmBackup(
   image: MetadataImage,
-  { proposedId }: ConfirmBackupRequest,
+  { proposedId, pointSequence }: ConfirmBackupRequest,
   { nextIndex }: ControllerContext,
 ): OperationResult<ConfirmBackupResponseDraft> {
   if (jackdawLevel(image) < jackdawLevels.since040) {
     const message = `Backup requires feature level ${jackdawVersionFeature} ${jackdawLevels.since040}.`;
     return { records: [], response: failedConfirmBackup(apiError('UNSUPPORTED_VERSION', message)), events: [] };
   }
+  // A former backup leader may be behind. The numbers only go back when the backup starts over in an empty store.
+  const latest = pointSequence === 1 ? 1 : Math.max(pointSequence, image.backupSequence);
   // The record is written even if it changes nothing. Only a commit shows that this controller has not been replaced.
   return {
-    records: [{ type: 'backup', backupId: image.backupId ?? proposedId }],
+    records: [{ type: 'backup', backupId: image.backupId ?? proposedId, pointSequence: latest }],
     response: { ...noError, metadataOffset: nextIndex },
     events: [],
   };

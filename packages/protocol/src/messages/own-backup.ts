@@ -9,7 +9,7 @@ import { array, boolean, int16, int32, int64, int8, message, nullable, string, u
 /** Names the cluster's folder of backups in the object store. */
 export const backupRecord = message(
   { name: 'BackupRecord', key: 20_012, versions: [0, 0], flexibleFrom: 0 },
-  { backupId: string },
+  { backupId: string, pointSequence: int64 },
 );
 
 export const confirmBackupKey = 20_030;
@@ -23,6 +23,8 @@ export const confirmBackupRequest = message(
   {
     /** It becomes the cluster's backup id if there is none yet. */
     proposedId: string,
+    /** The number of the point that the caller is about to write, or 0. */
+    pointSequence: int64,
   },
 );
 export type ConfirmBackupRequest = Body<typeof confirmBackupRequest>;
