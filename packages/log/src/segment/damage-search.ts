@@ -3,6 +3,7 @@
  * be reconstructed, and where the next valid batch starts (B3).
  */
 
+import { Buffer } from 'node:buffer';
 import type { BytePosition } from '@jackdaw/base';
 import {
   batchCrc,
@@ -35,6 +36,7 @@ const maxExaminedBytes = 16 << 20;
 /** A transaction marker has 78 bytes. At this size, fewer than one correction in two million is wrong. */
 const maxCorrectedBytes = 256;
 const markerBytes = 78;
+const maxSuccessors = 8;
 /** The number of coordinator epochs to try when reconstructing a corrupt marker. */
 const triedCoordinatorEpochs = 1024;
 
@@ -49,6 +51,9 @@ export async function examineDamage(source: BatchFile, position: BytePosition): 
   if (early !== null) return { kind: 'repaired', bytes: early, nextPosition: position + early.length };
   const { position: nextPosition, firstSkipped } = await findNextBatch(source, position, bytes);
   const unusable = bytes.slice(0, nextPosition - position);
+  // A wrong length can end at a later batch, if batches have equal sizes.
+  const shorter = withValidCrc(unusable, successorPositions(unusable));
+  if (shorter !== null) return { kind: 'repaired', bytes: shorter, nextPosition: position + shorter.length };
   const repaired = withValidCrc(unusable, [nextPosition - position]) ?? correctedMarker(unusable) ?? rebuiltMarker(unusable);
   if (repaired !== null) return { kind: 'repaired', bytes: repaired, nextPosition };
   // A torn write is recognized by the bytes up to the first valid batch, whether or not that batch is used.
@@ -72,6 +77,20 @@ export function offsetCountOf(damaged: Uint8Array): number {
   if (typeof bit === 'number') flipBit(covered, bit);
   const count = batchLastOffsetDelta(batch, 0) + 1;
   return bit !== null || count === batchRecordsCount(batch, 0) ? Math.max(0, count) : 0;
+}
+
+/** Returns the first few positions at which the bytes continue with the offset that follows their first batch. */
+function successorPositions(bytes: Uint8Array): number[] {
+  if (bytes.length < headerBytes) return [];
+  const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+  const nextOffset = Buffer.alloc(lengthPosition);
+  nextOffset.writeBigInt64BE(BigInt.asIntN(64, buffer.readBigInt64BE(0) + BigInt(batchLastOffsetDelta(bytes, 0) + 1)));
+  const positions: number[] = [];
+  let at = buffer.indexOf(nextOffset, headerBytes);
+  for (; at >= 0 && positions.length < maxSuccessors; at = buffer.indexOf(nextOffset, at + 1)) {
+    if (bytes[at + magicPosition] === 2) positions.push(at);
+  }
+  return positions;
 }
 
 /** Returns the batch with its length and magic byte corrected, if its CRC matches for one of `sizes`. Otherwise returns null. */

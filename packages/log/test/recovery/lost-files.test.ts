@@ -373,6 +373,18 @@ test('a repair keeps a transaction committed if its marker is lost together with
   assert.deepEqual(await committedOffsets(logOf((await open(disk)).manager, 't')), [2, 6, 10]);
 });
 
+test('a corrupt length that ends at a later batch loses nothing', async () => {
+  const disk = await stoppedLog('clean', [9]);
+  const bytes = (await readAll(logOf((await open(await stoppedLog())).manager, 't'))).slice();
+  const positions = [...eachBatch(bytes)];
+  const segment = bytes.slice(0, positions[9]);
+  new DataView(segment.buffer).setInt32((positions[2] ?? 0) + 8, (positions[7] ?? 0) - (positions[2] ?? 0) - 12);
+  putFile(disk, pathOf(0), segment);
+  const log = logOf((await open(disk)).manager, 't');
+  assert.deepEqual(await log.upkeep.repair(2), { lost: [] });
+  assert.deepEqual(await committedOffsets(log), [2, 6, 10]);
+});
+
 test('a transaction whose commit marker is lost is reported', async () => {
   const disk = await stoppedLog('clean', [3, 4]);
   disk.unlink(pathOf(3));
