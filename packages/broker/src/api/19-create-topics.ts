@@ -12,7 +12,8 @@ import type { BrokerServices } from './broker-services.ts';
 import { controllerApis } from '../quorum/controller-apis.ts';
 import { naming } from './access-rules.ts';
 import { to, type AccessGuard } from '../security/access-guard.ts';
-import { defineHandler } from './handler.ts';
+import { asUser } from './as-user.ts';
+import { defineHandler, type RequestContext } from './handler.ts';
 import { boundedTimeoutMs, waitForImageWhileConnected } from './image-waits.ts';
 import { alterClusterConfigs, checkMirroredTopicKeys } from './mirror-access.ts';
 import { refundMutationQuota, quotaExceeded, chargeMutationQuota } from './mutation-quota.ts';
@@ -44,7 +45,7 @@ export const createTopicsHandler = defineHandler({
       ...rejected.map(({ name }) => failed(name, quotaExceeded.errorCode, quotaExceeded.errorMessage)),
     ];
     if (allowed.length === 0 && rejections.length > 0) return { throttleTimeMs: throttleTimeMs(), topics: rejections };
-    const results = await createInParts(broker, { ...request, topics: [...allowed] }, deadlineMs);
+    const results = await createInParts(broker, { ...request, topics: [...allowed] }, context, deadlineMs);
     if (!request.validateOnly) refundMutationQuota(context, { allowed, partitionsOf: countOf }, results);
     const visibleResults = results.map((topic) => withoutHiddenConfigs(topic, context.access));
     const response = { throttleTimeMs: throttleTimeMs(), topics: [...visibleResults, ...rejections] };
@@ -90,11 +91,16 @@ function authorizeConfigs(
  * Forwards the request in chunks. The controller returns every config of each topic, so a response for a thousand topics would
  * block the event loop.
  */
-async function createInParts(broker: BrokerServices, request: CreateTopicsRequest, deadlineMs: number): Promise<CreatedTopic[]> {
+async function createInParts(
+  broker: BrokerServices,
+  request: CreateTopicsRequest,
+  context: RequestContext,
+  deadlineMs: number,
+): Promise<CreatedTopic[]> {
   const topics: CreatedTopic[] = [];
   for (const part of creationInParts.divide(broker.image(), request, () => broker.config.view)) {
     const leftMs = Math.max(1, deadlineMs - broker.clock.monotonicMs());
-    const result = await broker.controller.call(controllerApis.createTopics, part, leftMs);
+    const result = await broker.controller.call(asUser(controllerApis.createTopics, context), part, leftMs);
     pushAll(topics, result.topics);
   }
   return topics;

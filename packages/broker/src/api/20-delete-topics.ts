@@ -18,6 +18,7 @@ import {
 import type { BrokerServices } from './broker-services.ts';
 import { controllerApis } from '../quorum/controller-apis.ts';
 import { to, type AccessGuard } from '../security/access-guard.ts';
+import { asUser } from './as-user.ts';
 import { defineHandler } from './handler.ts';
 import { boundedTimeoutMs, waitForImageWhileConnected } from './image-waits.ts';
 import { quotaExceeded, chargeMutationQuota } from './mutation-quota.ts';
@@ -46,7 +47,7 @@ export const deleteTopicsHandler = defineHandler({
     if (quotaResult.allowed.length === 0 && rejected.length > 0)
       return { throttleTimeMs: quotaResult.throttleTimeMs(), responses: rejected };
     const forwarded = { topics: [...quotaResult.allowed], timeoutMs: request.timeoutMs };
-    const response = await broker.controller.call(controllerApis.deleteTopics, forwarded, timeoutMs);
+    const response = await broker.controller.call(asUser(controllerApis.deleteTopics, context), forwarded, timeoutMs);
     const deleted = response.responses.filter(({ errorCode }) => errorCode === ErrorCode.NONE);
     const isGone = (image: MetadataImage): boolean => !deleted.some(({ topicId }) => image.topicsById.has(topicId));
     await waitForImageWhileConnected(broker, isGone, { deadlineMs, connection: context.connection });

@@ -9,6 +9,7 @@ import { controllerApis } from '../quorum/controller-apis.ts';
 import { alterResources, checkResource, rejectAlterations } from './config-alterations.ts';
 import { configAccess } from './config-alterations.ts';
 import { checkDeadLetterChange, writeTopic } from './dead-letter-access.ts';
+import { asUser } from './as-user.ts';
 import { defineHandler } from './handler.ts';
 import { controllerTimeoutMs } from './image-waits.ts';
 import { checkListenerChanges } from './listener-changes.ts';
@@ -35,8 +36,13 @@ export const alterConfigsHandler = defineHandler({
           overridesAfter: ({ configs }) => new Map(configs.map(({ name, value }) => [name, value])),
           validateOnly: request.validateOnly,
           forward: async (resources) =>
-            (await broker.controller.call(controllerApis.alterConfigs, { ...request, resources }, controllerTimeoutMs(broker)))
-              .responses,
+            (
+              await broker.controller.call(
+                asUser(controllerApis.alterConfigs, context),
+                { ...request, resources },
+                controllerTimeoutMs(broker),
+              )
+            ).responses,
         }),
     });
     return { throttleTimeMs: 0, responses };

@@ -12,6 +12,7 @@ import { controllerApis } from '../quorum/controller-apis.ts';
 import { naming } from './access-rules.ts';
 import { to } from '../security/access-guard.ts';
 import type { BrokerServices } from './broker-services.ts';
+import { asUser } from './as-user.ts';
 import { defineHandler, type RequestError } from './handler.ts';
 import { boundedTimeoutMs, waitForImageWhileConnected } from './image-waits.ts';
 import { refundMutationQuota, quotaExceeded, chargeMutationQuota } from './mutation-quota.ts';
@@ -33,7 +34,7 @@ export const createPartitionsHandler = defineHandler({
     if (permitted.length === 0 && forbidden.length > 0) return { throttleTimeMs: 0, results: forbidden };
     if (request.validateOnly) {
       const validated = await broker.controller.call(
-        controllerApis.createPartitions,
+        asUser(controllerApis.createPartitions, context),
         { ...request, topics: permitted },
         timeoutMs,
       );
@@ -46,7 +47,7 @@ export const createPartitionsHandler = defineHandler({
     const rejections = [...rejected.map(({ name }) => ({ name, ...quotaExceeded })), ...forbidden];
     if (allowed.length === 0 && rejected.length > 0) return { throttleTimeMs: throttleTimeMs(), results: rejections };
     const left = { ...request, topics: [...allowed] };
-    const response = await broker.controller.call(controllerApis.createPartitions, left, timeoutMs);
+    const response = await broker.controller.call(asUser(controllerApis.createPartitions, context), left, timeoutMs);
     refundMutationQuota(context, { allowed, partitionsOf: addedTo }, response.results);
     const requestedCounts = new Map(request.topics.map(({ name, count }) => [name, count]));
     const isMissing = (image: MetadataImage, { name, errorCode }: { name: string; errorCode: number }): boolean => {

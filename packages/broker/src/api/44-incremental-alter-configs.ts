@@ -19,6 +19,7 @@ import {
   rejectAlterations,
 } from './config-alterations.ts';
 import { checkDeadLetterChange, writeTopic } from './dead-letter-access.ts';
+import { asUser } from './as-user.ts';
 import { defineHandler } from './handler.ts';
 import { controllerTimeoutMs } from './image-waits.ts';
 import { checkListenerChanges } from './listener-changes.ts';
@@ -47,8 +48,13 @@ export const incrementalAlterConfigsHandler = defineHandler({
           validateOnly: request.validateOnly,
           forward: async (resources) => {
             const forwarded = { ...request, resources };
-            return (await broker.controller.call(controllerApis.incrementalAlterConfigs, forwarded, controllerTimeoutMs(broker)))
-              .responses;
+            return (
+              await broker.controller.call(
+                asUser(controllerApis.incrementalAlterConfigs, context),
+                forwarded,
+                controllerTimeoutMs(broker),
+              )
+            ).responses;
           },
         }),
     });

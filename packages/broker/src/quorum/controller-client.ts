@@ -13,6 +13,7 @@ import { withTimeout, callUntil, PendingCalls } from '../rpc/pending-calls.ts';
 import type { RpcChannel, RpcNetwork, RpcStream } from '../rpc/rpc-network.ts';
 import { rpcMethods } from '../rpc/services.ts';
 import type { ControllerRequestMessage, ControllerResponseMessage } from '../rpc/messages.ts';
+import { isUserRequest } from './client-requests.ts';
 import { ControllerError } from './controller-driver.ts';
 
 /** One controller API: the request and response schemas of a Kafka API, and the version that is sent. */
@@ -56,6 +57,8 @@ const retryMs = 50;
 const firstRetryMs = 5;
 /** The maximum number of in-flight requests. */
 const maxCalls = 10_000;
+/** The part of `maxCalls` that users' requests leave to heartbeats and ISR changes. */
+const reservedCalls = 1_000;
 
 export class ControllerClient {
   readonly #options: ControllerClientOptions;
@@ -113,9 +116,10 @@ export class ControllerClient {
     if (stream === null) {
       return Promise.reject(new ControllerError(ErrorCode.NOT_CONTROLLER, `no address for controller ${controllerId}`));
     }
-    if (this.#calls.size >= maxCalls) {
+    const limit = isUserRequest(call.apiKey) ? maxCalls - reservedCalls : maxCalls;
+    if (this.#calls.size >= limit) {
       return Promise.reject(
-        new ControllerError(ErrorCode.THROTTLING_QUOTA_EXCEEDED, `${maxCalls} requests to the controller are already in flight`),
+        new ControllerError(ErrorCode.THROTTLING_QUOTA_EXCEEDED, `${limit} requests to the controller are already in flight`),
       );
     }
     const { clusterId, nodeId: brokerId, brokerEpoch } = this.#options;

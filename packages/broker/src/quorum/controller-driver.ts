@@ -25,6 +25,7 @@ import {
 import { ActiveController, type ControllerDecision, type ControllerEvent, type ControllerSettings } from '@jackdaw/metadata';
 import { apiDefinitions, ErrorCode, uuidBytes, uuidOf } from '@jackdaw/protocol';
 import type { SoftState } from '@jackdaw/raft';
+import { isUserRequest } from './client-requests.ts';
 import { LeadershipLostError, type QuorumDriver } from './quorum-driver.ts';
 import type { MetadataState } from './metadata-state.ts';
 
@@ -127,13 +128,17 @@ export class ControllerDriver {
     return await this.handleFor<Response>('', { apiKey, apiVersion, body });
   }
 
-  /** Like `handle`, but on behalf of a client principal such as `User:alice`. */
+  /** Like `handle`, but on behalf of a client principal such as `User:alice`. Users take turns, and heartbeats go first. */
   async handleFor<Response>(
     principal: string,
     request: { readonly apiKey: number; readonly apiVersion: number; readonly body: object },
   ): Promise<Response> {
     const work = `controller ${apiDefinitions.get(request.apiKey)?.name ?? request.apiKey}`;
-    const slices = new Slices(work, this.#options, { isUrgent: true });
+    const slices = new Slices(
+      work,
+      this.#options,
+      isUserRequest(request.apiKey) ? { owner: `controller ${principal}` } : { isUrgent: true },
+    );
     if (slices.isOver) await new Promise<void>(slices.next);
     const controller = this.#leadingController();
     if (controller === null) throw new ControllerError(ErrorCode.NOT_CONTROLLER, 'this node is not the active controller');

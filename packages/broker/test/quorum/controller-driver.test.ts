@@ -106,3 +106,19 @@ test('E11: a controller pauses during a leadership transfer and resumes if the t
   assert.equal(errorCode, staleBrokerEpoch, 'no broker has registered');
   driver.close();
 });
+
+test("one user's queued requests delay neither a broker's request nor another user's", async () => {
+  const { driver, clock } = startController();
+  // Use up this turn's slice, so that every request has to queue.
+  await driver.handle(allocateProducerIds, 0, { brokerId: 1, brokerEpoch: 0 });
+  clock.advance(9);
+  const order: string[] = [];
+  const createPartitions = { apiKey: 37, apiVersion: 3, body: { topics: [], timeoutMs: 0, validateOnly: true } };
+  const send = (user: string) => driver.handleFor(user, createPartitions).then(() => order.push(user));
+  await Promise.all([
+    ...Array.from({ length: 50 }, () => send('alice')),
+    send('bob'),
+    driver.handle(allocateProducerIds, 0, { brokerId: 1, brokerEpoch: 0 }).then(() => order.push('broker')),
+  ]);
+  assert.deepEqual(new Set(order.slice(0, 4)), new Set(['alice', 'bob', 'broker']));
+});

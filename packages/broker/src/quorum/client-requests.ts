@@ -1,0 +1,18 @@
+/** Tells apart the controller requests that any user can cause, which must not delay those that keep the cluster running. */
+import { ApiKey } from '@jackdaw/protocol';
+
+/** The other requests come from brokers, or need an ACL on the cluster. */
+const userApiKeys: ReadonlySet<number> = new Set([
+  ApiKey.CreateTopics,
+  ApiKey.DeleteTopics,
+  ApiKey.CreatePartitions,
+  ApiKey.AlterConfigs,
+  ApiKey.IncrementalAlterConfigs,
+  ApiKey.CreateDelegationToken,
+  ApiKey.RenewDelegationToken,
+  ApiKey.ExpireDelegationToken,
+]);
+
+export function isUserRequest(apiKey: number): boolean {
+  return userApiKeys.has(apiKey);
+}
