@@ -3,7 +3,7 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createTopics } from '@jackdaw/client';
+import { Cluster, createTopics, describeQuorum } from '@jackdaw/client';
 import { startCluster } from '@jackdaw/testing';
 import { jackdaw } from './jackdaw-process.ts';
 
@@ -19,4 +19,23 @@ test('cluster health names the stopped broker of a partition without a leader', 
   while (!text.includes('orders-0')) text = await health();
   assert.match(text, /hint: start broker 3: /);
   assert.match(await health('-o', 'json'), /"brokersToStart": ?\[\s*3\s*\]/);
+});
+
+test('cluster health fails when the quorum is lost, although the metadata is unchanged', { timeout: 120_000 }, async (t) => {
+  const cluster = await startCluster({ brokers: 3 });
+  t.after(() => cluster.stop());
+  await Promise.all([2, 3].map((id) => cluster.broker(id).kill()));
+  // A surviving leader keeps responding until it misses its followers.
+  const client = await Cluster.connect({ bootstrapServers: cluster.bootstrapServers, deadlineMs: 2_000 });
+  t.after(() => client.close());
+  await cluster.waitFor('no controller', () =>
+    describeQuorum(client).then(
+      () => false,
+      () => true,
+    ),
+  );
+  const flags = ['--exit-code', '--timeout', '2s', '-b', cluster.bootstrapServers];
+  const { code, stdout, stderr } = await jackdaw(['cluster', 'health', ...flags]);
+  assert.match(stdout, /Healthy: +no\nController: +none[^]*no controller responds/, stderr);
+  assert.equal(code, 1);
 });

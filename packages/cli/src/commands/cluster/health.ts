@@ -16,6 +16,7 @@ import {
   describeQuorum,
   KafkaError,
   listStuckSchedules,
+  listTopics,
   partitionKey,
   problemOf,
   quorumRisk,
@@ -104,7 +105,15 @@ export const command = defineCommand({
 
 async function readHealth(cluster: Cluster): Promise<Health> {
   const described = await describeCluster(cluster);
-  const { topics, ongoing } = await readMovingTopics(cluster);
+  // Without a quorum nothing updates the metadata, which then still lists the last controller and every broker as up.
+  let { controllerId } = described;
+  const quorum = await describeQuorum(cluster).catch((error: unknown) => {
+    const isDenied = error instanceof KafkaError && error.codeName === 'CLUSTER_AUTHORIZATION_FAILED';
+    if (!isDenied && !isUnsupported(error)) controllerId = -1;
+    return null;
+  });
+  const { topics, ongoing } =
+    controllerId < 0 ? { topics: await listTopics(cluster), ongoing: [] } : await readMovingTopics(cluster);
   const minima = await minIsrByTopic(
     cluster,
     topics.map((topic) => topic.name),
@@ -131,7 +140,6 @@ async function readHealth(cluster: Cluster): Promise<Health> {
   const storage = await readStorage(cluster, brokers);
   const failedDisks = failedDisksIn(storage);
   const settings = await readSettings(cluster);
-  const quorum = await describeQuorum(cluster).catch(() => null);
   const voters = quorum?.voters.map(({ replicaId }) => replicaId) ?? [];
   const replicasSharingMachine = partitionsSharingMachines(
     partitions.map(({ name, targetReplicas }) => ({ name, replicas: targetReplicas })),
@@ -142,9 +150,9 @@ async function readHealth(cluster: Cluster): Promise<Health> {
   const risk = quorumRisk(voters, new Set([...voters, ...described.brokers.map(({ nodeId }) => nodeId)]).size);
   const isWell = [leaderless, underReplicated, underMinIsr, fencedBrokers, failedDisks].every((found) => found.length === 0);
   return {
-    healthy: isWell && described.controllerId >= 0,
+    healthy: isWell && controllerId >= 0,
     clusterId: described.clusterId,
-    controllerId: described.controllerId,
+    controllerId,
     brokers,
     fencedBrokers,
     failedDisks,
@@ -292,6 +300,9 @@ function toSheet(health: Health): Sheet {
         ],
         paint,
       ),
+      ...(health.controllerId < 0
+        ? [`${paint('warn', 'hint:')} no controller responds, so the other facts may be outdated; start the voters`]
+        : []),
       ...health.brokersToStart.map(
         (id) => `${paint('warn', 'hint:')} start broker ${id}: it has replicas of partitions without a leader`,
       ),
