@@ -245,16 +245,20 @@ test('an election reports an unavailable preferred replica, and restores it once
   const elect = () => boss.send<ElectionResult>('POST', '/elections', { topic: 'spread' });
   assert.deepEqual(await elect(), { elected: [], failed: [] });
   const { partitions } = await (await cluster.client()).topic('spread', { isFresh: true });
-  const { partition } = partitions.find(({ replicas }) => replicas[0] === 2) ?? assert.fail();
-  await cluster.broker(2).stop();
-  await cluster.waitForLeader('spread', partition, { not: 2 });
+  // Placement evens out the leaders of all topics, so a broker may be preferred for none or several of these partitions.
+  const preferredId = partitions[0]?.replicas[0] ?? assert.fail();
+  const stoppedId = partitions.some(({ replicas }) => replicas[0] === 2) ? 2 : preferredId;
+  const affected = partitions.filter(({ replicas }) => replicas[0] === stoppedId).map((one) => one.partition);
+  const [partition = -1] = affected;
+  await cluster.broker(stoppedId).stop();
+  for (const one of affected) await cluster.waitForLeader('spread', one, { not: stoppedId });
   assert.deepEqual(
     (await elect()).failed.map(({ name, code }) => `${name} ${code}`),
-    [`spread-${partition} PREFERRED_LEADER_NOT_AVAILABLE`],
+    affected.map((one) => `spread-${one} PREFERRED_LEADER_NOT_AVAILABLE`),
   );
-  await cluster.broker(2).start();
+  await cluster.broker(stoppedId).start();
   await cluster.waitFor('the election', async () => (await elect()).elected.includes(`spread-${partition}`));
-  assert.equal(await cluster.waitForLeader('spread', partition), 2);
+  assert.equal(await cluster.waitForLeader('spread', partition), stoppedId);
   assert.deepEqual((await boss.send<ElectionResult>('POST', '/elections')).elected.includes(`spread-${partition}`), false);
   assert.equal(await boss.errorOf('POST', '/elections', { topic: 'none' }), '404 UNKNOWN_TOPIC_OR_PARTITION');
 });
