@@ -80,7 +80,9 @@ export async function loadServerConfig(args: ServerArgs, context: Context, unitI
   if (args.join !== undefined && loaded.config.bootstrapServers.length === 0) {
     throw new UsageError(`--join ${args.join}: that is this node's own address`, 'specify another node of the cluster');
   }
-  return loaded;
+  const { voters, nodeId } = loaded.config;
+  const mustJoin = args.join !== undefined && voters.length === 1 && voters[0]?.id === nodeId;
+  return mustJoin ? { ...loaded, config: { ...loaded.config, mustJoin } } : loaded;
 }
 
 /** A pipe is empty when it is read again, and a child process has other descriptors. The broker would run with the defaults. */

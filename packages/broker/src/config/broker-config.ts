@@ -35,6 +35,8 @@ export interface BrokerConfig {
   readonly voters: readonly VoterConfig[];
   /** The `host:port` addresses of other nodes from which to discover the quorum. */
   readonly bootstrapServers: readonly string[];
+  /** True if the node must never form a cluster, although it is configured as the only voter (`--join`). */
+  readonly mustJoin?: boolean;
   /** Absolute paths, at least one. */
   readonly logDirs: readonly string[];
   /** Absolute path. */

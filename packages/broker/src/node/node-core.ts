@@ -16,6 +16,7 @@ import { describeDivergence } from '../quorum/divergence.ts';
 import { MetadataState } from '../quorum/metadata-state.ts';
 import {
   describeWaitForMetadata,
+  describeWaitToJoin,
   expectNoEarlierMetadata,
   expectNotJoiner,
   hasRejoined,
@@ -205,7 +206,7 @@ export class NodeCore {
       nodeId: config.nodeId,
       directoryId: store.directoryId,
       voters: config.voters.map(({ id }) => id),
-      isReturning: this.#options.hasLogs || hasRejoined(platform.fs, config),
+      isReturning: this.#options.hasLogs || config.mustJoin === true || hasRejoined(platform.fs, config),
       logVerification: this.#logVerification,
       store,
       clock: platform.clock,
@@ -379,6 +380,7 @@ export class NodeCore {
     const { hasLogs, config } = this.#options;
     const { voters, lastIndex } = this.quorum.status;
     if (this.#logVerification.isPending) return describeUnverifiedLog(quorumDirectory(config), voters.length);
+    if (config.mustJoin === true && lastIndex === 0) return describeWaitToJoin(config);
     return hasLogs && lastIndex === 0 ? describeWaitForMetadata(config) : null;
   }
 

@@ -68,10 +68,11 @@ export function checkQuorumDirectory(fs: Fs, config: BrokerConfig): void {
   expectNoEarlierMetadata(fs, config);
 }
 
-/** Records that a node without initial voters joins an existing cluster. Call this before the database is created. */
+/** Records that a node joins an existing cluster. Call this before the database is created. */
 export function markJoiner(fs: Fs, config: BrokerConfig): void {
   const path = join(quorumDirectory(config), joinerFile);
-  if (config.voters.length > 0 || fs.stat(path) !== null) return;
+  if ((config.voters.length > 0 && config.mustJoin !== true) || fs.stat(path) !== null) return;
+  if (fs.stat(join(quorumDirectory(config), 'CURRENT')) !== null) return;
   fs.close(fs.open(path, 'write'));
   fs.syncDirectoryNow(quorumDirectory(config));
 }
@@ -110,8 +111,15 @@ export function describeWaitForMetadata(config: BrokerConfig): string {
   );
 }
 
-function isOnlyVoter({ voters, nodeId }: BrokerConfig): boolean {
-  return voters.length === 1 && voters[0]?.id === nodeId;
+function isOnlyVoter({ voters, nodeId, mustJoin = false }: BrokerConfig): boolean {
+  return !mustJoin && voters.length === 1 && voters[0]?.id === nodeId;
+}
+
+export function describeWaitToJoin({ bootstrapServers }: BrokerConfig): string {
+  return (
+    `this node was started with --join, and waits for a quorum leader at ${bootstrapServers.join(', ')}. If it was the ` +
+    'only voter and has lost its data, see "Recover a lost quorum" in the manual'
+  );
 }
 
 function describeEarlierUse(fs: Fs, directory: string): string | null {

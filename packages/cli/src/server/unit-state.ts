@@ -91,9 +91,9 @@ export function directoriesOf({ logDirs, metadataLogDir }: Directories): string 
   return [...new Set([...logDirs, metadataLogDir])].join(',');
 }
 
-/** Whether the broker has no metadata, even if it is formatted, and knows no other voter to ask for the cluster. */
+/** Whether the broker has no metadata, even if it is formatted, and would elect itself. */
 export function wouldFormCluster(config: BrokerConfig): boolean {
-  const isSoleVoter = config.bootstrapServers.length === 0 && config.voters.every(({ id }) => id === config.nodeId);
+  const isSoleVoter = config.voters.length === 1 && config.voters[0]?.id === config.nodeId && config.mustJoin !== true;
   return isSoleVoter && !existsSync(join(config.metadataLogDir, 'raft', 'CURRENT'));
 }
 

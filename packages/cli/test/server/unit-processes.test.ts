@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { Cluster, createTopics, describeQuorum, listTopics } from '@jackdaw/client';
 import { startCluster } from '@jackdaw/testing';
+import { freePorts } from '@jackdaw/testing';
 import { jackdaw } from '../jackdaw-process.ts';
 import { bin, isFree, newMachine, until } from './unit-process.ts';
 
@@ -269,6 +270,21 @@ test('a unit refuses instances that were formatted for different clusters or quo
   assert.doesNotMatch(await checkAfter('-t', 'abc'), /error|set twice/);
   writeFileSync(join(directory, 'data-2', 'meta.properties'), 'cluster.id=abc\nnode.id=2\n');
   assert.match((await run('check-config', '--brokers', '2')).stderr, /is broker 2, but node.id=1 would make it broker 1001/);
+});
+
+test('with --join, a node does not form a cluster even if it is configured as the only voter', async (context) => {
+  const { start, adminPort } = await newMachine(context);
+  const [port, controllerPort, absentPort] = await freePorts(3);
+  const own = ['--set', `listeners=PLAINTEXT://127.0.0.1:${port},CONTROLLER://127.0.0.1:${controllerPort}`];
+  own.push('--node-id', '1', '--set', `controller.quorum.voters=1@127.0.0.1:${controllerPort}`);
+  const node = start(...own, '--join', `127.0.0.1:${absentPort}`);
+  await until('it waits', () => node.output.stdout.includes('waits for a quorum leader'));
+  assert.match(await fetchText(adminPort, '/health/ready'), /^503.*started with --join/s);
+  assert.ok(!node.output.stdout.includes('became the active controller'));
+  await node.stop('SIGTERM');
+  const again = start(...own);
+  assert.equal(await again.ended, 1);
+  assert.match(again.output.stderr, /was started to join a cluster/);
 });
 
 test('a sole voter that has lost its data is not restarted into a new cluster', needsSignals, async (context) => {
