@@ -5,7 +5,7 @@
  * - the same in a second cluster that also has backup enabled
  * - the brokers' CPU time for both, including the uploads.
  * - the speed of a consumer that reads the tier, relative to a plain download of the same objects
- * - the p99 latency of a tail consumer during that read, relative to an idle broker
+ * - the p99 latency of a tail consumer during that read and that download, relative to an idle broker
  *
  *   bash test/storage/run.sh seaweedfs node dist/bench/tier.js [--mb 2048] [--rounds 4] [--brokers 1] [--tail-seconds 10]
  *
@@ -21,6 +21,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
+import { installNodeRsCrc32c } from '@jackdaw/broker/codecs';
 import { apis, Cluster, Consumer, createTopics, describeBackup, fetchBatches, Producer } from '@jackdaw/client';
 import { batchLastOffset, eachBatch, encodeBatch, ErrorCode, errorName } from '@jackdaw/protocol';
 import { listAll, openStore, resolveStoreSettings } from '@jackdaw/store';
@@ -36,6 +37,8 @@ const { values } = parseArgs({
     'tail-seconds': { type: 'string', default: '10' },
     /** Makes this process the reader: `BOOTSTRAP-SERVERS/END-OFFSET`. */
     read: { type: 'string' },
+    /** Makes this process download the pieces below a URL. */
+    download: { type: 'string' },
   },
 });
 
@@ -45,8 +48,9 @@ const batchesInFlight = 5;
 const tailIntervalMs = 5;
 const earliestLocal = -4;
 
-if (values.read === undefined) await runBenchmark();
-else await readTier(values.read);
+if (values.read !== undefined) await readTier(values.read);
+else if (values.download !== undefined) await downloadPieces(values.download);
+else await runBenchmark();
 
 function countOf(name: 'mb' | 'rounds' | 'brokers' | 'tail-seconds'): number {
   const count = Number(values[name]);
@@ -80,26 +84,33 @@ async function runBenchmark(): Promise<void> {
     await backedUpBrokers.killAll();
     // Otherwise the tail's fsyncs would wait for the write-back of the S3 server's files.
     execFileSync('sync');
-    const download = await downloadPieces(url, endpoint);
     const tailMs = countOf('tail-seconds') * 1_000;
     await tailP99Ms(cluster, sleep(tailMs / 5));
     const idleP99Ms = await tailP99Ms(cluster, sleep(tailMs));
-    const reader = fork(fileURLToPath(import.meta.url), ['--read', `${brokers.bootstrapServers}/${tieredEnd}`]);
-    const exit = once(reader, 'exit').then(([code]: unknown[]) => {
-      if (code !== 0) throw new BenchError('the reader has failed');
-    });
-    await Promise.race([once(reader, 'message'), exit]);
-    const reading = Promise.race([once(reader, 'message'), exit]);
-    const busyP99Ms = await tailP99Ms(cluster, reading);
-    const [readRate] = (await reading) as [number];
-    await exit;
-    report('reading, MiB/s', ['plain download', download], ['consumer', readRate]);
-    report("tail consumer's p99, ms", ['idle', idleP99Ms], ['while the tier is read', busyP99Ms]);
+    const download = await measureReader(cluster, ['--download', url]);
+    const read = await measureReader(cluster, ['--read', `${brokers.bootstrapServers}/${tieredEnd}`]);
+    report('reading, MiB/s', ['plain download', download.rate], ['consumer', read.rate]);
+    report("tail consumer's p99, ms", ['idle', idleP99Ms], ['during the plain download', download.p99Ms]);
+    report("tail consumer's p99, ms", ['idle', idleP99Ms], ['while the tier is read', read.p99Ms]);
   } finally {
     await Promise.all([cluster.close(), backedUp.close()]);
     await Promise.all([brokers.killAll(), backedUpBrokers.killAll()]);
     rmSync(directory, { recursive: true, force: true });
   }
+}
+
+/** Runs a reader in its own process, and measures a tail consumer meanwhile. */
+async function measureReader(cluster: Cluster, args: readonly string[]): Promise<{ rate: number; p99Ms: number }> {
+  const reader = fork(fileURLToPath(import.meta.url), args);
+  const exit = once(reader, 'exit').then(([code]: unknown[]) => {
+    if (code !== 0) throw new BenchError('the reader has failed');
+  });
+  await Promise.race([once(reader, 'message'), exit]);
+  const reading = Promise.race([once(reader, 'message'), exit]);
+  const p99Ms = await tailP99Ms(cluster, reading);
+  const [rate] = (await reading) as [number];
+  await exit;
+  return { rate, p99Ms };
 }
 
 function report(what: string, [baseName, base]: [string, number], [name, value]: [string, number]): void {
@@ -141,8 +152,11 @@ async function compareProducing(cluster: Cluster, backedUp: Cluster, pids: reado
     // The uploads of one turn must not slow down the next.
     seconds.uploading += await secondsUntil(async () => (await localStartOf(cluster)) >= end);
     endTurn('tiered');
+    // In production, records stay on disk for longer than the backup needs, so it does not read them back from the tier.
+    await setLocalRetention(backedUp, 600_000);
     seconds.backedUp += (await produce(backedUp, 'tiered', roundBytes)).seconds;
     seconds.backingUp += await nextRestorePoint(backedUp);
+    await setLocalRetention(backedUp, 2_000);
     await secondsUntil(async () => (await localStartOf(backedUp)) >= end);
     endTurn('backedUp');
   }
@@ -154,6 +168,13 @@ async function compareProducing(cluster: Cluster, backedUp: Cluster, pids: reado
   console.log(`the disk was empty ${(seconds.uploading / rounds).toFixed(1)} s after a round, with a local retention of 2 s`);
   console.log(`a restore point had all records ${(seconds.backingUp / rounds).toFixed(1)} s after a round`);
   return end;
+}
+
+async function setLocalRetention(cluster: Cluster, retentionMs: number): Promise<void> {
+  const configs = [{ name: 'local.retention.ms', configOperation: 0, value: String(retentionMs) }];
+  const request = { resources: [{ resourceType: 2, resourceName: 'tiered', configs }], validateOnly: false };
+  const errorCode = (await cluster.callAny(apis.incrementalAlterConfigs, request)).responses[0]?.errorCode ?? -1;
+  if (errorCode !== ErrorCode.NONE) throw new BenchError(`cannot change the local retention: ${errorName(errorCode)}`);
 }
 
 function totalCpuSeconds(pids: readonly number[]): number {
@@ -202,23 +223,26 @@ async function localStartOf(cluster: Cluster): Promise<number> {
   return response.topics[0]?.partitions[0]?.offset ?? -1;
 }
 
-/** Downloads each piece with one request, and resolves to the rate in MiB/s. */
-async function downloadPieces(url: string, endpoint: string): Promise<number> {
-  const resolved = resolveStoreSettings({ url, endpoint }, process.env);
+/** Downloads each piece with one request. Sends the same messages as `readTier`. */
+async function downloadPieces(url: string): Promise<void> {
+  const resolved = resolveStoreSettings({ url, endpoint: process.env['AWS_ENDPOINT_URL'] ?? '' }, process.env);
   if (!resolved.ok) throw new BenchError(resolved.error);
   const store = openStore(resolved.settings);
+  process.send?.('reading');
   const startMs = performance.now();
   let bytes = 0;
   for await (const { key, sizeBytes } of listAll(store, '')) {
     if (key.endsWith('.piece')) bytes += (await store.get(key, { maxBytes: sizeBytes })).body.length;
   }
   store.close();
-  return bytes / mebibyte / ((performance.now() - startMs) / 1_000);
+  process.send?.(bytes / mebibyte / ((performance.now() - startMs) / 1_000));
+  process.disconnect();
 }
 
 /** Sends a message when it starts to read, and then one with the rate in MiB/s. */
 async function readTier(argument: string): Promise<void> {
   const [bootstrapServers = '', end] = argument.split('/');
+  installNodeRsCrc32c();
   const cluster = await Cluster.connect({ bootstrapServers });
   process.send?.('reading');
   const startMs = performance.now();
