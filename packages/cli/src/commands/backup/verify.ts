@@ -39,7 +39,7 @@ export const command = defineCommand({
       if (isIntact) return exitCodes.done;
       out.note(
         problems.length > 0
-          ? 'delete the corrupt objects: the cluster uploads missing records again, and later points are then intact'
+          ? 'unless the point has just expired, delete the corrupt objects: the cluster uploads missing records again'
           : `point ${point.header.sequence} is intact, and a restore would use it instead`,
       );
       return exitCodes.failed;
