@@ -65,7 +65,10 @@ test('a topology that is too large or can never be configured is invalid', () =>
   const cases: readonly (readonly [Subtopology[], RegExp])[] = [
     [Array.from({ length: 1_001 }, (_, i) => reading(String(i))), /1001 subtopologies; the limit is 1000/],
     [[reading('0', { repartitionSinkTopics: Array<string>(3_000).fill('x'.repeat(200)) })], /bytes; the limit is 524288/],
-    [[reading('0', { copartitionGroups: Array(2_001).fill(emptyGroup) })], /2001 co-partition groups; the limit is 2000/],
+    [
+      [reading('0', { copartitionGroups: Array.from({ length: 2_001 }, () => emptyGroup) })],
+      /2001 co-partition groups; the limit is 2000/,
+    ],
     [[reading('0'.repeat(33))], /33 characters/],
     [[reading('0'), reading('0')], /More than one subtopology/],
     [[subtopology('0', {})], /no source topic/],
