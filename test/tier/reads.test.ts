@@ -213,3 +213,20 @@ test('the records after those that a consumer has fetched are read ahead', async
     /_remotefetchrequests_total 3$/m.test(await cluster.adminPage('/metrics')),
   );
 });
+
+test('concurrent consumers read a tier that is larger than the cache, whose buffers are reused', async (context) => {
+  const cluster = await TieredCluster.start(context);
+  const { jackdaw } = cluster;
+  const values = valuesOf(100_000);
+  await jackdaw.createTopic('orders');
+  await jackdaw.produce('orders', values);
+  assert.equal(await cluster.configure('orders', { 'remote.storage.enable': 'true', 'local.retention.ms': '1' }), null);
+  await cluster.whenOffloaded('orders');
+  for (const read of await Promise.all([jackdaw.values('orders'), jackdaw.values('orders')])) {
+    assert.equal(read.length, values.length);
+    assert.equal(
+      read.findIndex((value, i) => value !== values[i]),
+      -1,
+    );
+  }
+});

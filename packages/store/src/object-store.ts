@@ -54,6 +54,8 @@ export interface GetOptions extends CallOptions {
   readonly range?: { readonly start: number; readonly length: number };
   /** A larger result is rejected as `invalid`. The default is the length of the range, or else 64 MiB. */
   readonly maxBytes?: number;
+  /** A buffer that the store may use for the result, if it is large enough. Do not reuse it after a failure. */
+  readonly into?: Buffer | undefined;
 }
 
 export interface ListOptions extends CallOptions {

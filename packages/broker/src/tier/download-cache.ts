@@ -28,6 +28,8 @@ export interface Download<T> {
   readonly owner: string;
   readonly isReadAhead: boolean;
   readonly run: () => Promise<T>;
+  /** Called when the result leaves the cache. */
+  readonly dispose?: (value: T) => void;
 }
 
 export interface Cached<T> {
@@ -40,6 +42,7 @@ interface Entry<T> {
   readonly countedBytes: number;
   readonly owner: string;
   readonly wakeUp: WakeUp;
+  readonly dispose: Download<T>['dispose'];
   /** `consumed` means that a reader has reached the end, and is unlikely to return. */
   use: 'unread' | 'reading' | 'consumed';
   /** Null during the download. */
@@ -140,9 +143,18 @@ export class DownloadCache<T> {
     const victims = this.#downloads < maxDownloads ? this.#victimsFor(download, countedBytes) : null;
     if (victims === null || !pacer.tryStart(download.sizeBytes)) return null;
     for (const victim of victims) this.#remove(victim);
-    const { keys, owner } = download;
+    const { keys, owner, dispose } = download;
     const wakeUp = new WakeUp(timers);
-    const entry: Entry<T> = { keys, countedBytes, owner, wakeUp, use: 'unread', outcome: null, usedAtMs: clock.monotonicMs() };
+    const entry: Entry<T> = {
+      keys,
+      countedBytes,
+      owner,
+      wakeUp,
+      dispose,
+      use: 'unread',
+      outcome: null,
+      usedAtMs: clock.monotonicMs(),
+    };
     for (const key of keys) this.#byKey.set(key, entry);
     this.#entries.add(entry);
     this.#usedBytes += countedBytes;
@@ -197,6 +209,7 @@ export class DownloadCache<T> {
   #remove(entry: Entry<T>): void {
     for (const key of entry.keys) this.#byKey.delete(key);
     this.#entries.delete(entry);
+    if (entry.outcome?.kind === 'cached') entry.dispose?.(entry.outcome.value);
     this.#usedBytes -= entry.countedBytes;
     this.#options.memory().release(entry.countedBytes);
   }

@@ -2,6 +2,9 @@
  * Downloads and verifies the footers and blocks of pieces, and reads ahead of consumers that go through a log in order.
  *
  * Footers have their own cache, so that blocks cannot displace the footer through which they are found.
+ *
+ * The buffers of large downloads are reused. They stay cached long enough to reach V8's old generation, so replacing them would
+ * cause several full collections a second.
  */
 import { errorMessageOf } from '@jackdaw/base';
 import {
@@ -34,6 +37,8 @@ interface Span {
   readonly position: number;
   readonly bytes: Uint8Array;
   readonly isReadAhead: boolean;
+  /** The buffer to reuse once the span has been evicted. */
+  readonly reusable: Buffer | undefined;
 }
 
 /** The fraction of the cache that holds footers. */
@@ -43,6 +48,9 @@ const footerExpansion = 2;
 /** How far a consumer's next blocks are downloaded, once it has used blocks that were read ahead. */
 const maxReadAheadBytes = 12 * 1024 * 1024;
 const maxSpanBytes = 4 * maxBlockBytes;
+/** Smaller spans get a buffer of their own size. */
+const minReusableBytes = 0.75 * maxSpanBytes;
+const maxFreeBuffers = 2;
 /** How long a failed download is reported, unless one of the same piece succeeds. */
 const problemMs = 60_000;
 
@@ -52,6 +60,7 @@ export class PieceDownloads {
   readonly #counters: TierCounters;
   readonly #footers: DownloadCache<PieceFooter>;
   readonly #spans: DownloadCache<Span>;
+  readonly #freeBuffers: Buffer[] = [];
   #failure: { readonly key: string; readonly message: string; readonly atMs: number } | null = null;
 
   constructor(broker: TieringBroker, store: TierStore, counters: TierCounters, maxBytes: number) {
@@ -83,7 +92,7 @@ export class PieceDownloads {
     return found;
   }
 
-  /** Returns a view of the block's verified batches. */
+  /** Returns a view of the block's verified batches. It is valid only in this event-loop turn: copy what must last. */
   block(reader: PieceReader, piece: Piece, block: Block): Cached<Uint8Array> | RemoteDelay {
     const found = this.#spans.get(blockKeyOf(reader, piece, block));
     if (found === null) return this.#request(this.#spans, this.#spanDownload(reader, piece, [block], false));
@@ -144,34 +153,50 @@ export class PieceDownloads {
       sizeBytes: piece.footerBytes * footerExpansion,
       owner: reader.owner,
       isReadAhead,
-      run: () => this.#download(reader, piece, footerRangeOf(piece), (bytes) => footerOf(piece, bytes)),
+      run: () => this.#download(reader, piece, { range: footerRangeOf(piece) }, (bytes) => footerOf(piece, bytes)),
     };
   }
 
   #spanDownload(reader: PieceReader, piece: Piece, blocks: readonly Block[], isReadAhead: boolean): Download<Span> {
     const position = blocks[0]?.position ?? 0;
     const length = blocks.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
-    const verify = (bytes: Uint8Array): Span => {
-      for (const block of blocks) {
-        expectIntactBlock(block, bytes.subarray(block.position - position, block.position - position + block.sizeBytes));
-      }
-      return { position, bytes, isReadAhead };
+    const isReusable = length >= minReusableBytes && length <= maxSpanBytes;
+    const run = (): Promise<Span> => {
+      const into = isReusable ? (this.#freeBuffers.pop() ?? Buffer.allocUnsafeSlow(maxSpanBytes)) : undefined;
+      return this.#download(reader, piece, { range: { start: position, length }, into }, (bytes) => {
+        for (const block of blocks) {
+          expectIntactBlock(block, bytes.subarray(block.position - position, block.position - position + block.sizeBytes));
+        }
+        if (bytes.buffer === into?.buffer) return { position, bytes, isReadAhead, reusable: into };
+        this.#recycle(into);
+        return { position, bytes, isReadAhead, reusable: undefined };
+      });
     };
     return {
       keys: blocks.map((block) => blockKeyOf(reader, piece, block)),
-      sizeBytes: length,
+      sizeBytes: isReusable ? maxSpanBytes : length,
       owner: reader.owner,
       isReadAhead,
-      run: () => this.#download(reader, piece, { start: position, length }, verify),
+      run,
+      dispose: ({ reusable }) => this.#recycle(reusable),
     };
   }
 
-  async #download<T>(reader: PieceReader, piece: Piece, range: ByteRange, decode: (bytes: Uint8Array) => T): Promise<T> {
+  #recycle(buffer: Buffer | undefined): void {
+    if (buffer !== undefined && this.#freeBuffers.length < maxFreeBuffers) this.#freeBuffers.push(buffer);
+  }
+
+  async #download<T>(
+    reader: PieceReader,
+    piece: Piece,
+    options: { readonly range: ByteRange; readonly into?: Buffer | undefined },
+    decode: (bytes: Uint8Array) => T,
+  ): Promise<T> {
     const { topicName, prefix } = reader;
     const key = pieceKeyOf(prefix, piece);
     try {
-      const value = await this.#counters.count(topicName, 'fetch', range.length, async () =>
-        decode((await this.#store.objects.get(key, { range })).body),
+      const value = await this.#counters.count(topicName, 'fetch', options.range.length, async () =>
+        decode((await this.#store.objects.get(key, options)).body),
       );
       if (this.#failure?.key === key) this.#failure = null;
       return value;

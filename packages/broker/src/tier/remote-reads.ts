@@ -84,7 +84,9 @@ function readPiece(
     const selected = selectBatches(cached.value, limits);
     isTooLarge = selected.stoppedBy === 'maxBytes';
     if (selected.bytes.length === 0) break;
-    chunks.push(selected.bytes);
+    const copy = options.buffers?.take(selected.bytes.length) ?? Buffer.allocUnsafeSlow(selected.bytes.length);
+    copy.set(selected.bytes);
+    chunks.push(copy);
     sizeBytes += selected.bytes.length;
     nextOffset = selected.nextOffset;
     hasRecords ||= selected.hasRecords;

@@ -60,7 +60,9 @@ export class DirectoryStore implements ObjectStore {
     return await this.#calls.run(`GET ${this.url}/${key}`, options, (call) =>
       this.#withObject(key, call, async (file, { sizeBytes, etag }) => {
         const { start, length } = selectRange(`${this.url}/${key}`, sizeBytes, options);
-        return { body: await readFully(file, Buffer.allocUnsafeSlow(length), start, call), etag };
+        const { into } = options;
+        const target = into !== undefined && length <= into.length ? into.subarray(0, length) : Buffer.allocUnsafeSlow(length);
+        return { body: await readFully(file, target, start, call), etag };
       }),
     );
   }

@@ -26,6 +26,8 @@ export interface HttpRequest {
   readonly agent: Agent | false;
   /** A successful response with a larger body is rejected as `invalid`. */
   readonly maxResponseBytes: number;
+  /** Receives the response body if its declared size fits. */
+  readonly into?: Buffer | undefined;
 }
 
 export interface HttpResponse {
@@ -128,7 +130,8 @@ async function readBody(incoming: IncomingMessage, request: HttpRequest, call: S
   const declaredBytes = isError || request.method === 'HEAD' ? Number.NaN : Number(incoming.headers['content-length']);
   if (declaredBytes > limitBytes) throw tooLarge(String(declaredBytes));
   // Copying into one buffer as the chunks arrive halves the peak memory of a large read.
-  const whole = Number.isNaN(declaredBytes) ? null : Buffer.allocUnsafeSlow(declaredBytes);
+  const given = request.into !== undefined && declaredBytes <= request.into.length ? request.into : null;
+  const whole = Number.isNaN(declaredBytes) ? null : (given ?? Buffer.allocUnsafeSlow(declaredBytes));
   const chunks: Buffer[] = [];
   let sizeBytes = 0;
   await new Promise<void>((resolve, reject) => {

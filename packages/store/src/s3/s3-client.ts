@@ -23,6 +23,7 @@ export interface S3Request {
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: ObjectBody;
   readonly maxResponseBytes?: number;
+  readonly into?: Buffer | undefined;
 }
 
 /** Further requests wait for a free connection. */
@@ -80,7 +81,7 @@ export class S3Client {
     const url = new URL(`${this.#bucketUrl}/${encodeKey(key)}${search.length === 0 ? '' : '?'}${search.join('&')}`);
     const credentials = await this.#credentials.get();
     const headers = this.#sign(request, url, credentials);
-    const response = await exchange({ method, url, headers, body, agent, maxResponseBytes }, call);
+    const response = await exchange({ method, url, headers, body, agent, maxResponseBytes, into: request.into }, call);
     if (response.status >= 200 && response.status < 300) return response;
     const code = textOf(response.body.toString(), 'Code');
     if (credentialErrors.has(code)) this.#credentials.invalidate(credentials);

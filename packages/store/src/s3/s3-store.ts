@@ -70,7 +70,10 @@ export class S3Store implements ObjectStore {
     const { range } = options;
     const headers = range === undefined ? {} : { range: `bytes=${range.start}-${range.start + range.length - 1}` };
     return await this.#calls.run(`GET ${this.url}/${key}`, options, async (call) => {
-      const response = await this.#client.send({ method: 'GET', key: this.#fullKey(key), headers, maxResponseBytes }, call);
+      const response = await this.#client.send(
+        { method: 'GET', key: this.#fullKey(key), headers, maxResponseBytes, into: options.into },
+        call,
+      );
       if (range !== undefined) checkRange(response, range, call);
       return { body: response.body, etag: etagOf(response.headers.etag, call) };
     });
