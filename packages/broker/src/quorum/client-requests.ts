@@ -1,4 +1,4 @@
-/** Tells apart the controller requests that any user can cause, which must not delay those that keep the cluster running. */
+/** Identifies the controller requests that need no cluster ACL. They must not delay broker heartbeats and ISR changes. */
 import { ApiKey } from '@jackdaw/protocol';
 
 /** The other requests come from brokers, or need an ACL on the cluster. */

@@ -2,7 +2,7 @@
  * Detects that the only voter of a cluster is configured with the addresses of another cluster's quorum.
  *
  * That happens when a node is started once without `--join` or its list of voters. The voter set in its log overrides the
- * corrected configuration, so it would go on accepting writes for a cluster that nobody meant to create.
+ * corrected configuration, so it would keep accepting writes in a cluster that the operator created by accident.
  */
 import { setRepeating, type NodeId, type Timer, type Timers } from '@jackdaw/base';
 import type { BrokerConfig } from '../config/broker-config.ts';

@@ -66,7 +66,10 @@ export function connectionKey(socket: Socket): string {
   return `${socket.remoteAddress} ${socket.remotePort} ${socket.localPort}`;
 }
 
-/** Returns false if in doubt: a peer that is still trusted reconnects. A peer without a certificate did not rely on a CA. */
+/**
+ * Whether the peer's certificate chains to the trust store, or it presented none. An incomplete chain counts as untrusted, and
+ * the peer is then verified again when it reconnects.
+ */
 function isTrusted(socket: TLSSocket, trusted: readonly X509Certificate[]): boolean {
   let peer: Partial<DetailedPeerCertificate> | undefined = socket.getPeerCertificate(true) ?? undefined;
   if (peer?.raw === undefined) return true;
