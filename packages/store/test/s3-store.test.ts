@@ -123,6 +123,27 @@ test('a response that is truncated, endless or of another range is rejected', as
   await rejectsAs('invalid', store.get('whole', { range: { start: 1, length: 5 } }), /did not return the range/);
 });
 
+test('a download lets the event loop turn, however much of it has arrived', async (t) => {
+  const body = Buffer.alloc(16 * 2 ** 20, 1);
+  const { store } = await storeOn(
+    t,
+    (_, response) => void response.writeHead(200, { ...etag, 'content-length': body.length }).end(body),
+  );
+  const into = Buffer.alloc(body.length);
+  let [receivedBytes, maxTurnBytes] = [0, 0];
+  const measureTurn = () => {
+    const end = into.indexOf(0, receivedBytes);
+    if (end < 0) return;
+    maxTurnBytes = Math.max(maxTurnBytes, end - receivedBytes);
+    receivedBytes = end;
+    turn = setImmediate(measureTurn);
+  };
+  let turn = setImmediate(measureTurn);
+  t.after(() => clearImmediate(turn));
+  assert.ok((await store.get('a', { into })).body.equals(body));
+  assert.ok(maxTurnBytes > 0 && maxTurnBytes <= 512 * 1024, `${maxTurnBytes} bytes in one turn`);
+});
+
 test('status 200 with another document is neither an empty listing nor a copy', async (t) => {
   const { store } = await storeOn(t, (_request, response) => sendError(response, 200, 'InternalError'));
   await rejectsAs('unavailable', store.list(''), /not a complete listing/);

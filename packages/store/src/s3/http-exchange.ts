@@ -48,6 +48,8 @@ const maxErrorBodyBytes = 16 * 1024;
 const maxEagerBodyBytes = 256 * 1024;
 /** Some proxies never send `100 Continue`. */
 const continueTimeoutMs = 1_000;
+/** libuv reads up to 2 MiB from a socket at once. With a few downloads, every other request would wait for all of that. */
+const maxBytesPerTurn = 128 * 1024;
 
 /** Rejects with a StoreError, or with the error that the body's source threw. */
 export async function exchange(request: HttpRequest, call: StoreCall): Promise<HttpResponse> {
@@ -134,12 +136,18 @@ async function readBody(incoming: IncomingMessage, request: HttpRequest, call: S
   const whole = Number.isNaN(declaredBytes) ? null : (given ?? Buffer.allocUnsafeSlow(declaredBytes));
   const chunks: Buffer[] = [];
   let sizeBytes = 0;
+  let pausedAtBytes = 0;
   await new Promise<void>((resolve, reject) => {
     incoming.on('data', (chunk: Buffer) => {
       call.onProgress();
       if (whole === null) chunks.push(chunk);
       else chunk.copy(whole, sizeBytes);
       sizeBytes += chunk.length;
+      if (sizeBytes - pausedAtBytes >= maxBytesPerTurn) {
+        pausedAtBytes = sizeBytes;
+        incoming.pause();
+        setImmediate(() => incoming.resume());
+      }
       if (sizeBytes <= limitBytes) return;
       if (isError) resolve();
       else reject(tooLarge(`at least ${sizeBytes}`));
