@@ -146,6 +146,18 @@ test('a restored topic has the committed records with their timestamps, and serv
   assert.deepEqual(await jackdaw.values('partial'), ['hidden']);
 });
 
+test('partitions that fill many bundles at once are restored intact', async (t) => {
+  const cluster = await BackedUpCluster.start(t, { topics: { orders: { partitions: 2 } } });
+  const values = Array.from({ length: 80 }, (_, i) => String(i).padEnd(900_000, String(i)));
+  await cluster.jackdaw.produce(
+    'orders',
+    values.map((value, i) => ({ partition: i % 2, value })),
+  );
+  await cluster.nextPoint();
+  const restored = await (await cluster.restore({})).values('orders');
+  assert.ok(restored.toSorted().join() === values.toSorted().join(), 'the restored records differ');
+});
+
 test('a damaged object fails verify and leaves a restore unfinished, and is uploaded again once it is deleted', async (t) => {
   const cluster = await BackedUpCluster.start(t, { topics: { orders: { partitions: 1 } } });
   const { jackdaw, client, directory } = cluster;

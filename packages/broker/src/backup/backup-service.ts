@@ -24,7 +24,7 @@ import { BackupKey } from '../restore-points/backup-key.ts';
 import { backupLeaderOf, type BackupBroker } from './backup-broker.ts';
 import { BackupLeader } from './backup-leader.ts';
 import { LocalRound } from './local-round.ts';
-import { uploadRanges } from './upload-ranges.ts';
+import { buffersPerUpload, uploadRanges } from './upload-ranges.ts';
 
 type Status = DescribeBackupResponse;
 
@@ -41,7 +41,8 @@ export class BackupService implements BrokerFeature {
   readonly #broker: BackupBroker;
   readonly #enabled: { readonly access: FolderAccess; readonly key: BackupKey } | null;
   readonly #maxUploads: number;
-  readonly #buffers = new ReadBuffers();
+  /** Reused during a round. A new buffer for every read would cause frequent full garbage collections. */
+  readonly #buffers = new ReadBuffers(maxUploads * buffersPerUpload);
   #leaderId: NodeId | null = null;
   #leader: BackupLeader | null = null;
   #round: LocalRound | null = null;
@@ -98,6 +99,7 @@ export class BackupService implements BrokerFeature {
       const round = this.#expectRound(roundId);
       if (step !== cutSteps.finish) return { ...response, partitions: await round.step(step) };
       round.finish();
+      this.#buffers.clear();
       return response;
     } catch (error) {
       return { ...response, errorMessage: messageOf(error) };
@@ -124,6 +126,7 @@ export class BackupService implements BrokerFeature {
       return { errorMessage: messageOf(error), bundles: [], results: [] };
     } finally {
       this.#uploads--;
+      if (this.#round?.isFinished !== false) this.#buffers.clear();
     }
   }
 

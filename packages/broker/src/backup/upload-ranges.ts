@@ -40,6 +40,8 @@ export interface UploadContext {
 export const maxBundleBytes = 16 * 1024 * 1024;
 export const largeExtentBytes = 4 * 1024 * 1024;
 const readBytes = 1024 * 1024;
+/** The read buffers that one request fills. */
+export const buffersPerUpload = maxBundleBytes / readBytes + 2;
 
 interface CopiedRange {
   readonly result: UploadResult;
@@ -83,6 +85,7 @@ export async function uploadRanges(context: UploadContext, request: UploadBackup
     const id = Math.floor(broker.random.float() * bundleIdBound);
     const body = group === small ? Buffer.concat(group.flatMap(({ chunks }) => chunks)) : bodyOf(group, sizeBytes);
     await folder.retrying(() => folder.store.put(folder.bundleKey({ sequence: request.sequence, id }), body));
+    for (const { chunks } of group) for (const chunk of chunks) context.buffers.giveBack(chunk);
     bundles.push({ id, sizeBytes });
   }
   return { errorMessage: null, bundles, results: copies.map(({ result }) => result) };
@@ -146,9 +149,7 @@ async function copyBatches(
     if (read.kind === 'outOfRange') return without(uploadOutcomes.deleted);
     // Only compaction leaves no batch that ends at `toOffset`.
     if (read.sizeBytes === 0) return without(uploadOutcomes.compacted);
-    // The chunks are views of caches and pooled buffers, which must not stay pinned while the store is slow.
-    const bytes = Buffer.concat(read.chunks, read.sizeBytes);
-    for (const chunk of read.chunks) buffers.giveBack(chunk);
+    const bytes = joinChunks(read, buffers);
     for (const position of eachBatch(bytes)) {
       const endOffset = batchLastOffset(bytes, position) + 1;
       const offsets = endOffset - Math.min(result.endOffset, batchBaseOffset(bytes, position));
@@ -162,6 +163,18 @@ async function copyBatches(
     chunks.push(bytes);
   }
   return { result, chunks };
+}
+
+/** Copies a read, because its chunks may be views of the log's cache, which must not stay pinned while the store is slow. */
+function joinChunks(read: { readonly chunks: readonly Uint8Array[]; readonly sizeBytes: number }, buffers: ReadBuffers): Buffer {
+  const bytes = buffers.take(read.sizeBytes);
+  let position = 0;
+  for (const chunk of read.chunks) {
+    bytes.set(chunk, position);
+    position += chunk.length;
+    buffers.giveBack(chunk);
+  }
+  return bytes;
 }
 
 function without(outcome: number): CopiedRange {

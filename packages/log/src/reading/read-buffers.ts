@@ -8,13 +8,17 @@
 
 /** Matches the consumer's default `max.partition.fetch.bytes`. */
 const bufferBytes = 1 << 20;
-/** The maximum number of idle buffers kept in the pool. */
-const maxFree = 8;
 
 export class ReadBuffers {
+  readonly #maxFree: number;
   readonly #free: ArrayBuffer[] = [];
   /** The buffers currently on loan. Only these can be returned, and only once. */
   readonly #lent = new WeakSet<ArrayBufferLike>();
+
+  /** `maxFree` is the number of idle buffers that the pool keeps. */
+  constructor(maxFree = 8) {
+    this.#maxFree = maxFree;
+  }
 
   /** Returns a buffer with uninitialized content. */
   take(sizeBytes: number): Buffer {
@@ -26,7 +30,12 @@ export class ReadBuffers {
 
   /** Returns a buffer to the pool once its data is no longer needed. Buffers that did not come from the pool are ignored. */
   giveBack({ buffer }: Uint8Array): void {
-    if (this.#lent.delete(buffer) && this.#free.length < maxFree) this.#free.push(buffer as ArrayBuffer);
+    if (this.#lent.delete(buffer) && this.#free.length < this.#maxFree) this.#free.push(buffer as ArrayBuffer);
+  }
+
+  /** Releases the idle buffers. */
+  clear(): void {
+    this.#free.length = 0;
   }
 }
 
