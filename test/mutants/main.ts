@@ -50,7 +50,8 @@ async function main(options: Options): Promise<number> {
 }
 
 function projectsFor({ hunter }: Options, mutants: readonly Mutant[]): string[] {
-  const tests = mutants.flatMap(({ test }) => (test === '' ? [] : [test.slice(0, test.indexOf('/test/') + '/test'.length)]));
+  // The tests outside the packages are copied in their compiled form.
+  const tests = mutants.flatMap(({ test }) => /^packages\/[^/]+\/test/.exec(test) ?? []);
   if (hunter === 'simulator') return [...new Set(['packages/sim', ...tests])];
   const packages = [...new Set(mutants.flatMap(packagesOf))];
   return packages.flatMap((name) => (hunter === 'tests' ? [`packages/${name}`, `packages/${name}/test`] : [`packages/${name}`]));

@@ -11,8 +11,8 @@ import { join } from 'node:path';
 import { applyHunks, packagesOf, type Mutant } from './mutant.ts';
 import { run } from './process.ts';
 
-/** The root-level files that are needed to build and run the packages. */
-const rootFiles = /^(package\.json|tsconfig.*\.json|protos)$/;
+/** The root-level files that are needed to build the packages and to run the tests. */
+const rootFiles = /^(package\.json|tsconfig.*\.json|protos|bin|dist)$/;
 const buildLimitMs = 300_000;
 
 /** Thrown if the tree does not compile. Such a mutant proves nothing and must be fixed. */

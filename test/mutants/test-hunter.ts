@@ -60,7 +60,7 @@ export class TestHunter implements Hunter {
 }
 
 function builtPath(source: string): string {
-  return source.replace('/test/', '/dist/test/').replace(/\.ts$/, '.js');
+  return source.replace(/^(packages\/[^/]+\/)?/, '$1dist/').replace(/\.ts$/, '.js');
 }
 
 function testFiles(tree: ScratchTree, packageName: string): string[] {
