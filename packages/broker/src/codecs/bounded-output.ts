@@ -41,17 +41,11 @@ export class BoundedOutput {
     this.bytes = allocate(Math.min(maxBytes, Math.max(expectedBytes, minCapacityBytes)));
   }
 
-  /** Throws `DecompressedTooLargeError` if `count` more bytes would exceed the limit. */
-  expectRoom(count: number): void {
-    if (this.length + count > this.#maxBytes) {
-      throw new DecompressedTooLargeError(this.codec, this.#maxBytes, this.length + count);
-    }
-  }
-
   /** Reserves exactly `count` more bytes, or throws `DecompressedTooLargeError`. */
   reserve(count: number): void {
-    this.expectRoom(count);
-    this.#grow(this.length + count);
+    const end = this.length + count;
+    if (end > this.#maxBytes) throw new DecompressedTooLargeError(this.codec, this.#maxBytes, end);
+    this.#grow(end);
   }
 
   /** Reserves up to `count` more bytes, as far as the limit allows. Returns the position at which writing must stop. */

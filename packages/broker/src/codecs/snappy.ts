@@ -3,9 +3,9 @@
  *
  * The Java client uses xerial framing: a 16-byte header, then length-prefixed blocks of at most 32 KiB. librdkafka and others
  * send one raw block. Both formats are read, and the Java one is written. A block starts with its decompressed size, so a
- * decompression bomb is rejected up front. The format is specified in the Snappy project's format_description.txt.
+ * bomb is rejected before anything is decompressed. The format is specified in the Snappy project's format_description.txt.
  */
-import { codecSnappy, CorruptCompressedError, type DecompressionCost } from '@jackdaw/protocol';
+import { codecSnappy, CorruptCompressedError, DecompressedTooLargeError, type DecompressionCost } from '@jackdaw/protocol';
 
 import { BlockBudget } from './block-budget.ts';
 import { BoundedOutput, copyLiterals, copyLongMatch, longRunBytes } from './bounded-output.ts';
@@ -36,14 +36,25 @@ export function compressSnappy(bytes: Uint8Array): Buffer {
 /** Decompresses xerial-framed or raw Snappy. */
 export function decompressSnappy(bytes: Uint8Array, maxBytes: number, cost?: DecompressionCost): Buffer {
   const budget = new BlockBudget(codecSnappy, bytes.length, maxBytes, cost);
-  const output = new BoundedOutput(codecSnappy, maxBytes, bytes.length);
-  if (!hasXerialMagic(bytes, 0)) {
-    inflateBlock(bytes, output);
-    return output.result();
-  }
+  let totalBytes = 0;
+  const addDeclaredSize = (block: Uint8Array): void => {
+    const { length } = readLength(block);
+    totalBytes += length;
+    if (totalBytes > maxBytes) throw new DecompressedTooLargeError(codecSnappy, maxBytes, totalBytes);
+    if (length > block.length * maxRatio) corrupt(`a block of ${block.length} bytes declares a decompressed size of ${length}`);
+  };
+  forEachBlock(bytes, addDeclaredSize, budget);
+  const output = new BoundedOutput(codecSnappy, maxBytes, bytes.length, totalBytes);
+  forEachBlock(bytes, (block) => inflateBlock(block, output));
+  return output.result();
+}
+
+function forEachBlock(bytes: Uint8Array, visit: (block: Uint8Array) => void, budget?: BlockBudget): void {
+  if (!hasXerialMagic(bytes, 0)) return visit(bytes);
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   let position = 0;
   while (position < bytes.length) {
-    budget.addBlock();
+    budget?.addBlock();
     // Concatenated streams each have a header. The magic reads as a negative number, so it cannot be mistaken for a length.
     if (hasXerialMagic(bytes, position)) {
       position += xerialHeader.length;
@@ -51,13 +62,12 @@ export function decompressSnappy(bytes: Uint8Array, maxBytes: number, cost?: Dec
       continue;
     }
     if (bytes.length - position < 4) corrupt('truncated block length');
-    const sizeInBytes = new DataView(bytes.buffer, bytes.byteOffset + position, 4).getInt32(0);
+    const sizeInBytes = view.getInt32(position);
     position += 4;
     if (sizeInBytes < 0 || sizeInBytes > bytes.length - position) corrupt('truncated block');
-    inflateBlock(bytes.subarray(position, position + sizeInBytes), output);
+    visit(bytes.subarray(position, position + sizeInBytes));
     position += sizeInBytes;
   }
-  return output.result();
 }
 
 /** True when `bytes` has the first 8 bytes of the xerial header at `position`. */
@@ -70,9 +80,6 @@ function hasXerialMagic(bytes: Uint8Array, position: number): boolean {
 /** Decompresses one raw block and appends it to `output`. */
 function inflateBlock(block: Uint8Array, output: BoundedOutput): void {
   const { length, position: first } = readLength(block);
-  // Reject a declared size above the limit before allocating anything, whether or not it is accurate.
-  output.expectRoom(length);
-  if (length > block.length * maxRatio) corrupt(`a block of ${block.length} bytes declares a decompressed size of ${length}`);
   output.reserve(length);
   const start = output.length;
   const limit = start + length;

@@ -163,3 +163,11 @@ function idOf(name: CodecName): CodecId {
   assert.ok(id !== undefined && codecNames[id] === name);
   return id;
 }
+
+test('snappy blocks that together exceed the limit are rejected before the first is decompressed', () => {
+  const stream = Buffer.from(nodeCodecs.compress(2, new Uint8Array(100_000)));
+  // Overwrites the first block's first tag, which follows the header, the block's length and its decompressed size.
+  stream[16 + 4 + 3] = 0xff;
+  assert.throws(() => nodeCodecs.decompress(2, stream, 100_000), CorruptCompressedError);
+  assert.throws(() => nodeCodecs.decompress(2, stream, 99_999), DecompressedTooLargeError);
+});
