@@ -13,11 +13,10 @@ const minMatchBytes = 4;
 /** A length nibble with this value means that more length bytes follow. */
 const longLength = 15;
 /**
- * Runs up to this length are copied eight bytes at a time, which is cheaper than a native call. That writes a few bytes too many,
- * which the next run overwrites.
+ * The fast path keeps this distance from the end of the input and of the output. One of its sequences takes under 600 bytes. The
+ * rest is for V8 13, which stops inlining a DataView's methods after an access close to its end, at twice the cost.
  */
-const maxWordCopyBytes = 256;
-const overshootBytes = 8;
+const marginBytes = 1024;
 
 /** Returns the worst-case compressed size of `count` bytes. */
 export function lz4BlockBound(count: number): number {
@@ -42,9 +41,10 @@ export function inflateLz4Block(block: Uint8Array, target: Lz4Target): number {
   const end = block.length;
   const input = new DataView(block.buffer, block.byteOffset, end);
   const output = new DataView(bytes.buffer, bytes.byteOffset, limit);
-  let position = target.position;
-  let from = 0;
-  while (from < end) {
+  const cursor = { from: 0, position: target.position };
+  while (cursor.from < end) {
+    if (cursor.from < end - marginBytes) inflateCommonSequences(input, output, cursor, historyStart);
+    let { from, position } = cursor;
     const token = block[from++] as number;
     let literals = token >>> 4;
     if (literals === longLength) {
@@ -54,14 +54,7 @@ export function inflateLz4Block(block: Uint8Array, target: Lz4Target): number {
     }
     if (literals > end - from) corrupt('truncated literals');
     if (literals > limit - position) return -1;
-    if (literals > maxWordCopyBytes || literals + overshootBytes > Math.min(end - from, limit - position)) {
-      bytes.set(block.subarray(from, from + literals), position);
-    } else {
-      for (let done = 0; done < literals; done += 8) {
-        output.setInt32(position + done, input.getInt32(from + done, true), true);
-        output.setInt32(position + done + 4, input.getInt32(from + done + 4, true), true);
-      }
-    }
+    copyLiterals(block, from, { to: bytes, position, count: literals });
     position += literals;
     from += literals;
     if (from === end) return position;
@@ -76,20 +69,62 @@ export function inflateLz4Block(block: Uint8Array, target: Lz4Target): number {
       from += bytesOfLongLength(extra);
     }
     if (length > limit - position) return -1;
-    if (offset >= 4 && length <= maxWordCopyBytes && length + overshootBytes <= limit - position) {
-      for (let to = position; to < position + length; to += 8) {
-        output.setInt32(to, output.getInt32(to - offset, true), true);
-        output.setInt32(to + 4, output.getInt32(to + 4 - offset, true), true);
-      }
-      position += length;
-    } else if (length > longRunBytes) {
+    if (length > longRunBytes) {
       position = copyLongMatch(bytes, position, { offset, length });
     } else {
       let source = position - offset;
       for (const stop = source + length; source < stop;) bytes[position++] = bytes[source++] as number;
     }
+    cursor.from = from;
+    cursor.position = position;
   }
   return corrupt('a block ends without its final literals');
+}
+
+/**
+ * The fast path. It copies whole words and so writes a few bytes too many, which the next run overwrites. It stops at the
+ * margins, and before any sequence that has a very long run, repeats less than a word, or is malformed.
+ */
+function inflateCommonSequences(
+  input: DataView,
+  output: DataView,
+  cursor: { from: number; position: number },
+  historyStart: number,
+): void {
+  const inputEnd = input.byteLength - marginBytes;
+  const outputEnd = output.byteLength - marginBytes;
+  let { from, position } = cursor;
+  while (from < inputEnd && position < outputEnd) {
+    const token = input.getUint8(from);
+    let next = from + 1;
+    let literals = token >>> 4;
+    if (literals === longLength) literals += input.getUint8(next++);
+    if (literals === longLength + 255) break;
+    let done = 0;
+    do {
+      output.setInt32(position + done, input.getInt32(next + done, true), true);
+      output.setInt32(position + done + 4, input.getInt32(next + done + 4, true), true);
+      done += 8;
+    } while (done < literals);
+    next += literals;
+    const offset = input.getUint16(next, true);
+    next += 2;
+    let length = token & longLength;
+    if (length === longLength) length += input.getUint8(next++);
+    let to = position + literals;
+    if (length === longLength + 255 || offset < 4 || offset > to - historyStart) break;
+    from = next;
+    position = to + length + minMatchBytes;
+    do {
+      output.setInt32(to, output.getInt32(to - offset, true), true);
+      output.setInt32(to + 4, output.getInt32(to + 4 - offset, true), true);
+      output.setInt32(to + 8, output.getInt32(to + 8 - offset, true), true);
+      output.setInt32(to + 12, output.getInt32(to + 12 - offset, true), true);
+      to += 16;
+    } while (to < position);
+  }
+  cursor.from = from;
+  cursor.position = position;
 }
 
 /** Reads the extra length bytes at `from` and returns their sum. A byte of 255 means that another follows. */
