@@ -3,9 +3,10 @@
  * be reconstructed, and where the next valid batch starts (B3).
  */
 
-import { Buffer } from 'node:buffer';
 import type { BytePosition } from '@jackdaw/base';
 import {
+  batchBaseOffset,
+  batchCodec,
   batchCrc,
   batchLastOffsetDelta,
   batchMagic,
@@ -17,7 +18,10 @@ import {
 } from '@jackdaw/protocol';
 import { findFlippedBit, flipBit, hasUnwrittenSector, singleBitVariants } from '../disk/bit-errors.ts';
 import { readFully } from '../disk/fs.ts';
+import { isPlausible } from './batch-scanner.ts';
 import { findNextBatch, type BatchFile } from './next-batch.ts';
+import { maxRelativeOffset } from './offset-index.ts';
+import { followRecords } from './record-framing.ts';
 
 export type Damage =
   /** The records are intact. `bytes` is the whole batch, with a correct length, magic and CRC. */
@@ -36,7 +40,6 @@ const maxExaminedBytes = 16 << 20;
 /** A transaction marker has 78 bytes. At this size, fewer than one correction in two million is wrong. */
 const maxCorrectedBytes = 256;
 const markerBytes = 78;
-const maxSuccessors = 8;
 /** The number of coordinator epochs to try when reconstructing a corrupt marker. */
 const triedCoordinatorEpochs = 1024;
 
@@ -46,14 +49,12 @@ export async function examineDamage(source: BatchFile, position: BytePosition): 
   await readFully(source.fs, source.file, bytes, position);
   if (bytes.length < headerBytes) return { kind: 'torn', bytes, nextPosition: source.sizeBytes };
   const claimedBytes = batchSizeInBytes(bytes, 0);
-  const lengths = [claimedBytes, ...singleBitVariants(claimedBytes - lengthEnd, 32).map((length) => length + lengthEnd)];
-  const early = withValidCrc(bytes, lengths);
+  const variants = singleBitVariants(claimedBytes - lengthEnd, 32).map((length) => length + lengthEnd);
+  // The CRC decides first, because a wrong length can end at a later batch, or at a copy of one inside a record.
+  const early = withValidCrc(bytes, [claimedBytes, ...variants]) ?? withValidCrc(bytes, searchSize(bytes));
   if (early !== null) return { kind: 'repaired', bytes: early, nextPosition: position + early.length };
   const { position: nextPosition, firstSkipped } = await findNextBatch(source, position, bytes);
   const unusable = bytes.slice(0, nextPosition - position);
-  // A wrong length can end at a later batch, if batches have equal sizes.
-  const shorter = withValidCrc(unusable, successorPositions(unusable));
-  if (shorter !== null) return { kind: 'repaired', bytes: shorter, nextPosition: position + shorter.length };
   const repaired = withValidCrc(unusable, [nextPosition - position]) ?? correctedMarker(unusable) ?? rebuiltMarker(unusable);
   if (repaired !== null) return { kind: 'repaired', bytes: repaired, nextPosition };
   // A torn write is recognized by the bytes up to the first valid batch, whether or not that batch is used.
@@ -79,18 +80,25 @@ export function offsetCountOf(damaged: Uint8Array): number {
   return bit !== null || count === batchRecordsCount(batch, 0) ? Math.max(0, count) : 0;
 }
 
-/** Returns the first few positions at which the bytes continue with the offset that follows their first batch. */
-function successorPositions(bytes: Uint8Array): number[] {
-  if (bytes.length < headerBytes) return [];
-  const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
-  const nextOffset = Buffer.alloc(lengthPosition);
-  nextOffset.writeBigInt64BE(BigInt.asIntN(64, buffer.readBigInt64BE(0) + BigInt(batchLastOffsetDelta(bytes, 0) + 1)));
-  const positions: number[] = [];
-  let at = buffer.indexOf(nextOffset, headerBytes);
-  for (; at >= 0 && positions.length < maxSuccessors; at = buffer.indexOf(nextOffset, at + 1)) {
-    if (bytes[at + magicPosition] === 2) positions.push(at);
+/**
+ * Returns at most one size that the first batch may have, without using its length. An uncompressed batch ends with its records.
+ * A compressed one ends where its CRC matches, before a batch header or at the end of the bytes.
+ */
+function searchSize(bytes: Uint8Array): number[] {
+  if (batchCodec(bytes, 0) === 0) return [followRecords(bytes).sizeBytes];
+  let [crc, coveredBytes] = [0, crcEnd];
+  for (let size = headerBytes; size + headerBytes <= bytes.length; size++) {
+    if (bytes[size + magicPosition] !== 2 || !isPlausible(bytes, size) || !isNearby(bytes, size)) continue;
+    [crc, coveredBytes] = [crc32c(bytes, coveredBytes, size, crc), size];
+    if (crc === batchCrc(bytes, 0)) return [size];
   }
-  return positions;
+  return [bytes.length];
+}
+
+/** Whether the batch at `position` could follow the first one in a segment. */
+function isNearby(bytes: Uint8Array, position: number): boolean {
+  const distance = batchBaseOffset(bytes, position) - batchBaseOffset(bytes, 0);
+  return distance > 0 && distance <= maxRelativeOffset;
 }
 
 /** Returns the batch with its length and magic byte corrected, if its CRC matches for one of `sizes`. Otherwise returns null. */

@@ -1,7 +1,8 @@
 /** Tests that salvage and segment repair never mistake a copy of another log, inside a record, for the log's own batches. */
-import { batchBaseOffset, batchRecordsCount, eachBatch, encodeBatch, endOfBatch } from '@jackdaw/protocol';
+import { batchBaseOffset, batchRecordsCount, crc32c, eachBatch, encodeBatch, endOfBatch } from '@jackdaw/protocol';
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { gzipSync } from 'node:zlib';
 import { MemoryFs } from '../../src/disk/memory-fs.ts';
 import { readIntactBatches } from '../../src/segment/intact-batches.ts';
 import { batchOf, batchOfSize, openTestLog, putFile, readAll, startMs } from '../support.ts';
@@ -107,4 +108,27 @@ test('B3: the batches between two destroyed headers are kept only if the offset 
   index.writeInt32BE(6, 0);
   index.writeInt32BE(at(6), 4);
   assert.deepEqual(await salvage(bytes, index), losing(3, 8));
+});
+
+test('B3: a batch is restored if only its length is wrong, wherever that length ends', async () => {
+  const record = { key: null, timestamp: startMs, value: foreignLog(4).subarray(0, 300) };
+  const plain = Buffer.from(encodeBatch({ records: [record], baseOffset: 3, leaderEpoch: 0 }));
+  // Level 0 stores the records as they are.
+  const gzipped = Buffer.concat([plain.subarray(0, 61), gzipSync(plain.subarray(61), { level: 0 })]);
+  gzipped.writeInt32BE(gzipped.length - 12, 8);
+  gzipped.writeInt16BE(1, 21);
+  gzipped.writeUInt32BE(crc32c(gzipped, 21), 17);
+  const successors = range(4, 7).map((baseOffset) => batchOf(['own'], { baseOffset, leaderEpoch: 0 }));
+  for (const batches of [[plain], [gzipped], [plain, ...successors], [gzipped, ...successors]]) {
+    const intact = Buffer.concat(batches);
+    for (let length = 0; length < intact.length; length++) {
+      const [fs, bytes] = [new MemoryFs(), Buffer.from(intact)];
+      bytes.writeInt32BE(length, 8);
+      putFile(fs, '/segment', bytes);
+      const source = { fs, file: fs.open('/segment', 'read'), baseOffset: 3, sizeBytes: bytes.length };
+      const read: Uint8Array[] = [];
+      for await (const part of readIntactBatches(source)) if (part.kind === 'batch') read.push(part.bytes);
+      assert.ok(Buffer.concat(read).equals(intact), `length ${length} of ${intact.length}`);
+    }
+  }
 });
