@@ -248,3 +248,19 @@ function snappyBomb(): Uint8Array {
   const blocks = stream.subarray(16);
   return Buffer.concat([stream.subarray(0, 16), ...Array.from({ length: 200 }, () => blocks)]);
 }
+
+test('the batches behind one with a retriable error get that error too, but only once', async () => {
+  await createTopic(broker.port, 'pipelined', {});
+  const connection = await broker.open();
+  const send = async (baseSequence: number, isCorrupt = false): Promise<number> => {
+    const record = { key: null, value: new Uint8Array(1), timestamp: Date.now() };
+    const records = encodeBatch({ records: [record, record], producerId: 98, producerEpoch: 0, baseSequence });
+    if (isCorrupt) records.fill(0, positions.crc, positions.attributes);
+    return (await produce(connection, { topic: 'pipelined', records })).errorCode;
+  };
+  const { NONE, CORRUPT_MESSAGE, OUT_OF_ORDER_SEQUENCE_NUMBER } = ErrorCode;
+  assert.equal(await send(0), NONE);
+  assert.deepEqual([await send(2, true), await send(4), await send(6)], [CORRUPT_MESSAGE, CORRUPT_MESSAGE, CORRUPT_MESSAGE]);
+  assert.deepEqual([await send(4), await send(6)], [OUT_OF_ORDER_SEQUENCE_NUMBER, OUT_OF_ORDER_SEQUENCE_NUMBER]);
+  assert.deepEqual([await send(2), await send(4), await send(6)], [NONE, NONE, NONE]);
+});

@@ -17,6 +17,7 @@ import type { AppendingBroker, AppendRequest, PartitionBatch } from './append-re
 import { hasError, PartitionResult, type TopicResult } from './append-result.ts';
 import { AppendWork, LargeBatchError, SlowCompressionError, type AppendQueues } from './append-work.ts';
 import { isWorthOffloading, prevalidate } from './prevalidation.ts';
+import { RejectedBatches } from './rejected-batches.ts';
 import { appendFirstBatches } from './transactional-batch.ts';
 import { whenAllReplicated } from './when-replicated.ts';
 
@@ -28,6 +29,7 @@ const lateMs = 300;
 export class Appender {
   readonly #broker: AppendingBroker;
   readonly #queues: AppendQueues;
+  readonly #rejected = new RejectedBatches();
 
   constructor(broker: AppendingBroker, queues: AppendQueues) {
     this.#broker = broker;
@@ -57,6 +59,7 @@ export class Appender {
         else {
           const batch = { topic, records: records ?? noRecords, result, prevalidated: null };
           if (isQueued || deferred.length > 0 || !tryAppendNow(request, batch)) deferred.push(batch);
+          else if (connection !== null) this.#rejected.onResult(connection, batch);
         }
         return result;
       });
@@ -79,14 +82,17 @@ export class Appender {
     topics: readonly TopicResult[],
     prevalidation: Promise<unknown> | null,
   ): Promise<void> {
+    const { origin } = request;
     const deferredAtMs = this.#broker.clock.monotonicMs();
     const appendAll = async (): Promise<{ completion: Promise<void> | null }> => {
       if (prevalidation !== null) await prevalidation;
-      for (const batch of batches) await appendDeferred(request, batch, deferredAtMs);
+      for (const batch of batches) {
+        await appendDeferred(request, batch, deferredAtMs);
+        if (origin.kind === 'client') this.#rejected.onResult(origin.connection, batch);
+      }
       // Wrap the promise, so that the connection's next request does not wait for this one's replication.
       return { completion: complete(request, topics) };
     };
-    const { origin } = request;
     const { completion } = await (origin.kind === 'client' ? this.#queues.inOrder(origin.connection, appendAll) : appendAll());
     await completion;
   }
