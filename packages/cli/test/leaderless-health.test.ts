@@ -38,4 +38,7 @@ test('cluster health fails when the quorum is lost, although the metadata is unc
   const { code, stdout, stderr } = await jackdaw(['cluster', 'health', ...flags]);
   assert.match(stdout, /Healthy: +no\nController: +none[^]*no controller responds/, stderr);
   assert.equal(code, 1);
+  const restart = await jackdaw(['cluster', 'restart-safe', ...flags.slice(1)]);
+  assert.match(restart.stdout, /cannot be stopped now[^]*No controller responds/, restart.stderr);
+  assert.equal(restart.code, 1);
 });

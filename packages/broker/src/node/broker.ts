@@ -245,6 +245,7 @@ function portsOptions(parts: NodeParts, foreignQuorum: ForeignQuorumCheck): Port
       nodeId: config.nodeId,
       ready: isReady(),
       image: core.metadata.image,
+      hasController: core.quorum.softState.leaderId !== null,
       voterIds: core.members.voterIds,
       replacedVoterIds: core.replacedVoterIds,
       minIsrOf: (topicName) => services.topicConfigs.of(topicName).minInsyncReplicas,

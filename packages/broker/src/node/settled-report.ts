@@ -21,6 +21,8 @@ export interface SettledInput {
   readonly ready: HealthReport;
   readonly image: MetadataImage;
   readonly minIsrOf: (topicName: string) => number;
+  /** Without a controller, nothing updates the image, which still shows every broker in sync. */
+  readonly hasController: boolean;
   readonly voterIds: readonly NodeId[];
   /** The voters with a replaced disk that do not count yet. `voterIds` may omit them. */
   readonly replacedVoterIds: readonly NodeId[];
@@ -37,6 +39,7 @@ export function settledReport(input: SettledInput): HealthReport {
   const reasons = [
     ...reasonAbout(behind, 'not in sync on this broker yet'),
     ...reasonAbout(atRisk, 'would fall below min.insync.replicas if another broker stopped'),
+    ...(input.hasController ? [] : ['no controller is known']),
     ...quorumReasons(input),
     ...input.unreachedBy.map((id) => `broker ${id} has not connected to this broker's advertised address yet`),
   ];

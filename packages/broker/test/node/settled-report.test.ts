@@ -16,6 +16,7 @@ function report(partitions: { isr: number[]; replicas?: number[]; addingReplicas
     image,
     nodeId: 1,
     minIsrOf: () => 2,
+    hasController: true,
     voterIds: [1, 2, 3],
     replacedVoterIds: [],
     unreached: [],
@@ -59,4 +60,8 @@ test('a voter with a replaced disk does not count, whether or not the leader has
     ]);
   }
   assert.equal(report([], { voterIds: [2, 3, 4, 5], replacedVoterIds: [1] }).isOk, true);
+});
+
+test('a node that knows no controller is not settled, whatever its metadata says', () => {
+  assert.deepEqual(report([{ isr: [1, 2, 3] }], { hasController: false }).reasons, ['no controller is known']);
 });

@@ -6,7 +6,15 @@
  * Partitions that any restart would interrupt, and a quorum of one or two voters, are listed but do not affect the result.
  */
 import { maxOf } from '@jackdaw/base';
-import { describeCluster, describeQuorum, type Cluster, type DescribedBroker, type QuorumDescription } from '@jackdaw/client';
+import {
+  describeCluster,
+  describeQuorum,
+  isRetriable,
+  TimeoutError,
+  type Cluster,
+  type DescribedBroker,
+  type QuorumDescription,
+} from '@jackdaw/client';
 import {
   hasVoterToSpare,
   machineRestartVerdict,
@@ -57,6 +65,8 @@ interface NamedPartition extends SyncedPartition {
 }
 
 const pollIntervalMs = 500;
+const noController = 'no controller responds';
+const withoutController: Verdict = { safe: false, broker: null, atRisk: [], interrupted: [], quorum: noController };
 
 export const command = defineCommand({
   build: (yargs) =>
@@ -94,8 +104,9 @@ async function checkBroker(cluster: Cluster, broker: number | null): Promise<Ver
     throw new UsageError(`broker ${broker} does not exist; the brokers are ${brokers.map(({ nodeId }) => nodeId).join(', ')}`);
   }
   const mayStop = (id: number): boolean => broker === null || id === broker;
+  const described = await readQuorum(cluster);
+  if (described === null) return { ...withoutController, broker };
   const { atRisk, interrupted } = classify(await syncedPartitions(cluster), (partition) => restartVerdict(partition, mayStop));
-  const described = await describeQuorum(cluster);
   const quorum = quorumObstacle(described, brokers, broker === null ? null : [broker]);
   const safe = atRisk.length === 0 && quorum === null;
   return { safe, broker, atRisk, interrupted, quorum, ...quorumInterruption(described, mayStop) };
@@ -103,14 +114,15 @@ async function checkBroker(cluster: Cluster, broker: number | null): Promise<Ver
 
 async function checkMachine(cluster: Cluster, machine: string): Promise<Verdict> {
   const { brokers } = await describeCluster(cluster);
-  const described = await describeQuorum(cluster);
+  const described = await readQuorum(cluster);
+  const stopping = new Set(brokers.filter((broker) => broker.machine === machine).map(({ nodeId }) => nodeId));
+  if (described === null) return { ...withoutController, machine: { name: machine, brokers: [...stopping], concentrated: [] } };
   expectMachines(brokers);
   const voters = votersByMachine(described, brokers);
   const known = new Set([...brokers.flatMap((broker) => broker.machine ?? []), ...voters.keys()]);
   if (!known.has(machine)) {
     throw new UsageError(`machine ${machine} does not exist; the machines are ${[...known].toSorted().join(', ')}`);
   }
-  const stopping = new Set(brokers.filter((broker) => broker.machine === machine).map(({ nodeId }) => nodeId));
   const partitions = await syncedPartitions(cluster);
   const { atRisk, interrupted } = classify(partitions, (partition) => machineRestartVerdict(partition, stopping));
   const { atRisk: concentrated } = classify(partitions, (partition) =>
@@ -127,6 +139,14 @@ async function checkMachine(cluster: Cluster, machine: string): Promise<Verdict>
     quorum,
     ...quorumInterruption(described, (id) => localVoters.includes(id)),
   };
+}
+
+/** Resolves to null if no controller responds. */
+function readQuorum(cluster: Cluster): Promise<QuorumDescription | null> {
+  return describeQuorum(cluster).catch((error: unknown) => {
+    if (error instanceof TimeoutError || isRetriable(error)) return null;
+    throw error;
+  });
 }
 
 function quorumInterruption({ voters }: QuorumDescription, mayStop: (id: number) => boolean): Pick<Verdict, 'interruptsQuorum'> {
@@ -207,10 +227,16 @@ function linesOf(verdict: Verdict): string[] {
     `${subjectOf(verdict)} ${safe ? 'can' : 'cannot'} be stopped now${safe ? '' : ' without an interruption'}.`,
     ...(atRisk.length === 0 ? [] : [`Would fall below min.insync.replicas: ${someNames(atRisk)}`]),
     ...(concentrated.length === 0 ? [] : [`Too many replicas on this machine: ${someNames(concentrated)}; ${remedy}`]),
-    ...(quorum === null ? [] : [`The quorum would lose its majority, with ${quorum}`]),
+    ...(quorum === null ? [] : [quorumLine(quorum)]),
     ...(interrupted.length === 0 ? [] : [`Unavailable during any restart of their broker: ${someNames(interrupted)}`]),
     ...(verdict.interruptsQuorum === true ? [noControllerNote] : []),
   ];
+}
+
+function quorumLine(obstacle: string): string {
+  return obstacle === noController
+    ? 'No controller responds, so the partitions were not checked. Start the voters that are down'
+    : `The quorum would lose its majority, with ${obstacle}`;
 }
 
 const noControllerNote =
