@@ -41,7 +41,14 @@ export { failedUpdateFeatures, invalidUpdate } from './controller/update-feature
 export { scramIterations } from './controller/alter-user-scram-credentials.ts';
 export { controllerApiKeys } from './controller/dispatch.ts';
 export { isElectionNeeded } from './controller/elect-leaders.ts';
-export { creationInParts, electionInParts } from './controller/large-requests.ts';
+export {
+  alterationInParts,
+  creationInParts,
+  deletionInParts,
+  electionInParts,
+  extensionInParts,
+  type RequestSplitter,
+} from './controller/large-requests.ts';
 export { maxPartitionsPerRequest } from './controller/new-partitions.ts';
 export { producerIdBlockSize } from './controller/allocate-producer-ids.ts';
 export {

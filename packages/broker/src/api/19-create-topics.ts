@@ -5,15 +5,14 @@
  * As in Kafka, a topic that does not appear within the client's timeout gets REQUEST_TIMED_OUT, although it is still created.
  * v5+ returns the partition count, replication factor and configs, and v7 the topic id.
  */
-import { pushAll } from '@jackdaw/base';
 import { creationInParts, type MetadataImage } from '@jackdaw/metadata';
 import { apis, type CreateTopicsRequest, type CreateTopicsResponse, ErrorCode, errorName, zeroUuid } from '@jackdaw/protocol';
 import type { BrokerServices } from './broker-services.ts';
 import { controllerApis } from '../quorum/controller-apis.ts';
 import { naming } from './access-rules.ts';
 import { to, type AccessGuard } from '../security/access-guard.ts';
-import { asUser } from './as-user.ts';
-import { defineHandler, type RequestContext } from './handler.ts';
+import { forwardInParts } from './forward-in-parts.ts';
+import { defineHandler } from './handler.ts';
 import { boundedTimeoutMs, waitForImageWhileConnected } from './image-waits.ts';
 import { alterClusterConfigs, checkMirroredTopicKeys } from './mirror-access.ts';
 import { refundMutationQuota, quotaExceeded, chargeMutationQuota } from './mutation-quota.ts';
@@ -45,7 +44,9 @@ export const createTopicsHandler = defineHandler({
       ...rejected.map(({ name }) => failed(name, quotaExceeded.errorCode, quotaExceeded.errorMessage)),
     ];
     if (allowed.length === 0 && rejections.length > 0) return { throttleTimeMs: throttleTimeMs(), topics: rejections };
-    const results = await createInParts(broker, { ...request, topics: [...allowed] }, context, deadlineMs);
+    const forwarding = { api: controllerApis.createTopics, splitter: creationInParts, deadlineMs };
+    const parts = await forwardInParts(broker, context, { ...forwarding, request: { ...request, topics: [...allowed] } });
+    const results = parts.flatMap(({ topics }) => topics);
     if (!request.validateOnly) refundMutationQuota(context, { allowed, partitionsOf: countOf }, results);
     const visibleResults = results.map((topic) => withoutHiddenConfigs(topic, context.access));
     const response = { throttleTimeMs: throttleTimeMs(), topics: [...visibleResults, ...rejections] };
@@ -85,25 +86,6 @@ function authorizeConfigs(
     else denied.push(failed(topic.name, error.errorCode, error.errorMessage ?? ''));
   }
   return { authorized, denied };
-}
-
-/**
- * Forwards the request in chunks. The controller returns every config of each topic, so a response for a thousand topics would
- * block the event loop.
- */
-async function createInParts(
-  broker: BrokerServices,
-  request: CreateTopicsRequest,
-  context: RequestContext,
-  deadlineMs: number,
-): Promise<CreatedTopic[]> {
-  const topics: CreatedTopic[] = [];
-  for (const part of creationInParts.divide(broker.image(), request, () => broker.config.view)) {
-    const leftMs = Math.max(1, deadlineMs - broker.clock.monotonicMs());
-    const result = await broker.controller.call(asUser(controllerApis.createTopics, context), part, leftMs);
-    pushAll(topics, result.topics);
-  }
-  return topics;
 }
 
 function partitionsOf(broker: BrokerServices): (topic: Creatable) => number {

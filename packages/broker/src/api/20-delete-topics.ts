@@ -4,7 +4,7 @@
  * The response waits, up to the client's timeout, until this broker's metadata image reflects the deletion. Brokers always
  * forward v6, so errors are mapped back here for older clients.
  */
-import type { MetadataImage } from '@jackdaw/metadata';
+import { deletionInParts, type MetadataImage } from '@jackdaw/metadata';
 import {
   apis,
   clusterResourceName,
@@ -18,7 +18,7 @@ import {
 import type { BrokerServices } from './broker-services.ts';
 import { controllerApis } from '../quorum/controller-apis.ts';
 import { to, type AccessGuard } from '../security/access-guard.ts';
-import { asUser } from './as-user.ts';
+import { forwardInParts } from './forward-in-parts.ts';
 import { defineHandler } from './handler.ts';
 import { boundedTimeoutMs, waitForImageWhileConnected } from './image-waits.ts';
 import { quotaExceeded, chargeMutationQuota } from './mutation-quota.ts';
@@ -39,19 +39,23 @@ export const deleteTopicsHandler = defineHandler({
   access: ({ checkedByHandler }) => checkedByHandler(deleteTopic, describeTopic, deleteInCluster),
   handle: async (broker, request, context) => {
     const { version, access } = context;
-    const timeoutMs = boundedTimeoutMs(request.timeoutMs);
-    const deadlineMs = broker.clock.monotonicMs() + timeoutMs;
+    const deadlineMs = broker.clock.monotonicMs() + boundedTimeoutMs(request.timeoutMs);
     const { allowed, rejected } = permitted(broker, targetsOf(request), access);
     const quotaResult = chargeMutationQuota(context, { changes: allowed, partitionsOf: partitionsOf(broker), strictSince: 5 });
     for (const target of quotaResult.rejected) rejected.push({ ...target, ...quotaExceeded });
     if (quotaResult.allowed.length === 0 && rejected.length > 0)
       return { throttleTimeMs: quotaResult.throttleTimeMs(), responses: rejected };
-    const forwarded = { topics: [...quotaResult.allowed], timeoutMs: request.timeoutMs };
-    const response = await broker.controller.call(asUser(controllerApis.deleteTopics, context), forwarded, timeoutMs);
-    const deleted = response.responses.filter(({ errorCode }) => errorCode === ErrorCode.NONE);
+    const parts = await forwardInParts(broker, context, {
+      api: controllerApis.deleteTopics,
+      splitter: deletionInParts,
+      request: { ...request, topics: [...quotaResult.allowed], topicNames: [] },
+      deadlineMs,
+    });
+    const results = parts.flatMap(({ responses }) => responses);
+    const deleted = results.filter(({ errorCode }) => errorCode === ErrorCode.NONE);
     const isGone = (image: MetadataImage): boolean => !deleted.some(({ topicId }) => image.topicsById.has(topicId));
     await waitForImageWhileConnected(broker, isGone, { deadlineMs, connection: context.connection });
-    const responses = response.responses.map((topic) =>
+    const responses = results.map((topic) =>
       topic.errorCode === ErrorCode.NONE && broker.image().topicsById.has(topic.topicId)
         ? { ...topic, errorCode: ErrorCode.REQUEST_TIMED_OUT }
         : { ...topic, errorCode: knownError(toErrorCode(topic.errorCode), version) },

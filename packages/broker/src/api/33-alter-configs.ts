@@ -9,9 +9,8 @@ import { controllerApis } from '../quorum/controller-apis.ts';
 import { alterResources, checkResource, rejectAlterations } from './config-alterations.ts';
 import { configAccess } from './config-alterations.ts';
 import { checkDeadLetterChange, writeTopic } from './dead-letter-access.ts';
-import { asUser } from './as-user.ts';
+import { forwardAlterations } from './forward-in-parts.ts';
 import { defineHandler } from './handler.ts';
-import { controllerTimeoutMs } from './image-waits.ts';
 import { checkListenerChanges } from './listener-changes.ts';
 import { alterCluster, checkMirrorChange } from './mirror-access.ts';
 import { forwardUnlessRecordsPending } from './schedule-disabling.ts';
@@ -35,14 +34,8 @@ export const alterConfigsHandler = defineHandler({
         forwardUnlessRecordsPending(broker, left, {
           overridesAfter: ({ configs }) => new Map(configs.map(({ name, value }) => [name, value])),
           validateOnly: request.validateOnly,
-          forward: async (resources) =>
-            (
-              await broker.controller.call(
-                asUser(controllerApis.alterConfigs, context),
-                { ...request, resources },
-                controllerTimeoutMs(broker),
-              )
-            ).responses,
+          forward: (resources) =>
+            forwardAlterations(broker, context, controllerApis.alterConfigs, { ...request, resources: [...resources] }),
         }),
     });
     return { throttleTimeMs: 0, responses };

@@ -6,13 +6,13 @@
  *
  * The response waits, up to the client's timeout, until this broker's metadata image contains the partitions.
  */
-import { apis, ErrorCode, type CreatePartitionsRequest } from '@jackdaw/protocol';
-import type { MetadataImage } from '@jackdaw/metadata';
+import { apis, ErrorCode, type CreatePartitionsRequest, type CreatePartitionsResponse } from '@jackdaw/protocol';
+import { extensionInParts, type MetadataImage } from '@jackdaw/metadata';
 import { controllerApis } from '../quorum/controller-apis.ts';
 import { naming } from './access-rules.ts';
 import { to } from '../security/access-guard.ts';
 import type { BrokerServices } from './broker-services.ts';
-import { asUser } from './as-user.ts';
+import { forwardInParts } from './forward-in-parts.ts';
 import { defineHandler, type RequestError } from './handler.ts';
 import { boundedTimeoutMs, waitForImageWhileConnected } from './image-waits.ts';
 import { refundMutationQuota, quotaExceeded, chargeMutationQuota } from './mutation-quota.ts';
@@ -28,36 +28,32 @@ export const createPartitionsHandler = defineHandler({
       naming(to('ALTER', 'TOPIC'), ({ name }) => name),
     ),
   handle: async (broker, request, context) => {
-    const timeoutMs = boundedTimeoutMs(request.timeoutMs);
-    const deadlineMs = broker.clock.monotonicMs() + timeoutMs;
+    const deadlineMs = broker.clock.monotonicMs() + boundedTimeoutMs(request.timeoutMs);
+    const forward = async (topics: typeof request.topics): Promise<CreatePartitionsResponse['results']> => {
+      const forwarding = { api: controllerApis.createPartitions, splitter: extensionInParts, deadlineMs };
+      const parts = await forwardInParts(broker, context, { ...forwarding, request: { ...request, topics } });
+      return parts.flatMap(({ results }) => results);
+    };
     const { permitted, forbidden } = splitForbidden(broker, request.topics);
     if (permitted.length === 0 && forbidden.length > 0) return { throttleTimeMs: 0, results: forbidden };
-    if (request.validateOnly) {
-      const validated = await broker.controller.call(
-        asUser(controllerApis.createPartitions, context),
-        { ...request, topics: permitted },
-        timeoutMs,
-      );
-      return { ...validated, results: [...validated.results, ...forbidden] };
-    }
+    if (request.validateOnly) return { throttleTimeMs: 0, results: [...(await forward(permitted)), ...forbidden] };
     const addedTo = ({ name, count }: { name: string; count: number }): number =>
       Math.max(0, count - (broker.image().topicByName(name)?.partitions.size ?? count));
     const split = chargeMutationQuota(context, { changes: permitted, partitionsOf: addedTo, strictSince: 3 });
     const { allowed, rejected, throttleTimeMs } = split;
     const rejections = [...rejected.map(({ name }) => ({ name, ...quotaExceeded })), ...forbidden];
     if (allowed.length === 0 && rejected.length > 0) return { throttleTimeMs: throttleTimeMs(), results: rejections };
-    const left = { ...request, topics: [...allowed] };
-    const response = await broker.controller.call(asUser(controllerApis.createPartitions, context), left, timeoutMs);
-    refundMutationQuota(context, { allowed, partitionsOf: addedTo }, response.results);
+    const outcomes = await forward([...allowed]);
+    refundMutationQuota(context, { allowed, partitionsOf: addedTo }, outcomes);
     const requestedCounts = new Map(request.topics.map(({ name, count }) => [name, count]));
     const isMissing = (image: MetadataImage, { name, errorCode }: { name: string; errorCode: number }): boolean => {
       // Do not wait for a topic that has been deleted in the meantime.
       const count = image.topicByName(name)?.partitions.size ?? Number.POSITIVE_INFINITY;
       return errorCode === ErrorCode.NONE && count < (requestedCounts.get(name) ?? 0);
     };
-    const isThere = (image: MetadataImage): boolean => !response.results.some((result) => isMissing(image, result));
+    const isThere = (image: MetadataImage): boolean => !outcomes.some((result) => isMissing(image, result));
     await waitForImageWhileConnected(broker, isThere, { deadlineMs, connection: context.connection });
-    const results = response.results.map((result) =>
+    const results = outcomes.map((result) =>
       isMissing(broker.image(), result) ? { ...result, errorCode: ErrorCode.REQUEST_TIMED_OUT } : result,
     );
     return { throttleTimeMs: throttleTimeMs(), results: [...results, ...rejections] };

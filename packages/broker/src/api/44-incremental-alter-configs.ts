@@ -19,9 +19,8 @@ import {
   rejectAlterations,
 } from './config-alterations.ts';
 import { checkDeadLetterChange, writeTopic } from './dead-letter-access.ts';
-import { asUser } from './as-user.ts';
+import { forwardAlterations } from './forward-in-parts.ts';
 import { defineHandler } from './handler.ts';
-import { controllerTimeoutMs } from './image-waits.ts';
 import { checkListenerChanges } from './listener-changes.ts';
 import { alterCluster, checkMirrorChange } from './mirror-access.ts';
 import { forwardUnlessRecordsPending } from './schedule-disabling.ts';
@@ -46,16 +45,11 @@ export const incrementalAlterConfigsHandler = defineHandler({
         forwardUnlessRecordsPending(broker, left, {
           overridesAfter,
           validateOnly: request.validateOnly,
-          forward: async (resources) => {
-            const forwarded = { ...request, resources };
-            return (
-              await broker.controller.call(
-                asUser(controllerApis.incrementalAlterConfigs, context),
-                forwarded,
-                controllerTimeoutMs(broker),
-              )
-            ).responses;
-          },
+          forward: (resources) =>
+            forwardAlterations(broker, context, controllerApis.incrementalAlterConfigs, {
+              ...request,
+              resources: [...resources],
+            }),
         }),
     });
     return { throttleTimeMs: 0, responses };

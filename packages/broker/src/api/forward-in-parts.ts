@@ -1,10 +1,49 @@
-/** Names the user for whom a request is forwarded, so that the controller can let users take turns. */
+/**
+ * Forwards a user's admin request to the controller, one part at a time.
+ *
+ * Each part is committed before the next is sent, so a large request neither blocks the controller's event loop nor builds a
+ * backlog in the metadata log. The parts carry the user's name, by which users take turns.
+ */
+import { alterationInParts, type RequestSplitter } from '@jackdaw/metadata';
+import type { AlterConfigsRequest, AlterConfigsResponseDraft } from '@jackdaw/protocol';
 import type { ControllerApi } from '../quorum/controller-client.ts';
+import type { BrokerServices } from './broker-services.ts';
 import type { RequestContext } from './handler.ts';
+import { controllerTimeoutMs } from './image-waits.ts';
 
-export function asUser<RequestDraft, Response>(
-  api: ControllerApi<RequestDraft, Response>,
+export interface Forwarding<Draft, Request extends Draft, Response> {
+  readonly api: ControllerApi<Draft, Response>;
+  readonly splitter: Pick<RequestSplitter<Request, unknown>, 'divide'>;
+  readonly request: Request;
+  /** The deadline for the first part, on the monotonic clock. */
+  readonly deadlineMs: number;
+}
+
+/** Resolves to the responses to the parts. If it rejects, the earlier parts stay applied. */
+export async function forwardInParts<Draft, Request extends Draft, Response>(
+  broker: BrokerServices,
   { connection }: RequestContext,
-): ControllerApi<RequestDraft, Response> {
-  return { ...api, principal: connection.owner };
+  { api, splitter, request, deadlineMs }: Forwarding<Draft, Request, Response>,
+): Promise<Response[]> {
+  const responses: Response[] = [];
+  // A short timeout must not leave a request half applied, so later parts get at least the usual time.
+  const lastDeadlineMs = Math.max(deadlineMs, broker.clock.monotonicMs() + controllerTimeoutMs(broker));
+  for (const part of splitter.divide(broker.image(), request, () => broker.config.view)) {
+    const leftMs = Math.max(1, (responses.length === 0 ? deadlineMs : lastDeadlineMs) - broker.clock.monotonicMs());
+    responses.push(await broker.controller.call({ ...api, principal: connection.owner }, part, leftMs));
+  }
+  return responses;
+}
+
+/** Forwards AlterConfigs or IncrementalAlterConfigs. The results are in the order of the resources. */
+export async function forwardAlterations<Draft, Request extends Draft & AlterConfigsRequest>(
+  broker: BrokerServices,
+  context: RequestContext,
+  api: ControllerApi<Draft, AlterConfigsResponseDraft>,
+  request: Request,
+): Promise<AlterConfigsResponseDraft['responses']> {
+  // The splitter keeps the fields that only IncrementalAlterConfigs has.
+  const splitter = alterationInParts as unknown as RequestSplitter<Request, AlterConfigsResponseDraft>;
+  const deadlineMs = broker.clock.monotonicMs() + controllerTimeoutMs(broker);
+  return splitter.join(await forwardInParts(broker, context, { api, splitter, request, deadlineMs }), request).responses;
 }

@@ -15,6 +15,7 @@ import { rpcMethods } from '../rpc/services.ts';
 import type { ControllerRequestMessage, ControllerResponseMessage } from '../rpc/messages.ts';
 import { isUserRequest } from './client-requests.ts';
 import { ControllerError } from './controller-driver.ts';
+import { UserWindows } from './user-windows.ts';
 
 /** One controller API: the request and response schemas of a Kafka API, and the version that is sent. */
 export interface ControllerApi<RequestDraft, Response> {
@@ -59,10 +60,13 @@ const firstRetryMs = 5;
 const maxCalls = 10_000;
 /** The part of `maxCalls` that users' requests leave to heartbeats and ISR changes. */
 const reservedCalls = 1_000;
+/** How long a user's request keeps its place in the window if the controller does not respond, however short its timeout is. */
+const minWindowHoldMs = 30_000;
 
 export class ControllerClient {
   readonly #options: ControllerClientOptions;
   readonly #calls: PendingCalls<Uint8Array>;
+  readonly #windows: UserWindows;
   readonly #channels = new Map<NodeId, { readonly address: string; readonly channel: RpcChannel }>();
   #stream: Stream | null = null;
   #streamTo: NodeId = -1;
@@ -71,6 +75,7 @@ export class ControllerClient {
   constructor(options: ControllerClientOptions) {
     this.#options = options;
     this.#calls = new PendingCalls(options.timers);
+    this.#windows = new UserWindows(options.timers);
   }
 
   /**
@@ -88,7 +93,7 @@ export class ControllerClient {
     const backoff = { initialBackoffMs: firstRetryMs, maxBackoffMs: retryMs };
     return await callUntil(
       { clock, timers, timeoutMs, isRetriable, ...backoff, shouldContinue: () => !this.#isClosed },
-      async (leftMs) => decodeBody(api.response, api.apiVersion, await this.#send(call, leftMs)),
+      async (leftMs) => decodeBody(api.response, api.apiVersion, await this.#sendInTurn(call, leftMs)),
       (last) => {
         const reason = last instanceof Error ? last.message : 'no controller is known';
         const text = `the controller did not respond within ${Math.round(timeoutMs)} ms: ${reason}`;
@@ -108,7 +113,23 @@ export class ControllerClient {
     for (const { channel } of this.#channels.values()) channel.close();
   }
 
+  #sendInTurn(call: ControllerCall, timeoutMs: number): Promise<Uint8Array> {
+    if (call.principal === '' || !isUserRequest(call.apiKey)) return this.#send(call, timeoutMs);
+    return this.#windows.run({
+      user: call.principal,
+      sizeBytes: call.payload.length,
+      timeoutMs,
+      send: () => this.#send(call, Math.max(timeoutMs, minWindowHoldMs)),
+      timeoutError: (wasSent) =>
+        new ControllerError(
+          ErrorCode.REQUEST_TIMED_OUT,
+          wasSent ? 'the request timed out' : 'earlier requests of this user are still running; send fewer at a time',
+        ),
+    });
+  }
+
   #send(call: ControllerCall, timeoutMs: number): Promise<Uint8Array> {
+    if (this.#isClosed) return Promise.reject(new ControllerError(ErrorCode.NOT_CONTROLLER, 'this broker is stopping'));
     const controllerId = this.#options.controllerId();
     if (controllerId === null) return Promise.reject(new ControllerError(ErrorCode.NOT_CONTROLLER, 'no controller is known'));
     if (controllerId === this.#options.nodeId) return this.#sendLocal(call, timeoutMs);

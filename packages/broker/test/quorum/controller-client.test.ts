@@ -2,10 +2,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ManualClock, type Timer } from '@jackdaw/base';
-import { encodeBody, ErrorCode } from '@jackdaw/protocol';
+import { encodeBody, ErrorCode, zeroUuid } from '@jackdaw/protocol';
 import { controllerApis } from '../../src/quorum/controller-apis.ts';
 import { ControllerClient } from '../../src/quorum/controller-client.ts';
 import { ControllerError } from '../../src/quorum/controller-driver.ts';
+import { maxCallsPerUser } from '../../src/quorum/user-windows.ts';
 
 const api = controllerApis.unregisterBroker;
 
@@ -68,4 +69,36 @@ test('a local controller is called without the network', async () => {
   const result = { throttleTimeMs: 0, errorCode: ErrorCode.NONE, errorMessage: null };
   const { client } = clientWith(() => Promise.resolve(encodeBody(api.response, api.apiVersion, result)));
   assert.deepEqual({ ...(await client.call(api, { brokerId: 2 }, 300)) }, result);
+});
+
+function deletion(client: ControllerClient, principal: string, names: number, timeoutMs: number): Promise<unknown> {
+  const topics = Array.from({ length: names }, (_, i) => ({ name: `topic-${i}`, topicId: zeroUuid }));
+  return client.call({ ...controllerApis.deleteTopics, principal }, { topics, timeoutMs }, timeoutMs).catch(String);
+}
+
+test("a user's requests wait for room at the controller, and are never sent after their timeout", async () => {
+  const { response, apiVersion } = controllerApis.deleteTopics;
+  const received: (() => void)[] = [];
+  const payload = encodeBody(response, apiVersion, { throttleTimeMs: 0, responses: [] });
+  const { client, pass } = clientWith(() => new Promise((resolve) => received.push(() => resolve(payload))));
+  const impatient = Array.from({ length: 40 }, () => deletion(client, 'eve', 1, 10));
+  await pass(20);
+  assert.equal(received.length, maxCallsPerUser);
+  assert.match(String(await impatient.at(-1)), /within 10 ms: earlier requests of this user are still running/);
+
+  // The requests that timed out at the controller still fill the window, but only their own user's.
+  const patient = [
+    deletion(client, 'eve', 1_000, 1_000),
+    deletion(client, 'eve', 1_000, 1_000),
+    deletion(client, 'bob', 1, 1_000),
+  ];
+  await pass(1);
+  assert.equal(received.length, maxCallsPerUser + 1);
+  // Large requests are sent one at a time.
+  for (const expected of [1, 1, 0]) {
+    for (const respond of received.splice(0)) respond();
+    await pass(1);
+    assert.equal(received.length, expected);
+  }
+  for (const outcome of await Promise.all(patient)) assert.equal(typeof outcome, 'object');
 });
