@@ -16,6 +16,8 @@ import { RoundRobinQueue, type Clock, type Scheduler } from '@jackdaw/base';
 const budgetMs = 8;
 /** A request that holds the event loop for longer than this pauses its user for half as long. */
 const longStepMs = 20;
+/** After a step this long, even a user who is alone pauses, because heartbeats and the quorum need several turns too. */
+const veryLongStepMs = 100;
 const maxPauseMs = 500;
 /** A user counts as alone once no other has started a request for this long. */
 const contentionMs = 2_000;
@@ -67,7 +69,8 @@ export class RequestTurns {
       this.#lastOwner = owner;
     }
     const spentMs = this.#loop.clock.monotonicMs() - startMs;
-    if (spentMs <= longStepMs || startMs - this.#contendedMs > contentionMs || this.#paused.has(owner)) return;
+    const isAlone = startMs - this.#contendedMs > contentionMs;
+    if (spentMs <= (isAlone ? veryLongStepMs : longStepMs) || this.#paused.has(owner)) return;
     const held = { short: takeAll(this.#waiting, owner), long: takeAll(this.#waitingLong, owner) };
     this.#paused.set(owner, held);
     this.#loop.scheduler.setTimer(Math.min(spentMs / 2, maxPauseMs), () => {

@@ -97,3 +97,15 @@ test('a long request pauses its user for half as long, but only while another us
   send('alice', 2, 100);
   assert.equal(runTurns().length, 3, 'the pauses end when the other user has gone');
 });
+
+test('a very long request pauses even a user who is alone', () => {
+  const clock = new ManualClock(1_000);
+  const timers: { delayMs: number; fire: () => void }[] = [];
+  const turns = new RequestTurns({ clock, scheduler: schedulerOf([], timers) });
+  clock.advance(300);
+  turns.charge('alice', 1_000);
+  assert.deepEqual(
+    timers.map(({ delayMs }) => delayMs),
+    [150],
+  );
+});
