@@ -7,6 +7,8 @@ export interface RunOptions {
   readonly args: readonly string[];
   readonly directory: string;
   readonly limitMs: number;
+  /** Kills the process once its output matches. */
+  readonly stopAt?: RegExp;
 }
 
 export interface RunResult {
@@ -21,7 +23,7 @@ export interface RunResult {
 const maxOutputChars = 1 << 20;
 const running = new Set<ChildProcess>();
 
-export function run(program: string, { args, directory, limitMs }: RunOptions): Promise<RunResult> {
+export function run(program: string, { args, directory, limitMs, stopAt }: RunOptions): Promise<RunResult> {
   const startedMs = performance.now();
   return new Promise((resolve, reject) => {
     const child = spawn(program, args, {
@@ -35,6 +37,7 @@ export function run(program: string, { args, directory, limitMs }: RunOptions): 
     let isTimedOut = false;
     const collect = (chunk: string): void => {
       output = (output + chunk).slice(-maxOutputChars);
+      if (stopAt?.test(output) === true) endGroup(child);
     };
     child.stdout.setEncoding('utf8').on('data', collect);
     child.stderr.setEncoding('utf8').on('data', collect);

@@ -11,7 +11,9 @@ import { packagesOf, type Mutant } from './mutant.ts';
 import { run } from './process.ts';
 import type { ScratchTree } from './scratch-tree.ts';
 
-const limitMs = 300_000;
+const limitMs = 600_000;
+/** The complete TAP report of a failed test. */
+const failureReport = /^\s*not ok [^]*?^ +\.\.\.$/m;
 
 interface TestFile {
   /** The test file's path, relative to the tree's root. */
@@ -22,6 +24,8 @@ interface TestFile {
 export class TestHunter implements Hunter {
   /** The test files that pass without a mutant, keyed by package. */
   readonly #files = new Map<string, readonly TestFile[]>();
+  /** The files that have passed a control run without a mutant. */
+  readonly #controls = new Set<string>();
   readonly #onSkipped: (path: string) => void;
 
   /** `onSkipped` is called for each test file that is excluded because it fails without a mutant. */
@@ -51,8 +55,8 @@ export class TestHunter implements Hunter {
     for (const path of files) {
       const { failed, detail } = await runTests(mutated, path);
       if (failed === null) continue;
-      const control = await runTests(pristine, path);
-      if (control.failed !== null) continue;
+      if (!this.#controls.has(path) && (await runTests(pristine, path)).failed !== null) continue;
+      this.#controls.add(path);
       return { kind: 'killed', by: `${path.replace('dist/test/', 'test/')}: ${failed}`, seed: null, detail };
     }
     return { kind: 'alive' };
@@ -75,8 +79,8 @@ function testFiles(tree: ScratchTree, packageName: string): string[] {
 }
 
 async function runTests(tree: ScratchTree, path: string): Promise<{ failed: string | null; detail: string; durationMs: number }> {
-  const args = ['--test-reporter=tap', tree.path(path)];
-  const { exitCode, output, durationMs, isTimedOut } = await run(process.execPath, { args, directory: tree.directory, limitMs });
+  const options = { args: ['--test-reporter=tap', tree.path(path)], directory: tree.directory, limitMs, stopAt: failureReport };
+  const { exitCode, output, durationMs, isTimedOut } = await run(process.execPath, options);
   if (exitCode === 0) return { failed: null, detail: '', durationMs };
   // The output lists the innermost failure first.
   const [, name = isTimedOut ? 'hangs' : 'crashes'] = /^\s*not ok \d+ - (.*)$/m.exec(output) ?? [];
