@@ -2,6 +2,11 @@
 // whose path contains it. A test belongs here if a change rarely breaks it without also breaking a fast test.
 export const slowTests = [
   'packages/sim/dist/test/',
+  'packages/coordinator/dist/test/transactions/offset-commit-errors',
+  'packages/testing/dist/test/transactions.',
+  'packages/cli/dist/test/server.',
+  'packages/cli/dist/test/leaderless-health',
+  'dist/test/fuzz/regressions',
   'dist/test/hardening/',
   'dist/test/tier/',
   'dist/test/backup/',
