@@ -69,6 +69,7 @@ export { apiNameOf, type AnyApi, type Api } from './wire.ts';
 export {
   brokerVersions,
   describeCluster,
+  hasHiddenTopics,
   alterReplicaLogDirs,
   describeLogDirs,
   storageFanOut,

@@ -3,19 +3,22 @@
  *
  * Only the broker endpoint type is supported (KIP-919). Fenced brokers are included on request (v2, KIP-1073).
  * Jackdaw's CLI also asks for the brokers' machines and this broker's load, which need permission to describe the cluster.
+ * Any client may ask whether ACLs hide a topic from it.
  */
-import { addressOf } from '@jackdaw/metadata';
+import { addressOf, type MetadataImage } from '@jackdaw/metadata';
 import { apis, clusterResourceName, ErrorCode } from '@jackdaw/protocol';
 import type { DescribeClusterResponseDraft } from '@jackdaw/protocol';
+import { to, type AccessGuard } from '../security/access-guard.ts';
 import { controllerFor } from './03-metadata.ts';
 import { clusterOperations, describeCluster, noOperations } from './authorized-operations.ts';
 import { defineHandler } from './handler.ts';
 
+const describeTopic = to('DESCRIBE', 'TOPIC');
 const endpointTypes = { broker: 1, controller: 2 } as const;
 
 export const describeClusterHandler = defineHandler({
   api: apis.describeCluster,
-  access: ({ checkedByHandler }) => checkedByHandler(describeCluster),
+  access: ({ checkedByHandler }) => checkedByHandler(describeCluster, describeTopic),
   handle: (broker, request, { connection, access }) => {
     const { endpointType } = request;
     if (endpointType === endpointTypes.controller) {
@@ -43,10 +46,17 @@ export const describeClusterHandler = defineHandler({
       brokers,
       clusterAuthorizedOperations: request.includeClusterAuthorizedOperations ? clusterOperations(access) : noOperations,
       ...(showsLoad && broker.loopLoad()),
+      hasHiddenTopics: request.wantsHiddenTopics && hasHiddenTopics(broker.image(), access),
     };
   },
   errorResponse: (_request, { errorCode, errorMessage }) => failed(errorCode, errorMessage),
 });
+
+function hasHiddenTopics(image: MetadataImage, access: AccessGuard): boolean {
+  if (access.isOpen) return false;
+  for (const name of image.topicIdsByName.keys()) if (!access.wouldAllow(describeTopic, name)) return true;
+  return false;
+}
 
 function failed(errorCode: ErrorCode, errorMessage: string): DescribeClusterResponseDraft {
   return { throttleTimeMs: 0, errorCode, errorMessage, clusterId: '', brokers: [] };

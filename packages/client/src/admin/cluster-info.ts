@@ -54,6 +54,19 @@ export async function describeCluster(cluster: Cluster): Promise<ClusterDescript
   );
 }
 
+/** Whether ACLs hide a topic from this user. Apache Kafka and Jackdaw before 0.4.0 do not tell, which yields false. */
+export async function hasHiddenTopics(cluster: Cluster): Promise<boolean> {
+  return cluster.retrying(
+    async () => {
+      const draft = { includeClusterAuthorizedOperations: false, wantsHiddenTopics: true };
+      const body = await cluster.callAny(apis.describeCluster, draft);
+      expectSuccess(body.errorCode, body.errorMessage);
+      return body.hasHiddenTopics;
+    },
+    { what: 'describe the cluster' },
+  );
+}
+
 export interface QuorumReplica {
   readonly replicaId: number;
   readonly directoryId: string;

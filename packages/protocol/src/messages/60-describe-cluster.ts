@@ -2,7 +2,8 @@
  * DescribeCluster (api key 60): returns the cluster id, controller and brokers. Versions 0-2, flexible from 0.
  *
  * v1 adds the endpoint type (1 for brokers, 2 for controllers; KIP-919). v2 can include fenced brokers (KIP-1073). Custom
- * tagged fields (`ownTag`) report each broker's machine, and the responding broker's load, to Jackdaw's CLI.
+ * tagged fields (`ownTag`) report each broker's machine, the responding broker's load, and whether ACLs hide topics, to
+ * Jackdaw's CLI.
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';
@@ -30,6 +31,7 @@ export const describeClusterRequest = message(
     includeFencedBrokers: since(2, boolean),
     wantsMachines: tagged(ownTag, withDefault(boolean, false)),
     wantsLoad: tagged(ownTag + 1, withDefault(boolean, false)),
+    wantsHiddenTopics: tagged(ownTag + 2, withDefault(boolean, false)),
   },
 );
 export type DescribeClusterRequest = Body<typeof describeClusterRequest>;
@@ -57,6 +59,8 @@ export const describeClusterResponse = message(
     /** The event loop's busy and idle time since startup. −1 unless requested by a client that may describe the cluster. */
     loopBusyMs: tagged(ownTag, withDefault(int64, -1)),
     loopIdleMs: tagged(ownTag + 1, withDefault(int64, -1)),
+    /** Whether there is a topic that the client may not describe. False unless requested. */
+    hasHiddenTopics: tagged(ownTag + 2, withDefault(boolean, false)),
     cores: tagged(ownTag + 2, withDefault(int32, -1)),
   },
 );

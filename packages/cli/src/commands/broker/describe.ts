@@ -3,6 +3,7 @@
  */
 import { describeCluster, describeConfigs, describeLogDirs, listTopics, type Cluster } from '@jackdaw/client';
 import { defineCommand } from '../../command.ts';
+import { warnAboutHiddenTopics } from '../../hidden-topics.ts';
 import { CommandError } from '../../failure.ts';
 import { flag } from '../../input/options.ts';
 import { formatBytes, parseInteger } from '../../input/quantities.ts';
@@ -16,7 +17,9 @@ export const command = defineCommand({
       .option('all', { ...flag('Show all configs, including defaults'), alias: 'a' }),
   run: async (args, context) => {
     const id = parseInteger(args.id, 'id', { min: 0 });
-    const sheet = await readBroker(await context.connect(), id, { allConfigs: args.all });
+    const cluster = await context.connect();
+    const sheet = await readBroker(cluster, id, { allConfigs: args.all });
+    await warnAboutHiddenTopics(context, cluster);
     const { entries, ...data } = sheet;
     const configs = Object.fromEntries(entries.map((entry) => [entry.name, entry.value]));
     await context.out.sheet({

@@ -7,6 +7,7 @@ import { beginDrain, changeBalance, followDrain, isLeaving } from '../../balance
 import { expectKnown, planDrain, type DrainPlan } from '../../balance/drain-plan.ts';
 import { balanceKeys, expectBalancer, readBalance, type BalanceState } from '../../balance/balance-state.ts';
 import { defineCommand, type Context } from '../../command.ts';
+import { expectAllTopicsVisible, warnAboutHiddenTopics } from '../../hidden-topics.ts';
 import { CommandError, UsageError } from '../../failure.ts';
 import { duration, expectNames, flag } from '../../input/options.ts';
 import { parseInteger } from '../../input/quantities.ts';
@@ -32,24 +33,34 @@ export const command = defineCommand({
     await expectBalancer(cluster);
     const situation = await readBalance(cluster);
     if (args.cancel) return await cancel(context, { cluster, situation, ids });
-    const names = situation.topics.map(({ name }) => name);
-    const plan = planDrain(situation, ids, { minIsr: await minIsrByTopic(cluster, names) });
-    await show(context, plan, args['dry-run'] ? 'planned' : 'moving soon');
-    if (args['dry-run']) return context.out.note('nothing was changed');
-    await beginDrain(cluster, situation, ids);
+    if (args.watch) await expectAllTopicsVisible(cluster, 'the drain has finished');
+    else await warnAboutHiddenTopics(context, cluster);
+    const intervalMs = Number(args.interval ?? defaultIntervalMs);
+    // A drain that is running can be watched although a new one would be refused, for example while a broker is down.
+    const isRunning = !args['dry-run'] && ids.every((id) => situation.drain.has(id));
+    if (!(args.watch && isRunning)) {
+      const names = situation.topics.map(({ name }) => name);
+      const plan = planDrain(situation, ids, { minIsr: await minIsrByTopic(cluster, names) });
+      await show(context, plan, args['dry-run'] ? 'planned' : 'moving soon');
+      if (args['dry-run']) return context.out.note('nothing was changed');
+      await beginDrain(cluster, situation, ids);
+      if (!args.watch) {
+        const moves = `${brokersText(ids)}: ${plan.moves.length} partition(s) to reassign`;
+        context.out.note(`${moves}; follow the progress with \`jackdaw broker drain ${ids.join(' ')} --watch\``);
+      }
+    }
     if (situation.isPaused)
       context.out.warn('balancing is paused; nothing will move until you run `jackdaw cluster balance --resume`');
-    const named = ids.join(' ');
-    if (!args.watch) {
-      const moves = `${brokersText(ids)}: ${plan.moves.length} partition(s) to reassign`;
-      context.out.note(`${moves}; follow the progress with \`jackdaw broker drain ${named} --watch\``);
-    } else if (await followDrain(context, cluster, { ids, intervalMs: Number(args.interval ?? defaultIntervalMs) })) {
-      context.out.note(
-        `${brokersText(ids)}: drained; stop it, then unregister it with \`jackdaw broker remove ${ids[0] ?? ''}\``,
-      );
-    } else context.out.note(`the drain continues in the background; cancel it with \`jackdaw broker drain ${named} --cancel\``);
+    if (args.watch) context.out.note(outcomeOf(ids, await followDrain(context, cluster, { ids, intervalMs })));
   },
 });
+
+function outcomeOf(ids: readonly number[], isDrained: boolean): string {
+  if (!isDrained)
+    return `the drain continues in the background; cancel it with \`jackdaw broker drain ${ids.join(' ')} --cancel\``;
+  const [them, id] = ids.length === 1 ? ['it', ids.join()] : ['each', 'ID'];
+  return `${brokersText(ids)}: drained; stop ${them}, then unregister it with \`jackdaw broker remove ${id}\``;
+}
 
 async function show({ out }: Context, { moves, lostRacks, onFewerMachines }: DrainPlan, status: string): Promise<void> {
   if (moves.length > 0 || !out.isHumanReadable) await out.listing(planListing(moves, () => status));

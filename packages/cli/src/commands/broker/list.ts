@@ -6,6 +6,7 @@
 import { describeCluster, listTopics } from '@jackdaw/client';
 import { hasSharedMachines } from '@jackdaw/metadata';
 import { defineCommand } from '../../command.ts';
+import { warnAboutHiddenTopics } from '../../hidden-topics.ts';
 
 export const command = defineCommand({
   build: (yargs) => yargs,
@@ -13,6 +14,7 @@ export const command = defineCommand({
     const cluster = await context.connect();
     const described = await describeCluster(cluster);
     const partitions = (await listTopics(cluster)).flatMap((topic) => topic.partitions);
+    await warnAboutHiddenTopics(context, cluster);
     const rows = described.brokers.map((broker) => ({
       id: broker.nodeId,
       host: broker.host,

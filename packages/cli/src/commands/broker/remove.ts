@@ -11,6 +11,7 @@ import {
 } from '@jackdaw/client';
 import { expectKnown } from '../../balance/drain-plan.ts';
 import { defineCommand } from '../../command.ts';
+import { expectAllTopicsVisible } from '../../hidden-topics.ts';
 import { CommandError } from '../../failure.ts';
 import { parseInteger } from '../../input/quantities.ts';
 import { confirmRemoval, dropVoter } from '../../quorum/change-voters.ts';
@@ -39,6 +40,7 @@ export const command = defineCommand({
 });
 
 async function expectEmpty(cluster: Cluster, id: number): Promise<void> {
+  await expectAllTopicsVisible(cluster, `broker ${id} is empty`);
   const partitions = (await listTopics(cluster)).flatMap((topic) => topic.partitions);
   const count = partitions.filter(({ replicas }) => replicas.includes(id)).length;
   if (count === 0) return;

@@ -10,6 +10,7 @@ import { changeBalance } from '../../balance/drain.ts';
 import { overviewOf, overviewSheet } from '../../balance/overview.ts';
 import { balanceKeys, expectBalancer, readBalance, type BalanceState } from '../../balance/balance-state.ts';
 import { defineCommand, type Context } from '../../command.ts';
+import { warnAboutHiddenTopics } from '../../hidden-topics.ts';
 import { UsageError } from '../../failure.ts';
 import { duration, flag } from '../../input/options.ts';
 import { planListing, progressListing, summary } from '../../moves/listing.ts';
@@ -36,6 +37,7 @@ export const command = defineCommand({
     await expectBalancer(cluster);
     if (args.pause || args.resume) await setPaused(context, cluster, args.pause);
     const situation = await readBalance(cluster);
+    await warnAboutHiddenTopics(context, cluster);
     if (args['dry-run']) return await showMoves(context, situation);
     if (args.now) await fillAll(context, cluster, situation);
     if (args.watch) return await follow(context, cluster, Number(args.interval ?? defaultIntervalMs));

@@ -14,6 +14,7 @@ import {
   describeCluster,
   describeMirrors,
   describeQuorum,
+  hasHiddenTopics,
   KafkaError,
   listStuckSchedules,
   listTopics,
@@ -29,6 +30,7 @@ import {
 import { balanceKeys, isFullyCordoned, parseIds } from '../../balance/balance-state.ts';
 import { settingsOfBrokers } from '../../broker-settings.ts';
 import { defineCommand } from '../../command.ts';
+import { hiddenTopicsWarning } from '../../hidden-topics.ts';
 import { exitCodes } from '../../failure.ts';
 import { duration, flag } from '../../input/options.ts';
 import { partitionsSharingMachines, sharedMachineWarnings, votersSharingMachines, type VotersOnMachine } from '../../machines.ts';
@@ -52,6 +54,8 @@ interface Health {
   readonly brokersToStart: readonly number[];
   readonly underReplicated: readonly string[];
   readonly underMinIsr: readonly string[];
+  /** True if the user may not describe some topics or their configs, which are then not checked. */
+  readonly hasHiddenTopics: boolean;
   /** Null if none were found but a broker did not respond. */
   readonly stuckSchedules: readonly StuckSchedule[] | null;
   /** What mirrors should copy and cannot. Null if the brokers could not be asked. */
@@ -160,6 +164,7 @@ async function readHealth(cluster: Cluster): Promise<Health> {
     brokersToStart,
     underReplicated,
     underMinIsr,
+    hasHiddenTopics: minima.size < topics.length || (await hasHiddenTopics(cluster)),
     stuckSchedules: await findStuckSchedules(cluster),
     mirrorProblems: await findMirrorProblems(cluster),
     backupProblems: await findBackupProblems(cluster),
@@ -303,6 +308,7 @@ function toSheet(health: Health): Sheet {
       ...(health.controllerId < 0
         ? [`${paint('warn', 'hint:')} no controller responds, so the other facts may be outdated; start the voters`]
         : []),
+      ...(health.hasHiddenTopics ? [`${paint('warn', 'warning:')} ${hiddenTopicsWarning}`] : []),
       ...health.brokersToStart.map(
         (id) => `${paint('warn', 'hint:')} start broker ${id}: it has replicas of partitions without a leader`,
       ),

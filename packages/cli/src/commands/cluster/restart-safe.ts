@@ -9,6 +9,7 @@ import { maxOf } from '@jackdaw/base';
 import {
   describeCluster,
   describeQuorum,
+  hasHiddenTopics,
   isRetriable,
   TimeoutError,
   type Cluster,
@@ -26,6 +27,7 @@ import {
 } from '@jackdaw/metadata';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { defineCommand } from '../../command.ts';
+import { hiddenTopicsError } from '../../hidden-topics.ts';
 import { CommandError, exitCodes, UsageError } from '../../failure.ts';
 import { duration, text } from '../../input/options.ts';
 import { parseInteger } from '../../input/quantities.ts';
@@ -176,6 +178,7 @@ async function syncedPartitions(cluster: Cluster): Promise<NamedPartition[]> {
   const { topics, ongoing } = await readMovingTopics(cluster);
   const names = topics.map(({ name }) => name);
   const minima = await minIsrByTopic(cluster, names);
+  if (minima.size < names.length || (await hasHiddenTopics(cluster))) throw hiddenTopicsError('a restart is safe');
   const arriving = addingReplicasOf(ongoing);
   return topics.flatMap(({ name, partitions }) =>
     partitions.map((one) => {

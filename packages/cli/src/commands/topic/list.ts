@@ -87,10 +87,11 @@ async function onlyUnderMinIsr(cluster: Cluster, topics: readonly TopicMetadata[
   return topics.filter((topic) => topic.partitions.some((partition) => partition.isr.length < (minima.get(topic.name) ?? 1)));
 }
 
-/** Returns each topic's `min.insync.replicas`, or 1 if it cannot be read. */
+/** Returns each topic's `min.insync.replicas`. Omits the topics whose configs the user may not describe. */
 export async function minIsrByTopic(cluster: Cluster, names: readonly string[]): Promise<Map<string, number>> {
   if (names.length === 0) return new Map();
   const resources = names.map((name) => ({ type: 'topic' as const, name }));
   const described = await describeConfigs(cluster, resources, { keys: ['min.insync.replicas'] });
-  return new Map(described.map(({ name, entries }) => [name, Number(entries[0]?.value ?? 1)]));
+  const allowed = described.filter(({ error }) => error?.codeName !== 'TOPIC_AUTHORIZATION_FAILED');
+  return new Map(allowed.map(({ name, entries }) => [name, Number(entries[0]?.value ?? 1)]));
 }
