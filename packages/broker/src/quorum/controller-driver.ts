@@ -198,6 +198,8 @@ export class ControllerDriver {
   #activate(term: Term): void {
     const { nodeId, prng, settings, metadata, clock, scheduler, random } = this.#options;
     this.#activeTerm = term;
+    // A proposal that failed in an earlier term would otherwise fail every request that changes nothing, such as a heartbeat.
+    this.#lastCommitted = Promise.resolve();
     this.#active = new ActiveController({
       image: metadata.image,
       term,

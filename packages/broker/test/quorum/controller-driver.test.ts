@@ -13,6 +13,7 @@ import { systemPlatform } from '../../src/platform/system-platform.ts';
 
 /** The API key of ALLOCATE_PRODUCER_IDS, the simplest request that changes state. */
 const allocateProducerIds = 67;
+const alterConfigs = 33;
 const notController = 41;
 const staleBrokerEpoch = 77;
 
@@ -22,6 +23,8 @@ interface Quorum {
   lastIndex: number;
   transferringTo: number | null;
   readonly proposed: Uint8Array[];
+  /** What proposals wait for. By default they commit at once. */
+  committed?: Promise<void>;
 }
 
 function startController(): { driver: ControllerDriver; quorum: Quorum; metadata: MetadataState; clock: ManualClock } {
@@ -41,7 +44,7 @@ function startController(): { driver: ControllerDriver; quorum: Quorum; metadata
       quorum.lastIndex++;
       quorum.proposed.push(data);
       metadata.apply(quorum.lastIndex, quorum.term, data);
-      return { result: { kind: 'accepted' }, committed: Promise.resolve() };
+      return { result: { kind: 'accepted' }, committed: quorum.committed ?? Promise.resolve() };
     },
   } as unknown as QuorumDriver;
   const options: ControllerDriverOptions = {
@@ -91,6 +94,22 @@ test('E11: a controller re-elected without seeing its step-down restarts from th
   driver.onSoftState({ role: 'leader', term: 3, leaderId: 1 });
   assert.notEqual(driver.active, first);
   assert.equal(driver.active?.image.appliedTerm, 3);
+  driver.close();
+});
+
+test('E11: a proposal that was lost in an earlier term does not fail the requests of a re-elected controller', async () => {
+  const { driver, quorum, metadata } = startController();
+  const configs = [{ name: 'consumer.session.timeout.ms', value: '50000' }];
+  const alter = (validateOnly: boolean) =>
+    driver.handle(alterConfigs, 2, { resources: [{ resourceType: 32, resourceName: 'group', configs }], validateOnly });
+  quorum.committed = Promise.reject(new Error('leadership was lost'));
+  quorum.committed.catch(() => undefined);
+  await assert.rejects(alter(false), { errorCode: notController });
+  delete quorum.committed;
+  quorum.term = 3;
+  metadata.skip(++quorum.lastIndex, 3);
+  driver.onSoftState({ role: 'leader', term: 3, leaderId: 1 });
+  await assert.doesNotReject(alter(true));
   driver.close();
 });
 
