@@ -144,6 +144,8 @@ const constants: readonly (readonly [limit: RegExp, constant: string])[] = [
   [/^topics that a broker auto-creates/, 'broker/maxPending/topic-creation.ts'],
   [/^new partitions in one request/, 'metadata/maxPartitionsPerRequest'],
   [/^value of a configuration/, 'metadata/maxConfigValueLength'],
+  [/^configs of one resource/, 'broker/maxConfigsPerResource'],
+  [/^requests of one user that wait in a broker/, 'broker/maxWaitingPerUser'],
   [/^resources whose configs a request changes/, 'metadata/maxResourcesAtOnce'],
   [/^non-voting nodes/, 'raft/maxObservers'],
   [/^groups$/, 'coordinator/maxGroups'],

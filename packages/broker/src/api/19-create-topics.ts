@@ -11,6 +11,7 @@ import type { BrokerServices } from './broker-services.ts';
 import { controllerApis } from '../quorum/controller-apis.ts';
 import { naming } from './access-rules.ts';
 import { to, type AccessGuard } from '../security/access-guard.ts';
+import { checkConfigCount } from './config-alterations.ts';
 import { forwardInParts } from './forward-in-parts.ts';
 import { defineHandler } from './handler.ts';
 import { boundedTimeoutMs, waitForImageWhileConnected } from './image-waits.ts';
@@ -70,7 +71,7 @@ export const createTopicsHandler = defineHandler({
 
 type Creatable = CreateTopicsRequest['topics'][number];
 
-/** Rejects topics whose configs need more than the CREATE permission, unless the client has it. */
+/** Rejects topics with too many configs, or with configs that need a permission beyond CREATE which the client lacks. */
 function authorizeConfigs(
   topics: readonly Creatable[],
   access: AccessGuard,
@@ -78,10 +79,12 @@ function authorizeConfigs(
   const authorized: Creatable[] = [];
   const denied: CreatedTopic[] = [];
   for (const topic of topics) {
-    const error = checkMirroredTopicKeys(
-      topic.configs.map(({ name }) => name),
-      access,
-    );
+    const error =
+      checkConfigCount(topic.configs) ??
+      checkMirroredTopicKeys(
+        topic.configs.map(({ name }) => name),
+        access,
+      );
     if (error === null) authorized.push(topic);
     else denied.push(failed(topic.name, error.errorCode, error.errorMessage ?? ''));
   }

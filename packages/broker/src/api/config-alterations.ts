@@ -77,8 +77,19 @@ export function rejectAlterations(resources: readonly AlteredResource[], error: 
   return resources.map((resource) => outcomeOf(resource, error));
 }
 
+/** A resource's configs are validated in one step. A broker, which has the most, has a few hundred. */
+const maxConfigsPerResource = 2_000;
+
+export function checkConfigCount({ length }: readonly unknown[]): ApiError | null {
+  if (length <= maxConfigsPerResource) return null;
+  const text = `The request has ${length} configs for one resource, but the limit is ${maxConfigsPerResource}. Send fewer.`;
+  return apiError('POLICY_VIOLATION', text);
+}
+
 /** Runs the checks that are common to both APIs. Returns null if the resource is valid. */
 export function checkResource(nodeId: NodeId, { resourceType, resourceName, configs }: AlteredResource): ApiError | null {
+  const tooMany = checkConfigCount(configs);
+  if (tooMany !== null) return tooMany;
   if (new Set(configs.map(({ name }) => name)).size !== configs.length) {
     return apiError('INVALID_REQUEST', 'Error due to duplicate config keys');
   }

@@ -5,6 +5,8 @@
  * would be executed long after their clients had given up, and heartbeats would wait for their records to commit.
  */
 import type { Timers } from '@jackdaw/base';
+import { ErrorCode } from '@jackdaw/protocol';
+import { ControllerError } from './controller-driver.ts';
 
 export interface WindowedCall<Response> {
   readonly user: string;
@@ -29,6 +31,8 @@ interface UserWindow {
 export const maxCallsPerUser = 16;
 /** A larger request is sent alone. */
 const maxBytesPerUser = 16 * 1024;
+/** A request keeps waiting after its client has disconnected, so the number of connections does not bound them. */
+export const maxWaitingPerUser = 4_096;
 
 export class UserWindows {
   readonly #timers: Timers;
@@ -41,6 +45,10 @@ export class UserWindows {
   /** Sends the call once the user's earlier ones leave room for it. */
   run<Response>({ user, sizeBytes, timeoutMs, send, timeoutError }: WindowedCall<Response>): Promise<Response> {
     const window = this.#windows.get(user) ?? { waiting: new Set(), calls: 0, sizeBytes: 0 };
+    if (window.waiting.size >= maxWaitingPerUser) {
+      const text = `${maxWaitingPerUser} requests of this user are already waiting for the controller; retry later`;
+      return Promise.reject(new ControllerError(ErrorCode.THROTTLING_QUOTA_EXCEEDED, text));
+    }
     this.#windows.set(user, window);
     return new Promise((resolve, reject) => {
       const timer = this.#timers.setTimer(timeoutMs, () => {

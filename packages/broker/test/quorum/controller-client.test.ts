@@ -6,7 +6,7 @@ import { encodeBody, ErrorCode, zeroUuid } from '@jackdaw/protocol';
 import { controllerApis } from '../../src/quorum/controller-apis.ts';
 import { ControllerClient } from '../../src/quorum/controller-client.ts';
 import { ControllerError } from '../../src/quorum/controller-driver.ts';
-import { maxCallsPerUser } from '../../src/quorum/user-windows.ts';
+import { maxCallsPerUser, maxWaitingPerUser } from '../../src/quorum/user-windows.ts';
 
 const api = controllerApis.unregisterBroker;
 
@@ -101,4 +101,10 @@ test("a user's requests wait for room at the controller, and are never sent afte
     assert.equal(received.length, expected);
   }
   for (const outcome of await Promise.all(patient)) assert.equal(typeof outcome, 'object');
+});
+
+test('a user who has too many requests waiting is throttled', async () => {
+  const { client } = clientWith(() => new Promise(() => undefined));
+  for (let i = 0; i < maxCallsPerUser + maxWaitingPerUser; i++) void deletion(client, 'eve', 1, 1_000);
+  assert.match(String(await deletion(client, 'eve', 1, 1_000)), /4096 requests of this user are already waiting/);
 });
