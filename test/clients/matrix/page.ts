@@ -121,9 +121,19 @@ const wrappers = `Many clients are built on librdkafka. See the row of confluent
 
 const settings = `## What to configure
 
-Most clients need only the bootstrap servers. For librdkafka's transactions, see below.
+Most clients need only the bootstrap servers. For librdkafka's idempotence and transactions, see below.
 kafka-python 1.4 and 2.0 do not retry by default. Set \`retries=5\`,
 as with Apache Kafka, so that they survive a leader change.
+
+## Idempotence with librdkafka
+
+After \`OUT_OF_ORDER_SEQUENCE_NUMBER\` or a message timeout, librdkafka bumps its producer epoch and resends all
+unacknowledged records. No broker can recognize those that it already has, so they are duplicated
+([librdkafka#4953](https://github.com/confluentinc/librdkafka/issues/4953)).
+
+Jackdaw avoids the usual trigger: if it rejects a batch with a retriable error, the batches behind it get that error
+too. It remembers this for 256 partitions per connection. To rule out the rest, use transactions, or set
+\`max.in.flight=1\` and \`message.timeout.ms=0\`.
 
 ## Transactions with librdkafka
 
