@@ -41,9 +41,9 @@ export const command = defineCommand({
     if (!(args.watch && isRunning)) {
       const names = situation.topics.map(({ name }) => name);
       const plan = planDrain(situation, ids, { minIsr: await minIsrByTopic(cluster, names) });
+      if (!args['dry-run']) await beginDrain(cluster, situation, ids);
       await show(context, plan, args['dry-run'] ? 'planned' : 'moving soon');
       if (args['dry-run']) return context.out.note('nothing was changed');
-      await beginDrain(cluster, situation, ids);
       if (!args.watch) {
         const moves = `${brokersText(ids)}: ${plan.moves.length} partition(s) to reassign`;
         context.out.note(`${moves}; follow the progress with \`jackdaw broker drain ${ids.join(' ')} --watch\``);
