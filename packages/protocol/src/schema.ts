@@ -84,7 +84,7 @@ export const int32Max = 0x7fff_ffff;
 
 /** Declares a nested struct. */
 export function struct<const F extends Fields>(fields: F): Field<BodyOf<F>, DraftOf<F>, false> {
-  return plain({ kind: 'struct', fields: Object.entries(fields) });
+  return plain(structShape(fields));
 }
 
 /** Declares an array of scalars, strings, or structs given as an object literal. */
@@ -153,7 +153,15 @@ export interface MessageSchema<B = unknown, D = unknown> extends MessageInfo {
 
 /** Declares a message: `message({ name: 'FetchRequest', key: 1, versions: [4, 18], flexibleFrom: 12 }, { … })`. */
 export function message<const F extends Fields>(info: MessageInfo, fields: F): MessageSchema<BodyOf<F>, DraftOf<F>> {
-  return { ...info, [fieldTypes]: null, shape: { kind: 'struct', fields: Object.entries(fields) } };
+  return { ...info, [fieldTypes]: null, shape: structShape(fields) };
+}
+
+/** Throws if two fields have the same tag, because messages with either of them could not be decoded. */
+function structShape(fields: Fields): StructShape {
+  const tags = Object.values(fields).flatMap(({ tag }) => tag ?? []);
+  if (new Set(tags).size < tags.length)
+    throw new Error(`two of these fields have the same tag: ${Object.keys(fields).join(', ')}`);
+  return { kind: 'struct', fields: Object.entries(fields) };
 }
 
 /** The decoded form of a message, in which every field is present regardless of the version. */

@@ -248,3 +248,7 @@ function lengthened(draft: Record<string, unknown>): Record<string, unknown> {
     Array.isArray(value) ? [key, Array.from({ length: 100 }, () => value as unknown[]).flat()] : [key, value];
   return Object.fromEntries(Object.entries(draft).map(repeated));
 }
+
+test('a struct cannot use a tag twice', () => {
+  assert.throws(() => array({ first: tagged(1, int32), second: tagged(1, int32) }), /same tag: first, second/);
+});

@@ -59,9 +59,9 @@ export const describeClusterResponse = message(
     /** The event loop's busy and idle time since startup. −1 unless requested by a client that may describe the cluster. */
     loopBusyMs: tagged(ownTag, withDefault(int64, -1)),
     loopIdleMs: tagged(ownTag + 1, withDefault(int64, -1)),
-    /** Whether there is a topic that the client may not describe. False unless requested. */
-    hasHiddenTopics: tagged(ownTag + 2, withDefault(boolean, false)),
     cores: tagged(ownTag + 2, withDefault(int32, -1)),
+    /** Whether there is a topic that the client may not describe. False unless requested. */
+    hasHiddenTopics: tagged(ownTag + 3, withDefault(boolean, false)),
   },
 );
 export type DescribeClusterResponse = Body<typeof describeClusterResponse>;
