@@ -22,7 +22,7 @@ import { compressGzip, decompressGzip } from './gzip.ts';
 import { compressLz4, decompressLz4, hasDependentBlocks } from './lz4-frame.ts';
 import { tooLargeIfOutOfMemory } from './out-of-memory.ts';
 import { compressSnappy, decompressSnappy } from './snappy.ts';
-import { compressZstd, decompressZstd } from './zstd.ts';
+import { compressZstd, decompressZstd, scanZstd } from './zstd.ts';
 
 /** Synchronous, stateless codecs. The compression level is lowered for large inputs, and ignored for Snappy and LZ4. */
 export const nodeCodecs: Codecs = { compress, decompress, isReadableByAll };
@@ -74,7 +74,10 @@ function decompressWith(codec: CodecId, bytes: Uint8Array, maxBytes: number, cos
   }
 }
 
-/** Java clients reject LZ4 frames with dependent blocks, which some libraries write by default. */
+const maxJavaZstdWindowBytes = 128 * 1024 * 1024;
+
+/** Java clients reject LZ4 frames with dependent blocks, which some libraries write by default, and very large zstd windows. */
 function isReadableByAll(codec: CodecId, bytes: Uint8Array): boolean {
+  if (codec === codecZstd) return scanZstd(bytes, Infinity).windowBytes <= maxJavaZstdWindowBytes;
   return codec !== codecLz4 || !hasDependentBlocks(bytes);
 }

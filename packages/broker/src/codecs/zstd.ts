@@ -60,6 +60,8 @@ interface ZstdScan {
   bound: number;
   /** False if there are several frames, including skippable ones. */
   isOneFrame: boolean;
+  /** The largest window that a frame declares. */
+  windowBytes: number;
 }
 
 /**
@@ -72,6 +74,7 @@ export function scanZstd(bytes: Uint8Array, maxBytes: number, cost?: Decompressi
   let bound = 0;
   let position = 0;
   let frames = 0;
+  let windowBytes = 0;
   try {
     for (; position < bytes.length; frames++) {
       budget.addBlock();
@@ -82,6 +85,7 @@ export function scanZstd(bytes: Uint8Array, maxBytes: number, cost?: Decompressi
       }
       if (magic !== frameMagic) corrupt('invalid frame magic number');
       const frame = measureFrame(view, position + 4, budget);
+      windowBytes = Math.max(windowBytes, windowBytesOf(view, position + 4));
       bound += frame.bound;
       position = frame.end;
       if (frame.isDeclared && bound > maxBytes) throw new DecompressedTooLargeError(codecZstd, maxBytes, bound);
@@ -92,7 +96,7 @@ export function scanZstd(bytes: Uint8Array, maxBytes: number, cost?: Decompressi
   }
   if (frames === 0) corrupt('no frame found');
   if (position > bytes.length) corrupt('the last frame is truncated');
-  return { bound, isOneFrame: frames === 1 };
+  return { bound, isOneFrame: frames === 1, windowBytes };
 }
 
 /**
@@ -122,6 +126,13 @@ function measureFrame(view: DataView, start: number, budget: BlockBudget): { end
   }
   if ((descriptor & 0x04) !== 0) position += 4;
   return { end: position, bound: declared ?? blocksBound, isDeclared: declared !== null };
+}
+
+/** Returns 0 for a frame with a single segment, whose window is its content. */
+function windowBytesOf(view: DataView, start: number): number {
+  if ((view.getUint8(start) & 0x20) !== 0) return 0;
+  const descriptor = view.getUint8(start + 1);
+  return 2 ** (10 + (descriptor >>> 3)) * (1 + (descriptor & 7) / 8);
 }
 
 function readContentSize(view: DataView, position: number, sizeBytes: number): number {

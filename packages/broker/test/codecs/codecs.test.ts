@@ -171,3 +171,11 @@ test('snappy blocks that together exceed the limit are rejected before the first
   assert.throws(() => nodeCodecs.decompress(2, stream, 100_000), CorruptCompressedError);
   assert.throws(() => nodeCodecs.decompress(2, stream, 99_999), DecompressedTooLargeError);
 });
+
+test('a zstd frame whose window is too large for Java clients must be recompressed', () => {
+  // One run-length block of a single byte, after the given window descriptor.
+  const isReadable = (window: number) =>
+    nodeCodecs.isReadableByAll?.(4, Buffer.from([0x28, 0xb5, 0x2f, 0xfd, 0, window, 0x0b, 0, 0, 0]));
+  assert.deepEqual([17 << 3, (17 << 3) + 1, 20 << 3].map(isReadable), [true, false, false]);
+  assert.equal(nodeCodecs.isReadableByAll?.(4, nodeCodecs.compress(4, large)), true);
+});
