@@ -155,7 +155,11 @@ test('partitions that fill many bundles at once are restored intact', async (t) 
   );
   await cluster.nextPoint();
   const restored = await (await cluster.restore({})).values('orders');
-  assert.ok(restored.toSorted().join() === values.toSorted().join(), 'the restored records differ');
+  assert.equal(restored.length, values.length);
+  assert.ok(
+    values.every((value) => restored.includes(value)),
+    'the restored records differ',
+  );
 });
 
 test('a damaged object fails verify and leaves a restore unfinished, and is uploaded again once it is deleted', async (t) => {

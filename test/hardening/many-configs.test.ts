@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { apis, ErrorCode } from '@jackdaw/protocol';
-import { startCluster } from '../src/index.ts';
+import { startCluster } from '@jackdaw/testing';
 
 test('too many configs are rejected for that resource alone, and the results of all parts keep their order', async (t) => {
   const cluster = await startCluster();
