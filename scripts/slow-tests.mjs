@@ -24,6 +24,7 @@ export const slowTests = [
   'dist/test/console/administration',
   'dist/test/console-api/administration',
   'packages/cli/dist/test/denied-produce',
+  'packages/cli/dist/test/drain-cancel',
   'packages/cli/dist/test/hidden-topics',
   'dist/test/console/dead-letters',
   'dist/test/console/streams',

@@ -13,6 +13,7 @@ import {
   type TopicMetadata,
 } from '@jackdaw/client';
 import type { Context } from '../command.ts';
+import { CommandError } from '../failure.ts';
 import { progressListing, summary } from '../moves/listing.ts';
 import { brokersText, obstacleLines } from '../moves/obstacles.ts';
 import { ProgressMeter } from '../moves/progress.ts';
@@ -23,6 +24,8 @@ import { obstaclesIn } from './obstacles.ts';
 import { balanceKeys, readBalance, type BalanceState } from './balance-state.ts';
 
 const quietIntervalMs = 250;
+/** One poll may have reached a broker that has not seen the drain begin. */
+const pollsToConfirmCancel = 3;
 
 export async function beginDrain(cluster: Cluster, { fill }: BalanceState, ids: readonly number[]): Promise<void> {
   const filled = ids.filter((id) => fill.has(id));
@@ -37,7 +40,10 @@ export async function changeBalance(cluster: Cluster, changes: readonly ConfigCh
   if (error !== undefined) throw error;
 }
 
-/** Displays progress until the brokers are empty. Returns false if Ctrl-C ends the display first; the drain itself continues. */
+/**
+ * Displays progress until the brokers are empty. Returns false if Ctrl-C ends the display first; the drain itself continues.
+ * Throws if the drain is cancelled.
+ */
 export async function followDrain(
   context: Context,
   cluster: Cluster,
@@ -46,10 +52,13 @@ export async function followDrain(
   const meter = new ProgressMeter(cluster);
   const fanOut = storageFanOut(cluster);
   let left = Number.POSITIVE_INFINITY;
+  let pollsWithoutDrain = 0;
   await watch(context, intervalMs, async (paint) => {
     const situation = await readBalance(cluster, fanOut);
     left = replicasOn(situation.topics, ids);
-    if (left === 0) return null;
+    const isCancelled = ids.some((id) => !situation.drain.has(id) && replicasOn(situation.topics, [id]) > 0);
+    pollsWithoutDrain = isCancelled ? pollsWithoutDrain + 1 : 0;
+    if (left === 0 || pollsWithoutDrain === pollsToConfirmCancel) return null;
     const leaving = situation.ongoing.filter((one) => isLeaving(one, ids));
     const moves = meter.measure(leaving, situation.storageReports);
     const lines = await listingLines(progressListing(moves), context.out.format, paint);
@@ -58,6 +67,9 @@ export async function followDrain(
     const state = `${brokersText(ids)}: ${left} replica(s) left${moves.length === 0 ? '' : `; ${summary(moves)}`}`;
     return [...lines, '', state, ...obstacleLines(obstacles, paint).map((line) => context.out.expandCommands(line))];
   });
+  if (pollsWithoutDrain === pollsToConfirmCancel) {
+    throw new CommandError('DRAIN_CANCELLED', `${brokersText(ids)}: the drain was cancelled with ${left} replica(s) left`);
+  }
   return left === 0;
 }
 
