@@ -36,9 +36,7 @@ export const command = defineCommand({
     if (args.watch) await expectAllTopicsVisible(cluster, 'the drain has finished');
     else await warnAboutHiddenTopics(context, cluster);
     const intervalMs = Number(args.interval ?? defaultIntervalMs);
-    // A drain that is running can be watched although a new one would be refused, for example while a broker is down.
-    const isRunning = !args['dry-run'] && ids.every((id) => situation.drain.has(id));
-    if (!(args.watch && isRunning)) {
+    try {
       const names = situation.topics.map(({ name }) => name);
       const plan = planDrain(situation, ids, { minIsr: await minIsrByTopic(cluster, names) });
       if (!args['dry-run']) await beginDrain(cluster, situation, ids);
@@ -48,6 +46,11 @@ export const command = defineCommand({
         const moves = `${brokersText(ids)}: ${plan.moves.length} partition(s) to reassign`;
         context.out.note(`${moves}; follow the progress with \`jackdaw broker drain ${ids.join(' ')} --watch\``);
       }
+    } catch (error) {
+      // A running drain can be watched although a new one would be refused, for example while a broker is down.
+      const isWatchable = args.watch && !args['dry-run'] && ids.every((id) => situation.drain.has(id));
+      if (!(error instanceof CommandError && isWatchable)) throw error;
+      context.out.warn(error.message);
     }
     if (situation.isPaused)
       context.out.warn('balancing is paused; nothing will move until you run `jackdaw cluster balance --resume`');
