@@ -111,7 +111,8 @@ const pemBlock = /-----BEGIN ([A-Z0-9 ]+)-----((?:[^-]|-(?!----))*)-----END \1--
 
 /** Like OpenSSL, this skips a block that is commented out. */
 function pemBlocksOf(text: string): RegExpExecArray[] {
-  return [...text.replaceAll(/^[ \t]*(?:#|;|\/\/).*$/gm, '').matchAll(pemBlock)];
+  // A line of Base64 can start with two slashes, so those mark a comment only before the start of a block.
+  return [...text.replaceAll(/^[ \t]*(?:#|;|\/\/[ \t/]*-----BEGIN).*$/gm, '').matchAll(pemBlock)];
 }
 
 function storedPem(text: string, password: string | null): StoredKeys {
