@@ -1,8 +1,8 @@
 /**
  * Limits the requests that each user has at the controller, through this broker.
  *
- * The others wait here, where they count toward the user's memory and are dropped when they time out. At the controller they
- * would be executed long after their clients had given up, and heartbeats would wait for their records to commit.
+ * The others wait here, where they are dropped when they time out. At the controller they would be executed
+ * long after their clients had given up, and heartbeats would wait for their records to commit.
  */
 import type { Timers } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';

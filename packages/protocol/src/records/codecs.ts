@@ -31,7 +31,7 @@ export interface Codecs {
   decompress(codec: CodecId, bytes: Uint8Array, maxBytes: number, cost?: DecompressionCost): Uint8Array;
   /**
    * Whether all Kafka clients can read this compressed data, which `decompress` has already accepted. If not, the batch is
-   * recompressed before it is stored. Assumed true if not implemented.
+   * recompressed before it is stored. Without this method, all data is readable.
    */
   isReadableByAll?(codec: CodecId, bytes: Uint8Array): boolean;
 }
