@@ -63,7 +63,7 @@ async function handleMetadata(
   const creatable = new Set(missing.filter((name) => mayBeCreated(broker, name, access)));
   if (creatable.size > 0) {
     context.quota?.chargeMutations(creatable.size * broker.config.view.number('num.partitions'));
-    await broker.topicCreation.create([...creatable]);
+    await broker.topicCreation.create([...creatable], { user: context.connection.owner });
   }
 
   const image = broker.image();

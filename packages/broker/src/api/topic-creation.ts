@@ -30,11 +30,20 @@ const propagationDelayMs = 100;
 const controllerTimeoutMs = 5_000;
 /** The maximum number of concurrent creations. Further ones are skipped until some complete. */
 const maxPending = 1_000;
+/** The number of creations that each user may have in progress even when `maxPending` is reached. */
+const reservedPerUser = 16;
+
+export interface CreationOptions {
+  /** The user whose request needs the topics. Absent for topics that the broker needs itself. */
+  readonly user?: string;
+  readonly configs?: NewTopic['configs'];
+}
 
 export class TopicCreation {
   readonly #broker: () => TopicCreator;
   readonly #onRejected: (internalTopic: string, reason: string) => void;
   readonly #pending = new Map<string, Promise<void>>();
+  readonly #pendingByUser = new Map<string, number>();
 
   /** The callback reports why an internal topic could not be created. Clients only see COORDINATOR_NOT_AVAILABLE. */
   constructor(broker: () => TopicCreator, onRejected: (internalTopic: string, reason: string) => void = () => undefined) {
@@ -50,8 +59,8 @@ export class TopicCreation {
    * Creates the missing topics, and resolves when they are usable or after a short timeout. A failure may be temporary, such as
    * too few brokers, so the next client request tries again.
    */
-  async create(names: readonly string[], configs: NewTopic['configs'] = []): Promise<void> {
-    const creations = names.map((name) => this.#createOne(name, configs));
+  async create(names: readonly string[], { user = '', configs = [] }: CreationOptions = {}): Promise<void> {
+    const creations = names.map((name) => this.#createOne(name, { user, configs }));
     await new Promise<void>((resolve) => {
       const timer = this.#broker().timers.setTimer(waitMs, resolve);
       void Promise.all(creations).finally(() => {
@@ -84,20 +93,33 @@ export class TopicCreation {
     }
   }
 
-  #createOne(name: string, configs: NewTopic['configs']): Promise<void> {
+  #createOne(name: string, { user, configs }: Required<CreationOptions>): Promise<void> {
     const pending = this.#pending.get(name);
     if (pending !== undefined) return pending;
-    if (invalidTopicName(name) !== null || this.#pending.size >= maxPending) return Promise.resolve();
-    const creation = this.#requestCreation(name, configs).finally(() => this.#pending.delete(name));
+    // All users depend on the coordinators' topics, so these never wait behind the requests of the user who asked first.
+    const isInternal = coordinatorTopicNamed(name) !== undefined;
+    const hasRoom = isInternal || this.#pending.size < maxPending || (this.#pendingByUser.get(user) ?? 0) < reservedPerUser;
+    if (!hasRoom || invalidTopicName(name) !== null) return Promise.resolve();
+    const creation = this.#requestCreation(name, { user: isInternal ? '' : user, configs }).finally(() => {
+      this.#pending.delete(name);
+      this.#countPending(user, -1);
+    });
     this.#pending.set(name, creation);
+    this.#countPending(user, 1);
     return creation;
   }
 
-  async #requestCreation(name: string, configs: NewTopic['configs']): Promise<void> {
+  #countPending(user: string, change: number): void {
+    const count = (this.#pendingByUser.get(user) ?? 0) + change;
+    if (count === 0) this.#pendingByUser.delete(user);
+    else this.#pendingByUser.set(user, count);
+  }
+
+  async #requestCreation(name: string, { user, configs }: Required<CreationOptions>): Promise<void> {
     const broker = this.#broker();
     try {
       const response = await broker.controller.call(
-        controllerApis.createTopics,
+        { ...controllerApis.createTopics, principal: user },
         {
           topics: [{ ...newTopic(broker, name), ...(configs.length > 0 && { configs }) }],
           timeoutMs: controllerTimeoutMs,

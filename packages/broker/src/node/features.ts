@@ -207,7 +207,7 @@ function createShares(dependencies: FeatureDependencies, copier: RecordCopier): 
       peers,
       topicConfigs,
       nextProducerId: () => producerIds.next(),
-      createTopic: (name) => topicCreation.create([name], deadLetterTopicConfigs),
+      createTopic: (name) => topicCreation.create([name], { configs: deadLetterTopicConfigs }),
       onBlocked: (group, topic, reason) =>
         log.warnRateLimited(
           { group, topic, reason },
@@ -273,7 +273,7 @@ function createSchedules(dependencies: FeatureDependencies, copier: RecordCopier
       topicConfigs,
       peers,
       nextProducerId: () => producerIds.next(),
-      createTopic: (name) => topicCreation.create([name], deadLetterTopicConfigs),
+      createTopic: (name) => topicCreation.create([name], { configs: deadLetterTopicConfigs }),
       mayWrite: ({ principal, host }, topic) =>
         access.guardOf({ principal, host: clientHost(host) }, 'scheduled delivery').allows(to('WRITE', 'TOPIC'), topic),
       onBlocked: (topic, reason) =>

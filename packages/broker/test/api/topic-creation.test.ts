@@ -12,7 +12,8 @@ import { contextOf } from './test-context.ts';
 /** Creates a broker whose controller returns the given error code, or never responds if it is null. */
 function brokerWith(settings: Record<string, number | boolean>, code: number | null = null) {
   const asked: unknown[] = [];
-  const world = { image: new MetadataImage(), asked };
+  const principals: string[] = [];
+  const world = { image: new MetadataImage(), asked, principals };
   const view = { number: (key: string) => settings[key], boolean: (key: string) => settings[key] };
   const services = {
     image: () => world.image,
@@ -25,7 +26,8 @@ function brokerWith(settings: Record<string, number | boolean>, code: number | n
     whenApplied: () => new Promise(() => undefined),
     timers: { setTimer: (_delayMs: number, callback: () => void) => (setImmediate(callback), { cancel: () => undefined }) },
     controller: {
-      call: (_api: unknown, body: { topics: unknown[] }) => {
+      call: ({ principal }: { principal: string }, body: { topics: unknown[] }) => {
+        principals.push(principal);
         asked.push(...body.topics);
         return code === null ? new Promise(() => undefined) : Promise.resolve({ topics: [{ errorCode: code }] });
       },
@@ -76,6 +78,16 @@ test('a failure to create an internal topic is reported with its reason', async 
   );
   await creation.create(['__consumer_offsets', 'orders']);
   assert.deepEqual(rejected, [['__consumer_offsets', 'INVALID_REPLICATION_FACTOR']]);
+});
+
+test("a user who requests thousands of topics blocks neither other users' topics nor the internal ones", async () => {
+  const { broker, world } = brokerWith(settings);
+  const namesOf = (prefix: string): string[] => Array.from({ length: 3_000 }, (_, index) => `${prefix}-${index}`);
+  await broker.topicCreation.create([...namesOf('a'), '__consumer_offsets'], { user: 'User:alice' });
+  await broker.topicCreation.create(namesOf('b'), { user: 'User:bob' });
+  const callsOf = (principal: string): number => world.principals.filter((one) => one === principal).length;
+  assert.deepEqual(['User:alice', 'User:bob', ''].map(callsOf), [1_000, 16, 1]);
+  assert.ok(broker.topicCreation.isPending('__consumer_offsets'));
 });
 
 test('no topic is created if auto-creation is disabled or the name is invalid', async () => {
