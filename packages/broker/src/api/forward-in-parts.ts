@@ -7,6 +7,7 @@
 import { alterationInParts, type RequestSplitter } from '@jackdaw/metadata';
 import type { AlterConfigsRequest, AlterConfigsResponseDraft } from '@jackdaw/protocol';
 import type { ControllerApi } from '../quorum/controller-client.ts';
+import { ControllerError } from '../quorum/controller-driver.ts';
 import type { BrokerServices } from './broker-services.ts';
 import type { RequestContext } from './handler.ts';
 import { controllerTimeoutMs } from './image-waits.ts';
@@ -30,7 +31,13 @@ export async function forwardInParts<Draft, Request extends Draft, Response>(
   const lastDeadlineMs = Math.max(deadlineMs, broker.clock.monotonicMs() + controllerTimeoutMs(broker));
   for (const part of splitter.divide(broker.image(), request, () => broker.config.view)) {
     const leftMs = Math.max(1, (responses.length === 0 ? deadlineMs : lastDeadlineMs) - broker.clock.monotonicMs());
-    responses.push(await broker.controller.call({ ...api, principal: connection.owner }, part, leftMs));
+    try {
+      responses.push(await broker.controller.call({ ...api, principal: connection.owner }, part, leftMs));
+    } catch (error) {
+      if (responses.length === 0 || !(error instanceof ControllerError)) throw error;
+      const text = `part ${responses.length + 1} of the request failed after the earlier parts were handled: ${error.message}`;
+      throw new ControllerError(error.errorCode, text, { cause: error });
+    }
   }
   return responses;
 }
