@@ -24,6 +24,7 @@ import { recurringWarnings } from './recurring-warnings.ts';
 import { addressText, isLoopbackHost } from './endpoints.ts';
 import type { NetworkConfig } from './network-config.ts';
 import { maxPushBytes, maxReadBytes } from './replication-limits.ts';
+import { unusedListenerKeys } from './unused-listener-keys.ts';
 
 /** The cluster id appears in tools' file names and in every log line, so its length is limited. */
 const maxClusterIdLength = 64;
@@ -74,6 +75,7 @@ export function warnAboutRiskySettings(view: ConfigView, network: NetworkConfig,
     );
   }
   warnAboutIgnoredKeys(view, diagnostics);
+  for (const warning of unusedListenerKeys(view.layers.staticBroker.keys(), network)) diagnostics.warn(warning);
   warnAboutSmallSegments(view, diagnostics);
   for (const warning of recurringWarnings({ ...network, view })) diagnostics.warn(warning);
   warnAboutAccess(view, diagnostics);

@@ -19,6 +19,7 @@ import {
   type PartitionRegistration,
 } from '@jackdaw/metadata';
 import type { BrokerServices } from '../api/broker-services.ts';
+import { unusedListenerKeys } from '../config/unused-listener-keys.ts';
 import type { DesiredPartition } from '../replica/partition.ts';
 import { PartitionSweep } from '../replica/partition-sweep.ts';
 import type { IsrUpdater } from '../replica/isr-updater.ts';
@@ -105,6 +106,7 @@ export class MetadataPublisher {
       dynamicBroker: image.overridesOf(configResourceTypes.broker, String(broker.nodeId)),
       dynamicDefault: image.overridesOf(configResourceTypes.broker, ''),
     });
+    warnings.push(...unusedListenerKeys(broker.config.view.layers.dynamicBroker.keys(), broker.config));
     for (const warning of warnings) onConfigWarning(warning);
     // The set of cordoned log directories may have changed.
     broker.lifecycle.onDirectoriesChanged();
