@@ -22,7 +22,10 @@ background_step "upgrade from 0.3.0" 10 bash test/upgrade/run.sh 488844ea
 step "clients in Python" 8 bash test/clients/python/run.sh
 
 suite slow 'test files that are too slow for npm test'
-step "tests: the slow ones" 40 node scripts/run-tests.mjs --slow
+step "slow tests: part 1" 30 node scripts/run-tests.mjs --slow --test-shard=1/4
+step "slow tests: part 2" 30 node scripts/run-tests.mjs --slow --test-shard=2/4
+step "slow tests: part 3" 30 node scripts/run-tests.mjs --slow --test-shard=3/4
+step "slow tests: part 4" 30 node scripts/run-tests.mjs --slow --test-shard=4/4
 
 suite limits 'every input surface against a broker that is capped at 1 GiB'
 step "limits: the Kafka port" 25 node scripts/run-tests.mjs dist/test/limits/kafka-

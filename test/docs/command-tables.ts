@@ -17,10 +17,10 @@ export const elsewhere: readonly Elsewhere[] = [
   { command: /^npm ci$/, step: 'npm ci', file: '.ci/steps.sh', words: 'npm ci --no-audit' },
   { command: /^npm test( --.*)?$/, step: 'tests', file: '.ci/steps.sh', words: 'npm test' },
   // The broker must be stopped between these two commands. packages/cli/test/broker-leaves.test.ts covers that.
-  { command: /^jackdaw broker (drain 4 --watch|remove 4)$/, step: 'tests: the slow ones', file: '.ci/steps.sh', words: '--slow' },
+  { command: /^jackdaw broker (drain 4 --watch|remove 4)$/, step: 'slow tests: part 1', file: '.ci/steps.sh', words: '--slow' },
   // This needs a running broker that requires a login. test/security/password-reset.test.ts covers it.
-  { command: /^jackdaw server reset-password /, step: 'tests: the slow ones', file: '.ci/steps.sh', words: '--slow' },
-  { command: /^npm run test:slow$/, step: 'tests: the slow ones', file: '.ci/steps.sh', words: 'run-tests.mjs --slow' },
+  { command: /^jackdaw server reset-password /, step: 'slow tests: part 1', file: '.ci/steps.sh', words: '--slow' },
+  { command: /^npm run test:slow$/, step: 'slow tests: part 1', file: '.ci/steps.sh', words: 'run-tests.mjs --slow' },
   { command: /^npm run lint$/, step: 'lint and format', file: '.ci/steps.sh', words: 'npm run --silent lint' },
   { command: /^node \S+sweep\/main\.js/, step: 'bit flips: log directories', file: '.ci/steps.sh', words: 'sweep/main.js' },
   {
@@ -28,6 +28,12 @@ export const elsewhere: readonly Elsewhere[] = [
     step: 'a release from a clean checkout',
     file: 'test/install/release.sh',
     words: 'scripts/release.sh --image',
+  },
+  {
+    command: /^bash test\/storage\/run\.sh \w+ node dist\/bench\/tier\.js/,
+    step: 'bench: tiered storage, short',
+    file: '.ci/steps.sh',
+    words: 'node dist/bench/tier.js',
   },
   { command: /^npm pack$/, step: 'installation', file: 'test/install/run.sh', words: 'npm pack --silent' },
   {
