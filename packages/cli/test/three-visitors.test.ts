@@ -99,7 +99,7 @@ function atBrokerPort({ directory, brokers }: TestEndpoints, { certificate }: Vi
       resolve(text);
     };
     // Depending on timing, the TLS rejection surfaces on either the session or the stream.
-    const onRefused = (): void => finish('TLS refuses clients without a certificate');
+    const onRefused = (): void => finish('TLS rejects the connection');
     session.on('error', onRefused);
     const stream = session.request({
       ':method': 'POST',
@@ -203,7 +203,7 @@ const expectedForUnauthenticated: readonly string[] = [
   'clients  user password admin --password-file -: SASL_AUTHENTICATION_FAILED',
   'clients  acl allow alice all --cluster: SASL_AUTHENTICATION_FAILED',
   'clients  topic config set orders retention.ms=1000: SASL_AUTHENTICATION_FAILED',
-  'brokers  TLS refuses clients without a certificate',
+  'brokers  TLS rejects the connection',
   'console  login: 401',
   'console  metrics: 200 with orders',
   'console  overview: 401',
@@ -225,7 +225,8 @@ const expectedForNewUser: readonly string[] = [
   'clients  user password admin --password-file -: CLUSTER_AUTHORIZATION_FAILED',
   'clients  acl allow alice all --cluster: CLUSTER_AUTHORIZATION_FAILED',
   'clients  topic config set orders retention.ms=1000: TOPIC_AUTHORIZATION_FAILED',
-  'brokers  the certificate is not valid for any address of this broker',
+  // Her certificate is signed by the brokers' CA, but lacks serverAuth.
+  'brokers  TLS rejects the connection',
   'console  login: 200',
   'console  metrics: 200 with orders',
   'console  overview: 403',
@@ -247,7 +248,7 @@ const expectedForAdministrator: readonly string[] = [
   'clients  user password admin --password-file -: admin',
   'clients  acl allow alice all --cluster: User:alice all cluster',
   'clients  topic config set orders retention.ms=1000: orders',
-  'brokers  TLS refuses clients without a certificate',
+  'brokers  TLS rejects the connection',
   'console  login: 200',
   'console  metrics: 200 with orders',
   'console  overview: 200',
