@@ -30,14 +30,13 @@ export class RetainedBuffers {
     this.#memory = memory;
   }
 
-  /** Counts the buffers of which a chunk is a small part. Returns the function that releases them, or null if there are none. */
+  /** Counts the buffers of which the chunks use a small part. Returns a function that releases them, or null if there are none. */
   retain(chunks: readonly Uint8Array[], client: PoolClient): (() => void) | null {
     const holder = { client };
     const buffers: ArrayBufferLike[] = [];
-    for (const { buffer, length } of chunks) {
-      if (buffer.byteLength <= maxUntrackedBytes || !isSmallPart(length, buffer.byteLength)) continue;
+    for (const [buffer, usedBytes] of usedBytesByBuffer(chunks)) {
+      if (!isSmallPart(usedBytes, buffer.byteLength)) continue;
       const holders = this.#holders.get(buffer) ?? new Set();
-      if (holders.has(holder)) continue;
       if (holders.size === 0) this.#memory.add(buffer.byteLength, client);
       this.#holders.set(buffer, holders.add(holder));
       buffers.push(buffer);
@@ -57,4 +56,13 @@ export class RetainedBuffers {
     if (next === undefined) this.#holders.delete(buffer);
     else this.#memory.add(buffer.byteLength, next.client);
   }
+}
+
+/** Sums the chunks of each buffer. The pieces of a long response fill their buffers, which must not be counted a second time. */
+function usedBytesByBuffer(chunks: readonly Uint8Array[]): Map<ArrayBufferLike, number> {
+  const used = new Map<ArrayBufferLike, number>();
+  for (const { buffer, length } of chunks) {
+    if (buffer.byteLength > maxUntrackedBytes) used.set(buffer, (used.get(buffer) ?? 0) + length);
+  }
+  return used;
 }

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ResponseMemory, type Grant } from '../../src/net/response-memory.ts';
+import { RetainedBuffers } from '../../src/net/retained-buffers.ts';
 import { systemPlatform } from '../../src/platform/system-platform.ts';
 
 function clientOf(owner: string) {
@@ -93,4 +94,14 @@ test('a buffer that several responses refer to counts once, until the last one i
   }
   assert.equal(memory.usedBytes, 0);
   assert.equal(memory.retained.retain([request.subarray(1_000)], clientOf('alice')), null);
+});
+
+test('a buffer that the small pieces of one response fill together is not counted a second time', () => {
+  const added: number[] = [];
+  const retained = new RetainedBuffers({ add: (bytes) => void added.push(bytes), release: () => undefined });
+  const slab = new Uint8Array(1_000_000);
+  const pieces = Array.from({ length: 10 }, (_, index) => slab.subarray(index * 100_000, (index + 1) * 100_000));
+  assert.equal(retained.retain(pieces, clientOf('alice')), null);
+  assert.notEqual(retained.retain(pieces.slice(0, 3), clientOf('alice')), null);
+  assert.deepEqual(added, [1_000_000]);
 });
