@@ -68,6 +68,7 @@ export function restProblemOf(error: unknown): RestProblem | null {
 function codeOfKafka({ codeName, isRetriable }: KafkaError): number {
   if (codeName.endsWith('_AUTHORIZATION_FAILED')) return restCodes.forbidden;
   if (codeName === 'UNKNOWN_TOPIC_OR_PARTITION' || codeName === 'UNKNOWN_TOPIC_ID') return restCodes.topicNotFound;
+  if (codeName === 'THROTTLING_QUOTA_EXCEEDED') return restCodes.tooMany;
   if (isRetriable) return restCodes.retriableKafka;
   return /^(INVALID_|POLICY_VIOLATION|SECURITY_DISABLED|TOPIC_ALREADY_EXISTS|MESSAGE_TOO_LARGE|RECORD_LIST_TOO_LARGE)/.test(
     codeName,
