@@ -62,8 +62,7 @@ async function handleMetadata(
   const missing = wantsAll || !mayCreate ? [] : missingNames(broker, request);
   const creatable = new Set(missing.filter((name) => mayBeCreated(broker, name, access)));
   if (creatable.size > 0) {
-    context.quota?.chargeMutations(creatable.size * broker.config.view.number('num.partitions'));
-    await broker.topicCreation.create([...creatable], { user: context.connection.owner });
+    await broker.topicCreation.create([...creatable], { user: context.connection.owner, quota: context.quota });
   }
 
   const image = broker.image();

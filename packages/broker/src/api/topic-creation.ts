@@ -13,6 +13,7 @@ import type { BrokerConfig } from '../config/broker-config.ts';
 import { sleep } from '../time/sleep.ts';
 import { controllerApis } from '../quorum/controller-apis.ts';
 import type { ControllerClient } from '../quorum/controller-client.ts';
+import type { ClientQuota } from '../security/client-quotas.ts';
 import { whenImageShows, type ImageWatcher } from './image-waits.ts';
 
 /** The parts of the broker that are needed to create topics. */
@@ -36,6 +37,8 @@ const reservedPerUser = 16;
 export interface CreationOptions {
   /** The user whose request needs the topics. Absent for topics that the broker needs itself. */
   readonly user?: string;
+  /** That user's mutation quota. Topics beyond it are skipped, and the client retries as it does in Kafka. */
+  readonly quota?: Pick<ClientQuota, 'tryChargeMutations' | 'chargeMutations'> | null;
   readonly configs?: NewTopic['configs'];
 }
 
@@ -59,8 +62,9 @@ export class TopicCreation {
    * Creates the missing topics, and resolves when they are usable or after a short timeout. A failure may be temporary, such as
    * too few brokers, so the next client request tries again.
    */
-  async create(names: readonly string[], { user = '', configs = [] }: CreationOptions = {}): Promise<void> {
-    const creations = names.map((name) => this.#createOne(name, { user, configs }));
+  async create(names: readonly string[], options: CreationOptions = {}): Promise<void> {
+    // All users depend on the coordinators' topics, so these are not created in the name of the user who asks first.
+    const creations = names.map((name) => this.#createOne(name, coordinatorTopicNamed(name) === undefined ? options : {}));
     await new Promise<void>((resolve) => {
       const timer = this.#broker().timers.setTimer(waitMs, resolve);
       void Promise.all(creations).finally(() => {
@@ -93,14 +97,14 @@ export class TopicCreation {
     }
   }
 
-  #createOne(name: string, { user, configs }: Required<CreationOptions>): Promise<void> {
+  #createOne(name: string, { user = '', quota, configs = [] }: CreationOptions): Promise<void> {
     const pending = this.#pending.get(name);
     if (pending !== undefined) return pending;
-    // All users depend on the coordinators' topics, so these never wait behind the requests of the user who asked first.
-    const isInternal = coordinatorTopicNamed(name) !== undefined;
-    const hasRoom = isInternal || this.#pending.size < maxPending || (this.#pendingByUser.get(user) ?? 0) < reservedPerUser;
-    if (!hasRoom || invalidTopicName(name) !== null) return Promise.resolve();
-    const creation = this.#requestCreation(name, { user: isInternal ? '' : user, configs }).finally(() => {
+    if (invalidTopicName(name) !== null || !this.#hasRoomFor(name, user)) return Promise.resolve();
+    const topic = { ...newTopic(this.#broker(), name), ...(configs.length > 0 && { configs }) };
+    if (quota?.tryChargeMutations(topic.numPartitions) === false) return Promise.resolve();
+    const refund = (): void => quota?.chargeMutations(-topic.numPartitions);
+    const creation = this.#requestCreation(topic, user, refund).finally(() => {
       this.#pending.delete(name);
       this.#countPending(user, -1);
     });
@@ -109,26 +113,28 @@ export class TopicCreation {
     return creation;
   }
 
+  #hasRoomFor(name: string, user: string): boolean {
+    if (this.#pending.size < maxPending || coordinatorTopicNamed(name) !== undefined) return true;
+    return (this.#pendingByUser.get(user) ?? 0) < reservedPerUser;
+  }
+
   #countPending(user: string, change: number): void {
     const count = (this.#pendingByUser.get(user) ?? 0) + change;
     if (count === 0) this.#pendingByUser.delete(user);
     else this.#pendingByUser.set(user, count);
   }
 
-  async #requestCreation(name: string, { user, configs }: Required<CreationOptions>): Promise<void> {
+  /** Calls `onNotCreated` if the controller reports that this request did not create the topic. */
+  async #requestCreation(topic: NewTopic, user: string, onNotCreated: () => void): Promise<void> {
     const broker = this.#broker();
+    const { name } = topic;
     try {
-      const response = await broker.controller.call(
-        { ...controllerApis.createTopics, principal: user },
-        {
-          topics: [{ ...newTopic(broker, name), ...(configs.length > 0 && { configs }) }],
-          timeoutMs: controllerTimeoutMs,
-          validateOnly: false,
-        },
-        controllerTimeoutMs,
-      );
+      const api = { ...controllerApis.createTopics, principal: user };
+      const request = { topics: [topic], timeoutMs: controllerTimeoutMs, validateOnly: false };
+      const response = await broker.controller.call(api, request, controllerTimeoutMs);
       const { errorCode = ErrorCode.UNKNOWN_SERVER_ERROR, errorMessage = null } = response.topics[0] ?? {};
       const isInternal = coordinatorTopicNamed(name) !== undefined;
+      if (errorCode !== ErrorCode.NONE) onNotCreated();
       if (errorCode !== ErrorCode.NONE && errorCode !== ErrorCode.TOPIC_ALREADY_EXISTS) {
         if (isInternal) this.#onRejected(name, errorMessage ?? errorName(errorCode));
         return;

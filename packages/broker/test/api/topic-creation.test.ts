@@ -6,6 +6,7 @@ import { ErrorCode, errorName, type MetadataRequest, type MetadataResponseDraft 
 import { metadataHandler } from '../../src/api/03-metadata.ts';
 import { TopicCreation } from '../../src/api/topic-creation.ts';
 import type { BrokerServices } from '../../src/api/broker-services.ts';
+import type { ClientQuota } from '../../src/security/client-quotas.ts';
 import { imageOfTopics } from '../test-images.ts';
 import { contextOf } from './test-context.ts';
 
@@ -37,9 +38,9 @@ function brokerWith(settings: Record<string, number | boolean>, code: number | n
   return { broker, world };
 }
 
-async function errorOf(broker: BrokerServices, name: string): Promise<string> {
+async function errorOf(broker: BrokerServices, name: string, quota: ClientQuota | null = null): Promise<string> {
   const request = { topics: [{ name, topicId: 'AAAAAAAAAAAAAAAAAAAAAA' }], allowAutoTopicCreation: true } as MetadataRequest;
-  const context = contextOf(9);
+  const context = contextOf(9, { quota });
   const response = (await metadataHandler.handle(broker, request, context)) as MetadataResponseDraft;
   return errorName(response.topics[0]?.errorCode ?? -99);
 }
@@ -88,6 +89,28 @@ test("a user who requests thousands of topics blocks neither other users' topics
   const callsOf = (principal: string): number => world.principals.filter((one) => one === principal).length;
   assert.deepEqual(['User:alice', 'User:bob', ''].map(callsOf), [1_000, 16, 1]);
   assert.ok(broker.topicCreation.isPending('__consumer_offsets'));
+});
+
+function quotaOf(balance: { partitions: number }): ClientQuota {
+  const chargeMutations = (partitions: number): void => void (balance.partitions -= partitions);
+  const tryChargeMutations = (partitions: number): boolean => balance.partitions > 0 && (chargeMutations(partitions), true);
+  return { chargeMutations, tryChargeMutations } as ClientQuota;
+}
+
+test('auto-creation stops at the mutation quota, and charges each topic once', async () => {
+  const { broker, world } = brokerWith(settings);
+  const balance = { partitions: 10 };
+  for (const name of ['a', 'a', 'b', 'c', 'd']) {
+    assert.equal(await errorOf(broker, name, quotaOf(balance)), 'UNKNOWN_TOPIC_OR_PARTITION');
+  }
+  assert.deepEqual([world.asked.length, balance.partitions], [2, -4]);
+});
+
+test('a topic that the controller rejects is refunded to the mutation quota', async () => {
+  const { broker, world } = brokerWith(settings, ErrorCode.INVALID_REPLICATION_FACTOR);
+  const balance = { partitions: 10 };
+  await errorOf(broker, 'a', quotaOf(balance));
+  assert.deepEqual([world.asked.length, balance.partitions], [1, 10]);
 });
 
 test('no topic is created if auto-creation is disabled or the name is invalid', async () => {
