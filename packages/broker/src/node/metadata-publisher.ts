@@ -106,8 +106,8 @@ export class MetadataPublisher {
       dynamicBroker: image.overridesOf(configResourceTypes.broker, String(broker.nodeId)),
       dynamicDefault: image.overridesOf(configResourceTypes.broker, ''),
     });
-    warnings.push(...unusedListenerKeys(broker.config.view.layers.dynamicBroker.keys(), broker.config));
-    for (const warning of warnings) onConfigWarning(warning);
+    const unused = unusedListenerKeys(broker.config.view.layers.dynamicBroker.keys(), broker.config);
+    for (const warning of [...warnings, ...unused]) onConfigWarning(warning);
     // The set of cordoned log directories may have changed.
     broker.lifecycle.onDirectoriesChanged();
     broker.topicConfigs.forgetAll();

@@ -15,7 +15,8 @@ test('a setting for an unknown listener, or a limit that is not per listener, ca
       network,
     ),
     [
-      "listener.name.extrenal.ssl.keystore.key has no effect: this broker's listeners are external, controller, admin, schema.registry",
+      "listener.name.extrenal.ssl.keystore.key has no effect: this broker's listeners are " +
+        'external, controller, admin, schema.registry',
       'listener.name.external.max.connections.per.ip has no effect: set max.connections.per.ip for the whole broker instead',
       'listener.name.admin.max.connections has no effect: it applies only to the Kafka listeners: external',
     ],
