@@ -28,8 +28,9 @@ step "slow tests: part 3" 30 node scripts/run-tests.mjs --slow --test-shard=3/4
 step "slow tests: part 4" 30 node scripts/run-tests.mjs --slow --test-shard=4/4
 
 suite limits 'every input surface against a broker that is capped at 1 GiB'
-step "limits: the Kafka port" 25 node scripts/run-tests.mjs dist/test/limits/kafka-
-step "limits: the HTTP ports" 25 node scripts/run-tests.mjs dist/test/limits/http-
+step "limits: part 1" 30 node scripts/run-tests.mjs dist/test/limits/ --test-shard=1/3
+step "limits: part 2" 30 node scripts/run-tests.mjs dist/test/limits/ --test-shard=2/3
+step "limits: part 3" 30 node scripts/run-tests.mjs dist/test/limits/ --test-shard=3/3
 
 suite damage 'flipped bits in every kind of stored file'
 step "bit flips: log directories" 20 program packages/sim/dist/src/sweep/main.js
