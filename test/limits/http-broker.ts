@@ -17,7 +17,8 @@ type Batch = Parameters<typeof encodeBatch>[0];
 
 /** The limit on event-loop CPU time per stall. It is generous because it includes garbage collection and code loading. */
 const maxStallMs = 1_000;
-const maxBusyCpuMs = 120_000;
+/** Detects a broker that never becomes idle. The largest burst builds 600 responses of 3 MB, most of them twice. */
+const maxBusyCpuMs = 300_000;
 const maxGrowthBytes = 300 * mebibyte;
 /**
  * Any sustained load brings a new broker to this size, as its heap grows and its threads start. Growth is measured from here at

@@ -117,7 +117,7 @@ const surfaces: readonly (readonly [name: string, usualSize: number, prepare: Pr
   ],
   [
     'fields of a Protobuf schema',
-    1_000,
+    500,
     registering(
       'PROTOBUF',
       (size, name) => `syntax = "proto3"; option java_package = "${name}"; ${times(size / 50, messageOf).join(' ')}`,
@@ -125,7 +125,8 @@ const surfaces: readonly (readonly [name: string, usualSize: number, prepare: Pr
   ],
   [
     'properties of a JSON Schema',
-    1_000,
+    // Two schemas of 10,000 properties nearly fill the worker's heap, and garbage collection then doubles the cost.
+    500,
     registering('JSON', (size, title) =>
       JSON.stringify({ title, properties: Object.fromEntries(times(size, (i) => [`f${i}`, { type: 'string' }])) }),
     ),
