@@ -30,7 +30,7 @@ export class RetainedBuffers {
     this.#memory = memory;
   }
 
-  /** Counts the buffers of which the chunks use a small part. Returns a function that releases them, or null if there are none. */
+  /** Counts the buffers of which the chunks use a small part. Returns their release function, or null if there are none. */
   retain(chunks: readonly Uint8Array[], client: PoolClient): (() => void) | null {
     const holder = { client };
     const buffers: ArrayBufferLike[] = [];
