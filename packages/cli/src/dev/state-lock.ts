@@ -1,7 +1,7 @@
 /**
  * Serializes changes to a development cluster's state file among concurrent `dev` commands.
  */
-import { mkdirSync, rmSync, statSync } from 'node:fs';
+import { mkdirSync, rmdirSync, statSync } from 'node:fs';
 
 /** A change takes milliseconds, so a lock of this age was left by a process that was killed. */
 const staleMs = 10_000;
@@ -13,7 +13,7 @@ export function withLock<T>(path: string, change: () => T): T {
   try {
     return change();
   } finally {
-    rmSync(path, { recursive: true, force: true });
+    unlock(path);
   }
 }
 
@@ -25,6 +25,15 @@ function tryLock(path: string): boolean {
     if (!(error instanceof Error && 'code' in error && error.code === 'EEXIST')) throw error;
   }
   const lockedMs = statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? Date.now();
-  if (Math.abs(Date.now() - lockedMs) > staleMs) rmSync(path, { recursive: true, force: true });
+  if (Math.abs(Date.now() - lockedMs) > staleMs) unlock(path);
   return false;
+}
+
+/** On Windows, `rmSync` of Node 24 up to 24.13 silently ignores paths with non-ASCII characters. */
+function unlock(path: string): void {
+  try {
+    rmdirSync(path);
+  } catch (error) {
+    if (!(error instanceof Error && 'code' in error && error.code === 'ENOENT')) throw error;
+  }
 }
