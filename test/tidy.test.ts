@@ -48,6 +48,9 @@ test('no file has a generic name such as utils', () => {
 
 test('no list of unknown length is spread into arguments', () => expectNone(textFiles.flatMap(rules.spreadArguments)));
 
+test('files are removed and copied with calls that work on Windows', () =>
+  expectNone(textFiles.flatMap(rules.unportableFileCalls)));
+
 test('no object or array literal is spread', () => expectNone(parsedFiles.flatMap(rules.literalSpreads)));
 
 test('pure packages create no Date', () => expectNone(parsedFiles.flatMap(rules.datesInPureCode)));

@@ -44,6 +44,7 @@ test('each rule detects its violation', () => {
   assert.equal(rules.inheritance(file('const a = class<T> extends B<T> {};')).length, 1);
   assert.equal(rules.datesInPureCode(file('new Date(); Date.UTC(2000);')).length, 1);
   assert.equal(rules.datesInPureCode(file('new Date();', 'packages/log/src/sample.ts')).length, 0);
+  assert.equal(rules.unportableFileCalls(file('rmSync(a);\nfs.rm(a);\nconfirm(a);')).length, 2);
   assert.equal(rules.importEndings(file("import { a } from './a.js';")).length, 1);
   assert.equal(rules.unfinished(file(`// ${'TO' + 'DO'}: later`)).length, 1);
   assert.equal(rules.machinePaths(file(`const a = '${'/ro' + 'ot/'}a';`)).length, 1);

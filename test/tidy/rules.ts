@@ -52,6 +52,15 @@ export function spreadArguments(file: TextFile): Violation[] {
   return eachLine(file, (line) => (call.test(line) && !/^\s*\*/.test(line) ? 'use pushAll, maxOf or minOf' : null));
 }
 
+/** The files that call `rm` only on other systems than Windows. */
+const checkedRemovals = /\/(node-fs|remove-directory)\.ts$/;
+
+/** On Windows, `rm` and `cp` of some Node versions ignore or reject paths with non-ASCII characters (nodejs/node#61067). */
+export function unportableFileCalls(file: TextFile): Violation[] {
+  if (!/^packages\/(?!sim)\w+\/src\//.test(file.path) || checkedRemovals.test(file.path)) return [];
+  return eachLine(file, (line) => (/\b(rm|cp)(Sync)?\(/.test(line) ? 'use removeFile, removeTree or copyFileSync' : null));
+}
+
 /** A relative import must use the source file's extension. */
 export function importEndings(file: ParsedFile): Violation[] {
   return file.imports

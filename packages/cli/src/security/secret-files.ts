@@ -2,8 +2,9 @@
  * Writes files that contain keys and passwords. They are created readable only by their owner, and are never overwritten by
  * accident.
  */
-import { existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { removeFile } from '@jackdaw/log/system-files';
 import { CommandError } from '../failure.ts';
 
 interface WriteOptions {
@@ -28,7 +29,7 @@ export function writeSecretFiles(
     const path = join(directory, name);
     const written = replaces ? `${path}.new` : path;
     // Remove any temporary file left by an interrupted renewal.
-    if (replaces) rmSync(written, { force: true });
+    if (replaces) removeFile(written);
     writeFileSync(written, content, { mode: 0o600, flag: 'wx' });
     if (replaces) renameSync(written, path);
   }

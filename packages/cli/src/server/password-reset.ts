@@ -10,13 +10,13 @@ import {
   openSync,
   readFileSync,
   renameSync,
-  rmSync,
   statSync,
   unlinkSync,
   writeFileSync,
 } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { PasswordResetRequest, PasswordResetResult } from '@jackdaw/broker';
+import { removeFile } from '@jackdaw/log/system-files';
 import { fromBroker } from '../broker-package.ts';
 import { CommandError, exitCodes } from '../failure.ts';
 
@@ -43,7 +43,7 @@ export async function submitPasswordReset(
   await waitForFile(files.result, request.expiresMs + resultGraceMs, signal);
   if (!existsSync(files.result)) return { kind: 'failed', reason: 'the broker accepted the request, but reported no result' };
   const result = JSON.parse(readFileSync(files.result, 'utf8')) as PasswordResetResult;
-  rmSync(files.result);
+  removeFile(files.result);
   return result;
 }
 
@@ -56,7 +56,7 @@ function writeRequest(directory: string, path: string, request: PasswordResetReq
     if (process.getuid?.() === 0 && uid !== 0) fchownSync(file, uid, gid);
     writeFileSync(file, JSON.stringify(request));
   } catch (error) {
-    rmSync(temporary, { force: true });
+    removeFile(temporary);
     throw error;
   } finally {
     closeSync(file);

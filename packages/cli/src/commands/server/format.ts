@@ -5,8 +5,9 @@
  * problems early. The default id is the one that `server start` would derive, which is the same on all nodes with the same
  * voters.
  */
-import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { removeFile } from '@jackdaw/log/system-files';
 import { fromBroker } from '../../broker-package.ts';
 import { randomClusterId } from '../../cluster-id.ts';
 import { defineCommand, type Context } from '../../command.ts';
@@ -136,7 +137,7 @@ function writeUsers(directory: string, { fileName, content }: FirstUsers): void 
   mkdirSync(directory, { recursive: true });
   const path = join(directory, fileName);
   // Remove any existing file first, because overwriting it would keep its possibly permissive mode.
-  rmSync(path, { force: true });
+  removeFile(path);
   writeFileSync(path, content, { mode: 0o600, flag: 'wx' });
 }
 
