@@ -8,8 +8,7 @@ import { CommandError } from '../failure.ts';
 /** When a disk fills up in the middle of a write, `process.stdout` drops the rest and reports success. This stream fails. */
 export function openStdout(): Writable {
   const { fd } = process.stdout;
-  // After an ordinary stat of a pipe, Node stops resolving symlinks in imports. A bigint stat uses another internal buffer.
-  if (!fstatSync(fd, { bigint: true }).isFile()) return process.stdout;
+  if (!isFile(fd)) return process.stdout;
   return new Writable({
     write(chunk: Buffer, _encoding, callback) {
       let failure: Error | undefined;
@@ -21,6 +20,16 @@ export function openStdout(): Writable {
       callback(failure);
     },
   });
+}
+
+function isFile(fd: number): boolean {
+  try {
+    // After an ordinary stat of a pipe, Node stops resolving symlinks in imports. A bigint stat uses another internal buffer.
+    return fstatSync(fd, { bigint: true }).isFile();
+  } catch {
+    // On Windows, fstat can fail for an inherited handle that is writable.
+    return false;
+  }
 }
 
 /** Throws if writing to stdout failed for a reason other than a closed pipe, such as a full disk. */
