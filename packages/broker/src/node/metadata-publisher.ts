@@ -39,6 +39,8 @@ export class MetadataPublisher {
   /** Rechecks the ISRs after a broker was fenced, was unfenced or began to shut down. */
   readonly #brokersChanged: PartitionSweep;
   readonly #defaultsChanged: PartitionSweep;
+  /** The warnings about the current dynamic configs, which are not repeated when another config changes. */
+  #configWarnings = new Set<string>();
 
   constructor(options: PublisherOptions) {
     this.#options = options;
@@ -107,7 +109,9 @@ export class MetadataPublisher {
       dynamicDefault: image.overridesOf(configResourceTypes.broker, ''),
     });
     const unused = unusedListenerKeys(broker.config.view.layers.dynamicBroker.keys(), broker.config);
-    for (const warning of [...warnings, ...unused]) onConfigWarning(warning);
+    const logged = this.#configWarnings;
+    this.#configWarnings = new Set([...warnings, ...unused]);
+    for (const warning of this.#configWarnings) if (!logged.has(warning)) onConfigWarning(warning);
     // The set of cordoned log directories may have changed.
     broker.lifecycle.onDirectoriesChanged();
     broker.topicConfigs.forgetAll();

@@ -1,8 +1,11 @@
 /** Tests the warnings about per-listener settings that have no effect. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { alterConfigs, Cluster } from '@jackdaw/client';
 import type { ListenerConfig } from '../../src/config/network-config.ts';
 import { unusedListenerKeys } from '../../src/config/unused-listener-keys.ts';
+import { startSecured } from '../security/secured-brokers.ts';
 
 const listenerNamed = (name: string): ListenerConfig => ({ name, host: '', port: 0, advertised: null, protocol: 'SSL' });
 const network = { listeners: [listenerNamed('EXTERNAL')], controllerListener: listenerNamed('CONTROLLER') };
@@ -33,4 +36,16 @@ test('settings that are read cause no warning, and neither do those in the share
   ];
   assert.deepEqual(unusedListenerKeys(names, network), []);
   assert.deepEqual(unusedListenerKeys(names, { ...network, listeners: [] }), []);
+});
+
+test('the warning about a dynamic setting is not repeated when another one changes', { timeout: 60_000 }, async (context) => {
+  const { bootstrapServers, broker, lines } = await startSecured(context, { listeners: 'PLAINTEXT://127.0.0.1:0' });
+  const cluster = await Cluster.connect({ bootstrapServers });
+  context.after(() => cluster.close());
+  for (const listener of ['first', 'second']) {
+    const key = `listener.name.${listener}.max.connections`;
+    await alterConfigs(cluster, { type: 'broker', name: String(broker.nodeId) }, [{ key, operation: 'set', value: '10' }]);
+    while (lines(`${key} has no effect`).length === 0) await sleep(20, undefined, { signal: context.signal });
+  }
+  assert.equal(lines('has no effect').length, 2);
 });
