@@ -63,17 +63,17 @@ async function start(context: TestContext, nodes: readonly Node[]): Promise<Clus
       await once(child, 'exit');
     }
   });
-  const cluster = await connected(nodes.map(({ clientPort }) => `127.0.0.1:${clientPort}`).join(','));
+  const cluster = await connected(nodes.map(({ clientPort }) => `127.0.0.1:${clientPort}`).join(','), context.signal);
   context.after(() => cluster.close());
   return cluster;
 }
 
-/** Retries until a broker accepts the connection. Only the test's timeout limits the wait. */
-async function connected(bootstrapServers: string): Promise<Cluster> {
+/** Retries until a broker accepts the connection, or the test has timed out. */
+async function connected(bootstrapServers: string, signal: AbortSignal): Promise<Cluster> {
   for (;;) {
     const cluster = await Cluster.connect({ bootstrapServers }).catch(() => null);
     if (cluster !== null) return cluster;
-    await sleep(100);
+    await sleep(100, undefined, { signal });
   }
 }
 
@@ -116,6 +116,7 @@ test(
         [1],
       );
       if (observers.some(({ replicaId }) => replicaId === 2)) break;
+      await sleep(100, undefined, { signal: context.signal });
     }
   },
 );

@@ -75,7 +75,10 @@ test('streams and consumers end when the token expires, unless a consumer gets a
   assert.match(await (await request(short, '/topics/t/events')).text(), /the bearer token has expired/);
   assert.equal((await request(short, '/topics')).status, 401);
   // A request to the consumer would renew it, so wait until its name is free instead.
-  while ((await request(tokenOf(), '/consumers/g', { name: 'expired' })).status === 409) await sleep(100);
+  for (let tries = 0; (await request(tokenOf(), '/consumers/g', { name: 'expired' })).status === 409; tries++) {
+    assert.ok(tries < 600, 'the consumer outlived its token');
+    await sleep(100);
+  }
   assert.equal(await statusOf('renewed'), 200);
 });
 
