@@ -14,7 +14,8 @@ export interface PoolClient {
   readonly owner: string;
   /** Whether the client holds memory for a request that it has stopped sending. */
   isStalled?(nowMs: number): boolean;
-  close(reason: string): void;
+  /** Closes the connection to free its memory. */
+  evict(reason: string): void;
 }
 
 export interface Reservation {
@@ -83,7 +84,7 @@ export class BackpressurePool {
 
   #lease(client: PoolClient): Lease {
     const reason = `${this.#options.description} is exhausted, and this user holds more than a fair share`;
-    return this.#budget.open(client.owner, () => client.close(reason));
+    return this.#budget.open(client.owner, () => client.evict(reason));
   }
 
   #resize(entry: Entry, amount: number, inUse: number): boolean {
@@ -138,7 +139,7 @@ export class BackpressurePool {
       if (count >= largest) [victim, largest] = [waiting, count];
     }
     this.#stopWaiting(victim);
-    victim.client.close(`${description} is exhausted, and ${maxWaiting} connections are already waiting for it`);
+    victim.client.evict(`${description} is exhausted, and ${maxWaiting} connections are already waiting for it`);
   }
 
   #stopWaiting(entry: Entry): void {
@@ -173,7 +174,7 @@ export class BackpressurePool {
     const nowMs = clock.monotonicMs();
     for (const entry of this.#entries) {
       if (entry.lease.amount === 0 || entry.client.isStalled?.(nowMs) !== true) continue;
-      entry.client.close(`${description} is exhausted, and this connection stalled in the middle of a request`);
+      entry.client.evict(`${description} is exhausted, and this connection stalled in the middle of a request`);
     }
     this.#planGrant();
   };

@@ -126,6 +126,8 @@ export class Connection {
   /** The client id of the last request, shortened if it is long. */
   clientId = '';
   requestCount = 0;
+  /** Whether the broker closed the connection to free memory. */
+  isEvicted = false;
   /** Set once the client is authenticated. */
   principal: Principal;
   /** The SASL state machine, or null on listeners without SASL. */
@@ -267,6 +269,11 @@ export class Connection {
     if (!this.#isClosed) this.#onEnd(reason);
   }
 
+  evict(reason: string): void {
+    this.isEvicted = true;
+    this.close(reason);
+  }
+
   /**
    * Handles a client disconnect. Like Kafka's Selector, it still processes the requests that were already received, such as
    * acks=0 records or a LeaveGroup whose response the client did not wait for.
@@ -307,7 +314,7 @@ export class Connection {
       this.#waiting.push(this.#frames.push(chunk));
     } catch (error) {
       if (error instanceof FrameLengthError) this.close(error.message);
-      else if (isOutOfMemory(error)) this.close(`the broker has no memory for a request of ${this.#frames.bufferedBytes} bytes`);
+      else if (isOutOfMemory(error)) this.evict(`the broker has no memory for a request of ${this.#frames.bufferedBytes} bytes`);
       else throw error;
       return;
     }

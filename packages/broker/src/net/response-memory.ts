@@ -225,8 +225,8 @@ export class ResponseMemory {
       const isSlow = nowMs - backlog.lastProgressMs >= (isContended ? contendedSlowReaderMs : slowReaderMs);
       if (!isSlow && backlogBytes - freedBytes < this.#maxBytes * overdraftFactor) continue;
       freedBytes += backlog.bytes;
-      client.close(
-        `the memory for responses (${this.#maxBytes} bytes) is exhausted, and this connection is not reading its ` + 'responses',
+      client.evict(
+        `the memory for responses (${this.#maxBytes} bytes) is exhausted, and this connection is not reading its responses`,
       );
     }
     this.#planEviction();

@@ -453,7 +453,11 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
   }
 
   onClosed(connection: Connection, reason: string): void {
-    this.#loggers.of('network').debug({ client: connection.remoteAddress, reason: clientText(reason) }, 'connection closed');
+    const fields = { client: connection.remoteAddress, reason: clientText(reason) };
+    this.#loggers.of('network').debug(fields, 'connection closed');
+    if (!connection.isEvicted) return;
+    const client = { clientId: clientText(connection.clientId), user: clientText(connection.owner) };
+    this.warnRateLimited({ ...fields, ...client }, 'closed a connection to free memory', 'network');
   }
 }
 

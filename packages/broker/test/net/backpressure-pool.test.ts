@@ -15,8 +15,8 @@ function newPool(maxWaiting = 10) {
   };
   const pool = new BackpressurePool({ capacity: 100, description: 'the pool', maxWaiting, clock, scheduler });
   const open = (owner: string, name: string, isStalled = false) => {
-    const close = (): void => (events.push(`${name} closed`), reservation.release());
-    const reservation = pool.open({ owner, close, isStalled: () => isStalled }, () => void events.push(`${name} granted`));
+    const evict = (): void => (events.push(`${name} closed`), reservation.release());
+    const reservation = pool.open({ owner, evict, isStalled: () => isStalled }, () => void events.push(`${name} granted`));
     return reservation;
   };
   const runTurns = (): void => {

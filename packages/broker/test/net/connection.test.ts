@@ -253,5 +253,5 @@ test('a request for which there is no memory closes only its connection', async 
   });
   socket.emit('data', frame.subarray(6));
   concat.mock.restore();
-  assert.ok(connection.isClosed);
+  assert.ok(connection.isClosed && connection.isEvicted);
 });

@@ -6,7 +6,7 @@ import { RetainedBuffers } from '../../src/net/retained-buffers.ts';
 import { systemPlatform } from '../../src/platform/system-platform.ts';
 
 function clientOf(owner: string) {
-  return { owner, close: () => undefined, addCloseListener: () => undefined, removeCloseListener: () => undefined };
+  return { owner, evict: () => undefined, addCloseListener: () => undefined, removeCloseListener: () => undefined };
 }
 
 test('grants shrink as usage grows', async () => {

@@ -38,6 +38,22 @@ test('a client too old for the record format is logged with working versions, on
   assert.equal(lines.length, 2);
 });
 
+test('a connection that is closed to free memory is logged as a warning, once per five seconds', () => {
+  const { log, lines } = fixture();
+  log.onClosed(connection, 'closed by the client');
+  const evicted = { remoteAddress: '10.0.0.7', clientId: 'billing', owner: 'User:ann', isEvicted: true } as Connection;
+  for (let i = 0; i < 2; i++) log.onClosed(evicted, 'the memory for responses is exhausted');
+  assert.deepEqual(lines, [
+    {
+      client: '10.0.0.7',
+      clientId: 'billing',
+      user: 'User:ann',
+      reason: 'the memory for responses is exhausted',
+      message: 'closed a connection to free memory',
+    },
+  ]);
+});
+
 test('noticeable event-loop stalls are logged once per five seconds for each cause', () => {
   const { log, lines, clock } = fixture();
   const stall = { work: 'GET /metrics', heldMs: 150.4, computingMs: 100, garbageMs: 20, diskMs: 0, waitingMs: 30.4 };

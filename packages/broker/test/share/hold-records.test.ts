@@ -11,7 +11,7 @@ function openConnection() {
   return {
     owner: 'alice',
     listeners,
-    close: () => listeners.forEach((listener) => listener()),
+    evict: () => listeners.forEach((listener) => listener()),
     addCloseListener: (listener: () => void) => void listeners.add(listener),
     removeCloseListener: (listener: () => void) => void listeners.delete(listener),
   };
