@@ -38,10 +38,11 @@ export async function measureGroups(
 ): Promise<MeasuredGroup[]> {
   const all: PartitionLag[] = [];
   const byGroup: PartitionLag[][] = [];
-  for (const { id, positions } of groups) {
+  for (const { id, positions, hasMembers } of groups) {
     if (slices.isOver) await new Promise<void>(slices.next);
     const previousAt = finderIn(previousOf(id)?.partitions ?? []);
     const partitions = positions.map((position, index) => new PartitionLag(position, previousAt(position, index)));
+    if (!hasMembers) for (const one of partitions) one.isCopied = broker.image().mirrors.copyOf(one.topic) !== null;
     byGroup.push(partitions);
     for (const partition of partitions) if (!Number.isNaN(partition.offset)) all.push(partition);
   }

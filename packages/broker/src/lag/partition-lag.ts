@@ -37,6 +37,8 @@ export class PartitionLag implements Position {
   readAtMs = 0;
   /** Whether the timestamp is missing or out of date, and can be found only on disk. */
   needsDiskRead = false;
+  /** Whether a mirror sets the offset. It copies offsets later than deletions, so the group only seems to have missed records. */
+  isCopied = false;
   /** The leader's report is copied into these fields, which saves an object for each partition. */
   #isReported = false;
   #startOffset = 0;
@@ -100,7 +102,8 @@ export class PartitionLag implements Position {
     const position = this.offset + this.finished;
     const lagRecords = Math.max(0, endOffset - (isShare || this.offset < 0 ? Math.max(startOffset, position) : position));
     // A share group's finished records may lie after the deleted ones, but the record at its start offset is unfinished.
-    const deletedRecords = this.offset < 0 || this.offset >= startOffset ? 0 : Math.max(1, startOffset - position);
+    const hasMissedRecords = !this.isCopied && this.offset >= 0 && this.offset < startOffset;
+    const deletedRecords = hasMissedRecords ? Math.max(1, startOffset - position) : 0;
     const offsetsBeyondEnd = isShare ? 0 : Math.max(0, this.offset - endOffset);
     if (!this.#hasUnread) return { ...noLag, lagRecords, deletedRecords, offsetsBeyondEnd };
     return {
