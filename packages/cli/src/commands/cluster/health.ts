@@ -266,7 +266,7 @@ function problemFacts(
   name: string,
   problems: readonly string[] | null,
 ): (readonly [name: string, value: string, tone: 'warn' | 'bad'])[] {
-  if (problems === null) return [[`${name}s`, 'unknown: not every broker responded', 'warn']];
+  if (problems === null) return [[`${name}s`, 'unknown: a broker did not respond, or you lack DESCRIBE on the cluster', 'warn']];
   const lines = problems.slice(0, shownPartitions);
   if (problems.length > shownPartitions) lines.push(`and ${problems.length - shownPartitions} more`);
   return lines.map((line) => [name, line, 'bad']);
