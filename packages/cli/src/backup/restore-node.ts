@@ -36,6 +36,7 @@ export async function restoreNode(args: NodeRestoreArgs, context: Context): Prom
       `node ${config.nodeId} is restored. Restore every other node with ${same}${options.keepsTier ? '' : ' --without-tier'}`,
     );
     out.note(`Then set cluster.id=${plan.clusterId} in the configuration of all nodes, and start them`);
+    out.note('Delete the state directories of Kafka Streams applications before you restart them, or their results may be wrong');
   }).catch((error: unknown) => {
     throw explainStart(error, config);
   });

@@ -43,6 +43,8 @@ export const command = defineCommand({
     if (args.now) {
       const topics = expectSome(status);
       await confirmLoss(promotion, status);
+      if (topics.some((topic) => topic.endsWith('-changelog')))
+        context.out.warn('delete the state directories of Kafka Streams applications before you restart them here');
       return promote(promotion, 'promoteNow', topics);
     }
     expectRunning(status);
