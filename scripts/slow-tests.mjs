@@ -49,6 +49,7 @@ export const slowTests = [
   'dist/test/mirror/protected-copies',
   'dist/test/mirror/source-changes',
   'dist/test/mirror/mirror.',
+  'dist/test/mirror/streams-applications',
   'dist/test/mirror/verify',
   'dist/test/mirror/warnings',
   'dist/test/schedule/planning-limits',

@@ -31,6 +31,7 @@ export type FindingCode =
   | 'group-beyond-end'
   | 'group-active'
   | 'group-config'
+  | 'streams-state'
   | 'only-here'
   | 'acl-missing'
   | 'quota-missing'

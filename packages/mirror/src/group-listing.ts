@@ -24,6 +24,8 @@ export type Coverage = { readonly kind: 'complete' | 'unchecked' } | { readonly 
 export interface GroupListing {
   /** Includes every group that is selected by its full name, even if the source did not list it. */
   readonly groups: readonly SelectedGroup[];
+  /** The ids of all groups, selected or not. */
+  readonly allIds: ReadonlySet<string>;
   readonly unselectedCount: number;
   readonly coverage: Coverage;
 }
@@ -44,6 +46,7 @@ export async function listSelectedGroups(source: Cluster, selection: Selection, 
     for (const { groupId, type, state } of listed) groups.set(groupId, { groupId, type, hasMembers: hasMembers(state) });
     return {
       groups: [...groups.values()].filter(({ groupId }) => isSelected(groupId, selection)),
+      allIds: new Set(groups.keys()),
       unselectedCount: listed.filter(({ groupId }) => !isSelected(groupId, selection)).length,
       coverage: coverageOf(after, hasMoved),
     };

@@ -13,7 +13,9 @@ import {
 import { ErrorCode, type DescribeMirrorSourceResponse } from '@jackdaw/protocol';
 import { abridged } from './abridged.ts';
 import { listSelectedGroups } from './group-listing.ts';
+import { isSelected } from './names.ts';
 import { fillPage, hasWildcard, itemError, storedTopics, type InventoryContext, type InventoryPage } from './source-page.ts';
+import { mayBeStreamsApplication, streamsTopicsByGroup } from './streams-topics.ts';
 
 export type SourceGroup = DescribeMirrorSourceResponse['groups'][number];
 
@@ -22,13 +24,14 @@ const groupsPerChunk = 16;
 export async function describeSourceGroups(context: InventoryContext): Promise<InventoryPage> {
   const { source, definition, requested } = context;
   const selection = definition.copiesOffsets ? definition.groups : { included: [], excluded: [] };
-  const { groups, unselectedCount, coverage } = await listSelectedGroups(source, selection);
+  const { groups, allIds, unselectedCount, coverage } = await listSelectedGroups(source, selection);
   if (coverage.kind === 'incomplete') throw new KafkaError(ErrorCode.COORDINATOR_NOT_AVAILABLE, coverage.reason);
   const selected = new Map(groups.map((group) => [group.groupId, group]));
   const copies = grouped(
     context.copies.filter(({ name }) => requested?.has(name) ?? true),
     ({ sourceTopic }) => sourceTopic,
   );
+  const streamsTopicsOf = streamsTopicFinder(context, allIds);
   const describe = async (groupId: string): Promise<SourceGroup[]> => {
     const group = expectDefined(selected.get(groupId), 'only selected groups are described');
     const { type } = group;
@@ -40,10 +43,12 @@ export async function describeSourceGroups(context: InventoryContext): Promise<I
       if (type !== 'share') await expectStableOffsets(source, groupId, copies);
       // A source that does not report group types has no group configs either.
       const configs = type === '' ? [] : await groupOverrides(source, groupId);
-      return [{ ...group, errorCode: ErrorCode.NONE, errorMessage: null, configs, offsets }];
+      const streamsTopics = mayBeStreamsApplication(type) ? await streamsTopicsOf(groupId) : [];
+      return [{ ...group, errorCode: ErrorCode.NONE, errorMessage: null, configs, offsets, streamsTopics }];
     } catch (error) {
       const failure = itemError(error);
-      return failure.errorCode === ErrorCode.GROUP_ID_NOT_FOUND ? [] : [{ ...group, ...failure, configs: [], offsets: [] }];
+      if (failure.errorCode === ErrorCode.GROUP_ID_NOT_FOUND) return [];
+      return [{ ...group, ...failure, configs: [], offsets: [], streamsTopics: [] }];
     }
   };
   const { items, nextCursor } = await fillPage(context, selected.keys(), {
@@ -54,6 +59,23 @@ export async function describeSourceGroups(context: InventoryContext): Promise<I
   // ListGroups returns every group to a user who has DESCRIBE on the cluster.
   const mayHide = hasWildcard(selection) && (coverage.kind === 'unchecked' || (await storedTopics(source, [])) === null);
   return { isExhaustive: !mayHide, unselectedCount, nextCursor, groups: items };
+}
+
+/** Returns a function that describes a group's internal topics. It lists the source's topics once, when it is first called. */
+function streamsTopicFinder(
+  { source, definition, copies, hasLocalTopic }: InventoryContext,
+  groupIds: ReadonlySet<string>,
+): (groupId: string) => Promise<SourceGroup['streamsTopics']> {
+  const copyNames = new Map(copies.map(({ sourceTopic, name }) => [sourceTopic, name]));
+  let byGroup: Promise<Map<string, string[]>> | undefined;
+  return async (groupId) => {
+    byGroup ??= streamsTopicsByGroup(source, groupIds);
+    return ((await byGroup).get(groupId) ?? []).map((name) => ({
+      name,
+      localName: copyNames.get(name) ?? (isSelected(name, definition.topics) ? definition.prefix + name : null),
+      isNameTaken: hasLocalTopic(name),
+    }));
+  };
 }
 
 /** Throws UNSTABLE_OFFSET_COMMIT if an open transaction may change the group's offsets in one of these source topics. */

@@ -55,7 +55,7 @@ async function expectNothingLeft({ out, timeoutMs }: Context, cluster: Cluster, 
     leftBehind.has(code) ||
     code === 'hidden' ||
     (code === 'source-unreadable' && resolvedBy === 'operator') ||
-    (code === 'transaction' && severity === 'difference') ||
+    ((code === 'transaction' || code === 'streams-state') && severity === 'difference') ||
     (code === 'keys-differ' && severity !== 'warning');
   const obstacles = findings.filter(isLeftBehind);
   const others = findings.filter(
