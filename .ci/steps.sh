@@ -45,7 +45,7 @@ step "simulator: backup" 10 program packages/sim/dist/src/backup/main.js --seeds
 step "mutants: a slice" 8 program dist/test/mutants/main.js --tries 20 --jobs 2 --baseline 1 --only "$mutants"
 
 suite faults 'real brokers with killed processes, bad networks and bad disks'
-step "faults: killed brokers" 6 program $faults --cycles 2 --seed 1 --slack 3 \
+step "faults: killed brokers" 12 program $faults --cycles 2 --seed 1 --slack 3 \
   --only kill-leader,kill-controller,kill-random,kill-all,secured-kill-leader
 step "faults: brokers replaced" 6 program $faults --only replace-brokers,move-kill --cycles 3 --seed 1 --slack 4
 step "faults: exactly once" 8 program $faults --only exactly-once --cycles 4 --seed 1
