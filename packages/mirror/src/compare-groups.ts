@@ -1,6 +1,5 @@
 /**
- * Compares a source group's offsets and configs with those of the group in this cluster, and checks that a Kafka Streams
- * application keeps its state.
+ * Compares a source group's offsets and configs with those of the group in this cluster.
  */
 import { partitionKey, type MirrorStatus } from '@jackdaw/client';
 import { ErrorCode } from '@jackdaw/protocol';
@@ -24,13 +23,13 @@ export function compareGroup(source: SourceGroup, local: LocalGroup | Unreadable
   const group = `${type === 'share' || type === 'streams' ? `${type} ` : ''}group ${resource}`;
   if (source.errorCode === ErrorCode.UNSTABLE_OFFSET_COMMIT) return [pendingOffsets(source, group)];
   if (source.errorCode !== ErrorCode.NONE) return [unreadable(source, group, context.status)];
-  const findings = checkStreamsState(source, context);
-  if ('error' in local) return [...findings, localUnreadable(resource, group, local)];
+  if ('error' in local) return [localUnreadable(resource, group, local)];
   const localOffsets = new Map(local.offsets.map(({ topic, partition, offset }) => [partitionKey(topic, partition), offset]));
   const positions = source.offsets.map((one) => ({ ...one, here: localOffsets.get(partitionKey(one.topic, one.partition)) }));
   // A copied offset never lies beyond the copied records. If records are missing, the topic's finding says so.
   const expected = ({ topic, partition, offset }: Position): number =>
     Math.min(offset, context.ends.get(topic)?.get(partition) ?? Infinity);
+  const findings: Finding[] = [];
   const addDifference = (code: Finding['code'], summary: string, all: readonly Position[]): void => {
     for (const isPromoted of [false, true]) {
       const some = all.filter(({ topic }) => context.promoted.has(topic) === isPromoted);
@@ -80,30 +79,6 @@ export function compareGroup(source: SourceGroup, local: LocalGroup | Unreadable
     findings.push({ ...warning, code: 'group-config', message, remedy: 'set them here if you need them' });
   }
   return findings;
-}
-
-function checkStreamsState({ groupId, offsets, streamsTopics }: SourceGroup, { status, promoted }: GroupContext): Finding[] {
-  const missing = streamsTopics.filter(({ name, localName }) => localName !== name);
-  if (missing.length === 0) return [];
-  const common = {
-    code: 'streams-state',
-    resource: groupId,
-    resolvedBy: 'operator',
-    isPromoted: offsets.every(({ topic }) => promoted.has(topic)),
-  } as const;
-  const names = abridged(missing.map(({ name, localName }) => (localName === null ? name : `${name} (${localName} here)`)));
-  const isRenamed = missing.some(({ localName }) => localName !== null);
-  const cause = `the mirror ${isRenamed ? 'renames' : 'does not select'} its internal topics ${names}`;
-  // Another mirror may have copied them.
-  if (missing.every(({ isNameTaken }) => isNameTaken)) {
-    const message = `group ${groupId} looks like a Kafka Streams application, and ${cause}`;
-    return [{ ...common, severity: 'warning', message, remedy: 'check that the topics of these names here hold its state' }];
-  }
-  const message = `group ${groupId} looks like a Kafka Streams application that would resume without its state: ${cause}`;
-  const copy = isRenamed ? 'mirror them without a prefix' : `select them too, with \`jackdaw mirror alter ${status.name}\``;
-  const afresh = `${excludeRemedy(groupId, status)}, and delete the group and any copies of its internal topics here`;
-  const remedy = `${copy}. To start the application afresh instead, ${afresh}`;
-  return [{ ...common, severity: 'difference', message, remedy }];
 }
 
 function remedyOf(

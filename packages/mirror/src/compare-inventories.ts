@@ -16,6 +16,7 @@ import {
   type SourceInventory,
 } from './findings.ts';
 import { aclKey, quotaKey, type QuotaEntry } from './source-inventory.ts';
+import { checkStreamsState, lastKnownLostState } from './streams-state.ts';
 
 /** How each section is called in messages, and the option of `mirror alter` that selects more of it. */
 const sections = {
@@ -41,13 +42,16 @@ export function compareInventories(source: SourceInventory, local: LocalInventor
   };
   return [
     ...(['topics', 'groups', 'acls', 'quotas'] as const).flatMap((name) => checkCoverage(name, source[name], status)),
-    ...(source.topics.sourceError === null ? checkNotEmpty(source.topics, status) : lastKnownLag(status)),
+    ...(source.topics.sourceError === null
+      ? checkNotEmpty(source.topics, status)
+      : [...lastKnownLag(status), ...lastKnownLostState(status)]),
     ...source.topics.topics.flatMap((one) =>
       compareTopic(one, copies.get(one.localName), local.topics.get(one.localName), status),
     ),
     ...(source.groups?.groups ?? []).flatMap((one) =>
       compareGroup(one, local.groups.get(one.groupId) ?? { error: 'it was not read' }, groupContext),
     ),
+    ...checkStreamsState(source.groups?.groups ?? [], status.name, groupContext.promoted),
     ...compareAcls(source.acls?.acls ?? [], local),
     ...compareQuotas(source.quotas?.quotas ?? [], local),
   ];

@@ -109,9 +109,11 @@ export class MetadataCopier {
   async #sync(): Promise<void> {
     const problems = new Problems((text) => this.#log(text));
     let context: SyncContext;
+    let sourceTopics: string[];
     try {
       context = await this.#beginSync(problems);
       const topics = await listTopicsInPages(context.source);
+      sourceTopics = topics.map(({ name }) => name);
       // The ACLs are read after the topics and stored before them, so that a new topic is never readable without its DENY rules.
       const mayCreate = await syncAcls(context);
       await syncTopics(context, topics, { mayCreate });
@@ -126,7 +128,7 @@ export class MetadataCopier {
     const { source, target, definition } = context;
     if (definition.copiesOffsets) {
       await problems.attempt('group', '', 'cannot copy the offsets of groups', () =>
-        this.#offsets.copy(context, target.copiesOf(definition.name), { isLast: false }),
+        this.#offsets.copy(context, target.copiesOf(definition.name), { isLast: false, sourceTopics }),
       );
     }
     if (definition.copiesQuotas) {

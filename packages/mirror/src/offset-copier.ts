@@ -15,8 +15,11 @@ import {
 } from '@jackdaw/client';
 import { ErrorCode, zeroUuid } from '@jackdaw/protocol';
 import { listSelectedGroups } from './group-listing.ts';
+import { isSelected } from './names.ts';
 import { mustClearStartOffset, offsetToCommit, type CopiedOffset } from './offset-choice.ts';
 import { expectStableOffsets, groupOffsets } from './source-groups.ts';
+import { lostStateMessage } from './streams-state.ts';
+import { internalTopicsByGroup, mayBeStreamsApplication } from './streams-topics.ts';
 import type { GroupKey, LocalOffset, TopicCopy } from './target.ts';
 import { metadataPages, type SyncContext } from './topic-sync.ts';
 
@@ -38,6 +41,12 @@ interface Round extends SyncContext {
   readonly isLast: boolean;
 }
 
+interface CopyOptions {
+  readonly isLast: boolean;
+  /** The names of the source's topics. With them, the Streams applications that would lose their state are reported. */
+  readonly sourceTopics?: readonly string[];
+}
+
 interface GroupHistory {
   /** By `partitionKey` of the local partition. */
   readonly copied: Map<string, CopiedOffset>;
@@ -54,17 +63,17 @@ export class OffsetCopier {
   }
 
   /** Copies the groups' offsets for these topics, after the previous round. With `isLast`, any retriable failure rejects. */
-  copy(context: SyncContext, copies: readonly TopicCopy[], { isLast }: { readonly isLast: boolean }): Promise<void> {
-    const round = this.#round.then(() => this.#copyAll(context, copies, isLast));
+  copy(context: SyncContext, copies: readonly TopicCopy[], options: CopyOptions): Promise<void> {
+    const round = this.#round.then(() => this.#copyAll(context, copies, options));
     this.#round = round.catch(() => undefined);
     return round;
   }
 
-  async #copyAll(context: SyncContext, copies: readonly TopicCopy[], isLast: boolean): Promise<void> {
+  async #copyAll(context: SyncContext, copies: readonly TopicCopy[], { isLast, sourceTopics = [] }: CopyOptions): Promise<void> {
     if (copies.length === 0) return;
     const { source, target, definition, problems, signal } = context;
     const onSilent = (id: number): void => problems.add('group', '', `source broker ${id} did not list its groups`);
-    const { groups, coverage } = await listSelectedGroups(source, definition.groups, isLast ? {} : { onSilent });
+    const { groups, allIds, coverage } = await listSelectedGroups(source, definition.groups, isLast ? {} : { onSilent });
     if (coverage.kind === 'incomplete') {
       if (isLast) throw new KafkaError(ErrorCode.COORDINATOR_NOT_AVAILABLE, coverage.reason);
       problems.add('group', '', coverage.reason);
@@ -89,6 +98,10 @@ export class OffsetCopier {
         if (mayPass && (isLast || ++failures === maxFailures)) throw error;
         problems.add('group', groupId, `cannot copy the offsets of group ${groupId}: ${errorMessageOf(error)}`);
       }
+    }
+    const internalTopics = internalTopicsByGroup(sourceTopics, allIds);
+    for (const { groupId } of groups.filter(mayBeStreamsApplication)) {
+      if (this.#groups.has(groupId)) reportLostState(context, groupId, internalTopics.get(groupId) ?? []);
     }
     // A group that was not listed may still exist, and its history is what keeps its offsets from being moved back.
     if (coverage.kind === 'incomplete') return;
@@ -159,6 +172,18 @@ export class OffsetCopier {
     for (const [key, offset] of copied) history.copied.set(key, offset);
     if (mustRenew) history.renewedMs = nowMs;
   }
+}
+
+function reportLostState(
+  { target, definition, problems }: SyncContext,
+  groupId: string,
+  internalTopics: readonly string[],
+): void {
+  const lost = internalTopics
+    .map((name) => ({ name, localName: isSelected(name, definition.topics) ? definition.prefix + name : null }))
+    .filter(({ name, localName }) => localName !== name && target.topic(name) === null);
+  if (lost.length === 0) return;
+  problems.add('streams', groupId, lostStateMessage(groupId, lost));
 }
 
 function hasMembersMessage(groupId: string): string {

@@ -4,7 +4,7 @@
 import { errorMessageOf } from '@jackdaw/base';
 import type { MirrorProblem } from '@jackdaw/client';
 
-export type ProblemKind = 'source' | 'topic' | 'config' | 'group' | 'acl' | 'quota' | 'promotion';
+export type ProblemKind = 'source' | 'topic' | 'config' | 'group' | 'streams' | 'acl' | 'quota' | 'promotion';
 
 const maxProblems = 1_000;
 /** Messages quote the source's errors, which can have any length. */

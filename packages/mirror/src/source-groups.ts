@@ -13,9 +13,8 @@ import {
 import { ErrorCode, type DescribeMirrorSourceResponse } from '@jackdaw/protocol';
 import { abridged } from './abridged.ts';
 import { listSelectedGroups } from './group-listing.ts';
-import { isSelected } from './names.ts';
+import { noApplication, SourceApplications } from './source-applications.ts';
 import { fillPage, hasWildcard, itemError, storedTopics, type InventoryContext, type InventoryPage } from './source-page.ts';
-import { mayBeStreamsApplication, streamsTopicsByGroup } from './streams-topics.ts';
 
 export type SourceGroup = DescribeMirrorSourceResponse['groups'][number];
 
@@ -31,24 +30,26 @@ export async function describeSourceGroups(context: InventoryContext): Promise<I
     context.copies.filter(({ name }) => requested?.has(name) ?? true),
     ({ sourceTopic }) => sourceTopic,
   );
-  const streamsTopicsOf = streamsTopicFinder(context, allIds);
+  const applications = new SourceApplications(context, allIds);
   const describe = async (groupId: string): Promise<SourceGroup[]> => {
     const group = expectDefined(selected.get(groupId), 'only selected groups are described');
     const { type } = group;
     try {
-      const offsets = (await groupOffsets(source, groupId, type)).flatMap((one) =>
-        (copies.get(one.topic) ?? []).map(({ name }) => ({ ...one, topic: name })),
+      const all = await groupOffsets(source, groupId, type);
+      const offsets = all.flatMap((one) => (copies.get(one.topic) ?? []).map(({ name }) => ({ ...one, topic: name })));
+      const application = await applications.describe(
+        group,
+        all.map(({ topic }) => topic),
       );
-      if (offsets.length === 0) return [];
+      if (offsets.length === 0 && application === null) return [];
       if (type !== 'share') await expectStableOffsets(source, groupId, copies);
       // A source that does not report group types has no group configs either.
       const configs = type === '' ? [] : await groupOverrides(source, groupId);
-      const streamsTopics = mayBeStreamsApplication(type) ? await streamsTopicsOf(groupId) : [];
-      return [{ ...group, errorCode: ErrorCode.NONE, errorMessage: null, configs, offsets, streamsTopics }];
+      return [{ ...group, ...(application ?? noApplication), errorCode: ErrorCode.NONE, errorMessage: null, configs, offsets }];
     } catch (error) {
       const failure = itemError(error);
       if (failure.errorCode === ErrorCode.GROUP_ID_NOT_FOUND) return [];
-      return [{ ...group, ...failure, configs: [], offsets: [], streamsTopics: [] }];
+      return [{ ...group, ...noApplication, ...failure, configs: [], offsets: [] }];
     }
   };
   const { items, nextCursor } = await fillPage(context, selected.keys(), {
@@ -59,23 +60,6 @@ export async function describeSourceGroups(context: InventoryContext): Promise<I
   // ListGroups returns every group to a user who has DESCRIBE on the cluster.
   const mayHide = hasWildcard(selection) && (coverage.kind === 'unchecked' || (await storedTopics(source, [])) === null);
   return { isExhaustive: !mayHide, unselectedCount, nextCursor, groups: items };
-}
-
-/** Returns a function that describes a group's internal topics. It lists the source's topics once, when it is first called. */
-function streamsTopicFinder(
-  { source, definition, copies, hasLocalTopic }: InventoryContext,
-  groupIds: ReadonlySet<string>,
-): (groupId: string) => Promise<SourceGroup['streamsTopics']> {
-  const copyNames = new Map(copies.map(({ sourceTopic, name }) => [sourceTopic, name]));
-  let byGroup: Promise<Map<string, string[]>> | undefined;
-  return async (groupId) => {
-    byGroup ??= streamsTopicsByGroup(source, groupIds);
-    return ((await byGroup).get(groupId) ?? []).map((name) => ({
-      name,
-      localName: copyNames.get(name) ?? (isSelected(name, definition.topics) ? definition.prefix + name : null),
-      isNameTaken: hasLocalTopic(name),
-    }));
-  };
 }
 
 /** Throws UNSTABLE_OFFSET_COMMIT if an open transaction may change the group's offsets in one of these source topics. */

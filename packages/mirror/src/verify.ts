@@ -16,6 +16,7 @@ import { isComplete, type Finding, type LocalInventory, type SourceInventory } f
 import { readLocalGroups, readLocalTopics, unreadable } from './local-inventory.ts';
 import { promotionObstacles } from './promotion-obstacles.ts';
 import { enforcedAclEntries, quotaEntries } from './source-inventory.ts';
+import { checkPromotedTogether } from './streams-state.ts';
 import { findLeftovers } from './verify-leftovers.ts';
 import { verifyRecords, type RecordOptions } from './verify-records.ts';
 
@@ -24,8 +25,8 @@ export interface VerifyOptions extends RecordOptions {
   readonly topics?: readonly string[] | undefined;
   /** Whether to watch a source that has changed recently for a few seconds, to find out if it is still being written. */
   readonly waitsForIdle?: boolean;
-  /** Whether to skip reading the records, which can take long, if something else already prevents a promotion. */
-  readonly stopsAtObstacles?: boolean;
+  /** Whether the topics are about to be promoted. Their records are then read only if nothing else prevents that. */
+  readonly isForPromotion?: boolean;
 }
 
 export interface Verification {
@@ -59,9 +60,10 @@ export async function verifyMirror(cluster: Cluster, mirror: string, options: Ve
   const findings = [
     ...checkRequested(names ?? [], source, mirror),
     ...compareInventories(source, local),
+    ...(options.isForPromotion === true ? checkPromotedTogether(groups) : []),
     ...(await findLeftovers(cluster, source, local)),
   ];
-  if (options.stopsAtObstacles !== true || promotionObstacles(findings).length === 0)
+  if (options.isForPromotion !== true || promotionObstacles(findings).length === 0)
     pushAll(findings, await verifyRecords(cluster, sourceTopics, local, options));
   const partitions = sourceTopics.reduce((sum, topic) => sum + topic.partitions.length, 0);
   const compared = { topics: sourceTopics.length, partitions, groups: groups.length, acls: acls.length, quotas: quotas.length };

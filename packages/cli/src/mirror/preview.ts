@@ -17,8 +17,11 @@ import {
 } from '@jackdaw/client';
 import { topicConfigKeys, validateTopicConfig } from '@jackdaw/metadata';
 import {
+  internalTopicsByGroup,
   isSelected,
   listSelectedGroups,
+  lostStateMessage,
+  mayBeStreamsApplication,
   skippedSettings,
   topicConfigsError,
   type LocalConfigs,
@@ -46,7 +49,7 @@ export interface Preview {
   readonly topics: readonly PreviewedTopic[];
   /** The free space in this cluster's log directories, or null if a broker does not report it. */
   readonly freeBytes: number | null;
-  /** What could not be read about the source's groups. */
+  /** What could not be read about the source's groups, and the Streams applications that would lose their state. */
   readonly groupProblems: readonly string[];
 }
 
@@ -73,7 +76,7 @@ export async function preview(source: Cluster, target: Cluster, options: Preview
     const key = partitionKey(topic, partition);
     sizes.set(key, Math.max(sizeBytes, sizes.get(key) ?? 0));
   }
-  const { byTopic, problems } = await previewGroups(source, options.groups);
+  const { byTopic, applications, problems } = await previewGroups(source, options.groups);
   const defaultReplicas = await defaultReplicationFactor(target);
   const topics: PreviewedTopic[] = [];
   for (const topic of await selectedTopics(source, options.topics, replicas)) {
@@ -91,6 +94,12 @@ export async function preview(source: Cluster, target: Cluster, options: Preview
       replicationFactor: Math.min(Math.max(defaultReplicas, partitions[0]?.replicas.length ?? 1), target.brokers.size),
       groups: (byTopic.get(name) ?? []).toSorted(),
     });
+  }
+  for (const groupId of new Set(topics.flatMap(({ groups }) => groups))) {
+    const lost = (applications.get(groupId) ?? [])
+      .map((name) => ({ name, localName: isSelected(name, options.topics) ? options.prefix + name : null }))
+      .filter(({ name, localName }) => localName !== name && !here.has(name));
+    if (lost.length > 0) problems.push(lostStateMessage(groupId, lost));
   }
   return { topics, freeBytes: freeBytesOf(await logDirsOf(target)), groupProblems: problems };
 }
@@ -140,10 +149,11 @@ async function oldFormat(source: Cluster, { name: topic, partitions }: TopicMeta
   return isOld ? 'it has records in a format older than Kafka 0.11; rewrite them with a newer client first' : null;
 }
 
+/** `applications` has the internal topics of the groups that may be Kafka Streams applications. */
 async function previewGroups(
   source: Cluster,
   selection: Selection,
-): Promise<{ byTopic: Map<string, string[]>; problems: string[] }> {
+): Promise<{ byTopic: Map<string, string[]>; applications: Map<string, readonly string[]>; problems: string[] }> {
   const byTopic = new Map<string, string[]>();
   const problems: string[] = [];
   const onSilent = (id: number): void => void problems.push(`source broker ${id} did not list its groups`);
@@ -163,7 +173,14 @@ async function previewGroups(
   };
   for (let start = 0; start < groups.length; start += groupsAtOnce)
     await Promise.all(groups.slice(start, start + groupsAtOnce).map(read));
-  return { byTopic, problems };
+  const internal = internalTopicsByGroup(
+    (await listTopics(source)).map(({ name }) => name),
+    listing?.allIds ?? new Set(),
+  );
+  const applications = new Map(
+    groups.filter(mayBeStreamsApplication).map(({ groupId }) => [groupId, internal.get(groupId) ?? []]),
+  );
+  return { byTopic, applications, problems };
 }
 
 /** Returns each broker's log directories, or null for a broker that does not report them. */

@@ -36,22 +36,29 @@ const idleMs = 5_000;
  * resolve by itself, such as a new topic.
  *
  * Returns the warnings about group offsets instead of printing them, because the promotion copies the offsets again.
+ * `earlierDiffer` is true if topics that were promoted earlier differ from the source.
  */
-export async function verifyBefore({ context, cluster, mirror, named }: Promotion): Promise<Finding[]> {
+export async function verifyBefore({
+  context,
+  cluster,
+  mirror,
+  named,
+}: Promotion): Promise<{ offsetWarnings: Finding[]; earlierDiffer: boolean }> {
   const { out, timeoutMs } = context;
   const deadlineMs = performance.now() + timeoutMs;
   for (let isFirst = true; ; isFirst = false) {
-    const findings = await findingsOf(out, cluster, mirror, { topics: named, timeoutMs, stopsAtObstacles: true });
+    const findings = await findingsOf(out, cluster, mirror, { topics: named, timeoutMs, isForPromotion: true });
     if (findings === null) {
       out.warn(cannotVerify);
-      return [];
+      return { offsetWarnings: [], earlierDiffer: false };
     }
     const obstacles = promotionObstacles(findings);
     const [first] = obstacles;
     if (first === undefined) {
       const remarks = promotionRemarks(findings).filter((finding) => !isOffsetWarning(finding));
       reportFindings(out, remarks);
-      return findings.filter(isOffsetWarning);
+      const earlierDiffer = findings.some(({ severity, isPromoted }) => severity === 'difference' && isPromoted === true);
+      return { offsetWarnings: findings.filter(isOffsetWarning), earlierDiffer };
     }
     if (obstacles.some(({ resolvedBy }) => resolvedBy === 'operator') || performance.now() >= deadlineMs) {
       reportFindings(out, obstacles);
@@ -115,14 +122,14 @@ export async function verifyAfter({ context, cluster, mirror }: Promotion, topic
   reportFindings(context.out, [...open, ...findings.filter(isOffsetWarning)]);
   const differs = open.some(({ severity }) => severity === 'difference');
   if (!differs && !open.some(({ code }) => code === 'keys-differ')) return;
-  throw new CommandError(
-    'MIRROR_INCOMPLETE',
-    `the topics are promoted, but ${differs ? 'differ' : 'may differ'} from the source`,
-    {
-      hint: `keep the source until \`jackdaw mirror verify ${shellQuote(mirror)}\` succeeds`,
-      exitCode: exitCodes.partial,
-    },
-  );
+  throw promotedButDifferent(mirror, `${differs ? 'differ' : 'may differ'} from the source`);
+}
+
+export function promotedButDifferent(mirror: string, difference: string): CommandError {
+  return new CommandError('MIRROR_INCOMPLETE', `the topics are promoted, but ${difference}`, {
+    hint: `keep the source until \`jackdaw mirror verify ${shellQuote(mirror)}\` succeeds`,
+    exitCode: exitCodes.partial,
+  });
 }
 
 async function pause({ signal }: Context, delayMs: number): Promise<void> {

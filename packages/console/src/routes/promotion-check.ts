@@ -29,7 +29,7 @@ export async function expectPromotable(
       timeoutMs,
       codecs,
       ...scanLimits,
-      stopsAtObstacles: true,
+      isForPromotion: true,
     });
     const obstacles = promotionObstacles(findings);
     const [first] = obstacles;

@@ -92,6 +92,10 @@ export const describeMirrorSourceResponse = message(
         /** Whether this cluster has a topic `name` that is not the mirror's copy. */
         isNameTaken: boolean,
       }),
+      /** Whether the source may have more of them, which it hides from the mirror's user. */
+      mayHideStreamsTopics: boolean,
+      /** The application's unpromoted topics that the request does not name. Empty once its internal topics are promoted. */
+      omittedStreamsTopics: array(string),
     }),
     /** Enumerated values are given by name, such as `TOPIC` and `ALLOW`. */
     acls: array({

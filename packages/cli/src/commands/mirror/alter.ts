@@ -28,6 +28,7 @@ export const command = defineCommand({
       .option('force', flag('Accept a --source that is a different cluster, or --acls without an authorizer'))
       .option('rate', text('rate', 'Rate limit per broker, in bytes per second, such as 50MB, or none'))
       .option('topic', repeated('Replace the topics to copy, such as orders*'))
+      .option('add-topic', repeated('Add topics to those to copy'))
       .option('exclude', repeated('Add topics to the exclusions'))
       .option('unexclude', repeated('Remove topics from the exclusions'))
       .option('group', repeated('Replace the groups whose offsets are copied'))
@@ -42,9 +43,10 @@ export const command = defineCommand({
     await expectMirror(target, name);
     if (args.acls === true) await expectAuthorizer(context.out, target, args.force);
     const before = await mirrorOverrides(target, name);
+    const topics = args.topic && namesFrom([], args.topic).join(',');
     const values = new Map<string, string | number | boolean | undefined>([
       ['bytes.per.second', args.rate === undefined ? undefined : args.rate === 'none' ? -1 : parseBytes(args.rate, '--rate')],
-      ['topics', args.topic && namesFrom([], args.topic).join(',')],
+      ['topics', editedList(topics ?? before.get('topics'), args['add-topic']) ?? topics],
       ['topics.exclude', editedList(before.get('topics.exclude'), args.exclude, args.unexclude)],
       ['groups', args.group && namesFrom([], args.group).join(',')],
       ['groups.exclude', editedList(before.get('groups.exclude'), args['exclude-group'], args['unexclude-group'])],

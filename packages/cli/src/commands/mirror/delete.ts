@@ -55,8 +55,8 @@ async function expectNothingLeft({ out, timeoutMs }: Context, cluster: Cluster, 
     leftBehind.has(code) ||
     code === 'hidden' ||
     (code === 'source-unreadable' && resolvedBy === 'operator') ||
-    ((code === 'transaction' || code === 'streams-state') && severity === 'difference') ||
-    (code === 'keys-differ' && severity !== 'warning');
+    (code === 'transaction' && severity === 'difference') ||
+    ((code === 'keys-differ' || code === 'streams-state') && severity !== 'warning');
   const obstacles = findings.filter(isLeftBehind);
   const others = findings.filter(
     (one) =>

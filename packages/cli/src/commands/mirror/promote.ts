@@ -13,6 +13,7 @@ import { hasMirrorRecords } from '../../mirror/findings.ts';
 import {
   confirmLoss,
   expectIdleSource,
+  promotedButDifferent,
   reportUnconfirmed,
   verifyAfter,
   verifyBefore,
@@ -20,6 +21,10 @@ import {
 } from '../../mirror/promotion-checks.ts';
 import { waitUntilPromoted } from '../../mirror/promotion-wait.ts';
 import { printOutcomes } from '../../outcomes.ts';
+
+const streamsWarning =
+  'delete the state directories of Kafka Streams applications before you restart them here. ' +
+  'If they were running at the source, their state may still count some records twice';
 
 export const command = defineCommand({
   build: (yargs) => {
@@ -43,12 +48,11 @@ export const command = defineCommand({
     if (args.now) {
       const topics = expectSome(status);
       await confirmLoss(promotion, status);
-      if (topics.some((topic) => topic.endsWith('-changelog')))
-        context.out.warn('delete the state directories of Kafka Streams applications before you restart them here');
+      if (topics.some((topic) => topic.endsWith('-changelog'))) context.out.warn(streamsWarning);
       return promote(promotion, 'promoteNow', topics);
     }
     expectRunning(status);
-    const offsetWarnings = await verifyBefore(promotion);
+    const { offsetWarnings, earlierDiffer } = await verifyBefore(promotion);
     const hasRecords = await hasMirrorRecords(cluster);
     if (!hasRecords) await expectIdleSource(promotion);
     // The mirror may have created more topics during the verification.
@@ -56,6 +60,8 @@ export const command = defineCommand({
     const exitCode = await promote(promotion, 'promote', topics);
     if (hasRecords && exitCode === 0) await verifyAfter(promotion, topics);
     else reportUnconfirmed(promotion, offsetWarnings);
+    if (earlierDiffer && exitCode === 0)
+      throw promotedButDifferent(mirror, 'those that were promoted earlier differ from the source');
     return exitCode;
   },
 });
