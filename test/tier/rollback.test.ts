@@ -52,6 +52,7 @@ for (const [epoch, brokers, restarts] of [
   test(`H3: after a rollback, the log replaces the records in a manifest of ${epoch} leader epoch`, async (context) => {
     const cluster = await TieredCluster.start(context, brokers);
     await restartAll(cluster.jackdaw, await copyAndContinue(cluster, restarts));
+    await cluster.restartClient();
     await cluster.jackdaw.produce('orders', real);
     await expectInTier(cluster, [...old, ...base, ...real]);
     assert.match(cluster.jackdaw.logs(), /tiered records of orders-0 from offset 10 to 210 are replaced/);

@@ -24,7 +24,7 @@ export const fastTier = {
 
 export class TieredCluster {
   readonly jackdaw: TestCluster;
-  readonly client: Cluster;
+  client: Cluster;
   readonly storePath: string;
 
   private constructor(jackdaw: TestCluster, client: Cluster, storePath: string) {
@@ -44,6 +44,12 @@ export class TieredCluster {
       rmSync(parent, { recursive: true, force: true });
     });
     return new TieredCluster(jackdaw, await jackdaw.client(), storePath);
+  }
+
+  /** Needed after a rollback of the disks, because a client ignores leaders with an older epoch than it knows. */
+  async restartClient(): Promise<void> {
+    await this.client.close();
+    this.client = await this.jackdaw.client();
   }
 
   /** Sends one ListOffsets request for partition 0, without retries. */

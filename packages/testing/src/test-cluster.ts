@@ -94,13 +94,18 @@ export class TestCluster implements AnyTestCluster {
   }
 
   client(): Promise<Cluster> {
-    this.#client ??= Cluster.connect({
+    const reuse = (client: Cluster) => (client.isClosed && this.#stopping === null ? this.#connect() : client);
+    this.#client = this.#client?.then(reuse) ?? this.#connect();
+    return this.#client;
+  }
+
+  #connect(): Promise<Cluster> {
+    return Cluster.connect({
       bootstrapServers: this.bootstrapServers,
       clientId: 'jackdaw-testing',
       codecs: nodeCodecs,
       ...(this.login === null ? {} : { tls: { ca: this.login.ca }, sasl: this.login }),
     });
-    return this.#client;
   }
 
   async createTopic(name: string, options: TopicOptions = {}): Promise<void> {
