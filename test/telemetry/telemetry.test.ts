@@ -271,9 +271,13 @@ test("clients' text is escaped in /metrics and the CLI, and long ids stay distin
     assert.equal(await client.push(metricsData([{ name: 'bell\u0007', value: 1, labels: { 'a\n': '\u001b' } }])), 'NONE');
   }
   await listed(hostile, isReporting);
-  const page = await scrape();
+  // The page is cached for a second.
+  let page = '';
+  await cluster.waitFor('both long ids in /metrics', async () => {
+    page = await scrape();
+    return page.match(/^jackdaw_client_instances\{.*"fast-x{251}~\w{16}"\} 1$/gm)?.length === 2;
+  });
   assert.ok(page.includes('client_id="fast-\\"\\\\\u001b[31m"} 1\n'));
-  assert.equal(page.match(/^jackdaw_client_instances\{.*"fast-x{251}~\w{16}"\} 1$/gm)?.length, 2);
   const { stdout } = await runJackdaw(cluster, `client describe ${hostile}`);
   assert.match(stdout, /^bell\\x07 +a\\x0a=\\x1b +gauge +1$/m);
   assert.ok(!stdout.includes('\u001b'));
