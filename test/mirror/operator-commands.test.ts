@@ -110,7 +110,7 @@ test('a topic that was promoted with a loss does not block the promotion of the 
   await untilComplete();
   await expect('promote old orders', 0);
   await source.produce('orders', ['forgotten']);
-  await expect('promote old', 0, /payments +open to clients/, /^difference: topic orders lacks 1 record/m);
+  await expect('promote old', 4, /payments +open to clients/, /^difference: topic orders lacks 1 record/m, /promoted earlier/);
 });
 
 test('with a dead source, promote --now asks and delete only warns', async (context) => {

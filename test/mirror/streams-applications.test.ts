@@ -6,15 +6,24 @@ import {
   createAcls,
   deleteAcls,
   deleteRecords,
+  deleteTopics,
   describeGroupLag,
   fetchOffsets,
   listOffsets,
+  type Cluster,
 } from '@jackdaw/client';
 import { mirrorStatus } from '@jackdaw/mirror';
 import type { ClusterOptions } from '@jackdaw/testing';
 import { allow } from '../security/tenants.ts';
 import { migration, setConfigs, untilCaughtUp } from './commands.ts';
 import { mirror, promote, until } from './two-clusters.ts';
+
+/** What Kafka Streams commits with an offset: the version 2, the partition time, and no processor metadata. */
+const streamsMetadata = Buffer.from('02' + '0000019b6a000000', 'hex').toString('base64');
+
+function commit(cluster: Cluster, groupId: string, topic: string, metadata: string) {
+  return commitOffsets(cluster, groupId, { offsets: [{ topic, partition: 0, offset: 1, metadata }] });
+}
 
 /** Sets up a source with the topics and offsets of the application `count`, and another application that reads none of them. */
 async function withApplication(context: TestContext, sourceOptions: ClusterOptions = {}) {
@@ -24,8 +33,9 @@ async function withApplication(context: TestContext, sourceOptions: ClusterOptio
     await source.createTopic(topic, { partitions: 1 });
   }
   await source.produce('words', ['one', 'two', 'three']);
-  await commitOffsets(from, 'count', { offsets: [{ topic: 'words', partition: 0, offset: 1 }] });
-  await commitOffsets(from, 'count-v2', { offsets: [{ topic: 'other', partition: 0, offset: 0 }] });
+  await source.produce('other', ['one']);
+  await commit(from, 'count', 'words', streamsMetadata);
+  await commit(from, 'count-v2', 'other', streamsMetadata);
   const start = async (settings: Record<string, string>, topicCount: number): Promise<void> => {
     await mirror(to, { 'bootstrap.servers': source.bootstrapServers, ...settings });
     await untilCaughtUp(to, topicCount);
@@ -35,7 +45,7 @@ async function withApplication(context: TestContext, sourceOptions: ClusterOptio
 }
 
 const withAuthorizer = { config: { 'authorizer.class.name': 'StandardAuthorizer', 'allow.everyone.if.no.acl.found': 'true' } };
-const unselected = /group count looks like .* without its state: the mirror does not select .* count-totals-changelog$/m;
+const unselected = /application count would resume without its state: the mirror does not select .* count-totals-changelog$/m;
 
 test('verify and promote fail until the internal topics are selected', async (context) => {
   const { to, expect, start, untilComplete } = await withApplication(context);
@@ -64,13 +74,33 @@ test('the preview and the status of a standby warn, and so does a failover witho
   await expect('promote old --now --yes', 0, unselected);
 });
 
-test('promote exits with 4 if a topic that was promoted earlier differs from the source', async (context) => {
-  const { source, to, expect, start } = await withApplication(context);
-  await start({ topics: 'other,words', groups: 'count' }, 2);
+test('a plain group neither hides an application with a shorter id, nor counts as one', async (context) => {
+  const { source, from, expect, findings, start } = await withApplication(context);
+  await source.createTopic('billing-db-changelog', { partitions: 1 });
+  for (const groupId of ['count-totals', 'billing']) await commit(from, groupId, 'other', '');
+  await source.createTopic('count-totals-store-changelog', { partitions: 1 });
+  await start({ topics: 'words,other,count-totals-changelog,count-v2-*' }, 4);
+  const found = (await findings()).filter(({ code }) => code === 'streams-state');
+  assert.deepEqual(
+    found.map(({ severity, resource }) => `${severity} ${resource}`),
+    ['warning billing', 'difference count'],
+  );
+  await expect('promote old other count-v2-totals-changelog', 0, /ignore this if group billing is a plain consumer group/);
+});
+
+test('state without its group fails verify and promote, until its topics are excluded and deleted', async (context) => {
+  const { to, expect, start, untilComplete } = await withApplication(context);
+  await start({ topics: 'words,count-totals-changelog' }, 2);
   await expect('alter old --exclude-group count', 0);
-  await promote(to, 'words', 'finishing');
-  await source.produce('words', ['late']);
-  await expect('promote old', 4, /words lacks 1 record/, /those that were promoted earlier differ/);
+  const reprocesses = /application count would process its input again on top of its state/;
+  await until('the problem', async () =>
+    (await mirrorStatus(to, 'old')).problems.some(({ message }) => reprocesses.test(message)),
+  );
+  await expect('verify old', 1, reprocesses, /--exclude 'count-\*-changelog'.* delete count-totals-changelog here/);
+  await expect('promote old --timeout 2s', 1, reprocesses);
+  await expect('alter old --exclude count-*-changelog', 0);
+  await deleteTopics(to, ['count-totals-changelog']);
+  await untilComplete();
 });
 
 test('verify is not complete while the source may hide internal topics', async (context) => {
@@ -84,7 +114,8 @@ test('verify is not complete while the source may hide internal topics', async (
     { ...allow('ANONYMOUS', 'DESCRIBE', 'CLUSTER:kafka-cluster'), permission: 'DENY' },
   ]);
   await start({ topics: 'words', groups: 'count' }, 1);
-  await expect('verify old', 1, /^unknown: if any of these groups is a Kafka Streams application.*: count$/m);
+  await expect('verify old', 1, /^unknown: the source may hide internal topics of Kafka Streams application count/m);
+  await expect('promote old', 1, /may hide internal topics/);
   await deleteAcls(from, [denial]);
   await expect('verify old', 1, unselected);
   await expect('alter old --add-topic count-totals-changelog', 0);
@@ -102,23 +133,20 @@ test('internal topics that the source hides are found, and excluding the group a
   await expect('promote old', 0);
 });
 
-test('a prefix on the internal topics fails verify and delete, unless this cluster has them too', async (context) => {
-  const { target, expect, findings, start } = await withApplication(context);
+test('a prefix on the internal topics fails verify and delete, even if the application has created its own', async (context) => {
+  const { target, expect, start } = await withApplication(context);
   await start({ topics: 'words,count-totals-changelog', prefix: 'old.' }, 2);
   const renamed = /renames its internal topics count-totals-changelog \(old\.count-totals-changelog here\)/;
-  await expect('verify old', 1, renamed, /a second mirror that has no prefix/);
+  await target.createTopic('count-totals-changelog');
+  await expect('verify old', 1, renamed, /a mirror that has no prefix/);
   await expect('promote old --now --yes', 0, renamed, /delete the state directories/);
   await expect('delete old', 1, renamed);
-  await target.createTopic('count-totals-changelog');
-  const severities = (await findings()).filter(({ code }) => code === 'streams-state').map(({ severity }) => severity);
-  assert.deepEqual(severities, ['warning']);
-  await expect('delete old', 0);
 });
 
 test('records that the source has purged do not count as missed while the offsets are still being copied', async (context) => {
   const { from, to, start } = await withApplication(context);
   await start({ topics: 'words' }, 1);
-  await setConfigs(to, 'mirror', 'old', { 'groups.exclude': 'count' });
+  await setConfigs(to, 'mirror', 'old', { groups: 'none' });
   await deleteRecords(from, [{ topic: 'words', partition: 0, beforeOffset: 3 }]);
   const earliest = [{ topic: 'words', partition: 0, at: 'earliest' as const }];
   await until('the deletion', async () => (await listOffsets(to, earliest))[0]?.offset === 3);

@@ -16,7 +16,7 @@ import {
   type SourceInventory,
 } from './findings.ts';
 import { aclKey, quotaKey, type QuotaEntry } from './source-inventory.ts';
-import { checkStreamsState, lastKnownLostState } from './streams-state.ts';
+import { checkStreamsState, checkUnselectedApplications, lastKnownLostState } from './streams-state.ts';
 
 /** How each section is called in messages, and the option of `mirror alter` that selects more of it. */
 const sections = {
@@ -51,7 +51,8 @@ export function compareInventories(source: SourceInventory, local: LocalInventor
     ...(source.groups?.groups ?? []).flatMap((one) =>
       compareGroup(one, local.groups.get(one.groupId) ?? { error: 'it was not read' }, groupContext),
     ),
-    ...checkStreamsState(source.groups?.groups ?? [], status.name, groupContext.promoted),
+    ...(source.groups?.groups ?? []).flatMap((one) => checkStreamsState(one, status.name, groupContext.promoted)),
+    ...checkUnselectedApplications(status),
     ...compareAcls(source.acls?.acls ?? [], local),
     ...compareQuotas(source.quotas?.quotas ?? [], local),
   ];

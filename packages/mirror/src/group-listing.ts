@@ -24,8 +24,8 @@ export type Coverage = { readonly kind: 'complete' | 'unchecked' } | { readonly 
 export interface GroupListing {
   /** Includes every group that is selected by its full name, even if the source did not list it. */
   readonly groups: readonly SelectedGroup[];
-  /** The ids of all groups, selected or not. */
-  readonly allIds: ReadonlySet<string>;
+  /** The types of all groups, selected or not, by id. */
+  readonly types: ReadonlyMap<string, string>;
   readonly unselectedCount: number;
   readonly coverage: Coverage;
 }
@@ -46,7 +46,7 @@ export async function listSelectedGroups(source: Cluster, selection: Selection, 
     for (const { groupId, type, state } of listed) groups.set(groupId, { groupId, type, hasMembers: hasMembers(state) });
     return {
       groups: [...groups.values()].filter(({ groupId }) => isSelected(groupId, selection)),
-      allIds: new Set(groups.keys()),
+      types: new Map(Array.from(groups, ([groupId, { type }]) => [groupId, type])),
       unselectedCount: listed.filter(({ groupId }) => !isSelected(groupId, selection)).length,
       coverage: coverageOf(after, hasMoved),
     };

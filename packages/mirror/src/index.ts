@@ -20,7 +20,6 @@ export type { ScanProgress } from './scan-monitor.ts';
 export { topicConfigsError } from './source-denials.ts';
 export { describeSourcePage } from './source-inventory.ts';
 export { maxSourceSessions, SourceSessions, type MirrorSource } from './source-sessions.ts';
-export { lostStateMessage } from './streams-state.ts';
-export { internalTopicsByGroup, mayBeStreamsApplication } from './streams-topics.ts';
+export { findStreamsProblems } from './streams-problems.ts';
 export { fetchChunk } from './verify-records.ts';
 export { mirrorStatus, sourceIdleMs, verifyMirror, type Verification, type VerifyOptions } from './verify.ts';

@@ -18,8 +18,7 @@ import { listSelectedGroups } from './group-listing.ts';
 import { isSelected } from './names.ts';
 import { mustClearStartOffset, offsetToCommit, type CopiedOffset } from './offset-choice.ts';
 import { expectStableOffsets, groupOffsets } from './source-groups.ts';
-import { lostStateMessage } from './streams-state.ts';
-import { internalTopicsByGroup, mayBeStreamsApplication } from './streams-topics.ts';
+import { findStreamsProblems } from './streams-problems.ts';
 import type { GroupKey, LocalOffset, TopicCopy } from './target.ts';
 import { metadataPages, type SyncContext } from './topic-sync.ts';
 
@@ -43,7 +42,7 @@ interface Round extends SyncContext {
 
 interface CopyOptions {
   readonly isLast: boolean;
-  /** The names of the source's topics. With them, the Streams applications that would lose their state are reported. */
+  /** The names of the source's topics. With them, the Streams applications that are copied only in part are reported. */
   readonly sourceTopics?: readonly string[];
 }
 
@@ -73,7 +72,7 @@ export class OffsetCopier {
     if (copies.length === 0) return;
     const { source, target, definition, problems, signal } = context;
     const onSilent = (id: number): void => problems.add('group', '', `source broker ${id} did not list its groups`);
-    const { groups, allIds, coverage } = await listSelectedGroups(source, definition.groups, isLast ? {} : { onSilent });
+    const { groups, types, coverage } = await listSelectedGroups(source, definition.groups, isLast ? {} : { onSilent });
     if (coverage.kind === 'incomplete') {
       if (isLast) throw new KafkaError(ErrorCode.COORDINATOR_NOT_AVAILABLE, coverage.reason);
       problems.add('group', '', coverage.reason);
@@ -99,10 +98,19 @@ export class OffsetCopier {
         problems.add('group', groupId, `cannot copy the offsets of group ${groupId}: ${errorMessageOf(error)}`);
       }
     }
-    const internalTopics = internalTopicsByGroup(sourceTopics, allIds);
-    for (const { groupId } of groups.filter(mayBeStreamsApplication)) {
-      if (this.#groups.has(groupId)) reportLostState(context, groupId, internalTopics.get(groupId) ?? []);
-    }
+    const streamsProblems = await findStreamsProblems(source, {
+      topics: sourceTopics,
+      groups: types,
+      isGroupSelected: (groupId) => isSelected(groupId, definition.groups),
+      hasCopiedOffsets: (groupId) => this.#groups.has(groupId),
+      localNameOf: (name) => {
+        const localName = definition.prefix + name;
+        return isSelected(name, definition.topics) || target.topic(localName)?.copy?.mirror === definition.name
+          ? localName
+          : null;
+      },
+    });
+    for (const { kind, groupId, message } of streamsProblems) problems.add(kind, groupId, message);
     // A group that was not listed may still exist, and its history is what keeps its offsets from being moved back.
     if (coverage.kind === 'incomplete') return;
     const known = new Set(groups.map(({ groupId }) => groupId));
@@ -172,18 +180,6 @@ export class OffsetCopier {
     for (const [key, offset] of copied) history.copied.set(key, offset);
     if (mustRenew) history.renewedMs = nowMs;
   }
-}
-
-function reportLostState(
-  { target, definition, problems }: SyncContext,
-  groupId: string,
-  internalTopics: readonly string[],
-): void {
-  const lost = internalTopics
-    .map((name) => ({ name, localName: isSelected(name, definition.topics) ? definition.prefix + name : null }))
-    .filter(({ name, localName }) => localName !== name && target.topic(name) === null);
-  if (lost.length === 0) return;
-  problems.add('streams', groupId, lostStateMessage(groupId, lost));
 }
 
 function hasMembersMessage(groupId: string): string {

@@ -3,8 +3,9 @@
  */
 import { errorMessageOf } from '@jackdaw/base';
 import type { MirrorProblem } from '@jackdaw/client';
+import type { StreamsProblem } from './streams-problems.ts';
 
-export type ProblemKind = 'source' | 'topic' | 'config' | 'group' | 'streams' | 'acl' | 'quota' | 'promotion';
+export type ProblemKind = 'source' | 'topic' | 'config' | 'group' | 'acl' | 'quota' | 'promotion' | StreamsProblem['kind'];
 
 const maxProblems = 1_000;
 /** Messages quote the source's errors, which can have any length. */

@@ -23,14 +23,14 @@ const groupsPerChunk = 16;
 export async function describeSourceGroups(context: InventoryContext): Promise<InventoryPage> {
   const { source, definition, requested } = context;
   const selection = definition.copiesOffsets ? definition.groups : { included: [], excluded: [] };
-  const { groups, allIds, unselectedCount, coverage } = await listSelectedGroups(source, selection);
+  const { groups, types, unselectedCount, coverage } = await listSelectedGroups(source, selection);
   if (coverage.kind === 'incomplete') throw new KafkaError(ErrorCode.COORDINATOR_NOT_AVAILABLE, coverage.reason);
   const selected = new Map(groups.map((group) => [group.groupId, group]));
   const copies = grouped(
     context.copies.filter(({ name }) => requested?.has(name) ?? true),
     ({ sourceTopic }) => sourceTopic,
   );
-  const applications = new SourceApplications(context, allIds);
+  const applications = new SourceApplications(context, types);
   const describe = async (groupId: string): Promise<SourceGroup[]> => {
     const group = expectDefined(selected.get(groupId), 'only selected groups are described');
     const { type } = group;

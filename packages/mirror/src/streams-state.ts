@@ -1,87 +1,60 @@
 /**
- * Checks that Kafka Streams applications keep their state in a migration. One that resumes from its copied offsets without its
- * internal topics creates empty ones, and computes wrong results without an error.
+ * The part of a verification that checks that each Kafka Streams application resumes with the state that belongs to its offsets.
  */
 import type { MirrorStatus } from '@jackdaw/client';
 import { abridged } from './abridged.ts';
 import type { Finding } from './findings.ts';
 import type { SourceGroup } from './source-groups.ts';
-
-/** An internal topic that this cluster will not have under its name. `localName` is null if the mirror does not select it. */
-export interface LostTopic {
-  readonly name: string;
-  readonly localName: string | null;
-}
+import { isRenamed, lostStateMessage, lostTopics, type StreamsTopic } from './streams-problems.ts';
+import { possibleOwners } from './streams-topics.ts';
 
 const common = { code: 'streams-state', resolvedBy: 'operator' } as const;
 
-export function lostStateMessage(groupId: string, lost: readonly LostTopic[]): string {
-  return `group ${groupId} looks like a Kafka Streams application that would resume without its state: ${causeOf(lost)}`;
-}
-
-/** The group id needs no quotes in a command, because it is the start of a topic name. */
-function lostStateRemedy(mirror: string, groupId: string, lost: readonly LostTopic[]): string {
-  const patterns = new Set(lost.map(({ name }) => `'${groupId}-*${name.slice(name.lastIndexOf('-'))}'`));
-  const options = (option: string): string => [...patterns].map((pattern) => `${option} ${pattern}`).join(' ');
-  const copy = isRenamed(lost)
-    ? `copy them with a second mirror that has no prefix, and the options ${options('--topic')}`
-    : `select them with \`jackdaw mirror alter ${mirror} ${options('--add-topic')}\`, and remove any exclusion of them`;
-  const afresh = `\`jackdaw mirror alter ${mirror} --exclude-group ${groupId}\` and \`jackdaw group delete ${groupId}\``;
-  return `${copy}. To start the application afresh instead, run both ${afresh}, and delete any copies of its internal topics`;
-}
-
 /** `promoted` has the local names of the promoted topics. */
-export function checkStreamsState(groups: readonly SourceGroup[], mirror: string, promoted: ReadonlySet<string>): Finding[] {
+export function checkStreamsState(group: SourceGroup, mirror: string, promoted: ReadonlySet<string>): Finding[] {
+  const { groupId, offsets, streamsTopics } = group;
+  const subject = { ...common, resource: groupId, isPromoted: offsets.every(({ topic }) => promoted.has(topic)) };
   const findings: Finding[] = [];
-  const unchecked: string[] = [];
-  for (const { groupId, type, offsets, streamsTopics, mayHideStreamsTopics } of groups) {
-    const subject = { ...common, resource: groupId, isPromoted: offsets.every(({ topic }) => promoted.has(topic)) };
-    const lost = streamsTopics.filter(({ name, localName }) => localName !== name);
-    if (lost.some(({ isNameTaken }) => !isNameTaken)) {
-      const remedy = lostStateRemedy(mirror, groupId, lost);
-      findings.push({ ...subject, severity: 'difference', message: lostStateMessage(groupId, lost), remedy });
-    } else if (lost.length > 0) {
-      // Another mirror may have copied them.
-      const message = `group ${groupId} looks like a Kafka Streams application, and ${causeOf(lost)}`;
-      findings.push({
-        ...subject,
-        severity: 'warning',
-        message,
-        remedy: 'check that the topics of these names here hold its state',
-      });
-    }
-    if (!mayHideStreamsTopics) continue;
-    if (type === 'streams' && streamsTopics.length === 0) {
-      const message = `streams group ${groupId} may resume without its state: the source hides any internal topics it has`;
-      findings.push({ ...subject, severity: 'unknown', message, remedy: hiddenRemedy(`${groupId}-`) });
-    } else unchecked.push(groupId);
+  const lost = lostTopics(streamsTopics);
+  if (lost.length > 0) {
+    const remedy = lostStateRemedy(mirror, groupId, lost);
+    findings.push(asFarAsKnown(group, { ...subject, severity: 'difference', message: lostStateMessage(groupId, lost), remedy }));
   }
-  if (unchecked.length === 0) return findings;
-  const message = 'if any of these groups is a Kafka Streams application, the source may hide internal topics that it needs';
-  return [
-    ...findings,
-    {
-      ...common,
+  if (group.mayHideStreamsTopics) {
+    findings.push({
+      ...subject,
+      // An operator who has granted access to some of the internal topics knows about them, so a promotion may go ahead.
+      ...(streamsTopics.length > 0 && { code: 'hidden' }),
       severity: 'unknown',
-      code: 'hidden',
-      resource: '',
-      message: `${message}: ${abridged(unchecked)}`,
-      remedy: hiddenRemedy("each group's id"),
-    },
-  ];
+      message: `the source may hide internal topics of Kafka Streams application ${groupId}, which would resume without them`,
+      remedy: `grant the mirror's user DESCRIBE on the source cluster, or on the topics that start with ${groupId}-`,
+    });
+  }
+  return findings;
 }
 
-/** Reports the applications whose offsets and state a promotion of only some topics would take from different moments. */
-export function checkPromotedTogether(groups: readonly SourceGroup[]): Finding[] {
-  return groups
-    .filter(({ omittedStreamsTopics }) => omittedStreamsTopics.length > 0)
-    .map(({ groupId, omittedStreamsTopics }) => ({
-      ...common,
-      severity: 'difference',
-      resource: groupId,
-      message: `group ${groupId} looks like a Kafka Streams application: promote its input and internal topics together`,
-      remedy: `stop it at the source, and promote these topics too: ${omittedStreamsTopics.join(' ')}`,
-    }));
+/** Reports an application whose offsets and state a promotion of only some topics would take from different moments. */
+export function checkPromotedTogether(group: SourceGroup): Finding[] {
+  const { groupId, omittedStreamsTopics: omitted } = group;
+  if (omitted.length === 0) return [];
+  const message = `the input and internal topics of Kafka Streams application ${groupId} must be promoted together`;
+  const remedy = `stop it at the source, and promote these topics too: ${omitted.join(' ')}`;
+  return [asFarAsKnown(group, { ...common, severity: 'difference', resource: groupId, message, remedy })];
+}
+
+/** Reports the applications whose state is among the mirrored topics, although the mirror does not select their groups. */
+export function checkUnselectedApplications({ name, topics, problems }: MirrorStatus): Finding[] {
+  return problems.flatMap(({ kind, resource, message }): Finding[] => {
+    if (kind !== 'streams-offsets') return [];
+    const group = new Map([[resource, '']]);
+    const copies = topics.map(({ topic }) => topic).filter((topic) => possibleOwners(topic, group).length > 0);
+    if (copies.length === 0) return [];
+    const remedy =
+      `select the group (see \`jackdaw mirror alter --help\`). To start the application afresh instead, run ` +
+      `\`jackdaw mirror alter ${name} ${patternOptions('--exclude', resource, copies)}\`, and delete ${abridged(copies)} here`;
+    // The problem goes away with the next sync after the operator's change.
+    return [{ ...common, severity: 'difference', resolvedBy: 'mirror', resource, message, remedy }];
+  });
 }
 
 /** Without the source, the problems of the mirror's last sync still show which applications would lose their state. */
@@ -89,19 +62,28 @@ export function lastKnownLostState({ topics, problems }: MirrorStatus): Finding[
   if (topics.length === 0) return [];
   const remedy = 'reset the application before you start it here';
   return problems
-    .filter(({ kind }) => kind === 'streams')
+    .filter(({ kind }) => kind === 'streams-state')
     .map(({ resource, message }) => ({ ...common, severity: 'difference', resource, message, remedy }));
 }
 
-function isRenamed(lost: readonly LostTopic[]): boolean {
-  return lost.some(({ localName }) => localName !== null);
+/** Turns a finding into a warning if only the names of some topics suggest that the group is a Streams application. */
+function asFarAsKnown({ groupId, isStreamsApplication }: SourceGroup, finding: Finding): Finding {
+  if (isStreamsApplication) return finding;
+  return {
+    ...finding,
+    severity: 'warning',
+    message: `ignore this if group ${groupId} is a plain consumer group: ${finding.message}`,
+  };
 }
 
-function causeOf(lost: readonly LostTopic[]): string {
-  const names = abridged(lost.map(({ name, localName }) => (localName === null ? name : `${name} (${localName} here)`)));
-  return `the mirror ${isRenamed(lost) ? 'renames' : 'does not select'} its internal topics ${names}`;
+function lostStateRemedy(mirror: string, groupId: string, lost: readonly StreamsTopic[]): string {
+  if (isRenamed(lost)) return "mirror the application's input and internal topics together, in a mirror that has no prefix";
+  const names = lost.map(({ name }) => name);
+  const command = `jackdaw mirror alter ${mirror} ${patternOptions('--add-topic', groupId, names)}`;
+  return `run \`${command}\`. Remove any exclusion of these topics, and delete any that the application has created here`;
 }
 
-function hiddenRemedy(prefix: string): string {
-  return `grant the mirror's user DESCRIBE on the source cluster, or on the topics that start with ${prefix}`;
+/** Returns the option once for each kind of internal topic. The group id is part of a topic name, so it needs no escaping. */
+function patternOptions(option: string, groupId: string, topics: readonly string[]): string {
+  return [...new Set(topics.map((name) => `${option} '${groupId}-*${name.slice(name.lastIndexOf('-'))}'`))].join(' ');
 }

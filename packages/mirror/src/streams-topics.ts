@@ -1,9 +1,8 @@
 /**
- * Finds the internal topics of the Kafka Streams applications at a mirror's source. They are recognized by name, as in Kafka's
- * application reset tool, because a classic group does not report them.
+ * Finds the Kafka Streams applications at a mirror's source, and their internal topics. The topics are recognized by name, as in
+ * Kafka's application reset tool, because a classic group does not report them.
  */
-import { grouped } from '@jackdaw/base';
-import { listTopicsInPages, type Cluster } from '@jackdaw/client';
+import { fetchOffsets, KafkaError, listTopicsInPages, type Cluster } from '@jackdaw/client';
 import { ErrorCode } from '@jackdaw/protocol';
 import { storedTopics } from './source-page.ts';
 
@@ -11,44 +10,77 @@ const internalSuffix =
   /-(changelog|repartition|subscription-(registration|response)-topic|SUBSCRIPTION-(REGISTRATION|RESPONSE)-\d+-topic)$/;
 /** An application id is the start of a topic name, which has at most 249 characters. */
 const applicationId = /^[\w.-]{1,237}$/;
+/** Since Kafka 2.4, Streams commits each offset with this metadata: the version 1 or 2 and a timestamp, in Base64. */
+const streamsMetadata = /^A[Qfgv][A-Za-z\d+/]{10,}={0,2}$/;
+
+/** The type of every group at the source, by id. It is empty if the source does not report it. */
+export type GroupTypes = ReadonlyMap<string, string>;
 
 export interface InternalTopics {
-  /** By group id. */
-  readonly byGroup: ReadonlyMap<string | null, readonly string[]>;
-  /** Whether the topics that the mirror's user may not describe are included. */
-  readonly isExhaustive: boolean;
+  readonly names: readonly string[];
+  /** False if only the names suggest that the group is a Streams application. */
+  readonly isConfirmed: boolean;
 }
 
-/** Kafka Streams does not use the consumer protocol or share groups. The type is empty if the source does not report it. */
-export function mayBeStreamsApplication({ groupId, type }: { readonly groupId: string; readonly type: string }): boolean {
-  return type !== 'share' && type !== 'consumer' && applicationId.test(groupId);
+export function mayBeStreamsApplication(groupId: string, type: string | undefined): boolean {
+  return type !== undefined && type !== 'share' && type !== 'consumer' && applicationId.test(groupId);
 }
 
-/** Returns the group whose id is the topic's application id, or null. If both `app` and `app-v2` fit, the longer one wins. */
-export function applicationOf(topic: string, groupIds: ReadonlySet<string>): string | null {
-  const suffixStart = topic.search(internalSuffix);
-  for (let end = suffixStart - 2; end > 0; end--) {
-    if (topic[end] === '-' && groupIds.has(topic.slice(0, end))) return topic.slice(0, end);
+export async function isStreamsApplication(source: Cluster, groupId: string, type: string | undefined): Promise<boolean> {
+  if (type === 'streams') return true;
+  try {
+    return (await fetchOffsets(source, groupId)).some(({ metadata }) => streamsMetadata.test(metadata ?? ''));
+  } catch (error) {
+    const code = error instanceof KafkaError ? error.code : null;
+    if (code === ErrorCode.GROUP_AUTHORIZATION_FAILED || code === ErrorCode.GROUP_ID_NOT_FOUND) return false;
+    throw error;
   }
-  return null;
 }
 
-export function internalTopicsByGroup(topics: readonly string[], groupIds: ReadonlySet<string>): InternalTopics['byGroup'] {
-  const candidates = topics.filter((name) => internalSuffix.test(name));
-  return grouped(candidates.sort(), (name) => applicationOf(name, groupIds));
+/** Returns the groups whose internal topic this could be, such as `app-v2` and `app`. The longest id comes first. */
+export function possibleOwners(topic: string, groups: GroupTypes): string[] {
+  const owners: string[] = [];
+  for (let end = topic.search(internalSuffix) - 2; end > 0; end--) {
+    const groupId = topic.slice(0, end);
+    if (topic[end] === '-' && mayBeStreamsApplication(groupId, groups.get(groupId))) owners.push(groupId);
+  }
+  return owners;
 }
 
-/** Also searches the source's log directories, for the topics that the mirror's user may not describe. */
-export async function listInternalTopics(source: Cluster, groupIds: ReadonlySet<string>): Promise<InternalTopics> {
+/** Assigns each topic to the first of its possible owners that is a Streams application, or else to all of them. */
+export async function internalTopicsByGroup(
+  source: Cluster,
+  topics: readonly string[],
+  groups: GroupTypes,
+): Promise<Map<string, InternalTopics>> {
+  const byGroup = new Map<string, { names: string[]; isConfirmed: boolean }>();
+  for (const name of topics.filter((topic) => internalSuffix.test(topic)).sort()) {
+    const owners: { names: string[]; isConfirmed: boolean }[] = [];
+    for (const id of possibleOwners(name, groups)) {
+      const owner = byGroup.get(id) ?? { names: [], isConfirmed: await isStreamsApplication(source, id, groups.get(id)) };
+      byGroup.set(id, owner);
+      owners.push(owner);
+    }
+    const confirmed = owners.find(({ isConfirmed }) => isConfirmed);
+    for (const owner of confirmed === undefined ? owners : [confirmed]) owner.names.push(name);
+  }
+  return byGroup;
+}
+
+/** Also searches the log directories for topics that the source hides. `isExhaustive` is false if they cannot be listed. */
+export async function listInternalTopics(
+  source: Cluster,
+  groups: GroupTypes,
+): Promise<{ byGroup: Map<string, InternalTopics>; isExhaustive: boolean }> {
   const visible = new Set((await listTopicsInPages(source)).map(({ name }) => name));
   await source.fetchMetadata([]);
   const stored = await storedTopics(source, null);
-  const unlisted = [...(stored ?? [])].filter((name) => !visible.has(name) && applicationOf(name, groupIds) !== null);
+  const unlisted = [...(stored ?? [])].filter((name) => !visible.has(name) && possibleOwners(name, groups).length > 0);
   // A log directory may also be left over from a deleted topic.
   const hidden = (await source.fetchMetadata(unlisted)).topics
     .filter(({ errorCode }) => errorCode !== ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
     .map(({ name }) => name);
-  return { byGroup: internalTopicsByGroup([...visible, ...hidden], groupIds), isExhaustive: stored !== null };
+  return { byGroup: await internalTopicsByGroup(source, [...visible, ...hidden], groups), isExhaustive: stored !== null };
 }
 
 /** Whether the source would hide an internal topic of this group. Metadata checks the ACLs before it looks for the topic. */

@@ -17,11 +17,9 @@ import {
 } from '@jackdaw/client';
 import { topicConfigKeys, validateTopicConfig } from '@jackdaw/metadata';
 import {
-  internalTopicsByGroup,
+  findStreamsProblems,
   isSelected,
   listSelectedGroups,
-  lostStateMessage,
-  mayBeStreamsApplication,
   skippedSettings,
   topicConfigsError,
   type LocalConfigs,
@@ -49,7 +47,7 @@ export interface Preview {
   readonly topics: readonly PreviewedTopic[];
   /** The free space in this cluster's log directories, or null if a broker does not report it. */
   readonly freeBytes: number | null;
-  /** What could not be read about the source's groups, and the Streams applications that would lose their state. */
+  /** What could not be read about the source's groups, and the Streams applications that would be copied only in part. */
   readonly groupProblems: readonly string[];
 }
 
@@ -76,7 +74,7 @@ export async function preview(source: Cluster, target: Cluster, options: Preview
     const key = partitionKey(topic, partition);
     sizes.set(key, Math.max(sizeBytes, sizes.get(key) ?? 0));
   }
-  const { byTopic, applications, problems } = await previewGroups(source, options.groups);
+  const { byTopic, problems } = await previewGroups(source, options);
   const defaultReplicas = await defaultReplicationFactor(target);
   const topics: PreviewedTopic[] = [];
   for (const topic of await selectedTopics(source, options.topics, replicas)) {
@@ -94,12 +92,6 @@ export async function preview(source: Cluster, target: Cluster, options: Preview
       replicationFactor: Math.min(Math.max(defaultReplicas, partitions[0]?.replicas.length ?? 1), target.brokers.size),
       groups: (byTopic.get(name) ?? []).toSorted(),
     });
-  }
-  for (const groupId of new Set(topics.flatMap(({ groups }) => groups))) {
-    const lost = (applications.get(groupId) ?? [])
-      .map((name) => ({ name, localName: isSelected(name, options.topics) ? options.prefix + name : null }))
-      .filter(({ name, localName }) => localName !== name && !here.has(name));
-    if (lost.length > 0) problems.push(lostStateMessage(groupId, lost));
   }
   return { topics, freeBytes: freeBytesOf(await logDirsOf(target)), groupProblems: problems };
 }
@@ -149,11 +141,10 @@ async function oldFormat(source: Cluster, { name: topic, partitions }: TopicMeta
   return isOld ? 'it has records in a format older than Kafka 0.11; rewrite them with a newer client first' : null;
 }
 
-/** `applications` has the internal topics of the groups that may be Kafka Streams applications. */
 async function previewGroups(
   source: Cluster,
-  selection: Selection,
-): Promise<{ byTopic: Map<string, string[]>; applications: Map<string, readonly string[]>; problems: string[] }> {
+  { groups: selection, topics: topicSelection, prefix }: PreviewOptions,
+): Promise<{ byTopic: Map<string, string[]>; problems: string[] }> {
   const byTopic = new Map<string, string[]>();
   const problems: string[] = [];
   const onSilent = (id: number): void => void problems.push(`source broker ${id} did not list its groups`);
@@ -173,14 +164,20 @@ async function previewGroups(
   };
   for (let start = 0; start < groups.length; start += groupsAtOnce)
     await Promise.all(groups.slice(start, start + groupsAtOnce).map(read));
-  const internal = internalTopicsByGroup(
-    (await listTopics(source)).map(({ name }) => name),
-    listing?.allIds ?? new Set(),
-  );
-  const applications = new Map(
-    groups.filter(mayBeStreamsApplication).map(({ groupId }) => [groupId, internal.get(groupId) ?? []]),
-  );
-  return { byTopic, applications, problems };
+  const withOffsets = new Set([...byTopic].flatMap(([topic, ids]) => (isSelected(topic, topicSelection) ? ids : [])));
+  try {
+    const streamsProblems = await findStreamsProblems(source, {
+      topics: (await listTopics(source)).map(({ name }) => name),
+      groups: listing?.types ?? new Map(),
+      isGroupSelected: (groupId) => isSelected(groupId, selection),
+      hasCopiedOffsets: (groupId) => withOffsets.has(groupId),
+      localNameOf: (name) => (isSelected(name, topicSelection) ? prefix + name : null),
+    });
+    for (const { message } of streamsProblems) problems.push(message);
+  } catch (error) {
+    problems.push(`cannot check the Kafka Streams applications: ${errorMessageOf(error)}`);
+  }
+  return { byTopic, problems };
 }
 
 /** Returns each broker's log directories, or null for a broker that does not report them. */

@@ -84,13 +84,13 @@ export const describeMirrorSourceResponse = message(
       configs: array({ name: string, value: string }),
       /** The committed offsets, or a share group's start offsets, by local topic name. */
       offsets: array({ topic: string, partition: int32, offset: int64 }),
+      /** Whether the group's type or its offsets' metadata confirm what the following fields suggest. */
+      isStreamsApplication: boolean,
       /** The source's topics that are named like the internal topics of a Kafka Streams application with this id. */
       streamsTopics: array({
         name: string,
         /** Null if the mirror neither selects the topic nor has copied it. */
         localName: nullable(string),
-        /** Whether this cluster has a topic `name` that is not the mirror's copy. */
-        isNameTaken: boolean,
       }),
       /** Whether the source may have more of them, which it hides from the mirror's user. */
       mayHideStreamsTopics: boolean,
