@@ -103,6 +103,29 @@ test('state without its group fails verify and promote, until its topics are exc
   await untilComplete();
 });
 
+for (const [first, second] of [
+  ['words', 'count-totals-changelog'],
+  ['count-totals-changelog', 'words'],
+] as const) {
+  test(`${second} cannot be promoted if ${first} was promoted before the whole application was selected`, async (context) => {
+    const { source, to, expect } = await withApplication(context);
+    await mirror(to, { 'bootstrap.servers': source.bootstrapServers, topics: first, groups: 'none' });
+    await untilCaughtUp(to, 1);
+    await promote(to, first, 'finishing');
+    await expect(`alter old --add-topic ${second} --group count`, 0);
+    await untilCaughtUp(to, 1);
+    await expect(`promote old ${second}`, 1, new RegExp(`must be promoted together, but these already are: ${first}$`, 'm'));
+  });
+}
+
+test('an excluded group that the source does not let the mirror read may be an application', async (context) => {
+  const { source, from, to, expect } = await withApplication(context, withAuthorizer);
+  await createAcls(from, [allow('alice', 'ALL', 'GROUP:count')]);
+  await mirror(to, { 'bootstrap.servers': source.bootstrapServers, 'groups.exclude': 'count' });
+  await until('the problem', async () => (await mirrorStatus(to, 'old')).problems.some(({ resource }) => resource === 'count'));
+  await expect('verify old', 1, /group count, if it is a Kafka Streams application, would process its input again/);
+});
+
 test('verify is not complete while the source may hide internal topics', async (context) => {
   const { from, expect, start, untilComplete } = await withApplication(context, withAuthorizer);
   const everything = ['TOPIC:*', 'GROUP:*'] as const;

@@ -15,7 +15,7 @@ import {
 
 export type Application = Pick<
   DescribeMirrorSourceResponse['groups'][number],
-  'isStreamsApplication' | 'streamsTopics' | 'mayHideStreamsTopics' | 'omittedStreamsTopics'
+  'isStreamsApplication' | 'streamsTopics' | 'mayHideStreamsTopics' | 'omittedStreamsTopics' | 'promotedStreamsTopics'
 >;
 
 export const noApplication: Application = {
@@ -23,6 +23,7 @@ export const noApplication: Application = {
   streamsTopics: [],
   mayHideStreamsTopics: false,
   omittedStreamsTopics: [],
+  promotedStreamsTopics: [],
 };
 
 export class SourceApplications {
@@ -55,14 +56,17 @@ export class SourceApplications {
     const mirrored = copies.filter(({ copiedEndOffsets }) => copiedEndOffsets.length === 0);
     const uncopied = streamsTopics.filter(({ name, localName }) => localName === name && !this.#copies.has(name));
     const isStatePending = uncopied.length > 0 || mirrored.some(({ sourceTopic }) => internal.includes(sourceTopic));
+    const promoted = copies.filter(({ copiedEndOffsets }) => copiedEndOffsets.length > 0);
+    const isSplit = internal.length > 0 && mirrored.some(isRequested);
     const pending = isStatePending ? [...mirrored, ...uncopied] : [];
     const isConfirmed =
-      byGroup.get(groupId)?.isConfirmed ?? (!isExhaustive && (await isStreamsApplication(source, groupId, type)));
+      byGroup.get(groupId)?.isConfirmed ?? (!isExhaustive && (await isStreamsApplication(source, groupId, type)) === true);
     return {
       isStreamsApplication: isConfirmed,
       streamsTopics,
       mayHideStreamsTopics: isConfirmed && !isExhaustive && (await hidesInternalTopics(source, groupId)),
       omittedStreamsTopics: pending.filter((topic) => !isRequested(topic)).map(({ name }) => name),
+      promotedStreamsTopics: isSplit ? promoted.map(({ name }) => name) : [],
     };
   }
 }

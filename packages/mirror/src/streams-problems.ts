@@ -30,14 +30,16 @@ export interface StreamsProblem {
 export async function findStreamsProblems(source: Cluster, selection: StreamsSelection): Promise<StreamsProblem[]> {
   const problems: StreamsProblem[] = [];
   for (const [groupId, { names, isConfirmed }] of await internalTopicsByGroup(source, selection.topics, selection.groups)) {
-    if (!isConfirmed) continue;
+    if (isConfirmed === false) continue;
     const topics = names.map((name) => ({ name, localName: selection.localNameOf(name) }));
     const lost = lostTopics(topics);
     if (selection.isGroupSelected(groupId)) {
       if (lost.length === 0 || !selection.hasCopiedOffsets(groupId)) continue;
       problems.push({ kind: 'streams-state', groupId, message: lostStateMessage(groupId, lost) });
     } else if (lost.length < topics.length) {
-      const message = `Kafka Streams application ${groupId} would process its input again on top of its state`;
+      const subject =
+        isConfirmed === null ? `group ${groupId}, if it is a Kafka Streams application,` : `Kafka Streams application ${groupId}`;
+      const message = `${subject} would process its input again on top of its state`;
       problems.push({ kind: 'streams-offsets', groupId, message: `${message}: the mirror does not select its group` });
     }
   }

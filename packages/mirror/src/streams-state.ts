@@ -27,19 +27,29 @@ export function checkStreamsState(group: SourceGroup, mirror: string, promoted: 
       ...(streamsTopics.length > 0 && { code: 'hidden' }),
       severity: 'unknown',
       message: `the source may hide internal topics of Kafka Streams application ${groupId}, which would resume without them`,
-      remedy: `grant the mirror's user DESCRIBE on the source cluster, or on the topics that start with ${groupId}-`,
+      remedy: `grant the mirror's user DESCRIBE on the source cluster, or READ and DESCRIBE_CONFIGS on the topics ${groupId}-*`,
     });
   }
   return findings;
 }
 
 /** Reports an application whose offsets and state a promotion of only some topics would take from different moments. */
-export function checkPromotedTogether(group: SourceGroup): Finding[] {
-  const { groupId, omittedStreamsTopics: omitted } = group;
-  if (omitted.length === 0) return [];
-  const message = `the input and internal topics of Kafka Streams application ${groupId} must be promoted together`;
-  const remedy = `stop it at the source, and promote these topics too: ${omitted.join(' ')}`;
-  return [asFarAsKnown(group, { ...common, severity: 'difference', resource: groupId, message, remedy })];
+export function checkPromotedTogether(group: SourceGroup, mirror: string): Finding[] {
+  const { groupId, omittedStreamsTopics: omitted, promotedStreamsTopics: promoted } = group;
+  const rule = `the input and internal topics of Kafka Streams application ${groupId} must be promoted together`;
+  const difference = (message: string, remedy: string): Finding[] => [
+    asFarAsKnown(group, { ...common, severity: 'difference', resource: groupId, message, remedy }),
+  ];
+  if (promoted.length > 0) {
+    const remedy =
+      `stop it at the source, and run \`jackdaw mirror verify ${mirror}\`. If that finds no difference in its group ` +
+      'or its topics, promote the rest with --now. ' +
+      'Otherwise its offsets do not match its state: do the same, and reset the application here';
+    return difference(`${rule}, but these already are: ${abridged(promoted)}`, remedy);
+  }
+  return omitted.length === 0
+    ? []
+    : difference(rule, `stop it at the source, and promote these topics too: ${omitted.join(' ')}`);
 }
 
 /** Reports the applications whose state is among the mirrored topics, although the mirror does not select their groups. */
@@ -50,8 +60,9 @@ export function checkUnselectedApplications({ name, topics, problems }: MirrorSt
     const copies = topics.map(({ topic }) => topic).filter((topic) => possibleOwners(topic, group).length > 0);
     if (copies.length === 0) return [];
     const remedy =
-      `select the group (see \`jackdaw mirror alter --help\`). To start the application afresh instead, run ` +
-      `\`jackdaw mirror alter ${name} ${patternOptions('--exclude', resource, copies)}\`, and delete ${abridged(copies)} here`;
+      'select the group with --unexclude-group of `jackdaw mirror alter`, or with --group, which must repeat ' +
+      'the current groups. To start the application afresh instead, run ' +
+      `\`jackdaw mirror alter ${name} ${patternOptions('--exclude', resource, copies)}\`, and delete ${copies.join(' ')} here`;
     // The problem goes away with the next sync after the operator's change.
     return [{ ...common, severity: 'difference', resolvedBy: 'mirror', resource, message, remedy }];
   });
@@ -77,7 +88,10 @@ function asFarAsKnown({ groupId, isStreamsApplication }: SourceGroup, finding: F
 }
 
 function lostStateRemedy(mirror: string, groupId: string, lost: readonly StreamsTopic[]): string {
-  if (isRenamed(lost)) return "mirror the application's input and internal topics together, in a mirror that has no prefix";
+  if (isRenamed(lost)) {
+    const cleanup = 'Exclude them and its group from this mirror, and delete their prefixed copies';
+    return `mirror the application's input and internal topics together, in a mirror that has no prefix. ${cleanup}`;
+  }
   const names = lost.map(({ name }) => name);
   const command = `jackdaw mirror alter ${mirror} ${patternOptions('--add-topic', groupId, names)}`;
   return `run \`${command}\`. Remove any exclusion of these topics, and delete any that the application has created here`;

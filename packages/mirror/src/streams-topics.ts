@@ -17,22 +17,24 @@ const streamsMetadata = /^A[Qfgv][A-Za-z\d+/]{10,}={0,2}$/;
 export type GroupTypes = ReadonlyMap<string, string>;
 
 export interface InternalTopics {
-  readonly names: readonly string[];
-  /** False if only the names suggest that the group is a Streams application. */
-  readonly isConfirmed: boolean;
+  readonly names: string[];
+  /** False if only the names suggest that the group is a Streams application, and null if its offsets may not be read. */
+  readonly isConfirmed: boolean | null;
 }
 
 export function mayBeStreamsApplication(groupId: string, type: string | undefined): boolean {
   return type !== undefined && type !== 'share' && type !== 'consumer' && applicationId.test(groupId);
 }
 
-export async function isStreamsApplication(source: Cluster, groupId: string, type: string | undefined): Promise<boolean> {
+/** Returns null if the mirror's user may not describe the group. */
+export async function isStreamsApplication(source: Cluster, groupId: string, type: string | undefined): Promise<boolean | null> {
   if (type === 'streams') return true;
   try {
     return (await fetchOffsets(source, groupId)).some(({ metadata }) => streamsMetadata.test(metadata ?? ''));
   } catch (error) {
     const code = error instanceof KafkaError ? error.code : null;
-    if (code === ErrorCode.GROUP_AUTHORIZATION_FAILED || code === ErrorCode.GROUP_ID_NOT_FOUND) return false;
+    if (code === ErrorCode.GROUP_AUTHORIZATION_FAILED) return null;
+    if (code === ErrorCode.GROUP_ID_NOT_FOUND) return false;
     throw error;
   }
 }
@@ -53,15 +55,15 @@ export async function internalTopicsByGroup(
   topics: readonly string[],
   groups: GroupTypes,
 ): Promise<Map<string, InternalTopics>> {
-  const byGroup = new Map<string, { names: string[]; isConfirmed: boolean }>();
+  const byGroup = new Map<string, InternalTopics>();
   for (const name of topics.filter((topic) => internalSuffix.test(topic)).sort()) {
-    const owners: { names: string[]; isConfirmed: boolean }[] = [];
+    const owners: InternalTopics[] = [];
     for (const id of possibleOwners(name, groups)) {
       const owner = byGroup.get(id) ?? { names: [], isConfirmed: await isStreamsApplication(source, id, groups.get(id)) };
       byGroup.set(id, owner);
       owners.push(owner);
     }
-    const confirmed = owners.find(({ isConfirmed }) => isConfirmed);
+    const confirmed = owners.find(({ isConfirmed }) => isConfirmed === true);
     for (const owner of confirmed === undefined ? owners : [confirmed]) owner.names.push(name);
   }
   return byGroup;

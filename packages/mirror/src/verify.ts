@@ -60,7 +60,7 @@ export async function verifyMirror(cluster: Cluster, mirror: string, options: Ve
   const findings = [
     ...checkRequested(names ?? [], source, mirror),
     ...compareInventories(source, local),
-    ...(options.isForPromotion === true ? groups.flatMap(checkPromotedTogether) : []),
+    ...(options.isForPromotion === true ? groups.flatMap((group) => checkPromotedTogether(group, mirror)) : []),
     ...(await findLeftovers(cluster, source, local)),
   ];
   if (options.isForPromotion !== true || promotionObstacles(findings).length === 0)

@@ -96,6 +96,8 @@ export const describeMirrorSourceResponse = message(
       mayHideStreamsTopics: boolean,
       /** The application's unpromoted topics that the request does not name. Empty once its internal topics are promoted. */
       omittedStreamsTopics: array(string),
+      /** The application's promoted topics, if it has internal topics and the request covers some that are not promoted. */
+      promotedStreamsTopics: array(string),
     }),
     /** Enumerated values are given by name, such as `TOPIC` and `ALLOW`. */
     acls: array({
