@@ -5,6 +5,7 @@ import {
   commitOffsets,
   createAcls,
   deleteAcls,
+  deleteGroups,
   deleteRecords,
   deleteTopics,
   describeGroupLag,
@@ -124,6 +125,23 @@ test('an excluded group that the source does not let the mirror read may be an a
   await mirror(to, { 'bootstrap.servers': source.bootstrapServers, 'groups.exclude': 'count' });
   await until('the problem', async () => (await mirrorStatus(to, 'old')).problems.some(({ resource }) => resource === 'count'));
   await expect('verify old', 1, /group count, if it is a Kafka Streams application, would process its input again/);
+});
+
+test('an application that has consumed here before its promotion fails, until its group is deleted here', async (context) => {
+  const { to, expect, start, untilComplete } = await withApplication(context);
+  await start({ topics: 'words,count-totals-changelog' }, 2);
+  await commitOffsets(to, 'count', { offsets: [{ topic: 'words', partition: 0, offset: 3 }] });
+  await expect('promote old --timeout 2s', 1, /application count is ahead here/, /jackdaw group delete count/);
+  await deleteGroups(to, ['count']);
+  await untilComplete();
+  assert.equal((await fetchOffsets(to, 'count'))[0]?.offset, 1);
+});
+
+test('verify warns if the state is selected without the input', async (context) => {
+  const { source, to, expect, untilComplete } = await withApplication(context);
+  await mirror(to, { 'bootstrap.servers': source.bootstrapServers, topics: 'count-totals-changelog' });
+  await untilComplete();
+  await expect('verify old', 0, /^warning: .* inputs of Kafka Streams application count: words$/m, /--add-topic words/);
 });
 
 test('verify is not complete while the source may hide internal topics', async (context) => {

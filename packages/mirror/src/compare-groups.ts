@@ -52,7 +52,19 @@ export function compareGroup(source: SourceGroup, local: LocalGroup | Unreadable
 
   const warning = { severity: 'warning', resource, resolvedBy: 'operator' } as const;
   const ahead = positions.filter(({ here, offset }) => here !== undefined && here > offset);
-  if (ahead.length > 0) {
+  const hasState = source.isStreamsApplication && source.streamsTopics.length > 0;
+  if (hasState && ahead.some(({ topic }) => !context.promoted.has(topic))) {
+    const message = `Kafka Streams application ${resource} is ahead here, and its copied state lacks what it has processed here`;
+    findings.push({
+      severity: 'difference',
+      code: 'group-ahead',
+      resource,
+      message: `${message}: ${positionsText(ahead)}`,
+      remedy: `stop it here, delete its state directories, and run \`jackdaw group delete ${resource}\``,
+      // The mirror may have copied newer offsets since the source was read.
+      resolvedBy: 'mirror',
+    });
+  } else if (ahead.length > 0) {
     const message = `${group} is ahead here, and skips records unless it has consumed them here: ${positionsText(ahead)}`;
     findings.push({ ...warning, code: 'group-ahead', message, remedy: 'if it has not moved, reset its offsets here' });
   }

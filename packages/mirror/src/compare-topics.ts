@@ -227,7 +227,8 @@ function compareStarts(source: SourceTopic, copy: Copy, local: LocalTopic, statu
     const isShort = Math.min(start, endOffset) > startOffset;
     return isShort ? [`partition ${partition} starts at ${start} here, and at ${startOffset} there`] : [];
   });
-  if (details.length === 0) return [];
+  // Kafka Streams deletes the records that it has read from a repartition topic.
+  if (details.length === 0 || (isPromoted(copy) && copy.topic.endsWith('-repartition'))) return [];
   // After a promotion, each cluster applies the retention on its own schedule.
   const isExpected = isPromoted(copy) && !differingConfigs(source, local).some(({ name }) => retentionConfigs.has(name));
   return [

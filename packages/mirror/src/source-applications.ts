@@ -15,7 +15,12 @@ import {
 
 export type Application = Pick<
   DescribeMirrorSourceResponse['groups'][number],
-  'isStreamsApplication' | 'streamsTopics' | 'mayHideStreamsTopics' | 'omittedStreamsTopics' | 'promotedStreamsTopics'
+  | 'isStreamsApplication'
+  | 'streamsTopics'
+  | 'mayHideStreamsTopics'
+  | 'omittedStreamsTopics'
+  | 'promotedStreamsTopics'
+  | 'unselectedInputs'
 >;
 
 export const noApplication: Application = {
@@ -24,6 +29,7 @@ export const noApplication: Application = {
   mayHideStreamsTopics: false,
   omittedStreamsTopics: [],
   promotedStreamsTopics: [],
+  unselectedInputs: [],
 };
 
 export class SourceApplications {
@@ -42,7 +48,7 @@ export class SourceApplications {
   /** `inputs` are the source topics in which the group has offsets. Returns null unless the request concerns the application. */
   async describe({ groupId, type }: SelectedGroup, inputs: readonly string[]): Promise<Application | null> {
     const { source, definition, requested } = this.#context;
-    if (!mayBeStreamsApplication(groupId, type) || !inputs.some((name) => this.#copies.has(name))) return null;
+    if (!mayBeStreamsApplication(groupId, type) || inputs.length === 0) return null;
     this.#listing ??= listInternalTopics(source, this.#groups);
     const { byGroup, isExhaustive } = await this.#listing;
     const internal = byGroup.get(groupId)?.names ?? [];
@@ -61,7 +67,9 @@ export class SourceApplications {
     const pending = isStatePending ? [...mirrored, ...uncopied] : [];
     const isConfirmed =
       byGroup.get(groupId)?.isConfirmed ?? (!isExhaustive && (await isStreamsApplication(source, groupId, type)) === true);
+    const isUnselected = (name: string): boolean => !this.#copies.has(name) && !isSelected(name, definition.topics);
     return {
+      unselectedInputs: [...new Set(inputs)].filter((name) => isUnselected(name) && !internal.includes(name)),
       isStreamsApplication: isConfirmed,
       streamsTopics,
       mayHideStreamsTopics: isConfirmed && !isExhaustive && (await hidesInternalTopics(source, groupId)),

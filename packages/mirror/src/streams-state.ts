@@ -13,12 +13,24 @@ const common = { code: 'streams-state', resolvedBy: 'operator' } as const;
 /** `promoted` has the local names of the promoted topics. */
 export function checkStreamsState(group: SourceGroup, mirror: string, promoted: ReadonlySet<string>): Finding[] {
   const { groupId, offsets, streamsTopics } = group;
-  const subject = { ...common, resource: groupId, isPromoted: offsets.every(({ topic }) => promoted.has(topic)) };
+  const isPromoted = offsets.length > 0 && offsets.every(({ topic }) => promoted.has(topic));
+  const subject = { ...common, resource: groupId, isPromoted };
   const findings: Finding[] = [];
   const lost = lostTopics(streamsTopics);
   if (lost.length > 0) {
     const remedy = lostStateRemedy(mirror, groupId, lost);
     findings.push(asFarAsKnown(group, { ...subject, severity: 'difference', message: lostStateMessage(groupId, lost), remedy }));
+  }
+  // This is only a warning, because a group keeps its offsets in topics that the application no longer reads.
+  if (group.isStreamsApplication && group.unselectedInputs.length > 0) {
+    const message = `the mirror does not select these inputs of Kafka Streams application ${groupId}`;
+    const command = `jackdaw mirror alter ${mirror} --add-topic ${group.unselectedInputs.join(',')}`;
+    findings.push({
+      ...subject,
+      severity: 'warning',
+      message: `${message}: ${abridged(group.unselectedInputs)}`,
+      remedy: `if it still reads them, run \`${command}\` before you promote its topics`,
+    });
   }
   if (group.mayHideStreamsTopics) {
     findings.push({
@@ -60,8 +72,9 @@ export function checkUnselectedApplications({ name, topics, problems }: MirrorSt
     const copies = topics.map(({ topic }) => topic).filter((topic) => possibleOwners(topic, group).length > 0);
     if (copies.length === 0) return [];
     const remedy =
-      'select the group with --unexclude-group of `jackdaw mirror alter`, or with --group, which must repeat ' +
-      'the current groups. To start the application afresh instead, run ' +
+      `run \`jackdaw mirror alter ${name} --group ${resource}\`, with --group for each of the current groups too, ` +
+      `or \`jackdaw mirror alter ${name} --unexclude-group ${resource}\` if you have excluded it. ` +
+      'To start the application afresh instead, run ' +
       `\`jackdaw mirror alter ${name} ${patternOptions('--exclude', resource, copies)}\`, and delete ${copies.join(' ')} here`;
     // The problem goes away with the next sync after the operator's change.
     return [{ ...common, severity: 'difference', resolvedBy: 'mirror', resource, message, remedy }];
@@ -94,7 +107,11 @@ function lostStateRemedy(mirror: string, groupId: string, lost: readonly Streams
   }
   const names = lost.map(({ name }) => name);
   const command = `jackdaw mirror alter ${mirror} ${patternOptions('--add-topic', groupId, names)}`;
-  return `run \`${command}\`. Remove any exclusion of these topics, and delete any that the application has created here`;
+  return (
+    `run \`${command}\`, and remove any exclusion of these topics. If the application has run here without its state, ` +
+    'first delete its group, its internal topics and its state directories here. ' +
+    'If another mirror has already moved its state, exclude its group from this one instead'
+  );
 }
 
 /** Returns the option once for each kind of internal topic. The group id is part of a topic name, so it needs no escaping. */
