@@ -100,14 +100,16 @@ for (const [codec, level, sentCodec] of [
       const records = slowToCompress(sentCodec, bytes);
       const connections = await Promise.all(Array.from({ length: connectionCount }, () => broker.open()));
       broker.resetPeakRss();
-      const beforeBytes = broker.peakRssBytes;
+      const [beforeBytes, beforeMs] = [broker.peakRssBytes, broker.eventLoopCpuMs];
       const stallMs = await broker.longestStallMs(async () => {
         const results = await Promise.all(connections.map((connection) => produce(connection, { topic, records })));
         assert.deepEqual(new Set(results.map(({ errorCode }) => errorCode)), new Set([ErrorCode.NONE]));
       });
       const addedMebibytes = Math.round((broker.peakRssBytes - beforeBytes) / mebibyte);
       t.diagnostic(`${connectionCount} × ${bytes} bytes: ${addedMebibytes} MiB more, longest stall ${Math.round(stallMs)} ms`);
-      assert.ok(stallMs < maxStallMs, `${stallMs} ms of CPU time`);
+      // On a slow CPU, one small batch takes half the limit. Another client must still wait for only a few of the 20.
+      const shareMs = (broker.eventLoopCpuMs - beforeMs) / 4;
+      assert.ok(stallMs < Math.max(maxStallMs, shareMs), `${stallMs} ms of CPU time`);
       assert.ok(addedMebibytes < 350, `${addedMebibytes} MiB`);
     }
   });
