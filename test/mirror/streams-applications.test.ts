@@ -60,7 +60,7 @@ test('verify and promote fail until the internal topics are selected', async (co
   await expect('promote old words', 1, /promote these topics too: count-totals-changelog$/m);
   await expect('promote old count-totals-changelog', 1, /promote these topics too: words$/m);
   await expect('verify old words', 0);
-  await expect('promote old words count-totals-changelog', 0);
+  await expect('promote old words count-totals-changelog', 0, /delete the state directories/);
   await expect('delete old', 0);
 });
 
@@ -99,6 +99,7 @@ test('state without its group fails verify and promote, until its topics are exc
   );
   await expect('verify old', 1, reprocesses, /--exclude 'count-\*-changelog'.* delete count-totals-changelog here/);
   await expect('promote old --timeout 2s', 1, reprocesses);
+  await expect('verify old words', 0, /before you promote any topic that it reads, run .* --add-group count/);
   await expect('alter old --exclude count-*-changelog', 0);
   await deleteTopics(to, ['count-totals-changelog']);
   await untilComplete();
@@ -113,7 +114,7 @@ for (const [first, second] of [
     await mirror(to, { 'bootstrap.servers': source.bootstrapServers, topics: first, groups: 'none' });
     await untilCaughtUp(to, 1);
     await promote(to, first, 'finishing');
-    await expect(`alter old --add-topic ${second} --group count`, 0);
+    await expect(`alter old --add-topic ${second} --add-group count`, 0);
     await untilCaughtUp(to, 1);
     await expect(`promote old ${second}`, 1, new RegExp(`must be promoted together, but these already are: ${first}$`, 'm'));
   });

@@ -70,12 +70,13 @@ export function checkUnselectedApplications({ name, topics, problems }: MirrorSt
     if (kind !== 'streams-offsets') return [];
     const group = new Map([[resource, '']]);
     const copies = topics.map(({ topic }) => topic).filter((topic) => possibleOwners(topic, group).length > 0);
-    if (copies.length === 0) return [];
-    const remedy =
-      `run \`jackdaw mirror alter ${name} --group ${resource}\`, with --group for each of the current groups too, ` +
-      `or \`jackdaw mirror alter ${name} --unexclude-group ${resource}\` if you have excluded it. ` +
-      'To start the application afresh instead, run ' +
-      `\`jackdaw mirror alter ${name} ${patternOptions('--exclude', resource, copies)}\`, and delete ${copies.join(' ')} here`;
+    const select = `run \`jackdaw mirror alter ${name} --add-group ${resource}\`, and remove any exclusion of the group`;
+    if (copies.length === 0) {
+      const remedy = `before you promote any topic that it reads, ${select}`;
+      return topics.length === 0 ? [] : [{ ...common, severity: 'warning', resource, message, remedy }];
+    }
+    const exclude = `jackdaw mirror alter ${name} ${patternOptions('--exclude', resource, copies)}`;
+    const remedy = `${select}. To start the application afresh instead, run \`${exclude}\`, and delete ${copies.join(' ')} here`;
     // The problem goes away with the next sync after the operator's change.
     return [{ ...common, severity: 'difference', resolvedBy: 'mirror', resource, message, remedy }];
   });
@@ -88,6 +89,13 @@ export function lastKnownLostState({ topics, problems }: MirrorStatus): Finding[
   return problems
     .filter(({ kind }) => kind === 'streams-state')
     .map(({ resource, message }) => ({ ...common, severity: 'difference', resource, message, remedy }));
+}
+
+/** Returns the warning for a promotion of these topics, if any. A broker cannot check a client's local state. */
+export function stateDirectoryWarnings(topics: readonly string[], isForced: boolean): string[] {
+  if (!topics.some((topic) => topic.endsWith('-changelog'))) return [];
+  const warning = 'delete the state directories of Kafka Streams applications before you restart them here';
+  return [isForced ? `${warning}. If they were running at the source, they may still count some records twice` : warning];
 }
 
 /** Turns a finding into a warning if only the names of some topics suggest that the group is a Streams application. */

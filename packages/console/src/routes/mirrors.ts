@@ -13,6 +13,7 @@ import {
   type MirrorTopicStatus,
 } from '@jackdaw/client';
 import { ApiError, badRequest, fieldsOf, notFound, pageOf } from '@jackdaw/http';
+import { stateDirectoryWarnings } from '@jackdaw/mirror';
 import { grouped } from '@jackdaw/base';
 import type { MirroredTopicRow, MirrorRow, Mirrors } from '../contract.ts';
 import type { Call, Route } from '../http/call.ts';
@@ -168,13 +169,14 @@ async function promote(call: Call): Promise<{ topics: readonly string[]; warning
     );
   }
   const options = { topics: named ?? undefined, codecs: call.host.codecs };
-  const warnings = isNow ? [] : await call.withClient((cluster) => expectPromotable(cluster, mirror, options));
+  const remarks = isNow ? [] : await call.withClient((cluster) => expectPromotable(cluster, mirror, options));
   // The mirror may have created more topics during the verification.
   const topics = [...new Set(named ?? topicsOf(call, mirror))];
   const outcomes = await call.withClient((cluster) =>
     alterMirrorTopics(cluster, mirror, isNow ? 'promoteNow' : 'promote', topics),
   );
   expectAllApplied(outcomes, 'promotions were started');
+  const warnings = [...remarks, ...stateDirectoryWarnings(topics, isNow)];
   return warnings.length === 0 ? { topics } : { topics, warnings };
 }
 

@@ -32,6 +32,7 @@ export const command = defineCommand({
       .option('exclude', repeated('Add topics to the exclusions'))
       .option('unexclude', repeated('Remove topics from the exclusions'))
       .option('group', repeated('Replace the groups whose offsets are copied'))
+      .option('add-group', repeated('Add groups to those whose offsets are copied'))
       .option('exclude-group', repeated('Add groups to the exclusions'))
       .option('unexclude-group', repeated('Remove groups from the exclusions'))
       .option('acls', { type: 'boolean', describe: 'Copy ACLs; --no-acls stops copying them' })
@@ -44,11 +45,12 @@ export const command = defineCommand({
     if (args.acls === true) await expectAuthorizer(context.out, target, args.force);
     const before = await mirrorOverrides(target, name);
     const topics = args.topic && namesFrom([], args.topic).join(',');
+    const groups = args.group && namesFrom([], args.group).join(',');
     const values = new Map<string, string | number | boolean | undefined>([
       ['bytes.per.second', args.rate === undefined ? undefined : args.rate === 'none' ? -1 : parseBytes(args.rate, '--rate')],
       ['topics', editedList(topics ?? before.get('topics'), args['add-topic']) ?? topics],
       ['topics.exclude', editedList(before.get('topics.exclude'), args.exclude, args.unexclude)],
-      ['groups', args.group && namesFrom([], args.group).join(',')],
+      ['groups', editedList(groups ?? before.get('groups') ?? '*', args['add-group']) ?? groups],
       ['groups.exclude', editedList(before.get('groups.exclude'), args['exclude-group'], args['unexclude-group'])],
       ['acl.sync.enable', args.acls],
       ['quota.sync.enable', args.quotas],

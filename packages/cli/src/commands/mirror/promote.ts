@@ -3,7 +3,7 @@
  * idle and everything is copied, unless `--now` accepts losing the remainder.
  */
 import { alterMirrorTopics, type MirrorStatus } from '@jackdaw/client';
-import { abridged, mirrorStatus } from '@jackdaw/mirror';
+import { abridged, mirrorStatus, stateDirectoryWarnings } from '@jackdaw/mirror';
 import { defineCommand } from '../../command.ts';
 import { CommandError, UsageError, type ExitCode } from '../../failure.ts';
 import { flag } from '../../input/options.ts';
@@ -21,10 +21,6 @@ import {
 } from '../../mirror/promotion-checks.ts';
 import { waitUntilPromoted } from '../../mirror/promotion-wait.ts';
 import { printOutcomes } from '../../outcomes.ts';
-
-const streamsWarning =
-  'delete the state directories of Kafka Streams applications before you restart them here. ' +
-  'If they were running at the source, their state may still count some records twice';
 
 export const command = defineCommand({
   build: (yargs) => {
@@ -48,7 +44,6 @@ export const command = defineCommand({
     if (args.now) {
       const topics = expectSome(status);
       await confirmLoss(promotion, status);
-      if (topics.some((topic) => topic.endsWith('-changelog'))) context.out.warn(streamsWarning);
       return promote(promotion, 'promoteNow', topics);
     }
     expectRunning(status);
@@ -69,6 +64,7 @@ export const command = defineCommand({
 async function promote(promotion: Promotion, action: 'promote' | 'promoteNow', topics: readonly string[]): Promise<ExitCode> {
   const outcomes = await alterMirrorTopics(promotion.cluster, promotion.mirror, action, topics);
   const begun = outcomes.filter(({ error }) => error === undefined).map(({ name }) => name);
+  for (const warning of stateDirectoryWarnings(begun, action === 'promoteNow')) promotion.context.out.warn(warning);
   await waitUntilPromoted(promotion, begun);
   return printOutcomes(promotion.context.out, outcomes, { done: 'open to clients' });
 }
