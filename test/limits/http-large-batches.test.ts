@@ -11,6 +11,14 @@ let broker: HttpBroker;
 const values = (count: number): Buffer[] => times(count, () => Buffer.alloc(500_000, 'a'));
 const firstOffsetOf = ({ json }: Reply): number | undefined => (json as { offset: number }[])[0]?.offset;
 
+/** A request that waits 20 s for its turn gets a retriable error, which happens on a slow machine. */
+async function retryingIfBusy<T extends { readonly text: string }>(request: () => Promise<T>): Promise<T> {
+  for (let tries = 1; ; tries++) {
+    const reply = await request();
+    if (tries === 4 || !reply.text.includes('waited too long; retry')) return reply;
+  }
+}
+
 async function firstEvents(topic: string): Promise<number[]> {
   const offsets: number[] = [];
   for await (const { data } of broker.api('mallory').events(`/topics/${topic}/events?from=earliest&format=text`)) {
@@ -44,8 +52,8 @@ describe('large batches over HTTP on a broker with 1 GiB', { skip: skipUnlessLin
     const pages = await broker.console('mallory');
     const readAll = async (topic: string): Promise<void> => {
       const [read, page, offsets] = await Promise.all([
-        broker.api('mallory').request('GET', `/topics/${topic}/partitions/0/records?offset=100`),
-        pages.request('GET', `/api/v1/topics/${topic}/messages?limit=1`),
+        retryingIfBusy(() => broker.api('mallory').request('GET', `/topics/${topic}/partitions/0/records?offset=100`)),
+        retryingIfBusy(() => pages.request('GET', `/api/v1/topics/${topic}/messages?limit=1`)),
         firstEvents(topic),
       ]);
       assert.equal(firstOffsetOf(read), 100, read.text.slice(0, 300));
