@@ -51,7 +51,7 @@ const unselected = /application count would resume without its state: the mirror
 test('verify and promote fail until the internal topics are selected', async (context) => {
   const { to, expect, start, untilComplete } = await withApplication(context);
   await start({ topics: 'words' }, 1);
-  await expect('verify old', 1, unselected, /jackdaw mirror alter old --add-topic 'count-\*-changelog'/);
+  await expect('verify old', 1, unselected, /jackdaw mirror alter old --add-topic count-totals-changelog /);
   await expect('promote old words', 1, unselected);
   await expect('alter old --add-topic count-totals-*', 0);
   await untilCaughtUp(to, 2);
@@ -97,7 +97,7 @@ test('state without its group fails verify and promote, until its topics are exc
   await until('the problem', async () =>
     (await mirrorStatus(to, 'old')).problems.some(({ message }) => reprocesses.test(message)),
   );
-  await expect('verify old', 1, reprocesses, /--exclude 'count-\*-changelog'.* delete count-totals-changelog here/);
+  await expect('verify old', 1, reprocesses, /--exclude count-totals-changelog .* delete those topics here/);
   await expect('promote old --timeout 2s', 1, reprocesses);
   await expect('verify old words', 0, /before you promote any topic that it reads, run .* --add-group count/);
   await expect('alter old --exclude count-*-changelog', 0);
@@ -143,6 +143,31 @@ test('verify warns if the state is selected without the input', async (context) 
   await mirror(to, { 'bootstrap.servers': source.bootstrapServers, topics: 'count-totals-changelog' });
   await untilComplete();
   await expect('verify old', 0, /^warning: .* inputs of Kafka Streams application count: words$/m, /--add-topic words/);
+});
+
+test('an offset here in a partition where the source has none counts as ahead', async (context) => {
+  const { to, expect, start } = await withApplication(context);
+  await start({ topics: 'words,other,count-totals-changelog', groups: 'count' }, 3);
+  await commit(to, 'count', 'other', '');
+  await expect('verify old', 1, /application count is ahead here.*: other-0 at 1$/m);
+});
+
+test('state cannot be promoted without the offsets in an input that is already here', async (context) => {
+  const { source, target, to, expect } = await withApplication(context);
+  await target.createTopic('words', { partitions: 1 });
+  await mirror(to, { 'bootstrap.servers': source.bootstrapServers, topics: 'count-totals-changelog' });
+  await untilCaughtUp(to, 1);
+  await expect('promote old', 1, /application count has offsets that this mirror does not copy.*: words-0 at 1$/m);
+  await commit(to, 'count', 'words', '');
+  await expect('promote old', 0);
+});
+
+test('an unselected application does not block the promotion of one whose id starts with its id', async (context) => {
+  const { source, to, expect } = await withApplication(context);
+  await mirror(to, { 'bootstrap.servers': source.bootstrapServers, groups: 'count-v2' });
+  await until('the problem', async () => (await mirrorStatus(to, 'old')).problems.some(({ resource }) => resource === 'count'));
+  await expect('verify old', 1, /--exclude count-totals-changelog /);
+  await expect('promote old other count-v2-totals-changelog', 0);
 });
 
 test('verify is not complete while the source may hide internal topics', async (context) => {

@@ -6,6 +6,7 @@ import { ErrorCode } from '@jackdaw/protocol';
 import { abridged } from './abridged.ts';
 import { localUnreadable, reportedProblem, waitRemedy, type Finding, type LocalGroup, type Unreadable } from './findings.ts';
 import type { SourceGroup } from './source-groups.ts';
+import { compareStreamsOffsets } from './streams-offsets.ts';
 
 export interface GroupContext {
   readonly status: MirrorStatus;
@@ -29,7 +30,7 @@ export function compareGroup(source: SourceGroup, local: LocalGroup | Unreadable
   // A copied offset never lies beyond the copied records. If records are missing, the topic's finding says so.
   const expected = ({ topic, partition, offset }: Position): number =>
     Math.min(offset, context.ends.get(topic)?.get(partition) ?? Infinity);
-  const findings: Finding[] = [];
+  const findings = compareStreamsOffsets(source, local, context.status);
   const addDifference = (code: Finding['code'], summary: string, all: readonly Position[]): void => {
     for (const isPromoted of [false, true]) {
       const some = all.filter(({ topic }) => context.promoted.has(topic) === isPromoted);
@@ -52,19 +53,7 @@ export function compareGroup(source: SourceGroup, local: LocalGroup | Unreadable
 
   const warning = { severity: 'warning', resource, resolvedBy: 'operator' } as const;
   const ahead = positions.filter(({ here, offset }) => here !== undefined && here > offset);
-  const hasState = source.isStreamsApplication && source.streamsTopics.length > 0;
-  if (hasState && ahead.some(({ topic }) => !context.promoted.has(topic))) {
-    const message = `Kafka Streams application ${resource} is ahead here, and its copied state lacks what it has processed here`;
-    findings.push({
-      severity: 'difference',
-      code: 'group-ahead',
-      resource,
-      message: `${message}: ${positionsText(ahead)}`,
-      remedy: `stop it here, delete its state directories, and run \`jackdaw group delete ${resource}\``,
-      // The mirror may have copied newer offsets since the source was read.
-      resolvedBy: 'mirror',
-    });
-  } else if (ahead.length > 0) {
+  if (ahead.length > 0 && !findings.some(({ code }) => code === 'streams-state')) {
     const message = `${group} is ahead here, and skips records unless it has consumed them here: ${positionsText(ahead)}`;
     findings.push({ ...warning, code: 'group-ahead', message, remedy: 'if it has not moved, reset its offsets here' });
   }

@@ -52,7 +52,7 @@ export function compareInventories(source: SourceInventory, local: LocalInventor
       compareGroup(one, local.groups.get(one.groupId) ?? { error: 'it was not read' }, groupContext),
     ),
     ...(source.groups?.groups ?? []).flatMap((one) => checkStreamsState(one, status.name, groupContext.promoted)),
-    ...checkUnselectedApplications(status),
+    ...checkUnselectedApplications(status, source.groups?.groups ?? []),
     ...compareAcls(source.acls?.acls ?? [], local),
     ...compareQuotas(source.quotas?.quotas ?? [], local),
   ];

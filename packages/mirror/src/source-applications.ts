@@ -13,14 +13,16 @@ import {
   type GroupTypes,
 } from './streams-topics.ts';
 
+type Group = DescribeMirrorSourceResponse['groups'][number];
+
 export type Application = Pick<
-  DescribeMirrorSourceResponse['groups'][number],
+  Group,
   | 'isStreamsApplication'
   | 'streamsTopics'
   | 'mayHideStreamsTopics'
   | 'omittedStreamsTopics'
   | 'promotedStreamsTopics'
-  | 'unselectedInputs'
+  | 'unselectedOffsets'
 >;
 
 export const noApplication: Application = {
@@ -29,7 +31,7 @@ export const noApplication: Application = {
   mayHideStreamsTopics: false,
   omittedStreamsTopics: [],
   promotedStreamsTopics: [],
-  unselectedInputs: [],
+  unselectedOffsets: [],
 };
 
 export class SourceApplications {
@@ -45,9 +47,10 @@ export class SourceApplications {
     this.#copies = new Map(context.copies.map((copy) => [copy.sourceTopic, copy]));
   }
 
-  /** `inputs` are the source topics in which the group has offsets. Returns null unless the request concerns the application. */
-  async describe({ groupId, type }: SelectedGroup, inputs: readonly string[]): Promise<Application | null> {
-    const { source, definition, requested } = this.#context;
+  /** `offsets` are all of the group's, by source topic. Returns null unless the request concerns the application. */
+  async describe({ groupId, type }: SelectedGroup, offsets: Group['offsets']): Promise<Application | null> {
+    const { source, definition, requested, hasLocalTopic } = this.#context;
+    const inputs = offsets.map(({ topic }) => topic);
     if (!mayBeStreamsApplication(groupId, type) || inputs.length === 0) return null;
     this.#listing ??= listInternalTopics(source, this.#groups);
     const { byGroup, isExhaustive } = await this.#listing;
@@ -69,7 +72,9 @@ export class SourceApplications {
       byGroup.get(groupId)?.isConfirmed ?? (!isExhaustive && (await isStreamsApplication(source, groupId, type)) === true);
     const isUnselected = (name: string): boolean => !this.#copies.has(name) && !isSelected(name, definition.topics);
     return {
-      unselectedInputs: [...new Set(inputs)].filter((name) => isUnselected(name) && !internal.includes(name)),
+      unselectedOffsets: (isConfirmed ? offsets : [])
+        .filter(({ topic }) => isUnselected(topic) && !internal.includes(topic))
+        .map((one) => ({ ...one, existsHere: hasLocalTopic(one.topic) })),
       isStreamsApplication: isConfirmed,
       streamsTopics,
       mayHideStreamsTopics: isConfirmed && !isExhaustive && (await hidesInternalTopics(source, groupId)),

@@ -37,10 +37,7 @@ export async function describeSourceGroups(context: InventoryContext): Promise<I
     try {
       const all = await groupOffsets(source, groupId, type);
       const offsets = all.flatMap((one) => (copies.get(one.topic) ?? []).map(({ name }) => ({ ...one, topic: name })));
-      const application = await applications.describe(
-        group,
-        all.map(({ topic }) => topic),
-      );
+      const application = await applications.describe(group, all);
       if (offsets.length === 0 && application === null) return [];
       if (type !== 'share') await expectStableOffsets(source, groupId, copies);
       // A source that does not report group types has no group configs either.

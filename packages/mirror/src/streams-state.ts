@@ -18,19 +18,8 @@ export function checkStreamsState(group: SourceGroup, mirror: string, promoted: 
   const findings: Finding[] = [];
   const lost = lostTopics(streamsTopics);
   if (lost.length > 0) {
-    const remedy = lostStateRemedy(mirror, groupId, lost);
+    const remedy = lostStateRemedy(mirror, lost);
     findings.push(asFarAsKnown(group, { ...subject, severity: 'difference', message: lostStateMessage(groupId, lost), remedy }));
-  }
-  // This is only a warning, because a group keeps its offsets in topics that the application no longer reads.
-  if (group.isStreamsApplication && group.unselectedInputs.length > 0) {
-    const message = `the mirror does not select these inputs of Kafka Streams application ${groupId}`;
-    const command = `jackdaw mirror alter ${mirror} --add-topic ${group.unselectedInputs.join(',')}`;
-    findings.push({
-      ...subject,
-      severity: 'warning',
-      message: `${message}: ${abridged(group.unselectedInputs)}`,
-      remedy: `if it still reads them, run \`${command}\` before you promote its topics`,
-    });
   }
   if (group.mayHideStreamsTopics) {
     findings.push({
@@ -54,9 +43,8 @@ export function checkPromotedTogether(group: SourceGroup, mirror: string): Findi
   ];
   if (promoted.length > 0) {
     const remedy =
-      `stop it at the source, and run \`jackdaw mirror verify ${mirror}\`. If that finds no difference in its group ` +
-      'or its topics, promote the rest with --now. ' +
-      'Otherwise its offsets do not match its state: do the same, and reset the application here';
+      `stop it at the source, and run \`jackdaw mirror verify ${mirror}\`. If its group's offsets differ, set them here to the ` +
+      "source's. Then promote the rest with --now. If a promoted internal topic lacks records, also reset the application here";
     return difference(`${rule}, but these already are: ${abridged(promoted)}`, remedy);
   }
   return omitted.length === 0
@@ -65,18 +53,25 @@ export function checkPromotedTogether(group: SourceGroup, mirror: string): Findi
 }
 
 /** Reports the applications whose state is among the mirrored topics, although the mirror does not select their groups. */
-export function checkUnselectedApplications({ name, topics, problems }: MirrorStatus): Finding[] {
+export function checkUnselectedApplications(
+  { name, topics, problems }: MirrorStatus,
+  selected: readonly SourceGroup[],
+): Finding[] {
+  const applications = selected.filter(({ isStreamsApplication }) => isStreamsApplication);
+  const ofOthers = new Set(applications.flatMap(({ streamsTopics }) => streamsTopics.map((topic) => topic.name)));
   return problems.flatMap(({ kind, resource, message }): Finding[] => {
     if (kind !== 'streams-offsets') return [];
     const group = new Map([[resource, '']]);
-    const copies = topics.map(({ topic }) => topic).filter((topic) => possibleOwners(topic, group).length > 0);
+    const copies = topics
+      .map(({ topic }) => topic)
+      .filter((topic) => !ofOthers.has(topic) && possibleOwners(topic, group).length > 0);
     const select = `run \`jackdaw mirror alter ${name} --add-group ${resource}\`, and remove any exclusion of the group`;
     if (copies.length === 0) {
       const remedy = `before you promote any topic that it reads, ${select}`;
       return topics.length === 0 ? [] : [{ ...common, severity: 'warning', resource, message, remedy }];
     }
-    const exclude = `jackdaw mirror alter ${name} ${patternOptions('--exclude', resource, copies)}`;
-    const remedy = `${select}. To start the application afresh instead, run \`${exclude}\`, and delete ${copies.join(' ')} here`;
+    const exclude = `jackdaw mirror alter ${name} --exclude ${copies.join(',')}`;
+    const remedy = `${select}. To start the application afresh instead, run \`${exclude}\`, and delete those topics here`;
     // The problem goes away with the next sync after the operator's change.
     return [{ ...common, severity: 'difference', resolvedBy: 'mirror', resource, message, remedy }];
   });
@@ -108,21 +103,16 @@ function asFarAsKnown({ groupId, isStreamsApplication }: SourceGroup, finding: F
   };
 }
 
-function lostStateRemedy(mirror: string, groupId: string, lost: readonly StreamsTopic[]): string {
+function lostStateRemedy(mirror: string, lost: readonly StreamsTopic[]): string {
   if (isRenamed(lost)) {
     const cleanup = 'Exclude them and its group from this mirror, and delete their prefixed copies';
     return `mirror the application's input and internal topics together, in a mirror that has no prefix. ${cleanup}`;
   }
   const names = lost.map(({ name }) => name);
-  const command = `jackdaw mirror alter ${mirror} ${patternOptions('--add-topic', groupId, names)}`;
+  const command = `jackdaw mirror alter ${mirror} --add-topic ${names.join(',')}`;
   return (
     `run \`${command}\`, and remove any exclusion of these topics. If the application has run here without its state, ` +
     'first delete its group, its internal topics and its state directories here. ' +
     'If another mirror has already moved its state, exclude its group from this one instead'
   );
-}
-
-/** Returns the option once for each kind of internal topic. The group id is part of a topic name, so it needs no escaping. */
-function patternOptions(option: string, groupId: string, topics: readonly string[]): string {
-  return [...new Set(topics.map((name) => `${option} '${groupId}-*${name.slice(name.lastIndexOf('-'))}'`))].join(' ');
 }

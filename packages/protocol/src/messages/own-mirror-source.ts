@@ -98,8 +98,8 @@ export const describeMirrorSourceResponse = message(
       omittedStreamsTopics: array(string),
       /** The application's promoted topics, if it has internal topics and the request covers some that are not promoted. */
       promotedStreamsTopics: array(string),
-      /** The topics other than internal ones in which the group has offsets, and which the mirror does not select. */
-      unselectedInputs: array(string),
+      /** The application's offsets in topics, other than internal ones, that the mirror does not select. */
+      unselectedOffsets: array({ topic: string, partition: int32, offset: int64, existsHere: boolean }),
     }),
     /** Enumerated values are given by name, such as `TOPIC` and `ALLOW`. */
     acls: array({
