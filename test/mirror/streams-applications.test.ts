@@ -138,11 +138,13 @@ test('an application that has consumed here before its promotion fails, until it
   assert.equal((await fetchOffsets(to, 'count'))[0]?.offset, 1);
 });
 
-test('verify warns if the state is selected without the input', async (context) => {
+test('state cannot be promoted without its input', async (context) => {
   const { source, to, expect, untilComplete } = await withApplication(context);
   await mirror(to, { 'bootstrap.servers': source.bootstrapServers, topics: 'count-totals-changelog' });
+  await untilCaughtUp(to, 1);
+  await expect('promote old', 1, /^difference: .* inputs of Kafka Streams application count: words$/m, /--add-topic words/);
+  await expect('alter old --add-topic words', 0);
   await untilComplete();
-  await expect('verify old', 0, /^warning: .* inputs of Kafka Streams application count: words$/m, /--add-topic words/);
 });
 
 test('an offset here in a partition where the source has none counts as ahead', async (context) => {
@@ -167,6 +169,10 @@ test('an unselected application does not block the promotion of one whose id sta
   await mirror(to, { 'bootstrap.servers': source.bootstrapServers, groups: 'count-v2' });
   await until('the problem', async () => (await mirrorStatus(to, 'old')).problems.some(({ resource }) => resource === 'count'));
   await expect('verify old', 1, /--exclude count-totals-changelog /);
+  await expect('alter old --group none', 0);
+  await until('both problems', async () => (await mirrorStatus(to, 'old')).problems.length === 2);
+  await expect('verify old', 1, /--exclude count-totals-changelog /, /--exclude count-v2-totals-changelog /);
+  await expect('alter old --group count-v2', 0);
   await expect('promote old other count-v2-totals-changelog', 0);
 });
 

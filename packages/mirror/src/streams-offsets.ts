@@ -41,14 +41,14 @@ export function compareStreamsOffsets(source: SourceGroup, local: LocalGroup, st
       remedy: 'stop it at the source, and set the same offsets here; see `jackdaw group reset-offsets --help`',
     });
   }
-  // This is only a warning, because a group keeps its offsets in topics that the application no longer reads.
   const absent = [...new Set(uncopied.filter(({ existsHere }) => !existsHere).map(({ topic }) => topic))];
   if (absent.length > 0) {
     findings.push({
       ...common,
-      severity: 'warning',
       message: `the mirror does not select these inputs of ${subject}: ${abridged(absent)}`,
-      remedy: `if it still reads them, run \`jackdaw mirror alter ${status.name} --add-topic ${absent.join(',')}\``,
+      remedy:
+        `run \`jackdaw mirror alter ${status.name} --add-topic ${absent.join(',')}\`, and remove any exclusion ` +
+        "of these topics. If it no longer reads them, delete the group's offsets in them at the source",
     });
   }
   return findings;

@@ -59,12 +59,12 @@ export function checkUnselectedApplications(
 ): Finding[] {
   const applications = selected.filter(({ isStreamsApplication }) => isStreamsApplication);
   const ofOthers = new Set(applications.flatMap(({ streamsTopics }) => streamsTopics.map((topic) => topic.name)));
-  return problems.flatMap(({ kind, resource, message }): Finding[] => {
-    if (kind !== 'streams-offsets') return [];
-    const group = new Map([[resource, '']]);
+  const reported = problems.filter(({ kind }) => kind === 'streams-offsets');
+  const unselected = new Map(reported.map(({ resource }) => [resource, '']));
+  return reported.flatMap(({ resource, message }): Finding[] => {
     const copies = topics
       .map(({ topic }) => topic)
-      .filter((topic) => !ofOthers.has(topic) && possibleOwners(topic, group).length > 0);
+      .filter((topic) => !ofOthers.has(topic) && possibleOwners(topic, unselected)[0] === resource);
     const select = `run \`jackdaw mirror alter ${name} --add-group ${resource}\`, and remove any exclusion of the group`;
     if (copies.length === 0) {
       const remedy = `before you promote any topic that it reads, ${select}`;
@@ -112,7 +112,6 @@ function lostStateRemedy(mirror: string, lost: readonly StreamsTopic[]): string 
   const command = `jackdaw mirror alter ${mirror} --add-topic ${names.join(',')}`;
   return (
     `run \`${command}\`, and remove any exclusion of these topics. If the application has run here without its state, ` +
-    'first delete its group, its internal topics and its state directories here. ' +
-    'If another mirror has already moved its state, exclude its group from this one instead'
+    'first delete its group, its internal topics and its state directories here'
   );
 }
