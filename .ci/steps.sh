@@ -18,8 +18,7 @@ step "lint and format" 5 npm run --silent lint
 step "tests" 15 npm test
 step "simulator: a few seeds" 5 program $sim --seeds 30 --first-seed 1 --jobs 2 --check-determinism 15
 step "faults: a killed leader and controller" 4 program $faults --only kill-leader,kill-controller --cycles 1 --seed 1 --slack 3
-background_step "upgrade from 0.3.0" 10 bash test/upgrade/run.sh 488844ea
-step "clients in Python" 8 bash test/clients/python/run.sh
+step "upgrade from 0.3.0" 10 bash test/upgrade/run.sh 488844ea
 
 suite slow 'test files that are too slow for npm test'
 step "slow tests: part 1" 30 node scripts/run-tests.mjs --slow --test-shard=1/4
@@ -64,6 +63,7 @@ step "fuzz: a live broker" 10 program dist/test/hardening/fuzz-live.js 100000
 
 suite clients "Kafka's Java tools, and client libraries in several languages and versions"
 step "Kafka's Java tools" 16 bash test/clients/java/run.sh
+step "clients in Python" 8 bash test/clients/python/run.sh
 step "client telemetry in the console" 10 program dist/test/clients/telemetry.js
 step "Kafka Streams in a streams group" 10 program dist/test/clients/streams/main.js
 step "client matrix: a slice" 8 program dist/test/clients/matrix/main.js --slice --minutes 5
