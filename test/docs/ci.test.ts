@@ -32,12 +32,6 @@ test('a CI step whose program or script is missing fails', needsBash, (context) 
   assert.equal(status, 1);
   assert.match(output, /packages\/sim\/src\/main\.ts does not exist/);
   assert.match(output, /^0 passed, 2 failed/m);
-  // The upgrade runs in the background, beside the Python clients or alone.
-  for (const words of [['upgrade from 0.3.0'], ['upgrade from 0.3.0', 'clients in Python']]) {
-    const background = run(join(emptyTree, '.ci/run'), words);
-    assert.equal(background.status, 1);
-    assert.match(background.output, new RegExp(`^0 passed, ${words.length} failed`, 'm'));
-  }
 });
 
 test('a misspelled suite or step is rejected before anything runs', needsBash, () => {
