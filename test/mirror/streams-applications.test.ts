@@ -120,6 +120,20 @@ for (const [first, second] of [
   });
 }
 
+test('alter warns if an exclusion covers an added topic or group', async (context) => {
+  const { expect, start } = await withApplication(context);
+  await start({ topics: 'words', 'topics.exclude': 'count-*,other', 'groups.exclude': 'count-v2' }, 1);
+  await expect(
+    'alter old --add-topic count-totals-* --add-group count-v2',
+    0,
+    /topic count-totals-\* is still excluded; .* --unexclude 'count-\*'$/m,
+    /group count-v2 is still excluded; .* --unexclude-group count-v2$/m,
+  );
+  for (const options of ['--add-topic other --unexclude other', '--add-topic co*', '--add-group count']) {
+    assert.doesNotMatch((await expect(`alter old ${options}`, 0)).text, /still excluded/);
+  }
+});
+
 test('an excluded group that the source does not let the mirror read may be an application', async (context) => {
   const { source, from, to, expect } = await withApplication(context, withAuthorizer);
   await createAcls(from, [allow('alice', 'ALL', 'GROUP:count')]);

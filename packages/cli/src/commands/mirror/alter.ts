@@ -3,12 +3,13 @@
  */
 import { pushAll } from '@jackdaw/base';
 import { describeConfigs, describeMirrorSource, UnsupportedError, type Cluster, type ConfigChange } from '@jackdaw/client';
-import { mirrorStatus } from '@jackdaw/mirror';
+import { isSelected, mirrorStatus } from '@jackdaw/mirror';
 import { zeroUuid } from '@jackdaw/protocol';
 import { defineCommand, type Context } from '../../command.ts';
 import { CommandError, UsageError } from '../../failure.ts';
 import { duration, flag, namesFrom, repeated, text } from '../../input/options.ts';
 import { parseBytes } from '../../input/quantities.ts';
+import { shellQuote } from '../../invocation.ts';
 import { expectAuthorizer } from '../../mirror/authorizer-check.ts';
 import { changeMirror, expectMirror, mirrorOverrides } from '../../mirror/change-mirror.ts';
 import { mirrorSettings } from '../../mirror/connection-keys.ts';
@@ -46,12 +47,14 @@ export const command = defineCommand({
     const before = await mirrorOverrides(target, name);
     const topics = args.topic && namesFrom([], args.topic).join(',');
     const groups = args.group && namesFrom([], args.group).join(',');
+    const topicExclusions = editedList(before.get('topics.exclude'), args.exclude, args.unexclude);
+    const groupExclusions = editedList(before.get('groups.exclude'), args['exclude-group'], args['unexclude-group']);
     const values = new Map<string, string | number | boolean | undefined>([
       ['bytes.per.second', args.rate === undefined ? undefined : args.rate === 'none' ? -1 : parseBytes(args.rate, '--rate')],
       ['topics', editedList(topics ?? before.get('topics'), args['add-topic']) ?? topics],
-      ['topics.exclude', editedList(before.get('topics.exclude'), args.exclude, args.unexclude)],
+      ['topics.exclude', topicExclusions],
       ['groups', editedList(groups ?? before.get('groups') ?? '*', args['add-group']) ?? groups],
-      ['groups.exclude', editedList(before.get('groups.exclude'), args['exclude-group'], args['unexclude-group'])],
+      ['groups.exclude', groupExclusions],
       ['acl.sync.enable', args.acls],
       ['quota.sync.enable', args.quotas],
       ['promotion.idle.ms', args['promotion-idle']],
@@ -69,6 +72,8 @@ export const command = defineCommand({
     if (changes.length === 0) throw new UsageError('nothing to change', 'see `jackdaw mirror alter --help`');
     await changeMirror(target, name, changes);
     context.out.note(`changed mirror ${name}`);
+    warnIfExcluded(context, 'topic', namesFrom(args.topic, args['add-topic']), topicExclusions ?? before.get('topics.exclude'));
+    warnIfExcluded(context, 'group', namesFrom(args.group, args['add-group']), groupExclusions ?? before.get('groups.exclude'));
     if (args.topic !== undefined || args.exclude !== undefined) {
       context.out.note('topics that already have a copy are still mirrored, until you promote or delete them');
     }
@@ -83,6 +88,17 @@ function editedList(before: string | undefined, added?: readonly string[], remov
     if (!items.delete(item)) throw new UsageError(`${item} is not excluded`, `the exclusions are: ${before ?? 'none'}`);
   }
   return [...items].join(',');
+}
+
+/** Warns about each newly selected name or pattern that an exclusion covers completely, because selecting it has no effect. */
+function warnIfExcluded({ out }: Context, kind: 'topic' | 'group', selected: readonly string[], exclusions = ''): void {
+  const option = kind === 'topic' ? '--unexclude' : '--unexclude-group';
+  const patterns = namesFrom([exclusions], []);
+  for (const name of selected) {
+    const covering = patterns.filter((pattern) => isSelected(name, { included: [pattern], excluded: [] }));
+    if (covering.length === 0) continue;
+    out.warn(`${kind} ${name} is still excluded; to mirror it, repeat this with ${option} ${shellQuote(covering.join(','))}`);
+  }
 }
 
 /** Deletes the old connection configs that the new ones lack, so that no stored password is sent to the new address. */
