@@ -53,7 +53,8 @@ export function compareGroup(source: SourceGroup, local: LocalGroup | Unreadable
 
   const warning = { severity: 'warning', resource, resolvedBy: 'operator' } as const;
   const ahead = positions.filter(({ here, offset }) => here !== undefined && here > offset);
-  // An application that is ahead has moved here, or has a finding already. Resetting only its offsets would corrupt its state.
+  // A stateful Streams application gets no such warning, because resetting only its offsets would corrupt its state. Before the
+  // promotion, `compareStreamsOffsets` reports it instead. After the promotion, it is expected to be ahead.
   if (ahead.length > 0 && !(source.isStreamsApplication && source.streamsTopics.length > 0)) {
     const message = `${group} is ahead here, and skips records unless it has consumed them here: ${positionsText(ahead)}`;
     findings.push({ ...warning, code: 'group-ahead', message, remedy: 'if it has not moved, reset its offsets here' });

@@ -47,7 +47,10 @@ export class SourceApplications {
     this.#copies = new Map(context.copies.map((copy) => [copy.sourceTopic, copy]));
   }
 
-  /** `offsets` are all of the group's, by source topic. Returns null unless the request concerns the application. */
+  /**
+   * Describes a group that may be a Streams application. `offsets` are all of its committed offsets, with the source's topic
+   * names. Returns null if it cannot be an application, or if none of its input and internal topics is among the requested copies.
+   */
   async describe({ groupId, type }: SelectedGroup, offsets: Group['offsets']): Promise<Application | null> {
     const { source, definition, requested, hasLocalTopic } = this.#context;
     const inputs = offsets.map(({ topic }) => topic);

@@ -23,7 +23,9 @@ export function compareStreamsOffsets(source: SourceGroup, local: LocalGroup, st
     findings.push({
       ...common,
       message: `${subject} is ahead here, and its copied state lacks what it has processed here: ${offsetsText(ahead)}`,
-      remedy: `stop it here, delete its state directories, and run \`jackdaw group delete ${groupId}\``,
+      remedy:
+        `stop it here, delete its state directories, and run \`jackdaw group delete ${groupId}\`. ` +
+        'What it has written to its output topics here stays, and will be written again',
       // The mirror may have copied newer offsets since the source was read.
       resolvedBy: 'mirror',
     });

@@ -34,7 +34,10 @@ export function checkStreamsState(group: SourceGroup, mirror: string, promoted: 
   return findings;
 }
 
-/** Reports an application whose offsets and state a promotion of only some topics would take from different moments. */
+/**
+ * Reports an application if only some of its input and internal topics are being promoted. A promotion stops copying a topic and
+ * the offsets in it, while the other topics keep following the source, so the offsets would no longer match the state.
+ */
 export function checkPromotedTogether(group: SourceGroup, mirror: string): Finding[] {
   const { groupId, omittedStreamsTopics: omitted, promotedStreamsTopics: promoted } = group;
   const rule = `the input and internal topics of Kafka Streams application ${groupId} must be promoted together`;
