@@ -57,7 +57,7 @@ test('topics are created, described, extended and deleted', async () => {
   await admin.createTopics({ topics: [{ topic, numPartitions: 2, replicationFactor: 3 }], waitForLeaders: true });
   assert.equal((await admin.fetchTopicMetadata({ topics: [topic] })).topics[0]?.partitions.length, 2);
   assert.equal(await admin.createTopics({ topics: [{ topic, numPartitions: 2, replicationFactor: 3 }] }), false);
-  assert.ok((await admin.listTopics()).includes(topic));
+  await cluster.waitFor('the topic is listed', async () => (await admin.listTopics()).includes(topic));
   await admin.createPartitions({ topicPartitions: [{ topic, count: 5 }] });
   await cluster.waitFor('five partitions with leaders', async () => {
     const described = (await admin.fetchTopicMetadata({ topics: [topic] })).topics[0];

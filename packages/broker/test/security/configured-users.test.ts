@@ -184,7 +184,11 @@ test('a 0.2.0 cluster keeps per-broker users, with a warning, until its feature 
       .toSorted()
       .join();
   while ((await names()) !== 'admin,only-1,only-2') await new Promise((resolve) => setImmediate(resolve));
-  assert.equal((await trio.letInBy('only-2', 'his')).length, 4);
+  // Only one broker has listed the users, and the other may not have replicated them yet.
+  const deadline = performance.now() + 10_000;
+  let accepting = await trio.letInBy('only-2', 'his');
+  while (accepting.length < 4 && performance.now() < deadline) accepting = await trio.letInBy('only-2', 'his');
+  assert.deepEqual(accepting, doorsOf(1, 2));
   assert.equal((await deleteUser(cluster, await expectUser(cluster, 'only-2'))).error, undefined);
   await cluster.close();
   await trio.start(3, lineOf(3));
