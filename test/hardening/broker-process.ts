@@ -5,7 +5,7 @@
  */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { apiVersionsRequest, apiVersionsResponse } from '@jackdaw/protocol';
 import { RawConnection } from './raw-connection.ts';
@@ -115,6 +115,12 @@ export class BrokerProcess {
     return this.#output;
   }
 
+  /** The CPU time of all threads, or 0 without /proc. */
+  get cpuMs(): number {
+    const path = `/proc/${this.pid}/stat`;
+    return existsSync(path) ? cpuMsIn(readFileSync(path, 'latin1')) : 0;
+  }
+
   /** The resident set size in bytes, or 0 if the process has exited. */
   get residentBytes(): number {
     try {
@@ -201,4 +207,10 @@ async function isResponding(port: number): Promise<boolean> {
 function cleanEnvironment(): Record<string, string> {
   const entries = Object.entries(process.env).filter(([name]) => !/^(JACKDAW|KAFKA|NODE_TEST|NODE_OPTIONS)/.test(name));
   return Object.fromEntries(entries.map(([name, value]) => [name, value ?? '']));
+}
+
+/** The user and system time of a process and of its children that have ended. */
+export function cpuMsIn(stat: string): number {
+  const ticks = stat.split(') ')[1]?.split(' ').slice(11, 15) ?? [];
+  return ticks.reduce((sum, field) => sum + Number(field), 0) * 10;
 }

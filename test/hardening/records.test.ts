@@ -184,13 +184,13 @@ for (const [name, codec] of [
   ['lz4', 3],
   ['zstd', 4],
 ] as const) {
-  test(`F6: a ${name} bomb is rejected with MESSAGE_TOO_LARGE within memory and time limits`, async () => {
+  test(`F6: a ${name} bomb is rejected with MESSAGE_TOO_LARGE within memory and CPU limits`, { timeout: 120_000 }, async () => {
     const connection = await broker.open();
     const bomb = withCompressed(codec, bombOf(codec));
     const before = broker.process.residentBytes;
-    const start = performance.now();
+    const cpuMsBefore = broker.process.cpuMs;
     let highest = before;
-    for (let rejections = 0; rejections < 10 && performance.now() - start < 20_000;) {
+    for (let rejections = 0; rejections < 10;) {
       const outcome = await produce(connection, { topic: 'damaged', records: bomb });
       // A broker that a busy machine has starved of CPU returns this retriable error until the controller confirms it.
       if (outcome.errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER) continue;
@@ -198,11 +198,11 @@ for (const [name, codec] of [
       assert.equal(outcome.errorCode, ErrorCode.MESSAGE_TOO_LARGE, outcome.errorMessage ?? '');
       highest = Math.max(highest, broker.process.residentBytes);
     }
-    const [grownMiB, seconds] = [(highest - before) / mebibyte, (performance.now() - start) / 1000];
+    const [grownMiB, seconds] = [(highest - before) / mebibyte, (broker.process.cpuMs - cpuMsBefore) / 1000];
     // Allow for two bombs in memory: one being decompressed and one not yet collected. Each output buffer grows by doubling, so
     // a bomb's buffers add up to twice the limit.
     assert.ok(grownMiB < 2 * 2 * 100, `the broker grew by ${Math.round(grownMiB)} MiB`);
-    assert.ok(seconds < 20, `ten rejections took ${seconds} s`);
+    assert.ok(seconds < 20, `ten rejections took ${seconds} s of CPU time`);
     await broker.expectServing();
   });
 }

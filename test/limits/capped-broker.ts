@@ -12,7 +12,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { apis, ErrorCode } from '@jackdaw/protocol';
 import { freePorts } from '@jackdaw/testing';
 import { createTopic, expectServing } from '../hardening/broker-probe.ts';
-import { BrokerProcess } from '../hardening/broker-process.ts';
+import { BrokerProcess, cpuMsIn } from '../hardening/broker-process.ts';
 import { RawConnection } from '../hardening/raw-connection.ts';
 
 export const mebibyte = 1024 * 1024;
@@ -188,12 +188,6 @@ async function authenticate(connection: RawConnection, user: string): Promise<vo
   const authBytes = Buffer.from(`\0${user}\0${passwordOf(user)}`);
   const response = await connection.request({ ...apis.saslAuthenticate, version: 1, body: { authBytes } });
   assert.equal(response.errorCode, ErrorCode.NONE, `authentication of ${user}: ${response.errorMessage}`);
-}
-
-/** The user and system time of a process and of its children that have ended. */
-function cpuMsIn(stat: string): number {
-  const ticks = stat.split(') ')[1]?.split(' ').slice(11, 15) ?? [];
-  return ticks.reduce((sum, field) => sum + Number(field), 0) * 10;
 }
 
 function childCpuMsOf(pid: string): number {
