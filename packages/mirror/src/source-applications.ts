@@ -49,7 +49,7 @@ export class SourceApplications {
 
   /**
    * Describes a group that may be a Streams application. `offsets` are all of its committed offsets, with the source's topic
-   * names. Returns null if it cannot be an application, or if none of its input and internal topics is among the requested copies.
+   * names. Returns null if it cannot be an application, or if the request includes none of its input and internal topics.
    */
   async describe({ groupId, type }: SelectedGroup, offsets: Group['offsets']): Promise<Application | null> {
     const { source, definition, requested, hasLocalTopic } = this.#context;
