@@ -278,7 +278,8 @@ export class LeaderLink {
     const plan = fetch.follower.planOutOfRange(push);
     // The leader's producer snapshot is valid only at its log start offset.
     const isAtStart = plan !== null && plan.isFull && plan.offset === push.logStartOffset;
-    this.#truncate(fetch, plan, isAtStart ? push.producers : null);
+    // The log may keep the snapshot, and the push's buffer is reused.
+    this.#truncate(fetch, plan, isAtStart && push.producers !== null ? new Uint8Array(push.producers) : null);
   }
 
   #truncate(fetch: Fetch, plan: Truncation | null, producers: Uint8Array | null = null): void {

@@ -12,6 +12,9 @@ import type { Segment } from '../segment/segment.ts';
 import type { SegmentList } from '../segment/segment-list.ts';
 import { RecentAppends } from './recent-appends.ts';
 
+/** Copies below 4 KiB come from Node's buffer pool. A larger one needs its own allocation. */
+const maxCopiedBytes = 4_095;
+
 /** A snapshot of the log end, taken when a sync starts. */
 export interface LogEnd {
   readonly offset: Offset;
@@ -55,9 +58,14 @@ export class DurableEnd {
     return this.#safeOffset > this.#syncedOffset;
   }
 
-  /** Records an append at `position` in the active segment. Small appends are kept in memory for the journal. */
-  onAppended(batches: Uint8Array, position: BytePosition): void {
-    this.#recent.add(batches, position);
+  /**
+   * Records an append at `position` in the active segment. Small appends are kept in memory for the journal. The caller reuses a
+   * borrowed buffer, so those bytes are copied, or read back from the file if that is cheaper.
+   */
+  onAppended(batches: Uint8Array, position: BytePosition, isBorrowed: boolean): void {
+    if (!isBorrowed) this.#recent.add(batches, position);
+    else if (batches.length <= maxCopiedBytes) this.#recent.add(Buffer.from(batches), position);
+    else this.#recent.clear();
   }
 
   onRolled(): void {

@@ -81,7 +81,8 @@ export class Lockstep implements LockstepCopy {
 
   onAppended(batches: Uint8Array): void {
     if (this.#buffered === null) return this.#change(() => void this.#copy.appendAsFollower(batches));
-    this.#buffered.push(batches);
+    // A follower's batches lie in a receive buffer that is reused.
+    this.#buffered.push(new Uint8Array(batches));
     this.#bufferedBytes += batches.length;
     if (this.#bufferedBytes > maxBufferedBytes) this.detach();
   }

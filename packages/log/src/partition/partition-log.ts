@@ -172,7 +172,8 @@ export class PartitionLog implements Flushable {
 
   /**
    * Appends replicated batches unchanged, including offset gaps. Throws CorruptRecordError, UnexpectedOffsetError or
-   * StorageError (see `appendFollower`). Set `isForReaders` on a leader that mirrors another cluster.
+   * StorageError (see `appendFollower`). Set `isForReaders` on a leader that mirrors another cluster. Otherwise the log
+   * keeps no reference to `batches`.
    */
   appendAsFollower(batches: Uint8Array, { isForReaders = false } = {}): { lastOffset: Offset } {
     const { status, clock } = this.current;

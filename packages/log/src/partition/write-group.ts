@@ -33,7 +33,10 @@ export interface GroupWrite {
   readonly group: BatchGroup;
   readonly updates: ProducerUpdates;
   readonly nowMs: number;
-  /** Whether to cache the data. False on followers, whose appends would only evict the leaders' entries from the tail cache. */
+  /**
+   * Whether the log may keep the buffer, to cache the data. False on followers: their buffer is reused after the append, and
+   * their data would only evict the leaders' entries from the tail cache.
+   */
   readonly isForReaders: boolean;
 }
 
@@ -46,7 +49,7 @@ export function writeGroup(log: GrowingLog, bytes: Uint8Array, write: GroupWrite
   assert(baseOffset >= segments.endOffset, 'an append never overlaps the log', baseOffset);
   assert(sizeBytes === bytes.length, 'a group describes the bytes that are written', sizeBytes);
   const filePosition = active.append(bytes, write.nowMs);
-  if (config.flushMode === 'durable') log.durable.onAppended(bytes, filePosition);
+  if (config.flushMode === 'durable') log.durable.onAppended(bytes, filePosition, !write.isForReaders);
   const { indexes } = active;
   const at = { filePosition, interval: config.indexIntervalBytes };
   for (let position = 0; position < bytes.length; position = endOfBatch(bytes, position)) {

@@ -17,9 +17,9 @@ function emptyLog() {
   const segments = new SegmentList({ fs, directory, openSegments: new OpenSegments(), indexIntervalBytes: 4096 });
   segments.add(Segment.create(segments.context, 0, startMs));
   const durable = new DurableEnd(segments, 0);
-  const append = (value: string): Uint8Array => {
+  const append = (value: string, isBorrowed = false): Uint8Array => {
     const batch = batchOf([value], { baseOffset: segments.endOffset });
-    durable.onAppended(batch, segments.active.append(batch, startMs));
+    durable.onAppended(batch, segments.active.append(batch, startMs), isBorrowed);
     segments.endOffset++;
     return batch;
   };
@@ -67,4 +67,17 @@ test('the unsynced tail is offered to the journal only if it is small and its po
   assert.equal(late?.confirm(), false, 'the log was truncated while the journal was written');
   assert.equal(durable.offset, 2);
   assert.equal(durable.unsyncedTail(1_000), null, 'only a sync of the segment says where its end is now');
+});
+
+test('the journal gets what was appended from a borrowed buffer, even after that buffer is reused', () => {
+  for (const sizes of [[10, 10], [10, 9_000, 10], [9_000]]) {
+    const { durable, append } = emptyLog();
+    durable.onSynced(durable.beginSync());
+    const batches = sizes.map((size) => append('x'.repeat(size), true));
+    const expected = Buffer.concat(batches);
+    for (const batch of batches) batch.fill(0);
+    const copied = Buffer.alloc(expected.length);
+    durable.unsyncedTail(20_000)?.copyTo(copied);
+    assert.deepEqual(copied, expected);
+  }
 });

@@ -66,6 +66,24 @@ test('KIP-113: a log moves while it is being written, and references to it stay 
   assert.ok(bytes.equals(await readAll(again)));
 });
 
+test("a follower's log moves intact although its appends reuse one buffer", async () => {
+  const { manager, log } = await withLog(new MemoryFs(), 200);
+  let isMoving = true;
+  const writing = (async () => {
+    while (isMoving) {
+      const received = batchOf(['replicated'], { baseOffset: log.logEndOffset, leaderEpoch: 0 });
+      log.appendAsFollower(received);
+      received.fill(0);
+      await nextTurn();
+    }
+  })();
+  const outcome = await move(manager, log);
+  isMoving = false;
+  await writing;
+  assert.equal(outcome.kind, 'moved');
+  assert.equal([...eachBatch(await readAll(log))].length, log.logEndOffset);
+});
+
 test('B3: a move that has stopped at a corrupt batch continues after the repair', async () => {
   const fs = new MemoryFs();
   await (await withLog(fs)).manager.shutdown({ brokerEpoch: 1 });

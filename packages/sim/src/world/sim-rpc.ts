@@ -241,9 +241,12 @@ class StreamEnd<Out, In> implements RpcStream<Out> {
       onPayload: (payload) => {
         if (this.#isOver) return;
         if (payload.length === 1 && payload[0] === openMark) return this.events?.onOpen?.();
-        const message = this.#codec.deserialize(Buffer.from(payload.subarray(1)));
+        const bytes = Buffer.from(payload.subarray(1));
+        const message = this.#codec.deserialize(bytes);
         if (this.#isLossy) this.#options.tap()?.onDelivered(this.#options.process, message as object as QuorumFrame);
         this.events?.onMessage(message);
+        // The lean transport reuses its receive buffer, so code that keeps a view of the message must fail here too.
+        if (this.#codec.path === rpcMethods.fetch.path) bytes.fill(overwrittenByte);
       },
       onTaken: () => {
         this.#queued = Math.max(0, this.#queued - 1);
@@ -298,6 +301,7 @@ class StreamEnd<Out, In> implements RpcStream<Out> {
   }
 }
 
+const overwrittenByte = 0xdb;
 const openMark = 1;
 const messagePrefix = Uint8Array.of(0);
 
