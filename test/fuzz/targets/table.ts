@@ -10,6 +10,7 @@ import { directoryTargets } from './disk-directory.ts';
 import { diskTargets } from './disk.ts';
 import { groupTargets } from './group-requests.ts';
 import { httpTargets } from './http-bodies.ts';
+import { leanTransportTargets } from './lean-transport.ts';
 import { metadataTargets } from './metadata.ts';
 import { raftStoreTargets } from './raft-store.ts';
 import { raftTargets } from './raft.ts';
@@ -30,6 +31,7 @@ export const targets: readonly Target[] = [
   ...codecTargets,
   ...telemetryTargets,
   ...replicationTargets,
+  ...leanTransportTargets,
   ...raftTargets,
   ...raftStoreTargets,
   ...controllerTargets,

@@ -3,19 +3,28 @@
  */
 import type { ChannelOptions } from '@grpc/grpc-js';
 import { largestBatchBytes } from '@jackdaw/metadata';
-import { connectTimeoutOption, firstByteTimeoutOption } from './connect-deadline.ts';
+import { connectTimeoutOption, firstByteTimeoutOption, type ConnectLimits } from './connect-deadline.ts';
 
 /** The allowance for message overhead around a batch. */
 const envelopeBytes = 1024 * 1024;
 /** The largest message that a peer may send: a push of one oversized batch, or a Raft snapshot chunk. */
 export const maxMessageBytes = largestBatchBytes + envelopeBytes;
 
+/** A peer that disappears without a FIN is detected after the keepalive time plus the timeout (F2). */
+export const keepaliveTimeMs = 2_000;
+export const keepaliveTimeoutMs = 2_000;
+
+export const connectLimits: ConnectLimits = {
+  // Long enough for the first TCP SYN retransmission, which comes after one second.
+  connectMs: 1_500,
+  firstByteMs: 5_000,
+};
+
 const common: ChannelOptions = {
   'grpc.max_receive_message_length': maxMessageBytes,
   'grpc.max_send_message_length': maxMessageBytes,
-  // A peer that disappears without a FIN is detected after the keepalive time plus the timeout (F2).
-  'grpc.keepalive_time_ms': 2_000,
-  'grpc.keepalive_timeout_ms': 2_000,
+  'grpc.keepalive_time_ms': keepaliveTimeMs,
+  'grpc.keepalive_timeout_ms': keepaliveTimeoutMs,
   'grpc.keepalive_permit_without_calls': 1,
 };
 
@@ -26,9 +35,8 @@ export const controlChannelOptions: ChannelOptions = {
   // The default backoff grows to two minutes, so a restarted broker would appear dead for that long.
   'grpc.initial_reconnect_backoff_ms': 100,
   'grpc.max_reconnect_backoff_ms': 1_000,
-  // Long enough for the first TCP SYN retransmission, which comes after one second.
-  [connectTimeoutOption]: 1_500,
-  [firstByteTimeoutOption]: 5_000,
+  [connectTimeoutOption]: connectLimits.connectMs,
+  [firstByteTimeoutOption]: connectLimits.firstByteMs,
   // A recreated container or pod has a new address. By default, DNS is queried at most every 30 s.
   'grpc.dns_min_time_between_resolutions_ms': 500,
   // Compose and many companies set http_proxy globally, but inter-broker traffic must not use a proxy.

@@ -17,6 +17,11 @@ export const firstByteTimeoutOption = 'jackdaw.first_word_timeout_ms';
 /** Channel option: a `LinkTarget`, set if the connection must use TLS. */
 export const linkTargetOption = 'jackdaw.link_target';
 
+export interface ConnectLimits {
+  readonly connectMs: number;
+  readonly firstByteMs: number;
+}
+
 type Options = Readonly<Record<string, unknown>>;
 
 interface Connector {
@@ -31,13 +36,17 @@ export function installConnectDeadline(): void {
     const connectMs = options[connectTimeoutOption];
     const firstByteMs = options[firstByteTimeoutOption];
     if (typeof connectMs !== 'number' || typeof firstByteMs !== 'number') return withoutDeadline.call(this, address, options);
-    const target = options[linkTargetOption] as LinkTarget | undefined;
-    const dial = (): Promise<Socket> => connectInTime(address, { connectMs, firstByteMs });
-    return target === undefined ? dial() : dial().then((socket) => secureLink(socket, target, dial));
+    return connectLink(address, { connectMs, firstByteMs }, options[linkTargetOption] as LinkTarget | undefined);
   };
 }
 
-function connectInTime(address: TcpNetConnectOpts, limits: { connectMs: number; firstByteMs: number }): Promise<Socket> {
+/** Connects to another node, with TLS if there is a `target`. */
+export function connectLink(address: TcpNetConnectOpts, limits: ConnectLimits, target?: LinkTarget): Promise<Socket> {
+  const dial = (): Promise<Socket> => connectInTime(address, limits);
+  return target === undefined ? dial() : dial().then((socket) => secureLink(socket, target, dial));
+}
+
+function connectInTime(address: TcpNetConnectOpts, limits: ConnectLimits): Promise<Socket> {
   const where = `${address.host}:${address.port}`;
   return new Promise((resolve, reject) => {
     const socket = connect(address);

@@ -1,5 +1,7 @@
 /**
- * The inter-broker network on grpc-js: one listener for Raft, controller and replication traffic, and channels to other nodes.
+ * The inter-broker network on gRPC: one listener for Raft, controller and replication traffic, and channels to other nodes.
+ *
+ * Everything runs on grpc-js, except that the replication stream has its own transport by default (lean/).
  */
 import {
   Client,
@@ -17,26 +19,30 @@ import {
 } from '@grpc/grpc-js';
 import type { Buffer } from 'node:buffer';
 import { X509Certificate } from 'node:crypto';
-import { createServer, type Server as TcpServer } from 'node:net';
+import type { Socket } from 'node:net';
 import { assert } from '@jackdaw/base';
 import { EncodablePush, type PartitionPush } from './push-codec.ts';
 import { controlChannelOptions, dataChannelOptions, serverOptions } from './channel-options.ts';
 import { installConnectDeadline, linkTargetOption } from './connect-deadline.ts';
-import { acceptLink, type LinkSecurity, type LinkTarget } from './link-security.ts';
-import { clientStream, isConnectionRefused, listenToServerStream, serverStream } from './grpc-stream.ts';
-import type {
-  ChannelKind,
-  RpcChannel,
-  RpcFailure,
-  RpcHandlers,
-  RpcHeaders,
-  RpcNetwork,
-  RpcServer,
-  RpcStream,
-  RpcStreamEvents,
-  RpcStreamHandler,
+import { LeanFetchServer, openLeanFetch } from './lean/lean-replication.ts';
+import { acceptLink, linkTargetOf } from './link-security.ts';
+import { clientStream, listenToServerStream, serverStream } from './grpc-stream.ts';
+import {
+  isConnectionRefused,
+  type ChannelKind,
+  type LinkSettings,
+  type RpcChannel,
+  type RpcFailure,
+  type RpcHandlers,
+  type RpcHeaders,
+  type RpcNetwork,
+  type RpcServer,
+  type RpcStream,
+  type RpcStreamEvents,
+  type RpcStreamHandler,
 } from './rpc-network.ts';
-import { controllerService, peerService, raftService, replicationService } from './services.ts';
+import { controllerService, peerService, raftService, replicationService, rpcMethods } from './services.ts';
+import { listenOnTcp } from './tcp-listener.ts';
 
 // Silence grpc-js. The same problems reach the broker as errors and appear in its own log.
 setLogVerbosity(logVerbosity.NONE);
@@ -50,30 +56,24 @@ const channelOptions: Readonly<Record<ChannelKind, ChannelOptions>> = {
   data: dataChannelOptions,
 };
 
-export function createGrpcNetwork(security: LinkSecurity | null = null): RpcNetwork {
+export function createGrpcNetwork(settings: LinkSettings = { security: null, isReplicationLean: true }): RpcNetwork {
   return {
-    channel: (address, kind) => new GrpcChannel(address, { ...channelOptions[kind], ...targetOf(address, security) }),
-    serve: (host, port, handlers) => serve({ host, port, security }, handlers),
-    secured: createGrpcNetwork,
+    channel: (address, kind) => new GrpcChannel(address, kind, settings),
+    serve: (host, port, handlers) => serve(host, port, handlers, settings),
+    configured: createGrpcNetwork,
   };
 }
 
-function targetOf(address: string, security: LinkSecurity | null): ChannelOptions {
-  if (security === null) return {};
-  const host = address.slice(0, address.lastIndexOf(':')).replace(/^\[|\]$/g, '');
-  return { [linkTargetOption]: { security, host } satisfies LinkTarget };
-}
-
-interface ListenAddress {
-  readonly host: string;
-  readonly port: number;
-  readonly security: LinkSecurity | null;
-}
-
 class GrpcChannel implements RpcChannel {
+  readonly #address: string;
+  readonly #settings: LinkSettings;
   readonly #client: Client;
 
-  constructor(address: string, options: ChannelOptions) {
+  constructor(address: string, kind: ChannelKind, settings: LinkSettings) {
+    this.#address = address;
+    this.#settings = settings;
+    const target = linkTargetOf(address, settings.security);
+    const options = { ...channelOptions[kind], ...(target !== undefined && { [linkTargetOption]: target }) };
     this.#client = new Client(address, credentials.createInsecure(), options);
   }
 
@@ -82,6 +82,9 @@ class GrpcChannel implements RpcChannel {
     headers: RpcHeaders,
     events: RpcStreamEvents<In>,
   ): RpcStream<Out> {
+    const { security, isReplicationLean } = this.#settings;
+    if (isReplicationLean && method.path === rpcMethods.fetch.path)
+      return openLeanFetch(this.#address, security, headers, events as RpcStreamEvents<object>);
     const metadata = new Metadata({ waitForReady: false });
     for (const [name, value] of Object.entries(headers)) metadata.set(name, value);
     const { path, requestSerialize, responseDeserialize } = method;
@@ -109,7 +112,39 @@ class GrpcChannel implements RpcChannel {
   }
 }
 
-async function serve({ host, port, security }: ListenAddress, handlers: RpcHandlers): Promise<RpcServer> {
+/**
+ * This code owns the listening socket. It passes a connection to grpc-js once it is authenticated, unless it is from a lean
+ * follower.
+ */
+async function serve(host: string, port: number, handlers: RpcHandlers, settings: LinkSettings): Promise<RpcServer> {
+  const { security, isReplicationLean } = settings;
+  const server = grpcServerOf(handlers);
+  const injector = server.createConnectionInjector(ServerCredentials.createInsecure());
+  const inject = (socket: Socket): void => injector.injectConnection(socket);
+  const lean = isReplicationLean && handlers.fetch !== undefined ? new LeanFetchServer(handlers.fetch, inject) : null;
+  let isClosed = false;
+  const take = (socket: Socket): void => {
+    if (isClosed) socket.destroy();
+    else if (lean === null) inject(socket);
+    else lean.accept(socket);
+  };
+  const onSocket = security === null ? take : (socket: Socket): void => acceptLink(socket, security, take);
+  // A peer whose connection could not be accepted retries.
+  const listener = await listenOnTcp({ host, port, onSocket, onAcceptError: () => undefined }).catch((error: Error) => {
+    server.forceShutdown();
+    throw bindError(error, host, port);
+  });
+  const close = async (): Promise<void> => {
+    isClosed = true;
+    void listener.close();
+    lean?.close();
+    injector.drain(shutdownGraceMs);
+    await shutDown(server);
+  };
+  return { port: listener.port, close };
+}
+
+function grpcServerOf(handlers: RpcHandlers): Server {
   const server = new Server(serverOptions);
   server.addService(raftService, { Link: takeStream(handlers.raftLink) });
   server.addService(controllerService, {
@@ -126,41 +161,7 @@ async function serve({ host, port, security }: ListenAddress, handlers: RpcHandl
     ...(peerClient !== undefined && { Client: takeStream(peerClient) }),
     ...(peerStats !== undefined && { Figures: takeStream(peerStats) }),
   });
-  if (security !== null) return await serveSecured(server, { host, port, security });
-  const bound = await bind(server, host, port).catch((error: unknown) => {
-    server.forceShutdown();
-    throw error;
-  });
-  return { port: bound, close: () => shutDown(server) };
-}
-
-/** Serves with TLS. This code owns the listening socket, and passes only authenticated connections to gRPC. */
-async function serveSecured(
-  server: Server,
-  { host, port, security }: ListenAddress & { security: LinkSecurity },
-): Promise<RpcServer> {
-  const injector = server.createConnectionInjector(ServerCredentials.createInsecure());
-  const listener = createServer({ noDelay: true }, (socket) =>
-    acceptLink(socket, security, (secured) => injector.injectConnection(secured)),
-  );
-  const bound = await listen(listener, host, port);
-  const close = async (): Promise<void> => {
-    listener.close();
-    injector.drain(shutdownGraceMs);
-    await shutDown(server);
-  };
-  return { port: bound, close };
-}
-
-function listen(listener: TcpServer, host: string, port: number): Promise<number> {
-  return new Promise((resolve, reject) => {
-    // Keep this listener attached: a later accept failure also emits an error, which must not crash the broker.
-    listener.on('error', (error) => reject(bindError(error, `${host}:${port}`, port)));
-    listener.listen({ port, ...(host === '' ? {} : { host }) }, () => {
-      const address = listener.address();
-      resolve(typeof address === 'object' && address !== null ? address.port : port);
-    });
-  });
+  return server;
 }
 
 /**
@@ -202,31 +203,11 @@ function headersOf(metadata: Metadata): RpcHeaders {
   return Object.fromEntries(texts);
 }
 
-/** Binds the listener, on all interfaces if `host` is empty, and returns the port. Rejects if the port is in use. */
-async function bind(server: Server, host: string, port: number): Promise<number> {
-  if (host !== '') return await bindAddress(server, host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`, port);
-  try {
-    return await bindAddress(server, `[::]:${port}`, port);
-  } catch (error) {
-    // The machine has no IPv6.
-    if (!/EAFNOSUPPORT|EADDRNOTAVAIL|EINVAL/.test(String(error))) throw error;
-    return await bindAddress(server, `0.0.0.0:${port}`, port);
-  }
-}
-
-function bindAddress(server: Server, address: string, port: number): Promise<number> {
-  return new Promise((resolve, reject) => {
-    server.bindAsync(address, ServerCredentials.createInsecure(), (error, bound) => {
-      if (error === null) return resolve(bound);
-      reject(bindError(error, address, port));
-    });
-  });
-}
-
-/** Adds Node's error code, which callers check for. grpc-js includes it only in the message. */
-function bindError(cause: Error, address: string, port: number): Error {
-  const code = ['EADDRINUSE', 'EACCES', 'EADDRNOTAVAIL'].find((one) => cause.message.includes(one));
+/** Callers check for the system's error code. */
+function bindError(cause: NodeJS.ErrnoException, host: string, port: number): Error {
+  const address = host === '' || host.includes(':') ? `[${host === '' ? '::' : host}]:${port}` : `${host}:${port}`;
   const error = new Error(`cannot listen for brokers on ${address}: ${cause.message}`, { cause });
+  const code = ['EADDRINUSE', 'EACCES', 'EADDRNOTAVAIL'].find((one) => one === cause.code);
   return code === undefined ? error : Object.assign(error, { code, port });
 }
 

@@ -6,7 +6,7 @@
  */
 import { status, type ClientDuplexStream, type ServerDuplexStream, type StatusObject } from '@grpc/grpc-js';
 import { during } from '@jackdaw/base';
-import type { RpcEnd, RpcStream, RpcStreamEvents } from './rpc-network.ts';
+import { isConnectionRefused, type RpcEnd, type RpcStream, type RpcStreamEvents } from './rpc-network.ts';
 
 /** The methods that client and server streams share. */
 interface GrpcCall<Out> {
@@ -90,11 +90,6 @@ export function clientStream<Out, In>(
 function clientEnd({ code, details }: StatusObject): RpcEnd {
   const reason = code === status.OK || details === '' ? 'the peer ended the stream' : details;
   return { reason, isRefused: isConnectionRefused(details) };
-}
-
-/** grpc-js includes the system error code only in the message. */
-export function isConnectionRefused(details: string): boolean {
-  return details.includes('ECONNREFUSED');
 }
 
 /** Wraps the server's end without attaching listeners, so that a handler can write to it before it returns them. */

@@ -35,6 +35,10 @@ export class ProtoWriter {
     this.#end = start + sizeBytes;
   }
 
+  get position(): number {
+    return this.#position;
+  }
+
   tag(tag: number): void {
     this.#out[this.#position++] = tag;
   }

@@ -55,17 +55,42 @@ export class EncodablePush {
   /** Writes the message into `target`, as `Buffer.copy` does. */
   copy(target: Buffer, start: number): number {
     const out = new ProtoWriter(target, start, this.byteLength);
-    for (let i = 0; i < this.#partitions.length; i++) {
-      out.tag(0x0a);
-      out.varint(this.#sizes[i] as number);
-      writePartition(out, this.#partitions[i] as PartitionPush);
-    }
+    const writeBatch = (batch: Uint8Array): void => out.bytes(batch);
+    this.#partitions.forEach((partition, i) => writePartition(out, partition, this.#sizes[i] as number, writeBatch));
     out.finish();
     this.isWritten = true;
     return this.byteLength;
   }
 }
 
+/** A batch of at least this size is sent from where it lies. A smaller one is cheaper to copy. */
+const minUncopiedBytes = 8 * 1024;
+
+/** Encodes a push as a list of buffers that includes the large batches themselves, for one `writev`. */
+export function encodePushInPieces(partitions: readonly PartitionPush[]): Uint8Array[] {
+  let copiedBytes = 0;
+  for (const partition of partitions) {
+    const size = partitionSize(partition);
+    copiedBytes += 1 + varintSize(size) + size;
+    for (const { length } of partition.batches) if (length >= minUncopiedBytes) copiedBytes -= length;
+  }
+  const copied = Buffer.allocUnsafe(copiedBytes);
+  const out = new ProtoWriter(copied, 0, copiedBytes);
+  const pieces: Uint8Array[] = [];
+  let pieceStart = 0;
+  const writeBatch = (batch: Uint8Array): void => {
+    if (batch.length < minUncopiedBytes) return out.bytes(batch);
+    if (out.position > pieceStart) pieces.push(copied.subarray(pieceStart, out.position));
+    pieces.push(batch);
+    pieceStart = out.position;
+  };
+  for (const partition of partitions) writePartition(out, partition, partitionSize(partition), writeBatch);
+  out.finish();
+  if (pieceStart < copiedBytes) pieces.push(pieceStart === 0 ? copied : copied.subarray(pieceStart));
+  return pieces;
+}
+
+/** The batches and producer snapshots are views of `bytes`. */
 export function decodePush(bytes: Buffer): PartitionPush[] {
   const reader = new ProtoReader(bytes, 0, bytes.length);
   const partitions: PartitionPush[] = [];
@@ -107,7 +132,14 @@ function divergenceSize(diverging: { leaderEpoch: number; endOffset: number }): 
   return fieldSize(zigzag(diverging.leaderEpoch)) + fieldSize(zigzag(diverging.endOffset));
 }
 
-function writePartition(out: ProtoWriter, partition: PartitionPush): void {
+function writePartition(
+  out: ProtoWriter,
+  partition: PartitionPush,
+  sizeBytes: number,
+  writeBatch: (batch: Uint8Array) => void,
+): void {
+  out.tag(0x0a);
+  out.varint(sizeBytes);
   out.field(0x08, partition.handle);
   out.field(0x10, partition.error);
   out.field(0x18, partition.highWatermark);
@@ -123,7 +155,7 @@ function writePartition(out: ProtoWriter, partition: PartitionPush): void {
   if (bytes > 0) {
     out.tag(0x3a);
     out.varint(bytes);
-    for (const chunk of partition.batches) out.bytes(chunk);
+    for (const batch of partition.batches) writeBatch(batch);
   }
   if (partition.delivery !== null) {
     out.tag(0x4a);

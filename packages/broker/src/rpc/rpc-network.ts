@@ -1,5 +1,5 @@
 /**
- * The interface for inter-broker streams and calls. It is grpc-js in production (grpc-network.ts), and in-memory in the
+ * The interface for inter-broker streams and calls. It is gRPC in production (grpc-network.ts), and in-memory in the
  * simulator. Both carry bytes encoded by the services' codecs (services.ts).
  *
  * Each side gets exactly one end event, and no events after it. Messages arrive in order, but those written just before an end
@@ -49,9 +49,15 @@ export interface RpcEnd {
   readonly isRefused: boolean;
 }
 
+/** A failure's text is all that grpc-js reports of the system's error code. */
+export function isConnectionRefused(reason: string): boolean {
+  return reason.includes('ECONNREFUSED');
+}
+
 export interface RpcStreamEvents<In> {
   /** Called on the client when the server has accepted the stream. */
   onOpen?(): void;
+  /** The byte fields of a replication push are overwritten after this call, so the receiver must copy any that it keeps. */
   onMessage(message: In): void;
   onDrain?(): void;
   onEnd(end: RpcEnd): void;
@@ -116,6 +122,13 @@ export interface RpcNetwork {
   channel(address: string, kind: ChannelKind): RpcChannel;
   /** Starts the server. If the port is in use, it rejects with the system error code and the port. */
   serve(host: string, port: number, handlers: RpcHandlers): Promise<RpcServer>;
-  /** Returns the same network secured with TLS. Absent in the simulator. */
-  readonly secured?: (security: LinkSecurity) => RpcNetwork;
+  /** Returns the same network with a node's settings. Absent in the simulator. */
+  readonly configured?: (settings: LinkSettings) => RpcNetwork;
+}
+
+export interface LinkSettings {
+  /** Null for plaintext. */
+  readonly security: LinkSecurity | null;
+  /** Whether replication uses the lean transport instead of grpc-js (`jackdaw.replication.transport`). */
+  readonly isReplicationLean: boolean;
 }

@@ -81,11 +81,12 @@ export class BrokerSecurity {
       this.#timers.push(setRepeating(platform.scheduler, dayMs, () => this.#warnAboutConfiguredUsers()));
   }
 
-  /** The platform with these security settings applied to its inter-broker RPC. */
+  /** The platform with this node's settings applied to its inter-broker RPC. */
   get platform(): Platform {
-    const { secured } = this.#platform.rpc;
-    if (this.links === null || secured === undefined) return this.#platform;
-    return { ...this.#platform, rpc: secured(this.links) };
+    const { configured } = this.#platform.rpc;
+    if (configured === undefined) return this.#platform;
+    const isReplicationLean = this.#config.view.string('jackdaw.replication.transport') === 'lean';
+    return { ...this.#platform, rpc: configured({ security: this.links, isReplicationLean }) };
   }
 
   guardOf(listener: ListenerConfig, users: ConfiguredUsers): Promise<ListenerGuard | null> {

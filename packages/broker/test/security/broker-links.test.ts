@@ -168,7 +168,7 @@ function linkOf<In extends object, Out extends object>(
 ): Promise<string> {
   const client = (): ConnectionOptions => ({ ca: authority.certificate, ...shown(own) });
   const security = { client, areNamesChecked: true, isOptional: false } as unknown as LinkSecurity;
-  const channel = createGrpcNetwork(security).channel(`127.0.0.1:${port}`, 'control');
+  const channel = createGrpcNetwork({ security, isReplicationLean: true }).channel(`127.0.0.1:${port}`, 'control');
   return new Promise((resolve) => {
     channel.open(
       method,

@@ -348,6 +348,7 @@ export type StringKey =
   | 'jackdaw.inter.broker.previous.password'
   | 'jackdaw.jaas.file'
   | 'jackdaw.machine'
+  | 'jackdaw.replication.transport'
   | 'jackdaw.store.access.key.id'
   | 'jackdaw.store.endpoint'
   | 'jackdaw.store.instance.metadata.url'

@@ -68,6 +68,9 @@ auto.leader.rebalance.enable boolean true - ro high
   Whether the controller moves leadership back to the preferred replicas.
 controlled.shutdown.enable boolean true - ro medium
   Whether a broker transfers leadership of its partitions before it shuts down.
+jackdaw.replication.transport string lean {lean,grpc-js} ro low
+  Implementation of the gRPC stream that replicates partitions. lean uses less CPU than the general-purpose grpc-js. Brokers
+  with different values work together.
 leader.imbalance.check.interval.seconds long 300 >=1 ro high
   How often the controller checks for partitions that are not led by their preferred replica.
 replica.fetch.backoff.ms int 1000 >=0 ro medium
