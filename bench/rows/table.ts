@@ -28,12 +28,14 @@ import { tailReaders } from './p20-tail-readers.ts';
 import { manyTopics } from './p21-many-topics.ts';
 import { idle } from './p22-idle.ts';
 import { compressedJson } from './p23-compressed.ts';
+import { cheapClient } from './p24-cheap-client.ts';
 import { severalBrokers } from './several-brokers.ts';
 
 export const works: readonly Workload[] = [
   produce1Kib,
   produce100B,
   compressedJson,
+  ...cheapClient,
   smallBatches,
   singleRecords,
   latency,
@@ -87,6 +89,7 @@ export const rowIds: readonly RowId[] = [
   'P21',
   'P22',
   'P23',
+  'P24',
   'load',
   'cores',
   'console',

@@ -19,6 +19,17 @@ export async function freshTopic(
   return name;
 }
 
+/** Like `freshTopic`, but each partition has a single replica, on broker 1. */
+export async function freshTopicOnFirstBroker(
+  cluster: BenchCluster,
+  shape: { readonly name: string; readonly partitions: number },
+): Promise<string> {
+  const name = uniqueName(shape.name);
+  const assignments = Array.from({ length: shape.partitions }, () => [1]);
+  await cluster.createTopics([{ name, assignments, configs: fastDeleteConfig }]);
+  return name;
+}
+
 export function uniqueName(base: string): string {
   created++;
   return `${base}-${created}`;

@@ -30,6 +30,7 @@ export type RowId =
   | 'P21'
   | 'P22'
   | 'P23'
+  | 'P24'
   | 'load'
   | 'cores'
   | 'console';
