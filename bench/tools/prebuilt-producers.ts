@@ -72,7 +72,8 @@ export class PrebuiltProducers {
   /** Connects the producers, passes them to `work`, and then checks the end offsets. */
   static async run<T>(cluster: Cluster, load: PrebuiltLoad, work: (producers: PrebuiltProducers) => Promise<T>): Promise<T> {
     if (!installNodeRsCrc32c()) throw new BenchError('@node-rs/crc32 has no binary for this platform, so no client is cheap');
-    const producers = new PrebuiltProducers(cluster, load, await cluster.topic(load.topic, { isFresh: true }));
+    const topic = await cluster.retrying(() => cluster.topic(load.topic, { isFresh: true }), { what: `find ${load.topic}` });
+    const producers = new PrebuiltProducers(cluster, load, topic);
     try {
       // The metadata can name a leader before that broker has opened the partition. ListOffsets retries until it has.
       await producers.#expectEndOffsets();
