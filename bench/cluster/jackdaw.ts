@@ -3,7 +3,7 @@
  * mode, which matches Kafka's default.
  */
 import { existsSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { probeFile } from '../measure/probe-link.ts';
 import { BenchError } from '../run/bench-error.ts';
@@ -33,15 +33,20 @@ export const jackdawPageCache: Side = {
   syncs: 'records when a segment is sealed, after they are acknowledged; the metadata log at every commit',
 };
 
-/** Uses another Jackdaw release as the baseline. `directory` is a built checkout of that release. */
-export function releaseIn(directory: string): Side {
-  const program = join(directory, 'packages/cli/bin/jackdaw.js');
+/**
+ * Uses another Jackdaw as the baseline. `directory` is a built checkout, or null for this one. `overrides` are broker settings
+ * as "key=value", which take precedence over all others.
+ */
+export function jackdawBaseline(directory: string | null, overrides: readonly string[]): Side {
+  const program = directory === null ? jackdawProgram : join(directory, 'packages/cli/bin/jackdaw.js');
+  const checkout = directory === null ? 'this checkout' : basename(directory);
+  const isPageCache = overrides.includes('jackdaw.durability=page-cache');
   return {
-    ...jackdawSide('fsync', program),
+    ...jackdawSide('fsync', program, overrides),
     id: 'release',
-    title: 'the release',
+    title: [checkout, ...overrides].join(', '),
     isPeer: true,
-    syncs: jackdaw.syncs,
+    syncs: (isPageCache ? jackdawPageCache : jackdaw).syncs,
     install() {
       if (existsSync(program)) return Promise.resolve();
       return Promise.reject(new BenchError(`there is no ${program}`, 'clone the release, then npm ci and npm run build there'));
@@ -49,7 +54,11 @@ export function releaseIn(directory: string): Side {
   };
 }
 
-function jackdawSide(durability: string, program = jackdawProgram): Omit<Side, 'id' | 'title' | 'syncs'> {
+function jackdawSide(
+  durability: string,
+  program = jackdawProgram,
+  overrides: readonly string[] = [],
+): Omit<Side, 'id' | 'title' | 'syncs'> {
   return {
     isPeer: false,
     startTimeoutMs: 60_000,
@@ -64,7 +73,7 @@ function jackdawSide(durability: string, program = jackdawProgram): Omit<Side, '
         file,
         'server',
         'start',
-        ...settings.flatMap((setting) => ['--set', setting]),
+        ...[...settings, ...overrides].flatMap((setting) => ['--set', setting]),
       ];
       return { file: process.execPath, args, environment: shippedEnvironment, hasProbe: plan.hasProbe };
     },

@@ -17,10 +17,10 @@ const program = `
   for (let left = Number(process.argv[1]); left > 0; left--) kept.push(Buffer.allocUnsafeSlow(${chunkMib} << 20).fill(1));
 `;
 
-/** Touches the free memory and returns the elapsed seconds. */
-export async function touchFreeMemory(): Promise<number> {
+/** Touches the free memory and returns the elapsed seconds. A workload with a `scale` below 1 writes less, and needs less. */
+export async function touchFreeMemory(scale = 1): Promise<number> {
   const allowedMib = Math.min(freemem(), process.constrainedMemory() || Infinity) / 2 ** 20;
-  const chunks = Math.floor(Math.min(allowedMib * share, maxMib) / chunkMib);
+  const chunks = Math.ceil(Math.min(allowedMib * share, maxMib * Math.min(1, scale)) / chunkMib);
   const began = performance.now();
   const child = spawn(process.execPath, ['--eval', program, String(chunks)], { stdio: 'ignore' });
   // Ignore failures: a child that ran out of memory has still touched what it could allocate.

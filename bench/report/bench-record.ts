@@ -18,6 +18,8 @@ export interface SideInfo {
 export interface MeasuredFigure extends MetricSpec {
   /** One value per round, keyed by side. Sides that were not measured are absent. */
   readonly values: Partial<Record<SideId, readonly number[]>>;
+  /** Default Jackdaw's value divided by the first baseline's, for each round that has both. Absent in older results. */
+  readonly roundRatios?: readonly number[];
 }
 
 export interface MicroResult {

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { readRecords, type BenchRecord, type MeasuredFigure } from './bench-record.ts';
 import { loadCharts } from './load-charts.ts';
+import { pairedSection } from './paired-ratios.ts';
 import { cell, figureTable, goalText, isReached, markdown, microTable, ratio, ratioCell, rowNumber } from './table.ts';
 
 const benchDirectory = fileURLToPath(new URL('../../../bench/', import.meta.url));
@@ -126,7 +127,16 @@ export function entry(record: BenchRecord): string {
 
 function measuredFigures(record: BenchRecord): string[] {
   const synced = record.sides.map(({ title, syncs }) => `- ${title}: ${syncs}.`);
-  return ['', 'On disk when a record is acknowledged:', '', ...synced, ...warmUpLines(record), '', figureTable(record)];
+  return [
+    '',
+    'On disk when a record is acknowledged:',
+    '',
+    ...synced,
+    ...warmUpLines(record),
+    '',
+    figureTable(record),
+    ...pairedSection(record),
+  ];
 }
 
 function warmUpLines({ sides, warmUps = {} }: BenchRecord): string[] {
@@ -137,7 +147,7 @@ function warmUpLines({ sides, warmUps = {} }: BenchRecord): string[] {
     const verdict = warmUp.isSteady ? '' : ' (**not steady**)';
     return [`- ${title}: ${warmUp.gigabytes.toFixed(1)} GB, the last runs at ${last} MB/s${verdict}.`];
   });
-  return lines.length === 0 ? [] : ['', 'Written before rows P1 to P6, P12 and load, until the brokers were warm:', '', ...lines];
+  return lines.length === 0 ? [] : ['', 'Written to warm the brokers up:', '', ...lines];
 }
 
 function noise({ otherBusyCores }: BenchRecord): string[] {

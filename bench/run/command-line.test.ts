@@ -1,6 +1,8 @@
 /** Tests parsing and validation of the benchmark's command line. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { jackdawProgram } from '../cluster/jackdaw.ts';
+import type { Side } from '../cluster/side.ts';
 import { works } from '../rows/table.ts';
 import { BenchError } from './bench-error.ts';
 import { readCommandLine } from './command-line.ts';
@@ -38,6 +40,25 @@ test('--peer adds a side and --sides selects among the Jackdaw modes', () => {
     readCommandLine(['--sides', 'page-cache']).sides.map(({ id }) => id),
     ['page-cache'],
   );
+});
+
+test('a peer can be this checkout or another one, with broker settings that override all others', () => {
+  const node = { nodeId: 1, port: 1, controllerPort: 2, adminPort: null, dataDir: 'data', directory: '.', settings: [] };
+  const plan = { nodes: [node], voters: 1, settings: [], hasProbe: false, isProfiled: false };
+  const peerOf = (peer: string): Side => readCommandLine(['--peer', peer]).sides.at(-1) ?? assert.fail();
+  const { args } = peerOf('jackdaw:a.b=x,y,c=/tmp/d:1').command(node, plan);
+  assert.equal(args[0], jackdawProgram);
+  assert.deepEqual(args.slice(-4), ['--set', 'a.b=x,y', '--set', 'c=/tmp/d:1']);
+  assert.equal(peerOf('jackdaw').title, 'this checkout');
+  assert.equal(peerOf('../other:a=1').title, 'other, a=1');
+  assert.throws(() => peerOf('jackdaw:a'), /"a" is not a setting/);
+  assert.throws(() => peerOf('kafka:a=1'), /there is no peer/);
+});
+
+test('--warm-up sets the size of the warm-up', () => {
+  const { runRecords, minRuns, maxRuns } = readCommandLine(['--warm-up', '3.072']).warmUp;
+  assert.deepEqual([runRecords, minRuns, maxRuns], [1_000_000, 3, 3]);
+  assert.throws(() => readCommandLine(['--warm-up', '1', '--cold']), /exclude each other/);
 });
 
 test('--profile takes an optional directory that defaults to one under tmp', () => {

@@ -4,12 +4,12 @@
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
-import { jackdaw, jackdawPageCache, releaseIn } from '../cluster/jackdaw.ts';
+import { jackdaw, jackdawBaseline, jackdawPageCache } from '../cluster/jackdaw.ts';
 import { kafka, kafkaFsync } from '../cluster/kafka.ts';
 import type { Side } from '../cluster/side.ts';
 import { rowIds, works, worksFor } from '../rows/table.ts';
 import { BenchError } from './bench-error.ts';
-import { fullWarmUp, shortWarmUp, type WarmUpPlan } from './warm-up.ts';
+import { fixedWarmUp, fullWarmUp, shortWarmUp, type WarmUpPlan } from './warm-up.ts';
 import { isMeasuredOn, type Workload } from './workload.ts';
 
 export const usage = `Jackdaw beside Apache Kafka, on this machine, by the same clients.
@@ -25,10 +25,13 @@ ROW…             P1 to P24, load (latency against load), cores (one and two br
 --peer kafka     measures Apache Kafka too (needs Java and Maven, fetches its jars once)
 --peer kafka-fsync  the same with log.flush.interval.messages=1: as durable as Jackdaw
 --peer DIR       measures another release of Jackdaw: its tree, built. --peer may be given more than once
+--peer jackdaw   measures this checkout a second time, which shows the noise
+--peer jackdaw:KEY=VALUE,…  or DIR:KEY=VALUE,…  the same with other broker settings
 --sides A,B      which of Jackdaw's modes: jackdaw (fsync, as it ships), page-cache; default both
 --rounds N       each side in turn, so many times; default 3
 --scale X        multiplies amounts of work, where less still measures the same; default 1
 --cold           warms clusters up with 0.05 GB instead of 6 or more: for a quick look, not for a comparison with the peer
+--warm-up GB     warms clusters up with this much from the cheap client; 1 is enough to compare two builds of Jackdaw
 --profile [DIR]  saves CPU and heap profiles of each of Jackdaw's brokers, and prints what they spent most on
 --out FILE       where the JSON goes; default below tmp/bench
 --record         keeps the JSON in bench/results, and writes results.md and the pictures
@@ -72,7 +75,7 @@ export function readCommandLine(argv: readonly string[]): Request {
     profileDirectory: profileDirectoryOf(values.profile, values['profile-dir'], stamp),
     out: values.out ?? join(outputDirectory, `${stamp}.json`),
     isRecorded: values.record,
-    warmUp: values.cold ? shortWarmUp : fullWarmUp,
+    warmUp: warmUpOf(values.cold, values['warm-up']),
     command: `npm run bench --${argv.map((arg) => ` ${arg}`).join('')}`,
   };
 }
@@ -98,6 +101,7 @@ function parse(argv: readonly string[]) {
         record: { type: 'boolean', default: false },
         quick: { type: 'boolean', default: false },
         cold: { type: 'boolean', default: false },
+        'warm-up': { type: 'string' },
         list: { type: 'boolean', default: false },
         help: { type: 'boolean', short: 'h', default: false },
       },
@@ -137,9 +141,22 @@ function sidesOf(text: string, peers: readonly string[]): Side[] {
 function peerOf(peer: string): Side {
   const named = [kafka, kafkaFsync].find(({ id }) => id === peer);
   if (named !== undefined) return named;
-  if (!peer.includes('/'))
-    throw new BenchError(`there is no peer "${peer}"`, `there is ${kafka.id}, ${kafkaFsync.id}, or the directory of a release`);
-  return releaseIn(resolve(peer));
+  const [checkout = '', ...rest] = peer.split(':');
+  if (checkout !== jackdaw.id && !checkout.includes('/')) {
+    const hint = `there is ${kafka.id}, ${kafkaFsync.id}, ${jackdaw.id}, or the directory of a release`;
+    throw new BenchError(`there is no peer "${peer}"`, hint);
+  }
+  // A value may be a list, so a comma separates two settings only if a key follows it.
+  const overrides = rest.length === 0 ? [] : rest.join(':').split(/,(?=[\w.]+=)/);
+  const malformed = overrides.find((setting) => !/^[\w.]+=/.test(setting));
+  if (malformed !== undefined) throw new BenchError(`"${malformed}" is not a setting`, `write --peer ${checkout}:KEY=VALUE`);
+  return jackdawBaseline(checkout === jackdaw.id ? null : resolve(checkout), overrides);
+}
+
+function warmUpOf(isCold: boolean, gigabytes: string | undefined): WarmUpPlan {
+  if (gigabytes === undefined) return isCold ? shortWarmUp : fullWarmUp;
+  if (isCold) throw new BenchError('--cold and --warm-up exclude each other');
+  return fixedWarmUp(positive('warm-up', gigabytes));
 }
 
 function positive(name: string, text: string): number {

@@ -1,5 +1,5 @@
 /**
- * Runs a whole benchmark, alternating the sides within each round (A B A B A B). Workloads on the shared warm clusters run
+ * Runs a whole benchmark, alternating the sides within each round (A B, B A, A B). Workloads on the shared warm clusters run
  * first, followed by those that need dedicated clusters.
  */
 import { javaVersion } from '../../test/peer/java.ts';
@@ -12,7 +12,7 @@ import type { Progress } from './progress.ts';
 import { runTurn } from './turn.ts';
 import { runWarmRounds } from './warm-rounds.ts';
 import type { WarmUpPlan } from './warm-up.ts';
-import type { Workload } from './workload.ts';
+import { inTurnOrder, type Workload } from './workload.ts';
 
 export interface RunOptions {
   readonly sides: readonly Side[];
@@ -59,7 +59,7 @@ export async function runRounds(options: RunOptions): Promise<BenchRecord> {
   await runWarm(options, tally);
   const onOwnClusters = works.filter(({ isOnWarmCluster }) => isOnWarmCluster !== true);
   for (let round = 1; round <= tally.rounds && onOwnClusters.length > 0; round++) {
-    for (const side of sides) {
+    for (const side of inTurnOrder(sides, round)) {
       const title = `round ${round} of ${tally.rounds}, ${side.title}`;
       tally.otherBusyCores.push(await busyCores(loadSampleMs));
       await runTurn({
@@ -110,6 +110,14 @@ function recordOf({ sides, works, ...options }: RunOptions, tally: Tally): Bench
     Object.fromEntries(
       [...(tally.values.get(key) ?? [])].map(([side, byRound]) => [side, [...byRound.values()].map((values) => median(values))]),
     );
+  const baseline = sides.find(({ isPeer }) => isPeer);
+  const roundRatiosOf = (key: string): number[] => {
+    const bySide = tally.values.get(key);
+    return [...(bySide?.get('jackdaw') ?? [])].flatMap(([round, ours]) => {
+      const theirs = baseline === undefined ? undefined : bySide?.get(baseline.id)?.get(round);
+      return theirs === undefined || median(theirs) === 0 ? [] : [median(ours) / median(theirs)];
+    });
+  };
   return {
     schema: 1,
     startedAt: tally.startedAt,
@@ -121,7 +129,9 @@ function recordOf({ sides, works, ...options }: RunOptions, tally: Tally): Bench
     rounds: tally.rounds,
     sides: sides.map(({ id, title, isPeer, syncs }) => ({ id, title, isPeer, syncs })),
     works: works.map(({ name, title }) => ({ name, title })),
-    figures: works.flatMap(({ figures }) => figures).map((spec) => ({ ...spec, values: valuesOf(spec.key) })),
+    figures: works
+      .flatMap(({ figures }) => figures)
+      .map((spec) => ({ ...spec, values: valuesOf(spec.key), roundRatios: roundRatiosOf(spec.key) })),
     micro: options.micro,
     warmUps: tally.warmUps,
     otherBusyCores: tally.otherBusyCores.map((cores) => Math.round(cores * 100) / 100),

@@ -11,7 +11,7 @@ import { messageOf } from './bench-error.ts';
 import type { Progress } from './progress.ts';
 import { contextOf, type TurnSettings } from './turn.ts';
 import { warmUp, type WarmUpPlan } from './warm-up.ts';
-import { isMeasuredOn, type Workload } from './workload.ts';
+import { inTurnOrder, isMeasuredOn, type Workload } from './workload.ts';
 
 export interface WarmRoundsOptions extends TurnSettings {
   readonly sides: readonly Side[];
@@ -39,7 +39,7 @@ export async function runWarmRounds(options: WarmRoundsOptions): Promise<void> {
     for (let round = 1; round <= rounds; round++) {
       await options.beforeRound();
       for (const work of works) {
-        for (const side of sides.filter((side) => isMeasuredOn(work, side))) {
+        for (const side of inTurnOrder(sides, round).filter((side) => isMeasuredOn(work, side))) {
           progress.head(`round ${round} of ${rounds}, ${work.name}: ${side.title}`);
           await runOne(options, clusters, { side, work, round });
           options.onWorkDone();
@@ -60,7 +60,7 @@ async function runOne(
   try {
     const cluster = await clusters.of(side);
     progress.detail('touching the free memory');
-    await touchFreeMemory();
+    await touchFreeMemory(options.scale);
     const context = contextOf(options, {
       side,
       progress,

@@ -8,8 +8,11 @@ import type { WarmUp } from '../report/bench-record.ts';
 import { largeBatches } from '../rows/p01-p02-produce-1kib.ts';
 import { freshTopic } from '../rows/topics.ts';
 import { consume, produce } from '../tools/kafka-tools.ts';
+import { PrebuiltProducers, recordsPerFullBatch } from '../tools/prebuilt-producers.ts';
 
 export interface WarmUpPlan {
+  /** The cheap client gives the brokers the same work in about half the time. */
+  readonly client: 'producer-perf' | 'cheap';
   readonly runRecords: number;
   /** The minimum number of warm-up runs. */
   readonly minRuns: number;
@@ -20,13 +23,20 @@ export interface WarmUpPlan {
 }
 
 /** The full warm-up, with 1 GB per run. */
-export const fullWarmUp: WarmUpPlan = { runRecords: 1_000_000, minRuns: 6, maxRuns: 9, reads: 10 };
+export const fullWarmUp: WarmUpPlan = { client: 'producer-perf', runRecords: 1_000_000, minRuns: 6, maxRuns: 9, reads: 10 };
 /** A minimal warm-up for quick checks against earlier Jackdaw results. It is too short for a comparison with Kafka. */
-export const shortWarmUp: WarmUpPlan = { runRecords: 22_500, minRuns: 2, maxRuns: 2, reads: 0 };
+export const shortWarmUp: WarmUpPlan = { client: 'producer-perf', runRecords: 22_500, minRuns: 2, maxRuns: 2, reads: 0 };
 
 const recordBytes = 1024;
+const recordsPerBatch = recordsPerFullBatch(recordBytes);
 const steadyRuns = 3;
 const steadyWithin = 0.1;
+
+/** A warm-up of a fixed size, for comparing two builds of Jackdaw. V8 compiles hot code much sooner than the JVM. */
+export function fixedWarmUp(gigabytes: number): WarmUpPlan {
+  const runRecords = Math.ceil((gigabytes * 1e9) / recordBytes / steadyRuns);
+  return { client: 'cheap', runRecords, minRuns: steadyRuns, maxRuns: steadyRuns, reads: 2 };
+}
 
 /** Whether the last three rates are within 10% of the fastest of them. */
 export function isSteady(rates: readonly number[]): boolean {
@@ -42,7 +52,13 @@ export async function warmUp(cluster: BenchCluster, plan: WarmUpPlan, progress: 
     const title = `warming up, run ${rates.length + 1}`;
     const topic = await freshTopic(cluster, { name: 'warm', partitions: 6 });
     const load = { topic, records: plan.runRecords, recordBytes, properties: largeBatches };
-    const { mbPerSecond } = await produce(cluster, load, (text) => progress(`${title}: ${text}`));
+    progress(title);
+    const { mbPerSecond } =
+      plan.client === 'cheap'
+        ? await PrebuiltProducers.run(await cluster.admin(), { topic, recordBytes, recordsPerBatch }, (producers) =>
+            producers.send(plan.runRecords),
+          )
+        : await produce(cluster, load, (text) => progress(`${title}: ${text}`));
     rates.push(Math.round(mbPerSecond * 10) / 10);
     for (let read = 1; read <= plan.reads && !needsMore(); read++) {
       progress(`warming up, read ${read} of ${plan.reads}`);

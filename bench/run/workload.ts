@@ -96,6 +96,11 @@ export function isMeasuredOn({ sides }: Pick<Workload, 'sides'>, { id }: Pick<Si
   return sides.includes(id === 'release' ? 'jackdaw' : id);
 }
 
+/** Reverses the order in every second round (A B, B A), so that a drift in the machine's speed favors no side. */
+export function inTurnOrder<T>(sides: readonly T[], round: number): readonly T[] {
+  return round % 2 === 1 ? sides : sides.toReversed();
+}
+
 export const everySide: readonly SideId[] = ['jackdaw', 'page-cache', 'kafka'];
 /** The sides for workloads that do not depend on the durability mode: Jackdaw and Kafka, both with default settings. */
 export const shippedSides: readonly SideId[] = ['jackdaw', 'kafka'];
