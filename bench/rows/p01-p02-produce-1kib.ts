@@ -26,7 +26,7 @@ export const produce1Kib: Workload = {
       label: what,
       unit: 'MB/s',
       better: 'more',
-      goal: { ratio: 1, pageCacheRatio: 1.5 },
+      goal: { ratio: 1.15, pageCacheRatio: 1.5 },
     },
     { row: 'P1', key: 'produce1k.p99', label: `${what}: latency p99 at full load`, unit: 'ms', better: 'less' },
     ...usageFigures({
@@ -35,7 +35,7 @@ export const produce1Kib: Workload = {
       memoryRow: 'P11',
       prefix: 'produce1k',
       what,
-      cpuGoal: { ratio: 0.75, pageCacheRatio: 0.5 },
+      cpuGoal: { ratio: 0.55, pageCacheRatio: 0.5 },
       memoryGoal: { ratio: 0.3 },
       loopGoal: { value: 100 },
     }),

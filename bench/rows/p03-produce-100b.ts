@@ -26,9 +26,9 @@ export const produce100B: Workload = {
       label: what,
       unit: 'records/s',
       better: 'more',
-      goal: { ratio: 1, pageCacheRatio: 1.5 },
+      goal: { ratio: 1.15, pageCacheRatio: 1.5 },
     },
-    ...usageFigures({ row: 'P3', prefix: 'produce100', what, cpuGoal: { ratio: 0.75, pageCacheRatio: 0.5 } }),
+    ...usageFigures({ row: 'P3', prefix: 'produce100', what, cpuGoal: { ratio: 0.55, pageCacheRatio: 0.5 } }),
   ],
   isOnWarmCluster: true,
   async run(context) {

@@ -16,7 +16,7 @@ export const singleRecords: Workload = {
   rows: ['P4'],
   sides: everySide,
   figures: [
-    { row: 'P4', key: 'single.requests', label: what, unit: 'requests/s', better: 'more', goal: { ratio: 2 } },
+    { row: 'P4', key: 'single.requests', label: what, unit: 'requests/s', better: 'more', goal: { ratio: 2.5 } },
     { row: 'P4', key: 'single.cpuPerRequest', label: `${what}: brokers' CPU`, unit: 'µs/request', better: 'less' },
     ...usageFigures({ row: 'P4', prefix: 'single', what }).filter(({ key }) => key !== 'single.cpu'),
   ],

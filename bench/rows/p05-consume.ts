@@ -19,7 +19,7 @@ export const consume1Kib: Workload = {
   title: 'consumer-perf, 1 KiB records, 6 partitions, just produced',
   rows: ['P5'],
   sides: shippedSides,
-  figures: figuresOf('consume', 'consume 1 KiB, cached', 0.6),
+  figures: figuresOf('consume', 'consume 1 KiB, cached', 2),
   isOnWarmCluster: true,
   async run(context) {
     const cluster = await context.shared();

@@ -21,7 +21,7 @@ function figuresOf(codec: (typeof codecs)[number]): MetricSpec[] {
   const [prefix, what] = [`json.${codec}`, `produce JSON, ${codec === 'none' ? 'uncompressed' : codec}`];
   return [
     { row: 'P23', key: `${prefix}.mb`, label: what, unit: 'MB/s', better: 'more', goal: { ratio: 1 } },
-    ...usageFigures({ row: 'P23', prefix, what, cpuGoal: { ratio: 0.75 } }),
+    ...usageFigures({ row: 'P23', prefix, what, cpuGoal: { ratio: 0.8 } }),
   ];
 }
 
