@@ -53,10 +53,10 @@ export class GroupCommit {
   }
 
   /** Runs one sync. Returns false if a truncation interrupted it. Never rejects: a failure takes the log offline. */
-  async syncOnce(): Promise<boolean> {
-    while (this.#syncing !== null || this.#hold !== null) await (this.#hold?.isOver ?? this.#syncing);
-    this.#syncing = this.#sync().finally(() => (this.#syncing = null));
-    return await this.#syncing;
+  syncOnce(): Promise<boolean> {
+    const blocker = this.#hold?.isOver ?? this.#syncing;
+    if (blocker !== null) return blocker.then(() => this.syncOnce());
+    return this.#log.status.isOver ? Promise.resolve(true) : (this.#syncing = this.#sync());
   }
 
   /** True while syncs are paused, during which the log's files may be moved. */
@@ -87,7 +87,6 @@ export class GroupCommit {
 
   async #sync(): Promise<boolean> {
     const { clock, segments, durable, status } = this.#log;
-    if (status.isOver) return true;
     const { truncations } = segments;
     const end = durable.beginSync();
     const startedMs = clock.monotonicMs();
@@ -102,6 +101,8 @@ export class GroupCommit {
       // A segment deleted during the sync does not indicate a disk failure.
       if (error instanceof StorageError && error.kind === 'notFound' && truncations !== segments.truncations) return false;
       status.goOffline(error);
+    } finally {
+      this.#syncing = null;
     }
     return true;
   }

@@ -22,7 +22,21 @@ export interface StoredLog {
 }
 
 /** Syncs everything written before the call. Skips unchanged segments that lie entirely below `syncedOffset`. */
-export async function syncFiles({ segments, epochs, producers }: StoredLog, syncedOffset: number): Promise<void> {
+export function syncFiles(log: StoredLog, syncedOffset: number): Promise<void> {
+  return hasOnlyGrown(log, syncedOffset) ? log.segments.active.sync() : syncAllFiles(log, syncedOffset);
+}
+
+/** Whether appends to the active segment are the only change since the last sync, as they are for nearly every sync. */
+function hasOnlyGrown({ segments, producers }: StoredLog, syncedOffset: number): boolean {
+  if (syncedOffset < segments.active.baseOffset || segments.context.directory.hasUnsyncedNames) return false;
+  if (producers.snapshots.hasUnsynced) return false;
+  for (const { isActive, hasUnsavedIndexes, hasUnsavedSize, hasUnsyncedTruncation } of segments.all) {
+    if (hasUnsavedSize || hasUnsyncedTruncation || (hasUnsavedIndexes && !isActive)) return false;
+  }
+  return true;
+}
+
+async function syncAllFiles({ segments, epochs, producers }: StoredLog, syncedOffset: number): Promise<void> {
   const { directory } = segments.context;
   // Copy the list, because the log may roll or be truncated during the sync.
   const firstUnsynced = segments.indexFor(syncedOffset);
@@ -32,7 +46,7 @@ export async function syncFiles({ segments, epochs, producers }: StoredLog, sync
   // Recovery will not scan the rolled segments again, so their epochs must be checkpointed.
   if (unsynced.length > 1) await writeEpochsIfRoom(epochs, segments);
   if (producers.snapshots.hasUnsynced) await producers.snapshots.syncNew();
-  for (const segment of unsynced) await syncSegment(segment);
+  for (const segment of unsynced) await segment.sync();
   for (const segment of sealed) if (segment.hasUnsavedSize) await saveSize(segment, segments);
   if (directory.hasUnsyncedNames) await directory.syncNames();
 }
@@ -45,17 +59,6 @@ async function writeEpochsIfRoom(epochs: LeaderEpochCache, { context }: SegmentL
     await writeLeaderEpochs(epochs, context.directory);
   } catch (error) {
     if (!isTransientError(error)) throw error;
-  }
-}
-
-async function syncSegment(segment: Segment): Promise<void> {
-  if (segment.isDeleted) return;
-  await segment.acquire();
-  try {
-    segment.hasUnsyncedTruncation = false;
-    await segment.context.fs.dataSync(segment.file());
-  } finally {
-    segment.release();
   }
 }
 
@@ -89,7 +92,7 @@ export async function saveForClose({ segments, epochs, producers }: StoredLog): 
   for (const segment of [...segments.all]) await saveIndexes(segment);
   for (const segment of [...segments.all]) {
     // After a clean shutdown, a torn tail that a power loss brought back would be reported as damage.
-    if (segment.hasUnsyncedTruncation) await syncSegment(segment);
+    if (segment.hasUnsyncedTruncation) await segment.sync();
     if (segment.hasUnsavedSize) await saveSize(segment, segments);
   }
   if (segments.endOffset > 0) producers.takeSnapshot();

@@ -211,6 +211,18 @@ export class Segment {
     return position;
   }
 
+  /** Syncs the file's data, unless the segment is deleted. Rejects with StorageError. */
+  async sync(): Promise<void> {
+    if (this.#isDeleted) return;
+    this.#pins++;
+    try {
+      this.hasUnsyncedTruncation = false;
+      await this.context.fs.dataSync(this.file());
+    } finally {
+      this.release();
+    }
+  }
+
   #undoAppend(file: FileHandle, sizeBytes: BytePosition): void {
     try {
       if (this.context.fs.size(file) === sizeBytes) return;
