@@ -1,7 +1,7 @@
 /**
  * Monitors this process's event loop while it has subscribers, measuring its lag and the turns that block it.
  *
- * A timer samples every 20 ms while the loop is busy. When the loop is nearly idle, the monitor rests and samples only when
+ * A timer samples every 40 ms while the loop is busy. When the loop is nearly idle, the monitor rests and samples only when
  * something else wakes the process. The first 5 ms of work restart the timer.
  *
  * There is one monitor per process. Brokers that share a process get the same reports, but only one of them logs them.
@@ -13,7 +13,7 @@ import { StallDetector, stallMs, type LoopTimes, type Stall } from './stall-dete
 import { threadTimesReader, type ThreadTimesReader } from './thread-time.ts';
 
 export interface LoopFollower {
-  /** Called at each sample, which is every 20 ms while the loop is busy. */
+  /** Called at each sample, which is every 40 ms while the loop is busy. */
   readonly onSample?: () => void;
   /** Called with how late the timer was, or how long the loop was blocked. */
   readonly onLag?: (lagMs: number) => void;
@@ -27,13 +27,13 @@ export interface LoopLoad {
   readonly cores: number;
 }
 
-/** A wake-up costs about 0.1 ms of CPU time, so this interval uses half a percent of a core. */
-const intervalMs = 20;
+/** A wake-up costs about 0.1 ms of CPU time, so this interval uses a quarter of a percent of a core. */
+const intervalMs = 40;
 /** The interval while resting, when the timer serves only to detect that the process was suspended. */
 const restingIntervalMs = 500;
 /** The loop counts as idle if it did less work than this between two samples. */
 const quietMs = 5;
-const quietSamplesBeforeRest = 25;
+const quietSamplesBeforeRest = 12;
 
 export class LoopWatch {
   readonly #followers = new Set<LoopFollower>();

@@ -1,7 +1,7 @@
 /**
  * Detects event-loop turns that took too long, and reports what ran in them and where the time went.
  *
- * A timer samples every 20 ms (`LoopWatch`). Between samples, work marks its start and end (`base/turns.ts`). Each mark costs a
+ * A timer samples every 40 ms (`LoopWatch`). Between samples, work marks its start and end (`base/turns.ts`). Each mark costs a
  * clock read and a comparison, and only the longest interval between marks is kept. That catches every long turn, whether or
  * not its work is named.
  */

@@ -37,7 +37,7 @@ const loop = new LoopWatch();
 const sendProgress = new SendProgress(systemClock);
 const fs = timedFs(new NodeFs(), (durationMs) => loop.onDisk(durationMs));
 
-/** Calls the callback every 20 ms while the process is busy, and occasionally while it is idle. It adds no wake-ups. */
+/** Calls the callback every 40 ms while the process is busy, and occasionally while it is idle. It adds no wake-ups. */
 export function whileBusy(callback: () => void): void {
   loop.follow({ onSample: callback });
 }

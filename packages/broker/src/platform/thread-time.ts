@@ -15,7 +15,7 @@ export interface ThreadTimes {
 
 /** Contains the nanoseconds on a CPU, the nanoseconds waiting for one, and the number of time slices. */
 const statisticsPath = '/proc/thread-self/schedstat';
-const maxTextLength = 64;
+const text = Buffer.alloc(64);
 
 /**
  * Reads the times. Unless `isExact` is set, they are as of the kernel's last scheduler tick, a few milliseconds ago. An exact
@@ -31,8 +31,7 @@ export function threadTimesReader(): ThreadTimesReader {
 function readStatistics(file: number, isExact: boolean): ThreadTimes {
   // This call makes Linux update the running thread's CPU time.
   if (isExact) process.cpuUsage();
-  const text = Buffer.alloc(maxTextLength);
-  const [cpu, queued] = text.toString('latin1', 0, readSync(file, text, 0, maxTextLength, 0)).split(' ');
+  const [cpu, queued] = text.toString('latin1', 0, readSync(file, text, 0, text.length, 0)).split(' ');
   return { cpuMs: Number(cpu) / 1e6, queuedMs: Number(queued) / 1e6 };
 }
 

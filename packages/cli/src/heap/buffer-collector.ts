@@ -23,9 +23,8 @@ export class BufferCollector {
     this.#collect = collect;
   }
 
-  /** Runs a minor collection if enough garbage has accumulated. */
-  maybeCollect(): void {
-    const { external_memory: bytes } = getHeapStatistics();
+  /** Runs a minor collection if enough garbage has accumulated. `bytes` is the current size of external memory. */
+  maybeCollect(bytes: number): void {
     this.#usedBytes = Math.min(this.#usedBytes, bytes);
     if (bytes - this.#usedBytes < maxGarbageBytes) return;
     this.#collect('minor');

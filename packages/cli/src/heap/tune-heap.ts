@@ -4,7 +4,7 @@
  * A broker's JavaScript heap is small (about 20 MB), while the record bytes passing through it live outside the heap. V8's
  * defaults assume the opposite.
  */
-import { setFlagsFromString } from 'node:v8';
+import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { fromBroker } from '../broker-package.ts';
 import { BufferCollector } from './buffer-collector.ts';
 import { YoungGeneration } from './young-generation.ts';
@@ -22,8 +22,6 @@ const flags = [
   // helpers, minor collections took 0.34 s instead of 0.47 s for three million 100-byte records.
   '--no-parallel-scavenge',
 ];
-/** The minimum interval between heap checks. The event-loop monitor's timer makes it 40 ms in practice. */
-const checkIntervalMs = 35;
 
 /**
  * Applies the GC tuning. Only for a dedicated broker process; programs that embed a broker keep their own settings. Does not
@@ -35,12 +33,9 @@ export async function tuneHeap(): Promise<void> {
   const buffers = new BufferCollector(await fromBroker('collectGarbage'));
   const young = new YoungGeneration();
   const whileBusy = await fromBroker('whileBusy');
-  let nextMs = 0;
   whileBusy(() => {
-    const nowMs = performance.now();
-    if (nowMs < nextMs) return;
-    nextMs = nowMs + checkIntervalMs;
-    buffers.maybeCollect();
-    young.adjustGrowth();
+    const { external_memory: externalBytes, total_heap_size: heapBytes } = getHeapStatistics();
+    buffers.maybeCollect(externalBytes);
+    young.adjustGrowth(heapBytes);
   });
 }

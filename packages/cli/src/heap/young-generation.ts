@@ -5,7 +5,7 @@
  * a thousand partitions, and the space then stays large: 30 MB of 137 MB with 1,000 partitions. The size limit can be set only
  * at Node's startup, but the growth factor can be changed at any time.
  */
-import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'node:v8';
+import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
 
 /**
  * The target size of both semi-spaces together. At half this size, live objects and their buffers are promoted: 166 MB instead
@@ -18,8 +18,7 @@ export class YoungGeneration {
   #mayGrow = true;
 
   /** Allows growth only while the young generation is below the target. V8 shrinks it again when the process is idle. */
-  adjustGrowth(): void {
-    const { total_heap_size: heapBytes } = getHeapStatistics();
+  adjustGrowth(heapBytes: number): void {
     if (heapBytes === this.#heapBytes) return;
     this.#heapBytes = heapBytes;
     const mayGrow = sizeBytes() < enoughBytes;

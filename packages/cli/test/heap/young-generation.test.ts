@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { getHeapSpaceStatistics } from 'node:v8';
+import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8';
 import { YoungGeneration } from '../../src/heap/young-generation.ts';
 
 function spaceForNewObjects(): number {
@@ -24,7 +24,7 @@ async function makeObjects(check: () => void): Promise<unknown[]> {
 
 test('the young generation grows to its target size and no further', async () => {
   const young = new YoungGeneration();
-  const objects = await makeObjects(() => young.adjustGrowth());
+  const objects = await makeObjects(() => young.adjustGrowth(getHeapStatistics().total_heap_size));
   const sizeMb = spaceForNewObjects() / (1 << 20);
   assert.ok(sizeMb >= 8 && sizeMb <= 17, `${sizeMb} MB; without the limit it is 32 (Node 20) to 128 (24)`);
   assert.equal(objects.length, 2_000_000);
