@@ -6,10 +6,6 @@
  */
 import { DecompressedTooLargeError, type CodecId } from '@jackdaw/protocol';
 
-import type { Match } from './match-finder.ts';
-
-/** The initial capacity as a multiple of the input size. It is a typical compression ratio for JSON. */
-const expectedRatio = 4;
 const minCapacityBytes = 4096;
 
 let reused: Buffer | null = null;
@@ -20,6 +16,14 @@ let reused: Buffer | null = null;
  */
 export function reuseOutputBuffer(): void {
   reused ??= Buffer.alloc(0);
+}
+
+/** Copies output that the next decompression will overwrite, unless this thread has called `reuseOutputBuffer`. */
+export function toResult(output: Buffer): Buffer {
+  if (reused !== null) return output;
+  const copy = Buffer.allocUnsafe(output.length);
+  copy.set(output);
+  return copy;
 }
 
 function allocate(capacity: number): Buffer {
@@ -35,7 +39,7 @@ export class BoundedOutput {
   readonly codec: CodecId;
   readonly #maxBytes: number;
 
-  constructor(codec: CodecId, maxBytes: number, inputBytes: number, expectedBytes = inputBytes * expectedRatio) {
+  constructor(codec: CodecId, maxBytes: number, expectedBytes: number) {
     this.codec = codec;
     this.#maxBytes = maxBytes;
     this.bytes = allocate(Math.min(maxBytes, Math.max(expectedBytes, minCapacityBytes)));
@@ -48,22 +52,6 @@ export class BoundedOutput {
     this.#grow(end);
   }
 
-  /** Reserves up to `count` more bytes, as far as the limit allows. Returns the position at which writing must stop. */
-  reserveUpTo(count: number): number {
-    const end = Math.min(this.length + count, this.#maxBytes);
-    this.#grow(end);
-    return end;
-  }
-
-  /** Whether `end`, a result of `reserveUpTo`, is at the limit. */
-  isLimit(end: number): boolean {
-    return end === this.#maxBytes;
-  }
-
-  overflow(): never {
-    throw new DecompressedTooLargeError(this.codec, this.#maxBytes);
-  }
-
   result(): Buffer {
     return this.bytes.subarray(0, this.length);
   }
@@ -74,37 +62,4 @@ export class BoundedOutput {
     this.bytes.copy(larger, 0, 0, this.length);
     this.bytes = larger;
   }
-}
-
-/** Runs up to this length are copied in a loop, which is cheaper than a native call. */
-export const longRunBytes = 32;
-
-/**
- * Copies an LZ77 match: `length` bytes from `offset` bytes back. The source may overlap the destination. The caller must have
- * checked the available space and the offset. Returns the position after the match.
- */
-export function copyLongMatch(bytes: Uint8Array, position: number, match: Match): number {
-  const start = position - match.offset;
-  const end = position + match.length;
-  // The bytes since the match's start repeat with period `offset`, so each round can copy twice as much as the last.
-  while (position < end) {
-    const count = Math.min(position - start, end - position);
-    bytes.copyWithin(position, start, start + count);
-    position += count;
-  }
-  return position;
-}
-
-/** Copies `source[start, start + count)` to `to` at `position`. */
-export function copyLiterals(
-  source: Uint8Array,
-  start: number,
-  target: { to: Uint8Array; position: number; count: number },
-): void {
-  const { to, position, count } = target;
-  if (count > longRunBytes) {
-    to.set(source.subarray(start, start + count), position);
-    return;
-  }
-  for (let index = 0; index < count; index++) to[position + index] = source[start + index] as number;
 }

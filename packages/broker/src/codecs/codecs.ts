@@ -1,9 +1,9 @@
 /**
  * The Node implementation of `Codecs`, shared by the broker, the log, the CLI and the console.
  *
- * gzip and zstd use Node's zlib (zstd uses WebAssembly before Node 22.15). Snappy and LZ4 are implemented here. Nothing is
- * loaded or allocated until a batch needs it. The codecs are used to validate compressed batches, to recompress for
- * `compression.type`, in compaction, and to display records.
+ * gzip and zstd use Node's zlib (zstd uses WebAssembly before Node 22.15). Snappy and LZ4 are implemented here, and decoded in
+ * WebAssembly. Nothing is loaded or allocated until a batch needs it. The codecs are used to validate compressed batches, to
+ * recompress for `compression.type`, in compaction, and to display records.
  */
 import {
   codecGzip,

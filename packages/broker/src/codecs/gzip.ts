@@ -57,7 +57,7 @@ function* inflateInSteps(bytes: Uint8Array, maxBytes: number, cost?: Decompressi
   const budget = new BlockBudget(codecGzip, bytes.length, maxBytes, cost);
   const claimedBytes = claimedSize(bytes);
   // If the claimed size is right, as it is for a single member, the buffer never has to grow.
-  const output = new BoundedOutput(codecGzip, maxBytes, bytes.length, Math.min(claimedBytes, bytes.length * maxRatio));
+  const output = new BoundedOutput(codecGzip, maxBytes, Math.min(claimedBytes, bytes.length * maxRatio));
   const inflater = new GzipInflater(bytes);
   try {
     for (let stepEnd = stepBytes; !inflater.isFinished;) {
@@ -66,7 +66,7 @@ function* inflateInSteps(bytes: Uint8Array, maxBytes: number, cost?: Decompressi
         const end = Math.min(output.bytes.length, output.length + stepBytes);
         output.length += inflater.inflateBlock(output.bytes, output.length, end);
       } else if (inflater.inflateBlock(probe, 0, 1) === 1) {
-        if (output.isLimit(output.length)) throw new DecompressedTooLargeError(codecGzip, maxBytes, claimedBytes);
+        if (output.length === maxBytes) throw new DecompressedTooLargeError(codecGzip, maxBytes, claimedBytes);
         output.reserve(1);
         output.bytes.set(probe, output.length++);
       }

@@ -8,8 +8,8 @@
 import { codecLz4, CorruptCompressedError, type DecompressionCost } from '@jackdaw/protocol';
 
 import { BlockBudget } from './block-budget.ts';
-import { BoundedOutput } from './bounded-output.ts';
-import { deflateLz4Block, inflateLz4Block, lz4BlockBound } from './lz4-block.ts';
+import { BlockOutput } from './block-output.ts';
+import { deflateLz4Block, lz4BlockBound } from './lz4-block.ts';
 import { xxHash32 } from './xxhash32.ts';
 
 const frameMagic = 0x184d2204;
@@ -19,6 +19,8 @@ const independentBlocksFlag = 0x20;
 /** The descriptor that is written: version 1, with independent blocks of at most 64 KiB. */
 const writtenFlags = 0x60;
 const writtenBlockDescriptor = 0x40;
+/** A typical compression ratio for JSON. */
+const expectedRatio = 4;
 
 interface FrameDescriptor {
   hasContentChecksum: boolean;
@@ -71,7 +73,7 @@ export function hasDependentBlocks(bytes: Uint8Array): boolean {
 export function decompressLz4(bytes: Uint8Array, maxBytes: number, cost?: DecompressionCost): Buffer {
   const descriptor = readDescriptor(bytes);
   const budget = new BlockBudget(codecLz4, bytes.length, maxBytes, cost);
-  const output = new BoundedOutput(codecLz4, maxBytes, bytes.length);
+  const output = new BlockOutput(codecLz4, maxBytes, expectedRatio * bytes.length);
   const frame: FrameCursor = { bytes, descriptor, position: descriptor.end };
   while (hasBlock(frame)) {
     budget.addBlock();
@@ -85,16 +87,17 @@ export function decompressLz4(bytes: Uint8Array, maxBytes: number, cost?: Decomp
 }
 
 /**
- * Yields each block's output, which is valid until the next is requested. A frame whose blocks are dependent, or that has a
- * checksum of its content, is yielded whole if it decompresses to at most `maxBytes`. Kafka's clients write neither.
+ * Yields each block's output, which is valid until the next decompression on this thread. A frame whose blocks are dependent, or
+ * that has a checksum of its content, is yielded whole if it decompresses to at most `maxBytes`. Kafka's clients write neither.
  */
 export function* lz4Chunks(bytes: Uint8Array, maxBytes: number): Generator<Uint8Array, void, void> {
   const descriptor = readDescriptor(bytes);
   if (!descriptor.isIndependent || descriptor.hasContentChecksum) return yield decompressLz4(bytes, maxBytes);
-  const output = new BoundedOutput(codecLz4, 2 * descriptor.maxBlockBytes, 0);
-  for (const frame = { bytes, descriptor, position: descriptor.end }; hasBlock(frame); output.length = 0) {
+  for (const frame = { bytes, descriptor, position: descriptor.end }; hasBlock(frame);) {
+    // The frame's maximum block size is the only limit.
+    const output = new BlockOutput(codecLz4, Infinity);
     readBlock(frame, output);
-    yield output.result();
+    yield output.view();
   }
 }
 
@@ -104,7 +107,7 @@ function hasBlock({ bytes, position }: FrameCursor): boolean {
 }
 
 /** Appends the next block to `output`, and moves the cursor past it. */
-function readBlock(frame: FrameCursor, output: BoundedOutput): void {
+function readBlock(frame: FrameCursor, output: BlockOutput): void {
   const { bytes, descriptor } = frame;
   const header = wordAt(bytes, frame.position);
   const start = frame.position + 4;
@@ -117,26 +120,8 @@ function readBlock(frame: FrameCursor, output: BoundedOutput): void {
     if (wordAt(bytes, frame.position) !== xxHash32(block, 0, block.length)) corrupt('block checksum mismatch');
     frame.position += 4;
   }
-  if ((header & storedBlockFlag) === 0) inflateBlock(block, output, descriptor);
-  else appendStored(block, output);
-}
-
-function inflateBlock(block: Uint8Array, output: BoundedOutput, descriptor: FrameDescriptor): void {
-  const limit = output.reserveUpTo(descriptor.maxBlockBytes);
-  const start = output.length;
-  const historyStart = descriptor.isIndependent ? start : 0;
-  const end = inflateLz4Block(block, { bytes: output.bytes, position: start, limit, historyStart });
-  if (end < 0) {
-    if (output.isLimit(limit)) output.overflow();
-    corrupt("a block decompresses to more than the frame's maximum block size");
-  }
-  output.length = end;
-}
-
-function appendStored(block: Uint8Array, output: BoundedOutput): void {
-  output.reserve(block.length);
-  output.bytes.set(block, output.length);
-  output.length += block.length;
+  if ((header & storedBlockFlag) === 0) output.appendLz4(block, descriptor);
+  else output.appendStored(block);
 }
 
 function readDescriptor(bytes: Uint8Array): FrameDescriptor {

@@ -63,6 +63,7 @@ function* wholeRecords(codec: CodecId, chunks: Iterable<Uint8Array>, maxRecordBy
         larger.set(buffer.subarray(0, length));
         buffer = larger;
       }
+      // Other batches are decompressed while this generator is suspended, and they may overwrite the chunk.
       buffer.set(chunk, length);
       length += chunk.length;
       const cursor = { bytes: buffer, position: 0, end: length };

@@ -8,7 +8,8 @@
 import { codecSnappy, CorruptCompressedError, DecompressedTooLargeError, type DecompressionCost } from '@jackdaw/protocol';
 
 import { BlockBudget } from './block-budget.ts';
-import { BoundedOutput, copyLiterals, copyLongMatch, longRunBytes } from './bounded-output.ts';
+import { BlockOutput } from './block-output.ts';
+import { copyRun } from './copy-run.ts';
 import { findMatches, type Match, type MatchSink } from './match-finder.ts';
 
 /** 0x82 "SNAPPY" 0x00, then version 1 and the oldest compatible version 1, big-endian. */
@@ -43,18 +44,17 @@ export function decompressSnappy(bytes: Uint8Array, maxBytes: number, cost?: Dec
     if (totalBytes > maxBytes) throw new DecompressedTooLargeError(codecSnappy, maxBytes, totalBytes);
     if (length > block.length * maxRatio) corrupt(`a block of ${block.length} bytes declares a decompressed size of ${length}`);
   }
-  const output = new BoundedOutput(codecSnappy, maxBytes, bytes.length, totalBytes);
+  const output = new BlockOutput(codecSnappy, maxBytes, totalBytes);
   for (const block of blocksOf(bytes)) inflateBlock(block, output);
   return output.result();
 }
 
-/** Yields each block's output, which may have up to `maxBytes` and is valid until the next is requested. */
+/** Yields each block's output, which may have up to `maxBytes` and is valid until the next decompression on this thread. */
 export function* snappyChunks(bytes: Uint8Array, maxBytes: number): Generator<Uint8Array> {
-  const output = new BoundedOutput(codecSnappy, Math.max(maxBytes, writtenBlockBytes), 0);
   for (const block of blocksOf(bytes)) {
-    output.length = 0;
+    const output = new BlockOutput(codecSnappy, Math.max(maxBytes, writtenBlockBytes));
     inflateBlock(block, output);
-    yield output.result();
+    yield output.view();
   }
 }
 
@@ -87,56 +87,9 @@ function hasXerialMagic(bytes: Uint8Array, position: number): boolean {
 }
 
 /** Decompresses one raw block and appends it to `output`. */
-function inflateBlock(block: Uint8Array, output: BoundedOutput): void {
-  const { length, position: first } = readLength(block);
-  output.reserve(length);
-  const start = output.length;
-  const limit = start + length;
-  const end = inflateTags(block, first, { bytes: output.bytes, position: start, limit });
-  if (end !== limit) corrupt(`a block declares ${length} bytes but contains ${end - start}`);
-  output.length = end;
-}
-
-/** Decodes a block's tags, starting at `from`, into `target` without passing its limit. Returns the end of the output. */
-function inflateTags(block: Uint8Array, from: number, target: { bytes: Uint8Array; position: number; limit: number }): number {
-  const { bytes, limit } = target;
-  const start = target.position;
-  const end = block.length;
-  let position = start;
-  while (from < end) {
-    const tag = block[from++] as number;
-    if ((tag & 3) === 0) {
-      let count = (tag >>> 2) + 1;
-      if (count > 60) {
-        const lengthBytes = count - 60;
-        count = littleEndian(block, from, lengthBytes) + 1;
-        from += lengthBytes;
-      }
-      if (count > end - from || count > limit - position) corrupt('literals overrun the block');
-      if (count > longRunBytes) {
-        bytes.set(block.subarray(from, from + count), position);
-        position += count;
-        from += count;
-      } else {
-        for (const stop = from + count; from < stop;) bytes[position++] = block[from++] as number;
-      }
-      continue;
-    }
-    const isShort = (tag & 3) === 1;
-    const offsetBytes = (tag & 3) === 3 ? 4 : tag & 3;
-    const length = isShort ? 4 + ((tag >>> 2) & 7) : 1 + (tag >>> 2);
-    const offset = littleEndian(block, from, offsetBytes) + (isShort ? (tag >>> 5) << 8 : 0);
-    from += offsetBytes;
-    if (offset === 0 || offset > position - start) corrupt('a copy offset points before the start of the data');
-    if (length > limit - position) corrupt('a copy overruns the declared size');
-    if (length > longRunBytes) {
-      position = copyLongMatch(bytes, position, { offset, length });
-    } else {
-      let source = position - offset;
-      for (const stop = source + length; source < stop;) bytes[position++] = bytes[source++] as number;
-    }
-  }
-  return position;
+function inflateBlock(block: Uint8Array, output: BlockOutput): void {
+  const { length, position } = readLength(block);
+  output.appendSnappy(block.subarray(position), length);
 }
 
 /** Reads the varint at the start of a block, which is its decompressed size. */
@@ -151,15 +104,6 @@ function readLength(block: Uint8Array): { length: number; position: number } {
     }
   }
   return corrupt('the length is out of range');
-}
-
-/** Reads an unsigned little-endian integer of 1 to 4 bytes. */
-function littleEndian(bytes: Uint8Array, position: number, count: number): number {
-  if (count > bytes.length - position) corrupt('truncated tag');
-  let value = bytes[position] as number;
-  if (count > 1) value |= (bytes[position + 1] as number) << 8;
-  for (let index = 2; index < count; index++) value += (bytes[position + index] as number) * 2 ** (8 * index);
-  return value;
 }
 
 /** Compresses `source[start, end)`, at most 64 KiB, as a raw block. Returns the position after the output. */
@@ -215,7 +159,7 @@ class SnappySink implements MatchSink {
       this.#bytes[this.position++] = last;
       this.#bytes[this.position++] = last >>> 8;
     }
-    copyLiterals(this.#source, start, { to: this.#bytes, position: this.position, count });
+    copyRun(this.#source, start, this.#bytes, this.position, count);
     this.position += count;
   }
 

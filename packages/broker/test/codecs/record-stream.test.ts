@@ -24,6 +24,15 @@ for (const codec of [1, 2, 3, 4] as CodecId[]) {
     assert.ok(Buffer.concat(parts).equals(nodeCodecs.decompress(codec, batch.subarray(batchHeaderBytes), 10e6)));
   });
 
+  test(`a ${codecNames[codec]} stream is not disturbed by decompressions between its parts`, async () => {
+    const other = nodeCodecs.compress(codec, Buffer.alloc(100_000, 'other'));
+    const parts = Array.from(await streamRecords(batch, 710_000), (part) => {
+      nodeCodecs.decompress(codec, other, 100_000);
+      return Buffer.from(part);
+    });
+    assert.ok(Buffer.concat(parts).equals(Buffer.concat(await partsOf(batch, 710_000))));
+  });
+
   test(`a ${codecNames[codec]} stream ends at a record that is too large, or at truncated data`, async () => {
     await assert.rejects(partsOf(batch, 690_000), { name: 'DecompressedTooLargeError', maxBytes: 690_000 });
     await assert.rejects(partsOf(batch.subarray(0, -9), 710_000), { name: 'CorruptCompressedError' });

@@ -1,0 +1,55 @@
+/**
+ * Runs the block decoders of `block-decoders.wat`.
+ *
+ * The memory holds one compressed block and the window, and never grows: WebAssembly memory cannot shrink again, and growing
+ * detaches a buffer, after which V8 checks every typed array access in the thread. Unused pages are not resident.
+ */
+import { assert } from '@jackdaw/base';
+
+import { blockDecodersBinary } from './block-decoders-binary.ts';
+import { maxBlockBytes, windowBytes, type BlockDecoder, type BlockDecoders } from './block-decoders.ts';
+
+type Export = (from: number, end: number, to: number, limit: number, history: number) => number;
+
+/** Declares the WebAssembly globals that are missing from Node's type definitions. */
+declare const WebAssembly: {
+  Memory: new (pages: { initial: number; maximum: number }) => { readonly buffer: ArrayBuffer };
+  Module: new (bytes: Uint8Array) => object;
+  Instance: new (compiled: object, imports: object) => { exports: { lz4: Export; snappy: Export } };
+};
+
+const pageBytes = 65_536;
+const wordBytes = 8;
+/** Follows the module's table. */
+const inputStart = 256;
+/** Covers the 32 bytes by which a decoder may overrun its input and its output, and the alignment of the input. */
+const marginBytes = 64;
+const windowStart = inputStart + maxBlockBytes + marginBytes;
+const pages = Math.ceil((windowStart + windowBytes + marginBytes) / pageBytes);
+
+/**
+ * Returns null if this process cannot run the module. It needs vector instructions (SSE4.1 on x64), and older versions of Node.js
+ * reserve 10 GiB of address space for any WebAssembly memory, which `ulimit -v` may forbid. `--jitless` removes WebAssembly.
+ */
+export function createWasmDecoders(): BlockDecoders | null {
+  try {
+    const compiled = new WebAssembly.Module(Buffer.from(blockDecodersBinary, 'base64'));
+    const memory = new WebAssembly.Memory({ initial: pages, maximum: pages });
+    const { lz4, snappy } = new WebAssembly.Instance(compiled, { host: { memory } }).exports;
+    const bytes = Buffer.from(memory.buffer);
+    return { window: bytes.subarray(windowStart, windowStart + windowBytes), lz4: wrap(lz4, bytes), snappy: wrap(snappy, bytes) };
+  } catch {
+    return null;
+  }
+}
+
+function wrap(decode: Export, memory: Uint8Array): BlockDecoder {
+  return (block, position, limit, historyStart) => {
+    assert(block.length <= maxBlockBytes && position <= limit && limit <= windowBytes, "a block fits in the decoder's memory");
+    // A validation thread's blocks are in shared memory, which V8 copies byte by byte unless both sides have the same alignment.
+    const from = inputStart + (block.byteOffset % wordBytes);
+    memory.set(block, from);
+    const end = decode(from, from + block.length, windowStart + position, windowStart + limit, windowStart + historyStart);
+    return end < 0 ? end : end - windowStart;
+  };
+}
