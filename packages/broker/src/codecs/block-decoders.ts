@@ -11,6 +11,8 @@ export interface BlockDecoders {
   readonly lz4: BlockDecoder;
   /** Takes a block without the size at its start. */
   readonly snappy: BlockDecoder;
+  /** Returns the xxHash32 of the window up to `end`. */
+  checksum(end: number): number;
 }
 
 /**

@@ -1,4 +1,5 @@
-;; The LZ4 and Snappy block decoders. After a change, run `npm run wasm` to update block-decoders-binary.ts.
+;; The LZ4 and Snappy block decoders, and the inner loop of LZ4's checksum. After a change, run `npm run wasm` to update
+;; block-decoders-binary.ts.
 ;;
 ;; Each decoder reads [$from, $end) and appends at $to, up to $limit. A match may reach back to $history. The result is the address
 ;; after the output, or a negative `BlockFailure` (block-decoders.ts). plain-decoders.ts must return the same for every input.
@@ -151,6 +152,28 @@
       (local.set $to (i32.add (local.get $to) (local.get $length)))
       (br $element))
     (unreachable))
+
+  ;; The same as `hashStripes` in xxhash32.ts. The four sums are the lanes of one vector.
+  (func $hashStripes (export "hashStripes") (param $from i32) (param $end i32) (result i32)
+    (local $sums v128)
+    ;; The lanes start at prime1 + prime2, prime2, 0 and -prime1.
+    (local.set $sums (v128.const i32x4 0x24234428 0x85ebca77 0 0x61c8864f))
+    (loop $stripes
+      (local.set $sums
+        (i32x4.add (local.get $sums) (i32x4.mul (v128.load (local.get $from)) (i32x4.splat (i32.const 0x85ebca77)))))
+      (local.set $sums
+        (i32x4.mul
+          (v128.or (i32x4.shl (local.get $sums) (i32.const 13)) (i32x4.shr_u (local.get $sums) (i32.const 19)))
+          (i32x4.splat (i32.const 0x9e3779b1))))
+      (local.set $from (i32.add (local.get $from) (i32.const 16)))
+      (br_if $stripes (i32.lt_u (local.get $from) (local.get $end))))
+    (i32.add
+      (i32.add
+        (i32.rotl (i32x4.extract_lane 0 (local.get $sums)) (i32.const 1))
+        (i32.rotl (i32x4.extract_lane 1 (local.get $sums)) (i32.const 7)))
+      (i32.add
+        (i32.rotl (i32x4.extract_lane 2 (local.get $sums)) (i32.const 12))
+        (i32.rotl (i32x4.extract_lane 3 (local.get $sums)) (i32.const 18)))))
 
   ;; Copies a run from its 17th byte on. If the run overlaps its source, they must be at least 16 bytes apart.
   (func $copyRest (param $to i32) (param $source i32) (param $length i32)

@@ -19,6 +19,7 @@ import {
 import { BoundedOutput, toResult } from './bounded-output.ts';
 import { createPlainDecoders, decodeSnappy } from './plain-decoders.ts';
 import { createWasmDecoders } from './wasm-decoders.ts';
+import { xxHash32 } from './xxhash32.ts';
 
 let threadDecoders: BlockDecoders | undefined;
 
@@ -69,6 +70,11 @@ export class BlockOutput {
     const end = this.#decoders.snappy(elements, position, position + declaredBytes, position);
     this.#checkSnappyEnd(position, end, declaredBytes);
     this.#end = end;
+  }
+
+  /** Returns the xxHash32 of the output. */
+  checksum(): number {
+    return this.#moved === null ? this.#decoders.checksum(this.#end) : xxHash32(this.view(), 0, this.#length);
   }
 
   /** Returns the output, which is valid only until the next decompression on this thread. */

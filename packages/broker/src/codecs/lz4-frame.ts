@@ -79,11 +79,10 @@ export function decompressLz4(bytes: Uint8Array, maxBytes: number, cost?: Decomp
     budget.addBlock();
     readBlock(frame, output);
   }
-  const result = output.result();
-  if (descriptor.hasContentChecksum && wordAt(bytes, frame.position + 4) !== xxHash32(result, 0, result.length)) {
+  if (descriptor.hasContentChecksum && wordAt(bytes, frame.position + 4) !== output.checksum()) {
     corrupt('content checksum mismatch');
   }
-  return result;
+  return output.result();
 }
 
 /**

@@ -6,6 +6,7 @@
  */
 import { BlockFailure, windowBytes, type BlockDecoders } from './block-decoders.ts';
 import { copyRun } from './copy-run.ts';
+import { xxHash32 } from './xxhash32.ts';
 
 /** The output starts at `position` and may extend to `limit`. A match may reach back to `historyStart`. */
 interface Target {
@@ -21,6 +22,7 @@ export function createPlainDecoders(): BlockDecoders {
     window: bytes,
     lz4: (block, position, limit, historyStart) => decodeLz4(block, { bytes, position, limit, historyStart }),
     snappy: (block, position, limit, historyStart) => decodeSnappy(block, { bytes, position, limit, historyStart }),
+    checksum: (end) => xxHash32(bytes, 0, end),
   };
 }
 

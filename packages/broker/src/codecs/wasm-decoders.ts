@@ -8,14 +8,21 @@ import { assert } from '@jackdaw/base';
 
 import { blockDecodersBinary } from './block-decoders-binary.ts';
 import { maxBlockBytes, windowBytes, type BlockDecoder, type BlockDecoders } from './block-decoders.ts';
+import { xxHash32 } from './xxhash32.ts';
 
-type Export = (from: number, end: number, to: number, limit: number, history: number) => number;
+type DecoderExport = (from: number, end: number, to: number, limit: number, history: number) => number;
+
+interface ModuleExports {
+  readonly lz4: DecoderExport;
+  readonly snappy: DecoderExport;
+  readonly hashStripes: (from: number, end: number) => number;
+}
 
 /** Declares the WebAssembly globals that are missing from Node's type definitions. */
 declare const WebAssembly: {
   Memory: new (pages: { initial: number; maximum: number }) => { readonly buffer: ArrayBuffer };
   Module: new (bytes: Uint8Array) => object;
-  Instance: new (compiled: object, imports: object) => { exports: { lz4: Export; snappy: Export } };
+  Instance: new (compiled: object, imports: object) => { exports: ModuleExports };
 };
 
 const pageBytes = 65_536;
@@ -35,15 +42,20 @@ export function createWasmDecoders(): BlockDecoders | null {
   try {
     const compiled = new WebAssembly.Module(Buffer.from(blockDecodersBinary, 'base64'));
     const memory = new WebAssembly.Memory({ initial: pages, maximum: pages });
-    const { lz4, snappy } = new WebAssembly.Instance(compiled, { host: { memory } }).exports;
+    const { lz4, snappy, hashStripes } = new WebAssembly.Instance(compiled, { host: { memory } }).exports;
     const bytes = Buffer.from(memory.buffer);
-    return { window: bytes.subarray(windowStart, windowStart + windowBytes), lz4: wrap(lz4, bytes), snappy: wrap(snappy, bytes) };
+    return {
+      window: bytes.subarray(windowStart, windowStart + windowBytes),
+      lz4: wrap(lz4, bytes),
+      snappy: wrap(snappy, bytes),
+      checksum: (end) => xxHash32(bytes, windowStart, windowStart + end, (_bytes, from, to) => hashStripes(from, to)),
+    };
   } catch {
     return null;
   }
 }
 
-function wrap(decode: Export, memory: Uint8Array): BlockDecoder {
+function wrap(decode: DecoderExport, memory: Uint8Array): BlockDecoder {
   return (block, position, limit, historyStart) => {
     assert(block.length <= maxBlockBytes && position <= limit && limit <= windowBytes, "a block fits in the decoder's memory");
     // A validation thread's blocks are in shared memory, which V8 copies byte by byte unless both sides have the same alignment.

@@ -102,6 +102,12 @@ for (const format of formats) {
   });
 }
 
+test('the WebAssembly and the plain checksum agree for every length of the last stripe', () => {
+  const content = new Prng(4).bytes(70_000);
+  for (const { window } of [wasm, plain]) window.set(content);
+  for (let end = 0; end < content.length; end += end < 100 ? 1 : 997) assert.equal(wasm.checksum(end), plain.checksum(end));
+});
+
 /** Changes up to three bytes, and may truncate. The result has any alignment. */
 function damage(block: Buffer, random: Prng): Buffer {
   const padding = random.below(8);
