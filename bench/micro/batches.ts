@@ -3,8 +3,10 @@
  */
 import { createRequire } from 'node:module';
 import { installNodeRsCrc32c, nodeCodecs } from '@jackdaw/broker/codecs';
-import { batchLastOffset, crc32c, eachBatch, encodeBatch, validateBatches, type ValidateOptions } from '@jackdaw/protocol';
+import { batchLastOffset, codecIdOf, crc32c, eachBatch, encodeBatch, validateBatches } from '@jackdaw/protocol';
+import type { CodecName, ValidateOptions } from '@jackdaw/protocol';
 import { BenchError } from '../run/bench-error.ts';
+import { jsonEvents } from '../tools/json-events.ts';
 import type { Micro } from './micro-bench.ts';
 import { repeat } from './wire.ts';
 
@@ -17,7 +19,8 @@ export function batchOf(count: number): Uint8Array {
 
 export function batchMicros(): Micro[] {
   const native = nativeCrc32c();
-  return [checksum(1, native), checksum(16, native), walk(), validate(native)];
+  const compressed = (['lz4', 'snappy', 'zstd'] as const).map(validateCompressed);
+  return [checksum(1, native), checksum(16, native), walk(), validate(native), ...compressed];
 }
 
 type Checksum = (bytes: Uint8Array) => number;
@@ -65,26 +68,54 @@ function walk(): Micro {
   };
 }
 
-function validate(native: Checksum): Micro {
-  const bytes = batchOf(120);
-  const options: ValidateOptions = {
-    maxMessageBytes: 1 << 20,
-    timestampType: 'CreateTime',
-    beforeMaxMs: Infinity,
-    afterMaxMs: Infinity,
-    nowMs: 1_700_000_000_000,
-    compressionType: 'producer',
-    isCompacted: false,
-    codecs: nodeCodecs,
-    maxDecompressedBytes: 100 << 20,
-  };
+const options: ValidateOptions = {
+  maxMessageBytes: 1 << 20,
+  timestampType: 'CreateTime',
+  beforeMaxMs: Infinity,
+  afterMaxMs: Infinity,
+  nowMs: 1_700_000_000_000,
+  compressionType: 'producer',
+  isCompacted: false,
+  codecs: nodeCodecs,
+  maxDecompressedBytes: 100 << 20,
+};
+
+function expectValid(bytes: Uint8Array): Uint8Array {
   const error = validateBatches(bytes, options).error;
   if (error !== null) throw new BenchError(`the batch to measure is rejected: ${JSON.stringify(error)}`);
+  return bytes;
+}
+
+function validate(native: Checksum): Micro {
+  const bytes = expectValid(batchOf(120));
   return {
     name: 'validate: a batch of 120 × 1 KiB',
     bytes: bytes.length,
     limit: 'its CRC',
     run: (calls) => repeat(calls, () => validateBatches(bytes, options)),
     runLimit: (calls) => repeat(calls, () => native(bytes)),
+  };
+}
+
+/** Takes turns among several batches, because the CPU's branch predictor would learn a single one. */
+function validateCompressed(name: CodecName): Micro {
+  const [batches, recordsPerBatch] = [16, 120];
+  const records = jsonEvents(batches * recordsPerBatch).map((event) => ({ key: null, value: Buffer.from(event), timestamp: 0 }));
+  const encodeAll = (codecName: CodecName): Uint8Array[] =>
+    Array.from({ length: batches }, (_, index) => {
+      const part = records.slice(index * recordsPerBatch, (index + 1) * recordsPerBatch);
+      return expectValid(encodeBatch({ records: part, codec: codecIdOf(codecName) ?? 0 }, nodeCodecs));
+    });
+  const validateInTurn = (all: readonly Uint8Array[]) => (calls: number) => {
+    let next = 0;
+    return repeat(calls, () => validateBatches(all[next++ % batches] as Uint8Array, options));
+  };
+  const uncompressed = encodeAll('none');
+  return {
+    name: `validate: 120 JSON records, ${name}`,
+    bytes: Math.round(uncompressed.reduce((sum, { length }) => sum + length, 0) / batches),
+    limit: 'the same batch uncompressed',
+    run: validateInTurn(encodeAll(name)),
+    runLimit: validateInTurn(uncompressed),
   };
 }
