@@ -4,6 +4,7 @@
  * The batches are copied to a shared buffer, because allocating and transferring one for each job costs more than the copy. Jobs
  * use its slots in turn, and the limit on unfinished jobs guarantees that a slot is free when its turn comes.
  */
+import { Buffer } from 'node:buffer';
 import { Worker } from 'node:worker_threads';
 import { assert } from '@jackdaw/base';
 import {
@@ -21,7 +22,7 @@ const resourceLimits = { maxOldGenerationSizeMb: 32, maxYoungGenerationSizeMb: 3
 
 export function startValidationThread(listener: ValidationWorkerListener): ValidationWorker {
   const workerData = new SharedArrayBuffer(maxJobsPerWorker * maxJobBytes);
-  const shared = new Uint8Array(workerData);
+  const shared = Buffer.from(workerData);
   let posted = 0;
   let finished = 0;
   // Do not inherit this process's options. Under a test runner they would make the worker load the runner.
@@ -42,7 +43,8 @@ export function startValidationThread(listener: ValidationWorkerListener): Valid
         const start = end;
         end += bytes.length;
         assert(end - slotStart <= maxJobBytes, 'a validation job fits in its slot');
-        shared.set(bytes, start);
+        // `set` copies into shared memory byte by byte unless both ranges have the same alignment. `fill` uses memcpy.
+        if (end > start) shared.fill(bytes, start, end);
         return { start, end, rules };
       });
       worker.postMessage(message);
