@@ -122,7 +122,8 @@ export class FollowerStream {
     for (const open of message.open ?? []) this.#opens.set(open.handle, open);
     for (const position of message.positions ?? []) this.#onPosition(position);
     if (this.#opens.size > 0 && !this.#isOpening) void this.#openAll();
-    this.#scheduleFlush();
+    // Most messages only acknowledge, and leave nothing to send.
+    if (this.#dirty.size + this.#behind.size + this.#ready.length > 0) this.#scheduleFlush();
   }
 
   /** Processes the open requests in time slices, because a newly started follower sends thousands. */
@@ -334,6 +335,7 @@ export class FollowerStream {
     return this.#options.hasFollowerReads || visibility.ends !== null ? urgentBoundsDelayMs : lazyBoundsDelayMs;
   }
 
+  /** The timer keeps running when a push takes the update along. Restarting it for every batch costs more than its firing. */
   #markBounds(fetch: Fetch, delayMs: number): void {
     if (this.#isClosed) return;
     this.#boundsDirty.add(fetch);
@@ -499,7 +501,6 @@ export class FollowerStream {
     fetch.sentLogStartOffset = fetch.partition.log?.logStartOffset ?? 0;
     fetch.sentDelivery = fetch.partition.visibility.ends;
     this.#boundsDirty.delete(fetch);
-    if (this.#boundsDirty.size === 0) this.#cancelBoundsTimer();
     this.#queue(pushOf(fetch.handle, fetch.partition, { batches }), bytes);
   }
 
