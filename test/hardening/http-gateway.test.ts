@@ -13,7 +13,9 @@ import { HttpClient, jsonRecords, plainJson } from '../gateway/http-client.ts';
 import { liveBroker } from './live-broker.ts';
 
 const [apiPort = 0] = await freePorts(1);
-const broker = liveBroker({ topics: ['large', 'small', 'bomb'], settings: [`schema.registry.port=${apiPort}`] });
+// The gateway's memory is set, because its default grows with the machine's.
+const settings = [`schema.registry.port=${apiPort}`, 'jackdaw.http.max.bytes=100663296'];
+const broker = liveBroker({ topics: ['large', 'small', 'bomb'], settings });
 const http = new HttpClient(apiPort);
 const mebibyte = 1_048_576;
 
@@ -55,7 +57,7 @@ test('pathological JSON bodies are handled quickly and do not block other client
     await broker.expectServing();
     assert.ok([200, 400].includes((await response).status));
   }
-  const many = `{"records":${list('{}', 20_000)}}`;
+  const many = `{"records":${list('{}', 100_000)}}`;
   assert.equal(await http.errorOf('POST', '/topics/small', { body: many, type: jsonRecords }), '413 413');
   const nothing = await http.request('POST', '/topics/small', { body: `{"records":${list('{}', 10_000)}}`, type: jsonRecords });
   assert.equal(nothing.status, 200);
