@@ -275,8 +275,9 @@ export class LogManager {
   async removeDueFiles(nowMs: number): Promise<void> {
     const slices = new Slices('removal of deleted files', this.#loop);
     const logs = [...this.logs()];
-    const isFull = logs.reduce((sum, log) => sum + log.upkeep.pendingRemovals, 0) > maxPendingRemovals;
-    for (const log of logs) {
+    const waiting = logs.filter((log) => log.upkeep.pendingRemovals > 0);
+    const isFull = waiting.reduce((sum, log) => sum + log.upkeep.pendingRemovals, 0) > maxPendingRemovals;
+    for (const log of waiting) {
       if (slices.isOver) await new Promise<void>(slices.next);
       const isEarly = isFull && log.upkeep.pendingRemovals > maxPendingRemovals / logs.length;
       try {
