@@ -152,7 +152,9 @@ export async function readDisk(log: ReadableLog, options: ReadOptions): Promise<
     if (options.fetchOffset < segments.startOffset || options.fetchOffset > segments.endOffset) return { kind: 'outOfRange' };
     const { truncations } = segments;
     try {
-      const result = await (options.skipsEmptyBatches === true ? readRecords(log, options) : readSegments(log, options));
+      let result = await readSegments(log, options);
+      if (options.skipsEmptyBatches === true && startsWithEmptyBatch(result))
+        result = await skipEmptyBatches(log, options, result);
       if (truncations === segments.truncations) return withAborted(log, options, withoutUnusedBytes(result, options));
       sometimes('log: read retried after a truncation');
     } catch (error) {
@@ -167,24 +169,28 @@ export async function readDisk(log: ReadableLog, options: ReadOptions): Promise<
  * only the returned size against their memory limits, so the rest must not stay allocated.
  */
 function withoutUnusedBytes(result: ReadResult, { buffers }: ReadOptions): ReadResult {
-  return result.kind === 'data' ? { ...result, chunks: result.chunks.map((chunk) => trimmed(chunk, buffers)) } : result;
+  if (result.kind === 'data') result.chunks = result.chunks.map((chunk) => trimmed(chunk, buffers));
+  return result;
+}
+
+function startsWithEmptyBatch(result: ReadResult): result is ReadData {
+  const bytes = result.kind === 'data' ? result.chunks[0] : undefined;
+  return bytes !== undefined && batchRecordsCount(bytes, 0) === 0;
 }
 
 /**
  * Reads past the empty batches that compaction leaves, because a client that receives only those may refetch them forever.
  * Empty batches are returned only if no records follow them.
  */
-async function readRecords(log: ReadableLog, options: ReadOptions): Promise<ReadResult> {
-  let empty: ReadResult | null = null;
-  for (let { fetchOffset } = options; ;) {
-    const result = await readSegments(log, { ...options, fetchOffset });
-    if (result.kind !== 'data') return result;
-    if (result.sizeBytes === 0) return empty ?? result;
+async function skipEmptyBatches(log: ReadableLog, options: ReadOptions, first: ReadData): Promise<ReadResult> {
+  for (let result = first; ;) {
     const found = fromFirstRecord(result);
     if (found !== null) return found;
     sometimes('log: read goes on behind batches without records');
-    empty ??= result;
-    fetchOffset = result.nextOffset;
+    const next = await readSegments(log, { ...options, fetchOffset: result.nextOffset });
+    if (next.kind !== 'data') return next;
+    if (next.sizeBytes === 0) return first;
+    result = next;
   }
 }
 
@@ -222,11 +228,12 @@ export async function readSegments(log: ReadableLog, options: ReadOptions): Prom
 async function readSegment(log: ReadableLog, segment: Segment, options: ReadOptions): Promise<ReadResult | null> {
   const view = viewOf(log, segment);
   const { truncations } = log.segments;
+  const { fs } = segment.context;
   const isSequential = options.isLookup !== true;
-  const readAt = async (start: BatchStart, sizeBytes: number): Promise<ReadResult> => {
-    const result = await readBatches(view, { ...start, sizeBytes }, options);
+  const check = (bytes: Uint8Array, position: BytePosition, baseOffset: Offset): ReadResult => {
+    const result = checkedBatches(view, { bytes, baseOffset }, options);
     if (isSequential && result.kind === 'data' && result.sizeBytes > 0)
-      log.readEnds.add({ segment, offset: result.nextOffset, truncations }, start.position + result.sizeBytes);
+      log.readEnds.add({ segment, offset: result.nextOffset, truncations }, position + result.sizeBytes);
     return result;
   };
   const limitBytes = buggify('log: one batch in each read') ? 0 : Math.min(options.maxBytes, maxDiskReadBytes);
@@ -234,7 +241,9 @@ async function readSegment(log: ReadableLog, segment: Segment, options: ReadOpti
   try {
     const position = isSequential ? log.readEnds.take({ segment, offset: options.fetchOffset, truncations }) : null;
     if (position !== null && position < view.endPosition && limitBytes >= leastBytesWithoutSearch) {
-      const result = await readAt({ position, baseOffset: options.fetchOffset }, limitBytes);
+      const bytes = takeBuffer(Math.min(limitBytes, view.endPosition - position), options);
+      const count = await readFully(fs, segment.file(), bytes, position);
+      const result = check(bytes.subarray(0, count), position, options.fetchOffset);
       // Otherwise the batch is too large, follows a gap or is corrupt. The search below determines which.
       if (result.kind === 'data') return result;
     }
@@ -247,32 +256,17 @@ async function readSegment(log: ReadableLog, segment: Segment, options: ReadOpti
     // A damaged length must not lead to a large allocation.
     if (start.sizeBytes > maxDiskReadBytes && !(await isIntact(view, start)))
       return { kind: 'corrupt', baseOffset: start.baseOffset };
-    return await readAt({ ...start, isLarge: start.sizeBytes > maxOrdinaryBatchBytes }, Math.max(start.sizeBytes, limitBytes));
+    const sizeBytes = Math.min(Math.max(start.sizeBytes, limitBytes), view.endPosition - start.position);
+    const bytes = start.sizeBytes > maxOrdinaryBatchBytes ? await batchBuffer(fs, sizeBytes) : takeBuffer(sizeBytes, options);
+    const count = await readFully(fs, segment.file(), bytes, start.position);
+    return check(bytes.subarray(0, count), start.position, start.baseOffset);
   } finally {
     segment.release();
   }
 }
 
-interface BatchStart {
-  readonly position: BytePosition;
-  readonly baseOffset: Offset;
-  /** Whether the first batch is known to exceed `maxOrdinaryBatchBytes`. */
-  readonly isLarge?: boolean;
-}
-
-async function readBatches(
-  view: SegmentView,
-  range: BatchStart & { sizeBytes: number },
-  options: ReadOptions,
-): Promise<ReadResult> {
-  const { segment, endPosition } = view;
-  const sizeBytes = Math.min(range.sizeBytes, endPosition - range.position);
-  const bytes =
-    range.isLarge === true
-      ? await batchBuffer(segment.context.fs, sizeBytes)
-      : (options.buffers?.take(sizeBytes) ?? Buffer.allocUnsafeSlow(sizeBytes));
-  const count = await readFully(segment.context.fs, segment.file(), bytes, range.position);
-  return checkedBatches(view, { bytes: bytes.subarray(0, count), baseOffset: range.baseOffset }, options);
+function takeBuffer(sizeBytes: number, { buffers }: ReadOptions): Uint8Array {
+  return buffers?.take(sizeBytes) ?? Buffer.allocUnsafeSlow(sizeBytes);
 }
 
 /**

@@ -1,0 +1,31 @@
+/** Tests how a disk read skips the empty batches that compaction leaves. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { encodeBatch } from '@jackdaw/protocol';
+import { MemoryFs } from '../../src/disk/memory-fs.ts';
+import { expectData, openTestLog, startMs } from '../support.ts';
+
+/** Reads from the start of a log with one batch per offset, and returns the offset range of the result. */
+async function rangeRead(batches: readonly ('empty' | 'record')[], maxBytes: number): Promise<number[]> {
+  const { log } = await openTestLog(new MemoryFs(), { tailBytes: 0 });
+  for (const [offset, kind] of batches.entries()) {
+    const records = kind === 'empty' ? [] : [{ key: null, value: new Uint8Array(10), timestamp: startMs }];
+    log.appendAsFollower(encodeBatch({ records, baseOffset: offset, lastOffset: offset, leaderEpoch: 0 }));
+  }
+  const options = { fetchOffset: 0, maxOffset: log.logEndOffset, maxBytes, minOneBatch: true, skipsEmptyBatches: true };
+  const { startPositionOffset, nextOffset } = expectData(await log.read(options));
+  return [startPositionOffset, nextOffset];
+}
+
+test('a read skips leading empty batches, and keeps those that follow a record', async () => {
+  assert.deepEqual(await rangeRead(['empty', 'empty', 'record', 'empty'], 10_000), [2, 4]);
+  assert.deepEqual(await rangeRead(['record', 'empty', 'record'], 10_000), [0, 3]);
+});
+
+test('a read continues beyond maxBytes of empty batches until it finds a record', async () => {
+  assert.deepEqual(await rangeRead(['empty', 'empty', 'empty', 'record', 'record'], 1), [3, 4]);
+});
+
+test('a read returns the first empty batches if no record follows them', async () => {
+  assert.deepEqual(await rangeRead(['empty', 'empty', 'empty'], 1), [0, 1]);
+});
