@@ -31,6 +31,8 @@ const firstVersionWithLeaderHints = 16;
 export const readCommitted = 1;
 
 const readTopic = to('READ', 'TOPIC');
+/** The default of the tagged field, which the encoder omits. */
+const noDivergence = { epoch: -1, endOffset: -1 };
 
 type PartitionResponse = FetchResponseDraft['responses'][number]['partitions'][number];
 
@@ -272,7 +274,7 @@ async function toResponse(broker: BrokerServices, fetch: Fetch, reads: readonly 
     const { requested, read } = one;
     if (!isNew(plan, requested, read)) continue;
     included.push(one);
-    const key = `${requested.topicId}/${requested.topic}`;
+    const key = context.version >= firstVersionWithTopicIds ? requested.topicId : requested.topic;
     let topic = topics.get(key);
     if (topic === undefined) topics.set(key, (topic = { topic: requested.topic, topicId: requested.topicId, partitions: [] }));
     let partition = partitionResponse(requested.partition, read, context.version);
@@ -335,7 +337,7 @@ function partitionResponse(partitionIndex: number, read: PartitionRead, version:
     highWatermark: read.highWatermark,
     lastStableOffset: read.lastStableOffset,
     logStartOffset: read.logStartOffset,
-    ...(read.diverging === null ? {} : { divergingEpoch: read.diverging }),
+    divergingEpoch: read.diverging ?? noDivergence,
     abortedTransactions: read.abortedTransactions,
     preferredReadReplica: read.preferredReadReplica,
     records: read.records,

@@ -395,7 +395,7 @@ export class Connection {
    * Whether the request may start now. Only one large response is allowed at a time, because each holds at least a whole batch.
    */
   #mayStart(frame: Buffer, mayOverlap: boolean): boolean {
-    const last = this.#slots[this.#slots.length - 1];
+    const last = this.#slots.at(-1);
     return (
       this.#mutes === 0 &&
       (last === undefined || (mayOverlap && last.mayOverlap)) &&
