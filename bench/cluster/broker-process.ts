@@ -77,6 +77,15 @@ export class BrokerProcess {
     if (this.#ending === child) this.#ending = undefined;
   }
 
+  /** Suspends the process. Its connections stay open and silent, like those of a machine that has died. */
+  pause(): void {
+    this.#child?.kill('SIGSTOP');
+  }
+
+  resume(): void {
+    this.#child?.kill('SIGCONT');
+  }
+
   /** Throws if the process has exited unexpectedly. */
   expectAlive(): void {
     if (this.#crash !== undefined) throw this.#crash;

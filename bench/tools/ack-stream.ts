@@ -4,9 +4,11 @@
  */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { javaArguments } from '../../test/peer/java.ts';
-import { adopt } from '../cluster/cleanup.ts';
+import { adopt, makeDirectory, removeDirectory } from '../cluster/cleanup.ts';
 import { BenchError } from '../run/bench-error.ts';
 
 const recordsPerSecond = 200;
@@ -16,11 +18,19 @@ export class AckStream {
   readonly #child: ChildProcess;
   /** The acknowledgement times in milliseconds, on the client's wall clock. */
   readonly #acks: number[] = [];
+  readonly #directory = makeDirectory();
   #stderrTail = '';
 
-  constructor(bootstrap: string, topic: string) {
+  /** `properties` are producer settings as "key=value". */
+  constructor(bootstrap: string, topic: string, properties: readonly string[] = []) {
+    const configFile = join(this.#directory, 'producer.properties');
+    writeFileSync(configFile, properties.join('\n'));
     const args = ['--bootstrap-server', bootstrap, '--topic', topic, '--throughput', String(recordsPerSecond), '--acks', '-1'];
-    const javaArgs = javaArguments('tool', 'org.apache.kafka.tools.VerifiableProducer', args);
+    const javaArgs = javaArguments('tool', 'org.apache.kafka.tools.VerifiableProducer', [
+      ...args,
+      '--command-config',
+      configFile,
+    ]);
     this.#child = adopt(spawn('java', javaArgs, { stdio: ['ignore', 'pipe', 'pipe'] }));
     this.#child.stderr?.on('data', (chunk: Buffer) => (this.#stderrTail = (this.#stderrTail + chunk.toString()).slice(-500)));
     if (this.#child.stdout !== null) createInterface({ input: this.#child.stdout }).on('line', (line) => this.#onLine(line));
@@ -46,6 +56,7 @@ export class AckStream {
   }
 
   async stop(): Promise<void> {
+    removeDirectory(this.#directory);
     if (this.#child.exitCode !== null || this.#child.signalCode !== null) return;
     const ended = once(this.#child, 'exit');
     this.#child.kill('SIGKILL');
