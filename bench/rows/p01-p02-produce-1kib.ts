@@ -2,7 +2,7 @@
  * P1 and P2: maximum throughput of producer-perf with 1 KiB records in 128 KiB batches, and the brokers' CPU time per GB.
  */
 import { produce } from '../tools/kafka-tools.ts';
-import { everySide, type Workload } from '../run/workload.ts';
+import { everySide, type Workload, type WorkloadContext } from '../run/workload.ts';
 import { freshTopic } from './topics.ts';
 import { recordUsage, usageFigures } from './usage-figures.ts';
 
@@ -42,15 +42,21 @@ export const produce1Kib: Workload = {
   ],
   isOnWarmCluster: true,
   async run(context) {
-    const cluster = await context.shared();
-    const topic = await freshTopic(cluster, { name: 'p1', partitions: 6 });
-    const count = context.scaled(records, 20_000);
-    const load = { topic, records: count, recordBytes, properties: largeBatches };
-    const { result, usage } = await context.measured(cluster, 'P1', () =>
-      produce(cluster, { ...load, warmupRecords: Math.min(warmupRecords, Math.floor(count / 5)) }, context.progress),
-    );
-    context.record('produce1k.mb', result.mbPerSecond);
-    context.record('produce1k.p99', result.p99Ms);
-    recordUsage(context, 'produce1k', { usage, bytes: count * recordBytes });
+    await measureProduce1Kib(context);
   },
 };
+
+/** Returns the topic that it has filled. */
+export async function measureProduce1Kib(context: WorkloadContext): Promise<string> {
+  const cluster = await context.shared();
+  const topic = await freshTopic(cluster, { name: 'p1', partitions: 6 });
+  const count = context.scaled(records, 20_000);
+  const load = { topic, records: count, recordBytes, properties: largeBatches };
+  const { result, usage } = await context.measured(cluster, 'P1', () =>
+    produce(cluster, { ...load, warmupRecords: Math.min(warmupRecords, Math.floor(count / 5)) }, context.progress),
+  );
+  context.record('produce1k.mb', result.mbPerSecond);
+  context.record('produce1k.p99', result.p99Ms);
+  recordUsage(context, 'produce1k', { usage, bytes: count * recordBytes });
+  return topic;
+}

@@ -62,7 +62,7 @@ async function filledTopic(context: WorkloadContext, cluster: BenchCluster): Pro
  * Consumes the whole topic `times` times, each in a new process. A run takes only two or three seconds, much of it JIT
  * compilation.
  */
-async function consumeAll(
+export async function consumeAll(
   context: WorkloadContext,
   cluster: BenchCluster,
   { prefix, topic, times }: { prefix: string; topic: string; times: number },

@@ -3,12 +3,12 @@
  * records/s.
  */
 import { endToEnd, produce } from '../tools/kafka-tools.ts';
-import { everySide, type Workload } from '../run/workload.ts';
+import { everySide, type Workload, type WorkloadContext } from '../run/workload.ts';
 import { freshTopic } from './topics.ts';
 
 const recordBytes = 100;
 /** With fewer records, the p99 would be dominated by the first ones, which are sent before the client's JIT has warmed up. */
-const endToEndRecords = 10_000;
+export const endToEndRecords = 10_000;
 const rate = 1_000;
 const steadySeconds = 20;
 const minSteadySeconds = 10;
@@ -29,13 +29,7 @@ export const latency: Workload = {
   isOnWarmCluster: true,
   async run(context) {
     const cluster = await context.shared();
-    const single = await freshTopic(cluster, { name: 'p6-e2e', partitions: 1 });
-    context.progress('one record at a time');
-    const load = { topic: single, records: context.scaled(endToEndRecords, endToEndRecords), recordBytes };
-    const { result: alone } = await context.measured(cluster, 'P6-e2e', () => endToEnd(cluster, load));
-    context.record('e2e.p50', alone.p50Ms);
-    context.record('e2e.p99', alone.p99Ms);
-    context.record('e2e.p999', alone.p999Ms);
+    await measureEndToEnd(context, context.scaled(endToEndRecords, endToEndRecords));
     const topic = await freshTopic(cluster, { name: 'p6-steady', partitions: 6 });
     const seconds = Math.max(minSteadySeconds, Math.round(steadySeconds * Math.min(1, context.scale)));
     const warmupRecords = 2 * rate;
@@ -48,3 +42,14 @@ export const latency: Workload = {
     if (usage.eventLoop !== null) context.record('steady.loop.max', usage.eventLoop.maxMs);
   },
 };
+
+export async function measureEndToEnd(context: WorkloadContext, records: number): Promise<void> {
+  const cluster = await context.shared();
+  const single = await freshTopic(cluster, { name: 'p6-e2e', partitions: 1 });
+  context.progress('one record at a time');
+  const load = { topic: single, records, recordBytes };
+  const { result: alone } = await context.measured(cluster, 'P6-e2e', () => endToEnd(cluster, load));
+  context.record('e2e.p50', alone.p50Ms);
+  context.record('e2e.p99', alone.p99Ms);
+  context.record('e2e.p999', alone.p999Ms);
+}

@@ -2,8 +2,8 @@
  * P15: a transactional producer that commits every 100 ms or every 10 ms. Measures maximum throughput, and the latency of
  * `commitTransaction` both at full load and at a steady 1,000 records/s.
  */
-import { produceInTransactions } from '../tools/transactional-load.ts';
-import { everySide, type MetricSpec, type Workload } from '../run/workload.ts';
+import { produceInTransactions, type TransactionalLoad } from '../tools/transactional-load.ts';
+import { everySide, type MetricSpec, type Workload, type WorkloadContext } from '../run/workload.ts';
 import { freshTopic } from './topics.ts';
 
 const recordBytes = 1024;
@@ -45,9 +45,16 @@ export const transactions: readonly Workload[] = intervalsMs.map((commitEveryMs)
     context.record(`${key}.records`, fast.recordsPerSecond);
     context.record(`${key}.p50`, fast.p50Ms);
     context.record(`${key}.p99`, fast.p99Ms);
-    context.progress(`${steadyRate} records/s`);
-    const steady = await produceInTransactions(cluster, { ...load, rate: steadyRate });
-    context.record(`${key}.steady.p50`, steady.p50Ms);
-    context.record(`${key}.steady.p99`, steady.p99Ms);
+    await measureSteadyCommits(context, load);
   },
 }));
+
+export async function measureSteadyCommits(
+  context: WorkloadContext,
+  load: Omit<TransactionalLoad, 'rate' | 'recordBytes'>,
+): Promise<void> {
+  context.progress(`${steadyRate} records/s`);
+  const steady = await produceInTransactions(await context.shared(), { ...load, recordBytes, rate: steadyRate });
+  context.record(`transactions.${load.commitEveryMs}.steady.p50`, steady.p50Ms);
+  context.record(`transactions.${load.commitEveryMs}.steady.p99`, steady.p99Ms);
+}
