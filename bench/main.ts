@@ -6,7 +6,8 @@ import { join } from 'node:path';
 import { installJava } from '../test/peer/java.ts';
 import { MissingProgramError } from '../test/peer/missing-program.ts';
 import { runMicros } from './micro/run-micros.ts';
-import { readRecords, writeRecord, type BenchRecord } from './report/bench-record.ts';
+import { readRecord, readRecords, writeRecord, type BenchRecord } from './report/bench-record.ts';
+import { headlineReport } from './report/headline.ts';
 import { profileSummaries } from './report/profile-summary.ts';
 import { entry, resultsDirectory, writeResultsPage } from './report/results-page.ts';
 import { rowIds, works, worksFor } from './rows/table.ts';
@@ -34,6 +35,7 @@ async function main(request: Request): Promise<number> {
   else if (request.mode === 'list') console.log(rowList());
   else if (request.mode === 'report') console.log(writeResultsPage().join('\n'));
   else if (request.mode === 'quick') return await quick(request);
+  else if (request.from !== undefined) console.log(headlineReport(readRecord(request.from)));
   else return await run(request, request.works);
   return 0;
 }
@@ -44,6 +46,7 @@ async function run(request: Request, chosen: readonly Workload[]): Promise<numbe
     installJava();
     for (const side of request.sides) await side.install();
   }
+  progress.line(`The results so far are saved in ${request.out}`);
   const micro = request.hasMicro ? await runMicros(progress) : [];
   const { sides, rounds, scale, profileDirectory, command } = request;
   const record = await runRounds({
@@ -59,6 +62,7 @@ async function run(request: Request, chosen: readonly Workload[]): Promise<numbe
     onProgress: (soFar) => writeRecord(request.out, soFar),
   });
   console.log(entry(record));
+  if (request.mode === 'headline') console.log(headlineReport(record));
   if (profileDirectory !== undefined) console.log(profileSummaries(profileDirectory));
   keep(request, record);
   return record.failures.length === 0 ? 0 : 1;

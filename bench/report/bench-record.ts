@@ -5,6 +5,7 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { SideId } from '../cluster/side.ts';
+import { BenchError, messageOf } from '../run/bench-error.ts';
 import type { MetricSpec } from '../run/workload.ts';
 import type { Machine } from './machine.ts';
 
@@ -77,6 +78,18 @@ export interface BenchRecord {
 export function writeRecord(path: string, record: BenchRecord): void {
   mkdirSync(dirname(path), { recursive: true });
   writeFileSync(path, `${JSON.stringify(record, null, 1)}\n`);
+}
+
+/** Throws a BenchError if the file is not a benchmark result. */
+export function readRecord(path: string): BenchRecord {
+  let record: BenchRecord | null;
+  try {
+    record = JSON.parse(readFileSync(path, 'utf8')) as BenchRecord | null;
+  } catch (error) {
+    throw new BenchError(`cannot read ${path}: ${messageOf(error)}`, '', { cause: error });
+  }
+  if (record?.schema !== 1) throw new BenchError(`${path} is not a benchmark result`);
+  return record;
 }
 
 /** Reads all benchmark results in a directory, newest first. */

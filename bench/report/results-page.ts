@@ -87,22 +87,26 @@ function resultCells({ sides }: BenchRecord, figure: MeasuredFigure): string[] {
   ];
 }
 
-function runCells(record: BenchRecord): string[] {
-  const { machine, sides, warmUps = {} } = record;
+export function caveatsOf(record: BenchRecord): string[] {
+  const { sides, warmUps = {} } = record;
   const busyCores = Math.max(0, ...record.otherBusyCores);
-  const caveats = [
+  return [
     ...(record.warmUps === undefined || Object.keys(warmUps).length === 0 ? ['no full warm-up'] : []),
     ...sides.filter(({ id }) => warmUps[id]?.isSteady === false).map(({ title }) => `warm-up not steady for ${title}`),
     ...(busyCores > quietCores ? [`background load of up to ${busyCores.toFixed(1)} cores`] : []),
     ...record.failures.map(({ work, side, message }) => `${work} failed for ${side} (${message.replaceAll('|', '/')})`),
   ];
+}
+
+function runCells(record: BenchRecord): string[] {
+  const { machine, sides } = record;
   return [
     record.startedAt.slice(0, 10),
     record.isDirty ? `${record.commit} with changes` : record.commit,
     `${machine.cpu}, ${machine.cores} cores, ${machine.memoryGib} GiB, Node.js ${machine.node}`,
     sides.find(({ isPeer }) => isPeer)?.title ?? '',
     `\`${record.command}\``,
-    caveats.join('; '),
+    caveatsOf(record).join('; '),
   ];
 }
 

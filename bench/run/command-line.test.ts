@@ -3,9 +3,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { jackdawProgram } from '../cluster/jackdaw.ts';
 import type { Side } from '../cluster/side.ts';
+import { headlineWorks } from '../rows/headline.ts';
 import { works } from '../rows/table.ts';
 import { BenchError } from './bench-error.ts';
 import { readCommandLine } from './command-line.ts';
+import { headlineWarmUp } from './warm-up.ts';
 
 const names = (...argv: string[]): string[] => readCommandLine(argv).works.map(({ name }) => name);
 
@@ -53,6 +55,19 @@ test('a peer can be this checkout or another one, with broker settings that over
   assert.equal(peerOf('../other:a=1').title, 'other, a=1');
   assert.throws(() => peerOf('jackdaw:a'), /"a" is not a setting/);
   assert.throws(() => peerOf('kafka:a=1'), /there is no peer/);
+});
+
+test('headline compares default Jackdaw with Kafka after its own warm-up', () => {
+  const request = readCommandLine(['headline']);
+  assert.deepEqual(
+    request.sides.map(({ id }) => id),
+    ['jackdaw', 'kafka'],
+  );
+  assert.equal(request.works, headlineWorks);
+  assert.equal(request.warmUp, headlineWarmUp);
+  assert.equal(request.hasMicro, false);
+  assert.throws(() => readCommandLine(['headline', 'P1']), /cannot be combined/);
+  assert.throws(() => readCommandLine(['P1', '--from', 'run.json']), /--from needs headline/);
 });
 
 test('--warm-up sets the size of the warm-up', () => {

@@ -7,14 +7,17 @@ import { parseArgs } from 'node:util';
 import { jackdaw, jackdawBaseline, jackdawPageCache } from '../cluster/jackdaw.ts';
 import { kafka, kafkaFsync } from '../cluster/kafka.ts';
 import type { Side } from '../cluster/side.ts';
+import { headlineWorks } from '../rows/headline.ts';
 import { rowIds, works, worksFor } from '../rows/table.ts';
 import { BenchError } from './bench-error.ts';
-import { fixedWarmUp, fullWarmUp, shortWarmUp, type WarmUpPlan } from './warm-up.ts';
+import { fixedWarmUp, fullWarmUp, headlineWarmUp, shortWarmUp, type WarmUpPlan } from './warm-up.ts';
 import { isMeasuredOn, type Workload } from './workload.ts';
 
 export const usage = `Jackdaw beside Apache Kafka, on this machine, by the same clients.
 
   npm run bench -- P1 P2 --peer kafka --rounds 3
+  npm run bench -- headline              the README's tables, from one run beside Kafka; about half an hour
+  npm run bench -- headline --from FILE  the same tables from the JSON of an earlier run, even an interrupted one
   npm run bench -- micro                 hot functions, each against its limit
   npm run bench -- --quick               micro and P1 short, beside the last record of this class of machine; for CI
   npm run bench -- --list                the rows
@@ -41,7 +44,9 @@ const root = fileURLToPath(new URL('../../../', import.meta.url));
 const outputDirectory = join(root, 'tmp', 'bench');
 
 export interface Request {
-  readonly mode: 'run' | 'quick' | 'list' | 'report' | 'help';
+  readonly mode: 'run' | 'headline' | 'quick' | 'list' | 'report' | 'help';
+  /** The saved run that `headline` reports instead of measuring. */
+  readonly from: string | undefined;
   readonly works: readonly Workload[];
   readonly hasMicro: boolean;
   readonly sides: readonly Side[];
@@ -59,15 +64,31 @@ export function readCommandLine(argv: readonly string[]): Request {
   const { values, positionals } = parse(argv);
   const stamp = new Date().toISOString().replaceAll(/[:.]/g, '-').slice(0, 19);
   const isReport = positionals.length === 1 && positionals[0] === 'report';
-  const selectors = isReport ? [] : positionals;
+  const isHeadline = positionals.includes('headline');
+  if (isHeadline && positionals.length > 1) throw new BenchError('headline cannot be combined with other rows');
+  if (!isHeadline && values.from !== undefined) throw new BenchError('--from needs headline');
+  const selectors = isReport || isHeadline ? [] : positionals;
   const hasMicro = selectors.includes('micro');
   const chosen = new Set(selectors.filter((arg) => arg !== 'micro').flatMap(worksOf));
-  const isAll = selectors.length === 0 && !isReport;
-  const sides = sidesOf(values.sides, values.peer);
+  const isAll = positionals.length === 0;
+  const sides = isHeadline
+    ? sidesOf(values.sides ?? jackdaw.id, values.peer ?? [kafka.id])
+    : sidesOf(values.sides ?? 'jackdaw,page-cache', values.peer ?? []);
   for (const work of chosen) expectSideOf(work, sides);
   return {
-    mode: values.help ? 'help' : values.list ? 'list' : isReport ? 'report' : values.quick ? 'quick' : 'run',
-    works: isAll ? works : works.filter((work) => chosen.has(work)),
+    mode: values.help
+      ? 'help'
+      : values.list
+        ? 'list'
+        : isReport
+          ? 'report'
+          : isHeadline
+            ? 'headline'
+            : values.quick
+              ? 'quick'
+              : 'run',
+    from: values.from,
+    works: isHeadline ? headlineWorks : isAll ? works : works.filter((work) => chosen.has(work)),
     hasMicro: isAll || hasMicro,
     sides,
     rounds: positive('rounds', values.rounds),
@@ -75,7 +96,7 @@ export function readCommandLine(argv: readonly string[]): Request {
     profileDirectory: profileDirectoryOf(values.profile, values['profile-dir'], stamp),
     out: values.out ?? join(outputDirectory, `${stamp}.json`),
     isRecorded: values.record,
-    warmUp: warmUpOf(values.cold, values['warm-up']),
+    warmUp: warmUpOf(values.cold, values['warm-up']) ?? (isHeadline ? headlineWarmUp : fullWarmUp),
     command: `npm run bench --${argv.map((arg) => ` ${arg}`).join('')}`,
   };
 }
@@ -91,12 +112,13 @@ function parse(argv: readonly string[]) {
       args,
       allowPositionals: true,
       options: {
-        peer: { type: 'string', multiple: true, default: [] },
-        sides: { type: 'string', default: 'jackdaw,page-cache' },
+        peer: { type: 'string', multiple: true },
+        sides: { type: 'string' },
         rounds: { type: 'string', default: '3' },
         scale: { type: 'string', default: '1' },
         profile: { type: 'boolean', default: false },
         'profile-dir': { type: 'string' },
+        from: { type: 'string' },
         out: { type: 'string' },
         record: { type: 'boolean', default: false },
         quick: { type: 'boolean', default: false },
@@ -153,8 +175,9 @@ function peerOf(peer: string): Side {
   return jackdawBaseline(checkout === jackdaw.id ? null : resolve(checkout), overrides);
 }
 
-function warmUpOf(isCold: boolean, gigabytes: string | undefined): WarmUpPlan {
-  if (gigabytes === undefined) return isCold ? shortWarmUp : fullWarmUp;
+/** Returns undefined if the command line leaves the warm-up to the default. */
+function warmUpOf(isCold: boolean, gigabytes: string | undefined): WarmUpPlan | undefined {
+  if (gigabytes === undefined) return isCold ? shortWarmUp : undefined;
   if (isCold) throw new BenchError('--cold and --warm-up exclude each other');
   return fixedWarmUp(positive('warm-up', gigabytes));
 }

@@ -34,7 +34,7 @@ export async function runTurn(options: TurnOptions): Promise<void> {
   for (const work of options.works.filter((one) => isMeasuredOn(one, side))) {
     progress.head(`${options.title}: ${work.name}`);
     progress.detail('touching the free memory');
-    await touchFreeMemory();
+    await touchFreeMemory(work.scale);
     const own = new Set<BenchCluster>();
     const release = async (cluster: BenchCluster): Promise<void> => {
       own.delete(cluster);
@@ -48,13 +48,17 @@ export async function runTurn(options: TurnOptions): Promise<void> {
     };
     const shared = (): Promise<never> => Promise.reject(new Error('this work has clusters of its own'));
     try {
-      await work.run(contextOf(options, { side, progress, record, shared, own: start, release }));
+      await work.run(contextOf(settingsFor(work, options), { side, progress, record, shared, own: start, release }));
     } catch (error) {
       options.onFailure(work, messageOf(error));
     }
     for (const cluster of own) await release(cluster);
     options.onWorkDone();
   }
+}
+
+export function settingsFor(work: Workload, { scale, profileDirectory }: TurnSettings): TurnSettings {
+  return { scale: scale * (work.scale ?? 1), profileDirectory };
 }
 
 export interface ContextParts extends Pick<WorkloadContext, 'side' | 'record' | 'shared' | 'own'> {

@@ -9,7 +9,7 @@ import { touchFreeMemory } from '../measure/touch-memory.ts';
 import type { WarmUp } from '../report/bench-record.ts';
 import { messageOf } from './bench-error.ts';
 import type { Progress } from './progress.ts';
-import { contextOf, type TurnSettings } from './turn.ts';
+import { contextOf, settingsFor, type TurnSettings } from './turn.ts';
 import { warmUp, type WarmUpPlan } from './warm-up.ts';
 import { inTurnOrder, isMeasuredOn, type Workload } from './workload.ts';
 
@@ -60,8 +60,9 @@ async function runOne(
   try {
     const cluster = await clusters.of(side);
     progress.detail('touching the free memory');
-    await touchFreeMemory(options.scale);
-    const context = contextOf(options, {
+    const settings = settingsFor(work, options);
+    await touchFreeMemory(settings.scale);
+    const context = contextOf(settings, {
       side,
       progress,
       shared: () => Promise.resolve(cluster),

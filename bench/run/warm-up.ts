@@ -8,11 +8,13 @@ import type { WarmUp } from '../report/bench-record.ts';
 import { largeBatches } from '../rows/p01-p02-produce-1kib.ts';
 import { freshTopic } from '../rows/topics.ts';
 import { consume, produce } from '../tools/kafka-tools.ts';
-import { PrebuiltProducers, recordsPerFullBatch } from '../tools/prebuilt-producers.ts';
+import { PrebuiltProducers, recordsPerFullBatch, type PrebuiltLoad, type PrebuiltSummary } from '../tools/prebuilt-producers.ts';
 
 export interface WarmUpPlan {
   /** The cheap client gives the brokers the same work in about half the time. */
   readonly client: 'producer-perf' | 'cheap';
+  /** The number of single-record batches that the cheap client sends before the first run. Defaults to none. */
+  readonly singleRecords?: number;
   readonly runRecords: number;
   /** The minimum number of warm-up runs. */
   readonly minRuns: number;
@@ -24,6 +26,18 @@ export interface WarmUpPlan {
 
 /** The full warm-up, with 1 GB per run. */
 export const fullWarmUp: WarmUpPlan = { client: 'producer-perf', runRecords: 1_000_000, minRuns: 6, maxRuns: 9, reads: 10 };
+/**
+ * The full warm-up in less time. The JVM compiles a method after a number of calls, not of bytes, and these single records are
+ * more batches than the 9 GB of the longest full warm-up.
+ */
+export const headlineWarmUp: WarmUpPlan = {
+  client: 'cheap',
+  singleRecords: 200_000,
+  runRecords: 1_000_000,
+  minRuns: 4,
+  maxRuns: 6,
+  reads: 3,
+};
 /** A minimal warm-up for quick checks against earlier Jackdaw results. It is too short for a comparison with Kafka. */
 export const shortWarmUp: WarmUpPlan = { client: 'producer-perf', runRecords: 22_500, minRuns: 2, maxRuns: 2, reads: 0 };
 
@@ -46,6 +60,11 @@ export function isSteady(rates: readonly number[]): boolean {
 }
 
 export async function warmUp(cluster: BenchCluster, plan: WarmUpPlan, progress: (text: string) => void): Promise<WarmUp> {
+  if (plan.singleRecords !== undefined) {
+    progress('warming up with single records');
+    const topic = await freshTopic(cluster, { name: 'warm', partitions: 6 });
+    await sendCheaply(cluster, { topic, recordBytes: 100, recordsPerBatch: 1 }, plan.singleRecords);
+  }
   const rates: number[] = [];
   const needsMore = (): boolean => rates.length < plan.minRuns || (rates.length < plan.maxRuns && !isSteady(rates));
   while (needsMore()) {
@@ -55,9 +74,7 @@ export async function warmUp(cluster: BenchCluster, plan: WarmUpPlan, progress: 
     progress(title);
     const { mbPerSecond } =
       plan.client === 'cheap'
-        ? await PrebuiltProducers.run(await cluster.admin(), { topic, recordBytes, recordsPerBatch }, (producers) =>
-            producers.send(plan.runRecords),
-          )
+        ? await sendCheaply(cluster, { topic, recordBytes, recordsPerBatch }, plan.runRecords)
         : await produce(cluster, load, (text) => progress(`${title}: ${text}`));
     rates.push(Math.round(mbPerSecond * 10) / 10);
     for (let read = 1; read <= plan.reads && !needsMore(); read++) {
@@ -67,4 +84,8 @@ export async function warmUp(cluster: BenchCluster, plan: WarmUpPlan, progress: 
     await cluster.dropTopics();
   }
   return { gigabytes: (rates.length * plan.runRecords * recordBytes) / 1e9, mbPerSecond: rates, isSteady: isSteady(rates) };
+}
+
+async function sendCheaply(cluster: BenchCluster, load: PrebuiltLoad, records: number): Promise<PrebuiltSummary> {
+  return await PrebuiltProducers.run(await cluster.admin(), load, (producers) => producers.send(records));
 }

@@ -64,6 +64,8 @@ export interface Workload {
   readonly figures: readonly MetricSpec[];
   /** Whether the workload runs on the shared warm cluster. By default it starts dedicated clusters. */
   readonly isOnWarmCluster?: boolean;
+  /** Multiplies the run's scale for this workload. Defaults to 1. */
+  readonly scale?: number;
   run(context: WorkloadContext): Promise<void>;
 }
 
