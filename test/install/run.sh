@@ -49,6 +49,17 @@ use_lazy_parts() {
   node "$root/test/install/lazy-parts.mjs" "http://127.0.0.1:$((port + 6))" "http://127.0.0.1:$((port + 9))"
 }
 
+# Where Node.js can replace its process, a broker's heap must be able to take about half of the memory.
+expect_heap_to_fit_memory() {
+  node -e '
+    require(process.argv[1]).fitHeapLimit();
+    const memory = Math.min(require("node:os").totalmem(), process.constrainedMemory() || Infinity);
+    const heap = require("node:v8").getHeapStatistics().heap_size_limit;
+    require("node:assert").ok(process.execve === undefined || heap >= 0.4 * memory, `a heap of ${heap} with ${memory} bytes`);
+    console.log(`ok    Node ${process.versions.node} has a heap of ${heap / 2 ** 20} MiB`);
+  ' "$(dirname "$(realpath "$jackdaw")")/heap-limit.js"
+}
+
 # A broker and `doctor` must both report a missing dependency.
 expect_missing_dependency_reported() {
   rm -r "$work/from-git/lib/node_modules/jackdaw/node_modules"
@@ -78,6 +89,7 @@ for major in "${@:-20 22 24}"; do
       npm install --silent --no-audit --no-fund --global --prefix "$work/from-file-$one" "$package"
       jackdaw=$work/from-file-$one/bin/jackdaw
       use 'npm install -g PACKAGE-FILE'
+      expect_heap_to_fit_memory
     )
   done
 done
