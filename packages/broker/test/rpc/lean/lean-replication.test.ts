@@ -224,8 +224,8 @@ test('F2: a half-open stream ends on both sides, while an idle one stays open', 
   const frozen = follow(context, await startProxy(context, port, (chunk, to) => void (isFrozen || to.write(chunk))));
   await once(frozen.events, 'open');
   isFrozen = true;
-  const [followerEnd, [leaderEnd]] = await Promise.all([frozen.ended, once(atLeader, 'end')]);
-  for (const { reason } of [followerEnd, leaderEnd as RpcEnd]) assert.match(reason, /sent nothing for 4000 ms/);
+  const [followerEnd, [leaderEnd]] = await Promise.all([frozen.ended, once(atLeader, 'end') as Promise<[RpcEnd]>]);
+  for (const { reason } of [followerEnd, leaderEnd]) assert.match(reason, /sent nothing for 4000 ms/);
   for (const { seen } of idle) assert.deepEqual(seen, ['open']);
 });
 
