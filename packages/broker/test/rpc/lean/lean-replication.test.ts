@@ -1,4 +1,4 @@
-/** Tests the replication stream between every pair of transports, with and without TLS. The grpc-js ends are the stock library. */
+/** Tests the replication stream between every pair of transports, with and without TLS. */
 import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
 import { EventEmitter, once } from 'node:events';
