@@ -18,6 +18,9 @@ export class AckStream {
   readonly #child: ChildProcess;
   /** The acknowledgement times in milliseconds, on the client's wall clock. */
   readonly #acks: number[] = [];
+  /** For each acknowledged record, the earliest time at which the producer's fixed rate allowed it to be sent. */
+  readonly #dueTimes: number[] = [];
+  #startedAtMs = 0;
   readonly #directory = makeDirectory();
   #stderrTail = '';
 
@@ -40,10 +43,13 @@ export class AckStream {
     return this.#acks.length;
   }
 
-  /** Waits until `count` records have been acknowledged at or after `sinceMs`. */
+  /**
+   * Waits until `count` records that were sent at or after `sinceMs` have been acknowledged. Earlier records do not count,
+   * because a client with a backlog can report hundreds of acknowledgements from a broker that has already failed.
+   */
   async whenAcked(sinceMs: number, count: number, timeoutMs: number): Promise<void> {
     const deadline = performance.now() + timeoutMs;
-    while (this.#acks.filter((atMs) => atMs >= sinceMs).length < count) {
+    while (this.#dueTimes.filter((atMs) => atMs >= sinceMs).length < count) {
       if (this.#child.exitCode !== null) throw new BenchError(`verifiable-producer ended: ${this.#stderrTail}`);
       if (performance.now() > deadline) throw new BenchError(`not ${count} acknowledgements within ${timeoutMs} ms`);
       await new Promise((resolve) => setTimeout(resolve, pollMs));
@@ -64,9 +70,13 @@ export class AckStream {
   }
 
   #onLine(line: string): void {
+    const atMs = Number(/"timestamp":(\d+)/.exec(line)?.[1]);
+    if (line.includes('"startup_complete"')) this.#startedAtMs = atMs;
     if (!line.includes('"producer_send_success"')) return;
-    const found = /"timestamp":(\d+)/.exec(line);
-    if (found !== null) this.#acks.push(Number(found[1]));
+    // The producer numbers its records from 0, and sends the number as the value.
+    const index = Number(/"value":"(\d+)"/.exec(line)?.[1]);
+    this.#acks.push(atMs);
+    this.#dueTimes.push(this.#startedAtMs + (index * 1000) / recordsPerSecond);
   }
 }
 
