@@ -3,6 +3,7 @@
  * and ends the stream exactly once. `lean-calls.ts` opens and accepts such streams. See decision 0031.
  */
 import { Buffer } from 'node:buffer';
+import type { OnReadOpts } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { beginWork, endWork } from '@jackdaw/base';
 import { keepaliveTimeMs, keepaliveTimeoutMs, maxMessageBytes } from '../channel-options.ts';
@@ -90,12 +91,15 @@ export class LeanStream<Out, In> implements RpcStream<Out> {
   }
 
   /** The `onread` option for a plaintext socket, which then reads straight into the parser's buffer. */
-  get onread(): { buffer: () => Buffer; callback: (count: number) => boolean } {
+  get onread(): OnReadOpts {
     return {
       buffer: () => this.#parser.space(),
-      callback: (count) => {
+      callback: (count, space) => {
         this.receive(count);
-        return true;
+        if (count < space.length) return true;
+        // After a read that fills the buffer, Node would read again, up to 32 times in this event-loop turn.
+        setImmediate(() => this.#socket?.resume());
+        return false;
       },
     };
   }

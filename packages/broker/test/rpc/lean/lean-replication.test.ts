@@ -178,6 +178,23 @@ test('a stream outlasts its flow control window of 2 GiB, and the leader is told
   assert.ok(drains > 0);
 });
 
+test('a follower with a backlog lets other work run after each read', async (context) => {
+  const count = 200;
+  const { port } = await startLeader(context, (stream) => {
+    for (let i = 0; i < count; i++) stream.write(pushOf(Buffer.alloc(64 * 1024)));
+    return noStreamEvents;
+  });
+  let [received, inTurn, mostInTurn] = [0, 0, 0];
+  const onPush = (): void => {
+    received++;
+    if (inTurn === 0) setImmediate(() => (inTurn = 0));
+    mostInTurn = Math.max(mostInTurn, ++inTurn);
+  };
+  const { events } = follow(context, `127.0.0.1:${port}`, { onPush });
+  while (received < count) await once(events, 'push');
+  assert.ok(mostInTurn <= 16, `${mostInTurn} pushes of 64 KiB in one turn`);
+});
+
 test('a closed port is reported as refused, by address and by name', async (context) => {
   const server = await startLeader(context, () => noStreamEvents);
   await once(follow(context, `localhost:${server.port}`).events, 'open');
