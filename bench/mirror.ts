@@ -12,6 +12,7 @@ import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { alterConfigs, listOffsets, Producer } from '@jackdaw/client';
+import { connectLibraries, connectVersion } from '../test/clients/matrix/clients/java.ts';
 import { BenchCluster } from './cluster/bench-cluster.ts';
 import type { BrokerProcess } from './cluster/broker-process.ts';
 import { jackdaw } from './cluster/jackdaw.ts';
@@ -19,7 +20,7 @@ import { kafka } from './cluster/kafka.ts';
 import type { Side } from './cluster/side.ts';
 import { busyCores, cpuSeconds, expectProc } from './measure/proc.ts';
 import { BenchError } from './run/bench-error.ts';
-import { installMirrorMaker, mirrorMakerVersion, startMirrorMaker } from './tools/mirror-maker.ts';
+import { startMirrorMaker } from './tools/mirror-maker.ts';
 
 const { values } = parseArgs({
   options: {
@@ -179,7 +180,7 @@ function report(counted: readonly Round[]): number {
   const copiedMib = mib * counted.length;
   const rows = [
     ['Jackdaw, 3 brokers', own.brokers, own.elapsed],
-    [`MirrorMaker ${mirrorMakerVersion} and 3 brokers of ${kafka.title}`, peer.worker + peer.brokers, peer.elapsed],
+    [`MirrorMaker ${connectVersion} and 3 brokers of ${kafka.title}`, peer.worker + peer.brokers, peer.elapsed],
     ['of that, MirrorMaker alone', peer.worker, peer.elapsed],
   ] as const;
   console.log(`\n| ${copiedMib} MiB in records of 1 KiB | CPU-s | MiB for each CPU-second | MiB/s |\n|---|---:|---:|---:|`);
@@ -197,7 +198,7 @@ function report(counted: readonly Round[]): number {
 async function main(): Promise<number> {
   expectProc();
   await kafka.install();
-  const libraries = await installMirrorMaker();
+  const libraries = await connectLibraries();
   console.log(`cores that are busy before the start: ${(await busyCores(500)).toFixed(1)}`);
   const start = (side: Side, nodes: number): Promise<BenchCluster> =>
     BenchCluster.start({ ...side, startTimeoutMs: timeoutMs }, { nodes, settings, hasProbe: false });

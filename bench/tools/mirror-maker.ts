@@ -4,27 +4,17 @@
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { mavenLibraries } from '../../test/clients/matrix/clients/java.ts';
 import { performanceFlags } from '../../test/peer/java.ts';
 import { BrokerProcess } from '../cluster/broker-process.ts';
 import { makeDirectory } from '../cluster/cleanup.ts';
 
-export const mirrorMakerVersion = '4.3.1';
-
 export interface MirrorMakerPlan {
-  /** The directory of MirrorMaker's jars, as returned by `installMirrorMaker`. */
+  /** The directory of MirrorMaker's jars, as returned by `connectLibraries`. */
   readonly libraries: string;
   readonly source: string;
   readonly target: string;
   readonly topic: string;
   readonly batchBytes: number;
-}
-
-/** Downloads MirrorMaker's jars, which are shared with the client tests, and returns their directory. */
-export function installMirrorMaker(): Promise<string> {
-  const names = ['connect-runtime', 'connect-file', 'connect-mirror'];
-  const artifacts = names.map((name) => `org.apache.kafka:${name}:${mirrorMakerVersion}`);
-  return mavenLibraries(`connect-${mirrorMakerVersion}`, artifacts);
 }
 
 export function startMirrorMaker({ libraries, source, target, topic, batchBytes }: MirrorMakerPlan): BrokerProcess {

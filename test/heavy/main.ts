@@ -7,13 +7,13 @@
  * Exit codes: 0 passed, 1 failed, 2 wrong arguments, 77 skipped (it needs Linux, a JDK and Kafka's jars).
  */
 import { parseArgs } from 'node:util';
+import { connectLibraries } from '../clients/matrix/clients/java.ts';
 import { installJava } from '../peer/java.ts';
 import { MissingProgramError } from '../peer/missing-program.ts';
 import { HeavyBroker, sides, type Side } from './broker.ts';
 import { compileJavaWorkloads } from './java-clients.ts';
 import type { Setup } from './setups.ts';
 import { workloads, type Workload } from './table.ts';
-import { installMirrorMaker } from './workloads/mirror-maker.ts';
 
 interface Result {
   readonly isServed: boolean;
@@ -56,7 +56,7 @@ async function install(): Promise<void> {
     if (process.platform !== 'linux') throw new MissingProgramError('the brokers are measured through /proc', 'use Linux');
     installJava();
     await compileJavaWorkloads();
-    if (chosen.some(({ name }) => name === 'mirror-maker')) await installMirrorMaker();
+    if (chosen.some(({ name }) => name === 'mirror-maker')) await connectLibraries();
   } catch (error) {
     if (!(error instanceof MissingProgramError)) throw error;
     console.error(`SKIPPED: ${error.message}`);

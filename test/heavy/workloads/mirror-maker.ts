@@ -9,7 +9,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { apis, type Connection } from '@jackdaw/client';
-import { mavenLibraries } from '../../clients/matrix/clients/java.ts';
+import { connectLibraries } from '../../clients/matrix/clients/java.ts';
 import { HeavyBroker } from '../broker.ts';
 import { clientFlags } from '../java-clients.ts';
 import { killProcess, startProcess } from '../processes.ts';
@@ -26,19 +26,12 @@ import {
 } from '../requests.ts';
 import { stockTopics } from '../setups.ts';
 
-const version = '4.3.1';
 const topics = stockTopics.slice(0, 1_000);
 const copies = topics.map((topic) => ({ ...topic, name: `source.${topic.name}` }));
 /** MirrorMaker sends its pending offset syncs, ten at a time, only while it copies records. This topic keeps it busy. */
 const busyTopic = { name: 'clicks', partitions: 1 };
 const groupCount = 200;
 const topicsPerGroup = topics.length / groupCount;
-
-/** Downloads MirrorMaker's jars, which the client tests also use, and returns their directory. */
-export function installMirrorMaker(): Promise<string> {
-  const artifacts = ['connect-runtime', 'connect-file', 'connect-mirror'].map((name) => `org.apache.kafka:${name}:${version}`);
-  return mavenLibraries(`connect-${version}`, artifacts);
-}
 
 export async function mirrorMaker(source: HeavyBroker): Promise<void> {
   await inParallel(source, { count: groupCount }, (connection, index) => {
@@ -47,7 +40,7 @@ export async function mirrorMaker(source: HeavyBroker): Promise<void> {
   });
   const producer = await source.connect();
   await createTopics(producer, [busyTopic]);
-  const classPath = join(await installMirrorMaker(), '*');
+  const classPath = join(await connectLibraries(), '*');
   const target = await HeavyBroker.start(source.side);
   const file = join(target.directory, 'mirror-maker.properties');
   writeFileSync(file, propertiesOf(source, target));

@@ -11,14 +11,12 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { Consumer, fetchOffsets, listOffsets, listTransactions, Producer, type Cluster } from '@jackdaw/client';
 import { freePorts } from '@jackdaw/testing';
-import { mavenLibraries } from '../../clients/matrix/clients/java.ts';
+import { connectLibraries } from '../../clients/matrix/clients/java.ts';
 import { kafkaLibraries } from '../java.ts';
 import { createAtSource, stopWith, until, type Stage } from './stage.ts';
 
 const jvmFlags = ['-Xmx512M', '-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC'];
 const linesPerRound = 300;
-/** The release that the client matrix tests, so that the two share their downloads. */
-const connectVersion = '4.3.1';
 
 function startJava({ running, jackdaw }: Stage, name: string, args: readonly string[]): ChildProcess {
   // This directory is kept if the run fails.
@@ -106,11 +104,8 @@ export class ConnectWorker {
   }
 
   static async prepare(stage: Stage): Promise<ConnectWorker> {
-    const artifacts = ['connect-runtime', 'connect-file', 'connect-mirror'].map(
-      (name) => `org.apache.kafka:${name}:${connectVersion}`,
-    );
     await createAtSource(stage, { name: 'file-lines', partitions: 1 });
-    return new ConnectWorker(stage, await mavenLibraries(`connect-${connectVersion}`, artifacts));
+    return new ConnectWorker(stage, await connectLibraries());
   }
 
   /** Starts a worker. Only the first one is told about the connector; a later one must find it in the config topic. */

@@ -1,7 +1,7 @@
 /** Applications built on Kafka clients, such as Streams and Connect. Each is tested with its typical use case. */
 import { fileURLToPath } from 'node:url';
 import type { Client, Command } from '../client.ts';
-import { javaDriver, javaRuntime, mavenLibraries } from './java.ts';
+import { connectLibraries, javaDriver, javaRuntime } from './java.ts';
 
 /** A long timeout, because these drivers start one or more JVMs before their first feature completes. */
 const timeoutMs = 240_000;
@@ -149,8 +149,7 @@ export const flink: Client = {
 };
 
 async function withConnect(version: string, driver: string): Promise<Command> {
-  const artifacts = ['connect-runtime', 'connect-file', 'connect-mirror'].map((name) => `org.apache.kafka:${name}:${version}`);
-  const libs = await mavenLibraries(`connect-${version}`, artifacts);
+  const libs = await connectLibraries(version);
   const program = fileURLToPath(new URL(driver, import.meta.url));
   return { file: process.execPath, args: [program], env: { CLIENT_LIBS: libs }, runtime: javaRuntime() };
 }

@@ -70,6 +70,15 @@ export function javaRuntime(): string {
   return `Java ${javaVersion().replace(/\..*/, '')}`;
 }
 
+/** The version of Kafka Connect and MirrorMaker that the tests and benchmarks run. */
+export const connectVersion = '4.3.1';
+
+/** Returns a directory with the jars of Kafka Connect, its file connectors and MirrorMaker. */
+export function connectLibraries(version = connectVersion): Promise<string> {
+  const artifacts = ['connect-runtime', 'connect-file', 'connect-mirror'].map((name) => `org.apache.kafka:${name}:${version}`);
+  return mavenLibraries(`connect-${version}`, artifacts);
+}
+
 /** Returns a directory with the jars of these artifacts and their transitive dependencies. */
 export function mavenLibraries(name: string, artifacts: readonly string[]): Promise<string> {
   return cached(`java/${name}/libs`, async (directory) => {
