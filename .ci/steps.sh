@@ -98,6 +98,7 @@ suite upgrade 'rolling upgrades from the older releases (the gate covers the lat
 step "upgrade from 0.1.0" 10 bash test/upgrade/run.sh ae3bfb1
 step "upgrade from 0.2.0" 10 bash test/upgrade/run.sh 7af1aae
 step "upgrade from 0.3.0" 10 bash test/upgrade/run.sh 488844ea
+step "upgrade with TLS and a rollback" 10 bash test/upgrade/run.sh 146f3aeb --tls
 
 suite packaging 'npm packages, the Debian package, the container image and the Helm chart'
 step "installation" 10 bash test/install/run.sh 20 24

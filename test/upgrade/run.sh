@@ -2,12 +2,15 @@
 # Tests a rolling upgrade of three brokers from a release to this tree, under continuous writes. Afterwards, every record must be
 # present exactly once and in order, and groups must resume from their committed offsets.
 #
-#   run.sh [COMMIT]      the release to upgrade from; default: 0.4.0
+#   run.sh [COMMIT]        the release to upgrade from; default: 0.4.0
+#   run.sh COMMIT --tls    with mutual TLS between the brokers, all of which are also rolled back and upgraded again under load
 #
 # Exit codes: 0 passed, 1 failed, 77 skipped, with a line that says "SKIPPED:" and why (a shallow clone has no old release).
 set -euo pipefail
 root=$(cd "$(dirname "$0")/../.." && pwd)
 release=${1:-146f3aeb}
+has_tls=false
+[ "${2:-}" != --tls ] || has_tls=true
 work=$(mktemp -d)
 pids=(0 0 0 0)
 producer=
@@ -53,6 +56,19 @@ latest_level=$(cd "$root" && node --input-type=module -e "import { supportedFeat
 # shellcheck source=test/upgrade/features.sh
 source "$root/test/upgrade/features.sh"
 
+tls=()
+if $has_tls; then
+  (cd "$root" && node --input-type=module -e "import { writeFileSync } from 'node:fs';
+    import { newAuthority, newCertificate } from '@jackdaw/client/security';
+    const authority = newAuthority(Date.now());
+    const own = newCertificate(authority, { name: 'broker', hosts: ['127.0.0.1'], nowMs: Date.now() });
+    writeFileSync('$work/ca.pem', authority.certificate);
+    writeFileSync('$work/broker.pem', own.key + own.certificate, { mode: 0o600 });")
+  tls=(--set 'listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:SSL'
+    --set ssl.keystore.type=PEM --set ssl.keystore.location="$work/broker.pem"
+    --set ssl.truststore.type=PEM --set ssl.truststore.location="$work/ca.pem")
+fi
+
 # start PROGRAM ID: starts the broker on its existing data.
 start() {
   local registry=()
@@ -61,7 +77,7 @@ start() {
     --set controller.quorum.voters="$voters" \
     --set "listeners=PLAINTEXT://127.0.0.1:$((port + $2 - 1)),CONTROLLER://127.0.0.1:$((port + 3 + $2))" \
     --set min.insync.replicas=2 --set default.replication.factor=3 --set offsets.topic.num.partitions=3 \
-    --set leader.imbalance.check.interval.seconds=1 "${registry[@]}" >> "$work/broker-$2.log" 2>&1 &
+    --set leader.imbalance.check.interval.seconds=1 "${registry[@]}" "${tls[@]}" >> "$work/broker-$2.log" 2>&1 &
   pids[$2]=$!
 }
 
@@ -73,6 +89,14 @@ in_sync() {
   done
   cat "$work/health" >&2
   fail "$1: the cluster is not healthy within a minute"
+}
+
+# restart PROGRAM ID WHAT: stops the broker cleanly, starts this program in its place, and waits until it is in sync.
+restart() {
+  kill "${pids[$2]}"
+  wait "${pids[$2]}" || true
+  start "$1" "$2"
+  in_sync "broker $2 after its $3"
 }
 
 # level FEATURE: prints the finalized level of the feature, or 0 if it has none.
@@ -103,10 +127,7 @@ fi
   node "$new" produce orders --timeout 60s > "$work/produce.log" 2>&1 &
 producer=$!
 for id in 3 2 1; do
-  kill "${pids[$id]}"
-  wait "${pids[$id]}" || true
-  start "$new" $id
-  in_sync "broker $id after its upgrade"
+  restart "$new" $id upgrade
   echo "ok    broker $id is upgraded; $((id - 1)) broker(s) still run $release"
   if [ $id -gt 1 ]; then
     node "$new" cluster features upgrade > "$work/features" 2>&1 || true
@@ -115,6 +136,11 @@ for id in 3 2 1; do
     fi
   fi
 done
+if $has_tls; then
+  for id in 1 2 3; do restart "$old" $id rollback; done
+  for id in 1 2 3; do restart "$new" $id 'second upgrade'; done
+  echo "ok    all brokers were rolled back to $release and upgraded again, with TLS"
+fi
 touch "$work/stop"
 wait "$producer" || fail "a record was not acknowledged: $(tail -n 2 "$work/produce.log")"
 producer=
