@@ -158,10 +158,7 @@ node "$new" topic config get many retention.ms -o json | grep -q 600000 || fail 
 
 # A rollback must work until the feature levels are raised.
 for program in "$old" "$new"; do
-  kill "${pids[3]}"
-  wait "${pids[3]}" || true
-  start "$program" 3
-  in_sync 'broker 3, during the rollback and second upgrade'
+  restart "$program" 3 'rollback or second upgrade'
   if $has_features && [ "$program" = "$old" ]; then check_mixed_mirror; fi
 done
 echo "ok    broker 3 was rolled back to $release and upgraded again"
