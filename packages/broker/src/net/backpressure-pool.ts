@@ -138,11 +138,11 @@ export class BackpressurePool {
   }
 
   #startWaiting(entry: Entry): void {
-    const { clock, scheduler } = this.#options;
+    const { clock } = this.#options;
     const maxWaiting = this.#options.maxWaiting?.() ?? Infinity;
     entry.waitingSinceMs = clock.monotonicMs();
     this.#waiting.add(entry);
-    this.#timer ??= scheduler.setTimer(reclaimAfterMs, this.#onTimer);
+    if (this.#timer === null) this.#planCheck();
     if (this.#waiting.size <= maxWaiting) return;
     const counts = new Map<string, number>();
     let victim = entry;
@@ -182,14 +182,20 @@ export class BackpressurePool {
     granted.onGranted();
   };
 
-  readonly #onTimer = (): void => {
+  /**
+   * Closes the connections that were already stalled when the timer was set. Timers run before sockets are read, so after a pause
+   * of this process every connection would look stalled.
+   */
+  #planCheck(): void {
     const { clock, scheduler } = this.#options;
-    this.#timer = scheduler.setTimer(reclaimAfterMs, this.#onTimer);
-    const nowMs = clock.monotonicMs();
-    for (const entry of this.#entries) {
-      if (entry.lease.amount === 0 || entry.client.isStalled?.(nowMs) !== true) continue;
-      this.#evict(entry.client, 'this connection stalled in the middle of a request');
-    }
-    this.#planGrant();
-  };
+    const plannedMs = clock.monotonicMs();
+    this.#timer = scheduler.setTimer(reclaimAfterMs, () => {
+      this.#planCheck();
+      for (const entry of this.#entries) {
+        if (entry.lease.amount === 0 || entry.client.isStalled?.(plannedMs) !== true) continue;
+        this.#evict(entry.client, 'this connection stalled in the middle of a request');
+      }
+      this.#planGrant();
+    });
+  }
 }

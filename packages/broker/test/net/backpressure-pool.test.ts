@@ -36,7 +36,7 @@ function newPool(maxWaiting = 10) {
     for (const timer of [...timers]) if (timers.delete(timer)) timer();
     runTurns();
   };
-  return { pool, events, open, runTurns, passHalfSecond };
+  return { pool, clock, events, open, runTurns, passHalfSecond };
 }
 
 test('freed memory goes to the waiting user who holds the least', () => {
@@ -75,6 +75,21 @@ test('a stalled connection is closed only while another one waits', () => {
   assert.ok(!open('alice', 'next').resize(10));
   passHalfSecond();
   assert.deepEqual(events, ['stalled closed', 'next granted']);
+});
+
+test("the broker's own pause does not make a sending connection stalled", () => {
+  const { pool, clock, events, open, passHalfSecond } = newPool();
+  let lastReadMs = clock.monotonicMs();
+  const isStalled = (nowMs: number): boolean => nowMs - lastReadMs >= 5_000;
+  const sender = { owner: 'alice', isSending: true, isStalled, evict: () => void events.push('sender closed') };
+  assert.ok(pool.open(sender, () => undefined).resize(100) && !open('alice', 'next').resize(10));
+  clock.advance(10_000);
+  passHalfSecond();
+  lastReadMs = clock.monotonicMs();
+  for (let i = 0; i < 10; i++) passHalfSecond();
+  assert.deepEqual(events, []);
+  passHalfSecond();
+  assert.deepEqual(events, ['sender closed']);
 });
 
 test('a waiting connection keeps only what it uses, so two of them cannot deadlock', () => {
