@@ -1,6 +1,7 @@
 /** Tests a broker with 1 GiB while one user keeps every path busy that holds a whole batch. */
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { nodeCodecs } from '@jackdaw/broker/codecs';
 import {
   apis,
@@ -120,7 +121,11 @@ async function useEveryRoute(
     clients.map(async (client) => {
       for (let round = 0; round < rounds; round++) await client();
     }),
-  );
+  ).catch(async (cause: unknown) => {
+    await sleep(500);
+    const state = capped.isAlive ? 'is alive' : 'has died';
+    throw new Error(`a client failed, and the broker ${state}:\n${capped.process.output.slice(-3_000)}`, { cause });
+  });
   await broker.expectServing();
   context.diagnostic(`peak ${Math.round(capped.peakRssBytes / mebibyte)} MiB`);
   assert.ok(capped.peakRssBytes < maxPeakBytes, `a peak of ${capped.peakRssBytes} bytes`);
