@@ -53,7 +53,7 @@ export function offsetCommit(state: ShardState, call: CommitCall, shardError: Er
   submit(state, request.groupId, {
     writes,
     onDone: (appendError) => {
-      for (const { result } of writes) result.errorCode = appendError;
+      for (const { result } of accepted) if (result.errorCode === ErrorCode.NONE) result.errorCode = appendError;
       reply(response);
     },
   });
@@ -110,20 +110,21 @@ function partitionsOf(accepted: readonly Accepted[]): CommittedPartition[] {
 interface OffsetWrite {
   readonly key: OffsetKey;
   readonly value: CommittedOffset;
-  readonly result: ResponsePartition;
 }
 
+/** Returns one write per partition. If the request repeats a partition, its last valid offset applies. */
 function writesOf(state: ShardState, accepted: readonly Accepted[], request: OffsetCommitRequest): OffsetWrite[] {
   const { groupId } = request;
-  const writes: OffsetWrite[] = [];
+  const writes = new Map<string, OffsetWrite>();
   const expireTimestampMs = request.retentionTimeMs === -1 ? -1 : state.wallMs + request.retentionTimeMs;
   let room = state.offsets.roomOf(groupId, state.limits);
   for (const { topic, topicId, partition, result } of accepted) {
     const metadata = partition.committedMetadata ?? '';
     const key: OffsetKey = { groupId, topic, partition: partition.partitionIndex };
+    const name = `${topic}-${key.partition}`;
     if (metadata.length > state.config.offsetMetadataMaxBytes) {
       result.errorCode = ErrorCode.OFFSET_METADATA_TOO_LARGE;
-    } else if (state.offsets.entry(key) === null && room-- <= 0) {
+    } else if (!writes.has(name) && state.offsets.entry(key) === null && room-- <= 0) {
       state.onEvent({ kind: 'limit-reached', limit: limitTable.groupOffsets.key, groupId });
       result.errorCode = ErrorCode.INVALID_COMMIT_OFFSET_SIZE;
     } else {
@@ -131,10 +132,10 @@ function writesOf(state: ShardState, accepted: readonly Accepted[], request: Off
       // Only version 1 can carry a commit timestamp.
       const commitTimestampMs = commitTimestamp === -1 ? state.wallMs : commitTimestamp;
       const value = { offset, leaderEpoch, metadata, commitTimestampMs, expireTimestampMs, topicId };
-      writes.push({ key, value, result });
+      writes.set(name, { key, value });
     }
   }
-  return writes;
+  return [...writes.values()];
 }
 
 interface Submission {
