@@ -218,18 +218,25 @@ test('a duplicate idempotent batch returns the original offset and its max times
   assert.deepEqual([first.logAppendTimeMs, second.logAppendTimeMs], [-1, 3_000]);
 });
 
-/** Returns at most a few hundred KB that decompress to far more than the broker's max.decompressed.message.bytes (100 MiB). */
+/** Returns zeros, except for the length of a record of 200 MiB at the start. `max.decompressed.message.bytes` is 100 MiB. */
+function hugeRecord(sizeBytes: number): Buffer {
+  const bytes = Buffer.alloc(sizeBytes);
+  bytes.set([0x80, 0x80, 0x80, 0xc8, 0x01]);
+  return bytes;
+}
+
+/** Returns at most a few hundred KB that decompress to a record far above the limit. */
 function bombOf(codec: 1 | 2 | 3 | 4): Uint8Array {
-  if (codec === 1) return gzipSync(Buffer.alloc(200 * mebibyte), { level: 9 });
+  if (codec === 1) return gzipSync(hugeRecord(201 * mebibyte), { level: 9 });
   // For the other codecs, repeat a compressed MiB of zeros many times, or declare a huge size.
-  const one = nodeCodecs.compress(codec, new Uint8Array(mebibyte));
+  const one = nodeCodecs.compress(codec, hugeRecord(mebibyte));
   if (codec === 4) return Buffer.concat(Array.from({ length: 300 }, () => one));
   return codec === 3 ? lz4Bomb() : snappyBomb();
 }
 
 /** Builds one LZ4 frame with many blocks of zeros. */
 function lz4Bomb(): Uint8Array {
-  const frame = Buffer.from(nodeCodecs.compress(3, new Uint8Array(mebibyte)));
+  const frame = Buffer.from(nodeCodecs.compress(3, hugeRecord(mebibyte)));
   // A frame is the header (magic, FLG, BD, HC), the blocks, and an end mark of four zero bytes.
   const headerBytes = 7;
   const end = frame.length - 4;
