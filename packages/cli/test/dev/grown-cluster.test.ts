@@ -25,8 +25,9 @@ test('the cluster restarts after a broker is added and the original one is remov
     rmSync(directory, { recursive: true, force: true });
   });
 
-  const [port, grpcPort, adminPort] = await freePorts(3);
-  await expectDone(`dev up --detach -n 1 --port ${port} --grpc-port ${grpcPort} --admin-port ${adminPort}`);
+  const [port, grpcPort, adminPort, registryPort] = await freePorts(4);
+  const ports = `--port ${port} --grpc-port ${grpcPort} --admin-port ${adminPort} --registry-port ${registryPort}`;
+  await expectDone(`dev up --detach -n 1 ${ports}`);
   await expectDone(`topic create orders -p 4 -r 1 ${at(1)}`);
   await expectDone(`produce orders ${at(1)}`, 'one\ntwo\nthree\n');
   for (const [words, expected] of [
