@@ -335,7 +335,6 @@ export class FollowerStream {
     return this.#options.hasFollowerReads || visibility.ends !== null ? urgentBoundsDelayMs : lazyBoundsDelayMs;
   }
 
-  /** The timer keeps running when a push takes the update along. Restarting it for every batch costs more than its firing. */
   #markBounds(fetch: Fetch, delayMs: number): void {
     if (this.#isClosed) return;
     this.#boundsDirty.add(fetch);
@@ -501,6 +500,7 @@ export class FollowerStream {
     fetch.sentLogStartOffset = fetch.partition.log?.logStartOffset ?? 0;
     fetch.sentDelivery = fetch.partition.visibility.ends;
     this.#boundsDirty.delete(fetch);
+    if (this.#boundsDirty.size === 0) this.#cancelBoundsTimer();
     this.#queue(pushOf(fetch.handle, fetch.partition, { batches }), bytes);
   }
 
