@@ -70,6 +70,7 @@ const own = new Set([
   'jackdaw.max.logins.per.ip',
   'jackdaw.plaintext.brokers.allowed',
   'jackdaw.ready.settled.timeout.ms',
+  'jackdaw.replication.transport',
   'jackdaw.validation.threads',
   'log.format',
   'log.level',
