@@ -159,7 +159,7 @@ for (const [isFollowerLean, isLeaderLean, security] of [
   });
 }
 
-test('a stream outlasts its flow control window of 2 GiB, and the leader is told when to write again', async (context) => {
+test('a stream outlasts its flow control window of 2 GiB, and the leader receives drain events', async (context) => {
   const [batch, count] = [Buffer.alloc(8 * mib), 260];
   let [sent, drains] = [0, 0];
   const { port } = await startLeader(context, (stream) => {
