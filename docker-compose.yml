@@ -1,6 +1,6 @@
 # Three brokers that also form the controller quorum. From the host: localhost:9092, localhost:9093, localhost:9094.
 # From containers of this project: broker-1:29092, broker-2:29092, broker-3:29092.
-# `docker-compose up -d broker-4` adds a fourth one (docs/scaling.md).
+# `docker-compose up -d broker-4` adds a fourth one (docs/operate/scaling.md).
 # Clients connect to the advertised address, so each EXTERNAL port is the same inside and outside its container.
 # The brokers have no authentication, so their ports are published on loopback only. To open the Kafka ports to a trusted network:
 #   JACKDAW_BIND_ADDRESS=0.0.0.0 JACKDAW_ADVERTISED_HOST=<name of this machine> docker-compose up -d

@@ -34,7 +34,7 @@ try {
   cpSync(join(root, 'protos'), join(directory, 'protos'), { recursive: true });
   cpSync(join(root, 'LICENSE'), join(directory, 'LICENSE'));
   // Strip the links, because the pages that they point to are not in the package.
-  const guide = readFileSync(join(root, 'docs/testing.md'), 'utf8').replace(/\[([^\]]+)\]\([^)]+\)/g, '$1');
+  const guide = readFileSync(join(root, 'docs/build/testing.md'), 'utf8').replace(/\[([^\]]+)\]\([^)]+\)/g, '$1');
   writeFileSync(join(directory, 'README.md'), guide);
   writeFileSync(join(directory, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`);
   // By default, write the tarball to the directory where npm was invoked.

@@ -1,6 +1,6 @@
 /**
- * Enforces the rules of docs/style.md, with one test per rule. A failure lists every violation and how to fix it. The rules are
- * in tidy/rules.ts and tidy/graph.ts, and their limits and patterns in tidy/tables.ts. The linter enforces the rest
+ * Enforces the rules of docs/internals/style.md, with one test per rule. A failure lists every violation and how to fix it. The
+ * rules are in tidy/rules.ts and tidy/graph.ts, and their limits and patterns in tidy/tables.ts. The linter enforces the rest
  * (.oxlintrc.json).
  */
 import assert from 'node:assert/strict';

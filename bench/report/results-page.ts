@@ -15,7 +15,7 @@ export const resultsDirectory = join(benchDirectory, 'results');
 const preamble = `# Benchmark results
 
 The current result of every metric. \`npm run bench -- report\` generates this page from the files in [results](results), and
-[Performance](../docs/performance.md) describes the rows and the method.
+[Performance](../docs/reference/performance.md) describes the rows and the method.
 
 - **Jackdaw** and **Kafka** use their default settings: Jackdaw fsyncs before it acknowledges, and Kafka does not. The other
   two columns give each system the other's durability.

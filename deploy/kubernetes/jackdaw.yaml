@@ -1,5 +1,5 @@
 # Three brokers without Helm, in any namespace: kubectl apply -n NAMESPACE -f jackdaw.yaml
-# Generated from deploy/helm/jackdaw by test/kubernetes/chart.sh --write. See docs/kubernetes.md.
+# Generated from deploy/helm/jackdaw by test/kubernetes/chart.sh --write. See docs/operate/kubernetes.md.
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -135,7 +135,7 @@ data:
           const pods = hosts.map((host, i) => `${host} is ${states[i]}`).join(', ');
           console.error(`this volume is empty; waiting until a voter is running, or all pods are empty: ${pods}`);
           if (mayForm || states.includes('running'))
-            console.error('another broker has data; see "Node failure" in docs/kubernetes.md');
+            console.error('another broker has data; see "Node failure" in docs/operate/kubernetes.md');
         }
         await sleep(intervalMs);
       }

@@ -1,5 +1,5 @@
 /**
- * Skips, repeats and reorders the steps of "Recover a lost quorum" in docs/disaster-recovery.md. Voters 2 and 3 are lost,
+ * Skips, repeats and reorders the steps of "Recover a lost quorum" in docs/operate/disaster-recovery.md. Voters 2 and 3 are lost,
  * and voter 1 and broker 4 survive. Each mistake must be harmless or rejected, and the remedy must then lead to a cluster with
  * all records.
  */

@@ -1,6 +1,6 @@
 /**
- * Skips, repeats and reorders the steps of "Restore a cluster" in docs/backup.md. Each mistake must be harmless or rejected, and
- * the remedy must then lead to a cluster with all records, including those of partitions with one replica.
+ * Skips, repeats and reorders the steps of "Restore a cluster" in docs/operate/backup.md. Each mistake must be harmless or
+ * rejected, and the remedy must then lead to a cluster with all records, including those of partitions with one replica.
  */
 import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';

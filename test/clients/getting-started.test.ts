@@ -1,4 +1,4 @@
-/** Runs the Node.js program from docs/getting-started.md. The Python and Java suites run the other two. */
+/** Runs the Node.js program from docs/start/getting-started.md. The Python and Java suites run the other two. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
@@ -11,7 +11,7 @@ const root = fileURLToPath(new URL('../../../', import.meta.url));
 
 test('the Node.js example receives the record that it sends', { timeout: 60_000 }, async (context) => {
   const cluster = await startCluster({ topics: { greetings: { partitions: 3 } } });
-  const program = /```js\n([\s\S]*?)```/.exec(readFileSync(`${root}docs/getting-started.md`, 'utf8'))?.[1] ?? '';
+  const program = /```js\n([\s\S]*?)```/.exec(readFileSync(`${root}docs/start/getting-started.md`, 'utf8'))?.[1] ?? '';
   const args = ['-e', program.replace('localhost:9092', cluster.bootstrapServers)];
   const child = spawn(process.execPath, args, { cwd: root, stdio: ['ignore', 'pipe', 'ignore'] });
   context.after(async () => {

@@ -1,5 +1,5 @@
 /**
- * Runs the kafkajs retry example from docs/schedules.md. Each payment must be paid once or end up in the dead-letter topic.
+ * Runs the kafkajs retry example from docs/build/retries.md. Each payment must be paid once or end up in the dead-letter topic.
  */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
@@ -9,7 +9,7 @@ import { fileURLToPath } from 'node:url';
 import { startCluster } from '@jackdaw/testing';
 
 const root = fileURLToPath(new URL('../../../', import.meta.url));
-const manual = readFileSync(`${root}docs/schedules.md`, 'utf8');
+const manual = readFileSync(`${root}docs/build/retries.md`, 'utf8');
 const programOfManual = /```js\n([\s\S]*?)```/.exec(manual)?.[1] ?? '';
 
 /** A fake bank that accepts each payment on the third attempt, except for one that always fails. */

@@ -1,5 +1,5 @@
 /**
- * Runs the example page from docs/http-gateway.md in a real browser, opened from a file. The page follows a topic with
+ * Runs the example page from docs/build/http-gateway.md in a real browser, opened from a file. The page follows a topic with
  * server-sent events, and fails over when its broker is killed or stops responding. Only the ports differ from the manual.
  */
 import assert from 'node:assert/strict';
@@ -14,7 +14,7 @@ import { startCluster, type TestCluster } from '@jackdaw/testing';
 import type { Browser, Page } from 'playwright-core';
 import { noBrowser, startBrowser } from './browser.ts';
 
-const manual = readFileSync(new URL('../../../docs/http-gateway.md', import.meta.url), 'utf8');
+const manual = readFileSync(new URL('../../../docs/build/http-gateway.md', import.meta.url), 'utf8');
 const [, html = ''] = /```html\n([^]*?)```/.exec(manual) ?? [];
 const keys = 5;
 

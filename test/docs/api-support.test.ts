@@ -1,5 +1,5 @@
 /**
- * Checks docs/api-support.md against the code: the supported Kafka APIs, their versions and their handler files.
+ * Checks docs/reference/api-support.md against the code: the supported Kafka APIs, their versions and their handler files.
  */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
@@ -7,7 +7,7 @@ import { test } from 'node:test';
 import { apiDefinitions } from '@jackdaw/protocol';
 import { root, sourceFiles } from '../tidy/source-tree.ts';
 
-const document = readFileSync(`${root}docs/api-support.md`, 'utf8');
+const document = readFileSync(`${root}docs/reference/api-support.md`, 'utf8');
 
 /** Only the `handlers` list counts. Handlers for APIs that are not enabled yet are in other lists. */
 const handlersText = sourceFiles.find(({ path }) => path === 'packages/broker/src/api/handlers.ts')?.text ?? '';

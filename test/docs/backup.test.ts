@@ -1,4 +1,4 @@
-/** Follows docs/backup.md with three broker processes and a directory in place of the bucket. */
+/** Follows docs/operate/backup.md with three broker processes and a directory in place of the bucket. */
 import assert from 'node:assert/strict';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -11,7 +11,7 @@ const from = '--from s3://my-bucket/kafka';
 const key = 'wGJ0m3hVv1X9tq2cR8yLkE5sPzN7aB4dUfHiOeT6jQw=';
 
 test('the commands of the page bring back a deleted topic, and then a cluster that has lost all disks', async (t) => {
-  const machines = new Machines('docs/backup.md', await freePorts(6));
+  const machines = new Machines('docs/operate/backup.md', await freePorts(6));
   t.after(() => machines.close());
   const { directory, replacements } = machines;
   const store = join(directory, 'store');

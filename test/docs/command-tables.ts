@@ -66,7 +66,7 @@ export const elsewhere: readonly Elsewhere[] = [
     command: /^jackdaw (mirror (create|status|promote|delete)|user import) /,
     step: 'migration from a running Kafka',
     file: 'test/peer/mirror/main.ts',
-    words: 'docs/migration.md',
+    words: 'docs/operate/migration.md',
   },
   {
     command: /^jackdaw group describe invoicing/,
@@ -78,7 +78,7 @@ export const elsewhere: readonly Elsewhere[] = [
     command: /^connect-mirror-maker\.sh /,
     step: 'client matrix: a slice',
     file: 'test/clients/matrix/drivers/mirror.ts',
-    words: 'docs/migration.md',
+    words: 'docs/operate/migration.md',
   },
 ];
 

@@ -12,13 +12,17 @@ import { blocksOf, commandsOf, pages, root, type Command } from './manual.ts';
 import { Reader } from './reader.ts';
 
 /** Pages that start their own cluster. Other pages that need one are given a cluster with an `orders` topic. */
-const fromNothing: readonly string[] = ['README.md', 'docs/cli.md'];
+const fromNothing: readonly string[] = ['README.md', 'docs/reference/cli.md'];
 
 /** Pages that are tested without an authorizer, because it would make the console and the registry require a login. */
-const withoutUsers: readonly string[] = ['docs/http-api.md', 'docs/schema-registry.md', 'docs/http-gateway.md'];
+const withoutUsers: readonly string[] = [
+  'docs/reference/http-api.md',
+  'docs/build/schema-registry.md',
+  'docs/build/http-gateway.md',
+];
 
 /** Pages that a test of the same name follows, because their commands run on several machines. */
-const withOwnTest: readonly string[] = ['docs/disaster-recovery.md', 'docs/backup.md'];
+const withOwnTest: readonly string[] = ['docs/operate/disaster-recovery.md', 'docs/operate/backup.md'];
 
 const all = pages.map((page) => ({ path: page.path, commands: blocksOf(page).flatMap(commandsOf) }));
 

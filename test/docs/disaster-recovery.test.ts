@@ -1,6 +1,6 @@
 /**
- * Follows docs/disaster-recovery.md with three broker processes. Two are killed: one loses its disk, and one returns later with
- * its old metadata.
+ * Follows docs/operate/disaster-recovery.md with three broker processes. Two are killed: one loses its disk, and one returns
+ * later with its old metadata.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -8,7 +8,7 @@ import { freePorts } from '@jackdaw/testing';
 import { expectExit, Machines, type Finished } from './machines.ts';
 
 test('the commands of the page recover a cluster that has lost two of its three voters', async (t) => {
-  const machines = new Machines('docs/disaster-recovery.md', await freePorts(6));
+  const machines = new Machines('docs/operate/disaster-recovery.md', await freePorts(6));
   t.after(() => machines.close());
   const recover = 'jackdaw server recover-quorum -c server.properties';
   const rejoin = 'jackdaw server rejoin -c server.properties';

@@ -1,4 +1,4 @@
-/** Checks that docs/upgrades.md lists the feature levels that a broker supports. */
+/** Checks that docs/operate/upgrades.md lists the feature levels that a broker supports. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
@@ -11,7 +11,7 @@ test('the documented feature levels match those of a broker', async (context) =>
   context.after(() => cluster.stop());
   const { features } = await describeFeatures(await cluster.client());
   const supported = features.map(({ name, minSupported, maxSupported }) => `${name} ${minSupported}–${maxSupported}`);
-  const page = readFileSync(`${root}docs/upgrades.md`, 'utf8');
+  const page = readFileSync(`${root}docs/operate/upgrades.md`, 'utf8');
   const rows = [...page.matchAll(/^\| `([a-z.]+\.version)` \| (\S+) \|/gm)].map(([, name, levels]) => `${name} ${levels}`);
   assert.deepEqual(rows.toSorted(), supported.toSorted());
 });

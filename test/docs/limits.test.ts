@@ -1,4 +1,4 @@
-/** Checks that docs/limits.md matches the table of limits, and that the table matches the code. */
+/** Checks that docs/reference/limits.md matches the table of limits, and that the table matches the code. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
@@ -9,7 +9,7 @@ import { root, sourceFiles } from '../tidy/source-tree.ts';
 const rows = Object.entries<Limit>(limitTable);
 
 test('the page is up to date; node packages/broker/dist/src/config/docs-main.js regenerates it', () => {
-  const page = readFileSync(`${root}docs/limits.md`, 'utf8');
+  const page = readFileSync(`${root}docs/reference/limits.md`, 'utf8');
   assert.equal(page, limitsMarkdown(page));
 });
 

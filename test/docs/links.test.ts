@@ -48,7 +48,7 @@ test('every page in docs/ is in the README table, and all other pages are linked
   const linked = new Set(links.filter(({ from, path }) => from !== path).map(({ path }) => path));
   const inTable = new Set(links.filter(({ from }) => from === 'README.md').map(({ path }) => path));
   const missing = pages.filter(({ path }) => {
-    const isTopic = /^docs\/[^/]+\.md$/.test(path) && path !== 'docs/style.md';
+    const isTopic = /^docs\/[^/]+\.md$/.test(path) && path !== 'docs/internals/style.md';
     return path !== 'README.md' && !(isTopic ? inTable : linked).has(path);
   });
   assert.deepEqual(

@@ -32,7 +32,7 @@ export interface Block {
 }
 
 export interface Command {
-  /** The command's location, such as `docs/cli.md:12`. */
+  /** The command's location, such as `docs/reference/cli.md:12`. */
   readonly location: string;
   /** The command, with continuation lines joined and its comment removed. */
   readonly text: string;

@@ -1,5 +1,6 @@
 /**
- * Checks that docs/metrics.md lists exactly the metrics and labels that brokers expose, and that its queries use only those.
+ * Checks that docs/reference/metrics.md lists exactly the metrics and labels that brokers expose, and that its queries use only
+ * those.
  */
 import assert from 'node:assert/strict';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
@@ -13,7 +14,7 @@ import { startCluster, type TestCluster } from '@jackdaw/testing';
 import { metricsData, producerMetrics } from '../telemetry/payloads.ts';
 import { root } from './manual.ts';
 
-const page = readFileSync(`${root}docs/metrics.md`, 'utf8');
+const page = readFileSync(`${root}docs/reference/metrics.md`, 'utf8');
 /** The labels of each documented metric, keyed by metric name. */
 const described = new Map(
   [...page.matchAll(/^\| `([a-z_]+)` \|([^|]*)\|/gm)].map(([, name = '', labels = '']) => [name, labels.match(/\w+/g) ?? []]),

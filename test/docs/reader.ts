@@ -109,9 +109,9 @@ function replacements(port: number): readonly (readonly [string, string])[] {
   ];
 }
 
-/** Returns the files that commands refer to. The broker config is from docs/operations.md, with local addresses. */
+/** Returns the files that commands refer to. The broker config is from docs/operate/operations.md, with local addresses. */
 function files(port: number): readonly (readonly [string, string])[] {
-  const operations = pages.filter(({ path }) => path === 'docs/operations.md');
+  const operations = pages.filter(({ path }) => path === 'docs/operate/operations.md');
   const shown = operations.flatMap(blocksOf).find(({ text }) => text.startsWith('# server.properties'))?.text ?? '';
   const voter = `1@localhost:${port + 9}`;
   const configuration = (id: number): string =>

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Installs Jackdaw from its tarball, runs the example from docs/jobs.md, and compiles a program against the library's types.
+# Installs Jackdaw from its tarball, runs the example from docs/build/queues.md, and compiles a program against the library's
+# types.
 #
 #   queue.sh [NODE_MAJOR…]      default: 20 22 24
 #
@@ -22,7 +23,7 @@ cp "$root/test/install/queue-example.mjs" .
 for major in ${*:-20 22 24}; do
   (
     with_node "$major"
-    node queue-example.mjs "$root/docs/jobs.md"
+    node queue-example.mjs "$root/docs/build/queues.md"
     echo "ok    Node $(node -p process.versions.node): the example runs and exits on SIGTERM, and both import and require work"
   )
 done

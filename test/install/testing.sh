@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Installs @jackdaw/testing from its tarball, runs the examples from docs/testing.md, and compiles a program against its types.
+# Installs @jackdaw/testing from its tarball, runs the examples from docs/build/testing.md, and compiles a program against its
+# types.
 #
 #   testing.sh [NODE_MAJOR…]      default: 20 22 24
 #

@@ -19,7 +19,7 @@ command -v helm >/dev/null || { echo 'SKIPPED: the command helm is not here'; ex
 plain() {
   cat <<'TEXT'
 # Three brokers without Helm, in any namespace: kubectl apply -n NAMESPACE -f jackdaw.yaml
-# Generated from deploy/helm/jackdaw by test/kubernetes/chart.sh --write. See docs/kubernetes.md.
+# Generated from deploy/helm/jackdaw by test/kubernetes/chart.sh --write. See docs/operate/kubernetes.md.
 TEXT
   helm template jackdaw "$chart" --namespace placeholder --no-hooks \
     --set 'extraEnv[0].name=POD_NAMESPACE,extraEnv[0].valueFrom.fieldRef.fieldPath=metadata.namespace' |

@@ -153,9 +153,13 @@ test("a network policy that names the clients admits the chart's jobs, and cover
 test("the PrometheusRule has the manual's alerts, restricted to the job of the release's ServiceMonitor", async () => {
   const manifests = await render('metrics: { prometheusRule: { enabled: true } }');
   const rulesOf = (file: unknown): Rule[] => (file as { groups: { rules: Rule[] }[] }).groups.flatMap(({ rules }) => rules);
-  const page = readFileSync(join(root, 'docs/metrics.md'), 'utf8');
+  const page = readFileSync(join(root, 'docs/reference/metrics.md'), 'utf8');
   const [, documented = ''] = /# jackdaw-alerts.yml\n(.*?)```/s.exec(page) ?? [];
-  assert.equal(readFileSync(join(chart, 'files/alerts.yml'), 'utf8'), documented, 'copy the alerts from docs/metrics.md');
+  assert.equal(
+    readFileSync(join(chart, 'files/alerts.yml'), 'utf8'),
+    documented,
+    'copy the alerts from docs/reference/metrics.md',
+  );
 
   // Prometheus Operator names the job after the service that it scrapes.
   const service = manifests.find(({ metadata }) => metadata.labels['app.kubernetes.io/component'] === 'brokers');

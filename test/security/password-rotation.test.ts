@@ -1,4 +1,4 @@
-/** Tests rotating the inter-broker password with two rolling restarts (docs/security.md), under acks=all load. */
+/** Tests rotating the inter-broker password with two rolling restarts (docs/operate/security.md), under acks=all load. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Consumer, createTopics, Producer, type Cluster } from '@jackdaw/client';

@@ -1,4 +1,4 @@
-# Default values. See docs/kubernetes.md.
+# Default values. See docs/operate/kubernetes.md.
 
 nameOverride: ''
 fullnameOverride: ''
@@ -23,7 +23,7 @@ replicaCount: 3
 # Number of brokers that are also controllers: 1, 3 or 5. It can be raised later, but not lowered.
 voters: 3
 
-# Broker configs for server.properties. A change triggers a rolling restart. docs/kubernetes.md lists the reserved keys.
+# Broker configs for server.properties. A change triggers a rolling restart. docs/operate/kubernetes.md lists the reserved keys.
 config: {}
 #  log.retention.hours: 72
 #  message.max.bytes: 2097152
@@ -34,7 +34,7 @@ existingSecret: ''
 
 listeners:
   client:
-    # PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL. SSL requires `tls`. To change it later, see docs/kubernetes.md.
+    # PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL. SSL requires `tls`. To change it later, see docs/operate/kubernetes.md.
     protocol: PLAINTEXT
   extra:
     # SSL, SASL_PLAINTEXT or SASL_SSL adds a second listener on port 9094, for moving clients to another protocol.
@@ -49,7 +49,7 @@ auth:
   existingSecret: ''
 
 tls:
-  # A secret with tls.crt, tls.key and ca.crt, in cert-manager's format. docs/kubernetes.md lists the required DNS names.
+  # A secret with tls.crt, tls.key and ca.crt, in cert-manager's format. docs/operate/kubernetes.md lists the required DNS names.
   secretName: ''
   # Has cert-manager issue the certificate into that secret.
   issuerRef: {}
@@ -69,7 +69,7 @@ external:
   port: 9095
   annotations: {}
 
-# Only whenDeleted and whenScaled can simply be changed later. docs/kubernetes.md explains how to grow the volumes.
+# Only whenDeleted and whenScaled can simply be changed later. docs/operate/kubernetes.md explains how to grow the volumes.
 persistence:
   # Disable this only for tests: a pod then loses its data when it is replaced, also by an upgrade.
   enabled: true
@@ -130,7 +130,7 @@ metrics:
     enabled: false
     interval: 30s
     labels: {}
-  # The alerts of docs/metrics.md, for the series that the ServiceMonitor collects.
+  # The alerts of docs/reference/metrics.md, for the series that the ServiceMonitor collects.
   prometheusRule:
     enabled: false
     labels: {}

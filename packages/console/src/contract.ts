@@ -1,6 +1,6 @@
 /**
- * The request and response types of the console's HTTP API, which the pages and the server share. docs/http-api.md lists the
- * routes. Offsets, sizes and times (milliseconds since 1970) are numbers.
+ * The request and response types of the console's HTTP API, which the pages and the server share. docs/reference/http-api.md
+ * lists the routes. Offsets, sizes and times (milliseconds since 1970) are numbers.
  */
 export type * from './contract/access.ts';
 export type * from './contract/administration.ts';

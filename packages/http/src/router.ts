@@ -22,7 +22,7 @@ export function findRoute<Route extends RoutePattern>(routes: readonly Route[], 
   const matching = routes.filter((route) => parametersIn(route.path.split('/'), parts) !== null);
   const route = matching.find((one) => one.method === method || (method === 'HEAD' && one.method === 'GET'));
   if (route !== undefined) return { route, name: decodedPart(parametersIn(route.path.split('/'), parts)?.['name'] ?? '') };
-  if (matching.length === 0) throw notFound(`path ${path.slice(0, 200)} not found; docs/http-api.md lists the paths`);
+  if (matching.length === 0) throw notFound(`path ${path.slice(0, 200)} not found; docs/reference/http-api.md lists the paths`);
   const methods = matching.map((one) => one.method);
   throw methodNotAllowed(`method ${method} is not allowed; use ${methods.join(', ')}`, methods);
 }

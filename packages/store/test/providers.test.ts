@@ -1,4 +1,4 @@
-/** Tests the S3 store against mocks of the providers that cannot run here. docs/object-storage.md lists them. */
+/** Tests the S3 store against mocks of the providers that cannot run here. docs/operate/object-storage.md lists them. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { describe, test } from 'node:test';

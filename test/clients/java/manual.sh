@@ -10,10 +10,10 @@ while IFS= read -r command; do
   expect "manual: $command" '!Exception|Error' -- eval "${command//localhost:9092/$BOOTSTRAP}"
 done < <("$node" "$root/dist/test/docs/kafka-commands.js")
 
-# The Java program from docs/getting-started.md never exits, so it is stopped after its first record.
+# The Java program from docs/start/getting-started.md never exits, so it is stopped after its first record.
 getting_started() {
   local pid code=0
-  sed -n '/^```java$/,/^```$/p' "$root/docs/getting-started.md" |
+  sed -n '/^```java$/,/^```$/p' "$root/docs/start/getting-started.md" |
     sed "/^\`\`\`/d; s/localhost:9092/$BOOTSTRAP/" > "$work/Hello.java"
   topics --create --if-not-exists --topic greetings --partitions 3
   exec 3< <(exec timeout 120 "${java[@]}" "$work/Hello.java")

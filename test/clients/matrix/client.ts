@@ -6,7 +6,7 @@
 export interface Feature {
   /** The identifier used by drivers and by `--features`. */
   readonly name: string;
-  /** The name shown in docs/clients.md. */
+  /** The name shown in docs/start/clients.md. */
   readonly title: string;
   /** Describes how to test the feature, so that all drivers do it in the same way. */
   readonly meaning: string;
@@ -15,7 +15,7 @@ export interface Feature {
 export interface Client {
   /** The identifier used by `--only`. */
   readonly name: string;
-  /** The name shown in docs/clients.md. */
+  /** The name shown in docs/start/clients.md. */
   readonly title: string;
   /** The tested versions, oldest first. */
   readonly versions: readonly Version[];

@@ -1,5 +1,5 @@
 /**
- * Tests old and new Kafka clients against a three-broker cluster, and writes docs/clients.md.
+ * Tests old and new Kafka clients against a three-broker cluster, and writes docs/start/clients.md.
  *
  *   npm run clients
  *   npm run clients -- --only java --versions 3.7.2 --quick

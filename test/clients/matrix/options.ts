@@ -14,13 +14,13 @@ export interface ProgramOptions {
   /** No further client is started after this much time. */
   readonly budgetMs: number;
   readonly jobs: number;
-  /** Whether the results are saved to docs/clients.md. False for quick runs and for other clusters. */
+  /** Whether the results are saved to docs/start/clients.md. False for quick runs and for other clusters. */
   readonly isSaved: boolean;
 }
 
 export const usage = `npm run clients -- [options]
   --list               clients and versions, and nothing else
-  --page               writes docs/clients.md from the results that are there
+  --page               writes docs/start/clients.md from the results that are there
   --only NAME,…        these clients
   --versions 3.7.2,…   these versions
   --features NAME,…    these features; on the page the others stay as they are

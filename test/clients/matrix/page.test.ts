@@ -1,11 +1,11 @@
-/** Tests that docs/clients.md matches the stored results, and that the results match the client table. */
+/** Tests that docs/start/clients.md matches the stored results, and that the results match the client table. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { pageOf } from './page.ts';
 import { merge, pageFile, readResults } from './results.ts';
 
-test('docs/clients.md is up to date; regenerate it with `npm run clients -- --page`', () => {
+test('docs/start/clients.md is up to date; regenerate it with `npm run clients -- --page`', () => {
   assert.equal(readFileSync(pageFile, 'utf8'), pageOf(readResults()));
 });
 

@@ -1,4 +1,4 @@
-/** Generates docs/clients.md from the stored results and the client table. */
+/** Generates docs/start/clients.md from the stored results and the client table. */
 import type { Client, Outcome, Row, Version } from './client.ts';
 import { assignedGroups, plainFeatures } from './features.ts';
 import { clients } from './table.ts';

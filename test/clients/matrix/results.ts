@@ -6,7 +6,7 @@ import { clients } from './table.ts';
 
 const root = fileURLToPath(new URL('../../../../', import.meta.url));
 const file = `${root}test/clients/matrix/results.json`;
-export const pageFile = `${root}docs/clients.md`;
+export const pageFile = `${root}docs/start/clients.md`;
 
 export function readResults(): Row[] {
   return JSON.parse(readFileSync(file, 'utf8')) as Row[];

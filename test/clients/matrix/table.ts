@@ -1,4 +1,4 @@
-/** All clients in the compatibility matrix, in the order of docs/clients.md. */
+/** All clients in the compatibility matrix, in the order of docs/start/clients.md. */
 import type { Client } from './client.ts';
 import { connect, flink, mirrorMaker, spark, spring, streams } from './clients/applications.ts';
 import { franz, kafkaGo, sarama } from './clients/go.ts';

@@ -1,4 +1,4 @@
-"""Runs the Python program from docs/getting-started.md."""
+"""Runs the Python program from docs/start/getting-started.md."""
 import pathlib
 import re
 import subprocess
@@ -8,7 +8,7 @@ import unittest
 
 from support import bootstrap, fresh, patience_s
 
-page = pathlib.Path(__file__).resolve().parents[3] / "docs" / "getting-started.md"
+page = pathlib.Path(__file__).resolve().parents[3] / "docs" / "start" / "getting-started.md"
 
 
 class GettingStarted(unittest.TestCase):

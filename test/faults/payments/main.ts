@@ -1,5 +1,5 @@
 /**
- * Runs the payment retry programs from docs/schedules.md, in three languages, while brokers are killed with SIGKILL.
+ * Runs the payment retry programs from docs/build/retries.md, in three languages, while brokers are killed with SIGKILL.
  *
  *   node dist/test/faults/payments/main.js [--kills 12] [--calm-seconds 6] [--only kafkajs,python,java] [--keep]
  *

@@ -1,6 +1,6 @@
 /**
- * Makes the payment retry programs from docs/schedules.md runnable. Only the cluster address, the topic and group names, and a
- * call to a fake bank are substituted, so the test results apply to the documented code.
+ * Makes the payment retry programs from docs/build/retries.md runnable. Only the cluster address, the topic and group names, and
+ * a call to a fake bank are substituted, so the test results apply to the documented code.
  *
  * The programs talk to the bank over their standard streams: they print `try PAYMENT` and read `yes` or `no`.
  */
@@ -65,9 +65,10 @@ export function install(language: Language, directory: string): LaunchCommand {
 /** Writes the program to a file. Its topic and group names include the language, as in `payments-java.retry`. */
 export function writeProgram(language: Language, directory: string, bootstrap: readonly string[]): void {
   const { block, file, paid, bank } = sources[language];
-  const blocks = pages.filter(({ path }) => path === 'docs/schedules.md').flatMap(blocksOf);
+  const blocks = pages.filter(({ path }) => path === 'docs/build/retries.md').flatMap(blocksOf);
   const shown = blocks.find((one) => one.language === block)?.text ?? '';
-  if (!shown.includes(paid) || !shown.includes('localhost:9092')) throw new Error(`docs/schedules.md has no ${file} as expected`);
+  if (!shown.includes(paid) || !shown.includes('localhost:9092'))
+    throw new Error(`docs/build/retries.md has no ${file} as expected`);
   const text = shown
     .replaceAll('localhost:9092', bootstrap.join(language === 'kafkajs' ? "', '" : ','))
     .replaceAll(/(?<=['"])(payments|billing)/g, `$1-${language}`)

@@ -1,5 +1,5 @@
 /**
- * Migrates from a running Apache Kafka to Jackdaw with the exact commands from docs/migration.md. A mirror replicates
+ * Migrates from a running Apache Kafka to Jackdaw with the exact commands from docs/operate/migration.md. A mirror replicates
  * while producers, transactions and a consumer are active, and one broker of each cluster is stopped. Then the clients stop,
  * the mirror is promoted, and they resume on Jackdaw. Every source batch must be present at its offset, byte for byte except
  * for the leader epoch. Exits with 0 on success, with 1 on failure and with 77 if skipped.
@@ -56,7 +56,7 @@ const [hasUsers, hasCopier] = [isAtLeast(version, 3, 5), isAtLeast(version, 3, 0
 const workMs = Number(process.env['MIRROR_WORK_MS'] ?? 20_000);
 
 const manualCommands = pages
-  .filter(({ path }) => path === 'docs/migration.md')
+  .filter(({ path }) => path === 'docs/operate/migration.md')
   .flatMap(blocksOf)
   .flatMap(commandsOf)
   .map(({ text }) => text);

@@ -1,5 +1,5 @@
 /**
- * Faults at the source during mirroring, each followed by the recovery steps from docs/migration.md ("When something
+ * Faults at the source during mirroring, each followed by the recovery steps from docs/operate/migration.md ("When something
  * goes wrong"). Each throws if the mirror does not behave as documented.
  */
 import assert from 'node:assert/strict';

@@ -22,7 +22,7 @@ const firstHeartbeatLost = 'Kafka drops the offsets and partition counts from th
 const saysMore = 'Jackdaw says what is wrong with the records';
 
 export const knownDifferences: readonly KnownDifference[] = [
-  { api: 'ApiVersions', path: 'apiKeys', reason: 'each advertises the APIs that it has: docs/api-support.md' },
+  { api: 'ApiVersions', path: 'apiKeys', reason: 'each advertises the APIs that it has: docs/reference/api-support.md' },
   { api: 'ApiVersions', path: 'supportedFeatures', reason: ownFeatures },
   { api: 'ApiVersions', path: 'finalizedFeatures', reason: ownFeatures },
   { api: 'ConsumerGroupDescribe', label: 'one group twice', path: 'groups', reason: 'each group is answered once' },

@@ -32,7 +32,7 @@ async function decide() {
       const pods = hosts.map((host, i) => `${host} is ${states[i]}`).join(', ');
       console.error(`this volume is empty; waiting until a voter is running, or all pods are empty: ${pods}`);
       if (mayForm || states.includes('running'))
-        console.error('another broker has data; see "Node failure" in docs/kubernetes.md');
+        console.error('another broker has data; see "Node failure" in docs/operate/kubernetes.md');
     }
     await sleep(intervalMs);
   }

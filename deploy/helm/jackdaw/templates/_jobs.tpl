@@ -131,7 +131,7 @@ fi
 for host in {{ include "jackdaw.host" . }} $(seq -f {{ $name }}-%g.{{ include "jackdaw.domain" . }} 0 {{ sub $count 1 }}); do
   [ ! -f /run/secrets/jackdaw/tls/tls.crt ] ||
     node -e 'process.exit(new crypto.X509Certificate(fs.readFileSync(0)).checkHost(process.argv[1]) ? 0 : 1)' "$host" < /run/secrets/jackdaw/tls/tls.crt ||
-    reject "the certificate in the secret {{ include "jackdaw.tlsSecret" . }} is not valid for $host. docs/kubernetes.md lists the names that it needs."
+    reject "the certificate in the secret {{ include "jackdaw.tlsSecret" . }} is not valid for $host. docs/operate/kubernetes.md lists the names that it needs."
 done
 {{- end }}
 
@@ -184,7 +184,7 @@ case ${installed_links:-$links}:$links in
     ;;
   *)
     reject "authentication between brokers cannot change from $installed_links to $links in one step." \
-      'See "Secure a running cluster" in docs/kubernetes.md.'
+      'See "Secure a running cluster" in docs/operate/kubernetes.md.'
     ;;
 esac
 

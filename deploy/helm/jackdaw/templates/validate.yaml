@@ -71,7 +71,7 @@
 {{- $storage := "disabled" }}
 {{- range .spec.volumeClaimTemplates }}{{ $storage = include "jackdaw.describeClaim" . }}{{ end }}
 {{- if ne $storage (include "jackdaw.storage" $) }}
-{{- fail (printf "Kubernetes cannot change a StatefulSet's volumes from (%s) to (%s): restore the persistence values, or see \"Grow the volumes\" in docs/kubernetes.md" $storage (include "jackdaw.storage" $)) }}
+{{- fail (printf "Kubernetes cannot change a StatefulSet's volumes from (%s) to (%s): restore the persistence values, or see \"Grow the volumes\" in docs/operate/kubernetes.md" $storage (include "jackdaw.storage" $)) }}
 {{- end }}
 
 {{- /* A restarted broker must find its secrets, and still trust the others. A cluster that is down may get any secret. */}}

@@ -41,7 +41,7 @@ export const producerLimits = {
     what: 'free disk space that a log directory keeps',
     unit: 'bytes',
     key: 'jackdaw.log.min.free.bytes',
-    exceeded: '`KAFKA_STORAGE_ERROR` ([a full disk](operations.md#a-full-disk))',
+    exceeded: '`KAFKA_STORAGE_ERROR` ([a full disk](../operate/operations.md#a-full-disk))',
     isCommon: true,
   }),
   // A week of segments that roll every 10 minutes is 1,008.
@@ -49,13 +49,13 @@ export const producerLimits = {
     what: 'segments of a partition that still rolls segments below 1 MiB on time',
     unit: 'count',
     value: 2_000,
-    exceeded: 'a small segment [rolls later](operations.md#small-segments), at least once a day',
+    exceeded: 'a small segment [rolls later](../operate/operations.md#small-segments), at least once a day',
   }),
   // A week of daily segments in 14,000 partitions, which is nearly the default limit on replicas at 1 GiB.
   smallSegmentsPerBroker: fixed({
     what: 'segments of a broker that still rolls segments below 1 MiB on time',
     unit: 'count',
     value: 100_000,
-    exceeded: 'a small segment [rolls later](operations.md#small-segments), at least once a day',
+    exceeded: 'a small segment [rolls later](../operate/operations.md#small-segments), at least once a day',
   }),
 };

@@ -1,5 +1,5 @@
 /**
- * Every pool and limit of a broker. docs/limits.md is generated from this table, and `limit.ts` describes its rows.
+ * Every pool and limit of a broker. docs/reference/limits.md is generated from this table, and `limit.ts` describes its rows.
  *
  * The comment on a row gives the evidence that its default lies above real use. A constant that only paces work, and that no
  * client can see in a result, is not a limit and stays with its code.

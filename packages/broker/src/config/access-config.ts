@@ -33,7 +33,7 @@ export function checkAccess(view: ConfigView, diagnostics: ConfigDiagnostics): v
     );
   const className = (view.string(classKey) ?? '').trim();
   if (className !== '' && !isStandard(className)) {
-    diagnostics.error(classKey, 'only the ACL-based StandardAuthorizer is supported (docs/security.md)');
+    diagnostics.error(classKey, 'only the ACL-based StandardAuthorizer is supported (docs/operate/security.md)');
   }
   for (const principal of superUsersOf(view.string(superUsersKey))) {
     if (/^[^:]+:./.test(principal)) continue;

@@ -99,7 +99,9 @@ function warnAboutIgnoredKeys(view: ConfigView, diagnostics: ConfigDiagnostics):
     const successor = foreignBrokerKeys.get(name.toLowerCase())?.successor ?? null;
     return successor === null || view.isSetByName(successor) ? name : `${name} (use ${successor})`;
   });
-  diagnostics.warn(`these settings have no effect in Jackdaw and are ignored (see docs/configuration.md): ${labels.join(', ')}`);
+  diagnostics.warn(
+    `these settings have no effect in Jackdaw and are ignored (see docs/reference/configuration.md): ${labels.join(', ')}`,
+  );
 }
 
 function checkClusterId(view: ConfigView, diagnostics: ConfigDiagnostics): void {

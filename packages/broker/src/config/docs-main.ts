@@ -1,6 +1,7 @@
 /**
- * `node packages/broker/dist/src/config/docs-main.js` regenerates docs/configuration.md, docs/configuration.schema.json, the
- * types of the broker config names and the tables of docs/limits.md. Run it after changing the tables; a test fails until you do.
+ * `node packages/broker/dist/src/config/docs-main.js` regenerates docs/reference/configuration.md,
+ * docs/configuration.schema.json, the types of the broker config names and the tables of docs/reference/limits.md. Run it after
+ * changing the tables; a test fails until you do.
  */
 
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -13,7 +14,7 @@ import { limitsMarkdown } from './limits-docs.ts';
 const docs = new URL('../../../../../docs/', import.meta.url);
 
 mkdirSync(fileURLToPath(docs), { recursive: true });
-writeFileSync(new URL('configuration.md', docs), configurationMarkdown());
+writeFileSync(new URL('reference/configuration.md', docs), configurationMarkdown());
 writeFileSync(new URL('configuration.schema.json', docs), configurationJsonSchema());
 writeFileSync(new URL('../packages/metadata/src/config/broker-key-names.ts', docs), brokerKeyNamesSource());
-writeFileSync(new URL('limits.md', docs), limitsMarkdown(readFileSync(new URL('limits.md', docs), 'utf8')));
+writeFileSync(new URL('reference/limits.md', docs), limitsMarkdown(readFileSync(new URL('reference/limits.md', docs), 'utf8')));

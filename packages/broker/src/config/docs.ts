@@ -1,6 +1,6 @@
 /**
- * Generates docs/configuration.md and the JSON Schema for YAML config files from the config tables. A test checks that the
- * committed files match this output.
+ * Generates docs/reference/configuration.md and the JSON Schema for YAML config files from the config tables. A test checks that
+ * the committed files match this output.
  */
 
 import {
@@ -38,7 +38,7 @@ shortly after it is acknowledged, so a request in between still sees the old val
 An invalid value prevents startup. So does a misspelled key (\`num.partitons\`), and the error suggests the correct one. Other
 unknown keys are ignored with a warning, because they are often meant for another Kafka version or for an application
 (\`KAFKA_TOPIC\`). Keys are case-insensitive, and quotes around a value are removed. A value can reference an external secret,
-as in \`\${env:NAME}\` or \`\${file:/path:key}\` (see [config providers](security.md#config-providers)).
+as in \`\${env:NAME}\` or \`\${file:/path:key}\` (see [config providers](../operate/security.md#config-providers)).
 
 Types, ranges and defaults match Kafka 4.4.0 unless noted. Lists are comma-separated. A \`long\` can be as large as
 9223372036854775807, but values above 2^53 − 1 mean "no limit".
@@ -63,7 +63,7 @@ function guardRows(preventsStartup: boolean): string[] {
     .map(({ name, lost, instead }) => `\`${name}\` | ${lost} | ${linked(instead)}`);
 }
 
-/** Returns the contents of docs/configuration.md. */
+/** Returns the contents of docs/reference/configuration.md. */
 export function configurationMarkdown(): string {
   const honoured = [...brokerConfigKeys.values()].filter((key) => key.status === 'honoured');
   const accepted = [...brokerConfigKeys.values()].filter((key) => key.status === 'accepted' && !guardKeys.has(key.name));
@@ -97,7 +97,7 @@ export function configurationMarkdown(): string {
     'Key | Effect of ignoring it | Alternative\n---|---|---',
     ...guardRows(false),
     '\n## Groups and client metrics\n',
-    'Configs for individual groups (`jackdaw group config`) and [client metrics subscriptions](client-telemetry.md).\n',
+    'Configs for individual groups (`jackdaw group config`) and [client metrics subscriptions](../operate/monitoring.md).\n',
     'Key | Type | Default | Allowed | Default from | Description',
     '---|---|---|---|---|---',
     ...[...groupConfigKeys.values(), ...clientMetricsConfigKeys.values()].map((key) => row(key, true)),
@@ -182,7 +182,7 @@ function cell(text: string): string {
 
 /** Converts the `docs/*.md` paths in a message to Markdown links. */
 function linked(text: string): string {
-  return text.replaceAll(/docs\/([\w-]+)\.md(#[\w-]+)/g, '[$1]($1.md$2)');
+  return text.replaceAll(/docs\/(\w+)\/([\w-]+)\.md(#[\w-]+)/g, '[$2](../$1/$2.md$3)');
 }
 
 function reasonOf(key: ConfigKey): string {

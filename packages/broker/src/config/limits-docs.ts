@@ -1,4 +1,4 @@
-/** Generates the tables of docs/limits.md from the table of limits. */
+/** Generates the tables of docs/reference/limits.md from the table of limits. */
 import { expectDefined, formatAmount, Limits, limitSections, ManualClock, type AdjustableName, type Limit } from '@jackdaw/base';
 import { brokerConfigKeys, topicConfigKeys } from '@jackdaw/metadata';
 

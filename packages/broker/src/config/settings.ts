@@ -81,7 +81,7 @@ export class Settings {
     }
     const suggestion = this.#misspelt(name);
     if (suggestion !== null) {
-      const hint = `did you mean ${suggestion}? See docs/configuration.md for all keys`;
+      const hint = `did you mean ${suggestion}? See docs/reference/configuration.md for all keys`;
       this.errors.push(`${shownName(name)} (from ${origin.place}): no such key; ${hint}`);
       return true;
     }

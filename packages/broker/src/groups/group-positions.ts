@@ -1,6 +1,6 @@
 /**
- * Decides which partitions count toward a consumer group's lag, for the CLI, the console and the metrics. docs/groups.md states
- * the rule.
+ * Decides which partitions count toward a consumer group's lag, for the CLI, the console and the metrics. docs/build/groups.md
+ * states the rule.
  *
  * A partition without a committed offset is one that the consumer will read from its reset position, or has not reached yet.
  * Lag calculations must not treat it as fully consumed.

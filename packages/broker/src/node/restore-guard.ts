@@ -31,7 +31,8 @@ export function guardOrigin({ config, platform, log, events }: NodeEnvironment, 
       log.warnRateLimited(
         { otherClusterId, restoreOptions },
         `a node that was restored as cluster ${otherClusterId} connects to this one, which is in cluster ${clusterId}. If they ` +
-          'should be one cluster, every node must be restored with the same --backup, --point and --broker-ids (docs/backup.md)',
+          'should be one cluster, every node must be restored with the same --backup, --point and --broker-ids ' +
+          '(docs/operate/backup.md)',
       ),
   });
   core.transport.maySend = () => check.maySend();

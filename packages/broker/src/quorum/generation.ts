@@ -33,7 +33,8 @@ export function firstIndexOfNextGeneration(lastIndex: RaftIndex): RaftIndex {
 /** This node's metadata is from before a recovery. */
 export class SupersededError extends Error {
   override readonly name = 'SupersededError';
-  readonly remedy = 'run `jackdaw server rejoin` with this configuration, and start the node again (docs/disaster-recovery.md)';
+  readonly remedy =
+    'run `jackdaw server rejoin` with this configuration, and start the node again (docs/operate/disaster-recovery.md)';
 
   constructor() {
     super("the quorum has been recovered on another node, so this node's metadata is obsolete");

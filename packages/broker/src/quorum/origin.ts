@@ -44,7 +44,7 @@ export class NotRestoredError extends Error {
     const command = restoreOptions === '' ? '`jackdaw restore` with the same options' : `\`jackdaw restore ${restoreOptions}\``;
     this.remedy =
       `move everything out of ${[...new Set([...logDirs, metadataLogDir])].join(' and ')}, run ${command} with this node's ` +
-      'configuration, and start it again (docs/backup.md). Keep the moved files if clients have written to this node';
+      'configuration, and start it again (docs/operate/backup.md). Keep the moved files if clients have written to this node';
   }
 }
 

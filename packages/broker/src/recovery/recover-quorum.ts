@@ -91,7 +91,8 @@ function localObstacle({ config, platform, voterIds }: StoppedNode): RecoveryErr
     return new RecoveryError(
       'NOT_A_CONTROLLER',
       `node ${nodeId} has no controller role, so it cannot become a voter`,
-      'if it has the newest metadata, copy its raft directory to a controller and recover there (docs/disaster-recovery.md)',
+      'if it has the newest metadata, copy its raft directory to a controller and recover there ' +
+        '(docs/operate/disaster-recovery.md)',
     );
   }
   if (voterIds.length !== 1 || voterIds[0] !== nodeId) return null;

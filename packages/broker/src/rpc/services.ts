@@ -1,7 +1,7 @@
 /**
  * The inter-broker gRPC services, loaded from the bundled .proto files and typed manually.
  *
- * Only files that ship with the product are loaded, never a path from the configuration or the network (security.md).
+ * Only files that ship with the product are loaded, never a path from the configuration or the network.
  */
 import { fileURLToPath } from 'node:url';
 import type { Buffer } from 'node:buffer';

@@ -10,9 +10,9 @@ import { brokerKeyNamesSource } from '../../src/config/key-names-source.ts';
 /** Relative to packages/broker/dist/test/config. */
 const docs = new URL('../../../../../docs/', import.meta.url);
 
-test('docs/configuration.md and its schema are up to date (node packages/broker/dist/src/config/docs-main.js)', () => {
-  assert.ok(existsSync(new URL('configuration.md', docs)), 'docs/configuration.md is missing');
-  assert.equal(readFileSync(new URL('configuration.md', docs), 'utf8'), configurationMarkdown());
+test('docs/reference/configuration.md and its schema are up to date (node packages/broker/dist/src/config/docs-main.js)', () => {
+  assert.ok(existsSync(new URL('reference/configuration.md', docs)), 'docs/reference/configuration.md is missing');
+  assert.equal(readFileSync(new URL('reference/configuration.md', docs), 'utf8'), configurationMarkdown());
   assert.equal(readFileSync(new URL('configuration.schema.json', docs), 'utf8'), configurationJsonSchema());
 });
 

@@ -1,4 +1,4 @@
-/** Tests securing a running cluster with two rolling restarts (docs/security.md), without losing records. */
+/** Tests securing a running cluster with two rolling restarts (docs/operate/security.md), without losing records. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

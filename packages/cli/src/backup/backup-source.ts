@@ -154,6 +154,6 @@ function explainBackupFailure(error: unknown): unknown {
     return new CommandError(String(error.code), error.message, { hint: String(error.remedy), cause: error });
   }
   if (error.name !== 'StoreError') return error;
-  const hint = "check the store's URL, endpoint, region and credentials (docs/object-storage.md)";
+  const hint = "check the store's URL, endpoint, region and credentials (docs/operate/object-storage.md)";
   return new CommandError('STORE', error.message, { hint, cause: error });
 }

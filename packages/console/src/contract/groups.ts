@@ -1,7 +1,7 @@
 /** Consumer groups, share groups and streams groups. */
 import type { Message } from './messages.ts';
 
-/** Null means unknown. docs/groups.md defines the terms. */
+/** Null means unknown. docs/build/groups.md defines the terms. */
 export interface PartitionProgress {
   /** The age of the oldest unread record. */
   readonly lagSeconds: number | null;

@@ -1,4 +1,4 @@
-/** The broker configs of continuous backup (docs/backup.md). The store itself is configured with `jackdaw.store.*`. */
+/** The broker configs of continuous backup (docs/operate/backup.md). The store itself is configured with `jackdaw.store.*`. */
 
 import type { ConfigKey } from './config-key.ts';
 import { readKeyTable } from './key-table.ts';

@@ -21,7 +21,7 @@ replica.selector.class string null - ro medium
   whose broker.rack matches its client.rack. If unset, consumers fetch from the leader.
 jackdaw.fenced.broker.listing.ms long 60000 >=0 cluster low
   How long Metadata responses to librdkafka clients still list a broker after it is fenced. This avoids a hang in librdkafka's
-  transactional producer when a broker restarts (docs/clients.md). Other clients see only live brokers. 0 turns it off.
+  transactional producer when a broker restarts (docs/start/clients.md). Other clients see only live brokers. 0 turns it off.
 `;
 
 export const replicaBrokerKeys: readonly ConfigKey[] = [

@@ -82,7 +82,7 @@ sasl.server.callback.handler.class class null - ro medium
 sasl.server.max.receive.size int 524288 - ro medium
   Maximum size of a request before authentication completes. If unset, the limit is 65536.
 security.inter.broker.protocol string PLAINTEXT {PLAINTEXT,SSL,SASL_PLAINTEXT,SASL_SSL} ro medium
-  Security protocol between brokers. See docs/security.md for how each value applies to gRPC.
+  Security protocol between brokers. See docs/operate/security.md for how each value applies to gRPC.
 `;
 
 const custom = `

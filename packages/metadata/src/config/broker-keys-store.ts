@@ -1,4 +1,4 @@
-/** Broker configs for the object store that holds tiered data and backups (docs/object-storage.md). */
+/** Broker configs for the object store that holds tiered data and backups (docs/operate/object-storage.md). */
 
 import type { ConfigKey } from './config-key.ts';
 import { readKeyTable } from './key-table.ts';

@@ -26,14 +26,14 @@ const rows: readonly (readonly [name: string, harmless: RegExp, lost: string, in
     'create.topic.policy.class.name',
     onlyEmpty,
     'new topics are not validated',
-    'restrict topic creation with ACLs (docs/security.md#acls), and set default.replication.factor and ' +
+    'restrict topic creation with ACLs (docs/operate/security.md#acls), and set default.replication.factor and ' +
       'min.insync.replicas on the brokers',
   ],
   [
     'alter.config.policy.class.name',
     onlyEmpty,
     'config changes are not validated',
-    'restrict config changes with ACLs (docs/security.md#acls)',
+    'restrict config changes with ACLs (docs/operate/security.md#acls)',
   ],
   [
     'principal.builder.class',
@@ -99,13 +99,13 @@ const rows: readonly (readonly [name: string, harmless: RegExp, lost: string, in
     'broker.interceptor.class',
     /^(org\.apache\.kafka\.server\.interceptor\.DefaultBrokerInterceptor)?$/,
     'requests are not intercepted',
-    'restrict access with ACLs (docs/security.md#acls)',
+    'restrict access with ACLs (docs/operate/security.md#acls)',
   ],
   [
     'confluent.append.record.interceptor.classes',
     onlyEmpty,
     'the records that it would reject are accepted',
-    'validate records in the producers, or turn on schema validation (docs/schema-registry.md)',
+    'validate records in the producers, or turn on schema validation (docs/build/schema-registry.md)',
   ],
 ];
 

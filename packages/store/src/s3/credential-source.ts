@@ -63,7 +63,7 @@ export function findCredentialSource(options: CredentialOptions, env: Environmen
   throw new SettingError(
     'accessKeyId',
     'no S3 credentials were found: set an access key, AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or another source in ' +
-      'docs/object-storage.md#credentials',
+      'docs/operate/object-storage.md#credentials',
   );
 }
 

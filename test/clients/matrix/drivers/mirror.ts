@@ -1,6 +1,6 @@
 /**
  * Tests MirrorMaker 2 from the cluster under test to a second cluster that this driver starts. It uses the properties file from
- * the migration guide, docs/migration.md.
+ * the migration guide, docs/operate/migration.md.
  */
 import { deepEqual } from 'node:assert/strict';
 import { nodeCodecs } from '@jackdaw/broker';

@@ -19,7 +19,7 @@ export const command = defineCommand({
       name: state,
       lines: (paint) => renderFacts([['State', state, state === 'ok' ? 'good' : 'warn'], ...factsOf(status)], paint),
     });
-    if (!status.isEnabled) context.out.note('set jackdaw.backup.enable=true on every broker (docs/backup.md)');
+    if (!status.isEnabled) context.out.note('set jackdaw.backup.enable=true on every broker (docs/operate/backup.md)');
     return args['exit-code'] && state !== 'ok' ? exitCodes.failed : exitCodes.done;
   },
 });

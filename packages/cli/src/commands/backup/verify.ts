@@ -13,7 +13,7 @@ const maxShownProblems = 20;
 
 const advice =
   'keep these objects, because they may hold the only copy of other, intact records. `jackdaw restore --skip-damaged` restores ' +
-  'everything else. While the cluster still has the records, it can repair them: see "Damaged objects" in docs/backup.md';
+  'everything else. While the cluster still has the records, it can repair them: see "Damaged objects" in docs/operate/backup.md';
 
 export const command = defineCommand({
   build: (yargs) => pointOptions(configOptions(yargs)),
