@@ -6,6 +6,7 @@
  * cluster.
  */
 export { apis } from '@jackdaw/protocol';
+export { BatchReader, type RecordContents } from './batch-reader.ts';
 export { Cluster, type CoordinatorKind, type NodeCallOptions, type RetryOptions } from './cluster.ts';
 export { Connection, type CallOptions, type VersionRange } from './connection.ts';
 export type {

@@ -8,12 +8,11 @@ import {
   CorruptRecordError,
   DecompressedTooLargeError,
   ErrorCode,
-  readHeaders,
-  RecordCursor,
   uncompressedRecords,
   type BatchHeader,
 } from '@jackdaw/protocol';
 import { listOffsets } from '../admin/offsets.ts';
+import { BatchReader } from '../batch-reader.ts';
 import type { Cluster } from '../cluster.ts';
 import { KafkaError } from '../errors.ts';
 import { fetchBatches, type FetchBatchesParams } from '../fetch-batches.ts';
@@ -113,9 +112,8 @@ export class PageReader {
     try {
       const bytes = uncompressedRecords(batch, codecs, { maxDecompressedBytes: this.#options.maxBatchBytes });
       page.sizeBytes += bytes.length;
-      for (const cursor = new RecordCursor(bytes); !cursor.isAtEnd();) {
-        cursor.advance();
-        const offset = header.baseOffset + cursor.offsetDelta;
+      for (const reader = new BatchReader(header, bytes); reader.next();) {
+        const { offset, timestamp, cursor } = reader;
         if (offset < page.nextOffset) continue;
         if (cursor.headersCount > maxPageHeaders) {
           const reason = `it has ${cursor.headersCount} headers, but the limit is ${maxPageHeaders}`;
@@ -123,9 +121,7 @@ export class PageReader {
         }
         page.headerCount += cursor.headersCount;
         if (page.records.length === maxPageRecords || page.headerCount > maxPageHeaders) return { kind: 'full' };
-        const timestamp =
-          header.timestampType === 'LogAppendTime' ? header.maxTimestamp : header.baseTimestamp + cursor.timestampDelta;
-        page.records.push({ offset, timestamp, key: cursor.key(), value: cursor.value(), headers: readHeaders(cursor) });
+        page.records.push({ offset, timestamp, ...reader.contents() });
         page.nextOffset = offset + 1;
       }
       return null;

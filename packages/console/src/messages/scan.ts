@@ -7,17 +7,19 @@
 import { isUtf8 } from 'node:buffer';
 import { limitTable } from '@jackdaw/base';
 import {
+  BatchReader,
   eachFetchedBatch,
   recordSearch,
   type AbortedTransaction,
   type ConsumedRecord,
   type FetchedBatch,
+  type RecordContents,
   type RecordSearch,
   type SearchedRecord,
   type SearchTerms,
 } from '@jackdaw/client';
 import type { RecordExpression, Verdict } from '@jackdaw/client/expression';
-import { readHeaders, readVarint, RecordCursor, uncompressedRecords, type Codecs } from '@jackdaw/protocol';
+import { readVarint, uncompressedRecords, type Codecs, type RecordCursor } from '@jackdaw/protocol';
 import { FilterTime } from './filter-time.ts';
 import { wholeTextOf, type WholeForm } from './record-forms.ts';
 import { ScanSchemas, type DecodeFrame, type KnownSchemas, type SchemaName } from './scan-schemas.ts';
@@ -283,8 +285,9 @@ function scanBatch(
     if (isFull && isCounting) break;
     const isLate = request.form === 'csv' && !scan.rowTime.mayExamine();
     if (isFull || isLate) return stopAt(position);
-    const { record, cursor } = recordAt(batch, position.start, { topic: request.topic, partition: part.partition });
-    const json = textOf(record, cursor, scan);
+    const reader = BatchReader.at(batch.header, batch.records, position.start);
+    const record = reader.record({ topic: request.topic, partition: part.partition }, contentsOf(reader));
+    const json = textOf(record, reader.cursor, scan);
     room.text -= json.length;
     result.found.push({ offset: record.offset, timestamp: record.timestamp, json });
   }
@@ -338,13 +341,13 @@ function matchesIn(batch: Batch, scan: Scan & { readonly part: ScanPart }, reque
   const matchPositions: MatchPosition[] = [];
   let matched = 0;
   let unexamined: MatchPosition | null = null;
-  const examine: VisitRecord = (cursor, ordinal) => {
-    const position = { start: cursor.recordStart, offset: header.baseOffset + cursor.offsetDelta, ordinal };
+  const examine: VisitRecord = (reader, ordinal) => {
+    const position = { start: reader.cursor.recordStart, offset: reader.offset, ordinal };
     if (isFiltered && !filterTime.mayExamine()) {
       unexamined = position;
       return false;
     }
-    const verdict = !isFiltered || verdictOf(header, cursor, scan);
+    const verdict = !isFiltered || verdictOf(reader, scan);
     if (typeof verdict === 'object') {
       if (unevaluated.offsets.length === 0) unevaluated.reason = verdict.reason;
       unevaluated.offsets.push(position.offset);
@@ -361,42 +364,36 @@ function matchesIn(batch: Batch, scan: Scan & { readonly part: ScanPart }, reque
   // Records can only be walked forward, so the start and the ordinal of each candidate are collected first.
   const candidates = new Uint32Array(2 * Math.max(0, Math.min(header.recordsCount, Math.ceil(records.length / minRecordBytes))));
   let length = 0;
-  const scanned = eachCandidate(batch, scan, ({ recordStart }, ordinal) => {
-    candidates[length++] = recordStart;
+  const scanned = eachCandidate(batch, scan, ({ cursor }, ordinal) => {
+    candidates[length++] = cursor.recordStart;
     candidates[length++] = ordinal;
     return true;
   });
   for (let at = length - 2; at >= 0; at -= 2) {
-    const cursor = new RecordCursor(records, candidates[at]);
-    cursor.advance();
-    if (!examine(cursor, candidates[at + 1] as number)) break;
+    if (!examine(BatchReader.at(header, records, candidates[at] as number), candidates[at + 1] as number)) break;
   }
   return { matchPositions, matched, scanned, unexamined };
 }
 
-function verdictOf(header: Batch['header'], cursor: RecordCursor, scan: Scan & { readonly part: ScanPart }): Verdict {
+function verdictOf(reader: BatchReader, scan: Scan & { readonly part: ScanPart }): Verdict {
   const { request, part, search, expression, schemas } = scan;
-  const stored = { topic: request.topic, key: cursor.key(), value: cursor.value(), headers: headersOf(cursor) };
+  const stored = { topic: request.topic, ...contentsOf(reader) };
   const record = schemas?.decoded(stored) ?? stored;
   if (search !== null && !search.matches(searched(record))) return false;
   if (expression === null) return true;
   return expression({
     topic: record.topic,
     partition: part.partition,
-    offset: header.baseOffset + cursor.offsetDelta,
-    timestamp: timestampOf(header, cursor),
+    offset: reader.offset,
+    timestamp: reader.timestamp,
     key: record.key,
     value: record.value,
-    headers: hasReadableHeaders(cursor) ? record.headers : null,
+    headers: hasReadableHeaders(reader.cursor) ? record.headers : null,
   });
 }
 
-function timestampOf(header: Batch['header'], cursor: RecordCursor): number {
-  return header.timestampType === 'LogAppendTime' ? header.maxTimestamp : header.baseTimestamp + cursor.timestampDelta;
-}
-
 /** Returns false to stop. `ordinal` is the number of records in the range before this one. */
-type VisitRecord = (cursor: RecordCursor, ordinal: number) => boolean;
+type VisitRecord = (reader: BatchReader, ordinal: number) => boolean;
 
 /** Visits the records in the range that a byte scan cannot rule out. Returns how many records of the range it passed. */
 function eachCandidate(
@@ -408,19 +405,19 @@ function eachCandidate(
   let next = findCandidate?.(0) ?? 0;
   // Fast path: most batches contain no candidate, so their records need not be decoded. Data with a schema can match without one.
   if (schemas === null && next < 0 && header.baseOffset >= from && header.lastOffset < to) return header.recordsCount;
-  const cursor = new RecordCursor(records);
+  const reader = new BatchReader(header, records);
+  const { cursor } = reader;
   const hasSchemaHeaders = schemas !== null && records.includes('_schema_id');
   let scanned = 0;
-  for (let index = 0; index < header.recordsCount; index++) {
-    cursor.advance();
-    const offset = header.baseOffset + cursor.offsetDelta;
+  while (reader.next()) {
+    const { offset } = reader;
     if (offset < from) continue;
     if (offset >= to) break;
     const ordinal = scanned++;
     if (findCandidate !== null && next >= 0 && next < cursor.recordStart) next = findCandidate(cursor.recordStart);
     const isPossible = findCandidate === null || (next >= 0 && next < cursor.recordEnd);
     const mayHaveSchema = schemas !== null && (hasSchemaHeaders || startsWithZero(cursor));
-    if ((isPossible || mayHaveSchema) && !visit(cursor, ordinal)) break;
+    if ((isPossible || mayHaveSchema) && !visit(reader, ordinal)) break;
   }
   return scanned;
 }
@@ -434,28 +431,9 @@ function searched({ key, value, headers }: SearchedRecord): SearchedRecord {
   return { key: key?.subarray(0, maxSearchedBytes) ?? null, value: value?.subarray(0, maxSearchedBytes) ?? null, headers };
 }
 
-function headersOf(cursor: RecordCursor): ConsumedRecord['headers'] {
-  return hasReadableHeaders(cursor) ? readHeaders(cursor) : [];
-}
-
-function recordAt(
-  { header, records }: Batch,
-  start: number,
-  position: { readonly topic: string; readonly partition: number },
-): { readonly record: ConsumedRecord; readonly cursor: RecordCursor } {
-  const cursor = new RecordCursor(records, start);
-  cursor.advance();
-  const record = {
-    ...position,
-    offset: header.baseOffset + cursor.offsetDelta,
-    timestamp: timestampOf(header, cursor),
-    timestampType: header.timestampType,
-    leaderEpoch: header.leaderEpoch,
-    key: cursor.key(),
-    value: cursor.value(),
-    headers: headersOf(cursor),
-  };
-  return { record, cursor };
+function contentsOf(reader: BatchReader): RecordContents {
+  const { cursor } = reader;
+  return hasReadableHeaders(cursor) ? reader.contents() : { key: cursor.key(), value: cursor.value(), headers: [] };
 }
 
 function bufferOf(bytes: Uint8Array): Buffer {

@@ -4,15 +4,17 @@
  */
 import { limitTable, Slices } from '@jackdaw/base';
 import {
+  BatchReader,
   eachFetchedBatch,
   type Cluster,
   type ConsumedRecord,
   type FetchedBatch,
   type FetchedBytes,
   type FetchedRecords,
+  type RecordContents,
 } from '@jackdaw/client';
 import { isBatchPrefix, maxDirectBatchBytes } from '@jackdaw/http';
-import { DecompressedTooLargeError, readHeaders, RecordCursor, uncompressedRecords } from '@jackdaw/protocol';
+import { DecompressedTooLargeError, uncompressedRecords } from '@jackdaw/protocol';
 import type { GatewayHost } from '../host.ts';
 import { restCodes, RestError } from '../http/rest-error.ts';
 import { bytesOfBase64 } from '../json/json-text.ts';
@@ -62,7 +64,7 @@ export function retainedBytesOf({ key, value, headers }: ConsumedRecord): number
 /**
  * Throws error 413 if the record is too large to be read over HTTP, since it would block every HTTP consumer of its partition.
  */
-export function expectReadableSize({ key, value, headers }: Pick<ConsumedRecord, 'key' | 'value' | 'headers'>): void {
+export function expectReadableSize({ key, value, headers }: RecordContents): void {
   const [keyBytes, valueBytes] = [key?.length ?? 0, value?.length ?? 0];
   const headerBytes = headers.reduce((sum, header) => sum + Buffer.byteLength(header.key) + (header.value?.length ?? 0), 0);
   if (Math.max(keyBytes, valueBytes) <= maxDataBytes && keyBytes + valueBytes + headerBytes <= maxRecordBytes) return;
@@ -118,18 +120,17 @@ export class RecordDecoder {
       return this.#readLarge(source, found);
     }
     if (header.codec !== 0) memory.reserve(bytes.length);
-    const cursor = new RecordCursor(bytes);
-    for (let i = 0; i < header.recordsCount; i++) {
+    const reader = new BatchReader(header, bytes);
+    for (let i = 0; reader.next(); i++) {
       if (i % recordsPerClockCheck === 0 && slices.isOver) await new Promise<void>(slices.next);
-      cursor.advance();
-      const offset = header.baseOffset + cursor.offsetDelta;
+      const { offset } = reader;
       if (offset < found.nextOffset) continue;
       if (isFull(found)) return false;
-      const record = recordAt(cursor, source);
+      const record = reader.record(fetched, contentsOf(reader));
       const isCopied = isLarge(fetched) && header.codec === 0;
       memory.reserve(isCopied ? retainedBytesOf(record) : objectBytes * (1 + record.headers.length));
       found.records.push(isCopied ? copyOf(record) : record);
-      found.bytes += cursor.recordEnd - cursor.recordStart + objectBytes * record.headers.length;
+      found.bytes += reader.sizeBytes + objectBytes * record.headers.length;
       found.nextOffset = offset + 1;
     }
     return true;
@@ -183,25 +184,10 @@ function isFull({ records, bytes }: Found): boolean {
   return records.length >= maxRecords || bytes >= maxBytes;
 }
 
-function recordAt(cursor: RecordCursor, { fetched, header }: Source): ConsumedRecord {
-  const { topic, partition } = fetched;
-  const { baseOffset, baseTimestamp, maxTimestamp, timestampType, leaderEpoch } = header;
-  return {
-    topic,
-    partition,
-    timestampType,
-    leaderEpoch,
-    offset: baseOffset + cursor.offsetDelta,
-    timestamp: timestampType === 'LogAppendTime' ? maxTimestamp : baseTimestamp + cursor.timestampDelta,
-    ...dataAt(cursor),
-  };
-}
-
-function dataAt(cursor: RecordCursor): Pick<ConsumedRecord, 'key' | 'value' | 'headers'> {
-  if (cursor.recordEnd - cursor.recordStart > maxRecordBytes + maxFramingBytes) return noData;
-  const [key, value] = [cursor.key(), cursor.value()];
-  if (cursor.headersCount > maxRecordHeaders || Math.max(key?.length ?? 0, value?.length ?? 0) > maxDataBytes) return noData;
-  return { key, value, headers: readHeaders(cursor) };
+function contentsOf(reader: BatchReader): RecordContents {
+  const { keyLength, valueLength, headersCount } = reader.cursor;
+  const isTooLarge = reader.sizeBytes > maxRecordBytes + maxFramingBytes || Math.max(keyLength, valueLength) > maxDataBytes;
+  return isTooLarge || headersCount > maxRecordHeaders ? noData : reader.contents();
 }
 
 const noData = { key: tooLargeData, value: tooLargeData, headers: [] };
