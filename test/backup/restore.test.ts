@@ -204,6 +204,19 @@ test('a damaged object fails verify and leaves a restore unfinished, and is uplo
   assert.deepEqual(await (await cluster.restore({})).values('orders'), ['one']);
 });
 
+test('restoring a node warns of topics that have expired since the point, and the remedy keeps their records', async (t) => {
+  const topics = { brief: { configs: { 'retention.ms': '1' } }, empty: { configs: { 'retention.ms': '1' } }, orders: {} };
+  const cluster = await BackedUpCluster.start(t, { topics, config: { 'log.retention.check.interval.ms': 3_600_000 } });
+  await cluster.jackdaw.produce('brief', ['one']);
+  await cluster.jackdaw.produce('orders', ['two']);
+  await cluster.nextPoint();
+  await cluster.jackdaw.stop();
+  const warning = /older than the retention.ms of brief, so .* --set log.retention.check.interval.ms=3600000/;
+  await cluster.expect(`restore ${source} --data-dir restored/1 --broker-ids 1 --dry-run`, 0, warning);
+  const restored = await cluster.restore({ 'log.retention.check.interval.ms': 3_600_000 });
+  assert.deepEqual(await restored.values('brief'), ['one']);
+});
+
 test('an overdue point is reported although nothing has failed', async (t) => {
   const config = { 'jackdaw.backup.max.bytes.per.second': 1024 };
   const cluster = await BackedUpCluster.start(t, { topics: { orders: { partitions: 1 } }, config });

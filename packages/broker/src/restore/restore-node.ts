@@ -5,6 +5,7 @@
 import { pushAll } from '@jackdaw/base';
 import { makeDirectoryDurable, type LogManager } from '@jackdaw/log';
 import { encodeSnapshot } from '@jackdaw/metadata';
+import { isInternalTopic } from '@jackdaw/protocol';
 import { installNodeRsCrc32c } from '../codecs/native-crc32c.ts';
 import type { BrokerConfig } from '../config/broker-config.ts';
 import type { Notices } from '../logging/notices.ts';
@@ -27,6 +28,8 @@ import { planRestore, type RestoreOptions, type RestorePlan } from './restore-pl
 
 export interface NodeRestore {
   readonly plan: RestorePlan;
+  /** The topics whose `retention.ms` has passed since the point. Retention deletes all their records once the node runs. */
+  readonly expiredTopics: readonly string[];
   /**
    * Resolves to the records that were skipped. Rejects with BackupError, StoreError or StorageError. `onProgress` gets the size
    * of each part that has been written.
@@ -45,6 +48,12 @@ export function prepareRestore(given: BrokerConfig, platform: Platform, point: O
   const config = withStoredIdentity(given, platform.fs);
   const plan = planRestore(config, point, options);
   expectRoom(platform.fs, config, plan.sizeBytes);
+  const configs = new TopicConfigs({
+    view: config.view,
+    image: () => plan.image,
+    durability: 'page-cache',
+    limits: limitsOf(config.view, platform),
+  });
   const run = async (onProgress: (sizeBytes: number) => void = ignore): Promise<MissingRecords[]> => {
     installNodeRsCrc32c();
     beginRestore(platform, config);
@@ -54,8 +63,7 @@ export function prepareRestore(given: BrokerConfig, platform: Platform, point: O
     try {
       expectHealthy(logs);
       missing = await restoreLogs({
-        config,
-        platform,
+        configs,
         point,
         plan,
         logs,
@@ -75,12 +83,19 @@ export function prepareRestore(given: BrokerConfig, platform: Platform, point: O
     for (const directory of dataDirectoriesOf(config)) unmark(platform.fs, directory);
     return missing;
   };
-  return { plan, run };
+  return { plan, expiredTopics: expiredTopicsOf(plan, configs, platform.clock.wallMs() - point.header.timeMs), run };
+}
+
+function expiredTopicsOf({ replicas }: RestorePlan, configs: TopicConfigs, pointAgeMs: number): string[] {
+  const withRecords = new Set(replicas.filter(({ extents }) => extents.length > 0).map(({ topicName }) => topicName));
+  return [...withRecords].sort().filter((name) => {
+    const { isDeleting, retentionMs } = configs.of(name);
+    return isDeleting && retentionMs >= 0 && retentionMs <= pointAgeMs && !isInternalTopic(name);
+  });
 }
 
 interface LogsRestore {
-  readonly config: BrokerConfig;
-  readonly platform: Platform;
+  readonly configs: TopicConfigs;
   readonly point: OpenPoint;
   readonly plan: RestorePlan;
   readonly logs: LogManager;
@@ -88,21 +103,7 @@ interface LogsRestore {
   readonly onProgress: (sizeBytes: number) => void;
 }
 
-async function restoreLogs({
-  config,
-  platform,
-  point,
-  plan,
-  logs,
-  skipsDamaged,
-  onProgress,
-}: LogsRestore): Promise<MissingRecords[]> {
-  const configs = new TopicConfigs({
-    view: config.view,
-    image: () => plan.image,
-    durability: 'page-cache',
-    limits: limitsOf(config.view, platform),
-  });
+async function restoreLogs({ configs, point, plan, logs, skipsDamaged, onProgress }: LogsRestore): Promise<MissingRecords[]> {
   const missing: MissingRecords[] = [];
   await forEachPartition(plan.replicas, async (replica, hasFailed) => {
     const { topicName, topicId, partition } = replica;

@@ -11,6 +11,7 @@ import { expectOwner } from '../server/offline-command.ts';
 import { pointDataOf, pointFactsOf, withPoint, type PointArgs } from './backup-source.ts';
 import { byteProgress } from './byte-progress.ts';
 import { warnOfMissing } from './missing-records.ts';
+import { warnOfExpiry } from './retention-check.ts';
 
 export interface NodeRestoreArgs extends ServerArgs, PointArgs {
   readonly 'broker-ids': string | undefined;
@@ -34,6 +35,7 @@ export async function restoreNode(args: NodeRestoreArgs, context: Context): Prom
     // Machine-readable output is one document, which cannot list the missing records before they are known.
     const isPlanLast = options.skipsDamaged && !args['dry-run'] && !out.isHumanReadable;
     if (!isPlanLast) await showPlan(context, config, point, plan);
+    warnOfExpiry(out, restore.expiredTopics);
     if (args['dry-run']) return out.note('nothing was changed');
     const missing = await restore.run(byteProgress(out, 'restored', plan.sizeBytes));
     if (isPlanLast) await showPlan(context, config, point, plan, missing);

@@ -22,3 +22,16 @@ export async function openRetentionCheck(
     if (warning !== null) out.warn(`${warning}. For a restore, add --topic-config retention.ms=-1`);
   };
 }
+
+const maxNamedTopics = 5;
+
+/** Warns before a node is restored from a point that is older than the retention of these topics. */
+export function warnOfExpiry(out: Output, topics: readonly string[]): void {
+  if (topics.length === 0) return;
+  const others = topics.length > maxNamedTopics ? ` and ${topics.length - maxNamedTopics} more` : '';
+  out.warn(
+    `the point is older than the retention.ms of ${topics.slice(0, maxNamedTopics).join(', ')}${others}, so retention will ` +
+      'delete all their records. To keep them, start every node with --set log.retention.check.interval.ms=3600000, ' +
+      'and raise retention.ms with `jackdaw topic alter` within that hour',
+  );
+}
