@@ -14,11 +14,13 @@ step "npm ci" 10 npm ci --no-audit --no-fund
 step "build" 5 npm run --silent build
 
 suite gate 'must pass before a change lands'
+# The upgrade spends most of its time building the old release on one core. The steps beside it have no timing to disturb.
+background_step "upgrade from 0.4.0" 10 bash test/upgrade/run.sh 146f3aeb
 step "lint and format" 5 npm run --silent lint
-step "tests" 15 npm test
 step "simulator: a few seeds" 5 program $sim --seeds 30 --first-seed 1 --jobs 2 --check-determinism 15
+await_background_steps
+step "tests" 15 npm test
 step "faults: a killed leader and controller" 4 program $faults --only kill-leader,kill-controller --cycles 1 --seed 1 --slack 3
-step "upgrade from 0.4.0" 10 bash test/upgrade/run.sh 146f3aeb
 
 suite slow 'test files that are too slow for npm test'
 step "slow tests: part 1" 30 node scripts/run-tests.mjs --slow --test-shard=1/4

@@ -37,6 +37,8 @@ jobs:
       - name: Run the suite as root
         env:
           SUITE: ${{ inputs.suite }}
+          # A release must not pass with skipped steps.
+          STRICT: ${{ github.ref_type == 'tag' && '--strict' || '' }}
         run: |
           sudo git config --system --add safe.directory '*'
-          sudo --set-home env "PATH=$PATH" .ci/run --suite "$SUITE"
+          sudo --set-home env "PATH=$PATH" .ci/run ${STRICT:+"$STRICT"} --suite "$SUITE"

@@ -1,10 +1,10 @@
 /** The CI runner fails instead of silently checking less, and CONTRIBUTING.md describes all of its suites. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { test } from 'node:test';
+import { test, type TestContext } from 'node:test';
 import { programsOfStep, steps, suiteNames } from './ci-steps.ts';
 import { root } from './manual.ts';
 
@@ -32,6 +32,32 @@ test('a CI step whose program or script is missing fails', needsBash, (context) 
   assert.equal(status, 1);
   assert.match(output, /packages\/sim\/src\/main\.ts does not exist/);
   assert.match(output, /^0 passed, 2 failed/m);
+});
+
+/** Runs a copy of the runner whose gate has these steps. */
+function runGate(context: TestContext, gateSteps: readonly string[], args: readonly string[] = []) {
+  const tree = mkdtempSync(join(tmpdir(), 'jackdaw-ci-'));
+  context.after(() => rmSync(tree, { recursive: true }));
+  cpSync(`${root}.ci`, join(tree, '.ci'), { recursive: true });
+  writeFileSync(join(tree, '.ci/steps.sh'), ['suite gate test', ...gateSteps, ''].join('\n'));
+  return run(join(tree, '.ci/run'), args);
+}
+
+test('a skipped step fails the run only with --strict', needsBash, (context) => {
+  const gateSteps = ['step "needs Java" 1 skip no Java'];
+  const lenient = runGate(context, gateSteps);
+  assert.deepEqual([lenient.status, lenient.output.endsWith('0 passed, 0 failed, 1 skipped\n')], [0, true]);
+  const strict = runGate(context, gateSteps, ['--strict']);
+  assert.deepEqual([strict.status, strict.output.endsWith('0 passed, 1 failed, 0 skipped\n')], [1, true]);
+});
+
+test('a background step runs beside the next step, and its failure fails the run', needsBash, (context) => {
+  const { status, output } = runGate(context, [
+    `background_step waits 1 bash -c 'until [[ -e flag ]]; do sleep 0.01; done; echo saw the flag; exit 3'`,
+    'step signals 1 touch flag',
+  ]);
+  assert.equal(status, 1);
+  assert.match(output, /saw the flag[^]*^waits .* s CPU {2}FAILED \(exit code 3\)\nsignals .* passed$/m);
 });
 
 test('a misspelled suite or step is rejected before anything runs', needsBash, () => {

@@ -44,7 +44,6 @@ sed -i.orig -E 's|"build": "tsc -b[^&]*|"build": "tsc -b --noCheck packages/*/ts
   { tail -n 5 "$work/install.log" && echo "FAIL  $release cannot be installed" && exit 1; } >&2
 old=$work/old/packages/cli/bin/jackdaw.js
 new=$root/packages/cli/bin/jackdaw.js
-# The gate runs the Python clients at the same time, on ports from 20,000.
 port=$((10000 + RANDOM % 500 * 20))
 bootstrap=127.0.0.1:$port,127.0.0.1:$((port + 1)),127.0.0.1:$((port + 2))
 export JACKDAW_BOOTSTRAP_SERVER=$bootstrap
