@@ -1,5 +1,5 @@
 /**
- * Regenerates the screenshot in docs/operate/console.md from three real brokers under load, one of which is killed.
+ * Regenerates docs/console.png from three real brokers under load, one of which is killed.
  *
  *   npm run screenshot -- FILE
  */

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { posix } from 'node:path';
 import { test } from 'node:test';
+import { textFiles } from '../tidy/source-tree.ts';
 import { pages, root, type Page } from './manual.ts';
 
 interface Link {
@@ -21,38 +22,68 @@ function linksOf({ path: from, text }: Page): Link[] {
   });
 }
 
-/** Returns the anchors that GitHub generates from the page's headings. */
-function anchorsOf({ text }: Page): string[] {
-  return [...text.matchAll(/^#+ (.*)$/gm)].map(([, heading = '']) =>
-    heading
-      .toLowerCase()
-      .replaceAll(/[^\p{L}\p{N} _-]/gu, '')
-      .replaceAll(' ', '-'),
-  );
+/** Returns the anchor that GitHub generates from a heading. */
+function anchorOf(heading: string): string {
+  return heading
+    .toLowerCase()
+    .replaceAll(/[^\p{L}\p{N} _-]/gu, '')
+    .replaceAll(' ', '-');
+}
+
+function isBroken({ path, heading }: Link): boolean {
+  const page = pages.find((one) => one.path === path);
+  if (heading === '' || page === undefined) return !existsSync(root + path);
+  return ![...page.text.matchAll(/^#+ (.*)$/gm)].some(([, title = '']) => anchorOf(title) === heading);
 }
 
 const links = pages.flatMap(linksOf);
 
 test('every link points to an existing file and heading', () => {
-  const broken = links.filter(({ path, heading }) => {
-    const page = pages.find((one) => one.path === path);
-    return !existsSync(root + path) || (heading !== '' && page !== undefined && !anchorsOf(page).includes(heading));
-  });
   assert.deepEqual(
-    broken.map(({ from, path, heading }) => `${from} → ${path}#${heading}`),
+    links.filter(isBroken).map(({ from, path, heading }) => `${from} → ${path}#${heading}`),
     [],
   );
 });
 
-test('every page in docs/ is in the README table, and all other pages are linked', () => {
+/** The pages directly in docs/, apart from the index, only point to where a page has moved. */
+const isPointer = (path: string): boolean => /^docs\/[^/]+\.md$/.test(path) && path !== 'docs/README.md';
+
+test('every page of the manual is in its index, and all other pages are linked', () => {
   const linked = new Set(links.filter(({ from, path }) => from !== path).map(({ path }) => path));
-  const inTable = new Set(links.filter(({ from }) => from === 'README.md').map(({ path }) => path));
+  const inIndex = new Set(links.filter(({ from }) => from === 'docs/README.md').map(({ path }) => path));
   const missing = pages.filter(({ path }) => {
-    const isTopic = /^docs\/[^/]+\.md$/.test(path) && path !== 'docs/internals/style.md';
-    return path !== 'README.md' && !(isTopic ? inTable : linked).has(path);
+    const isTopic = /^docs\/(start|build|operate|reference)\//.test(path);
+    return path !== 'README.md' && !isPointer(path) && !(isTopic ? inIndex : linked).has(path);
   });
   assert.deepEqual(
     missing.map(({ path }) => path),
+    [],
+  );
+});
+
+test('every page that a message of an earlier release names points to its new place', () => {
+  const named = `backup clients configuration disaster-recovery http-api kubernetes metrics object-storage operations scaling
+    schema-registry security`.split(/\s+/);
+  const pointers = links.filter(({ from }) => isPointer(from)).map(({ from }) => posix.basename(from, '.md'));
+  assert.deepEqual([...new Set(pointers)].toSorted(), named);
+  assert.ok(existsSync(`${root}docs/internals/stored-files.md`));
+  assert.deepEqual(
+    links.filter(({ path }) => isPointer(path)),
+    [],
+  );
+});
+
+test('every page and heading that a message, a comment or the chart names exists', () => {
+  const shipped = textFiles.filter(({ path }) => /^(packages\/[^/]+\/(src|pages)|deploy)\//.test(path));
+  const mentions = shipped.flatMap(({ path: from, text: source }) => {
+    // A long message is split into several string literals, or over the lines of a comment.
+    const text = source.replaceAll(/['`] \+\s+['`]|\\(?=")|\n *(?:\*|\/\/)/g, '');
+    const found = text.matchAll(/(?:"([A-Z][\w ]+)" in )?\b(docs\/[\w/-]+\.md)(?:#([\w-]+))?/g);
+    return [...found].map(([, title, path = '', anchor = '']) => ({ from, path, heading: anchorOf(title ?? anchor) }));
+  });
+  assert.ok(mentions.length > 50);
+  assert.deepEqual(
+    mentions.filter((mention) => isBroken(mention) || isPointer(mention.path)),
     [],
   );
 });
