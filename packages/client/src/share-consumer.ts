@@ -46,7 +46,7 @@ export class ShareConsumer {
   readonly #sessionOptions: SessionOptions;
   readonly #sessions = new Map<number, ShareSession>();
   readonly #busyNodes = new Set<number>();
-  /** The session that acquired each record. Only that leader accepts the record's acknowledgement. */
+  /** The session that acquired each record. The record must be acknowledged through that session's leader. */
   readonly #holders = new WeakMap<SharedRecord, Holder>();
   readonly #membership: ShareMembership;
   #arrived: SharedRecord[] = [];
@@ -92,8 +92,8 @@ export class ShareConsumer {
   }
 
   /**
-   * The next records; an empty list when `timeoutMs` has passed, or {@link interrupt} was called. The first call joins.
-   * `maxRecords` replaces `maxPollRecords` in the fetches that this call sends.
+   * Returns the next records, or an empty list if `timeoutMs` passes or {@link interrupt} is called. The first call joins the
+   * group. `maxRecords` replaces `maxPollRecords` in the fetches that this call sends.
    */
   async poll(timeoutMs: number, maxRecords = this.#options.maxPollRecords ?? 500): Promise<SharedRecord[]> {
     const deadlineMs = this.#platform.clock.monotonicMs() + timeoutMs;

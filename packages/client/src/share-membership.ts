@@ -32,7 +32,7 @@ const retryBackoffMs = 100;
 
 export class ShareMembership {
   readonly memberId: string;
-  /** The connection lane for heartbeats. It is unique in the process. */
+  /** The key that selects this member's connections for heartbeats, so that they are not shared. It is unique in the process. */
   readonly lane = `share-${nextLane++}`;
   readonly #cluster: Cluster;
   readonly #options: ShareMembershipOptions;
@@ -118,7 +118,10 @@ export class ShareMembership {
     this.#cluster.closeLane(this.lane);
   }
 
-  /** A new group's first assignment is usually ready a moment after the join, so a member without one asks again sooner. */
+  /**
+   * Returns the delay until the next heartbeat. A member without an assignment sends it sooner than the coordinator's interval,
+   * because a new group's first assignment is usually ready a moment after the join.
+   */
   #nextIntervalMs(): number {
     if (this.#assigned.length > 0) return this.#heartbeatMs;
     return Math.min(this.#heartbeatMs, retryBackoffMs * 2 ** this.#heartbeatsWithoutAssignment++);

@@ -46,7 +46,7 @@ export interface ShareFetchOptions {
 export interface ShareFetchResult {
   readonly acquired: readonly AcquiredRecord[];
   readonly acknowledgementErrors: AcknowledgementErrors;
-  /** The first partition's error that a retry will not fix. The session and the other partitions' records remain valid. */
+  /** The first non-retriable partition error in the response. The session and the other partitions' records remain valid. */
   readonly failure: Error | null;
 }
 

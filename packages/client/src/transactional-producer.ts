@@ -211,7 +211,7 @@ export class TransactionalProducer {
           })),
       })),
     };
-    // Version 6 identifies topics only by id.
+    // Do not use TxnOffsetCommit version 6, which identifies topics by id instead of by name.
     const maxVersion = this.#usesTransactionV2 ? 5 : classicVersions.txnOffsetCommit;
     await this.#retrying('send offsets', { kind: 'group', key: groupId }, async (nodeId) => {
       const body = await this.#cluster.callNode(nodeId, apis.txnOffsetCommit, draft, { maxVersion });

@@ -26,8 +26,8 @@ export function sizeInBytes(text: string): number | null {
 }
 
 /**
- * Returns the quantity of a config value that has a unit, as in `retention.ms=7d`. Returns null for any other value, including a
- * config provider's reference, which is for the broker to validate.
+ * Returns whether a config value with a unit, as in `retention.ms=7d`, is a duration or a size. Returns null for any other value,
+ * including a config provider's reference, which is for the broker to validate.
  */
 export function configQuantityOf(key: string, value: string): 'duration' | 'size' | null {
   if (!/^(P\d|PT|\d[\d.]* ?\p{L})/iu.test(value)) return null;

@@ -48,7 +48,7 @@ function tokensOf(text: string): string[] {
   return text.match(jsonToken) ?? [];
 }
 
-/** Takes one value from `stack`, which has the next token last. */
+/** Parses the next JSON value and removes its tokens from `stack`, which holds the tokens in reverse order. */
 function readValue(stack: string[]): Json {
   const token = stack.pop() ?? '';
   if (/^[-\d]/.test(token)) return { digits: token };

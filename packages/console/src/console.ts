@@ -139,7 +139,8 @@ export class Console {
 
   /** This broker's timeline events, which other brokers fetch after a restart. */
   get seenEvents(): SeenEvents {
-    // Use the image's index, because the timeline is not notified of entries that change nothing.
+    // Report the metadata image's applied index. The timeline's own index can lag, because the timeline is not notified of log
+    // entries that change nothing.
     return { appliedIndex: this.#host.cluster().appliedIndex, happenings: this.#parts.timeline.happenings };
   }
 
@@ -155,7 +156,10 @@ export class Console {
     this.#parts.changes.publishChange(change);
   }
 
-  /** Returns the user whose console session cookie is on a request to another port, or null if there is none. */
+  /**
+   * Authenticates a request to another HTTP port of this broker by its console session cookie. Returns null if the request has no
+   * valid session.
+   */
   userOfSession(request: IncomingMessage): ConsoleUser | null {
     return this.#parts.sessions.userOfSession(request);
   }
@@ -164,7 +168,10 @@ export class Console {
     this.#parts.timeline.onQuorum(quorum);
   }
 
-  /** `onAuthenticated` is called with the owner of the request's memory and connection. */
+  /**
+   * Handles an HTTP request for a page or the API. Once an API request's user is known, `onAuthenticated` is called with the key
+   * under which the request's memory and connection are counted.
+   */
   async handle(request: IncomingMessage, response: ServerResponse, onAuthenticated?: (owner: string) => void): Promise<void> {
     response.setHeader('content-security-policy', contentPolicy());
     response.setHeader('x-content-type-options', 'nosniff');
@@ -232,7 +239,7 @@ export class Console {
     const found = this.#parts.sessions.userOf(request);
     if (found === null && route.isOpen !== true) throw new ApiError(401, 'LOGIN_REQUIRED', 'log in first: POST /api/v1/session');
     const { principal, address } = found ?? { principal: unauthenticatedPrincipal, address: addressOf(request) };
-    // A logout ends the current session, and must not be aborted with it.
+    // Routes that need no login get a user without the `sessionEnded` signal. Otherwise a logout would abort its own request.
     const user: ConsoleUser = found === null || route.isOpen === true ? { principal, address } : found;
     onAuthenticated?.(ownerOf(user));
     await this.#scopes.run({ request, response }, user, async (scope) => {

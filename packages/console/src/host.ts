@@ -176,9 +176,7 @@ export interface SchemaAccess {
   ): Promise<{ readonly status: number; readonly text: string }>;
   /** Returns null if the schema is not registered, or the user may not read it. */
   schemaOf(name: SchemaName, user: ConsoleUser): Promise<RegisteredSchema | null>;
-  /**
-   * Decodes a key or value to JSON. `readAtMs` is a monotonic time after the record was fetched.
-   */
+  /** Decodes a key or value to JSON. `readAtMs` is a time on the monotonic clock, taken after the record was fetched. */
   decode(frame: SchemaFrame, user: ConsoleUser, readAtMs: number): Promise<DecodeResult>;
   /**
    * Serializes JSON with the topic's latest schema. Returns null if the topic has no schema that the user may read. Rejects with
@@ -191,7 +189,7 @@ export interface JsonToEncode {
   readonly topic: string;
   readonly part: RecordPart;
   readonly json: Uint8Array;
-  /** Selects a Protobuf message. */
+  /** The name of the message type to use, if the schema is a Protobuf schema. */
   readonly message: string | undefined;
   readonly headers: readonly { readonly key: string }[];
 }
@@ -203,7 +201,10 @@ export interface StatsSource {
    */
   next(hasLists: boolean): Promise<BrokerStats>;
   historyOf(topic: string): Promise<readonly HistoryStats[]>;
-  /** Fetches the last six hours or 30 minutes of a topic, or of the broker itself if the name is empty. */
+  /**
+   * Fetches the chart data of a topic, or of the broker itself if `topic` is empty. It covers six hours if `isLong` is set, and
+   * otherwise 30 minutes.
+   */
   chartOf(topic: string, isLong: boolean): Promise<BrokerChart>;
   /** Fetches the broker's timeline events. */
   seenEvents(): Promise<SeenEvents>;

@@ -6,7 +6,10 @@ import { unavailable } from '@jackdaw/http';
 
 const maxNamed = 10;
 
-/** Throws the first error. If others succeeded, its message names them. `done` is a phrase such as "partitions were reset". */
+/**
+ * Throws the first error among the outcomes, if there is one. If some partitions or topics succeeded, the message lists them.
+ * `done` is a phrase such as "partitions were reset".
+ */
 export function expectAllApplied(outcomes: readonly Outcome[], done: string): void {
   const failed = outcomes.filter(({ error }) => error !== undefined);
   const error = failed[0]?.error;

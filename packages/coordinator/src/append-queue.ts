@@ -20,7 +20,10 @@ export interface Write {
   readonly onCommitted: () => void;
   /** Called when the append has failed for good, to discard its pending state. */
   readonly onFailed: () => void;
-  /** Called once with NONE, the append's error or REQUEST_TIMED_OUT. Unless it timed out, it follows the callbacks above. */
+  /**
+   * Called exactly once, with NONE, the append's error or REQUEST_TIMED_OUT. Except after a timeout, it is called after
+   * `onCommitted` or `onFailed`.
+   */
   readonly onDone: (errorCode: ErrorCode) => void;
 }
 
@@ -102,7 +105,8 @@ export class AppendQueue {
   }
 
   #drain(): void {
-    // A callback may submit an append that completes synchronously. The outer loop will process it.
+    // Do not re-enter. A callback may submit an append that completes synchronously, and the loop that is already running will
+    // process it.
     if (this.#isDraining) return;
     this.#isDraining = true;
     let done = 0;

@@ -5,10 +5,16 @@
  * because requests are served in between. The shard takes the first step itself, and the broker the others, in time slices.
  */
 
-/** `wait` suspends a task until the broker's next tick, for example while its appends are in flight. */
+/**
+ * A background task. It yields the number of entries or records that it has handled, or `wait` to be suspended until the broker's
+ * next tick, for example while its appends are in flight.
+ */
 export type Task = Generator<number | 'wait', void>;
 
-/** How many entries or records a task handles in one step. All shards may take a step in the same event-loop turn. */
+/**
+ * How many entries or records a task handles in one step. It is small, because every shard may take a step in the same event-loop
+ * turn.
+ */
 export const workPerStep = 64;
 
 export class BackgroundTasks {

@@ -26,7 +26,7 @@ export const consumerProtocolType = 'consumer';
 /** The latest version that we understand. Newer ones are decoded as this version. */
 const newestVersion = 3;
 
-/** The most elements that are decoded from the subscriptions and assignments of one group. */
+/** The maximum number of array elements to decode from the subscriptions and assignments of one group. */
 export const maxEmbeddedElements = limitTable.classicGroupElements.value;
 
 /** Returns the subscribed topics, or null if the subscription is malformed or too large. */

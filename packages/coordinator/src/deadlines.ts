@@ -50,7 +50,7 @@ export class Deadlines {
   #armed = 0;
   #stalledMs = 0;
   #lastSeenMs: number | null = null;
-  /** The stall-adjusted time of the current call. */
+  /** The time at which the broker's current call into the shard began: the monotonic clock minus all broker stalls. */
   nowMs = 0;
 
   create(callback: () => void): Deadline {

@@ -76,7 +76,9 @@ import type * as messages from './messages.ts';
 
 type Phase = 'loading' | 'active' | 'resigned';
 
-/** Loading compacts the groups that it has read whenever there are this many, which bounds its peak memory. */
+/**
+ * During loading, the shard compacts the groups that it has read whenever this many have changed. This bounds its peak memory.
+ */
 const maxChangedWhileLoading = 128;
 
 /** A default share state port whose operations never complete. */
@@ -86,7 +88,7 @@ export class GroupShard implements GroupShardApi {
   readonly #state: ShardState;
   readonly #expiry: Deadline;
   readonly #tasks = new BackgroundTasks();
-  /** Deleted topics whose offsets have not been looked for yet. */
+  /** Deleted topics whose committed offsets the shard still has to find and remove. */
   readonly #deletedTopics: DeletedTopic[] = [];
   #phase: Phase = 'loading';
   #nextSettleMs = 0;
@@ -109,7 +111,8 @@ export class GroupShard implements GroupShardApi {
       newUuid,
       topics,
       onEvent: (event) => {
-        // A change of membership has an event, but need not have a record.
+        // Mark the group as changed, so that its size is measured again. A membership change always emits an event, but does not
+        // always write a record.
         if ('groupId' in event) groups.markChanged(event.groupId);
         onEvent(event);
       },
@@ -297,7 +300,7 @@ export class GroupShard implements GroupShardApi {
     context: RequestContext,
   ): { errorCode: ErrorCode; groups: messages.ListedGroup[] } {
     const error = this.#enter(context);
-    // If the partition has moved, its new coordinator lists these groups.
+    // If the partition has moved to another broker, return no groups and no error. The new coordinator lists them.
     if (error === ErrorCode.NOT_COORDINATOR) return { errorCode: ErrorCode.NONE, groups: [] };
     return { errorCode: error, groups: error === ErrorCode.NONE ? listGroups(this.#state, request) : [] };
   }

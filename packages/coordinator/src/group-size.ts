@@ -37,7 +37,7 @@ const groupBytes = 3_000;
 const memberBytes = 1_500;
 const pendingMemberBytes = 400;
 const protocolBytes = 300;
-/** A classic group keeps metadata and assignments in its members and in its last record. */
+/** A classic group holds two copies of its members' metadata and assignments: one in the members, and one in its last record. */
 const classicCopies = 2;
 
 export function sizeOfGroup(state: ShardState, groupId: string): number {
@@ -152,7 +152,8 @@ function growthOfStreamsHeartbeat(state: ShardState, { request, clientId }: Grow
 function growthOfCommit(state: ShardState, { kind, request }: GrowthOf<'commit' | 'transactionalCommit'>): number {
   const stored = state.offsets.topicsOf(request.groupId);
   const unpackedBytes = state.offsets.unpackedSizeOf(request.groupId);
-  // A group's open transactions may use about as much memory as its committed offsets before they count as growth.
+  // A transactional commit for known partitions normally does not count as growth. Once the group's open transactions use more
+  // memory than its committed offsets, every offset counts as new.
   const isDoubled = kind === 'transactionalCommit' && state.transactions.sizeOf(request.groupId) > unpackedBytes;
   let bytes = unpackedBytes - state.offsets.sizeOf(request.groupId);
   for (const { name, topicId, partitions } of request.topics) {
@@ -187,7 +188,10 @@ function sizeOfProtocols(protocols: readonly { readonly name: string; readonly m
   return protocols.reduce((sum, { name, metadata }) => sum + protocolBytes + name.length + classicCopies * metadata.length, 0);
 }
 
-/** A member's set of topics never changes, and walking the sets of all members each time would be slow. */
+/**
+ * Caches the estimated size of each set of topics, because walking all members' sets for every estimate would be slow. The sets
+ * are immutable.
+ */
 const topicSetSizes = new WeakMap<Iterable<string>, number>();
 
 function sizeOfTopics(topics: ReadonlySet<string> | readonly string[]): number {

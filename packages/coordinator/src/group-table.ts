@@ -8,20 +8,20 @@ import type { Group } from './group.ts';
 import { newAccount, type Account, type Growth, type ShardMemory } from './state-memory.ts';
 import type { GroupView } from './types.ts';
 
-/** What can be read of any group without restoring it. */
+/** The properties that can be read from any group, including an idle one in its compact form. */
 export type GroupOutline = GroupView & Pick<Group, 'type' | 'isCommitted' | 'committedState'>;
 
 export interface IdleGroup extends GroupOutline {
   readonly sizeBytes: number;
-  /** Returns a new, equivalent group. */
+  /** Rebuilds the full group from this compact form, as a new object. */
   restore(): Group;
 }
 
 export class GroupTable {
   readonly #groups = new Map<string, Group | IdleGroup>();
-  /** The same groups without the idle ones. */
+  /** The entries of `#groups` that are not idle. */
   readonly #active = new Map<string, Group>();
-  /** An id can have an account without a group, while its first offsets are being written. */
+  /** The memory charged to each group id. An id can have an account but no group while its first offsets are being written. */
   readonly #accounts = new Map<string, Account>();
   readonly #memory: ShardMemory;
   #changed = new Set<string>();
@@ -119,7 +119,10 @@ export class GroupTable {
     return changed;
   }
 
-  /** Charges the growth and returns null, or returns why the request is rejected. */
+  /**
+   * Charges the additional memory to the group. Returns null on success, or the error message if a memory limit would be
+   * exceeded.
+   */
   tryGrow(groupId: string, growth: Growth): string | null {
     if (growth.bytes <= 0) return null;
     const account = this.#accounts.get(groupId) ?? newAccount();
@@ -130,7 +133,7 @@ export class GroupTable {
     return null;
   }
 
-  /** Replaces the group's charge with its measured size. */
+  /** Sets the memory charged to the group to its measured size. */
   resize(groupId: string, bytes: number): void {
     const account = this.#accounts.get(groupId) ?? newAccount();
     this.#memory.resize(account, bytes);

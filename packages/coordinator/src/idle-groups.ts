@@ -1,8 +1,8 @@
 /**
- * Compacts empty groups and their offsets, and brings the memory that groups are charged up to date.
+ * Compacts empty groups and their offsets, and updates the memory that is charged to each group.
  *
  * Applications that choose a new group id for each start leave tens of thousands of empty groups within the offset retention.
- * Share groups and streams groups stay as they are: they have work in flight while they are empty, and their ids are stable.
+ * Share groups and streams groups are not compacted: they have work in flight while they are empty, and their ids are stable.
  */
 import { expectDefined } from '@jackdaw/base';
 import type { Task } from './background-tasks.ts';
@@ -25,10 +25,11 @@ export function* settleGroups(state: ShardState): Task {
   for (const groupId of state.groups.takeChanged()) {
     const group = state.groups.active(groupId);
     if (group !== undefined && canCompact(group)) state.groups.setIdle(new PackedGroup(group, state.deadlines));
-    // An open transaction needs the log order of the group's offsets, which packing drops.
+    // Do not pack the offsets of a group with an open transaction. Committing the transaction needs the log order of the group's
+    // offsets, and packing discards it.
     const hasIdleOffsets = (group?.members.size ?? 0) === 0 && !state.transactions.hasGroup(groupId);
     const packedOffsets = hasIdleOffsets ? state.offsets.pack(groupId) : 0;
-    // Record the size for the limit's metric and warning.
+    // This call only reports the member count to the `groupMembers` limit, for its metric and warning. The result is ignored.
     state.limits.admits('groupMembers', group?.members.size ?? 0);
     state.groups.resize(groupId, sizeOfGroup(state, groupId));
     yield 1 + (packedOffsets + (group?.members.size ?? 0)) / 8;
@@ -38,14 +39,15 @@ export function* settleGroups(state: ShardState): Task {
 /** Whether no timer, append or request refers to the group. */
 function canCompact(group: Group): boolean {
   if (!group.isUnused()) return false;
-  // Kafka 4.0's subscription metadata can be written only as a tombstone, so it would not survive packing.
+  // Do not compact a consumer group that has Kafka 4.0's subscription metadata record. That record can be encoded only as a
+  // tombstone, so packing would lose it.
   if (isConsumerGroup(group)) return group.extension.patterns.size === 0 && !group.extension.hasOldTopics;
   if (!(group instanceof ClassicGroup)) return false;
   const hasTimers = group.joinDeadline.isArmed() || group.syncDeadline.isArmed();
   return group.isCommitted && group.pendingWrites === 0 && !hasTimers;
 }
 
-/** The object, its account and their entries in the group table, as measured. */
+/** The measured fixed memory of an idle group: its object, its memory account and their entries in the group table. */
 const idleGroupBytes = 320;
 const noMembers: ReadonlyMap<string, GroupMemberView> = new Map();
 const noTopics: ReadonlySet<string> = new Set();
@@ -103,7 +105,7 @@ class PackedGroup implements IdleGroup {
   }
 
   get sizeBytes(): number {
-    // The account may have its own copy of the id.
+    // The id counts twice, because the group's memory account may hold a separate copy of the string.
     return idleGroupBytes + 2 * charBytes(this.groupId) + charBytes(this.#packed);
   }
 

@@ -4,7 +4,10 @@
  */
 
 const maxRememberedTopics = 1_000;
-/** Subscriptions are not validated, and no topic has a longer name. */
+/**
+ * The maximum length of a Kafka topic name. Subscriptions are not validated, so they may contain longer names, which are not
+ * remembered.
+ */
 const maxTopicNameLength = 249;
 
 /** Returns a copy of the subscription, or null if it is unknown or too large. */

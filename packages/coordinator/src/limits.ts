@@ -7,7 +7,10 @@ import { limitTable } from '@jackdaw/base';
 export const maxPendingAppends = limitTable.pendingGroupWrites.value;
 export const maxMemberIdLength = limitTable.groupIdLength.value;
 
-/** Every offset's record repeats the group id. Beyond this length, the id makes each offset count as several. */
+/**
+ * Every offset's record repeats the group id, so a long id makes offsets expensive. Each offset is counted once for every this
+ * many characters of the id, rounded up.
+ */
 export const plainGroupIdLength = 256;
 /** Expiry and the cleanup after a topic's deletion pause while this many of their tombstones are in flight. */
 export const maxPendingTombstones = 1_000;
@@ -31,7 +34,10 @@ export const maxTickIntervalMs = 500;
 /** A tick that is later than this counts as a broker stall and postpones all deadlines. */
 export const stallThresholdMs = 250;
 
-/** How many requests wait for one transactional id's state change. Others get CONCURRENT_TRANSACTIONS at once, as in Kafka. */
+/**
+ * The maximum number of requests that may wait for one transactional id's state change. Further requests get
+ * CONCURRENT_TRANSACTIONS at once, as in Kafka.
+ */
 export const maxWaitingRequests = 100;
 /** How long a request waits for a pending transaction state change. It blocks later requests on its connection meanwhile. */
 export const settleWaitMs = 250;

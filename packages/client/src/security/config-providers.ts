@@ -32,7 +32,10 @@ const defaultClasses: ReadonlyMap<string, string> = new Map([
   ['jaas', `${kafkasPackage}DirectoryConfigProvider`],
 ]);
 
-/** Shorter values are not redacted from messages: they are usually numbers or words such as `true`, which occur there anyway. */
+/**
+ * The minimum length of a resolved value that is redacted from messages. Shorter values are usually numbers or words such as
+ * `true`, which occur in messages anyway.
+ */
 const minSecretLength = 6;
 const maxComparedLength = 64;
 
@@ -59,7 +62,8 @@ export class ConfigProviders {
   resolve(text: string): Resolved {
     let error: string | null = null;
     let isSame = true;
-    // No reference can start after the last closing brace. Searching that part would take quadratic time.
+    // Search only up to the last closing brace. No reference can start after it, and running the pattern over that tail could
+    // take quadratic time.
     const end = text.lastIndexOf('}') + 1;
     const value = text.slice(0, end).replaceAll(reference, (whole: string, name: string, argument: string) => {
       isSame = false;
@@ -111,7 +115,8 @@ export class ConfigProviders {
       case defaultClasses.get('file'):
         return (argument) => fromFile(argument, this.#sources, param('allowed.paths'));
       case defaultClasses.get('directory'):
-        // A provider that the operator declares under this name behaves as in Kafka.
+        // Only the built-in `jaas` provider escapes its values. If the operator declares a provider named `jaas`, it is a plain
+        // directory provider, as in Kafka.
         if (name === 'jaas' && !isDeclared)
           return (argument) => escapeForJaas(fromDirectory(argument, this.#sources, param('allowed.paths')));
         return (argument) => fromDirectory(argument, this.#sources, param('allowed.paths'));

@@ -1,4 +1,5 @@
-// The warnings about a search that is valid, but probably means something else.
+// Shows warnings about a search filter that is valid but probably not what the user meant, such as `country==DE` for
+// `country=DE`.
 import type { FilterWarnings, MessageQuery } from '../../src/contract.ts';
 import { visibleLine } from '../format.ts';
 import { useApi } from '../state/query.ts';
@@ -8,7 +9,8 @@ export function FilterWarningsNote({ topic, query }: { topic: string; query: Mes
   const isChecked = hasFilter(query) || query.from?.startsWith('@') === true;
   const path = isChecked ? ['topics', topic, 'filter'] : null;
   const { data, error } = useApi<FilterWarnings | undefined>(path, { query: { ...query } });
-  // After an error, `data` belongs to the previous query. The search itself shows the error.
+  // Show no warnings if the request failed, because `data` then belongs to the previous query. The search results display the
+  // error.
   const warnings = error === null ? (data?.warnings ?? []) : [];
   return (
     <>

@@ -19,7 +19,10 @@ interface ResendProps {
   readonly ranges?: readonly OffsetSpan[];
 }
 
-/** An open dialog stays open while the button is hidden, as it is when a new search starts. */
+/**
+ * The button that opens the resend dialog. `isHidden`, which is set when a new search starts, hides only the button: a dialog
+ * that is already open stays open.
+ */
 export function ResendButton({ title, isHidden = false, ...props }: ResendProps & { title: string; isHidden?: boolean }) {
   const [isOpen, setIsOpen] = useState(false);
   if (session.value?.isReadOnly !== false) return null;

@@ -19,7 +19,7 @@ export interface Resend {
 
 export interface Plan {
   readonly count: number;
-  /** The ranges of each request to send. */
+  /** The offset ranges to resend, with one element for each request. */
   readonly parts: readonly Ranges[];
   /** The matches that cannot be sent. */
   readonly problems: readonly ResendProblem[];
@@ -75,7 +75,8 @@ export async function runResend(resend: Resend, plan: Plan, start: Report, onPro
       error: result.error,
     };
     onProgress(report);
-    // The rejection of a single record does not stop the resend, so that a retry gets past the invalid records.
+    // Keep going if the rejected record was alone in its request. A retry sends each failed record separately, and must get past
+    // the invalid ones.
     const isSingle = result.sent + result.problems.length === 1 && result.remaining.length === 0;
     if (result.error !== undefined || failures.some(({ mayBeWritten }) => mayBeWritten || !isSingle)) return;
   }

@@ -4,7 +4,10 @@
 import type { PartitionMap } from '../../src/contract.ts';
 import { call } from '../state/api.ts';
 
-/** With more topics, the cells would be too small to point at. Users narrow the map with the search field. */
+/**
+ * The maximum number of topics in the partition map. With more, the cells would be too small to point at, so users narrow the map
+ * with the search field.
+ */
 const maxTopics = 10_000;
 
 export async function loadMap(search: string, signal: AbortSignal): Promise<PartitionMap> {

@@ -21,8 +21,8 @@ export interface Cells {
 }
 
 /**
- * Internal topics have about a hundred partitions, which would crowd out a small cluster's own. Unless `showsAll` is set, they
- * are left out, except for a topic with a partition that has no leader.
+ * Selects the topics to draw. Unless `showsAll` is set, internal topics are left out, because their hundred or so partitions
+ * would crowd out a small cluster's user topics. An internal topic with a leaderless partition is always drawn.
  */
 export function mapTopicsOf(topics: PartitionMap['topics'], showsAll: boolean): PartitionMap['topics'] {
   const isOffline = ([, leader]: PartitionCell): boolean => leader === -1;

@@ -25,7 +25,7 @@ export function Dialog({ title, action, isDangerous = false, isReady = true, onC
   }, []);
   function submit(event: Event): void {
     event.preventDefault();
-    // The button is disabled only after the next render, which a double click can precede.
+    // Ignore the second submit of a double click, which can arrive before the next render has disabled the button.
     if (isSubmitting.current) return;
     isSubmitting.current = true;
     void run(onConfirm).then((isDone) => {

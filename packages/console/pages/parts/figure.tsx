@@ -1,10 +1,10 @@
-// Numbers that are unknown or incomplete while partitions are offline.
+// Displays a number that offline partitions may make inaccurate: as a lower bound, or as "unknown".
 import { count } from '../format.ts';
 
 interface FigureProps {
   readonly value: number | null;
   readonly format?: (value: number) => string;
-  /** The number of offline partitions that the value should include. */
+  /** The number of offline partitions whose data is missing from `value`. */
   readonly offline?: number;
 }
 

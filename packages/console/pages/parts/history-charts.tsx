@@ -59,7 +59,8 @@ export function HistoryCharts({ subject, name }: { subject: Subject; name: strin
   const [fittingRange, setFittingRange] = useState<string | null>(null);
   const range = route.value.query.get('range') ?? fittingRange ?? '6h';
   const { data, error } = useApi<ChartHistory>([subject, name, 'history'], { query: { range }, everyMs: refreshMs });
-  // By default, the period is the shorter one if that covers the whole history, which would be a sliver of six hours.
+  // Choose the default period once the data has loaded: 30 minutes if the whole history fits in it, and otherwise six hours. A
+  // short history would be only a sliver of a six-hour chart.
   useLayoutEffect(() => {
     if (data === null || fittingRange !== null) return;
     const spanMs = (data.points.at(-1)?.at ?? 0) - (data.points[0]?.at ?? 0) + data.stepMs;

@@ -47,7 +47,7 @@ export function OffsetResetDialog({ group, onClose, reload }: ResetProps) {
     ...(partition !== '' && { partitions: [Number(partition)] }),
   };
   const request = JSON.stringify(target);
-  // The input may have changed while the preview was loading.
+  // Use the preview only if it was made for the current input, which may have changed while the preview was loading.
   const changes = preview?.request === request ? preview.changes : null;
   const send = (body: object, dryRun: boolean) =>
     call<Plan>(['groups', group.id, 'offsets'], { method: 'POST', body, query: { dryRun } });
@@ -117,7 +117,10 @@ export function OffsetResetDialog({ group, onClose, reload }: ResetProps) {
   );
 }
 
-/** Returns the new offsets by topic and partition. Unlike a shift or a time, they mean the same when the request is retried. */
+/**
+ * Returns the previewed offsets by topic and partition. The confirmation sends these absolute offsets, because a shift or a time
+ * could give a different result if the request is retried.
+ */
 function offsetsOf(changes: readonly OffsetChange[]): Record<string, Record<number, number>> {
   const byTopic = new Map<string, Record<number, number>>();
   for (const { topic, partition, after } of changes) {

@@ -18,10 +18,11 @@ export function RestorePoints({ store, backupId, newestPoint }: PointsProps) {
   const [time, setTime] = useState('');
   const [typedTopic, setTopic] = useState('');
   const [before, setBefore] = useState<number | null>(null);
-  // The field has whole seconds, and includes all points of the chosen one.
+  // The time input has a resolution of one second. Add 999 ms to include every restore point within the chosen second.
   const at = before === null && Number.isFinite(Date.parse(time)) ? Date.parse(time) + 999 : null;
   const { data, error, reload } = useApi<RestorePointsData>(['backup', 'points'], { query: { at, before } });
-  // The rows never move by themselves, because the user could then copy the command of another point.
+  // Reload for a new restore point only while the list is empty. If rows shifted under the pointer, the user could copy the
+  // restore command of the wrong point.
   const hasRows = (data?.points.length ?? 0) > 0;
   useEffect(() => {
     if (!hasRows && newestPoint !== null) reload();

@@ -11,13 +11,13 @@ import { Name } from './texts.tsx';
 
 type UnreadRecord = UnreadPage['records'][number];
 
-/** What the page showed when the user chose a record. */
+/** The record that the user chose to copy or skip, with the page's state at that moment. */
 export interface Selection {
   readonly groupId: string;
   readonly topic: string;
   readonly partition: number;
   readonly topicId: string;
-  /** From the group's next record to the chosen one. */
+  /** The records from the group's next unread record up to and including the chosen one. */
   readonly records: readonly UnreadRecord[];
 }
 
@@ -111,7 +111,10 @@ const recordColumns: readonly Column<UnreadRecord>[] = [
 
 const maxNamedMembers = 3;
 
-/** Explains what to do while the group has members, whose coordinator rejects offsets from anyone else. */
+/**
+ * Tells the user to stop the group's members before skipping. While a group has members, its coordinator rejects offset commits
+ * from non-members.
+ */
 export function ActiveMembers({ group: { members, memberList } }: { group: GroupDetail }) {
   if (members === 0) return null;
   const names = memberList.slice(0, maxNamedMembers).map(({ clientId, host }) => `${clientId} at ${host}`);

@@ -37,7 +37,7 @@ export function Name({ text }: { text: string }) {
 }
 
 export function Command({ text }: { text: string }) {
-  // A browser would break a line after the hyphens of an option.
+  // Wrap each `--option` in a span that cannot break, because a browser would otherwise wrap the line after the hyphens.
   const parts = text.split(/( --[a-z-]+)/).map((part, i) =>
     i % 2 === 0
       ? part

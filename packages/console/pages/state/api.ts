@@ -35,7 +35,10 @@ export function apiUrl(path: readonly string[], query: Query = {}): string {
   return url.href;
 }
 
-/** The topic that the page shows. Changes name its id, so that they never reach another topic of the same name. */
+/**
+ * The topic that the page shows. Write requests for this topic send its id in a header, so that they cannot affect a recreated
+ * topic with the same name.
+ */
 export const shownTopic: { current: { readonly name: string; readonly id: string } | null } = { current: null };
 
 export async function call<Result>(path: readonly string[], options: Call = {}): Promise<Result> {

@@ -26,7 +26,10 @@ const longestRetryMs = 4000;
 let stream: EventSource | null = null;
 let retryTimer: ReturnType<typeof setTimeout> | undefined;
 let retryMs = firstRetryMs;
-/** The events received on the current stream. They may be newer than the timeline that is fetched when it opens. */
+/**
+ * The timeline events received on the current event stream. They are merged into the timeline that is fetched when the stream
+ * opens, because they may be newer than that response.
+ */
 let fresh: readonly TimelineEvent[] = [];
 
 /** Keeps the event stream open whenever the page is visible and the user is logged in. */
@@ -112,7 +115,7 @@ async function onOpen(source: EventSource): Promise<void> {
   retryMs = firstRetryMs;
   lostSince.value = null;
   partitionsVersion.value++;
-  // Event ids are local to a broker and reset when it restarts.
+  // Discard the previous stream's events. Their ids are local to a broker and reset when it restarts, so they cannot be merged.
   fresh = [];
   const [events, history] = await Promise.all([
     call<{ events: readonly TimelineEvent[] }>(['timeline']).catch(() => null),

@@ -19,7 +19,7 @@ export interface Layout extends Size {
   readonly paths: readonly (readonly Point[])[];
 }
 
-/** A node, or the place where a longer edge crosses a row. */
+/** A position in a row of the layout. It holds either a node or an edge that passes through the row. */
 interface Slot extends Size {
   readonly above: Slot[];
   x: number;
@@ -29,7 +29,7 @@ interface Slot extends Size {
 const columnGap = 24;
 const rowGap = 40;
 const margin = 4;
-/** A larger drawing would be unreadable, and slow to lay out. */
+/** The maximum number of nodes and row crossings in a graph. A larger drawing would be unreadable, and slow to lay out. */
 const maxSlots = 1_000;
 
 /** Returns null if the graph is too large to draw. Edges with an unknown end are omitted. */
@@ -60,7 +60,7 @@ export function layOutGraph(nodes: ReadonlyMap<string, Size>, allEdges: readonly
   return { ...size, positions: slots, paths: chains.map(({ chain, isUpward }) => pathThrough(chain, isUpward)) };
 }
 
-/** Returns each node's row: below all its predecessors, except those that it reaches itself. */
+/** Assigns each node a row below all its predecessors. Edges that close a cycle are ignored. */
 function ranksOf(ids: readonly string[], edges: readonly Edge[]): Map<string, number> {
   const successors = new Map(ids.map((id): [string, string[]] => [id, []]));
   for (const [from, to] of edges) successors.get(from)?.push(to);
@@ -103,7 +103,8 @@ function placeRows(rows: readonly (Slot[] | undefined)[]): Size {
     const height = Math.max(...row.map((slot) => slot.height));
     let x = margin + (width - widthOf(row)) / 2;
     for (const slot of row) {
-      // A crossing spans its whole row, so that the edge passes beside the row's nodes.
+      // Give an edge's slot, which has no height of its own, the height of the row, so that the edge passes beside the row's
+      // nodes.
       Object.assign(slot, { x, y, height: slot.height === 0 ? height : slot.height });
       x += slot.width + columnGap;
     }

@@ -5,7 +5,7 @@ import { layOutGraph, type Edge, type Point, type Size } from './graph-layout.ts
 
 export interface GraphLine {
   readonly text: string;
-  /** Shown at the right edge. */
+  /** A value that is shown right-aligned on the line. */
   readonly figure?: string;
   readonly tone?: 'quiet' | 'warn';
   readonly tooltip?: string;
@@ -72,7 +72,7 @@ function sizeOf({ lines }: GraphNode): Size {
   return { width: Math.ceil(Math.max(...lengths) * characterWidth) + 2 * padding, height: lines.length * lineHeight + padding };
 }
 
-/** Generated names differ at their end, so a long text loses its middle. */
+/** Shortens a long text by replacing its middle with an ellipsis. The end is kept, because generated names differ only there. */
 function shortened(text: string): string {
   const line = visibleLine(text);
   const half = maxCharacters / 2;

@@ -15,7 +15,9 @@ type Task = StreamsDetail['tasks'][number];
 /** A subtopology's box lists this many tasks, those with the most lag first. */
 const maxTaskLines = 12;
 
-/** Returns the topics and the subtopologies between them. Output topics are known only from the processors. */
+/**
+ * Builds the graph of topics and the subtopologies that connect them. Output topics appear only if `processors` describes them.
+ */
 export function topologyGraph(
   { subtopologies, tasks }: StreamsDetail,
   processors: ReadonlyMap<string, readonly ProcessorNode[]>,

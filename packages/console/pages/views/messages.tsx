@@ -152,7 +152,10 @@ interface DebouncedFieldProps {
   readonly toParameter?: (text: string) => string;
 }
 
-/** A search field that updates the query after a pause in typing, or at a click, which must act on what was typed. */
+/**
+ * A search field that updates the query after a pause in typing. A click anywhere applies the text at once, so that the clicked
+ * button acts on what the user has typed.
+ */
 function DebouncedField({ label, name, value = '', toParameter = String, ...rest }: DebouncedFieldProps) {
   const [text, setText] = useState(value);
   useLayoutEffect(() => {

@@ -11,7 +11,7 @@ import { linkTo } from '../state/route.ts';
 import { can } from '../state/session.ts';
 
 const refreshMs = 2000;
-/** Per mirror. The State column has the total. */
+/** The maximum number of problems listed for each mirror. The State column shows their total count. */
 const shownProblems = 10;
 
 interface Promotion {

@@ -46,7 +46,7 @@ const columns: readonly Column<WaitingRecord>[] = [
       <span class="quiet long">{deliverIdHex === null ? visibleLine(deliverId ?? '–') : `0x${deliverIdHex}`}</span>
     ),
   },
-  // This is the format that `jackdaw schedule deliver` accepts.
+  // `jackdaw schedule deliver` accepts a record in this `partition:offset` format.
   { id: 'record', title: 'Record', isNumber: true, cell: ({ partition, offset }) => `${partition}:${offset}` },
   {
     id: 'attempt',

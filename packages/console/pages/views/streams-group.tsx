@@ -11,7 +11,7 @@ import { Lag } from './topics.tsx';
 
 type Task = StreamsDetail['tasks'][number];
 
-/** The processors change only when the application is deployed. */
+/** The polling interval for a topology's processors. It is long, because they change only when the application is deployed. */
 const processorsRefreshMs = 15_000;
 
 export function Topology({ group, streams }: { group: GroupDetail; streams: StreamsDetail }) {

@@ -13,7 +13,10 @@ import { session } from '../state/session.ts';
 type UnreadRecord = UnreadPage['records'][number];
 
 const refreshMs = 2000;
-/** The last is the default of max.poll.records, and the most that the server returns. */
+/**
+ * The numbers of records that the user can choose to show. 500 is the default of max.poll.records, and the most that the server
+ * returns.
+ */
 const limits = [10, 100, 500];
 
 export function unreadLink(groupId: string, topic: string, partition: number): string {
@@ -152,7 +155,7 @@ function badgeOf({ status }: UnreadRecord) {
 
 function More({ shown, step, onStep }: { shown: number; step: number; onStep: (step: number) => void }) {
   const next = limits[step + 1];
-  // Fewer records than requested means that their size is the limit.
+  // Offer no more records at the largest count, or if the server's size limit has already cut the list below the smallest count.
   if (next === undefined || shown < (limits[0] ?? 0)) {
     return <p class="quiet">Showing {plural(shown, 'record')}, the most that one skip can cover.</p>;
   }

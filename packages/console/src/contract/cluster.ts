@@ -78,7 +78,10 @@ export interface TimelineEvent {
   /** The incident number, shared by all events caused by one broker failure. `sinceMs` is measured from the incident's start. */
   readonly story: number;
   readonly sinceMs: number;
-  /** Greater than `sinceMs` if the event spans some time, such as a series of leader changes. */
+  /**
+   * The time from the incident's start to the end of this event. It exceeds `sinceMs` if the event spans some time, such as a
+   * series of leader changes.
+   */
   readonly lastMs: number;
   readonly brokerId: number | null;
   /** The number of affected partitions, if applicable. */
@@ -87,7 +90,7 @@ export interface TimelineEvent {
   readonly text: string;
 }
 
-/** Uses a compact encoding, because a cluster may have 100,000 partitions. */
+/** The leader, replicas and ISR of each partition. The encoding is compact, because a cluster may have 100,000 partitions. */
 export interface PartitionMap {
   readonly total: number;
   readonly brokers: readonly number[];

@@ -1,7 +1,7 @@
 /** Consumer groups, share groups and streams groups. */
 import type { Message } from './messages.ts';
 
-/** Null means unknown. docs/build/groups.md defines the terms. */
+/** A group's progress in one partition. A null value means unknown. docs/build/groups.md defines the terms. */
 export interface PartitionProgress {
   /** The age of the oldest unread record. */
   readonly lagSeconds: number | null;
@@ -18,7 +18,10 @@ export interface GroupProgress extends PartitionProgress {
   readonly stalledSeconds: number | null;
   /** How close an unread record is to the retention limit, from 0 to 1. */
   readonly retentionUsed: number | null;
-  /** The time until that record expires. Null unless `retention.ms` is the nearer limit. */
+  /**
+   * The time until retention deletes the unread record that is closest to the limit. Null unless `retention.ms` is the nearer
+   * limit.
+   */
   readonly expiresInSeconds: number | null;
   /** The records that were deleted before the group read them. */
   readonly deletedRecords: number | null;
@@ -34,11 +37,14 @@ export interface TopicLag {
 export interface ListedLag {
   /** Null if a partition is offline, or if the user may describe none of the group's topics. */
   readonly lag: number | null;
-  /** The number of non-empty partitions with no committed offset whose records all count as lag. */
+  /** The number of non-empty partitions in which the group has no committed offset. All their records count as lag. */
   readonly uncommitted: number;
   /** The number of partitions whose lag is unknown, because they have no leader or it is unreachable. */
   readonly offline: number;
-  /** The number of partitions with no committed offset that do not count, because the group has no subscription to them. */
+  /**
+   * The number of partitions left out of `lag`, because the group has neither a committed offset in them nor a subscription to
+   * them.
+   */
   readonly omittedPartitions: number;
 }
 
@@ -107,7 +113,7 @@ export interface StreamsDetail {
     /** The subtopology id and the partition number, such as 1_0. */
     readonly id: string;
     readonly subtopologyId: string;
-    /** The lag of the task's input partitions, or null if that of one is unknown. */
+    /** The total lag of the task's input partitions. Null if the lag of any of them is unknown. */
     readonly lag: number | null;
     readonly activeMemberId: string | null;
     readonly standbyMemberIds: readonly string[];
@@ -135,7 +141,10 @@ export interface ProcessorNode {
 export interface ShareDetail {
   /** The dead-letter topic, which other groups may share. Null if none is configured. */
   readonly deadLetters: { readonly topic: string; readonly records: number; readonly offline: number } | null;
-  /** Partitions with active members. The counts below include records that were finished before earlier ones. */
+  /**
+   * The partitions that have active members. The counts cover each partition's in-flight range, which includes finished records
+   * as long as an earlier record is unfinished.
+   */
   readonly partitions: readonly {
     readonly topic: string;
     readonly partition: number;
@@ -184,7 +193,7 @@ export interface UnreadPage {
   readonly end: number;
   readonly records: readonly (Message & { readonly status: 'committed' | 'aborted' | 'unstable' })[];
   readonly hasMore: boolean;
-  /** Sentences about anything that makes the first record an uncertain cause of a stuck consumer. */
+  /** Caveats for the user, as sentences: reasons why the first record might not be what the consumer is stuck on. */
   readonly notes: readonly string[];
 }
 
@@ -201,19 +210,19 @@ export interface SkipRequest {
 }
 
 export interface SkipResult {
-  /** 0 if the group was already past the records. */
+  /** The number of records skipped. It is 0 if the group's offset was already past them. */
   readonly skipped: number;
   readonly copied: number;
   readonly committed: number | null;
 }
 
-/** The groups and dead letters that the overview names. */
+/** The stalled groups and the dead letters that the overview page highlights. */
 export interface Attention {
   /** Null if the cluster does not measure the progress of groups, or if that failed. */
   readonly stalledGroups: { readonly total: number; readonly items: readonly StalledGroup[] } | null;
   /** The topics with dead letters that have not been redriven or discarded, most recently written first. */
   readonly deadLetters: readonly DeadLetterSummary[];
-  /** The number of non-empty dead-letter topics that a limit left out. */
+  /** The number of non-empty dead-letter topics that were not checked, because a request checks only a limited number. */
   readonly uncheckedTopics: number;
 }
 

@@ -20,11 +20,14 @@ export interface History {
 
 /** One step of a topic's, group's or broker's chart. A value is null if it is unknown or does not apply. */
 export interface ChartPoint {
-  /** The start of the step. Rates are its means per second, and the other values are from its last sample. */
+  /**
+   * The time at which the chart step starts. The point's rates are per-second means over the step, and its other values come from
+   * the step's last sample.
+   */
   readonly at: number;
   readonly bytesIn: number | null;
   readonly bytesOut: number | null;
-  /** The rate at which groups finished records. */
+  /** The rate at which groups consumed records, per second. */
   readonly recordsOut: number | null;
   readonly bytes: number | null;
   readonly lag: number | null;
@@ -34,7 +37,10 @@ export interface ChartPoint {
 export interface ChartHistory {
   readonly stepMs: number;
   readonly points: readonly ChartPoint[];
-  /** The brokers whose share of the values is missing, because they are unreachable, have restarted or are at a limit. */
+  /**
+   * The brokers whose data is missing from the points, because they are unreachable, have restarted or have reached their limit
+   * on stored history.
+   */
   readonly incompleteBrokers: readonly number[];
   /** Those of `incompleteBrokers` that had no room for the history of the topic, or of a group that reads it. */
   readonly brokersAtLimit: readonly number[];

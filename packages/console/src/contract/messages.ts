@@ -33,7 +33,7 @@ export interface MessagePage {
   readonly unevaluated?: Unevaluated;
 }
 
-/** The response of `/topics/NAME/filter` if a valid query probably means something else. */
+/** The response of `/topics/NAME/filter` for a query that is valid, but probably not what the user meant. */
 export interface FilterWarnings {
   readonly warnings: readonly string[];
 }
@@ -117,12 +117,17 @@ export interface ResendResult {
   readonly sent: number;
   /** Every match in `ranges` that was not sent. */
   readonly problems: readonly ResendProblem[];
-  /** Covers the matches that this request has handled. After a dry run, these ranges send the same records. */
+  /**
+   * The offset ranges of the matches that this request handled. After a dry run, pass them as the request's `ranges` to send
+   * exactly the previewed records.
+   */
   readonly ranges: readonly OffsetSpan[];
   /** The offsets that this request did not reach. To continue, pass them as `ranges`. */
   readonly remaining: readonly OffsetSpan[];
   readonly unevaluated?: Unevaluated;
-  /** Set if records keep timestamps for which the destination's retention deletes them. */
+  /**
+   * Set if the records keep their original timestamps, and these are so old that the destination's retention will delete them.
+   */
   readonly warning?: string;
   /** Set if the source could no longer be read after some records had been sent. */
   readonly error?: string;

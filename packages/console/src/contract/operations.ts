@@ -32,7 +32,7 @@ export interface MirrorRow {
   readonly topics: number;
   /** Whether a promotion is in progress that can still be cancelled. */
   readonly canCancel: boolean;
-  /** What the mirror should copy and cannot, apart from the problems of single topics. Null if that is unknown. */
+  /** Reasons why the mirror cannot copy something that it should, excluding problems of individual topics. Null if unknown. */
   readonly problems: readonly string[] | null;
 }
 

@@ -15,7 +15,7 @@ export interface TopicRow {
   /** The lag of the slowest group that the user may describe. Null if there is none, or if its lag is unknown. */
   readonly lag: number | null;
   readonly state: 'ok' | 'under-replicated' | 'under-min-isr' | 'offline';
-  /** Text for people. It is `hidden` without `DESCRIBE_CONFIGS` on the topic. */
+  /** The retention settings as human-readable text, or `hidden` if the user lacks `DESCRIBE_CONFIGS` on the topic. */
   readonly retention: string;
 }
 
@@ -34,8 +34,8 @@ export interface TopicDetail extends TopicRow {
   }[];
   readonly groups: readonly (ListedLag & { readonly id: string })[];
   /**
-   * True for a schedule topic, which holds records until they are due.
-   * This flag and the next need `READ` or `DESCRIBE_CONFIGS`.
+   * True for a schedule topic, which holds records until they are due. This flag and `isDeadLetterTopic` are set only for a user
+   * with `READ` or `DESCRIBE_CONFIGS` on the topic.
    */
   readonly isSchedule: boolean;
   /** True if the topic accepts dead letters. */
@@ -45,7 +45,7 @@ export interface TopicDetail extends TopicRow {
 export interface DeadLetterList {
   /** The number of dead letters that have been neither redriven nor discarded. */
   readonly count: number;
-  /** The first 100 of them. */
+  /** The first 100 dead letters that have been neither redriven nor discarded. */
   readonly records: readonly {
     readonly partition: number;
     readonly offset: number;
@@ -63,19 +63,27 @@ export interface DeadLetterList {
 export interface RedriveRequest {
   /** Half-open offset ranges of the dead-letter topic. The default is all. A request covers at most 10,000 dead letters. */
   readonly ranges?: readonly { readonly partition: number; readonly from: number; readonly to: number }[];
-  /** If set, a dead letter that would go to another topic fails. */
+  /** If set, the only topics that the redrive may write to. A dead letter whose target is another topic is reported as failed. */
   readonly topics?: readonly string[];
 }
 
 export interface RedriveResult {
   /** The number of records that were sent, or would be in a dry run. */
   readonly sent: number;
-  /** How many of those lack their headers, because they are older dead letters whose original is gone. */
+  /**
+   * How many of the sent records lack their original headers. This affects older dead letters, which do not store the headers,
+   * once the original record has been deleted.
+   */
   readonly withoutHeaders: number;
-  /** The number of dead letters that have no payload, and whose original is gone. */
+  /**
+   * The number of dead letters that cannot be redriven, because they hold no payload and the original record has been deleted.
+   */
   readonly gone: number;
   readonly failed: number;
-  /** `otherGroups` receive the records too, although they may have processed them before. */
+  /**
+   * The topics that the records are sent to. `otherGroups` lists the other groups that read the topic: they receive the records
+   * too, although they may have processed them before.
+   */
   readonly targets: readonly { readonly topic: string; readonly count: number; readonly otherGroups: readonly string[] }[];
   /** The first 100 dead letters that are gone or have failed. */
   readonly problems: readonly {
@@ -84,7 +92,10 @@ export interface RedriveResult {
     readonly kind: 'gone' | 'failed';
     readonly reason: string;
   }[];
-  /** The dead letters that the request covered. Sending them back confirms a dry run, and leaves out newer dead letters. */
+  /**
+   * The offset ranges of the dead letters that the request covered. To confirm a dry run, pass them as the next request's
+   * `ranges`, which excludes dead letters that have arrived since.
+   */
   readonly ranges: NonNullable<RedriveRequest['ranges']>;
   /** True if the request selected more dead letters than it covered. */
   readonly hasMore: boolean;
@@ -97,7 +108,7 @@ export interface WaitingRecord {
   /** The target topic. Empty if delivery failed and the record is waiting for a dead-letter topic. */
   readonly target: string;
   readonly deliverId: string | null;
-  /** The bytes of an id that is not printable text, in hexadecimal. */
+  /** The delivery id in hexadecimal. Set only if the id is not printable text. */
   readonly deliverIdHex: string | null;
   /** The number of the upcoming retry, or 0 in topics without retries. */
   readonly attempt: number;

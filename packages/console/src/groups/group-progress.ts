@@ -30,7 +30,8 @@ export async function withProgress({ withClient }: Call, detail: BasicDetail): P
       warnings = [],
       offsetsBeyondEnd = null,
     } = partitions.get(partitionKey(row.topic, row.partition)) ?? {};
-    // The row's end offset is at least the committed offset, which is wrong if the leader has a lower one.
+    // The row's end offset was raised to at least the committed offset. If the coordinator reports that the group has committed
+    // beyond the end of the log, restore the true end offset.
     const isBeyondEnd = row.committed !== null && offsetsBeyondEnd !== null && offsetsBeyondEnd > 0;
     return { ...row, ...(isBeyondEnd && { end: Math.max(0, row.committed - offsetsBeyondEnd) }), lagSeconds, warnings };
   });

@@ -27,7 +27,8 @@ export async function shareGroupOf(
   const backlog = await describeShareBacklog(cluster, id, found);
   const offsets = found.map(({ topic, partition, startOffset }, i) => {
     const lag = backlog[i]?.lag ?? null;
-    // The leader's last report may be older than the start offset and the lag.
+    // The leader's last report of the end offset may be older than the group's start offset and lag, so `end` is raised to match
+    // them.
     const { start = 0, end = 0 } = topics.partitionsOf(topic).get(partition) ?? {};
     const minEnd = (startOffset ?? start) + (lag ?? 0);
     return { topic, partition, committed: startOffset, lag, memberId: null, start, end: Math.max(end, minEnd) };

@@ -1,6 +1,6 @@
 /**
- * The lag that lists show, from the statistics in memory. It covers only the groups and topics that the user may describe, and
- * is unknown if the offsets of a partition are. An instance serves one request.
+ * Computes the group lag for the console's lists, from the statistics in memory. The lag covers only the groups and topics that
+ * the user may describe, and is unknown if any partition's offsets are unknown. An instance serves one request.
  */
 import type { ListedLag } from '../contract.ts';
 import type { Call } from '../http/call.ts';
@@ -24,7 +24,7 @@ export class VisibleLag {
     const offline = new Set<number>();
     const reported = stats.topics.partitionsOf(topic);
     for (const [partition, { leader, leaderEpoch }] of host.cluster().topicByName(topic)?.partitions ?? []) {
-      // A partition that its first leader has not reported yet has just been created.
+      // An unreported partition in leader epoch 0 has just been created, so it does not count as offline.
       if (!stats.hasReportOf(leader) || (leaderEpoch > 0 && !reported.has(partition))) offline.add(partition);
     }
     this.#offline.set(topic, offline);
@@ -88,7 +88,8 @@ export class VisibleLag {
     const partitions = host.cluster().topicByName(topic)?.partitions.size ?? 0;
     return {
       offline: offline.size === 0 ? 0 : [...offsets.keys()].filter((partition) => offline.has(partition)).length,
-      // A share group reads whole topics, and has no position in a partition that it will read from the end.
+      // A share group always reads whole topics, so nothing is omitted. A partition without an offset is one that the group will
+      // read from the end.
       omittedPartitions: stats.groups.get(id)?.isShare === true ? 0 : Math.max(0, partitions - offsets.size),
     };
   }

@@ -26,7 +26,7 @@ export interface Parts {
   readonly changes: ChangeFeed;
   readonly overviews: OverviewFeed;
   readonly logs: LogReader;
-  /** The groups and partitions in which a request is skipping records. */
+  /** A key for each group and partition with a skip in progress, so that a concurrent second skip can be rejected. */
   readonly runningSkips: Set<string>;
 }
 
@@ -63,11 +63,17 @@ export interface Route extends RoutePattern {
   readonly isOpen?: true;
   /** The fields of the body. Defaults to none. */
   readonly fields?: readonly string[];
-  /** Fields that clients may expect the route to have. They are rejected instead of ignored. */
+  /**
+   * Body fields that the route does not support, but that clients may plausibly send. A request with one of them is rejected,
+   * instead of the field being ignored.
+   */
   readonly unsupported?: readonly string[];
   /** The query parameters of a route that is not a GET. Defaults to none. */
   readonly parameters?: readonly string[];
-  /** Set if all unknown fields and parameters are rejected, because any of them could be meant to select records. */
+  /**
+   * If set, the route rejects every unknown body field and query parameter. Ignoring one that was meant to select records would
+   * make the request affect too many.
+   */
   readonly isStrict?: true;
   /** Handles the request and returns the response body. */
   readonly handle: (call: Call) => unknown;

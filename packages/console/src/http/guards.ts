@@ -7,7 +7,10 @@ import type { ConsoleSettings } from '../host.ts';
 import type { Call, Route } from './call.ts';
 
 const writeHeader = 'x-jackdaw-console';
-/** A route that ignored one of these would change more than the client intends, unless it only repeats the name in the path. */
+/**
+ * Fields and parameters that narrow a write to some topics or partitions. A route that does not support one rejects it, because
+ * ignoring it would change more than the client intends. A value that only repeats the name in the path is allowed.
+ */
 const selectors = ['topic', 'topics', 'partition', 'partitions'];
 
 export function expectWrite(request: IncomingMessage, { isReadOnly }: ConsoleSettings): void {

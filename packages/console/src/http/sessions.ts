@@ -106,7 +106,10 @@ export class Sessions {
     return address === session.user.address ? session.user : { ...session.user, address };
   }
 
-  /** Ends the least recently used session of the user with the most. Rejecting the login would lock that user out for an hour. */
+  /**
+   * Makes room for a login by ending the least recently used session of the user who has the most sessions. Rejecting the login
+   * instead would lock the user out for an hour, until a session expires.
+   */
   #evictOne(): void {
     const [owner] = [...this.#ledger.usedByOwner].reduce((most, held) => (held[1] > most[1] ? held : most), ['', 0]);
     for (const [token, { user }] of this.#sessions) if (ownerOf(user) === owner) return this.#end(token);

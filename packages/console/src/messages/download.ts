@@ -68,7 +68,7 @@ export async function download(cluster: Cluster, logs: LogReader, request: Downl
     const unevaluatedSoFar = parts.reduce((total, part) => addUnevaluated(total, part.unevaluated, part), unevaluated);
     for (const { partition, deletedOffset: offset } of parts)
       if (offset !== undefined) firstDeleted ??= { topic, partition, offset };
-    // Only the text is kept while the client is slow.
+    // Drop the scan results, so that only the output lines stay in memory while the download waits for a slow client.
     parts.length = 0;
     const cost = lines.reduce((sum, line) => sum + writeCostOf(line), 0);
     if (!scope.tryReserveAhead(cost)) {
@@ -82,7 +82,7 @@ export async function download(cluster: Cluster, logs: LogReader, request: Downl
     left -= lines.length;
     if (lines.length > 0) await writeAndDrain(scope, lines.splice(0).join(''));
   }
-  // The status was sent long ago, so the file itself has to say that records are missing.
+  // The HTTP status has already been sent, so report deleted records with an error line in the file itself.
   if (firstDeleted !== undefined) response.write(errorLineOf(format, firstDeleted, deletedText));
   response.end(unevaluated === undefined ? undefined : unevaluatedLineOf(request, unevaluated));
 }

@@ -17,7 +17,10 @@ export class FilterTime {
     return this.#deadlineMs !== null && this.#nowMs() >= this.#deadlineMs;
   }
 
-  /** The time starts with the first record, so every scan makes progress, however long its batch took to decompress. */
+  /**
+   * Whether the scan has time to examine another record. The time limit starts at the first call, so every scan examines at least
+   * one record, however long its batch took to decompress.
+   */
   mayExamine(): boolean {
     if (this.#deadlineMs !== null) return !this.isOver;
     this.#deadlineMs = this.#nowMs() + maxFilterMs;

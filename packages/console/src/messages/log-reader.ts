@@ -40,7 +40,10 @@ export interface Step extends Omit<ScanRequest, 'parts' | 'schemas'> {
 /** The fetch size per leader and step. A larger batch is still read in full. */
 const maxBytes = 1024 * 1024;
 const maxSteps = 4;
-/** A user's only step may exceed `maxSteps`, so that it does not wait for the slow steps of others. */
+/**
+ * The limit on concurrent steps for admitting a user who has no step running. It is higher than `maxSteps`, so that such a user
+ * does not wait for the slow steps of other users.
+ */
 const maxStepsWithFirst = 16;
 
 export class LogReader {
@@ -126,7 +129,7 @@ export class LogReader {
     });
   }
 
-  /** Repeats the scan until the filter has had the schemas of all records that it examined. */
+  /** Scans the records. If the scan reports schemas that it lacks, looks them up and scans again, until no more can be found. */
   async #scanWithSchemas(request: ScanRequest, step: Step): Promise<ScannedPart[]> {
     const { schemaOf, owner } = step;
     if (schemaOf === undefined) return this.#host.scan(request, owner);

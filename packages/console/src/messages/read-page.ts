@@ -51,7 +51,7 @@ interface PartitionScan {
    * partitions.
    */
   served: number;
-  /** The unevaluated records of each step. */
+  /** For each step, the records for which the filter expression had no result. */
   readonly unevaluated: UnevaluatedOffsets[];
 }
 

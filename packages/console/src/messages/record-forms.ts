@@ -5,10 +5,16 @@ import { limitTable } from '@jackdaw/base';
 import { recordData, type ConsumedRecord, type ProducerRecord } from '@jackdaw/client';
 import { csvRowOf } from '@jackdaw/client/csv';
 
-/** `line` is the CLI's JSON format, and `stored` is read by {@link storedRecordOf}. */
+/**
+ * The formats that hold a complete record. `line` is the CLI's JSON format, `csv` is a CSV row, and `stored` is an internal
+ * format for resending, which {@link storedRecordOf} parses.
+ */
 export type WholeForm = 'line' | 'csv' | 'stored';
 
-/** Escaping a cell needs far more memory than the result. Spreadsheets cannot show a cell of this size anyway. */
+/**
+ * The size limit for a record in a CSV download. Escaping a cell needs far more memory than the result, and spreadsheets cannot
+ * show a larger cell anyway.
+ */
 export const maxCsvRecordBytes = limitTable.httpDataBytes.value / 2;
 
 type Base64 = string | null;

@@ -36,7 +36,10 @@ const maxResendMs = 5_000;
 /** The producer's maximum request size. */
 const maxResentRecordBytes = limitTable.httpDataBytes.value / 2;
 const maxStepText = 1024 * 1024;
-/** A round is the records that are in flight together. A resend stops after a round with a failure, and lists all of those. */
+/**
+ * The maximum number of records in a round, which is a set of records that are in flight together. A resend stops after a round
+ * in which a record fails, and reports all of that round's failures.
+ */
 const maxRoundRecords = 200;
 const maxRoundText = 256 * 1024;
 const maxReasonLength = 300;
@@ -107,7 +110,7 @@ export class Resend {
       signal: scope.signal,
       owner: scope.owner,
     });
-    // Covers the text, and the bytes that are decoded from it.
+    // Reserve memory for the records' text, and as much again for the bytes that are decoded from it.
     const reservedBytes = 2 * foundLengthOf(parts);
     await scope.reserveSoon(reservedBytes);
     const pending = parts.flatMap(({ partition, found }) => found.map((record) => ({ ...record, partition })));
@@ -155,7 +158,10 @@ export class Resend {
     }
   }
 
-  /** Moves each partition past what the step has handled. `unsent` is in offset order for each partition. */
+  /**
+   * Updates each partition's remaining range after a step, so that it starts at the first record that was not sent or not
+   * scanned. `unsent` is in offset order for each partition.
+   */
   #advance(parts: readonly SteppedPart[], unsent: readonly Match[]): void {
     const firstUnsent = new Map(unsent.toReversed().map(({ partition, offset }) => [partition, offset]));
     this.#remaining.clear();

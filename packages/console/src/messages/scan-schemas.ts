@@ -17,7 +17,10 @@ export type KnownSchemas = ReadonlyMap<string, RegisteredSchema | null>;
 /** Returns the data as JSON, or null if it does not match the schema. */
 export type DecodeFrame = (frame: SchemaFrame, schema: RegisteredSchema) => Uint8Array | null;
 
-/** The limit on lookups in one step, for keys and for values. Binary data can resemble any number of schema ids. */
+/**
+ * The maximum number of schemas that one step looks up for keys, and likewise for values. Without a limit, binary data that
+ * resembles the schema wire format could cause any number of lookups.
+ */
 const maxSchemasPerPart = 100;
 
 export class ScanSchemas {

@@ -90,7 +90,10 @@ export interface ScannedPart {
   readonly bytesPerOffset: number;
   /** The scanned records for which the expression has no result. */
   readonly unevaluated?: UnevaluatedOffsets;
-  /** The schemas that records named, and that the request lacks. Only the first part has them, for the whole scan. */
+  /**
+   * The schemas that scanned records refer to, but that the request did not supply. Only the first part has this field, which
+   * covers the whole scan.
+   */
   readonly missingSchemas?: readonly SchemaName[];
 }
 
@@ -106,7 +109,7 @@ const maxDecompressedPerScan = 32 * 1024 * 1024;
 const maxSearchedBytes = limitTable.httpDataBytes.value;
 const maxScannedHeaders = limitTable.httpRecordHeaders.value;
 const maxExtraText = 2 * 1024 * 1024;
-/** A record without a key, a value or headers. */
+/** The encoded size of the smallest record, which has no key, value or headers. */
 const minRecordBytes = 7;
 
 interface Batch {
@@ -160,7 +163,8 @@ export class Scanner {
     const parts = request.parts.map((part): ScannedPart => {
       const unevaluated: Scan['unevaluated'] = { offsets: [], reason: '' };
       const scanned = this.#scanPart(part, { request, search, expression, room, schemas, filterTime, rowTime, unevaluated });
-      // The filter looks ahead, so the last records that it examined may be scanned again.
+      // The filter may have examined records that are still in the remaining range. Leave those out, because the next scan
+      // reports them.
       const offsets = unevaluated.offsets.filter((offset) => offset < scanned.from || offset >= scanned.to);
       return offsets.length === 0 ? scanned : { ...scanned, unevaluated: { offsets, reason: unevaluated.reason } };
     });
@@ -230,7 +234,10 @@ interface Scan {
   readonly unevaluated: { readonly offsets: number[]; reason: string };
   readonly schemas: ScanSchemas | null;
   readonly filterTime: FilterTime;
-  /** Limits the time for CSV rows, which are decoded too. It is separate, so that a slow filter leaves time for its matches. */
+  /**
+   * The time limit for producing CSV rows, which also decodes records. It is separate from `filterTime`, so that a slow filter
+   * cannot use up the time for writing its matches.
+   */
   readonly rowTime: FilterTime;
   /** The remaining allowance of output characters and decompressed bytes. */
   readonly room: { text: number; inflatedBytes: number };
@@ -294,7 +301,10 @@ function scanBatch(
   return null;
 }
 
-/** Serializes a record, or returns '' if the form needs the whole record and cannot have it. */
+/**
+ * Serializes a record in the requested form. For the forms that hold a complete record, returns '' if the record is too large or
+ * its headers cannot be reproduced.
+ */
 function textOf(record: ConsumedRecord, cursor: RecordCursor, { request, schemas }: Scan): string {
   const { form, maxRecordText = Infinity } = request;
   if (form === 'message') return JSON.stringify(shownMessage(record));
@@ -302,7 +312,10 @@ function textOf(record: ConsumedRecord, cursor: RecordCursor, { request, schemas
   return wholeTextOf(form === 'csv' ? { ...record, ...schemas?.decoded(record) } : record, form, maxRecordText);
 }
 
-/** Reading a header's key replaces invalid UTF-8, which would change the record when it is sent again. */
+/**
+ * Whether all header keys are valid UTF-8. Decoding replaces invalid bytes, so a record with such a key would be altered by a
+ * resend.
+ */
 function hasExactHeaderKeys({ headers }: ConsumedRecord, { bytes, headersPosition, recordEnd }: RecordCursor): boolean {
   if (!headers.some(({ key }) => key.includes('\ufffd'))) return true;
   const reader = { bytes, position: headersPosition, end: recordEnd };
@@ -358,7 +371,8 @@ function matchesIn(batch: Batch, scan: Scan & { readonly part: ScanPart }, reque
     const scanned = eachCandidate(batch, scan, examine);
     return { matchPositions, matched, scanned, unexamined };
   }
-  // Records can only be walked forward, so the start and the ordinal of each candidate are collected first.
+  // A backward scan needs the last record first, but a batch can only be read forward. So collect each candidate's byte position
+  // and ordinal, and then visit them in reverse.
   const candidates = new Uint32Array(2 * Math.max(0, Math.min(header.recordsCount, Math.ceil(records.length / minRecordBytes))));
   let length = 0;
   const scanned = eachCandidate(batch, scan, ({ recordStart }, ordinal) => {
@@ -398,7 +412,10 @@ function timestampOf(header: Batch['header'], cursor: RecordCursor): number {
 /** Returns false to stop. `ordinal` is the number of records in the range before this one. */
 type VisitRecord = (cursor: RecordCursor, ordinal: number) => boolean;
 
-/** Visits the records in the range that a byte scan cannot rule out. Returns how many records of the range it passed. */
+/**
+ * Calls `visit` for each candidate: a record in the range that a search of the raw bytes cannot rule out. Returns the number of
+ * records in the range that were scanned, whether candidates or not.
+ */
 function eachCandidate(
   { header, records }: Batch,
   { search, part: { from, to }, schemas }: Scan & { readonly part: ScanPart },
@@ -406,7 +423,8 @@ function eachCandidate(
 ): number {
   const findCandidate = search?.candidatesIn(records) ?? null;
   let next = findCandidate?.(0) ?? 0;
-  // Fast path: most batches contain no candidate, so their records need not be decoded. Data with a schema can match without one.
+  // Fast path: if the raw bytes contain no possible match, as in most batches, the records need not be decoded. This does not
+  // apply with schemas, because decoded JSON can match even if the raw bytes do not.
   if (schemas === null && next < 0 && header.baseOffset >= from && header.lastOffset < to) return header.recordsCount;
   const cursor = new RecordCursor(records);
   const hasSchemaHeaders = schemas !== null && records.includes('_schema_id');

@@ -145,8 +145,8 @@ async function changePassword({ rights, withClient, clients, user: caller, body,
   const mechanisms = scramMechanismNames.filter((mechanism) => mechanism in user.mechanisms);
   // Never lower the iteration count, because that would make the password easier to brute-force.
   const given = { password, mechanisms, iterations: maxOf(Object.values(user.mechanisms), iterations) };
-  // Changing the caller's own password aborts this request after the first mechanism. The other mechanism and the response must
-  // therefore not depend on the request's scope.
+  // If users change their own password, updating the first SCRAM mechanism ends their session and aborts this request's scope. So
+  // use a client outside that scope and write the response directly, so that the second mechanism is updated too.
   await clients.with(caller, (cluster) => setPassword(cluster, name, given));
   writeJson(request, response, { status: 200, body: { name, mechanisms } satisfies UserRow });
   return responseSent;

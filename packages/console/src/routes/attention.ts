@@ -12,7 +12,9 @@ import { withDeadLetters } from './dead-letters.ts';
 
 const maxGroups = 5;
 const maxPartitions = 3;
-/** Counting a topic's dead letters takes several requests. */
+/**
+ * The maximum number of dead-letter topics that one request checks. Counting a topic's dead letters takes several Kafka requests.
+ */
 const maxCheckedTopics = 50;
 
 export const attentionRoutes: readonly Route[] = [
@@ -27,7 +29,10 @@ export const attentionRoutes: readonly Route[] = [
   },
 ];
 
-/** A consumer that crashes in a loop is a member only part of the time, so groups without members are named too. */
+/**
+ * Whether a group is making no progress. Groups without members count too, because a consumer that crashes in a loop is a member
+ * only part of the time.
+ */
 function isStalled({ warnings }: LagStatus): boolean {
   return warnings.includes('stuck') || warnings.includes('stopped');
 }
@@ -35,7 +40,8 @@ function isStalled({ warnings }: LagStatus): boolean {
 async function stalledGroupsOf({ stats, withClient }: Call, stuckAfterMs: number): Promise<Attention['stalledGroups']> {
   const lags = await withClient((cluster) => orUnknown(listGroupLags(cluster, { stuckAfterMs })));
   if (lags === null) return null;
-  // Abandoned groups have no members and have been stalled the longest, so they go last.
+  // List stuck groups, which have members, before stopped ones, and the most recent stalls first. Abandoned groups thus come
+  // last.
   const rankOf = ({ warnings }: LagStatus): number => (warnings.includes('stuck') ? 0 : 1);
   const stalled = [...lags.values()]
     .filter(isStalled)
@@ -68,7 +74,7 @@ async function deadLettersOf(call: Call): Promise<Omit<Attention, 'stalledGroups
     .filter((topic) => rights.on('TOPIC', topic, 'READ') && (stats.topics.totalsOf(topic).records > 0 || isOffline(topic)));
   const deadLetters: DeadLetterSummary[] = [];
   for (const topic of topics.slice(0, maxCheckedTopics)) {
-    // Requests for an offline partition would be retried until their deadline.
+    // Do not query a topic with an offline partition, because the requests would be retried until their deadline.
     const summary = isOffline(topic) ? null : await orUnknown(summaryOf(call, topic));
     if (summary?.count !== 0) deadLetters.push(summary ?? { topic, count: null, newestAt: null });
   }

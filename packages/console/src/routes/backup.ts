@@ -5,7 +5,7 @@ import type { Backup, RestorePoints } from '../contract.ts';
 import type { Call, Route } from '../http/call.ts';
 import { timeOf } from '../messages/query.ts';
 
-/** Each point costs a request to the store. */
+/** The number of restore points per page. It is small, because listing each point takes a request to the backup's store. */
 const pointsPerPage = 10;
 
 export const backupRoutes: readonly Route[] = [
@@ -18,7 +18,7 @@ async function listPoints({ host, query, scope, withClient }: Call): Promise<Res
   const at = query.get('at');
   if (at !== null && before !== Infinity) throw badRequest('at cannot be combined with before; remove one of them');
   const atMs = at === null ? null : timeOf(`@${at}`);
-  // This request also authorizes the user.
+  // `describeBackup` runs as the user, so it also checks that the user is authorized to list restore points.
   const { backupId, newestPoint } = await withClient(describeBackup);
   if (backupId === null) return { points: [], next: null };
   const newest = newestPoint?.point ?? Infinity;

@@ -37,7 +37,7 @@ async function topicHistory(call: Call): Promise<ChartHistory> {
   const { name, partitions } = topicOf(call);
   await stats.whenKnown();
   const incomplete = new Set<number>();
-  // Brokers that no longer have a replica may have led a partition earlier.
+  // Ask all brokers, because one that has no replica of the topic now may have led a partition earlier.
   const [traffic, lag] = await Promise.all([
     stats.chartsOf(host.cluster().brokers.keys(), name, isLong),
     withClient((cluster) => orUnknown(topicLagHistories(cluster, name, isLong, (id) => incomplete.add(id)))),

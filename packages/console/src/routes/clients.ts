@@ -6,7 +6,7 @@ import { badRequest, pageOf } from '@jackdaw/http';
 import type { ClientDetails, ClientPage } from '../contract.ts';
 import type { Route } from '../http/call.ts';
 
-/** Unknown values sort below zero. */
+/** The sort key for an unknown statistic, which places it below every known value. */
 const unknown = -1;
 const maxFilterLength = 2_000;
 
@@ -17,7 +17,7 @@ export const clientRoutes: readonly Route[] = [
     handle: async ({ withClient, query, scope }): Promise<ClientPage> => {
       const { clients, ...coverage } = await withClient((cluster) => listClients(cluster));
       const page = await pageOf({ query, scope }, clients, {
-        // The search covers the whole name.
+        // The search matches against this text, so it includes the user, address and software as well as the client id.
         nameOf: (client) => [client.clientId, client.user, client.address, softwareOf(client)].join(' '),
         sorts: {
           user: ({ user }) => user,

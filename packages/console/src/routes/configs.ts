@@ -16,7 +16,10 @@ export const configRoutes: readonly Route[] = [
   })),
 ];
 
-/** Throws 404 for a missing topic, which the Kafka client would retry until it times out. The broker rejects other users. */
+/**
+ * Returns the topic name from the path. Throws 404 if the topic does not exist, because the Kafka client would retry until it
+ * times out. An unauthorized user gets no 404, and is rejected by the broker instead.
+ */
 function topicNameOf({ host, rights, name }: Call): string {
   if (host.cluster().topicByName(name) !== null || !rights.on('TOPIC', name, 'DESCRIBE_CONFIGS')) return name;
   throw new ApiError(404, 'UNKNOWN_TOPIC_OR_PARTITION', `topic ${name} does not exist`);

@@ -13,7 +13,7 @@ const maxListed = 100;
 /** The maximum number of dead letters that one request covers. */
 const maxRedriven = 10_000;
 const maxBatchBytes = 2 * limitTable.httpDataBytes.value;
-/** Covers a page of dead letters, a page of their source, and the records being sent. */
+/** The memory to reserve for a request: a page of dead letters, a page of their source topic, and the records being sent. */
 const reservedBytes = 3 * maxBatchBytes;
 const wholeNumbers = { min: 0, max: Number.MAX_SAFE_INTEGER };
 
@@ -45,7 +45,7 @@ async function redriveSelection(call: Call): Promise<RedriveResult> {
       producers.send(topic.reader.cluster, record, { mayWrite: rights.on('TOPIC', record.topic, 'WRITE') });
     const options = { selection: ranges, allowedTopics, signal: scope.signal };
     const { targets, ...report } = await redrive(topic, { ...options, send: isOn(query, 'dryRun') ? null : send });
-    // A redrive that was stopped must not look complete.
+    // If the request was aborted, `redrive` returned a partial report. Throw instead of presenting it as complete.
     scope.signal.throwIfAborted();
     const readersOf = (name: string): string[] =>
       stats.topics.groupsOf(name).flatMap(({ id }) => (rights.on('GROUP', id, 'DESCRIBE') ? [id] : []));
@@ -84,7 +84,7 @@ function firstOffsets(all: readonly DeadLetterRange[], limit: number): { ranges:
   return { ranges, hasMore: room < 0 };
 }
 
-/** A redrive sends everything by default, so a misspelled field must not be ignored. */
+/** Parses an optional list field of the request body. Returns undefined if the field is absent, and throws if it is invalid. */
 function listIn<T>(fields: Fields, name: string, parse: (item: unknown) => T): T[] | undefined {
   const items = fields[name];
   if (items === undefined) return undefined;

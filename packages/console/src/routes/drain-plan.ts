@@ -1,6 +1,6 @@
 /**
- * Plans a drain from the broker's metadata and the console's statistics. A client of the user would miss the topics that the user
- * may not describe.
+ * Plans a drain from the broker's metadata and the console's statistics. It does not use the user's Kafka client, which would
+ * miss the topics that the user may not describe.
  */
 import { Slices } from '@jackdaw/base';
 import { partitionKey } from '@jackdaw/client';

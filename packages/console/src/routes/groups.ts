@@ -108,7 +108,8 @@ export const groupRoutes: readonly Route[] = [
 async function resetOffsets(call: Call): Promise<{ changes: OffsetChange[]; topicIds: Record<string, string | undefined> }> {
   const { withClient, body, name, query, rights } = call;
   const plan = plannerOf(fieldsOf(body), name);
-  // The coordinator checks the ACLs too, but not in a dry run, and it would still reset the topics that are allowed.
+  // Check the group and topic ACLs here, although the coordinator checks them too. A dry run never reaches its check, and if only
+  // some topics were denied, it would still reset the others.
   if (!rights.authorize('GROUP', name, 'READ'))
     throw new ApiError(403, 'GROUP_AUTHORIZATION_FAILED', `resetting offsets requires the READ operation on group ${name}`);
   return await withClient(async (cluster) => {
@@ -260,7 +261,8 @@ function offsetsOf({ topics, groups }: ClusterStats, { group, committed, cluster
   ]);
   return Array.from(all, ([key, { topic, partition }]) => {
     const offset = commits.get(key) ?? null;
-    // The committed offset may be newer than the leader's last reported end offset.
+    // The committed offset may be newer than the leader's last reported end offset, so the row's `end` is raised to at least that
+    // offset.
     const { start, end } = topics.partitionsOf(topic).get(partition) ?? { start: 0, end: offset ?? 0 };
     const lag = listed.offlineIn(topic).has(partition) ? null : Math.max(0, end - (offset ?? start));
     return {

@@ -42,7 +42,10 @@ interface Situation {
   readonly hasController: boolean;
 }
 
-/** The console shows warnings as degraded, because nothing automatic depends on its verdict. */
+/**
+ * Computes the health verdict and its reasons. Even a mere warning makes the verdict `degraded`, which is safe because the
+ * verdict is only displayed and triggers no automatic action.
+ */
 function healthOf({ counts, brokers, hasController }: Situation): { verdict: Verdict; reasons: string[] } {
   const findings = assessHealth({
     ...counts,

@@ -92,8 +92,8 @@ export function expectAuthorized({ rights }: Call, topic: string, operation: 'RE
 }
 
 /**
- * Only checks the permission and the query, and has no body unless there are warnings. A page that starts a tail also asks here,
- * because it cannot read a stream's error.
+ * Checks the permission and the query without reading any records. The response has a body only if there are warnings. A page
+ * whose tail has failed also calls this route, because a browser cannot read an event stream's error.
  */
 async function checkFilters(call: Call): Promise<FilterWarnings | undefined> {
   const { name: topic } = topicOf(call, call.name);

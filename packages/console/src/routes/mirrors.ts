@@ -170,7 +170,7 @@ async function promote(call: Call): Promise<{ topics: readonly string[]; warning
   }
   const options = { topics: named ?? undefined, codecs: call.host.codecs };
   const remarks = isNow ? [] : await call.withClient((cluster) => expectPromotable(cluster, mirror, options));
-  // The mirror may have created more topics during the verification.
+  // List the mirror's topics only after the verification, during which the mirror may have created more.
   const topics = [...new Set(named ?? topicsOf(call, mirror))];
   const outcomes = await call.withClient((cluster) =>
     alterMirrorTopics(cluster, mirror, isNow ? 'promoteNow' : 'promote', topics),

@@ -9,12 +9,15 @@ import type { Codecs } from '@jackdaw/protocol';
 /** How long the mirror gets to resolve differences by itself, such as a new topic. */
 const timeoutMs = 10_000;
 const retryMs = 1_000;
-/** Compacted topics are compared inside the broker, and within one HTTP request. Larger ones are left to the CLI. */
+/**
+ * The limits for comparing compacted topics with their source. The comparison runs inside the broker and within one HTTP request,
+ * so larger topics must be verified with the CLI.
+ */
 const scanLimits = { scanTimeoutMs: 20_000, keyLimits: { maxKeys: 50_000, maxBatchBytes: 8 * 1024 * 1024 } };
 
 /**
- * Throws if the promotion would lose something, and otherwise returns the warnings that the CLI prints. `topics` is undefined for
- * everything that the mirror selects.
+ * Throws if the promotion would lose something, and otherwise returns the warnings that the CLI prints. If `topics` is undefined,
+ * all topics that the mirror selects are verified.
  */
 export async function expectPromotable(
   cluster: Cluster,

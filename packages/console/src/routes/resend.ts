@@ -30,7 +30,7 @@ export const resendRoutes: readonly Route[] = [
 
 async function resend(call: Call): Promise<ResendResult> {
   const { body, host, logs, producers, scope, withClient } = call;
-  // Everything is sent by default, so an empty filter must not be ignored.
+  // Reject an empty filter. Ignoring it would resend every record, which the client probably did not intend.
   const empty = ['contains', 'where', 'match'].find((name) => call.query.get(name) === '');
   if (empty !== undefined) throw badRequest(`${empty} is empty; to send all records, leave it out`);
   const fields = fieldsOf(body);
@@ -67,7 +67,10 @@ async function resend(call: Call): Promise<ResendResult> {
   });
 }
 
-/** Returns the offsets to read, limited to those that exist now. Like a download, a query for the newest records covers all. */
+/**
+ * Returns the offset ranges to read, limited to the records that exist now. As in a download, a query for the newest records
+ * covers the whole log.
+ */
 async function currentRanges(
   cluster: Cluster,
   topic: TopicState,

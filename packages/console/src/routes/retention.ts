@@ -16,7 +16,7 @@ export function retentionText({ retentionMs, retentionBytes, isCompacting }: Top
     ...(retentionMs >= 0 ? [durationText(retentionMs)] : []),
     ...(retentionBytes >= 0 ? [sizeText(retentionBytes)] : []),
   ];
-  // Programs compare this field of the API with the exact text.
+  // Do not change the spelling `for ever`: API clients compare the field with this exact text.
   return parts.length === 0 ? 'for ever' : parts.join(', ');
 }
 

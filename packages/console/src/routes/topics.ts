@@ -22,7 +22,10 @@ import { visibleTopics } from './partitions.ts';
 const partitionCounts = { min: 1, max: 100_000 };
 const replicaCounts = { min: 1, max: 1_000 };
 
-/** A client may send back a record as it was listed, although only its partition and offset identify it. */
+/**
+ * The body fields accepted in a request about a pending record. Only the partition and offset identify the record. The other
+ * listed fields are allowed so that a client can send a record back as it received it.
+ */
 const pendingRecordFields = [
   'action',
   'topic',
@@ -215,7 +218,8 @@ async function detailOf(call: Call): Promise<TopicDetail> {
   await stats.whenListed();
   const known = stats.topics.partitionsOf(name);
   const lags = new VisibleLag(call);
-  // The records' headers show a reader what kind of topic it is anyway.
+  // Whether to reveal that this is a schedule or dead-letter topic. That comes from the topic's config, but READ is enough,
+  // because a user who can read the records can tell from their headers anyway.
   const showsKind = rights.on('TOPIC', name, 'DESCRIBE_CONFIGS') || rights.on('TOPIC', name, 'READ');
   return {
     ...rowOf(call, topic, lags),

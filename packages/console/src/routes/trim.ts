@@ -42,7 +42,7 @@ export const trimRoutes: readonly Route[] = [
 async function trimTopic(call: Call): Promise<{ partitions: TrimmedPartition[]; hasDelay: boolean; topicId: string }> {
   const state = topicOf(call, call.name);
   const { name: topic, id: topicId } = state;
-  // The leaders check this too, but a dry run would not reach that check.
+  // Check the DELETE permission here, although the partition leaders check it too, because a dry run never reaches their check.
   if (!call.rights.authorize('TOPIC', topic, 'DELETE'))
     throw new ApiError(403, 'TOPIC_AUTHORIZATION_FAILED', `deleting records requires the DELETE operation on topic ${topic}`);
   const fields = fieldsOf(call.body);

@@ -31,7 +31,10 @@ import { topicOf } from './topics.ts';
 
 const maxBatchBytes = 2 * limitTable.httpDataBytes.value;
 const maxRecordsBytes = limitTable.httpDataBytes.value / 2;
-/** Covers the batches at both ends of the records, the batch being read, and the records themselves. */
+/**
+ * The memory to reserve for a request: the batches that contain the first and the last record, the batch being read, and the
+ * records themselves.
+ */
 const reservedBytes = 3 * maxBatchBytes + maxRecordsBytes;
 /** Once decoding has added this much to a response, or taken this long, the remaining records are shown as bytes. */
 const maxDecodedLength = 4 * 1024 * 1024;
@@ -76,14 +79,15 @@ async function skip(call: Call): Promise<SkipResult> {
   const first = wholeOf(fields, 'first', wholeNumbers);
   const span = { first, last: wholeOf(fields, 'last', { ...wholeNumbers, min: first }) };
   const copyTo = optionalText(fields, 'copyTo');
-  // The coordinator checks this too, but only after the records have been copied.
+  // Check the group's ACL first. The coordinator checks it only at the offset commit, by which time the records have been copied.
   if (!rights.authorize('GROUP', groupId, 'READ'))
     throw new ApiError(403, 'GROUP_AUTHORIZATION_FAILED', `skipping records requires the READ operation on group ${groupId}`);
   const topicId = expectReadable(call, source);
   if ((optionalText(fields, 'topicId') ?? topicId) !== topicId)
     throw new ApiError(409, 'INCONSISTENT_TOPIC_ID', `${source.topic} has been recreated; nothing was skipped`);
   if (copyTo !== undefined) expectAuthorized(call, copyTo, 'WRITE');
-  // Two requests at once, as from a double click, would both find the records unread, and both copy them.
+  // Allow one skip at a time per group and partition. Two concurrent requests, as from a double click, would both find the
+  // records unread and both copy them.
   const key = JSON.stringify([groupId, topicId, source.partition]);
   if (runningSkips.has(key)) throw new ApiError(409, 'SKIP_IN_PROGRESS', 'another skip in this partition is still running');
   runningSkips.add(key);
@@ -105,7 +109,7 @@ async function skip(call: Call): Promise<SkipResult> {
   }
 }
 
-/** Returns the topic's id. */
+/** Throws unless the partition exists, has a leader and may be read by the user. Returns the topic's id. */
 function expectReadable(call: Call, { topic, partition }: TopicPartition): string {
   const { id, partitions } = topicOf(call, topic);
   expectAuthorized(call, topic, 'READ');

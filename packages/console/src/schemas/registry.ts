@@ -19,7 +19,7 @@ export async function callRegistry<Result>(
   if (schemas === null) throw notFound('this broker has no schema registry: schema.registry.port is not set');
   const { status, text } = await scope.receive(async (admit) => {
     const result = await schemas.ask({ method, url, body }, user, scope);
-    // Only a read may be repeated.
+    // If there is no memory for the response, discard it, so that the request is repeated later. That is safe only for a GET.
     if (method === 'GET' && !admit(result.text.length)) throw new ResponseDiscardedError(`no memory for ${url}`);
     return result;
   });

@@ -15,9 +15,9 @@ export interface ChartSources {
 const settlingMs = 35_000;
 
 /**
- * Sums traffic and sizes, and takes the highest lag. Steps without a sample are included with null values, so that they are drawn
- * as gaps. Brokers sample at different times, so a step that has just begun is omitted until all that have the previous step have
- * reported it.
+ * Merges the brokers' series: sums traffic and sizes, and takes the highest lag. Steps without a sample are included with null
+ * values, so that they are drawn as gaps. Brokers sample at different times, so a step that has just begun is omitted until every
+ * broker that reported the previous step has reported it too.
  */
 export function chartPoints({ traffic = [], lag = [] }: ChartSources, stepMs: number, nowMs: number): ChartPoint[] {
   const steps = new Map<number, Partial<Record<Field, number>>>();

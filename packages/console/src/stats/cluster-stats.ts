@@ -230,7 +230,8 @@ export class ClusterStats {
     const atMs = this.#options.clock.monotonicMs();
     const before = this.#brokers.get(id);
     this.#history.set(id, [...(this.#history.get(id) ?? []), ...stats.history].slice(-historyLength));
-    // Rates over a very short interval are noisy, and a page may have triggered this request right after a poll.
+    // Keep the previous rates if the last sample is very recent, as when a page triggers a request right after a poll. Rates over
+    // so short an interval would be noisy.
     if (before !== undefined && atMs - before.atMs < intervalMs / 2) return;
     const seconds = before === undefined ? 0 : (atMs - before.atMs) / 1_000;
     const last = this.#history.get(id)?.at(-1);
@@ -241,7 +242,8 @@ export class ClusterStats {
 
   async #takeLists(id: number, watched: Watched, { topics: ofLeader, groups, shares = [] }: BrokerStats): Promise<void> {
     const atMs = this.#options.clock.monotonicMs();
-    // A broker's first report is complete. Discard its older entries, because other brokers may lead those partitions now.
+    // The first report after connecting lists every partition that the broker leads. Discard what it reported earlier, because
+    // other brokers may lead those partitions now.
     if (watched.listedMs === null) this.#forgetLeadership(id);
     const seconds = watched.listedMs === null ? 0 : (atMs - watched.listedMs) / 1_000;
     const slices = new Slices('stats of topics and groups', this.#options);

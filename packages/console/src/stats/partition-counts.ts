@@ -107,7 +107,9 @@ export class PartitionCounts {
     return counted;
   }
 
-  /** Gives up if `min.insync.replicas` changes or the metadata image is replaced. */
+  /**
+   * Counts all partitions in time slices. Abandons the count if `min.insync.replicas` changes or the metadata image is replaced.
+   */
   async #countInSlices(): Promise<void> {
     const slices = new Slices('partitions for a page', this.#host);
     const counted = emptyCounts();

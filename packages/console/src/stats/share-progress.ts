@@ -15,7 +15,7 @@ export class ShareProgress {
     else ofBroker.set(id, topics);
   }
 
-  /** Returns the groups that the broker had reported. */
+  /** Discards a broker's reports, and returns the ids of the groups that they covered. */
   forget(brokerId: number): readonly string[] {
     const groups = [...(this.#reported.get(brokerId)?.keys() ?? [])];
     this.#reported.delete(brokerId);

@@ -84,8 +84,8 @@ export interface GroupStats {
     readonly partitions: readonly number[];
     readonly offsets: readonly number[];
     /**
-     * True if the group consumes the whole topic, so that unlisted partitions have no committed offset. Older brokers send
-     * false.
+     * True if the group consumes every partition of the topic. A partition that is not listed here then has no committed offset.
+     * Brokers of older releases send false.
      */
     readonly isWhole: boolean;
   }[];
@@ -94,7 +94,10 @@ export interface GroupStats {
 /** The progress of a share group whose state the broker stores. An empty topic list means that the group was deleted. */
 export interface ShareGroupStats {
   readonly id: string;
-  /** Each offset is the start offset plus the number of finished records after it. */
+  /**
+   * The group's position in each partition: the share partition's start offset, plus the number of records after it that are
+   * already finished.
+   */
   readonly topics: GroupStats['topics'];
 }
 

@@ -28,7 +28,10 @@ interface KnownPositions {
   /** Committed offsets by partition. */
   readonly offsets: ReadonlyMap<number, number>;
   readonly isWhole: boolean;
-  /** A share group skips records that retention has deleted, although its stored position moves only at its next fetch. */
+  /**
+   * True for a share group. Its lag excludes records that retention has deleted, because the group skips them, even though its
+   * stored position advances only at its next fetch.
+   */
   readonly isShare: boolean;
 }
 

@@ -14,7 +14,7 @@ export interface SeenEvents {
 export interface ClusterEvent {
   readonly kind: TimelineKind;
   readonly at: number;
-  /** Later than `at` if the event spans some time, such as a series of leader elections. */
+  /** When the event ended. It is later than `at` if the event spans some time, such as a series of leader elections. */
   readonly lastAt: number;
   /** Groups related events, for example `broker 2`. Empty for a standalone event. */
   readonly cause: string;

@@ -5,8 +5,8 @@
 import type { ClusterEvent } from './cluster-event.ts';
 
 /**
- * An incident is closed after this long without events. The first timeout applies while its cause is unresolved, the second
- * afterward.
+ * An incident is closed after this long without events. `unresolvedTimeoutMs` applies while its cause persists, and
+ * `resolvedTimeoutMs` afterward.
  */
 const unresolvedTimeoutMs = 5 * 60_000;
 const resolvedTimeoutMs = 10_000;

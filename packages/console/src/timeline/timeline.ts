@@ -47,7 +47,7 @@ export class Timeline {
   readonly #options: TimelineOptions;
   readonly #partitionHealth = new PartitionHealthTracker();
   #recorded: RecordedEvent[] = [];
-  /** Lower ids are reserved for earlier events that are imported later. */
+  /** The id of the next event. The ids up to `maxEvents` are reserved for older events imported from another broker. */
   #nextId = maxEvents + 1;
   #incidents = new Incidents();
   #brokers: ReadonlyMap<number, BrokerState> = new Map();

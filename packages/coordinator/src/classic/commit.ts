@@ -28,7 +28,8 @@ function validateCommitter(group: ClassicGroupView, committer: Committer): Error
   if (error !== ErrorCode.NONE) return error;
   if (generationId !== group.generationId) sometimes('groups: commit of an old generation rejected');
   if (generationId !== group.generationId) return ErrorCode.ILLEGAL_GENERATION;
-  // The member has not received this generation's assignment yet, so its commit must be for an older one.
+  // Reject a non-transactional commit during CompletingRebalance. The member has not received this generation's assignment yet,
+  // so the offsets must be for an older assignment.
   if (isTransactional || group.state !== 'CompletingRebalance') return ErrorCode.NONE;
   sometimes('groups: commit during a rebalance rejected');
   return ErrorCode.REBALANCE_IN_PROGRESS;

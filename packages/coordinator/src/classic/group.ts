@@ -52,7 +52,10 @@ export class ClassicGroup implements Group {
   readonly pendingMembers = new Map<string, Deadline>();
   /** The members of this generation that have not sent SyncGroup yet. */
   readonly pendingSync = new Set<string>();
-  /** Null if unknown, because the members are not consumers or a subscription is malformed. */
+  /**
+   * The topics that the members subscribe to. Null if they are unknown, because the members are not consumers or a subscription
+   * is malformed.
+   */
   subscribedTopics: ReadonlySet<string> | null = null;
   lastSubscribedTopics: Set<string> | null = null;
   /** Whether a member has joined since the initial rebalance delay was last extended. */

@@ -51,7 +51,7 @@ function validateJoin(state: ShardState, request: JoinGroupRequest): ErrorCode {
     sometimes('groups: member of a group that is not there');
     return ErrorCode.UNKNOWN_MEMBER_ID;
   }
-  // A new group needs an append.
+  // Creating a group requires an append, so make the client retry if too many appends are pending.
   return state.appends.size >= maxPendingAppends ? ErrorCode.COORDINATOR_LOAD_IN_PROGRESS : ErrorCode.NONE;
 }
 
@@ -91,7 +91,8 @@ function joinNewGroup(state: ShardState, replaced: Group | null, call: JoinCall)
     record: newGroupRecord(group),
     replaced,
     onDone: (error) => {
-      // A group without a record would not survive a coordinator move, so drop it and let the client retry.
+      // If the new group's first record could not be written, drop the group and let the client retry. Without a record, the
+      // group would not survive a coordinator move.
       if (error === ErrorCode.NONE || group.isCommitted) return;
       sometimes('groups: new group given up because its record was rejected');
       dropGroup(state, group, error);
@@ -176,7 +177,7 @@ interface NewMember {
 
 function joinAsPendingMember(state: ShardState, group: ClassicGroup, call: JoinCall): void {
   const { memberId, groupInstanceId } = call.request;
-  // Pending ids are given to dynamic members only.
+  // Only dynamic members receive pending member ids, so reject a static member that presents one.
   if (groupInstanceId === null) {
     sometimes('groups: member comes with the id that it was given');
     addMember(state, group, { call, memberId });

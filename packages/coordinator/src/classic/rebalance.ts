@@ -90,7 +90,10 @@ export function completeJoin(state: ShardState, group: ClassicGroup): void {
   else respondToJoins(state, group);
 }
 
-/** A failed write needs no rollback: the next coordinator loads the previous generation, whose members then time out. */
+/**
+ * Writes the group's record after its last member has gone. A failed write needs no rollback: the next coordinator loads the
+ * previous generation, whose members then time out.
+ */
 function writeEmptyGeneration(state: ShardState, group: ClassicGroup): void {
   sometimes('groups: last member is gone');
   state.onEvent({ kind: 'group-empty', groupId: group.groupId, generationId: group.generationId });

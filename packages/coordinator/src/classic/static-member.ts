@@ -38,7 +38,8 @@ export function replaceStaticMember(state: ShardState, group: ClassicGroup, repl
   else sometimes('groups: static member replaced');
   const reason = reasonOf(call.request, `static member ${groupInstanceId} rejoined as ${newMemberId}`);
   if (group.state === 'CompletingRebalance') {
-    // The leader may be computing an assignment for the old member id, which would leave the new one with nothing.
+    // Start a new rebalance. The leader may be computing an assignment for the old member id, which would give the new id no
+    // partitions.
     prepareRebalance(state, group, reason);
   } else if (group.state !== 'Stable') {
     maybeCompleteJoin(state, group);
@@ -70,7 +71,7 @@ function writeReplacement(state: ShardState, group: ClassicGroup, replacement: W
     group,
     record: groupMetadataRecord(group, assignments),
     onDone: (error) => {
-      // During the write, the member may have been replaced again or may have received a newer generation.
+      // Do nothing if, during the write, the member was replaced again or its JoinGroup was answered with a newer generation.
       if (member.awaitingJoin === null || group.members.get(member.memberId) !== member) return;
       // If a rebalance has begun, keep the new id and respond with the next generation. Reverting to the old member could leave
       // the group without a common protocol.

@@ -123,7 +123,7 @@ function buildResponse(state: ShardState, group: ConsumerGroup, params: Response
   const { matchers } = group.extension;
   const isMatching = matchers.size > 0 && [...matchers.values()].some(({ isIdle }) => !isIdle);
   const isWaiting = memberState === 'unreleased' || isMatching;
-  // A full request gets the full assignment in response.
+  // A member sends all its fields when it joins or after an error. It then gets its assignment even if that has not changed.
   const isFullRequest =
     request.memberEpoch === joinEpoch ||
     (request.rebalanceTimeoutMs !== -1 &&
@@ -147,7 +147,8 @@ function leave(state: ShardState, group: ConsumerGroup, call: HeartbeatCall): vo
   }
   const change = new GroupChange(group);
   const { progress } = member;
-  // Reset the assignment epochs, so that the returning process can commit from its first epoch.
+  // Reset each partition's assignment epoch to 0. The restarted member that takes over this instance id can then commit offsets
+  // for the partitions with any member epoch (KIP-1251).
   const assigned = new Map(
     Array.from(progress.assigned, ([topicId, partitions]) => [topicId, new Map([...partitions.keys()].map((id) => [id, 0]))]),
   );

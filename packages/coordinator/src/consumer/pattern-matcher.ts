@@ -10,18 +10,21 @@ import { compilePattern, type SubscriptionPattern } from './subscription-pattern
 /** The matching budget of one uninterrupted call, which takes a few milliseconds. */
 export const maxStepsPerCall = 100_000;
 
-/** Undefined if the client may describe every topic. */
+/** Checks whether the client may describe a topic. Undefined if the client may describe every topic. */
 export type MayRead = ((topic: string) => boolean) | undefined;
 
 interface Scan {
   readonly mayRead: MayRead;
   readonly remaining: string[];
   readonly matched: string[];
-  /** The match of the last topic in `remaining`, if it was interrupted. */
+  /** The interrupted match against the last topic in `remaining`, which the next call resumes. Null if there is none. */
   pending: PendingMatch | null;
 }
 
-/** The cost of an ACL check and a cache lookup for one topic, and of compiling one step of a pattern, in matching steps. */
+/**
+ * Costs that are charged to the matching budget, in steps. `topicSteps` is for one topic's ACL check and cache lookup, and
+ * `compileSteps` is for compiling one unit of a pattern's size.
+ */
 const topicSteps = 50;
 const compileSteps = 100;
 const bytesPerTopic = 60;
@@ -31,7 +34,10 @@ export class PatternMatcher {
   readonly #text: string;
   #pattern: SubscriptionPattern | null;
   readonly #cache = new Map<string, boolean>();
-  /** A scan that starts after the current one. Restarting instead would never finish while topics keep changing. */
+  /**
+   * A requested scan, which starts once the current scan has finished. If each request restarted the scan, none would finish
+   * while topics keep changing.
+   */
   #requested: { readonly mayRead: MayRead } | null = null;
   #scan: Scan | null = null;
   #result: string[] | null = null;
@@ -106,13 +112,13 @@ export class PatternMatcher {
     return scan;
   }
 
-  /** Returns null if the budget ran out first. */
+  /** Returns whether the topic matches the pattern, or null if the budget ran out before the match finished. */
   #matches(scan: Scan, topic: string, budget: StepBudget): boolean | null {
     const cached = this.#cache.get(topic);
     if (cached !== undefined) return cached;
     if (this.#pattern === null) {
       const compiled = compilePattern(this.#text);
-      // Another release may have accepted a pattern that this one does not.
+      // A stored pattern may have been accepted by another release, but fail to compile in this one. It then matches no topics.
       this.#pattern = 'error' in compiled ? matchesNothing : compiled;
       budget.steps -= compileSteps * Math.max(this.#pattern.size, this.#text.length);
     }

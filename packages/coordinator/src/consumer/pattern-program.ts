@@ -29,7 +29,10 @@ const ops = { fork: 1, capture: 3, assertion: 4, match: 6, skip: 7, firstCharact
 const assertions = { lineStart: 1, lineEnd: 2, textStart: 4, textEnd: 8, wordBoundary: 16, noWordBoundary: 32 };
 const noCharacter = -1;
 const newline = 10;
-/** Larger character classes are shared only if they come from the same place in the pattern. */
+/**
+ * Equal character classes are stored only once. Classes with up to this many runes are compared by content. Larger ones are
+ * compared by array identity, which detects only the repetitions of a single class in the pattern.
+ */
 const maxComparedRunes = 8;
 const bytesPerInstruction = 25;
 const bytesPerClass = 300;
@@ -42,13 +45,16 @@ export class PatternProgram {
   /** A fork's second branch, an assertion's conditions, or a character's index in `#classes`. */
   readonly #args: Int32Array;
   readonly #classes: Instruction[] = [];
-  /** An instruction that has the current mark was already visited at this position. */
+  /**
+   * For each instruction, the value of `#mark` when it was last visited. `#mark` increases with each character, so equality means
+   * that the instruction has already been visited for the current character.
+   */
   readonly #marks: Float64Array;
   #mark = 0;
 
   /** Throws an `RE2JSSyntaxException` if the pattern is invalid. */
   constructor(text: string) {
-    // Unlike `RE2JS.compile`, a set skips the optimizations, which can take a second for a short pattern.
+    // Compile through an `RE2Set` instead of `RE2JS.compile`, whose optimizations can take a second even for a short pattern.
     const set = new RE2Set(RE2Set.ANCHOR_BOTH);
     set.add(text);
     set.compile();
@@ -95,7 +101,11 @@ export class PatternProgram {
     };
   }
 
-  /** Empties `pending`, and returns the instructions that follow `character`. At the end of the text, it returns the matches. */
+  /**
+   * Consumes one character: runs the instructions in `pending`, which is emptied, and returns those to run for the next
+   * character. At the end of the text, it returns the match instructions that were reached. `holding` has a bit for each
+   * assertion that is true at this position.
+   */
   #read(pending: number[], character: number, holding: number, budget: StepBudget): number[] {
     const mark = ++this.#mark;
     const reached: number[] = [];

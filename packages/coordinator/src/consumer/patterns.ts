@@ -64,7 +64,8 @@ export function updatePatternMatches(
     if (isOutdated || (before === undefined && matcher.isIdle)) {
       const error = matcher.tryReserve((topicCount ??= [...state.topics.topicNames()].length), tryGrow);
       if (error === null) matcher.requestScan(mayRead);
-      // A rescan is skipped instead, so that the creation of an unrelated topic cannot fail a running consumer.
+      // Without memory for the scan, fail only if the pattern has never been matched. A rescan is just skipped, so that creating
+      // an unrelated topic cannot fail a running consumer.
       else if (before === undefined) throw new GroupLimitError(error, memoryFullError);
     }
     matcher.advance(state.topics, budget);
@@ -101,7 +102,7 @@ export function continueMatching(state: ShardState, groupId: string): boolean {
   return false;
 }
 
-/** Leaves out the patterns whose last subscriber has left. */
+/** Yields the group's matchers that are still scanning, except for patterns that no member subscribes to any longer. */
 function* busyMatchers(state: ShardState, groupId: string): Generator<PatternMatcher, void> {
   const group = state.groups.get(groupId);
   if (!isConsumerGroup(group)) return;

@@ -34,7 +34,8 @@ function step(progress: MemberProgress, goal: Goal): MemberProgress {
       break;
     case 'unrevoked':
       if (!ownsAnyOf(goal.owned, progress.revoking)) return advance(progress, goal);
-      // The member may keep an unrevoked partition if the target has assigned it back.
+      // The member has not revoked its partitions yet. Treat them as still assigned, so that it keeps any that the target has
+      // since given back to it.
       return advance({ ...progress, assigned: union(progress.assigned, progress.revoking) }, goal);
     case 'unreleased':
       return advance(progress, goal);

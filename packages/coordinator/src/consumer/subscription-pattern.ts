@@ -9,11 +9,14 @@ import { RE2JSSyntaxException } from 're2js';
 import { PatternProgram, type PendingMatch } from './pattern-program.ts';
 
 const maxLength = limitTable.patternLength.value;
-/** How much repetitions may add to a pattern's size, and what its classes may cost. More takes too long to compile. */
+/**
+ * The limit on how much counted repetitions may add to a pattern's size, and on the estimated cost of building its character
+ * classes. A pattern beyond it would take too long to compile.
+ */
 const maxExpansion = 10_000;
 
 export interface SubscriptionPattern {
-  /** Matching takes up to this many steps for each character of a name. */
+  /** The size of the compiled pattern. Matching takes up to this many steps for each character of a topic name. */
   readonly size: number;
   /** Estimated memory. */
   readonly sizeBytes: number;
@@ -22,7 +25,10 @@ export interface SubscriptionPattern {
 
 type Compiled = SubscriptionPattern | { readonly error: string };
 
-/** A heartbeat validates its pattern and then matches it, which would otherwise compile it twice. */
+/**
+ * Caches the most recently compiled pattern. A heartbeat validates its pattern and then matches it, which would otherwise compile
+ * it twice.
+ */
 let latest: { readonly text: string; readonly compiled: Compiled } | null = null;
 
 /** Compiles a pattern. An error is a sentence fragment with no final period. */
@@ -50,7 +56,10 @@ function compile(text: string): Compiled {
   }
 }
 
-/** Closing brackets are optional, so that the rest of the text is not scanned again for each unclosed one. */
+/**
+ * Matches one token of an RE2 pattern. Closing brackets are optional, so that an unclosed bracket does not cause the rest of the
+ * text to be scanned repeatedly.
+ */
 const token = new RegExp(
   [
     String.raw`\\Q(?:[^\\]|\\(?!E))*(?:\\E)?`,
@@ -64,7 +73,10 @@ const token = new RegExp(
   ].join('|'),
   'gu',
 );
-/** Quantifiers, flags and empty quotes. A repetition after one of them applies to the element before it. */
+/**
+ * Matches the tokens that cannot be repeated themselves: quantifiers, flag groups and empty quotes. A counted repetition after
+ * such a token applies to the element before the token.
+ */
 const nonElement = /^(?:[*+?]|\(\?[a-zA-Z-]*\)|\\Q\\E)$/;
 
 /** Estimates the compiled pattern's size. The result for an invalid pattern is arbitrary, but the compiler rejects it anyway. */
@@ -96,16 +108,16 @@ function sizeOfToken(part: string): number {
 }
 
 /**
- * Estimates the work of building the character classes, in microseconds. Each is built once, however often it is repeated. The
- * estimate does not depend on telling where a class ends.
+ * Estimates the time to build the pattern's character classes, in microseconds. Each class is built once, however often it is
+ * repeated. The estimate counts expensive constructs anywhere in the text, so it does not rely on finding where each class ends.
  */
 function parsingCost(text: string): number {
   const count = (part: RegExp): number => text.match(part)?.length ?? 0;
   const unicodeClasses = count(/\\p/giu);
-  // For each of these, the parser searches the rest of the pattern for the end of a POSIX class.
+  // For each `[:` that does not start a POSIX class, the parser searches the rest of the pattern for the closing `:]`.
   const unclosedClasses = count(/\[:(?!\^?[a-z]{1,6}:\])/gu);
   const cost = 250 * unicodeClasses + 20 * unclosedClasses;
   if (!/\(\?[a-zA-Z]*i/.test(text)) return cost;
-  // Ranges are case-folded one code point at a time.
+  // A case-insensitive pattern costs more, because the parser case-folds each range one code point at a time.
   return cost + 2_500 * count(/-(?:\\x\{|\\?\P{ASCII})/gu) + 10 * count(/\\w|\[:|-\\[x0-7]/giu);
 }

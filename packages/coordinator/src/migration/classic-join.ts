@@ -50,7 +50,8 @@ export function joinConsumerGroup(state: ShardState, group: ConsumerGroup, { cal
     join(state, group, { call: known, subscription });
     return;
   }
-  // This replaces the last member that uses the new protocol, so downgrade the group and then join it.
+  // This classic member takes over the instance id of the last member that uses the new protocol. Remove that member, which
+  // downgrades the group, and then join the classic group.
   removeMembers(state, group, {
     members: [holder],
     onDone: (appendError) => {
@@ -82,7 +83,8 @@ function validateJoin(state: ShardState, group: ConsumerGroup, { request, subscr
     ({ name }) => group.extension.classicProtocolCount(name) === group.extension.classicMemberCount,
   );
   if (protocolType !== consumerProtocolType || subscription === null || !isCommon) return ErrorCode.INCONSISTENT_GROUP_PROTOCOL;
-  // The member was removed without knowing it. This error makes it drop its partitions, which others may now own.
+  // An unknown member that still claims partitions was removed from the group without noticing. UNKNOWN_MEMBER_ID makes it drop
+  // those partitions, which other members may now own.
   const isExpelled = memberId !== '' && !group.members.has(memberId) && subscription.subscription.ownedPartitions.length > 0;
   if (isExpelled) return ErrorCode.UNKNOWN_MEMBER_ID;
   // A static member without a member id replaces the current holder of its instance id.

@@ -63,7 +63,8 @@ function syncError(group: ConsumerGroup, { profile, progress }: ConsumerMember, 
   const { protocolType, protocolName } = request;
   if (protocolType !== null && protocolType !== consumerProtocolType) return ErrorCode.INCONSISTENT_GROUP_PROTOCOL;
   if (protocolName !== null && protocolName !== profile.classic?.protocols[0]?.name) return ErrorCode.INCONSISTENT_GROUP_PROTOCOL;
-  // A member with partitions to revoke must receive this assignment first, and rejoins after revoking them.
+  // A member that is behind the target epoch must rejoin. The exception is a member with partitions to revoke: it needs this
+  // assignment to learn which ones, and rejoins after revoking them.
   const isBehind = group.targetEpoch > progress.memberEpoch && progress.state !== 'unrevoked';
   return isBehind ? ErrorCode.REBALANCE_IN_PROGRESS : ErrorCode.NONE;
 }
@@ -80,7 +81,8 @@ export function heartbeatToConsumerGroup(state: ShardState, group: ConsumerGroup
 
 function hasReasonToJoin(state: ShardState, group: ConsumerGroup, { memberId, progress, target }: ConsumerMember): boolean {
   if (progress.memberEpoch < group.targetEpoch || progress.state === 'unrevoked') return true;
-  // There may be no member of the new protocol left whose heartbeat would trigger the assignment.
+  // Make the member rejoin, because its JoinGroup triggers the new assignment. The group may have no member of the new protocol
+  // whose heartbeat would do so.
   if (isAssignmentDue(state, group) || haveTopicsChanged(state, group)) return true;
   if (progress.state !== 'unreleased') return false;
   for (const [topicId, partitions] of target) {

@@ -58,7 +58,8 @@ export function downgrade(
     records: [...group.tombstones(), ...classic.snapshotRecords()],
     onRejected: () => {
       isRejected = true;
-      // A late rejection means that leadership was lost, so fail the requests of members that have joined since.
+      // The log rejects an append that it had accepted only if leadership was lost. In that case, fail the requests of the
+      // members that have joined since. After an immediate rejection, restore the consumer group.
       if (isAccepted) classic.close(ErrorCode.NOT_COORDINATOR, state.wallMs);
       else if (state.groups.get(groupId) === classic) state.groups.set(groupId, group);
     },

@@ -69,7 +69,8 @@ export class GroupChange<S extends GroupSchema> {
     sometimes('groups: change of a modern group rolled back');
     for (const record of this.undo.toReversed()) this.group.set(record);
     this.group.forgetRemoved();
-    // The rolled-back change may have included a topic check or an assignment, so redo them.
+    // The rolled-back change may have included a check for topic changes or a new assignment. Reset their markers, so that both
+    // are redone.
     this.group.seenTopicsVersion = -1;
     this.group.assignedAtMs = null;
     this.group.extension.onRolledBack();
@@ -105,7 +106,8 @@ export function submitChange<S extends GroupSchema>(
     records,
     onRejected: () => {
       isRejected = true;
-      // A late rejection means that leadership was lost. Later changes depend on this one, so close the group.
+      // If later changes have been submitted, this rejection is not immediate, which means that leadership was lost. Those
+      // changes depend on this one, so close the group instead of rolling back.
       if (group.pendingChanges.at(-1) !== undo) return group.close();
       group.pendingChanges.pop();
       change.rollBack();

@@ -11,7 +11,7 @@ import { LoadOrder, loadRange, type Loads } from './load-order.ts';
 import { subscribersByTopic, type Subscribers } from './subscriptions.ts';
 import { keepUnchanged } from './unchanged.ts';
 
-/** Each pass over the topics roughly halves the imbalance. */
+/** The maximum number of balancing passes over the topics. Each pass roughly halves the imbalance. */
 const maxPasses = 16;
 const noOwner = -1;
 

@@ -73,7 +73,7 @@ function unownedPartitions(entries: readonly MemberEntry[], { topicIds, topics }
 interface Owned {
   readonly assignment: Partitions;
   readonly topicIds: ReadonlySet<string>;
-  /** Receives the partitions that exceed the quota. */
+  /** An output list, to which the partitions that exceed the member's quota are added. */
   readonly free: FreePartition[];
 }
 

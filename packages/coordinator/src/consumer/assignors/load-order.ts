@@ -13,11 +13,17 @@ export type Loads = Int32Array;
 export class LoadOrder {
   readonly #loads: Loads;
   readonly #order: Int32Array;
-  /** The receivers occupy the positions before this index. Each had `#receiverLoad` when the round began. */
+  /**
+   * The members in `#order` before this index are the ones that receive partitions. Each had the load `#receiverLoad` when the
+   * current round began.
+   */
   #receiversEnd = 0;
   #receiverLoad: number;
   #nextReceiver = 0;
-  /** The givers occupy the positions from this index up to `#giversEnd`. Members after that have nothing to give. */
+  /**
+   * The members in `#order` from this index up to `#giversEnd` are the ones that give up partitions. Members after `#giversEnd`
+   * have nothing to give.
+   */
   #giversStart: number;
   #giversEnd: number;
   #giverLoad: number;

@@ -4,7 +4,10 @@
 import type { MemberEntry } from './group-order.ts';
 import type { Partitions } from './input.ts';
 
-/** `assigned` holds each entry's new partitions, in the same order as `entries`. */
+/**
+ * Returns the new assignments by member id, reusing a member's existing map if its partitions are unchanged. `assigned` holds
+ * each entry's new partitions, in the same order as `entries`.
+ */
 export function keepUnchanged(entries: readonly MemberEntry[], assigned: readonly Partitions[]): Map<string, Partitions> {
   return new Map(
     entries.map(([memberId, { assignment }], index) => {
