@@ -85,7 +85,7 @@ function plainTerms(text: string): Term[] | ValidationError {
     if (unit === 'M') return `is ambiguous: M can mean minutes or months; write ${amount}m for minutes, or use days`;
     const name = unit.toLowerCase();
     if (!nanosPerUnit.has(name) && !calendarUnit.test(name)) return notADuration;
-    // Besides catching typos, this bounds the cost of parsing a duration.
+    // Rejecting a repeated unit catches typos. It also limits the number of terms, and so the cost of parsing a duration.
     if (terms.some(([, earlier]) => isSameUnit(earlier, name))) return `repeats the unit ${unit}; use each unit at most once`;
     terms.push([amount, name]);
     rest = rest.slice(matched.length);
@@ -102,7 +102,7 @@ function plainTerms(text: string): Term[] | ValidationError {
 
 function isSameUnit(one: string, other: string): boolean {
   const nanos = nanosPerUnit.get(one);
-  // Months and years have no length, and differ in their first letter.
+  // Months and years have no entry in `nanosPerUnit`, so they are told apart by their first letter.
   return nanos === nanosPerUnit.get(other) && (nanos !== undefined || one[0] === other[0]);
 }
 

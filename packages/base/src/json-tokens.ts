@@ -35,7 +35,7 @@ const escapes: ReadonlySet<number> = new Set(jsonSyntaxBytes('"\\/bfnrtu'));
 /** Returns one byte for each UTF-16 code unit, so that the tokenizer's positions are also positions in `text`. */
 export function jsonSyntaxBytes(text: string): Uint8Array {
   if (text.length >= minNativeLength) {
-    // The lengths are equal only if the text is ASCII.
+    // The UTF-8 bytes line up with the string's positions only if the text is ASCII, in which case both have the same length.
     const utf8 = utf8Encode(text);
     if (utf8.length === text.length) return utf8;
   }

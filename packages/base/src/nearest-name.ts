@@ -4,7 +4,7 @@
 
 /** Longer names get no suggestion. No known name is this long, and the limit bounds the work that a client can cause. */
 const maxComparedLength = 64;
-/** The number of unknown names in one request that are checked for typos, for the same reason. */
+/** The most unknown names in one request that are checked for typos. The limit bounds the work that a client can cause. */
 const maxComparedNames = 32;
 
 /** Returns the closest candidate by Levenshtein distance, or null if none is close enough. */

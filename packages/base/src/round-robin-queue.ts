@@ -40,7 +40,7 @@ export class RoundRobinQueue<K, T> {
     this.#size++;
   }
 
-  /** Adds an item in front of the first one of its key that it `precedes`, or else at the end. */
+  /** Inserts `item` before the first item of `key` for which `precedes` returns true, or at the end if there is none. */
   insert(key: K, item: T, precedes: (other: T) => boolean): void {
     const items = this.#byKey.get(key) ?? [];
     const index = items.findIndex(precedes);

@@ -25,7 +25,7 @@ export interface SliceOptions {
 export class Slices {
   /** Urgent tasks get every second turn, so that leader changes are not queued behind large listings or disk work. */
   readonly isUrgent: boolean;
-  /** Tasks with the same owner, such as the requests of one user, share one place in the round-robin order. */
+  /** The user that the task works for. Slices are scheduled round-robin by owner, so more tasks do not give a user more time. */
   readonly owner: string | undefined;
   readonly #work: string;
   readonly #clock: Clock;

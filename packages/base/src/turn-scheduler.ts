@@ -18,7 +18,10 @@ import { RoundRobinQueue } from './round-robin-queue.ts';
 
 /** With all lanes busy, a turn takes twice this long, which is within the goal of 20 ms. */
 const turnMs = 8;
-/** Node accepts one connection per turn, so turns are short while more may be waiting. */
+/**
+ * The shorter turn length that applies while clients are connecting, because Node accepts only one connection per event-loop
+ * turn.
+ */
 const acceptingTurnMs = 1;
 const maxStepsPerTurn = 64;
 const longOverrunMs = 100;
@@ -35,19 +38,19 @@ export type LaneName = 'request' | 'step' | 'slice' | 'urgent';
 export interface TurnWork {
   /** The user, or an object that identifies one of the broker's own tasks. Those tasks are never paused. */
   readonly owner: string | object;
-  /** Work runs before its owner's other work in the lane that has a lower priority. The default is 0. */
+  /** Orders one owner's work within a lane: a higher priority runs first. The default is 0. */
   readonly priority?: number;
   readonly run: () => void;
 }
 
-/** The simulator runs many event loops in one process. */
+/** One scheduler per event loop. It cannot be a singleton, because the simulator runs many event loops in one process. */
 const schedulers = new WeakMap<EventLoop['scheduler'], TurnScheduler>();
 
 export class TurnScheduler {
   readonly #loop: EventLoop;
   readonly #lanes = { request: new Lane(), step: new Lane(), slice: new Lane(), urgent: new Lane() };
   #deadlineMs = Number.NEGATIVE_INFINITY;
-  /** The deferred callbacks that remain of the current turn, or else of the next one. */
+  /** The number of deferred callbacks that have yet to run in the current turn or, between turns, in the next one. */
   #callbacks = 0;
   #turn: { readonly lengthMs: number; lane: LaneName } | null = null;
   /** The step or slice that the previous callback started. */
@@ -70,8 +73,9 @@ export class TurnScheduler {
   /**
    * Returns the time by which work that starts now should yield.
    *
-   * Observing every turn would be too costly, so an idle loop keeps an old deadline, which is renewed here. That happens at most
-   * once per turn, and not right after an overrun. Otherwise a chain of tasks, each with one long step, would never yield.
+   * Observing every event-loop turn would be too costly, so an idle loop keeps an outdated deadline, which this method renews. It
+   * does so at most once per turn, and not right after work has overrun the deadline. Without these restrictions, a chain of
+   * tasks with one long step each would never yield.
    */
   deadlineAt(nowMs: number): number {
     if (this.#hasRenewedDeadline || this.#turn !== null || nowMs < this.#deadlineMs + turnMs) return this.#deadlineMs;
@@ -84,8 +88,8 @@ export class TurnScheduler {
   }
 
   /**
-   * Whether a request may start now, which allocates nothing. If not, `resume` is called when it may. A request that `isLong` may
-   * take a whole turn, and waits with the slices.
+   * Returns true if a request may start now; this fast path allocates nothing. Otherwise queues the request and calls `resume`
+   * when it may start. A request that `isLong` may take a whole event-loop turn, so it always waits, in the `slice` lane.
    */
   mayBegin(owner: string, resume: () => void, isLong = false): boolean {
     const { request } = this.#lanes;
@@ -99,7 +103,9 @@ export class TurnScheduler {
     this.#pauseIfLong(this.#lanes.request, owner, this.#nowMs() - startMs);
   }
 
-  /** Each piece of work belongs to a connection or a task, so their limits bound the lanes. */
+  /**
+   * Queues work in a lane. Lanes need no size limit, because all work belongs to a connection or a task, and those are limited.
+   */
   enqueue(lane: LaneName, work: TurnWork): void {
     this.#lanes[lane].add(work);
     this.#scheduleTurn();
@@ -111,8 +117,8 @@ export class TurnScheduler {
   }
 
   /**
-   * Defers one callback for each step and one for a slice, because promise callbacks run between them and so can be timed. One
-   * more ends the turn.
+   * Schedules the next turn: one deferred callback for each step, one for a slice, and a last one that ends the turn. Separate
+   * callbacks let the scheduler time each step, because the step's promise callbacks run before the next deferred callback.
    */
   #scheduleTurn(): void {
     const { request, step } = this.#lanes;
@@ -167,7 +173,8 @@ export class TurnScheduler {
 
   #pauseIfLong(lane: Lane, owner: TurnWork['owner'], spentMs: number): void {
     const { scheduler } = this.#loop;
-    // A new HTTP request takes several steps under its address, behind those of all other clients of the same proxy.
+    // Steps pause their owner after a much shorter overrun. A new HTTP request runs several steps with its address as the owner,
+    // and each of them queues behind the steps of all other clients of the same proxy.
     const maxMs = lane === this.#lanes.step ? turnMs : longOverrunMs;
     if (spentMs <= maxMs || typeof owner !== 'string' || lane.isPaused(owner) || scheduler.setTimer === undefined) return;
     lane.pause(owner);

@@ -1,4 +1,7 @@
-/** The limits on topics and other metadata. The controller enforces the pools, with the defaults of its own memory. */
+/**
+ * The limits on topics and other metadata. The controller enforces the pools here, and derives their default sizes from its own
+ * memory.
+ */
 import { fixed, kibibyte, mebibyte, pool } from './limit.ts';
 
 export const clusterLimits = {
@@ -42,7 +45,7 @@ export const clusterLimits = {
     value: 32_767,
     exceeded: '`INVALID_CONFIG`',
   }),
-  /** A broker has the most configs, a few hundred. */
+  /** The resource with the most configs is a broker, which has a few hundred, so real requests stay far below this limit. */
   configsPerResource: fixed({
     what: 'configs of one resource in a request',
     unit: 'count',
@@ -56,7 +59,10 @@ export const clusterLimits = {
     value: 4 * mebibyte,
     exceeded: '`POLICY_VIOLATION`',
   }),
-  /** A filter with a principal or an exact name is compared only with their ACLs, so deleting ACLs by name stays far below. */
+  /**
+   * A filter that names a principal or an exact resource is compared only with the ACLs of that principal or resource. So a
+   * request that deletes ACLs by name stays far below this limit.
+   */
   aclComparisons: fixed({
     what: 'comparisons of a filter with an ACL in one DeleteAcls request',
     unit: 'count',

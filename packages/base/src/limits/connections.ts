@@ -1,7 +1,10 @@
 /** The limits on connections to the Kafka and HTTP ports. */
 import { ceiling, fixed, kafka, kibibyte, pool } from './limit.ts';
 
-/** An idle connection takes a few KiB. Kafka's default is no limit, so this one is above 15,000 at 1 GiB. */
+/**
+ * An idle connection takes a few KiB. Kafka has no limit by default, so this default is generous: over 15,000 with 1 GiB of
+ * memory.
+ */
 const defaultConnections = (memoryBytes: number): number => Math.max(10_000, memoryBytes / (64 * kibibyte));
 
 export const connectionLimits = {
@@ -19,7 +22,8 @@ export const connectionLimits = {
     key: 'max.connections.per.ip',
     exceeded: 'the new connection is closed',
   }),
-  // All clients behind a NAT gateway reconnect at once after a restart. The other half stays free for other addresses.
+  // One address may use half of the connections, because all clients behind a NAT gateway reconnect at once after a restart. The
+  // other half stays free for other addresses.
   loginsPerAddress: ceiling({
     what: 'unauthenticated connections from one address',
     unit: 'count',
@@ -58,7 +62,7 @@ export const connectionLimits = {
     value: 256,
     exceeded: 'status 503. Health probes and scrapers have 64 connections of their own',
   }),
-  // Browsers and common HTTP libraries do not pipeline requests.
+  // The limit can be low, because browsers and common HTTP libraries do not pipeline requests.
   pipelinedHttpRequests: fixed({
     what: 'pipelined HTTP requests that wait on one port',
     unit: 'count',

@@ -20,21 +20,24 @@ export const featureLimits = {
     value: 16 * mebibyte,
     exceeded: '`MESSAGE_TOO_LARGE`',
   }),
-  /** A UUID has 36 characters. */
+  /** Leaves ample room for a UUID, the usual `deliver-id`, which has 36 characters. */
   deliverIdLength: fixed({
     what: 'length of a `deliver-id`',
     unit: 'characters',
     value: 200,
     exceeded: '`INVALID_RECORD`',
   }),
-  /** Tracing and error context add a few dozen headers to a record. */
+  /** Far above real use: tracing and error context add only a few dozen headers to a record. */
   copiedHeaders: fixed({
     what: 'headers of a record that is scheduled or dead-lettered',
     unit: 'count',
     value: 10_000,
     exceeded: '`INVALID_RECORD` in a schedule or retry topic. A dead letter lacks the original headers',
   }),
-  /** This is eight times the default `max.message.bytes`, and matters only for a record that fits its target when compressed. */
+  /**
+   * Eight times the default `max.message.bytes`. Only a record that fits its target topic thanks to compression can reach this
+   * limit.
+   */
   copiedRecordBytes: fixed({
     what: "uncompressed size of a scheduled record, unless its target's `max.message.bytes` is higher",
     unit: 'bytes',
@@ -80,14 +83,20 @@ export const featureLimits = {
     exceeded: 'members get fewer records',
     isCommon: true,
   }),
-  /** A leader writes at most a few ranges for each record lock, and `__share_group_state` has 50 partitions. */
+  /**
+   * Far above real use: a share partition's leader writes at most a few offset ranges for each record lock, and the share
+   * partitions are spread over the 50 partitions of `__share_group_state`.
+   */
   storedShareStates: fixed({
     what: 'ranges stored for one share partition, and share partitions in one partition of `__share_group_state`',
     unit: 'count',
     value: 200_000,
     exceeded: '`POLICY_VIOLATION`',
   }),
-  /** A piece takes 200 bytes and holds up to 128 MiB, so a broker with 1 GiB can lead 65 TiB of tiered records. */
+  /**
+   * A manifest entry takes 200 bytes and describes a piece of up to 128 MiB in the object store. So a broker with 1 GiB of memory
+   * can lead 65 TiB of tiered records.
+   */
   tierManifests: pool({
     what: 'memory for the manifests of tiered partitions',
     unit: 'bytes',
@@ -96,7 +105,10 @@ export const featureLimits = {
     memory: 'heap',
     exceeded: 'the partitions with the most pieces stop uploading, and their local logs grow',
   }),
-  /** An extent takes 200 bytes and holds 4 to 16 MiB, so a broker with 1 GiB can lead a backup of 2 to 8 TiB. */
+  /**
+   * A catalog entry takes 200 bytes and describes an extent of 4 to 16 MiB of backed-up records. So a broker with 1 GiB of memory
+   * can lead a backup of 2 to 8 TiB.
+   */
   backupCatalog: pool({
     what: "memory for the backup's catalog",
     unit: 'bytes',
@@ -127,7 +139,10 @@ export const featureLimits = {
     value: 100,
     exceeded: '`POLICY_VIOLATION`',
   }),
-  /** This is 1,000 active groups with 50 partitions each on one coordinator. Empty groups get the room that they leave. */
+  /**
+   * Enough for 1,000 active groups with 50 partitions each on one coordinator. Empty groups are measured only if there is room
+   * left.
+   */
   lagPartitions: pool({
     what: 'partitions whose lag one coordinator measures',
     unit: 'count',

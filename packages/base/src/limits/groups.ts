@@ -15,7 +15,7 @@ export const groupLimits = {
       'Existing ones keep working, and may grow by another eighth of the limit',
     isCommon: true,
   }),
-  // Members beyond a group's partitions are idle, so this takes a group that reads more than 10,000 partitions, one per member.
+  // A group gains nothing from more members than partitions, so only a group that reads over 10,000 partitions can need more.
   groupMembers: ceiling({
     what: 'members of a group',
     unit: 'count',
@@ -24,8 +24,8 @@ export const groupLimits = {
     exceeded: "`GROUP_MAX_SIZE_REACHED`. Kafka's `group.max.size` and the like can set a lower limit",
     isCommon: true,
   }),
-  // Enough for a group that reads every partition of a cluster with 200,000. An offset counts once for each 256 characters of its
-  // group id, which its record repeats.
+  // Enough for a group that reads all partitions of a cluster with 200,000 partitions. Each offset's record repeats the group id,
+  // so an offset counts toward the limit once for every 256 characters of that id.
   groupOffsets: ceiling({
     what: 'partitions for which a group has committed offsets',
     unit: 'count',
@@ -47,21 +47,22 @@ export const groupLimits = {
     exceeded: '`INVALID_TRANSACTION_TIMEOUT`',
     isCommon: true,
   }),
-  // Generated ids are a name and a UUID. This many characters fit a record key in any encoding.
+  // Far above a generated id, which is a name and a UUID. An id of this length still fits in a record key, whatever its
+  // characters.
   groupIdLength: fixed({
     what: 'length of a group id or member id, except in a classic group',
     unit: 'characters',
     value: 10_000,
     exceeded: '`INVALID_REQUEST`',
   }),
-  // A client has one write in flight for each connection, and a partition has a fiftieth of the groups.
+  // Far above real use: a client has one write in flight per connection, and the groups are spread over 50 partitions.
   pendingGroupWrites: fixed({
     what: 'writes in flight to one partition of `__consumer_offsets`',
     unit: 'count',
     value: 20_000,
     exceeded: '`COORDINATOR_LOAD_IN_PROGRESS`, which clients retry',
   }),
-  // For example, 500 members that subscribe to 1,000 topics each.
+  // Enough for 500 members that subscribe to 1,000 topics each.
   classicGroupElements: fixed({
     what: 'topics and partitions in the subscriptions and assignments of a classic group',
     unit: 'count',
@@ -79,14 +80,14 @@ export const groupLimits = {
       '`INVALID_REGULAR_EXPRESSION`, or status 400. The same if counted repetitions add more than 10,000 characters, or if ' +
       'it has dozens of Unicode classes or several case-insensitive ranges beyond ASCII',
   }),
-  // For example, 1,000 members that match 5,000 topics each. A group whose members all have one subscription has no limit.
+  // Enough for 1,000 members that match 5,000 topics each. The limit does not apply if all members have the same subscription.
   patternMatches: fixed({
     what: 'topics that the regular expressions of a group with different subscriptions match, summed over its members',
     unit: 'count',
     value: 5_000_000,
     exceeded: '`GROUP_MAX_SIZE_REACHED`, also beyond a tenth as many summed over the different subscriptions',
   }),
-  // For example, 50 subtopologies of 300 partitions, with two standbys.
+  // Enough for 50 subtopologies of 300 partitions each, with two standby replicas per task.
   streamsTasks: ceiling({
     what: 'tasks of a streams group, including standbys',
     unit: 'count',
@@ -101,7 +102,7 @@ export const groupLimits = {
     value: mebibyte,
     exceeded: '`STREAMS_INVALID_TOPOLOGY`. With a larger description the application runs, but its processors are not shown',
   }),
-  // Each has source topics of its own, so this takes an application that reads 2,000 topics separately.
+  // Each subtopology has its own source topics, so only an application that reads over 2,000 topics separately needs more.
   streamsTopologyParts: fixed({
     what: 'subtopologies of a streams topology, or its co-partition groups',
     unit: 'count',

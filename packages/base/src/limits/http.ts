@@ -16,7 +16,7 @@ export const httpLimits = {
     exceeded: 'requests wait. A list may take half of it (status 400), and a produce request 3/8 at 1 KiB a record (status 413)',
     isCommon: true,
   }),
-  // This is a cache: a smaller one costs fetches, but no reader fails for it.
+  // Prefetched records are only a cache. A smaller pool causes more fetches, but makes no reader fail.
   prefetchMemory: pool({
     what: 'memory for the records that event streams and HTTP consumers fetch ahead',
     unit: 'bytes',
@@ -76,7 +76,8 @@ export const httpLimits = {
     value: 8 * mebibyte,
     exceeded: 'status 413, or error 42209 in the schema registry. A produce stream has no limit',
   }),
-  // An event's id has an offset for each partition, and must fit in the 32 KiB of headers with which a client resumes.
+  // The id of a server-sent event holds an offset for each partition. A client resumes by sending that id back, so it must fit in
+  // the 32 KiB limit on HTTP headers.
   streamPartitions: ceiling({
     what: 'partitions of an event stream',
     unit: 'count',
@@ -93,7 +94,7 @@ export const httpLimits = {
       'error 413 or 42203: use a Kafka client. A whole record or a batch of dead letters may be twice as large, ' +
       'and a record in a CSV download or a resend half as large',
   }),
-  // Tracing and CloudEvents add about ten headers to a record.
+  // Far above real use: tracing and CloudEvents add about ten headers to a record.
   httpRecordHeaders: fixed({
     what: 'headers of a record in the gateway or the console',
     unit: 'count',
@@ -121,7 +122,7 @@ export const httpLimits = {
     value: 1_000,
     exceeded: 'status 400, or the record does not match',
   }),
-  // Expressions are typed by hand.
+  // Filter expressions are typed by hand, so real ones are much shorter than this.
   expressionLength: fixed({
     what: 'length of a filter expression',
     unit: 'characters',

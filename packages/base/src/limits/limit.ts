@@ -32,7 +32,7 @@ interface AdjustableRow extends Row {
   readonly key: string;
   /** The default, or how it follows from the broker's memory. */
   readonly value: number | ((memoryBytes: number) => number);
-  /** Corrects the configured or default value for other configs. */
+  /** Adjusts the limit's configured or default value, where it depends on other broker configs. */
   readonly adjust?: (value: number, setting: SettingReader, defaultValue: number) => number;
 }
 
@@ -66,7 +66,10 @@ export const ceiling = (row: Omit<CeilingLimit, 'kind'>): CeilingLimit => ({ kin
 export const kafka = (row: Omit<KafkaLimit, 'kind'>): KafkaLimit => ({ kind: 'kafka', ...row });
 export const fixed = (row: Omit<FixedLimit, 'kind'>): FixedLimit => ({ kind: 'fixed', ...row });
 
-/** The broker's memory without what a small broker needs for the process itself. Some defaults are fractions of it. */
+/**
+ * The broker's memory, minus what the process itself needs if the broker has less than 4 GiB. Some default limits are fractions
+ * of this amount.
+ */
 export function divisibleMemory(memoryBytes: number): number {
   return memoryBytes >= 4096 * mebibyte ? memoryBytes : Math.max(memoryBytes / 2, memoryBytes - 512 * mebibyte);
 }

@@ -49,7 +49,10 @@ const peakWindowMs = 10 * 60_000;
 
 export class Limits {
   readonly memoryBytes: number;
-  /** The memory from which the defaults follow for things on the heap. They assume that the heap may take half of it. */
+  /**
+   * The memory size from which the default limits of heap objects are derived. Those defaults assume that the JavaScript heap may
+   * take half of this size.
+   */
   readonly memoryForHeapBytes: number;
   /** The memory that all pools share. */
   readonly totalBytes: number;
@@ -108,7 +111,10 @@ export class Limits {
     return state.ledger;
   }
 
-  /** Has `usage` call `measure`, for a limit whose usage is known elsewhere or is brought up to date on demand. */
+  /**
+   * Registers `measure` as the source of a limit's usage in `usage()`. For limits whose usage is tracked elsewhere or computed on
+   * demand.
+   */
   measureWith(name: AdjustableName, measure: () => number): void {
     this.#stateOf(name).measure = measure;
   }
@@ -116,7 +122,8 @@ export class Limits {
   /** Whether one request or object of this size is within the ceiling. Records the size for `usage`. */
   admits(name: CeilingName, amount: number): boolean {
     const state = this.#stateOf(name);
-    // Small amounts are common, and not worth reading the clock for.
+    // Update the recorded peak only for a new peak or a large amount. Small amounts are common, and not worth reading the clock
+    // for.
     if (amount > state.peak || amount > state.value / 16) {
       const nowMs = this.#options.clock.monotonicMs();
       if (amount >= state.peak || nowMs - state.peakMs >= peakWindowMs) [state.peak, state.peakMs] = [amount, nowMs];
@@ -130,7 +137,7 @@ export class Limits {
     const limit = ledger?.capacity ?? value;
     const used = amount ?? this.#usedOf(name);
     const cause = limit < value ? " while other pools use the rest of the broker's memory" : '';
-    // Rounded amounts could look equal.
+    // Print exact byte counts, because the usage and the limit could look equal after rounding.
     const exact = (count: number): string => (row.unit === 'bytes' ? `${count} bytes` : formatAmount(count, row.unit));
     return `${capitalized(row.what)}: ${exact(used)}, and the limit is ${exact(limit)}${cause}. Raise ${row.key} to allow more.`;
   }

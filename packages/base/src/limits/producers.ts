@@ -23,14 +23,15 @@ export const producerLimits = {
       'timestamp of its last record, but at least an hour remains',
     isCommon: true,
   }),
-  // Kafka keeps as many, and its clients allow an idempotent producer no more requests in flight.
+  // Kafka also remembers five batches per producer, and its clients allow an idempotent producer at most five requests in flight.
   batchesPerProducer: fixed({
     what: 'batches of an idempotent producer whose offsets a partition remembers',
     unit: 'count',
     value: 5,
     exceeded: 'a retry of an older one gets `DUPLICATE_SEQUENCE_NUMBER`, which clients treat as success',
   }),
-  // Enough for 2.2 million producers in one partition, and it fits in one message between brokers. Kafka sends none.
+  // Enough for 2.2 million producers in one partition, and small enough for one message between brokers. Kafka does not send
+  // producer state to a new replica at all.
   producerHandoverBytes: fixed({
     what: "state of producers whose records are deleted, as sent to a partition's new replica",
     unit: 'bytes',
@@ -44,14 +45,14 @@ export const producerLimits = {
     exceeded: '`KAFKA_STORAGE_ERROR` ([a full disk](../operate/operations.md#a-full-disk))',
     isCommon: true,
   }),
-  // A week of segments that roll every 10 minutes is 1,008.
+  // Enough for a week of segments that roll every 10 minutes (1,008 segments).
   smallSegmentsPerPartition: fixed({
     what: 'segments of a partition that still rolls segments below 1 MiB on time',
     unit: 'count',
     value: 2_000,
     exceeded: 'a small segment [rolls later](../operate/operations.md#small-segments), at least once a day',
   }),
-  // A week of daily segments in 14,000 partitions, which is nearly the default limit on replicas at 1 GiB.
+  // Enough for a week of daily segments in 14,000 partitions, which is nearly the default limit on replicas at 1 GiB.
   smallSegmentsPerBroker: fixed({
     what: 'segments of a broker that still rolls segments below 1 MiB on time',
     unit: 'count',

@@ -36,8 +36,9 @@ export const recordLimits = {
     isCommon: true,
   }),
   /**
-   * Readers such as compaction allocate an object for each, and 100 KB of compressed data can hold 50 million. An uncompressed
-   * batch of the default maximum size has at most 500,000, and librdkafka's `batch.num.messages` cannot exceed a million.
+   * Readers such as compaction allocate an object for each record and header, and 100 KB of compressed data can hold 50 million
+   * of them. Real batches fit: an uncompressed batch of the default maximum size has at most 500,000, and librdkafka's
+   * `batch.num.messages` cannot exceed a million.
    */
   recordsInBatch: fixed({
     what: 'records and headers in one batch',
@@ -45,7 +46,10 @@ export const recordLimits = {
     value: 1_000_000,
     exceeded: '`MESSAGE_TOO_LARGE`',
   }),
-  /** At the default limits, this leaves room for a full batch of the smallest records with a flush after each. */
+  /**
+   * A batch may have one compressed block for every this many bytes of the decompression limit. At the default limits, that
+   * allows a full batch of the smallest records from a compressor that flushes after each record.
+   */
   bytesPerBlock: fixed({
     what: 'part of `max.decompressed.message.bytes` that each compressed block or frame needs',
     unit: 'bytes',

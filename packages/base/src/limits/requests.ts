@@ -48,7 +48,10 @@ export const requestLimits = {
     value: (memory) => Math.min(Math.max(memory / 32, 128 * mebibyte), 1024 * mebibyte),
     exceeded: '`INVALID_REQUEST`',
   }),
-  /** Consumers ask for 1 MiB per partition by default, and get less at a time as the pool fills, so any number of them works. */
+  /**
+   * Consumers ask for 1 MiB per partition by default. As this pool fills, each fetch returns less data, so the pool does not
+   * limit the number of consumers.
+   */
   responseMemory: pool({
     what: 'memory for responses that clients have not read yet',
     unit: 'bytes',
@@ -78,8 +81,8 @@ export const requestLimits = {
     exceeded: 'the same as for too many elements',
   }),
   /**
-   * Handlers use such numbers as keys of a Set or Map, where a client could make them collide (see `NumberMap`). A valid request
-   * has at most a few broker ids or epochs of this size.
+   * Handlers use partition numbers, broker ids and epochs as keys of a Set or Map, where a client could choose large numbers
+   * whose hashes collide (see `NumberMap`). A valid request has at most a few numbers this large.
    */
   largeNumbers: fixed({
     what: 'different partition numbers, broker ids and epochs in a request that are below −1 or above 1,048,575',

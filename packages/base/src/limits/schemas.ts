@@ -26,7 +26,7 @@ export const schemaLimits = {
     exceeded: 'error 42209. The key allows up to 8 MiB',
     isCommon: true,
   }),
-  // A transitive check compares a schema with every version of its subject.
+  // The default is generous, because a transitive compatibility check compares a schema with every version of its subject.
   schemaWorkTime: ceiling({
     what: 'time to parse and compare the schemas of a request, or to convert one key or value',
     unit: 'ms',
@@ -34,7 +34,7 @@ export const schemaLimits = {
     value: 10_000,
     exceeded: 'error 50002, or status 503 in the gateway and the console',
   }),
-  // A generator that writes one file for each type needs a reference for each type of its model.
+  // The limit is high, because a schema generator that writes one file per type needs a reference for every type in its model.
   schemaReferences: fixed({
     what: 'references of a schema, direct or indirect',
     unit: 'count',
@@ -62,7 +62,8 @@ export const schemaLimits = {
     value: 500_000,
     exceeded: 'error 42201 or 42203. Two schemas count as incompatible, unless only their documentation differs',
   }),
-  // Generated code has a file for each type and a directory for each part, and file systems allow 255 characters for each.
+  // Real names are much shorter: code generators turn each part of a type's name into a file or directory name, which file
+  // systems limit to 255 characters.
   schemaNameLength: fixed({
     what: 'length of the full name of an Avro or Protobuf type',
     unit: 'characters',
@@ -76,7 +77,7 @@ export const schemaLimits = {
     value: 10_000,
     exceeded: 'error 42203 for the values that it applies to. With its repetitions written out, it may be 15 times as long',
   }),
-  // More than one for each byte of a record of Kafka's default maximum size.
+  // Allows more than one value per byte in a record of Kafka's default maximum size.
   recordValues: fixed({
     what: 'values in an Avro record or in the packed lists of a Protobuf record',
     unit: 'count',
@@ -90,7 +91,7 @@ export const schemaLimits = {
     value: 1_000,
     exceeded: 'error 42201 or 42203. An exponent may have 15 digits',
   }),
-  // A context usually stands for a team or an environment.
+  // Far above real use, because a schema context usually represents a team or an environment.
   schemaContexts: fixed({
     what: 'schema contexts that users without `ALTER_CONFIGS` on the cluster can create',
     unit: 'count',

@@ -13,7 +13,10 @@ export interface Lease {
   readonly amount: number;
   /** Returns false, and changes nothing, if the amount is not available or the lease has ended. */
   tryGrow(amount: number): boolean;
-  /** Grows the lease even beyond the capacity, for an amount that another rule has allowed. */
+  /**
+   * Grows the lease unconditionally, even beyond the budget's capacity. For an amount that the caller has admitted by some other
+   * check.
+   */
   overdraw(amount: number): void;
   /** Returns part of the lease to the budget. Does nothing once the lease has ended. */
   shrink(amount: number): void;

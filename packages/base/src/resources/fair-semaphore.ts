@@ -11,25 +11,27 @@ import { RoundRobinQueue } from '../round-robin-queue.ts';
 import { ledgerOf, type Ledger } from './ledger.ts';
 
 export interface SemaphoreOptions {
-  /** The last part of the capacity, which goes only to users who hold nothing. */
+  /** An amount of capacity that is held back for users who hold no permit yet. */
   readonly reserve?: number;
-  /** The most that one user may hold, unless it is a single request. */
+  /** The most that one user may hold. A user who holds nothing may exceed it with a single request. */
   readonly maxPerOwner?: number;
-  /** Beyond this many waiting requests, the user with the most loses the newest. */
+  /**
+   * The maximum number of waiting requests. Beyond it, the newest request of the user with the most waiting requests is denied.
+   */
   readonly maxWaiting?: number;
 }
 
 export interface PermitRequest {
   readonly owner: string;
-  /** Positive. More than the capacity is granted when nothing else is held. */
+  /** The amount to acquire, which must be positive. An amount above the capacity is granted once no other permit is held. */
   readonly amount: number;
-  /** What the user needs it for, such as a topic or a group. */
+  /** What the user needs the permit for, such as a topic or a group. A user's requests are granted round-robin by source. */
   readonly source?: string;
   readonly timeout?: { readonly timers: Timers; readonly ms: number };
 }
 
 export interface Permit {
-  /** Idempotent. */
+  /** Returns the permit's amount to the semaphore. Idempotent. */
   release(): void;
 }
 
@@ -45,7 +47,7 @@ interface Waiter {
 export class FairSemaphore {
   readonly ledger: Ledger;
   readonly #options: SemaphoreOptions;
-  /** By user, in the order of their next turn, and then by source. */
+  /** The waiting requests of each user, queued by source. The map is in the order in which the users are served. */
   readonly #waiting = new Map<string, RoundRobinQueue<string, Waiter>>();
   #waitingCount = 0;
   #isGranting = false;
@@ -77,7 +79,7 @@ export class FairSemaphore {
   }
 
   #grant(): void {
-    // A `settle` callback may acquire or release.
+    // Guard against re-entry: a `settle` callback may acquire or release a permit, which calls this method again.
     if (this.#isGranting) return;
     this.#isGranting = true;
     try {
@@ -102,7 +104,7 @@ export class FairSemaphore {
       const held = this.ledger.usedBy(owner);
       const free = this.ledger.free - amount;
       if (held > 0 && (free < reserve || held + amount > maxPerOwner)) continue;
-      // Later users wait too, or their smaller requests could starve this one.
+      // If this request does not fit, the users after it wait too. Otherwise their smaller requests could starve it.
       return this.ledger.used > 0 && free < 0 ? null : queue;
     }
     return null;

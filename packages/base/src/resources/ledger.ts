@@ -48,7 +48,10 @@ export class Ledger {
     return this.#usedByOwner.get(owner) ?? 0;
   }
 
-  /** The capacity divided among the owners that hold something, and `owner`. */
+  /**
+   * An equal share of the capacity: it is divided among the owners that hold something, counting `owner` even if it holds
+   * nothing.
+   */
   fairShareOf(owner: string): number {
     return this.capacity / (this.#usedByOwner.size + (this.#usedByOwner.has(owner) ? 0 : 1));
   }
@@ -79,7 +82,7 @@ export class Ledger {
   }
 }
 
-/** Lets a policy take either a pool's ledger or a fixed capacity. */
+/** Returns `source` if it is a ledger, or a new ledger with that capacity. A policy can thus be given either. */
 export function ledgerOf(source: Ledger | number): Ledger {
   return typeof source === 'number' ? new Ledger(source) : source;
 }

@@ -9,7 +9,10 @@ import { ledgerOf, noOwner, type Ledger } from './ledger.ts';
 
 /** A user who holds at most this fraction of the capacity may use the reserve. */
 const smallUserShare = 1 / 32;
-/** All such users together may hold this fraction of the capacity, however full the ledger is. */
+/**
+ * The reserve: the fraction of the capacity that small users (see `smallUserShare`) may hold together, even if the ledger is
+ * full.
+ */
 const reserveShare = 1 / 8;
 
 export class Quota {

@@ -31,7 +31,7 @@ const firstVersionWithLeaderHints = 16;
 export const readCommitted = 1;
 
 const readTopic = to('READ', 'TOPIC');
-/** The default of the tagged field, which the encoder omits. */
+/** The `divergingEpoch` of a partition whose log has not diverged. It is the tagged field's default, so the encoder omits it. */
 const noDivergence = { epoch: -1, endOffset: -1 };
 
 type PartitionResponse = FetchResponseDraft['responses'][number]['partitions'][number];
@@ -50,7 +50,10 @@ interface Fetch {
   readonly plan: FetchPlan;
 }
 
-/** Many topics allow huge batches and have none. Reserving for the largest would let only a few fetches read at a time. */
+/**
+ * The batch size for which a fetch reserves memory at first. Many topics allow huge batches but contain none, and reserving for
+ * the largest allowed size would let only a few fetches read at a time.
+ */
 const expectedBatchBytes = 2 * 1024 * 1024;
 
 export const fetchHandler = defineHandler({
@@ -98,7 +101,8 @@ async function tryFetch(
   const minBytes = Math.min(fetch.request.minBytes, maxResponseBytes(broker, fetch));
   const reads = await readWithinMemory(broker, fetch);
   if (fetch.context.connection.isClosed) sometimes('broker: fetch ended with its connection');
-  // A fetch that has nothing but downloads to offer waits for them, even if the client asked for no bytes or no wait.
+  // If all requested records are still being downloaded from the object store, wait for them, even if `minBytes` or `maxWaitMs`
+  // is 0.
   const isDownloading = awaitsDownload(reads);
   if (isEnough(reads, isDownloading ? Math.max(1, minBytes) : minBytes) || fetch.context.connection.isClosed) {
     return toResponse(broker, fetch, reads);
@@ -125,7 +129,10 @@ function awaitsDownload(reads: readonly Read[]): boolean {
   return isDownloading;
 }
 
-/** A client that sets no `minBytes`, such as the console, takes an empty response to mean that there are no records. */
+/**
+ * Turns a read whose download from the object store has not finished into a retriable error. A client that sets no `minBytes`,
+ * such as the console, would take an empty response to mean that there are no records.
+ */
 function failIfDownloading(one: Read): Read {
   return one.read.download === undefined ? one : { requested: one.requested, read: failed(ErrorCode.OFFSET_NOT_AVAILABLE) };
 }
@@ -155,7 +162,10 @@ function readWithinMemory(broker: BrokerServices, fetch: Fetch): Promise<Read[]>
   return withinMemory(broker, planned, (grant, batchBytes) => readAll(broker, fetch, grant, batchBytes));
 }
 
-/** Returns the size of the first batch instead of the reads if it exceeds both the grant and `batchBytes`. */
+/**
+ * Reads the fetch's partitions within the memory grant. If the first batch is larger than both the grant and `batchBytes`,
+ * returns that batch's size instead, so that the caller can retry with enough memory.
+ */
 async function readAll(
   broker: BrokerServices,
   { plan, request, context }: Fetch,
@@ -252,7 +262,7 @@ function waitForChange(broker: BrokerServices, { watches, leftMs, withDelayed, c
       void download?.whenReady?.then(finish);
     }
     connection.addCloseListener(finish);
-    // The listeners miss any change that happened between the read and their registration.
+    // Check the high watermarks once more, because the listeners miss a change between the read and their registration.
     if (
       watches.some(
         ({ replica, highWatermark }) => replica !== null && replica.bounds.highWatermarkFor(withDelayed) !== highWatermark,

@@ -45,7 +45,7 @@ const firstVersions: ReadonlyMap<number, number> = new Map<number, number>([
   [timestamps.earliestPendingUpload, 11],
 ]);
 const offsetNotAvailableVersion = 5;
-/** Stands for the client in requests from other brokers. */
+/** The placeholder client on whose behalf offsets are searched when the request comes from another broker. */
 const anyBroker: SearchClient = { owner: 'brokers', isClosed: false };
 
 type RequestedPartition = ListOffsetsRequest['topics'][number]['partitions'][number];
@@ -205,7 +205,8 @@ function lookUp(
   };
   const searchLocal = (maxBytes: number): Promise<SearchResult> => {
     if (timestamp !== timestamps.max) return reader.offsetForTimestamp(leader, timestamp, endOffset(), maxBytes);
-    // The largest timestamp in the log may belong to a hidden record. Topics that hide records use LogAppendTime.
+    // The largest timestamp in the log may belong to a record that consumers cannot see yet. Topics that hide records use
+    // LogAppendTime, so search by the append time of the last visible record instead.
     const hasHidden = bounds.canHideRecords && (bounds.visibleEndOffset ?? 0) < bounds.logEndOffset;
     return hasHidden ? reader.lastAppendTimeOffset(leader, endOffset(), maxBytes) : reader.maxTimestampOffset(leader, maxBytes);
   };

@@ -31,7 +31,7 @@ const describeTopic = to('DESCRIBE', 'TOPIC');
 const createTopic = to('CREATE', 'TOPIC');
 const createInCluster = to('CREATE', 'CLUSTER');
 
-/** Versions 10 and 11 have a topic id field, but must not use it. */
+/** The first Metadata version that may look up topics by id. Versions 10 and 11 have the field, but must not use it. */
 const firstVersionWithTopicIds = 12;
 
 type Topics = MetadataResponseDraft['topics'];

@@ -22,7 +22,10 @@ const describeTopic = to('DESCRIBE', 'TOPIC');
 const groupErrorVersion = 2;
 /** Each group may wait for its coordinator's pending writes, which takes memory. */
 const maxConcurrentGroups = 256;
-/** Idle offsets are packed, so the pool can hold far more than fit in a response. A response has what it could hold unpacked. */
+/**
+ * The memory of one unpacked offset. The coordinator packs the offsets of idle groups, so the `coordinatorState` pool can hold
+ * far more than fit in a response. A response is therefore limited to as many offsets as the pool could hold unpacked.
+ */
 const offsetBytes = 250;
 const minOffsetsPerResponse = 250_000;
 
@@ -60,7 +63,7 @@ async function fetchGroups(
   for (let start = 0; start < groups.length; start += maxConcurrentGroups) {
     if (slices?.isOver === true) await new Promise<void>(slices.next);
     const some = groups.slice(start, start + maxConcurrentGroups);
-    // The admin client retries these groups, and keeps the results for the others.
+    // The response is full, so the remaining groups get a retriable error. The admin client requests only those groups again.
     if (room <= 0)
       pushAll(
         results,

@@ -18,7 +18,10 @@ import { defineHandler, type ApiHandler } from './handler.ts';
 /** KIP-511: letters and digits, with dots and dashes inside. */
 const softwarePattern = /^[a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?$/;
 
-/** Advertised only while a client metrics subscription exists. They are always served, for clients that have seen them. */
+/**
+ * The client telemetry APIs, which are advertised only while a client metrics subscription exists. The broker always serves them,
+ * because a client may have seen them advertised earlier.
+ */
 const telemetryApis: ReadonlySet<number> = new Set([ApiKey.GetTelemetrySubscriptions, ApiKey.PushTelemetry]);
 
 const firstVersionWithSoftware = 3;

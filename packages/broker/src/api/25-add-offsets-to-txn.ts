@@ -20,7 +20,7 @@ export const addOffsetsToTxnHandler = defineHandler({
   handle: async (broker, { transactionalId, producerId, producerEpoch, groupId }, { version }) => {
     const shard = broker.transactions.shardOf(transactionalId);
     if (isError(shard)) return toResponse(shard);
-    // The offsets topic does not exist yet if no client has looked up a group coordinator.
+    // Create the offsets topic if it is missing, which is the case until some client has looked up a group coordinator.
     if (broker.groups.partitionOf(groupId) === null) await broker.topicCreation.create([offsetsTopic]);
     const partition = broker.groups.partitionOf(groupId);
     if (partition === null) return toResponse(ErrorCode.COORDINATOR_NOT_AVAILABLE);

@@ -84,7 +84,8 @@ async function maybeVerifyTransaction(
     });
     if (error !== ErrorCode.NONE) return error;
     if (!verification.isOver || producers.hasOpenTransaction(producerId, producerEpoch)) return ErrorCode.NONE;
-    // A marker was written during verification. It may belong to the previous transaction: see `transactions/first-batches.ts`.
+    // A transaction marker was written during the verification. It may belong to the previous transaction, so verify again if
+    // this version may add the partition, and fail otherwise (see `transactions/first-batches.ts`).
     if (!mayAdd) return ErrorCode.INVALID_TXN_STATE;
   }
 }

@@ -32,7 +32,7 @@ type ResultError = Pick<Result, 'errorCode' | 'errorMessage'>;
 
 const knownTypes: ReadonlySet<number> = new Set(Object.values(configResourceTypes));
 
-/** Any client may read these, as it may read the brokers' addresses, so that it can find the schema registry. */
+/** The broker configs with which a client finds the schema registry. Like the brokers' addresses, any client may read them. */
 const registryAddressKeys: ReadonlySet<string> = new Set(['schema.registry.port', 'schema.registry.security.protocol']);
 
 export const describeConfigsHandler = defineHandler({

@@ -102,7 +102,10 @@ async function topicsIn(
   return [...byTopic].map(([name, partitions]) => ({ name, partitions }));
 }
 
-/** Brokers and clients of release 0.3.0 read a mirror's progress here, because they lack DescribeMirrors. */
+/**
+ * A replica's mirror progress, for the DescribeLogDirs response. Brokers and clients of release 0.3.0 read it there, because they
+ * lack DescribeMirrors.
+ */
 function mirrorOf(broker: BrokerServices, replica: Partition): TopicResult['partitions'][number]['mirror'] {
   const progress = broker.features.mirrors.progressOf(replica);
   if (progress === null) return null;

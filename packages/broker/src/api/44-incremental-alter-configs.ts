@@ -70,7 +70,10 @@ function handleLocally(
   return wrongNode ?? alterLoggers(broker.loggers, resource.configs, { validateOnly });
 }
 
-/** Applies SET and DELETE. APPEND and SUBTRACT change only lists, and no list enables scheduling. */
+/**
+ * Returns a topic's overrides after the change, to check whether it disables scheduling. APPEND and SUBTRACT are ignored, because
+ * they change only list configs, and no list config affects scheduling.
+ */
 function overridesAfter(
   { configs }: IncrementalAlterConfigsRequest['resources'][number],
   before: ReadonlyMap<string, string | null>,

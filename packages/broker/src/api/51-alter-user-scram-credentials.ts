@@ -25,7 +25,8 @@ export const alterUserScramCredentialsHandler = defineHandler({
   handle: async (broker, request) => {
     const error = checkFeatureLevel(jackdawLevels.elasticAndSecure, broker.image(), 'changing users');
     if (error !== null) return errorResponse(request, error);
-    // The controller accepts no bootstrap users after a deletion, so register this broker's first.
+    // Once a user has been deleted, the controller no longer accepts users from static configuration. So register this broker's
+    // configured users before forwarding a deletion.
     if (request.deletions.length > 0) await broker.configuredUsers.importUsers();
     const response = await broker.controller.call(controllerApis.alterUserScramCredentials, request, controllerTimeoutMs(broker));
     const done = new Set(response.results.filter(({ errorCode }) => errorCode === ErrorCode.NONE).map(({ user }) => user));

@@ -20,7 +20,7 @@ export const updateFeaturesHandler = defineHandler({
   access: ({ requires }) => requires(to('ALTER', 'CLUSTER')),
   handle: async (broker, request, { version }) => {
     const [first] = request.featureUpdates;
-    // The last old broker may have been replaced a moment ago.
+    // The last broker of an old release may have just been upgraded, so wait briefly for this broker's metadata to show that.
     const isNew = (image: MetadataImage): boolean => brokerOfOldRelease(image) === null;
     await whenImageShows(broker, isNew, broker.clock.monotonicMs() + updateMs);
     const old = brokerOfOldRelease(broker.image());

@@ -53,7 +53,8 @@ async function listTransactions(
   if (transactionalIdPattern !== null && transactionalIdPattern !== '') {
     const options = { owner: connection.owner, isCancelled: () => connection.isClosed };
     const outcome = await broker.patterns.run(filterByIdPattern(transactionalIdPattern, matched), options);
-    // The response has no error message, so the client gets the code that makes it retry.
+    // The pattern could not be evaluated now. This response has no field for an explanation, so return an error that clients
+    // retry.
     if (outcome.kind !== 'done') return emptyResponse(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
     if (outcome.value === null) return emptyResponse(ErrorCode.INVALID_REGULAR_EXPRESSION);
     matched = outcome.value;

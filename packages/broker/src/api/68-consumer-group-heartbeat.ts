@@ -48,7 +48,7 @@ export const consumerGroupHeartbeatHandler = defineHandler({
       { owner: connection.owner, isCancelled: () => connection.isClosed },
     );
     if (outcome.kind === 'done') return outcome.value;
-    // Clients retry after this error without looking for another coordinator.
+    // The pattern scheduler did not run the heartbeat. Clients retry after this error without looking for another coordinator.
     return heartbeatError({ errorCode: ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, errorMessage: tooManyPatternsMessage });
   },
   errorResponse: (_request, error) => heartbeatError(error),
@@ -72,7 +72,7 @@ async function heartbeat(
   if (response.errorCode === ErrorCode.NONE && shard.isMatching(request.groupId)) {
     const { groupId } = request;
     const next = () => ({ done: !shard.continueMatching(groupId), value: undefined });
-    // If the queue is full, a later heartbeat tries again.
+    // Continue matching the group's regular expressions in the background. If the queue is full, a later heartbeat tries again.
     broker.patterns.runInBackground({ next }, connection.owner, groupId);
   }
   return response;

@@ -63,7 +63,7 @@ async function splitByAuthorization(
 function namesFrom(image: MetadataImage, { topics, cursor }: DescribeTopicPartitionsRequest): string[] | null {
   const requested = topics.length === 0 ? image.topicIdsByName.keys() : topics.map(({ name }) => name);
   const first = cursor?.topicName ?? '';
-  // Java and JavaScript both order strings by UTF-16 code unit.
+  // This gives the same order as Kafka, because Java and JavaScript both compare strings by UTF-16 code unit.
   const names = [...new Set(requested)].filter((name) => name >= first).toSorted((a, b) => (a < b ? -1 : 1));
   return topics.length > 0 && cursor !== null && !names.includes(first) ? null : names;
 }

@@ -11,7 +11,7 @@ import { checkVoterChangeSupported } from '../quorum/feature-level.ts';
 import { boundedTimeoutMs } from './image-waits.ts';
 import { changeVoter } from './voter-changes.ts';
 
-/** Added to the timeout, so that the leader times out first and can return the reason. */
+/** Added to the request's timeout when it is forwarded, so that the quorum leader times out first and can return the reason. */
 const graceMs = 1_000;
 
 export const addRaftVoterHandler = defineHandler({

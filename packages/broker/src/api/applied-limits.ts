@@ -1,4 +1,7 @@
-/** Makes DescribeConfigs show the value of a limit that applies. The synonyms still show what was set. */
+/**
+ * Makes DescribeConfigs report the effective value of a limit's config, which can differ from the configured one. The synonyms
+ * still show the configured value.
+ */
 import { adjustableNames, limitTable } from '@jackdaw/base';
 import { configSources, type ConfigEntry, type DescribedResource } from '@jackdaw/metadata';
 import type { BrokerServices } from './broker-services.ts';
@@ -13,11 +16,12 @@ export function withAppliedValue(
 ): ConfigEntry {
   if (type !== 'broker' && type !== 'topic') return entry;
   const limit = limitByKey.get(entry.name);
-  // Tools such as Terraform expect to read back the dynamic configs that they have set.
+  // A dynamic config is reported as it was set, because tools such as Terraform expect to read back what they wrote.
   if (limit !== undefined && entry.configSource !== configSources.dynamicBroker)
     return { ...entry, value: String(limits.valueOf(limit)) };
   if (!batchSizeKeys.has(entry.name)) return entry;
-  // As in Kafka, a value that only the size of a request keeps from applying is shown as it was set.
+  // Report the `batchBytes` ceiling if it is what really limits a batch. If `socket.request.max.bytes` is the lower limit, report
+  // the configured value, as Kafka does.
   const ceilingBytes = limits.valueOf('batchBytes');
   const isCapped = ceilingBytes < Math.min(Number(entry.value), config.view.number('socket.request.max.bytes'));
   return isCapped ? { ...entry, value: String(ceilingBytes) } : entry;

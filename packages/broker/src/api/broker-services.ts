@@ -55,7 +55,10 @@ export interface ReassignmentThrottle {
   readonly share: number | null;
 }
 
-/** The optional features, for the handlers of their own APIs. The core reaches them only as `BrokerFeature`. */
+/**
+ * The broker's optional features with their specific types, for the handlers of those features' APIs. The rest of the broker uses
+ * them only through the `BrokerFeature` interface.
+ */
 export type BrokerFeatures = {
   /** Delivers records to share group members. */
   readonly shares: ShareService;

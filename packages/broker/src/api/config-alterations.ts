@@ -77,7 +77,7 @@ export function rejectAlterations(resources: readonly AlteredResource[], error: 
   return resources.map((resource) => outcomeOf(resource, error));
 }
 
-/** A resource's configs are validated in one step. */
+/** The limit exists because all configs of a resource are validated in one step, without yielding to the event loop. */
 const maxConfigsPerResource = limitTable.configsPerResource.value;
 
 export function checkConfigCount({ length }: readonly unknown[]): ApiError | null {

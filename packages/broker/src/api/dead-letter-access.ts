@@ -1,8 +1,8 @@
 /**
  * Authorizes a change of a share group's dead-letter topic, on top of the ACL on the group.
  *
- * The broker writes dead letters with its own privileges. Kafka checks no ACL on the topic, so there any user who may configure
- * a group can write to every dead-letter topic.
+ * The check is needed because the broker writes dead-letter records with its own privileges. Kafka checks no ACL on the topic, so
+ * in Kafka any user who may configure a group can write to every dead-letter topic.
  */
 import { apiError, configResourceTypes, describedOverrides, type ApiError } from '@jackdaw/metadata';
 import { clusterResourceName } from '@jackdaw/protocol';

@@ -91,7 +91,10 @@ export interface WaitingRequests {
 
 /** A request of this size takes a whole event-loop turn to decode, so its handler runs in a later turn. */
 const longRequestBytes = 131_072;
-/** Lag exporters ask for every partition once for each group, and a committed offset takes little memory. */
+/**
+ * In an OffsetFetch, this many partitions count as one element toward the limit on request elements. Lag exporters ask for every
+ * partition once for each group, and a committed offset takes little memory.
+ */
 const offsetsPerElement = 4;
 /**
  * A response's memory is counted only once it is fully encoded, so larger responses are encoded one at a time, when memory is
@@ -133,7 +136,7 @@ export class Dispatcher implements ConnectionHandler {
 
   isLarge(frame: Buffer): boolean {
     const apiKey = frame.readInt16BE(0);
-    // One OffsetFetch may ask for all offsets of all groups.
+    // OffsetFetch counts as having a large response too, because one request may ask for all offsets of all groups.
     return apiKey === ApiKey.Fetch || apiKey === ApiKey.ShareFetch || apiKey === ApiKey.OffsetFetch;
   }
 
@@ -213,7 +216,8 @@ export class Dispatcher implements ConnectionHandler {
       const admitted = request.isAdmitted ? slot : this.#admit(connection, request, body);
       if (admitted === null) return;
       const call = (): void => this.#call(handler, body, { context, slot: admitted, frameBytes: frame.length });
-      // Only Produce must start before the connection's next request. It is cheap to decode, being mostly opaque record bytes.
+      // Handle a long request in a later event-loop turn, except for Produce, which must start before the connection's next
+      // request. Even a long Produce request is cheap to decode, because it is mostly opaque record bytes.
       if (frame.length < longRequestBytes || header.apiKey === ApiKey.Produce) call();
       else new Slices(definition.name, this.#broker, { owner: connection.owner }).next(call);
     } finally {
@@ -395,7 +399,8 @@ export class Dispatcher implements ConnectionHandler {
   #toRequestError(apiKey: number, error: unknown): RequestError {
     if (error instanceof ControllerError) return { errorCode: error.errorCode, errorMessage: error.message };
     if (error instanceof MessageLimitError) {
-      // Many responses have no room for the message, so let `cluster health` name the key.
+      // Many responses have no field for an error message. So also record that the ceiling was exceeded, which makes `cluster
+      // health` name the config to raise.
       this.#broker.limits.admits('responseBytes', this.#broker.limits.valueOf('responseBytes') + 1);
       return {
         errorCode: ErrorCode.INVALID_REQUEST,

@@ -2,7 +2,7 @@
  * Forwards a user's admin request to the controller, one part at a time.
  *
  * Each part is committed before the next is sent, so a large request neither blocks the controller's event loop nor builds a
- * backlog in the metadata log. The parts carry the user's name, by which users take turns.
+ * backlog in the metadata log. The parts carry the user's name, so that the controller can serve users round-robin.
  */
 import { alterationInParts, type RequestSplitter } from '@jackdaw/metadata';
 import type { AlterConfigsRequest, AlterConfigsResponseDraft } from '@jackdaw/protocol';

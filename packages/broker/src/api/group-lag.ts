@@ -20,7 +20,7 @@ type TopicTest = (topic: string) => boolean;
 
 interface Visibility {
   readonly isCounted: TopicTest;
-  /** True if the request names a topic, so that other topics are not missing from the result. */
+  /** True if the request asks for a single topic. The group's other topics then do not count as missing from the result. */
   readonly isOneTopic: boolean;
   readonly showsRetention: TopicTest;
   readonly image: MetadataImage;
@@ -96,7 +96,7 @@ export const describeLagHistoryHandler = defineHandler({
       if (slices.isOver) await new Promise<void>(slices.next);
       const group = lag.groups.get(id);
       if (group === undefined || !context.access.wouldAllow(describeGroup, id)) continue;
-      // A total that lacks a topic would be too low.
+      // Check that every counted topic has a history. A total that leaves out one of them would be too low.
       const isComplete = group.measured.partitions.every((one) => group.series.has(one.topic) || !isCounted(one.topic));
       isAtLimit ||= !isComplete && lag.isHistoryFull;
       if (!isComplete && groupId !== null) break;
@@ -153,7 +153,7 @@ function describe(
     groupId: group.id,
     hasMembers: group.hasMembers,
     ...(isHidden ? unknownLag : counted.reduce((total, one) => addLag(total, lagOf(one)), noLag)),
-    // The trend covers all of the group's topics, so it would reveal the traffic of the others.
+    // The trend covers all of the group's topics. Omit it if some are left out, or it would reveal their traffic.
     ...(counted.length === group.partitions.length ? trend : unknownTrend),
     countedPartitions: counted.length,
     omittedPartitions: countOmitted(counted, image),

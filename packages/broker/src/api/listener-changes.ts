@@ -13,7 +13,10 @@ import { TlsSettingError, type TlsIdentity } from '../security/tls-identity.ts';
 import type { BrokerServices } from './broker-services.ts';
 import type { AlteredResource } from './config-alterations.ts';
 
-/** Listeners read these keys only when they open. A dynamic change would report success, and keep no one out. */
+/**
+ * The security configs that a listener reads only when it opens. Dynamic changes to them are rejected, because they would report
+ * success without taking effect.
+ */
 const startupOnlyKeys: ReadonlySet<string> = new Set([
   'sasl.enabled.mechanisms',
   'sasl.jaas.config',

@@ -77,7 +77,9 @@ export function checkMirrorChange(
   return problem === null ? null : apiError('INVALID_CONFIG', problem);
 }
 
-/** The prefix is part of the copied ACLs' topic names. */
+/**
+ * Whether this mirror config affects which ACLs the mirror copies. `prefix` does, because it is part of the ACLs' topic names.
+ */
 function determinesCopiedAcls(name: string): boolean {
   return name === aclSyncKey || name === 'prefix' || isMirrorConnectionKey(name);
 }

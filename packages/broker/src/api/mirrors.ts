@@ -41,7 +41,7 @@ export const alterMirrorTopicsHandler = defineHandler({
     }
     const levelError = checkFeatureLevel(jackdawLevels.since040, broker.image(), 'AlterMirrorTopics');
     if (levelError !== null) return failedAlterMirrorTopics(levelError, request);
-    // The topics are promoted together, so a missing ACL fails all of them.
+    // The topics are promoted together, so the whole request fails if the client lacks the ACL on any of them.
     const denied = request.topics.find(({ name }) => !access.allows(alterTopicConfigs, name));
     if (denied !== undefined) {
       const message = `ALTER_CONFIGS is required on every topic, but is missing on ${denied.name.slice(0, 249)}.`;

@@ -40,7 +40,7 @@ async function proceedInOrder<RD>(broker: Broker, { request, connection, proceed
   const before = waiting.get(connection) ?? Promise.resolve();
   const isReady = before.then(() => waitForLeadership(broker, request));
   waiting.set(connection, isReady);
-  // The next request chains onto this promise later, so it proceeds after this one.
+  // The connection's next request chains onto `isReady` after this `await` does, so the requests proceed in order.
   await isReady;
   if (waiting.get(connection) === isReady) waiting.delete(connection);
   return proceed();

@@ -26,7 +26,10 @@ export class RecentlyFencedBrokers {
     this.#graceMs = graceMs;
   }
 
-  /** Must not be called for the old records that a broker replays at startup: their fencings are not recent. */
+  /**
+   * Records when brokers become fenced. Must not be called for the old metadata that a broker replays at startup, because those
+   * fencings would be taken for recent ones.
+   */
   onMetadata({ changedBrokers }: Pick<MetadataDelta, 'changedBrokers'>): void {
     for (const { brokerId, before, after } of changedBrokers.values()) {
       if (after?.fenced !== true) this.#fencedAtMs.delete(brokerId);

@@ -56,7 +56,10 @@ const requestsPerPool = 1.5;
 /** The maximum fetch wait while the fetch pool is busy. It equals the default `fetch.max.wait.ms`. */
 const busyFetchWaitMs = 500;
 const maxConcurrentListings = 8;
-/** With more producer state, a description of all of it needs so much heap that DescribeProducers runs alone. */
+/**
+ * Above this much producer state, describing all of it needs so much heap that a DescribeProducers request reserves the whole
+ * listings pool and runs alone.
+ */
 const manyProducersBytes = 32 * 1024 * 1024;
 const configsPerResource = 40;
 
@@ -105,7 +108,10 @@ export class RequestAdmission {
     return this.#options.limits.valueOf('requestElements');
   }
 
-  /** Shortens a long poll that would leave no room for the largest request. The consumer just fetches again. */
+  /**
+   * Caps a fetch's `maxWaitMs` while the fetch pool is too full to admit a request of the maximum size. Waiting fetches then
+   * release their reservation sooner, and the consumer just fetches again.
+   */
   limitFetchWait(maxWaitMs: number): number {
     const isBusy = this.#pools.fetches.used > (requestsPerPool - 1) * this.maxElements;
     return isBusy ? Math.min(maxWaitMs, busyFetchWaitMs) : maxWaitMs;

@@ -78,7 +78,10 @@ class Disabling {
   readonly #before: Overrides;
   readonly #fenceId: string;
   readonly #fenceMs: number;
-  /** The partitions' leaders when they were fenced, and when the first fence can expire. Null until then. */
+  /**
+   * The partitions' leaders at the time that they fenced off producers, and the earliest time at which one of those fences can
+   * expire. Null before the fencing.
+   */
   #fenced: { readonly leaders: Leaders; readonly expiryMs: number } | null = null;
 
   constructor(broker: BrokerServices, topicName: string) {
@@ -95,7 +98,7 @@ class Disabling {
     const deadlineMs = clock.monotonicMs() + countTimeoutMs;
     let leaders = this.#leaders();
     let counts = await this.#send(fenceActions.count, leaders);
-    // A leader may not have received the latest metadata yet.
+    // Retry failed counts, because a leader may not have received the latest metadata yet.
     while (counts.some(hasFailed) && total(counts) === 0 && clock.monotonicMs() < deadlineMs) {
       await sleep(timers, retryBackoffMs);
       leaders = this.#leaders();
@@ -245,7 +248,7 @@ function overridesOf(image: MetadataImage, topicName: string): Overrides {
   return describedOverrides(image, configResourceTypes.topic, topicName);
 }
 
-/** A mirrored topic delivers nothing, whatever its other configs. */
+/** Whether these configs make a topic deliver scheduled records. A mirrored topic never does, whatever its other configs. */
 function isScheduling(overrides: Overrides): boolean {
   return scheduledTopicOf(overrides) !== null && (overrides.get('mirror.name') ?? '') === '';
 }

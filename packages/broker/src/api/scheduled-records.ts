@@ -57,7 +57,8 @@ export const listScheduledRecordsHandler = defineHandler({
     // Merge repeated topics, because each partition can list thousands of records.
     for (const [name, entries] of grouped(request.topics ?? localSchedulePartitions(broker, access), (topic) => topic.name)) {
       const isAllowed = access.allows(describeTopic, name);
-      // A reason can name a producer's principal and describe its target topic.
+      // The failure reasons of pending records need more than DESCRIBE, because a reason can name a producer's principal and
+      // describe its target topic.
       const canSeeReasons = access.wouldAllow(writeTopic, name) || access.wouldAllow(describeCluster, clusterResourceName);
       const listed: ListedPartition[] = [];
       for (const index of new Set(entries.flatMap(({ partitions }) => partitions))) {

@@ -36,8 +36,8 @@ export function growingContext(broker: BrokerServices, context: RequestContext, 
 }
 
 const errorCodes: Partial<Record<GroupGrowth['kind'], ErrorCode>> = {
-  // Kafka never returns COORDINATOR_LOAD_IN_PROGRESS for a SyncGroup. This error makes the member join again.
+  // Kafka never returns COORDINATOR_LOAD_IN_PROGRESS for a SyncGroup, so use an error that makes the member rejoin.
   sync: ErrorCode.REBALANCE_IN_PROGRESS,
-  // An administrator is better served by the message than by retries.
+  // This request comes from an administrator, so use a non-retriable error, whose message the tool then shows.
   shareOffsets: ErrorCode.POLICY_VIOLATION,
 };

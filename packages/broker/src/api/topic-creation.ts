@@ -31,7 +31,9 @@ const propagationDelayMs = 100;
 const controllerTimeoutMs = 5_000;
 /** The maximum number of concurrent creations. Further ones are skipped until some complete, and their clients ask again. */
 const maxPending = 10_000;
-/** Topics share a request up to this many partitions, which the controller creates in one step. */
+/**
+ * Topics are batched into one controller request up to this many partitions in total, which the controller creates in one step.
+ */
 const maxPartitionsPerCall = 50;
 
 export interface CreationOptions {
@@ -65,7 +67,8 @@ export class TopicCreation {
   async create(names: readonly string[], options: CreationOptions = {}): Promise<void> {
     const missing = [...new Set(names)].filter((name) => !this.#pending.has(name) && invalidTopicName(name) === null);
     const isInternal = (name: string): boolean => coordinatorTopicNamed(name) !== undefined;
-    // All users depend on the coordinators' topics, so these are not created in the name of the user who asks first.
+    // All users depend on the coordinators' internal topics, so the broker creates them for itself, not on behalf of the user
+    // whose request happens to need them first.
     for (const name of missing.filter(isInternal)) this.#start([newTopic(this.#broker(), name)], {});
     this.#startUserTopics(
       missing.filter((name) => !isInternal(name)),
@@ -146,7 +149,8 @@ export class TopicCreation {
       if (existing.length === 0) return;
       const areUsable = (image: MetadataImage): boolean => existing.every((name) => hasLeaders(image, name));
       await whenImageShows(broker, areUsable, broker.clock.monotonicMs() + waitMs);
-      // No delay is needed for an internal topic, because clients retry FindCoordinator.
+      // Give the other brokers time to learn of the new topics. Internal topics need no such delay, because clients retry
+      // FindCoordinator.
       if (existing.some((name) => coordinatorTopicNamed(name) === undefined)) await sleep(broker.timers, propagationDelayMs);
     } catch {
       // The controller is unreachable. The next request for the topics retries.
@@ -188,7 +192,10 @@ function newTopic(broker: TopicCreator, name: string): NewTopic {
   };
 }
 
-/** Caps min.insync.replicas. If the replication factor was reduced but is at least 2, one replica may still be offline. */
+/**
+ * Returns `min.insync.replicas` for a coordinator's topic, capped at its replication factor. If that factor was reduced to fit a
+ * small cluster, the cap is one lower (but at least 1), so that one replica may be offline.
+ */
 function minIsrOf(
   { minIsr }: CoordinatorTopic['settings'],
   {

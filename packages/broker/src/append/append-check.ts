@@ -38,7 +38,9 @@ export interface ValidatedBatch extends IncomingBatch {
   /** The partition, which this broker leads. */
   readonly replica: Partition;
   readonly valid: ValidBatches;
-  /** A check may keep this to learn what became of the batch. */
+  /**
+   * A live view of the batch's result. An append check may keep it, to learn later whether the batch was appended or rejected.
+   */
   readonly progress: AppendProgress;
 }
 
@@ -56,9 +58,15 @@ export type CheckResult =
 export type AppendCheck =
   /** Rejects every batch with INVALID_REQUEST and this message. */
   | { readonly kind: 'readOnly'; readonly messageFor: (topicName: string) => string }
-  /** Runs first, and may wait. The batch has not been validated yet, and a validation error takes precedence over the result. */
+  /**
+   * A check that runs before the batch is validated, and may wait. If validation then fails, its error takes precedence over this
+   * check's result.
+   */
   | { readonly kind: 'async'; readonly run: (batch: DeferredBatch) => Promise<CheckResult> }
-  /** Runs after validation. No await separates it from the append, unless the batch is the first of a transaction. */
+  /**
+   * A synchronous check that runs after validation. No await separates it from the append, unless the batch is the first of a
+   * transaction.
+   */
   | { readonly kind: 'sync'; readonly run: (batch: ValidatedBatch) => CheckResult };
 
 export const accepted: CheckResult = { kind: 'accepted' };

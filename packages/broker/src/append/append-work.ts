@@ -19,11 +19,13 @@ import { FairTaskQueue, TaskQueue } from '../time/task-queue.ts';
 
 /** The bytes that one request may validate or decompress per turn. A batch that decompresses to more counts as large. */
 const maxBytesPerTurn = 4 * 1024 * 1024;
-/** Ends a turn whose work the byte count misses, such as hundreds of segment rolls. */
+/** A request also yields after this much time, because the byte count misses some work, such as hundreds of segment rolls. */
 const maxTurnMs = 50;
 /** The fixed cost of one partition, expressed as the number of bytes that take as long to validate. */
 const partitionBytes = 2048;
-/** Converts the worst-case time of a compression to the number of bytes that take as long to validate. */
+/**
+ * The time that validation takes per byte. It converts the worst-case time of a compression into bytes of the per-turn allowance.
+ */
 const validationNsPerByte = 4;
 
 /** Interrupts the validation of a large batch, which {@link AppendWork.withDecompressed} then decompresses. */
@@ -37,7 +39,7 @@ export class LargeBatchError extends Error {
   }
 }
 
-/** Interrupts the validation of a batch whose recompression must wait until it is the user's turn. */
+/** Interrupts the validation of a batch whose recompression is slow, and must wait in a queue that serves users round-robin. */
 export class SlowCompressionError extends Error {
   override readonly name = 'SlowCompressionError';
 }
@@ -85,7 +87,7 @@ export class AppendWork implements Codecs {
   #isDeferred = false;
   #turnBytes = 0;
   #turnStartMs: number;
-  /** Returns the current batch's records, or throws the error of decompressing them. */
+  /** The cached decompression of the current batch. `result` returns the records, or rethrows the decompression error. */
   #current: { readonly bytes: Uint8Array; readonly result: () => Uint8Array; readonly hasOverflowed?: boolean } | null = null;
 
   constructor(codecs: Codecs, queues: AppendQueues, owner: string) {
@@ -115,8 +117,9 @@ export class AppendWork implements Codecs {
   }
 
   /**
-   * Waits until the next deferred batch may be appended. A request that may compress takes at least one turn, because turns are
-   * shared by user: otherwise many connections could each compress a batch in the same turn.
+   * Waits until the next deferred batch may be appended. A request that may compress always waits for at least one time slice.
+   * Slices are scheduled per user, so this keeps a user's many connections from each compressing a batch in the same event-loop
+   * turn.
    */
   async beginDeferredBatch(mayCompress: boolean): Promise<void> {
     this.#isDeferred = true;
@@ -141,7 +144,7 @@ export class AppendWork implements Codecs {
     return use();
   }
 
-  /** Runs work on a large batch when it is the user's turn. */
+  /** Runs `task` in the broker's queue for large batches, which serves users round-robin. */
   runLarge<T>(task: () => Promise<T>): Promise<T> {
     return this.#queues.largeBatches.run(this.#owner, task);
   }
@@ -186,7 +189,10 @@ export class AppendWork implements Codecs {
     }
   }
 
-  /** Append checks leave an unreadable batch to the validation, which must then fail too, even if memory has become available. */
+  /**
+   * Caches a decompression failure, so that validation fails with the same error, even if memory has become available since.
+   * Append checks skip a batch that they cannot decompress, and rely on validation to reject it.
+   */
   #cacheFailure(bytes: Uint8Array, error: unknown): void {
     const result = (): never => {
       throw error;

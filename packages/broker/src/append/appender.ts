@@ -123,7 +123,7 @@ async function appendDeferred(request: AppendRequest, batch: PartitionBatch, def
   const { records, result } = batch;
   const topicName = batch.topic.name;
   await work.beginDeferredBatch(broker.topicConfigs.of(topicName).compressionType !== 'producer');
-  // A disconnected producer will resend the request, unless it uses acks=0.
+  // Skip the batch if the producer has disconnected, because it will resend the request. A producer with acks=0 would not.
   const isAbandoned = origin.kind === 'client' && origin.connection.isClosed && body.acks !== 0;
   if (isAbandoned) return result.fail(ErrorCode.REQUEST_TIMED_OUT, 'the connection was closed');
   // `appendBatch` rejects a batch for a partition that this broker does not lead, so do not decompress or check it first.

@@ -15,7 +15,9 @@ export class OversizedBatchError extends Error {
   override readonly name = 'OversizedBatchError';
 }
 
-/** Whether the event loop can append the batch without seeing its decompressed records. */
+/**
+ * Whether validation is all that needs the batch's decompressed records: the topic neither recompresses it nor has append checks.
+ */
 export function needsOnlyValidation({ broker, origin }: AppendRequest, batch: PartitionBatch, config: TopicConfig): boolean {
   return (
     (config.compressionType === 'producer' || codecIdOf(config.compressionType) === batchCodec(batch.records, 0)) &&

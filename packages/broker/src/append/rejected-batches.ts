@@ -37,7 +37,8 @@ export class RejectedBatches {
     this.#byConnection.set(connection, rejections);
     const partition = `${topic.id}:${result.index}`;
     const previous = rejections.get(partition);
-    // An error is passed on only once, so a producer that has really skipped a batch learns that from its retry.
+    // A rejection's error is passed on to the next batch only once. A producer that has really skipped a sequence number thus
+    // gets OUT_OF_ORDER_SEQUENCE_NUMBER when it retries.
     rejections.delete(partition);
     const producer = `${batchProducerId(records, 0)}:${batchProducerEpoch(records, 0)}`;
     const sequence = batchBaseSequence(records, 0);

@@ -2,7 +2,10 @@
 import type { TopicConfig } from '@jackdaw/metadata';
 import type { AppendCheck, AppendOrigin } from './append-check.ts';
 
-/** The result may depend only on the topic's config, because topics without overrides share it. */
+/**
+ * Returns a topic's append checks. The choice must not depend on the topic's name: it is cached per config object, and topics
+ * without overrides share one.
+ */
 export type ChooseChecks = (topicName: string, config: TopicConfig, origin: AppendOrigin['kind']) => readonly AppendCheck[];
 
 export class TopicChecks {

@@ -1,9 +1,9 @@
 /**
- * The worker threads that validate compressed batches.
+ * The worker threads that validate compressed batches. A thread starts when the others are busy, and stops when it is idle.
  *
- * A thread starts when the others are busy, and stops when it is idle. Users take turns, job by job. A job's bytes are copied
- * only when a thread has room for it, so waiting jobs need no memory beyond their requests'. The threads are only an
- * optimization: if one fails, its jobs have no results and the event loop validates their batches.
+ * Jobs are dispatched round-robin by user. A job's bytes are copied only when a thread has room for it, so waiting jobs need no
+ * memory beyond that of their requests. The threads are only an optimization: if one fails, its jobs have no results and the
+ * event loop validates their batches.
  */
 import { errorMessageOf, RoundRobinQueue, sometimes, type Clock, type Timer, type Timers } from '@jackdaw/base';
 import { maxJobsPerWorker, type ValidationJob, type ValidationResults, type ValidationWorker } from '../codecs/validation-job.ts';
@@ -31,7 +31,10 @@ interface Thread {
 }
 
 const watchdogIntervalMs = 5_000;
-/** Checks are counted instead of time, so that a pause of the whole process does not look like a stuck thread. */
+/**
+ * A thread counts as stuck after this many watchdog checks without progress. Checks are counted instead of time, so that a pause
+ * of the whole process does not look like a stuck thread.
+ */
 const checksUntilStuck = 2;
 const checksUntilIdle = 6;
 const restartBackoffMs = 30_000;

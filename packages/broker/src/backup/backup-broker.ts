@@ -13,7 +13,7 @@ export interface BackupBroker extends EventLoop {
   readonly incarnationId: string;
   readonly view: ConfigView;
   readonly scheduler: Scheduler;
-  /** These stop with the broker. */
+  /** Timers that are cancelled when the broker stops. */
   readonly timers: Timers;
   readonly random: Randomness;
   readonly limits: Limits;

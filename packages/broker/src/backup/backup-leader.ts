@@ -1,8 +1,9 @@
 /**
  * Makes the cluster's restore points, for as long as this broker is the backup leader (docs/decisions/0025-backup.md).
  *
- * A round checks the store, takes a cut, has the brokers upload up to it, and writes the point. A round that fails is retried
- * with a new cut. The time until the next round is used to repack, and garbage is collected in the background.
+ * A round checks the object store, takes a cut (a consistent end offset for every partition), has the brokers upload their logs
+ * up to the cut, and writes the restore point. A round that fails is retried with a new cut. The time until the next round is
+ * used to repack, and garbage is collected in the background.
  */
 import { errorMessageOf, expectDefined, InvariantError, noOwner, type Timer } from '@jackdaw/base';
 import { jackdawLevels, type MetadataDelta } from '@jackdaw/metadata';
@@ -24,7 +25,7 @@ const maxRetryMs = 10_000;
 const maxCollectionIntervalMs = 3_600_000;
 /** Estimated memory of one extent in the catalog. */
 const bytesPerExtent = 200;
-/** A single failed round is usual after a leader change, and is not reported. */
+/** A single failed backup round is usual after a leader change, so only repeated failures are reported. */
 const toleratedFailures = 2;
 const tombstoneKeys = ['delete.retention.ms', 'log.cleaner.delete.retention.ms'];
 
@@ -35,7 +36,7 @@ export class BackupLeader {
   readonly #peers: BackupPeers;
   #chain: PointChain | null = null;
   #upload: CutUpload | null = null;
-  /** Null during a round. */
+  /** The timer that starts the next backup round. Null while a round is running. */
   #timer: Timer | null = null;
   /** The monotonic time at which the last successful round began. */
   #startedMs = -Infinity;
@@ -43,7 +44,7 @@ export class BackupLeader {
   #roundProblem: string | null = null;
   #keyProblem: string | null = null;
   #collectionProblem: string | null = null;
-  /** The monotonic time at which the last successful collection ended. Infinity during a collection. */
+  /** The monotonic time at which the last successful garbage collection of the backup ended. Infinity while one is running. */
   #collectedMs = -Infinity;
   #missingBundles: readonly Bundle[] = [];
   #isClosed = false;
@@ -74,7 +75,7 @@ export class BackupLeader {
       if (tombstoneKeys.some((key) => names.has(key))) this.#chain?.onTombstoneRetentionChanged();
     }
     this.#peers.onMetadata();
-    // The interval may have changed.
+    // Schedule the next round again, because the metadata may have changed the backup interval.
     if (this.#timer !== null && this.#failures === 0) this.#schedule();
   }
 
@@ -114,7 +115,7 @@ export class BackupLeader {
       this.#startedMs = startedMs;
       this.#failures = 0;
       if (this.#isCollectionDue) void this.#collect(chain);
-      // A failure only postpones the work, and the next round shows its cause.
+      // Ignore a failed repack. It is tried again later, and if the cause persists, the next round reports it.
       await repack(this.#targetOf(chain), entries, startedMs + this.#intervalMs / 2).catch(rethrowBugs);
     } catch (error) {
       rethrowBugs(error);

@@ -24,7 +24,7 @@ const backupIdBytes = 6;
 
 export class BackupPeers {
   readonly #broker: BackupBroker;
-  /** The uploads in progress, by the function that gives each up. */
+  /** The uploads in progress. Each key is the function that abandons an upload, and the value is the broker that performs it. */
   readonly #uploads = new Map<(error: Error) => void, NodeId>();
   #isClosed = false;
 
@@ -47,7 +47,9 @@ export class BackupPeers {
     return checked(brokerId, this.#broker.peers.call(brokerId, peerApis.cutBackup, { request, timeoutMs: stepTimeoutMs }));
   }
 
-  /** Resolves once this broker's store has the bundles too. */
+  /**
+   * Asks a broker to upload ranges of its logs. Resolves once this broker, too, can see the uploaded bundles in the object store.
+   */
   async upload(brokerId: NodeId, folder: BackupFolder, request: Omit<UploadBackupRequest, 'backupId'>): Promise<Upload> {
     if (this.#isClosed) throw new Error('this broker is no longer the backup leader');
     let giveUp = (_error: Error): void => undefined;

@@ -31,9 +31,9 @@ type Status = DescribeBackupResponse;
 const storeAttempts = 3;
 const maxPollIntervalMs = 5_000;
 const describeTimeoutMs = 3_000;
-/** A point is late after two intervals plus this time. */
+/** The next restore point counts as late after two backup intervals plus this time. */
 const lateGraceMs = 5_000;
-/** A broker handles one upload for each of these in its memory, and at most `maxUploads`. */
+/** A broker runs one concurrent upload for every this many bytes of its memory, up to `maxUploads`. */
 const memoryBytesPerUpload = 256 * 1024 * 1024;
 const maxUploads = 4;
 
@@ -41,20 +41,26 @@ export class BackupService implements BrokerFeature {
   readonly #broker: BackupBroker;
   readonly #enabled: { readonly access: FolderAccess; readonly key: BackupKey } | null;
   readonly #maxUploads: number;
-  /** Reused during a round. A new buffer for every read would cause frequent full garbage collections. */
+  /**
+   * Read buffers that are reused during a backup round. A new buffer for every read would cause frequent full garbage
+   * collections.
+   */
   readonly #buffers = new ReadBuffers(maxUploads * buffersPerUpload);
   #leaderId: NodeId | null = null;
   #leader: BackupLeader | null = null;
   #round: LocalRound | null = null;
   #uploads = 0;
   #uploadedBytes = 0;
-  /** The last status from another leader. */
+  /** The backup status that the leader last reported, if the leader is another broker. */
   #reported: Status | null = null;
   /** The newest point that any leader has reported. */
   #point: Pick<Status, 'point' | 'pointTimeMs' | 'pointBytes'> = { point: -1, pointTimeMs: -1, pointBytes: -1 };
   /** The monotonic time since which the cluster has had a backup leader. */
   #enabledSinceMs = 0;
-  /** Null while no other broker leads, and during a poll. */
+  /**
+   * The timer for the next poll of the backup leader's status. Null during a poll, and unless another broker is the backup
+   * leader.
+   */
   #pollTimer: Timer | null = null;
   #isPolling = false;
   #isClosed = false;
@@ -72,7 +78,7 @@ export class BackupService implements BrokerFeature {
 
   onMetadata(delta: MetadataDelta): void {
     const { nodeId, incarnationId, image, clock } = this.#broker;
-    // Until this process has registered, the image is that of an earlier one.
+    // Until this process has registered with the controller, the metadata still describes the broker's previous incarnation.
     const isRegistered = image().brokers.get(nodeId)?.incarnationId === incarnationId;
     const leaderId = isRegistered ? backupLeaderOf(image()) : null;
     if (leaderId === this.#leaderId) return this.#leader?.onMetadata(delta);
@@ -89,7 +95,8 @@ export class BackupService implements BrokerFeature {
   /** Handles CutBackup. */
   async cut({ roundId, step }: CutBackupRequest): Promise<CutBackupResponse> {
     const response = { errorMessage: null, keyId: this.#enabled?.key.id ?? '', maxUploads: this.#maxUploads, partitions: [] };
-    // A restarted process may still be the leader of its predecessor's partitions in the metadata, and would report none of them.
+    // Reject the cut until this process is registered and knows the backup leader. Right after a restart, the metadata may still
+    // name this broker as the leader of partitions for which it would report nothing.
     if (this.#leaderId === null) return { ...response, errorMessage: 'it is starting, or its metadata is behind' };
     if (step === cutSteps.prepare && !this.#isClosed) {
       this.#round?.finish();
@@ -119,7 +126,7 @@ export class BackupService implements BrokerFeature {
         request,
       );
       for (const { sizeBytes } of response.bundles) this.#uploadedBytes += sizeBytes;
-      // If the round has ended meanwhile, compaction may have gone beyond its cut.
+      // Check the round again. If it ended during the upload, compaction may have removed records that the round's cut needs.
       expectRound();
       return response;
     } catch (error) {
@@ -130,7 +137,10 @@ export class BackupService implements BrokerFeature {
     }
   }
 
-  /** Runs a write that another broker makes for a schedule or a share group, once no cut is in progress. */
+  /**
+   * Runs a scheduled delivery or a dead-letter write for another broker. It is delayed while the backup records the partitions'
+   * end offsets (a cut).
+   */
   outsideCut<T>(write: () => Promise<T>): Promise<T> {
     return this.#round?.outsideCut(write) ?? write();
   }
@@ -237,7 +247,8 @@ export class BackupService implements BrokerFeature {
     const { nodeId, peers } = this.#broker;
     const leaderId = this.#leaderId;
     if (leaderId === null || leaderId === nodeId) return;
-    // If the leader is unreachable, the last known point grows older until that is reported.
+    // If the backup leader is unreachable, keep the last known restore point. Its growing age eventually gets the backup reported
+    // as late.
     const call = peers.call(leaderId, peerApis.describeBackup, { request: {}, timeoutMs: describeTimeoutMs });
     const status = await call.catch(() => null);
     if (leaderId !== this.#leaderId) return;

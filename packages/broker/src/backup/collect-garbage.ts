@@ -22,7 +22,10 @@ export interface Collection {
 const parallelDeletions = 8;
 const maxClockErrorMs = 86_400_000;
 
-/** Returns the needed bundles that are not in the store. Rejects with StoreError or BackupError. */
+/**
+ * Deletes the expired restore points and their bundles. Returns the bundles that the newest point needs but that are missing from
+ * the store. Rejects with StoreError or BackupError.
+ */
 export async function collectGarbage(collection: Collection): Promise<Bundle[]> {
   const { folder, needed, shouldContinue } = collection;
   const header = await lastExpiredPoint(collection);
@@ -32,7 +35,7 @@ export async function collectGarbage(collection: Collection): Promise<Bundle[]> 
     if (sequence >= oldestSequence || !shouldContinue()) break;
     await deletions.add(folder.pointKey(sequence));
   }
-  // The points go first, so that every point in the store is complete.
+  // Delete the restore points before their bundles, so that every point that is still in the store is complete.
   await deletions.flush();
   const oldest = header && (await folder.readPoint(header.sequence));
   const retained = new Set(oldest?.bundles.map(nameOf));
@@ -58,7 +61,7 @@ async function lastExpiredPoint({ folder, nowMs, windowMs, shouldContinue }: Col
       if (!isBackupError(error, 'BACKUP_DAMAGED')) throw error;
       return null;
     });
-    // A point with an unknown time expires with its successor.
+    // Skip a restore point whose time is unreadable or implausible. It is deleted once a later point has expired.
     if (header === null || header.timeMs > nowMs + maxClockErrorMs) continue;
     if (header.timeMs > nowMs - windowMs || !shouldContinue()) break;
     last = header;

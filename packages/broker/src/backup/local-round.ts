@@ -1,7 +1,7 @@
 /**
- * This broker's part in one round of the backup: it holds back commits and scheduled deliveries, reports the offsets of the
- * partitions that it leads, and keeps compaction away from those offsets until they are uploaded. `take-cut.ts` has the other
- * side.
+ * This broker's part in one round of the backup: it holds back transaction commits and scheduled deliveries, reports the offsets
+ * of the partitions that it leads, and keeps compaction away from those offsets until they are uploaded. The backup leader's side
+ * is in `take-cut.ts`.
  *
  * The backup leader may fail at any time, so both the hold and the round expire by themselves.
  */
@@ -18,7 +18,9 @@ export type PartitionCut = CutBackupResponse['partitions'][number];
 
 /** The leader epoch of a partition whose leader cannot report its offsets yet. */
 const notReadyEpoch = -1;
-/** The longest time for which a cut delays commits and scheduled deliveries. */
+/**
+ * The longest time for which commits and scheduled deliveries are held back while the backup records the partitions' end offsets.
+ */
 export const maxHoldMs = 2_000;
 /** A round ends if the backup leader sends nothing for this long. */
 const maxIdleMs = 300_000;
@@ -65,15 +67,18 @@ export class LocalRound {
     return [];
   }
 
-  /** Runs a scheduled delivery or a dead-letter write, after the hold if there is one. */
+  /**
+   * Runs a scheduled delivery or a dead-letter write. If the backup is holding such writes back, it runs when the hold is
+   * released.
+   */
   outsideCut<T>(write: () => Promise<T>): Promise<T> {
     const hold = this.#hold;
     return hold === null ? write() : new Promise((resolve) => hold.deliveries.push(() => resolve(Promise.resolve().then(write))));
   }
 
   /**
-   * Stops compaction altogether while a log is being read. Two passes could remove first a record that has already been uploaded,
-   * and then its tombstone.
+   * Stops a partition's compaction altogether while its log is being uploaded. Otherwise one compaction pass could remove a
+   * record that has already been uploaded, and a second pass its tombstone, which the backup would then miss.
    */
   pauseCompaction(replica: Partition): void {
     if (this.#pinned.has(replica)) replica.compactionLimit = 0;
@@ -95,14 +100,20 @@ export class LocalRound {
     for (const replica of this.#pinned) this.resumeCompaction(replica);
   }
 
-  /** A hold could not drain a commit that is stuck, and would only delay the others. */
+  /**
+   * Fails the round early if a transaction commit is stuck. Holding back new commits would delay them in vain, because the round
+   * would wait for the stuck one until the hold expires.
+   */
   #prepare(): PartitionCut[] {
     const oldest = this.#broker.markers.oldestCommit;
     if (oldest === null || oldest.ageMs < maxHoldMs) return [];
     throw new Error('a committed transaction is waiting for a partition that is offline or below min.insync.replicas');
   }
 
-  /** Returns the partitions of the transaction log, as they were before the hold. */
+  /**
+   * Holds back new commits and deliveries, and waits for the commits in progress. Returns the offsets that the transaction log's
+   * partitions had before the hold.
+   */
   async #beginHold(): Promise<PartitionCut[]> {
     const { markers, timers } = this.#broker;
     if (this.#hold !== null) throw new Error('the round is already holding commits');
@@ -123,7 +134,10 @@ export class LocalRound {
     for (const deliver of hold.deliveries) deliver();
   }
 
-  /** Leaves out only the partitions whose log is still being created. */
+  /**
+   * Reports the offsets of this step's partitions that this broker leads, and limits their compaction to those offsets.
+   * Partitions whose log is still being created are left out.
+   */
   #cut(step: number): PartitionCut[] {
     const cuts: PartitionCut[] = [];
     for (const replica of this.#replicasOf(step)) {
@@ -138,7 +152,8 @@ export class LocalRound {
       const startOffset = Math.min(bounds.logStartOffset, endOffset);
       const sizeBytes = size?.sizeBytes ?? 0;
       cuts.push({ topicId, partition, leaderEpoch: leader.leaderEpoch, startOffset, endOffset, sizeBytes, isTierLost });
-      // A record from after the cut must not replace one from before it (H9).
+      // Until the upload is done, compaction must not remove a record before this offset in favor of a later one with the same
+      // key (H9).
       replica.compactionLimit = endOffset;
       this.#pinned.add(replica);
     }
@@ -146,8 +161,11 @@ export class LocalRound {
   }
 
   /**
-   * A new leader must know the committed records and the log start offset. A transaction coordinator must have loaded before the
-   * hold: it may find a commit that its predecessor has sent in part, and the hold would keep it from finishing that.
+   * Whether a partition's leader can report its offsets. A new leader must first know the high watermark and the log start
+   * offset.
+   *
+   * A transaction coordinator must have finished loading before commits are held back. It may find a commit whose markers its
+   * predecessor sent only in part, and the hold would keep it from sending the rest.
    */
   #isReady({ topicName, partition, bounds }: Partition, leader: PartitionLeader, isTierLost: boolean): boolean {
     if (topicName === internalTopics.transactionState) return this.#broker.transactions.isLoaded(partition);
@@ -167,8 +185,8 @@ export class LocalRound {
 }
 
 /**
- * The backup has its own copy of the tiered records, so it can continue without a manifest that is lost. Any other failure to get
- * the manifest may end by itself, and throws.
+ * Checks the manifest of a tiered partition. A manifest that is lost for good does not stop the backup, which has its own copy of
+ * the tiered records. Any other failure to get the manifest may be temporary, and throws.
  */
 function checkTier({ name, remote, bounds }: Partition): 'usable' | 'lost' {
   const failure = bounds.reportedLogStartOffset < 0 ? (remote?.manifestFailure ?? null) : null;

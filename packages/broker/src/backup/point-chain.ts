@@ -30,7 +30,10 @@ export class PointChain {
   readonly #broker: BackupBroker;
   #head: ListedPoint | null = null;
   #partitions = new Map<string, TrackedPartition>();
-  /** Whether the store's newest point is from a past that the cluster has forgotten. */
+  /**
+   * Whether the store's newest restore point is unknown to the cluster's metadata, as after the disks were restored from an older
+   * copy.
+   */
   #isHeadUnknown = false;
   #hasConditionalWrites = false;
   #hasTombstoneRetentionChanged = false;
@@ -44,22 +47,28 @@ export class PointChain {
     return (this.#head?.sequence ?? 0) + 1;
   }
 
-  /** The number that a round records in the metadata. It is 0 while that would make the next leader trust an unknown point. */
+  /**
+   * The restore point number that a round records in the metadata. It is 0 while the store's newest point is unknown to the
+   * metadata, because recording a later number would make the next backup leader trust that point.
+   */
   get sequenceToRecord(): number {
     return this.#isHeadUnknown ? 0 : this.nextSequence;
   }
 
-  /** Continues from the store's newest point, unless that is the one in memory. Rejects with StoreError. */
+  /** Loads the store's newest restore point, unless it is already the one in memory. Rejects with StoreError. */
   async sync(catchUpMetadata: () => Promise<void>): Promise<void> {
     if (!(await this.#isCurrent())) await this.#load(catchUpMetadata);
     if (this.#hasConditionalWrites) return;
-    // Under a bundle's name, the test object is collected if the check is interrupted.
+    // Name the test object like a bundle, so that garbage collection deletes it if the check is interrupted.
     const id = Math.floor(this.#broker.random.float() * bundleIdBound);
     await checkConditionalWrites(this.folder.store, this.folder.bundleKey({ sequence: this.nextSequence, id }));
     this.#hasConditionalWrites = true;
   }
 
-  /** A tombstone expires under the retention that applied when it was compacted, which may have been shorter than it is now. */
+  /**
+   * Records that `delete.retention.ms` has changed, so that compacted logs are not trusted to still have their tombstones. A
+   * tombstone expires under the retention that applied when it was compacted, which may have been shorter than the current one.
+   */
   onTombstoneRetentionChanged(): void {
     this.#hasTombstoneRetentionChanged = true;
   }
@@ -76,7 +85,7 @@ export class PointChain {
       const key = partitionKeyOf(reported);
       const known = this.#partitions.get(key);
       const tracked = known ?? new TrackedPartition({ ...reported, mayBeCompacted: false, extents: [] }, timeMs);
-      // The log start offset was lost with the manifest, so the last known one stays.
+      // If the tier's manifest is lost, so is the partition's log start offset. Keep the last one that the backup knew.
       const cut = reported.isTierLost
         ? { ...reported, startOffset: Math.min(tracked.startOffset, reported.endOffset) }
         : reported;
@@ -117,7 +126,7 @@ export class PointChain {
     return bundles;
   }
 
-  /** Has the next round upload the records of these bundles again. */
+  /** Forgets these bundles, so that the next round uploads their records again. */
   dropBundles(bundles: ReadonlySet<Bundle>): void {
     for (const tracked of this.#partitions.values()) {
       const first = tracked.extents.find(({ bundle }) => bundles.has(bundle));
@@ -165,7 +174,10 @@ export class PointChain {
     }
   }
 
-  /** Continuing from an earlier point instead could revive bundles that are being collected. */
+  /**
+   * Reads a restore point. Returns null if it is corrupt or in a newer format, and the backup then uploads everything again.
+   * Falling back to an earlier point would be unsafe, because its bundles may be in the middle of being deleted.
+   */
   async #readIfIntact(sequence: number): Promise<RestorePoint | null> {
     try {
       return await this.folder.readPoint(sequence);

@@ -118,8 +118,11 @@ function rangeOf({ tracked, run }: Repack): UploadRange {
 }
 
 /**
- * A range that compaction has changed cannot replace the run: it may have lost a tombstone whose record is in an earlier extent.
- * The next round then uploads the whole log. No extent comes before the log start offset, so a run that begins there is safe.
+ * Replaces a run of extents with the merged extent that was uploaded for it.
+ *
+ * If compaction has changed the range, the new extent may lack a tombstone whose record is still in an earlier extent. All
+ * extents are then dropped, and the next round uploads the whole log. A run at the start of the log is safe, because no extent
+ * precedes it.
  */
 function apply(repacked: Repack, result: UploadResult, bundles: readonly Bundle[]): void {
   const { tracked, run } = repacked;

@@ -23,7 +23,7 @@ export interface CutPartition extends PartitionCut {
 
 export interface Cut {
   readonly roundId: string;
-  /** Precedes the reading of every offset, so the cut has all that was committed before this time. */
+  /** A wall-clock time from before any offset was read, so the cut includes everything that was committed before this time. */
   readonly timeMs: number;
   /** A private copy of the metadata. */
   readonly image: MetadataImage;
@@ -35,7 +35,10 @@ export interface Cut {
 const { hold, groups, shareState, schedules, records, schemas, release } = cutSteps;
 const empty = { startOffset: 0, endOffset: 0, sizeBytes: 0, isTierLost: false };
 
-/** Takes a cut, and keeps the brokers' rounds open until `use` has settled. Rejects with the reason if the cut fails. */
+/**
+ * Records a consistent end offset for every partition (a cut), and keeps the brokers' backup rounds open until `use` has settled.
+ * Rejects with the reason if the cut fails.
+ */
 export async function withCut<T>(
   broker: BackupBroker,
   peers: BackupPeers,
@@ -47,7 +50,7 @@ export async function withCut<T>(
   const runStep = (step: number): Promise<CutBackupResponse[]> =>
     Promise.all(brokerIds.map((brokerId) => peers.cut(brokerId, roundId, step)));
   try {
-    // Nothing is held until every broker has responded once.
+    // Check that every broker responds before any of them starts to hold back commits.
     const prepared = await runStep(cutSteps.prepare);
     const timeMs = Math.floor(broker.clock.wallMs());
     const reports: CutBackupResponse[] = [];
@@ -58,7 +61,7 @@ export async function withCut<T>(
     const brokers = new Map(brokerIds.map((id, i) => [id, expectDefined(prepared[i], 'every broker has responded')]));
     return await use({ roundId, timeMs, image, partitions, brokers });
   } finally {
-    // A broker that misses this ends its round by itself.
+    // Failures are ignored, because a broker that misses the finish step ends its round after a timeout.
     runStep(cutSteps.finish).catch(() => undefined);
   }
 }
@@ -99,11 +102,12 @@ async function confirmedPartitions(
     if (slices.isOver) await new Promise<void>(slices.next);
     for (const [partition, { leader: leaderId, leaderEpoch }] of partitions) {
       const key = partitionKeyOf({ topicId, partition });
-      // A partition is empty if its first and only leader had not created it yet. Busy topic creation thus stops no cut.
+      // A new partition whose first leader has not created its log yet counts as empty. Otherwise ongoing topic creation would
+      // make every cut fail.
       const isNew = leaderEpoch === 0 && brokerIds.includes(leaderId) && !unconfirmed.has(key);
       const cut = reported.get(key) ?? (isNew ? { topicId, partition, leaderEpoch, ...empty } : undefined);
       if (cut === undefined) throw new Error(`the leader of partition ${topicName}-${partition} has changed or is not ready`);
-      // A restore aborts all open transactions, so it has no use for their state.
+      // Leave out `__transaction_state`. A restore aborts all open transactions, so it has no use for their state.
       if (topicName !== internalTopics.transactionState) confirmed.push({ ...cut, topicName, leaderId });
     }
   }

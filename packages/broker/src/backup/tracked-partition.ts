@@ -1,12 +1,12 @@
 /**
- * The backup leader's record of one partition: the extents that it has, and what must be uploaded to reach a cut.
+ * The backup leader's record of one partition: its extents (uploaded offset ranges), and what must be uploaded to reach a cut.
  *
  * Usually that is just the new records. Extents are dropped and uploaded again if they do not match the leader's log after an
  * unclean election, or if compaction has made them unsafe or wasteful.
  *
- * Leader epochs show that for the extents that this backup leader has uploaded. Those that it finds in the store may come from a
- * past that the cluster has forgotten, if its disks were restored from an older copy, and the epochs are then used again. So they
- * count only once the log is found to have their last batch.
+ * For the extents that this backup leader has uploaded, leader epochs reveal a mismatch. That does not hold for extents that it
+ * finds in the store: if the cluster's disks were restored from an older copy, the same epochs are used again for other records.
+ * Such extents are trusted only once the log is found to contain their last batch.
  */
 import type { LeaderEpoch, Offset } from '@jackdaw/base';
 import type { TopicConfig } from '@jackdaw/metadata';
@@ -27,13 +27,13 @@ export class TrackedPartition implements PartitionBackup {
   startOffset: Offset;
   mayBeCompacted: boolean;
   extents: Extent[];
-  /** Set after records were deleted before they could be uploaded. The partition then goes first. */
+  /** Set after records were deleted before they could be uploaded. The partition is then uploaded before the others. */
   isUrgent = false;
-  /** Set when extents were dropped because the log has other records, until that has been logged. */
+  /** Set when extents were dropped because the log has different records at their offsets. Cleared once that has been logged. */
   hasDiverged = false;
   /**
-   * No tombstone or marker that the extents depend on had been compacted at this time. Each therefore stays in the log for
-   * `delete.retention.ms` from then on.
+   * A time at which compaction had not yet reached any tombstone or transaction marker that the extents depend on. All of those
+   * therefore stay in the log for at least `delete.retention.ms` after this time.
    */
   #safeSinceMs: number;
   /** Whether all extents were uploaded for the current cut, with compaction paused. */
@@ -54,7 +54,8 @@ export class TrackedPartition implements PartitionBackup {
   /** Drops the extents that a point at this cut does not need. */
   onCut(cut: CutPartition, config: CompactionConfig): void {
     this.#isFresh = false;
-    // The log may have records again that the forgotten past had deleted or compacted.
+    // If the disks were restored from an older copy, the log may again have records that were deleted or compacted before the
+    // stored extents were uploaded. The extents would lack those records, so upload everything again.
     const mayLackRecords = cut.startOffset < this.startOffset || (this.mayBeCompacted && !config.isCompacting);
     if (!this.#isConfirmed && mayLackRecords) this.extents = [];
     this.mayBeCompacted ||= config.isCompacting;
@@ -62,7 +63,7 @@ export class TrackedPartition implements PartitionBackup {
       this.hasDiverged = true;
       this.#rewind(cut, cut.endOffset);
     }
-    // A new leader may have an earlier log start offset than its predecessor.
+    // Never lower the start offset, although a new leader may have an earlier log start offset than its predecessor.
     this.startOffset = Math.max(this.startOffset, cut.startOffset);
     if ((this.extents[0]?.endOffset ?? Infinity) <= this.startOffset) {
       this.extents = this.extents.filter(({ endOffset }) => endOffset > this.startOffset);
@@ -89,7 +90,8 @@ export class TrackedPartition implements PartitionBackup {
       this.#safeSinceMs = cutMs;
       return null;
     }
-    // Half of the retention leaves a margin for the brokers' clocks (H9).
+    // A compacted range is acceptable only while its tombstones cannot have expired. Use half of `delete.retention.ms`, to leave
+    // a margin for differences between the brokers' clocks (H9).
     const allowsCompacted = this.#isFresh || nowMs - this.#safeSinceMs < config.deleteRetentionMs / 2;
     return { topicId, partition, leaderEpoch, fromOffset, toOffset, previousEpoch, previousCrc, allowsCompacted };
   }
@@ -106,7 +108,8 @@ export class TrackedPartition implements PartitionBackup {
         return null;
       }
       case uploadOutcomes.diverged:
-        // In a compacted log, the usual cause is that the batch has been compacted.
+        // Do not report a divergence for a compacted log. There the usual cause is that compaction has changed the backup's last
+        // batch.
         this.hasDiverged ||= !this.mayBeCompacted;
         this.#rewind(cut, range.fromOffset - 1);
         return null;
@@ -132,14 +135,15 @@ export class TrackedPartition implements PartitionBackup {
     this.distrustCompaction();
   }
 
-  /** Has the whole log uploaded again if its next records have been compacted. */
+  /** Stops accepting compacted ranges. If the next records to upload have been compacted, the whole log is uploaded again. */
   distrustCompaction(): void {
     this.#safeSinceMs = 0;
   }
 
   /**
-   * After an unclean election, the log start offset is the new leader's too, even if it is earlier. Compacted extents cannot be
-   * kept in part, because they may lack records that only the dropped ones had replaced.
+   * Drops the extents after `offset`, where the log has diverged from the backup. All extents are dropped in two cases:
+   * - An unclean election has lowered the log start offset, so the backup lacks the first records.
+   * - The log may be compacted. The earlier extents may then lack records that only the dropped extents had replaced.
    */
   #rewind(cut: CutPartition, offset: Offset): void {
     this.dropAfter(offset);

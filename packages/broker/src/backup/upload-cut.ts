@@ -63,7 +63,7 @@ export class CutUpload {
     // The logs that delete their own records soonest go first.
     const isUrgent = ({ tracked, cut }: CutEntry): boolean => tracked.isUrgent || isInternalTopic(cut.topicName);
     let queue = await this.#pendingOf([...entries.filter(isUrgent), ...entries.filter((entry) => !isUrgent(entry))]);
-    // The first wave is a single request, so that a quiet broker needs a single PUT.
+    // Start with a single request, so that a broker with few new records needs only one PUT to the object store.
     for (let requests = 1; queue.length > 0 && this.#failure === null; requests = maxUploads) {
       this.#pending.set(brokerId, queue.length);
       const startedMs = broker.clock.monotonicMs();
@@ -128,7 +128,10 @@ export class CutUpload {
   }
 }
 
-/** With a low rate limit, a request is small enough that the pause after it does not let the broker's round expire. */
+/**
+ * The size limit of one upload request. It is at most ten seconds' worth of the rate limit, so that the throttling delay after a
+ * request cannot make the uploading broker's round expire.
+ */
 function requestBytesOf({ view }: BackupBroker): number {
   return Math.min(maxBundleBytes, 10 * view.number('jackdaw.backup.max.bytes.per.second'));
 }

@@ -32,7 +32,7 @@ export type UploadResult = UploadBackupResponse['results'][number];
 export interface UploadContext {
   readonly broker: BackupBroker;
   readonly folder: BackupFolder;
-  /** Null while extents are merged. */
+  /** The backup round that the upload belongs to. Null for a repack, which merges extents between rounds. */
   readonly round: LocalRound | null;
   readonly buffers: ReadBuffers;
 }
@@ -106,7 +106,8 @@ async function copyRange(context: UploadContext, range: UploadRange, maxBytes: n
   const replica = broker.replicas.getById(range.topicId, range.partition);
   const leader = replica?.leader;
   if (replica === undefined || leader?.leaderEpoch !== range.leaderEpoch) return unreadable(ErrorCode.NOT_LEADER_OR_FOLLOWER);
-  // If the batch before the range is in a lost tier, the backup has the only readable copy, and nothing to compare it with.
+  // The batch before the range is compared with the backup's last batch, to detect divergence. That is impossible if the batch is
+  // in tiered storage whose manifest is lost.
   const isComparable = !(replica.bounds.isRemote(range.fromOffset - 1) && replica.remote?.manifestFailure?.isLost === true);
   if (isComparable && range.previousEpoch >= 0) {
     if (range.fromOffset <= replica.bounds.logStartOffset) return without(uploadOutcomes.deleted);
@@ -149,7 +150,7 @@ async function copyBatches(
     if (isError(read)) return unreadable(read);
     if (read.kind === 'corrupt') return unreadable(ErrorCode.CORRUPT_MESSAGE);
     if (read.kind === 'outOfRange') return without(uploadOutcomes.deleted);
-    // Only compaction leaves no batch that ends at `toOffset`.
+    // An empty read means that no batch ends at `toOffset` any more, which only compaction can cause.
     if (read.sizeBytes === 0) return without(uploadOutcomes.compacted);
     const bytes = joinChunks(read, buffers);
     for (const position of eachBatch(bytes)) {

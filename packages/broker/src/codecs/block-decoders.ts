@@ -9,7 +9,7 @@ export interface BlockDecoders {
   /** The buffer that both decoders write to. It has `windowBytes` bytes. */
   readonly window: Buffer;
   readonly lz4: BlockDecoder;
-  /** Takes a block without the size at its start. */
+  /** Decodes a Snappy block whose leading size field has been removed. */
   readonly snappy: BlockDecoder;
   /** Returns the xxHash32 of the window up to `end`. */
   checksum(end: number): number;
@@ -25,10 +25,13 @@ export type BlockDecoder = (block: Uint8Array, position: number, limit: number, 
 export const maxBlockBytes = 4 * 1024 * 1024;
 /** The largest offset of an LZ4 match, rounded up. */
 export const maxHistoryBytes = 64 * 1024;
-/** Has room for the largest block and its history. The surplus keeps tiny blocks from moving the history each time. */
+/**
+ * The size of the decoders' output window, which fits the largest block and the earlier output that it may refer to. The extra
+ * room avoids moving that history after every tiny block.
+ */
 export const windowBytes = maxBlockBytes + 4 * maxHistoryBytes;
 
-/** `block-decoders.wat` has the same numbers. */
+/** The negative results by which a block decoder reports a failure. `block-decoders.wat` uses the same numbers. */
 export const BlockFailure = {
   outputFull: -1,
   truncatedLength: -2,

@@ -28,7 +28,10 @@ export class BlockOutput {
   readonly #codec: CodecId;
   readonly #maxBytes: number;
   readonly #expectedBytes: number;
-  /** The output is `#moved`, followed by the window's range `[#start, #end)`. Before that range is a copy of the history. */
+  /**
+   * The earlier output that was moved out of the window. The complete output is this, followed by the window's range `[#start,
+   * #end)`. The bytes before `#start` are a copy of the history that LZ4 matches may refer to.
+   */
   #moved: BoundedOutput | null = null;
   #start = 0;
   #end = 0;
@@ -82,7 +85,10 @@ export class BlockOutput {
     return this.#moved === null ? this.#decoders.window.subarray(0, this.#end) : this.#move().result();
   }
 
-  /** Returns the output, which is valid as long as that of the other codecs. */
+  /**
+   * Returns the output. Like the result of any codec, it stays valid indefinitely, unless this thread has called
+   * `reuseOutputBuffer`.
+   */
   result(): Buffer {
     return this.#moved === null ? toResult(this.view()) : this.view();
   }

@@ -38,7 +38,7 @@ export class GzipInflater {
   #isFinished = false;
 
   constructor(input: Uint8Array) {
-    // The stream's own buffer is never used.
+    // Use the smallest chunk size, because the output goes to the caller's buffers and never to the stream's own.
     const { _handle: handle, _writeState: state } = createGunzip({
       chunkSize: constants.Z_MIN_CHUNK,
     }) as unknown as ZlibInternals;
@@ -62,7 +62,8 @@ export class GzipInflater {
     const before = this.#position;
     const count = this.#write(constants.Z_BLOCK, this.#input.length - before, output, start, end);
     if (count > 0 || this.#position > before) return count;
-    // zlib is at the end of the data or of the input. Only `Z_FINISH` reports the latter as an error.
+    // No progress means that the gzip data is complete or that the input is truncated. Only `Z_FINISH` reports truncation as an
+    // error.
     const rest = this.#write(constants.Z_FINISH, 0, output, start, end);
     this.#isFinished = start + rest < end;
     return rest;

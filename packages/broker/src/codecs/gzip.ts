@@ -15,7 +15,7 @@ import { tooLargeIfOutOfMemory } from './out-of-memory.ts';
 const stepBytes = 1024 * 1024;
 /** The highest compression ratio that deflate can reach. */
 const maxRatio = 1032;
-/** Receives the byte that shows whether more output follows when the buffer is full. */
+/** A one-byte scratch buffer. When the output buffer is full, inflating into this one shows whether more output follows. */
 const probe = new Uint8Array(1);
 
 /** `level` is zlib's compression level from 1 to 9, or −1 for its default. */

@@ -15,7 +15,7 @@ export function isOutOfMemory(error: unknown): boolean {
   return error instanceof Error && 'code' in error && outOfMemoryCodes.has(error.code);
 }
 
-/** Returns any other error unchanged. */
+/** Converts an out-of-memory error to `DecompressedTooLargeError`. Returns any other error unchanged. */
 export function tooLargeIfOutOfMemory(error: unknown, codec: CodecId, maxBytes: number): unknown {
   if (!isOutOfMemory(error)) return error;
   return new DecompressedTooLargeError(codec, maxBytes, { reason: 'memory', detail: 'needs more memory than is available' });

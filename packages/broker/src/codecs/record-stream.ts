@@ -63,14 +63,14 @@ function* wholeRecords(codec: CodecId, chunks: Iterable<Uint8Array>, maxRecordBy
         larger.set(buffer.subarray(0, length));
         buffer = larger;
       }
-      // Other batches are decompressed while this generator is suspended, and they may overwrite the chunk.
+      // Copy the chunk, because other batches are decompressed while this generator is suspended, and they may overwrite it.
       buffer.set(chunk, length);
       length += chunk.length;
       const cursor = { bytes: buffer, position: 0, end: length };
       let end = 0;
       for (pendingBytes = 0; length - end >= maxVarintBytes; pendingBytes = 0) {
         cursor.position = end;
-        // The caller's cursor reports a negative size.
+        // Treat a negative record size as 0 here. The caller reports it as corrupt when it parses the records.
         const bodyBytes = Math.max(0, readVarint(cursor));
         if (bodyBytes > maxRecordBytes) throw new DecompressedTooLargeError(codec, maxRecordBytes, bodyBytes);
         pendingBytes = cursor.position - end + bodyBytes;

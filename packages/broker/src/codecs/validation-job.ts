@@ -47,7 +47,9 @@ export interface ValidationWorkerListener {
   onError(error: Error): void;
 }
 
-/** What one job may decompress to. This bounds a worker's memory, and how long one user's job can delay another's. */
+/**
+ * The bounds on how much one job may decompress. They limit a worker's memory, and how long one user's job can delay another's.
+ */
 const minBudgetBytes = 4 * 1024 * 1024;
 const maxBudgetBytes = 16 * 1024 * 1024;
 const maxCompressionRatio = 16;

@@ -27,7 +27,7 @@ declare const WebAssembly: {
 
 const pageBytes = 65_536;
 const wordBytes = 8;
-/** Follows the module's table. */
+/** The address of the compressed block in WebAssembly memory. The bytes before it hold the module's lookup table. */
 const inputStart = 256;
 /** Covers the 32 bytes by which a decoder may overrun its input and its output, and the alignment of the input. */
 const marginBytes = 64;

@@ -43,7 +43,7 @@ export function decompressZstd(bytes: Uint8Array, maxBytes: number, cost?: Decom
   // Node's decoder stops after the first frame, but Kafka's Java client reads all of them.
   if (native === undefined || !isOneFrame) return decompressZstdByWasm(bytes, { maxBytes, bound });
   try {
-    // Node copies the output once more if it needs several chunks.
+    // Try to fit the output into one chunk, because Node makes an extra copy to join several.
     const chunkSize = Math.max(minChunkBytes, Math.min(bound + 1, maxBytes, expectedRatio * bytes.length, maxChunkBytes));
     return native.zstdDecompressSync(bytes, { maxOutputLength: Math.max(maxBytes, 1), chunkSize });
   } catch (error) {
@@ -128,7 +128,7 @@ function measureFrame(view: DataView, start: number, budget: BlockBudget): { end
   return { end: position, bound: declared ?? blocksBound, isDeclared: declared !== null };
 }
 
-/** Returns 0 for a frame with a single segment, whose window is its content. */
+/** Returns the window size that a frame declares, or 0 for a single-segment frame, which uses its whole content as the window. */
 function windowBytesOf(view: DataView, start: number): number {
   if ((view.getUint8(start) & 0x20) !== 0) return 0;
   const descriptor = view.getUint8(start + 1);

@@ -105,7 +105,7 @@ export function brokerConfigOf({
 /** Returns the schema registry's host. It defaults to the first listener's, so that Kafka clients can reach the registry too. */
 export function apiHostOf(view: ConfigView, listeners: readonly Pick<ListenerConfig, 'host'>[]): string {
   const host = view.string('schema.registry.host') ?? listeners[0]?.host ?? '';
-  // `localhost` may resolve to ::1 only, and an HTTP server binds a single address.
+  // Use the IPv4 loopback address, because `localhost` may resolve to ::1 only, and an HTTP server binds a single address.
   return host === 'localhost' ? '127.0.0.1' : host;
 }
 
