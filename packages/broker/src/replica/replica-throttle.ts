@@ -34,7 +34,10 @@ export class ReplicaThrottle {
     this.#throttle = new ReplicationThrottle(() => bytesPerSecond() ?? Number.POSITIVE_INFINITY, clock.monotonicMs());
   }
 
-  /** Returns the bytes that a lagging replica of this partition may get now. At 0 or less, it waits for the throttle time. */
+  /**
+   * Returns how many bytes a lagging replica of this partition may be sent now. At 0 or less, replication to it must wait for the
+   * throttle time.
+   */
   allowedBytes(partition: Named): number {
     if (!this.#isThrottled(partition)) return Number.POSITIVE_INFINITY;
     return this.#throttle.allowedBytes(this.#options.clock.monotonicMs());
@@ -49,8 +52,8 @@ export class ReplicaThrottle {
   }
 
   /**
-   * Records the bytes that a follower received, and returns its throttle time. A follower that the leader waits for is never
-   * throttled.
+   * Records the bytes that this broker received as a follower, and returns its throttle time. It is never throttled while it is
+   * in the ISR or about to join it, because the leader's high watermark then waits for it.
    */
   pauseAfter({ partition, follower, bytes }: Received, lagTimeMaxMs: number): number {
     if (!this.#isThrottled(partition)) return 0;

@@ -19,7 +19,10 @@ type Durability = 'fsync' | 'page-cache';
 
 /** The default of `max.decompressed.message.bytes`. */
 const minStoredBatchBytes = 100 * 1024 * 1024;
-/** A larger batch would block the event loop for too long, however much memory there is. */
+/**
+ * Caps the size to which a stored batch may decompress, however much memory there is. A larger batch would block the event loop
+ * for too long.
+ */
 const maxStoredBatchBytes = 256 * 1024 * 1024;
 
 interface TopicConfigsOptions {
@@ -53,7 +56,10 @@ export class TopicConfigs {
     return this.#limits.valueOf('batchBytes');
   }
 
-  /** Stored batches are read with this limit, because the topic's may have been higher when they were appended. */
+  /**
+   * The limit on decompressing a batch that is already in the log. The topic's own limit is not used, because it may have been
+   * lowered since the batch was appended.
+   */
   get decompressionCeilingBytes(): number {
     const share = Math.min(Math.floor(this.#limits.memoryBytes / 8), maxStoredBatchBytes);
     return Math.max(share, minStoredBatchBytes, this.batchCeilingBytes);
@@ -92,7 +98,10 @@ export class TopicConfigs {
     return this.scheduledOf(topicName) === null ? config : { ...config, ...scheduleOverrides };
   }
 
-  /** Returns the settings of a tiered topic. Its total retention is the one that its log would have without a tier. */
+  /**
+   * Returns the settings of a tiered topic. The total retention (local plus tiered) is the retention that the topic would have
+   * without tiering.
+   */
   tierSettingsOf(topicName: string): TierSettings {
     const config = this.of(topicName);
     const { isDelete, retentionMs, retentionBytes } = logConfigOf(config, this.#durability);
@@ -132,12 +141,15 @@ const mirrorOverrides = { isDeleting: true, retentionMs: -1, retentionBytes: -1 
 const scheduleOverrides = { isCompact: false, isDelete: true, retentionMs: -1, retentionBytes: -1 } as const;
 
 /**
- * A tiered log deletes nothing by itself, because only the leader knows what the store has (H1). It is not compacted either, even
- * if the brokers' default policy changes.
+ * Log config overrides for a tiered topic. Retention is off, because only the leader knows which segments are in the object store
+ * and may be deleted locally (H1). Compaction is off too, even if the brokers' default cleanup policy changes.
  */
 const tierOverrides = { isTiered: true, isCompact: false, retentionMs: -1, retentionBytes: -1 } as const;
 
-/** Every read scans from the previous index entry, so without entries it would scan a whole segment. */
+/**
+ * Caps `index.interval.bytes`. Every read scans forward from the previous index entry, so with a huge interval it would scan a
+ * whole segment.
+ */
 const maxIndexIntervalBytes = 64 * 1024;
 
 /** Derives the log config from a topic's configuration. */
@@ -169,8 +181,9 @@ export function logConfigOf(ofTopic: TopicConfig, durability: Durability): LogCo
 }
 
 /**
- * A topic's own `retention.ms` must exceed its delivery delay, but the broker's default may not. Records would then expire as
- * soon as they become visible, so that retention counts from the end of the delay.
+ * Returns the retention to apply to a topic with a delivery delay. A `retention.ms` inherited from the broker's default can be
+ * shorter than the delay, and records would then expire as soon as they become visible. In that case the retention counts from
+ * the end of the delay.
  */
 function effectiveRetentionMs({ retentionMs, deliveryDelayMs }: TopicConfig): number {
   return retentionMs >= 0 && retentionMs <= deliveryDelayMs ? deliveryDelayMs + retentionMs : retentionMs;

@@ -8,7 +8,7 @@ import type { DeliveryEnds } from '@jackdaw/replication';
 export interface Visibility {
   /** The offset from which records are hidden: infinity if nothing is ever hidden, and null while it is unknown. */
   readonly hiddenFrom: Offset | null;
-  /** The offsets that a leader pushes to its followers, or null if nothing is ever hidden. */
+  /** The due and visible offsets that a leader pushes to its followers, or null if no records are ever hidden. */
   readonly ends: DeliveryEnds | null;
   /** The highest due offset that this replica has written to disk. Followers report it to the leader. */
   readonly storedDueOffset: Offset;
@@ -16,7 +16,7 @@ export interface Visibility {
   onConfig(): void;
   /** Called for each push from the leader, after its batches are appended. */
   onLeaderPush(ends: DeliveryEnds | null): void;
-  /** Called on the leader of a mirrored partition with the end that the source's consumers can see. */
+  /** Called on the leader of a mirrored partition with the offset up to which consumers of the source cluster can read. */
   onSourceVisibleEnd(offset: Offset): void;
   beforeRoleChange(): void;
   afterRoleChange(): void;

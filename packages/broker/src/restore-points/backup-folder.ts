@@ -1,11 +1,11 @@
 /**
- * One backup's objects in the store:
+ * Reads one backup's objects in the store:
  *
- *     backups/BACKUP-ID/points/SEQUENCE
- *     backups/BACKUP-ID/bundles/SEQUENCE-RANDOM
+ * - backups/BACKUP-ID/points/SEQUENCE
+ * - backups/BACKUP-ID/bundles/SEQUENCE-RANDOM
  *
- * A point's key has no time in it, so that two leaders that write the same point collide. A search by time therefore reads
- * headers, of which it needs a logarithmic number. Calls that fail because the store is unavailable are retried.
+ * The key of a restore point contains no time, so that two leaders that write the same sequence number collide. A search by time
+ * is therefore a binary search that reads the points' headers. Calls that fail because the store is unavailable are retried.
  */
 import type { Clock, Scheduler } from '@jackdaw/base';
 import { crc32c } from '@jackdaw/protocol';
@@ -175,7 +175,10 @@ async function retrying<T>({ store, scheduler, attempts }: FolderAccess, call: (
   }
 }
 
-/** A binary search without a known end. `probe` returns the first point from a sequence number on, if it is acceptable. */
+/**
+ * Finds the last acceptable restore point by a binary search without a known upper bound. `probe` returns the first point at or
+ * after a sequence number, or null if there is none or it is not acceptable.
+ */
 async function findLast<Point extends { readonly sequence: number }>(
   probe: (sequence: number) => Promise<Point | null>,
 ): Promise<Point | null> {

@@ -28,9 +28,9 @@ export interface Extent {
   readonly bundle: Bundle;
   readonly position: number;
   readonly sizeBytes: number;
-  /** The CRC-32C of all its bytes. The batches' own CRCs do not cover their offsets and leader epochs. */
+  /** The CRC-32C of all of the extent's bytes. The batches' own CRCs do not cover their offsets and leader epochs. */
   readonly crc: number;
-  /** How often its records have been merged with those of other extents. */
+  /** How many times the extent's records have been merged with those of other extents. */
   readonly level: number;
 }
 
@@ -40,7 +40,7 @@ export interface PartitionBackup {
   /** The epoch of the leader whose log the extents are known to match. */
   readonly leaderEpoch: LeaderEpoch;
   readonly startOffset: Offset;
-  /** Whether the topic was compacted while any of the extents were in the catalog. */
+  /** True if the topic had compaction enabled at any time while these extents were in the catalog. */
   readonly mayBeCompacted: boolean;
   /** In order and without gaps. The first contains the start offset. */
   readonly extents: readonly Extent[];

@@ -18,10 +18,10 @@ import type { Bundle, Extent, PartitionBackup } from './catalog.ts';
 export interface PointHeader {
   /** The points of a backup are numbered from 1. */
   readonly sequence: number;
-  /** The wall-clock time at which the offsets had been recorded. */
+  /** The wall-clock time by which the point's partition offsets had all been recorded. */
   readonly timeMs: number;
   readonly clusterId: string;
-  /** It never decreases from one point to the next. */
+  /** How often the metadata quorum has been recovered after losing its majority. Never decreases from one point to the next. */
   readonly quorumGeneration: number;
   readonly keyId: string;
   readonly topics: number;
@@ -51,7 +51,7 @@ const version = 1;
 const crcBytes = 4;
 const maxClusterIdLength = 256;
 
-/** The partitions must not change until this resolves. */
+/** Encodes a restore point in time slices, so the caller must not modify `partitions` until the promise resolves. */
 export async function encodePoint(
   { header, partitions, metadata }: PointContent,
   key: BackupKey,

@@ -85,7 +85,10 @@ async function findAbortedStarts(
   return starts;
 }
 
-/** Compaction empties a marker only after it has removed all records of its transaction. */
+/**
+ * Whether the batch is a transaction marker. An empty one counts too: compaction empties a marker only after it has removed all
+ * records of its transaction.
+ */
 function isMarker(batch: Buffer): boolean {
   return isControlBatch(batch, 0) && isTransactionalBatch(batch, 0);
 }

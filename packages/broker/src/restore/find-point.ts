@@ -10,20 +10,28 @@ import type { PointHeader, RestorePoint } from '../restore-points/point-format.t
 export interface PointChoice {
   /** Null if the store has only one backup. */
   readonly backupId: string | null;
-  /** The number of a point, or the time up to which the newest one is taken. */
+  /** Selects the restore point: by its sequence number, or as the newest point at or before a time. */
   readonly point: { readonly sequence: number } | { readonly atMs: number };
 }
 
 export interface OpenPoint extends RestorePoint {
   readonly folder: BackupFolder;
   readonly image: MetadataImage;
-  /** The problems of the corrupt points that follow this one directly, and that a search by time may otherwise have chosen. */
+  /**
+   * An error message for each corrupt point that directly follows this one. A search by time skipped them, and might have chosen
+   * one of them if it were intact.
+   */
   readonly skipped: readonly string[];
 }
 
-/** A restore may take hours, and rides out an outage of about a minute. */
+/**
+ * Attempts per call to the store once a restore is under way. It may take hours, so it must survive an outage of about a minute.
+ */
 const patientAttempts = 9;
-/** A store that cannot be reached at the start is more likely misconfigured. */
+/**
+ * Attempts for the first call to the store. There are few, because a store that is unreachable at the start is probably
+ * misconfigured.
+ */
 const firstAttempts = 3;
 const maxListedBackups = 10;
 
@@ -64,7 +72,10 @@ export async function openPoint(
   }
 }
 
-/** Never guesses: the newest backup may be that of an empty cluster that was started after the disaster. */
+/**
+ * Returns the store's only backup, and fails if there are several. Picking the newest would be unsafe: it may belong to an empty
+ * cluster that was started after the disaster.
+ */
 async function onlyBackupOf(folders: readonly BackupFolder[]): Promise<BackupFolder> {
   const [first] = folders;
   if (first !== undefined && folders.length === 1) return first;

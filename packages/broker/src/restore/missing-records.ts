@@ -10,7 +10,10 @@ export interface MissingRecords {
   readonly startOffset: Offset;
   readonly endOffset: Offset;
   readonly problem: string;
-  /** The first offsets of the transactions that were open at the range. Their outcome is unknown, so they count as aborted. */
+  /**
+   * The first offsets of the transactions that were open at the missing range. Their markers may have been lost with it, so they
+   * count as aborted.
+   */
   readonly abortedTransactions: readonly Offset[];
 }
 

@@ -27,7 +27,7 @@ export async function* readExtents(
       yield read;
     }
     const download = readExtent(folder, extent, skipsDamaged);
-    // The failure is reported when the extent's turn comes.
+    // Prevents an unhandled rejection. A failed download throws later, when it is awaited in order.
     download.catch(() => undefined);
     downloads.push(download);
     aheadBytes += extent.sizeBytes;
@@ -48,7 +48,10 @@ async function readExtent(folder: BackupFolder, extent: Extent, skipsDamaged: bo
   }
 }
 
-/** The extent's checksum shows only that the store returns what the broker had in its memory. */
+/**
+ * Checks the CRC and offsets of each batch in an extent. The extent's own checksum is not enough: it proves only that the store
+ * returned the bytes that the broker uploaded, which may have been corrupt already.
+ */
 function expectIntact(folder: BackupFolder, extent: Extent, batches: Buffer): void {
   let endOffset = -1;
   for (const position of eachBatch(batches)) {

@@ -23,7 +23,7 @@ export function expectRoom(fs: Fs, config: BrokerConfig, sizeBytes: number): voi
     throw new BackupError('DIRECTORY_NOT_EMPTY', `${directory} is not empty: it contains ${found}`, remedy);
   }
   const freeBytes = config.logDirs.reduce((sum, directory) => sum + fs.space(nearestExisting(fs, directory)).freeBytes, 0);
-  // The remains of an earlier attempt still take up space.
+  // Skip the space check on a retry, because the files of the earlier attempt still take up space that will be freed.
   if (isRetry || sizeBytes <= freeBytes) return;
   const problem = `this node's replicas need ${sizeBytes} bytes, but its disks have ${freeBytes} free`;
   throw new BackupError('NO_SPACE', problem, 'use larger disks, or more brokers');

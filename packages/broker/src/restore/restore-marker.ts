@@ -25,7 +25,7 @@ export function isMarked(fs: Fs, directory: string): boolean {
   try {
     return fs.stat(join(directory, restoreMarkerFile)) !== null;
   } catch (error) {
-    // A failed disk is reported when it is opened.
+    // Treat an unreadable directory as unmarked. The disk failure is reported later, when the directory is opened.
     if (!(error instanceof StorageError)) throw error;
     return false;
   }

@@ -36,7 +36,10 @@ export interface NodeRestore {
 
 const term = 1;
 const ignore = (): void => undefined;
-/** The directories are empty, so opening them has nothing to report but the failures that `restoreLogs` checks for. */
+/**
+ * Discards the messages from opening the log directories. They are empty, so only a disk failure could be reported, and
+ * `restoreLogs` checks for that itself.
+ */
 const silent: Notices = { info: ignore, warn: ignore, warnRateLimited: ignore, error: ignore };
 
 /** Changes nothing. Throws BackupError if the node cannot be restored like this. */
@@ -110,7 +113,7 @@ async function restoreLogs({
     const restorer = new LogRestorer(log, point.header.timeMs);
     pushAll(missing, await restorePartition(restorer, point, replica, { skipsDamaged, onProgress, hasFailed }));
     if (hasFailed()) return;
-    // A mirror continues at the same offset, and gets the markers from its source.
+    // Leave a mirrored topic's transactions open. The mirror resumes at the same offset and gets their markers from its source.
     if (configs.of(topicName).mirrored === null) abortOpenTransactions(log, replica, point.header.timeMs);
     await log.flush();
   });
@@ -137,7 +140,7 @@ async function writeMetadata(
   }
 }
 
-/** A broker carries on without a failed disk, but a restore must not. */
+/** Throws if a log directory has failed. A running broker carries on without a failed disk, but a restore must not. */
 function expectHealthy({ failed: [first] }: LogManager): void {
   if (first !== undefined) throw first.error;
 }

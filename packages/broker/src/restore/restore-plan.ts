@@ -12,12 +12,15 @@ import { sizeOfExtents, type PartitionBackup } from '../restore-points/catalog.t
 import type { OpenPoint } from './find-point.ts';
 
 export interface RestoreOptions {
-  /** The brokers of the new cluster. Null if they are the source's, and those are also the voters. */
+  /**
+   * The broker ids of the new cluster. Null keeps the ids of the backed-up cluster, which requires that those brokers are also
+   * the voters.
+   */
   readonly brokerIds: readonly NodeId[] | null;
   readonly keepsTier: boolean;
   /** Whether to continue past objects that are corrupt or missing. */
   readonly skipsDamaged?: boolean;
-  /** For a rehearsal, which has one node. */
+  /** Whether to leave the mirrors out of the restored metadata. Set for a restore rehearsal, which runs on one node. */
   readonly dropsMirrors?: boolean;
 }
 
@@ -52,7 +55,8 @@ export function planRestore(config: BrokerConfig, point: OpenPoint, options: Res
   const clusterId = uuidOf(hash.digest().subarray(0, uuidBytes));
   expectNodeFits(config, brokerIds, clusterId);
   if (keepsTier) expectTier(config, source);
-  // Broker epochs must not fall below the one up to which brokers may import the users in their configs.
+  // This index becomes the brokers' epoch. A broker with an epoch below `firstUsersEnd` may import the users in its config file,
+  // so keep the epoch at or above it.
   const metadataIndex = Math.max(1, source.firstUsersEnd ?? 0);
   const image = restoredImage(source, { clusterId, brokerIds, brokerEpoch: metadataIndex, keepsTier, dropsMirrors });
   const replicas: LocalReplica[] = [];

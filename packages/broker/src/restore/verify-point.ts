@@ -4,7 +4,10 @@ import type { OpenPoint } from './find-point.ts';
 import { compareMissingRecords, missingRecordsOf, type MissingRecords } from './missing-records.ts';
 import { forEachPartition, readExtents } from './read-extents.ts';
 
-/** It does not follow transactions. Rejects with StoreError if the store fails, because that says nothing about the backup. */
+/**
+ * Reads every extent of the point, and returns the records that are missing or corrupt. It does not work out which transactions
+ * they affect. Rejects with StoreError if the store fails, because that says nothing about the backup.
+ */
 export async function verifyPoint(point: OpenPoint, onProgress: (sizeBytes: number) => void): Promise<MissingRecords[]> {
   installNodeRsCrc32c();
   const missing: MissingRecords[] = [];

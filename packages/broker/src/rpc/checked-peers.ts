@@ -18,7 +18,10 @@ export interface PeerDirectory {
   hostsOf(nodeId: NodeId): readonly string[];
   /** Returns the ids of all brokers in the metadata. */
   nodeIds(): readonly NodeId[];
-  /** Whether voters may change address. One that has moved is known only by its old address until it reports the new one. */
+  /**
+   * Whether voters may change their address. If so, a voter's certificate may match the new address that it reports, because the
+   * metadata still has its old one.
+   */
   mayVotersMove(): boolean;
   /** `ssl.endpoint.identification.algorithm` */
   readonly areNamesChecked: boolean;
@@ -36,7 +39,8 @@ export function withCheckedPeers(handlers: RpcHandlers, directory: PeerDirectory
   const mayBe = (certificate: X509Certificate | null, nodeId: NodeId, named: readonly string[] = []): boolean => {
     if (certificate === null) return directory.allowsPlaintextPeers;
     const known = directory.hostsOf(nodeId);
-    // An unregistered node only reads, so accept any host's certificate, but no user's.
+    // A node that is not registered and claims no host can only read. Accept any certificate that names a host, but not a user's
+    // certificate.
     const isItself =
       known.length === 0 && named.length === 0
         ? namesAnyHost(certificate)
@@ -77,7 +81,10 @@ export function withCheckedPeers(handlers: RpcHandlers, directory: PeerDirectory
   };
 }
 
-/** Users' certificates may have alternative names too, such as an email address or a URI. Node quotes names with commas. */
+/**
+ * Whether the certificate has a DNS name or IP address among its subject alternative names. A user's certificate may have other
+ * kinds, such as an email address or a URI. Splitting at commas is safe, because Node quotes names that contain one.
+ */
 function namesAnyHost({ subjectAltName = '' }: X509Certificate): boolean {
   return subjectAltName.split(', ').some((name) => name.startsWith('DNS:') || name.startsWith('IP Address:'));
 }

@@ -113,8 +113,8 @@ class GrpcChannel implements RpcChannel {
 }
 
 /**
- * This code owns the listening socket. It passes a connection to grpc-js once it is authenticated, unless it is from a lean
- * follower.
+ * Listens for inter-broker connections and authenticates them. A follower that uses the lean transport (lean/) is served
+ * directly, and every other connection is handed to grpc-js.
  */
 async function serve(host: string, port: number, handlers: RpcHandlers, settings: LinkSettings): Promise<RpcServer> {
   const { security, isReplicationLean } = settings;
@@ -129,7 +129,7 @@ async function serve(host: string, port: number, handlers: RpcHandlers, settings
     else lean.accept(socket);
   };
   const onSocket = security === null ? take : (socket: Socket): void => acceptLink(socket, security, take);
-  // A peer whose connection could not be accepted retries.
+  // Accept errors are ignored, because the peer will reconnect.
   const listener = await listenOnTcp({ host, port, onSocket, onAcceptError: () => undefined }).catch((error: Error) => {
     server.forceShutdown();
     throw bindError(error, host, port);
@@ -203,7 +203,7 @@ function headersOf(metadata: Metadata): RpcHeaders {
   return Object.fromEntries(texts);
 }
 
-/** Callers check for the system's error code. */
+/** Wraps a failure to listen. The system's error code (such as EADDRINUSE) is kept, because callers check for it. */
 function bindError(cause: NodeJS.ErrnoException, host: string, port: number): Error {
   const address = host === '' || host.includes(':') ? `[${host === '' ? '::' : host}]:${port}` : `${host}:${port}`;
   const error = new Error(`cannot listen for brokers on ${address}: ${cause.message}`, { cause });

@@ -92,9 +92,12 @@ function clientEnd({ code, details }: StatusObject): RpcEnd {
   return { reason, isRefused: isConnectionRefused(details) };
 }
 
-/** Wraps the server's end without attaching listeners, so that a handler can write to it before it returns them. */
+/**
+ * Wraps the server's end of a stream without attaching listeners. The stream's handler can then write to it before returning its
+ * event handlers.
+ */
 export function serverStream<In, Out>(call: ServerDuplexStream<In, Out>): GrpcStream<Out> {
-  // `destroy` would send no status, and the peer would keep waiting on a dead stream.
+  // Abort by emitting an error, which makes grpc-js send a status. `call.destroy()` sends none, and the peer would keep waiting.
   const abort = (error?: Error): void => {
     process.nextTick(() => call.emit('error', error ?? new Error('the stream was cancelled')));
   };

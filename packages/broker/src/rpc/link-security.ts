@@ -25,7 +25,10 @@ export interface LinkSecurity {
   readonly acceptor: LinkAcceptor;
   /** Returns the options for an outgoing connection. It is called each time, so that new certificates take effect. */
   readonly client: () => ConnectionOptions;
-  /** Called before an outgoing handshake. The result receives the connection, to close it if the peer's CA is removed. */
+  /**
+   * Called before an outgoing handshake. Pass the secured socket to the returned function, so that the connection is closed if
+   * the peer's CA is later removed from the trust store.
+   */
   readonly beginHandshake?: () => (socket: TLSSocket) => void;
   /** The options to try next, in order, if the peer rejects the handshake. They are needed while a password is rotated. */
   readonly fallbacks?: readonly ConnectionOptions[];

@@ -80,7 +80,10 @@ export interface PendingCall {
   readonly timeoutError: () => Error;
 }
 
-/** Applies a timeout to a local request, which can wait on other nodes for as long as a remote one. */
+/**
+ * Applies a timeout to a request that this node handles itself. Such a request can still wait for other nodes as long as a remote
+ * one.
+ */
 export function withTimeout<Response>(
   result: Promise<Response>,
   {

@@ -63,7 +63,7 @@ export class EncodablePush {
   }
 }
 
-/** A batch of at least this size is sent from where it lies. A smaller one is cheaper to copy. */
+/** A batch of at least this size is sent from its own buffer, without a copy. Smaller batches are cheaper to copy. */
 const minUncopiedBytes = 8 * 1024;
 
 /** Encodes a push as a list of buffers that includes the large batches themselves, for one `writev`. */
@@ -208,7 +208,7 @@ function readPartition(reader: ProtoReader): PartitionPush {
   return push;
 }
 
-/** Other encoders write an absent field as an empty one. */
+/** Treats an empty bytes field as absent, because other protobuf encoders write an absent field as an empty one. */
 function nullIfEmpty(bytes: Uint8Array): Uint8Array | null {
   return bytes.length === 0 ? null : bytes;
 }

@@ -49,7 +49,9 @@ export interface RpcEnd {
   readonly isRefused: boolean;
 }
 
-/** A failure's text is all that grpc-js reports of the system's error code. */
+/**
+ * Whether a failure is a refused connection. It searches the message, because grpc-js does not expose the system's error code.
+ */
 export function isConnectionRefused(reason: string): boolean {
   return reason.includes('ECONNREFUSED');
 }

@@ -36,8 +36,8 @@ export async function listenOnTcp(options: TcpListenOptions): Promise<TcpListene
       servers.push(server);
       ({ port } = server.address() as AddressInfo);
     } catch (error) {
-      // Skip a hosts file address that the machine lacks. Fail on a port in use, or the name would lead to two different
-      // servers.
+      // Skip an address that the hosts file lists but the machine does not have. Fail on any other error, such as a port in use,
+      // because the host name would then lead to two different servers.
       if (isMissingAddress(error) && (servers.length > 0 || host !== addresses.at(-1))) continue;
       await close();
       throw error;

@@ -1,6 +1,7 @@
 /**
- * Reads binary `deliver-id`s from the records while the leader replays a partition, because the control batches hold only a lossy
- * text for them. Batches whose ids are all text are not decoded.
+ * Recovers the binary `deliver-id` headers of scheduled records while the leader replays a partition. The control batches that
+ * describe the records store each id as text, which is lossy for binary ids, so those are read from the records themselves.
+ * Batches whose ids are all text are not decoded.
  */
 import type { Offset } from '@jackdaw/base';
 import { batchBaseOffset, batchSizeInBytes, eachBatch, isControlBatch, RecordCursor } from '@jackdaw/protocol';
@@ -11,7 +12,10 @@ const lossyMarker = Buffer.from(replacementCharacter);
 
 export class BinaryIds {
   readonly #options: ScheduleLeaderOptions;
-  /** Whether a control batch since the last client batch has a lossy id. That batch's records may be in a later chunk. */
+  /**
+   * True if the control batches just read contain a lossy id, so the next client batch must be decoded. That batch may arrive in
+   * a later chunk.
+   */
   #isNextBatchLossy = false;
 
   constructor(options: ScheduleLeaderOptions) {

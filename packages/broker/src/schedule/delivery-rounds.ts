@@ -41,7 +41,10 @@ export interface Backoff {
   readonly delayMs: number;
   /** The reason to show to operators, or null if the problem is probably about to pass. */
   readonly stuckReason: string | null;
-  /** Set if the route's dead-letter topic cannot be written, so that its records should return to their targets. */
+  /**
+   * Set if the route's dead-letter topic cannot be written. The records that were bound for it are then retried against their
+   * original targets.
+   */
   readonly deadLetterProblem?: string;
 }
 
@@ -54,7 +57,10 @@ const retryBackoffMs = 200;
 const blockedRetryMs = 5_000;
 /** The backoff for a stored batch that is too large to read. Each attempt decompresses it up to the limit. */
 const tooLargeRetryMs = 60_000;
-/** A route whose retriable errors last longer than a failover counts as stuck. */
+/**
+ * A route (the records of one writer for one target) is reported as stuck after retriable errors for this long, which is longer
+ * than a failover takes.
+ */
 const stuckAfterMs = 10_000;
 const timeoutMs = 10_000;
 const maxProducers = 1_000;
@@ -72,7 +78,7 @@ export class DeliveryRounds {
   readonly #records: PendingRecords;
   /** The producer for each route and target topic, least recently used first. */
   readonly #producers = new Map<string, Producer>();
-  /** The outcomes of shipments in unfinished rounds. */
+  /** The outcome of each shipment (one batch for one target partition) whose delivery round has not finished. */
   readonly #outcomes = new Map<string, SendOutcome>();
   /** The monotonic time since which each route has had only retriable errors. */
   readonly #failingSinceMs = new WeakMap<Route, number>();
@@ -83,7 +89,10 @@ export class DeliveryRounds {
     this.#records = new PendingRecords(options);
   }
 
-  /** Runs the next step. Resolves to null if a control record now drives the route, and otherwise to the retry backoff. */
+  /**
+   * Runs the next delivery step of a route: begins a round, or sends one. Resolves to null if the step appended its control
+   * record, whose replay triggers the following step. Otherwise resolves to the backoff before a retry.
+   */
   async advance(work: Work): Promise<Backoff | null> {
     const step = work.kind === 'begin' ? this.#begin(work) : this.#send(work.route, work.round);
     const backoff = await step.catch(backOffIfTooLarge);
@@ -98,7 +107,7 @@ export class DeliveryRounds {
   async #begin(work: Work & { readonly kind: 'begin' }): Promise<Backoff | null> {
     const { route, offsets } = work;
     const { replica, broker } = this.#options;
-    // Check first, or each failed attempt would use up a producer id.
+    // Check that the control record can be appended before getting a producer id, or each failed attempt would use one up.
     if (!this.#canAppend) return this.#appendBackoff();
     const found = await findTarget(route.name, this.#options);
     if (found.kind === 'later') {
@@ -161,7 +170,8 @@ export class DeliveryRounds {
       const chosen = partition ?? (record.key === null ? withoutKey : partitionForKey(record.key, partitions));
       const shipment = byPartition.get(chosen) ?? { offsets: [], reasons: [], sizeBytes: 0 };
       shipment.sizeBytes += sizeOf(record) + (reasons[index]?.length ?? 0);
-      // The rest goes in the next round. A single oversized record either fits when compressed or is rejected by the target.
+      // The batch is full, so the remaining records go in the next round. A single oversized record is still sent: it may fit
+      // once compressed, and otherwise the target rejects it.
       if (shipment.sizeBytes > maxMessageBytes && shipment.offsets.length > 0) break;
       shipment.offsets.push(offset);
       if (reasons.length > 0) shipment.reasons.push(reasons[index] ?? '');
@@ -211,7 +221,8 @@ export class DeliveryRounds {
     const { topic, topicId } = round;
     const target = broker.image().topicsById.get(topicId);
     if (target === undefined) {
-      // The name has a new topic id if the target was re-created, or if the round began in the source cluster of a mirror.
+      // The target's topic id is gone. If a topic of that name exists, the records can be retried against it: it was re-created,
+      // or this round began in the source cluster of a mirror.
       const isFinal = broker.image().topicByName(topic) === null;
       return rejected({ offsets, reason: `The topic ${topic} no longer exists.`, isFinal });
     }
@@ -242,7 +253,8 @@ export class DeliveryRounds {
     const { offsets } = shipment;
     const { records, missing } = await this.#records.read(offsets, { isComplete: true, maxMessageBytes });
     if (missing.length > 0) return { skipped: { offsets, reason: 'Some of these records were deleted.', isFinal: false } };
-    // An older release may have begun this round, or max.message.bytes may have been lowered since.
+    // Check the size again at send time: an older release may have begun this round, or max.message.bytes may have been lowered
+    // since it began.
     const tooLarge = shipment.reasons === undefined ? firstTooLarge(records, round.topic) : null;
     if (tooLarge !== null) return { skipped: { offsets, reason: tooLarge.reason, isFinal: true } };
     const isRetry = broker.topicConfigs.scheduledOf(replica.topicName)?.kind === 'retry';
@@ -302,7 +314,10 @@ export class DeliveryRounds {
   }
 }
 
-/** The records of a batch above the broker's decompression limit stay pending until an operator raises it. */
+/**
+ * Turns a stored batch that exceeds the broker's decompression limit into a long backoff, and rethrows other errors. The batch's
+ * records stay pending until an operator raises the limit.
+ */
 function backOffIfTooLarge(error: unknown): Backoff {
   if (!(error instanceof DecompressedTooLargeError) || error.reason === 'memory') throw error;
   const stuckReason = `a stored batch is too large to read: its ${error.message}. Raise jackdaw.max.batch.bytes`;

@@ -29,7 +29,8 @@ export async function findTarget(route: RouteName, options: ScheduleLeaderOption
   const deadLetterTopic = broker.topicConfigs.scheduledOf(replica.topicName)?.deadLetterTopic ?? '';
   const { image, topicConfigs, mayWrite } = broker;
   if (route.target === '') {
-    // Release 0.3.0 did not record the writer of a record that was dead-lettered because its target rejected it.
+    // An empty principal skips the authorization check. Release 0.3.0 did not store the writer when it dead-lettered a record
+    // that its target had rejected.
     const isAllowed = deadLetterTopic === '' || route.writer.principal === '' || mayWrite(route.writer, deadLetterTopic);
     if (isAllowed) return await findDeadLetterTarget(deadLetterTopic, replica.partition, broker);
     return {

@@ -8,7 +8,10 @@ import { notesBefore, readNote, type SchedulePartition } from '@jackdaw/schedule
 import type { DeletionLimit } from '../features/broker-feature.ts';
 import type { ScheduleLeaderOptions } from './scheduling-broker.ts';
 
-/** A longer run of control batches begins with orphans, whose records were never appended. */
+/**
+ * The most control batches that can describe one client batch. In a longer run, the first ones are orphans: their records were
+ * never appended.
+ */
 const maxControlBatches = notesBefore(maxRecordsAndHeaders);
 
 /** Returns the highest log start offset up to `offset` from which a new leader finds the same pending records. */
@@ -46,7 +49,10 @@ async function alignWithBatch(options: ScheduleLeaderOptions, offset: Offset): P
   return { kind: 'allowed', offset: start === baseOffset ? offset : start };
 }
 
-/** Whether `offset` holds a `written` note, or may have held one before it was damaged. `batch` is the result of reading it. */
+/**
+ * Whether `offset` holds a `written` control record, which describes the scheduled records that follow it, or may have held one
+ * before the log was damaged. `batch` is the result of reading that offset.
+ */
 function mayDescribeRecords(batch: Uint8Array, offset: Offset): boolean {
   if (batchBaseOffset(batch, 0) > offset) return true;
   if (!isControlBatch(batch, 0) || batchProducerId(batch, 0) >= 0) return false;

@@ -18,7 +18,10 @@ import { memoryOf } from './record-cache.ts';
 
 /** The maximum size of the records in one round. */
 const maxRoundBytes = 1 << 20;
-/** Limits the decoded records of a round, and again those that are read ahead. */
+/**
+ * The memory limit for the decoded records of one delivery round. The records that are read ahead have a separate limit of the
+ * same size.
+ */
 const maxRoundMemoryBytes = 4 << 20;
 const maxReadBytes = 64 << 10;
 /** If no other requested record is within this many offsets, only the record's own batch is read. */
@@ -34,14 +37,17 @@ export interface ReadRecords {
 interface Scan {
   /** Offsets that have not been decoded yet. */
   readonly remaining: Set<Offset>;
-  /** Decoded and not yet returned. Records that were written together are often due together. */
+  /** Records that were decoded ahead of need, because records that were written together are often due together. */
   readonly nearby: Map<Offset, StoredRecord>;
   readonly maxRecordBytes: number;
   nearbyBytes: number;
   decompressedBytes: number;
 }
 
-/** Call `read` within a task of the broker's `RecordCopier`, which bounds the memory of all partitions together. */
+/**
+ * Reads a schedule partition's due records from its log. Call `read` within a task of the broker's `RecordCopier`, which bounds
+ * the memory of all partitions together.
+ */
 export class PendingRecords {
   readonly #options: ScheduleLeaderOptions;
   readonly #cacheKey = Symbol('pending records');
@@ -50,7 +56,7 @@ export class PendingRecords {
     this.#options = options;
   }
 
-  /** Caches the records for their next complete read. */
+  /** Caches the records, so that the next `read` with `isComplete` does not go to the log. */
   keep(records: ReadonlyMap<Offset, StoredRecord>): void {
     this.#options.broker.recordCache.put(this.#cacheKey, records);
   }

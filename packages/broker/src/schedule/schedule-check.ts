@@ -116,7 +116,8 @@ function planBatch(
     const message = typeof plan === 'string' ? plan : (targets.get(target) ?? null);
     if (message !== null) errors.push({ batchIndex, message });
     if (typeof plan === 'string') continue;
-    // A byte of a binary id can take three when it is stored as text.
+    // A binary id is stored as UTF-8 text, in which each invalid byte becomes a three-byte replacement character. Count the
+    // extra.
     if (plan.id?.includes(replacementCharacter) === true) spent.headerBytes += 2 * plan.id.length;
     if (spent.headerBytes > maxHeaderBytes) break;
     planned.push(plan);

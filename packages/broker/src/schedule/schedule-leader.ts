@@ -26,7 +26,7 @@ export interface ScheduleStats {
 }
 
 const limits = { recordsPerSecond: 10_000, recordsPerRound: 500 };
-/** The bytes replayed in one step. A megabyte of records with ids takes more than 20 ms. */
+/** The bytes replayed in one step. Replaying a megabyte of records with ids would block the event loop for more than 20 ms. */
 const maxReadBytes = 256 << 10;
 /** The maximum number of concurrent delivery rounds. */
 const maxRunning = 32;
@@ -102,7 +102,7 @@ export class ScheduleLeader implements LeaderTask {
     return this.#state.sizes();
   }
 
-  /** Whether this leader has read the batch, or never will. */
+  /** Whether this leader has replayed a produced batch, or never will because the append failed or the leader has stopped. */
   hasRead({ lastOffset, errorCode }: AppendProgress): boolean {
     return this.#isOver || (lastOffset >= 0 ? this.#position > lastOffset : errorCode !== ErrorCode.NONE);
   }
@@ -139,7 +139,10 @@ export class ScheduleLeader implements LeaderTask {
     this.#wakeUp();
   }
 
-  /** A change that went through a broker of release 0.3.0, or was made below `jackdaw.version` 3, may not have been checked. */
+  /**
+   * Warns if scheduling was disabled for the topic while records were pending. Such a config change is normally rejected, but it
+   * may be unchecked if it went through a broker of release 0.3.0, or was made below `jackdaw.version` 3.
+   */
   #warnIfDisabled(): void {
     const { replica, broker } = this.#options;
     const { topicName, topicId, name } = replica;
@@ -240,7 +243,10 @@ export class ScheduleLeader implements LeaderTask {
     return this.#memory.tryLoad(bytes - beforeBytes, this.#loading);
   }
 
-  /** Starts over once there is room. Partitions that kept what they had read could block each other forever. */
+  /**
+   * Drops the records replayed so far, and waits until there is enough memory to replay the partition from the start. If
+   * half-loaded partitions kept their memory, they could block each other forever.
+   */
   async #unloadUntilRoom(reason: string): Promise<void> {
     const { replica, broker } = this.#options;
     const needed = this.#loading;
@@ -286,7 +292,8 @@ export class ScheduleLeader implements LeaderTask {
       backoff = { delayMs: errorBackoffMs, stuckReason: messageOf(error) };
     }
     this.#running--;
-    // On success, the control record in the log determines the next step.
+    // After a failure, release the route for a retry. After a success, replaying the appended control record triggers its next
+    // step.
     if (backoff !== null) {
       const notBeforeMs = broker.clock.wallMs() + backoff.delayMs;
       if (backoff.deadLetterProblem === undefined) this.#state.release(work.route, notBeforeMs, backoff.stuckReason);

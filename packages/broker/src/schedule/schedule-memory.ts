@@ -27,22 +27,29 @@ export interface ScheduledBatch {
 export interface LoadingPartition {
   /** The memory of the records that have been read so far. */
   readonly bytes: number;
-  /** The writer with the largest part of it. */
+  /** The writer whose records take up the largest part of `bytes`. */
   readonly writer: Writer | null;
 }
 
-/** The part of the broker's memory that loading may fill. Two brokers can then take over the full pool of a third. */
+/**
+ * The fraction of the broker's memory that records replayed from the log may fill. It exceeds the default pool size, so that two
+ * brokers can take over the full pool of a third that has failed.
+ */
 const loadableMemoryShare = 1 / 3;
-/** What loading may fill if the pool is configured to be larger than that, as a multiple of the pool. */
+/** Replayed records may always fill this multiple of the pool's size, even if that exceeds `loadableMemoryShare`. */
 const loadablePoolMultiple = 3 / 2;
 const measureIntervalMs = 100;
-/** Delivered records return their memory to the other pools within this time, even if no batch arrives. */
+/**
+ * How often memory use is measured while no batches arrive, so that the memory of delivered records is released to other pools.
+ */
 const idleMeasureIntervalMs = 1_000;
 
 export class ScheduleMemory {
   readonly #options: ScheduleMemoryOptions;
   readonly #accepted: Quota;
-  /** Has the same usage as the pool, and a larger capacity. */
+  /**
+   * The limit for records replayed from the log. It counts the same usage as the pool for new records, but has a larger capacity.
+   */
   readonly #loadable: Quota;
   #unmeasured: ScheduledBatch[] = [];
   #measuredMs = -Infinity;
@@ -82,7 +89,7 @@ export class ScheduleMemory {
     this.#measureIfStale();
     this.#add(user, Math.ceil(addedBytes));
     if (ledger.free >= 0) return null;
-    // The last measurement may have included the added bytes already.
+    // The added bytes may be counted twice, if the last measurement included them. Measure again before rejecting the partition.
     this.#measure();
     if (ledger.free >= 0 || this.#loadable.roomFor(user) > 0) return null;
     this.#measuredMs = -Infinity;

@@ -78,7 +78,8 @@ export class ScheduleService implements BrokerFeature {
     const broker = this.#broker;
     const scheduleLeader = this.leaderTasks.get(batch.replica);
     if (scheduleLeader?.fence.isFenced === true) {
-      // The error is not retriable, because a retry would be stored as an ordinary record and never be delivered.
+      // Use a non-retriable error. A retry that arrives after scheduling is disabled would be stored as an ordinary record and
+      // never be delivered.
       return rejected(
         ErrorCode.POLICY_VIOLATION,
         `scheduling is being disabled for ${batch.topicName}, so it accepts no records`,
@@ -88,7 +89,8 @@ export class ScheduleService implements BrokerFeature {
     if (result.kind === 'rejected' || scheduleLeader === null) return result;
     scheduleLeader.fence.onAccepted(batch.progress);
     if (!scheduleLeader.mayEndWithOrphans || result.controlBatch === undefined) return result;
-    // Keep these control batches apart from the orphans, in case a broker of release 0.3.0 leads the partition later.
+    // The log may end with orphans: control batches whose records were lost. Put a separator before the new control batches, so
+    // that a later leader on release 0.3.0 does not mix the two up.
     return { kind: 'accepted', controlBatch: Buffer.concat([encodeSeparator(broker.clock.wallMs()), result.controlBatch]) };
   }
 

@@ -25,13 +25,16 @@ export interface RejectedRecord {
 
 export interface Decision {
   readonly rejected: readonly RejectedRecord[];
-  /** The decision takes effect once the log is replicated up to this offset. 0 if nothing was written. */
+  /**
+   * The operator's decision (to deliver or drop records) takes effect once the log is replicated up to this offset. 0 if nothing
+   * was written.
+   */
   readonly endOffset: Offset;
 }
 
 interface WaitingRecordsOptions extends ScheduleLeaderOptions {
   readonly state: () => SchedulePartition;
-  /** Whether the state reflects everything that is committed. */
+  /** Whether the leader has replayed every committed record, so that its list of pending records is complete. */
   readonly isKnown: () => boolean;
   /** Returns why the leader cannot replay the partition, or null. */
   readonly loadProblem: () => string | null;
@@ -61,7 +64,7 @@ export class WaitingRecords {
 
   /** Returns up to `limit` pending records, earliest due time first. */
   async list(limit: number, deadlineMs: number): Promise<readonly ListedRecord[] | ErrorCode> {
-    // Waiting for a partition that cannot be loaded would use up the time for the request's other partitions.
+    // Do not wait for a partition that cannot be loaded. That would use up the time that the request's other partitions need.
     const error = await this.untilKnown(this.#options.loadProblem() === null ? deadlineMs : -Infinity);
     if (error !== ErrorCode.NONE) return error;
     const { state, replica, broker } = this.#options;

@@ -10,7 +10,10 @@ export class WriteFence {
   readonly #clock: Clock;
   /** The monotonic time at which each config change's fence expires. */
   readonly #expiryMs = new Map<string, number>();
-  /** Accepted batches that may not be in the log yet, oldest first. A transaction's first batch waits for its coordinator. */
+  /**
+   * The accepted batches that may not be in the log yet, oldest first. The append can be delayed: a transaction's first batch is
+   * verified with its coordinator first.
+   */
   readonly #accepted = new Set<AppendProgress>();
 
   constructor(clock: Clock) {

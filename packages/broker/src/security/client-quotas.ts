@@ -147,7 +147,8 @@ export class ClientQuotaManager {
   #recordFetch(limit: ClientLimit, bytes: number): number {
     const meter = this.#meterOf('fetch', limit);
     const nowMs = this.#options.clock.monotonicMs();
-    // A batch larger than the quota's burst size is still sent to a client that has not fetched anything recently.
+    // Never throttle a client that has not fetched anything recently. Otherwise a batch larger than the quota's burst size could
+    // never be sent.
     const isFirst = meter.total(nowMs) <= 0;
     meter.record(bytes, nowMs);
     const throttleTimeMs = isFirst ? 0 : meter.throttleTimeMs(limit.limit, nowMs);

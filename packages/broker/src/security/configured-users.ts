@@ -122,7 +122,10 @@ export class ConfiguredUsers {
     this.onMetadata();
   }
 
-  /** Rejects configured users until the metadata has caught up, because they may have been deleted in the meantime. */
+  /**
+   * Whether the user's password in the config file is still accepted. It is not until the metadata has caught up, because the
+   * user may have been deleted in the meantime.
+   */
   #isConfigInEffect(user: string): boolean {
     if (!this.#isCaughtUp) return false;
     if (jackdawLevel(this.#image) < jackdawLevels.guarded) return true;

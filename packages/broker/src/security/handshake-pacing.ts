@@ -1,8 +1,9 @@
 /**
  * Spreads a port's TLS handshakes over event-loop turns.
  *
- * A handshake takes milliseconds of the event loop, and Node runs all whose input has arrived in one turn. A thousand at once
- * would block the broker for seconds. Connections therefore wait, unread by TLS, until the scheduler starts them.
+ * A handshake blocks the event loop for milliseconds, and Node runs every handshake whose input has arrived in the same turn. A
+ * thousand at once would block the broker for seconds. New connections therefore wait, unread by TLS, until the scheduler starts
+ * their handshakes.
  */
 import type { Socket } from 'node:net';
 import type { Server } from 'node:tls';
@@ -11,14 +12,18 @@ import { systemTurns } from '../time/system-scheduler.ts';
 import { connectionKey } from './trusted-connections.ts';
 
 /**
- * The scheduler sees only a handshake's first message, so this bounds the later ones that can arrive together. With a round trip
- * of 250 ms, it still lets one address connect as fast as a core can sign.
+ * The limit on one client address's concurrent TLS handshakes. The scheduler paces only the first message of a handshake, so this
+ * bounds how many later messages can arrive at once. With a round trip of 250 ms, one address can still connect as fast as a core
+ * can sign.
  */
 export const maxHandshakesPerAddress = 256;
 
 /**
- * Call this before adding other `connection` listeners, which are not delayed. `timeoutMs` applies to the first byte. The
- * server's own timeout starts with the handshake, so a client does not time out while it waits here.
+ * Makes the server start its TLS handshakes through the scheduler. Only the `connection` listeners that exist at this call are
+ * delayed, so call it before adding others.
+ *
+ * `timeoutMs` limits the wait for a client's first byte. The server's own timeout starts with the handshake, so a client does not
+ * time out while it is queued here.
  */
 export function paceHandshakes(server: Server, timeoutMs: number): void {
   const starters = server.listeners('connection') as ((this: Server, socket: Socket) => void)[];
@@ -47,7 +52,7 @@ export function paceHandshakes(server: Server, timeoutMs: number): void {
   server.on('connection', (socket: Socket) => {
     // An error closes the socket. Until TLS takes over, nothing else listens for it.
     socket.on('error', () => undefined);
-    // A silent connection takes no slot.
+    // Queue the handshake only once the client has sent data, so that a silent connection takes no handshake slot.
     const timer = setTimeout(() => socket.destroy(), timeoutMs).unref();
     socket.once('close', () => clearTimeout(timer));
     socket.once('readable', () => {

@@ -50,7 +50,8 @@ export function passwordSourcesOf(view: ConfigView, listeners: readonly Listener
       storedMechanisms: scramMechanisms.filter((mechanism) => configured.includes(mechanism)),
     };
   }
-  // If no listener authenticates anyone, a password bypasses nothing, and it is the only way past an authorizer.
+  // If no Kafka listener authenticates clients, accept the stored SCRAM passwords. That bypasses no stricter login, and without a
+  // password no HTTP user could get past an authorizer.
   const isAnonymous = withSasl.length === 0 && !listeners.some((listener) => requestsCertificate(view, listener));
   if (isAnonymous) return { listeners: [], storedMechanisms: scramMechanisms };
   const interBroker = listeners.length > 1 ? view.string('inter.broker.listener.name')?.toUpperCase() : undefined;

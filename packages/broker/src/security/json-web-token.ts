@@ -60,7 +60,10 @@ export async function verifyToken(
   return { subject, expiresMs };
 }
 
-/** Trims like Java, and so like Kafka. JavaScript's `trim` would also make `admin` of a name that ends in a no-break space. */
+/**
+ * Trims only ASCII spaces and control characters, as Java and thus Kafka do. JavaScript's `trim` also strips no-break spaces, so
+ * it would turn "admin" plus such a space into the user "admin".
+ */
 function trimAscii(text: string): string {
   let [start, end] = [0, text.length];
   while (start < end && text.charCodeAt(start) <= 0x20) start++;

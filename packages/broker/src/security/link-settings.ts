@@ -47,7 +47,10 @@ export function linkSecurityOf(config: BrokerConfig, open: () => TlsContexts, lo
   return { ...common, acceptor, client: () => contexts.options, beginHandshake, areNamesChecked };
 }
 
-/** The brokers' CA may also sign client certificates. */
+/**
+ * Returns the reason to reject an inter-broker peer whose certificate is only for clients, or null. The check is needed because
+ * the brokers' CA may also sign client certificates.
+ */
 function checkCertificate(certificate: X509Certificate): string | null {
   if (allowsKeyUsage(certificate, serverAuth)) return null;
   return "the certificate is a client's, not a broker's (extendedKeyUsage lacks serverAuth)";
@@ -70,7 +73,10 @@ export function expectUsable({ entries, trusted }: TlsIdentity, settings: Listen
 export const notTrustedHere =
   'the trust store of this listener lacks the CA of its own certificate: brokers with the same trust store will reject ' + 'it';
 
-/** Applies Kafka's rule for replacing inter-broker certificates (`SslFactory.SslEngineValidator`). */
+/**
+ * Throws unless the certificate chains to this listener's own trust store. That is Kafka's rule for replacing inter-broker
+ * certificates (`SslFactory.SslEngineValidator`).
+ */
 function expectTrustedHere(identity: TlsIdentity, settings: ListenerSettings): void {
   if (!chainsToTrustStore(identity)) throw new TlsSettingError(settings.nameOf('ssl.keystore.location'), notTrustedHere);
 }

@@ -96,7 +96,10 @@ function openMechanism(one: MechanismSettings, parts: MechanismParts): SaslMecha
   return { maxReauthMs, begin: () => oauthExchange({ keys, rules, wallMs: () => parts.services.clock.wallMs() }) };
 }
 
-/** The provider may start later than this broker, in which case the first login fetches the keys again. */
+/**
+ * Starts fetching the identity provider's keys without waiting for them. If the provider is not up yet, the first login fetches
+ * them again.
+ */
 function openKeySet({ url, refreshMs }: ProviderSettings, { settings, contexts, services }: MechanismParts): KeySet {
   const { clock, log } = services;
   const ca = contexts?.identity.trusted?.map((certificate) => certificate.toString());

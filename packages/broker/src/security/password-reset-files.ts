@@ -16,7 +16,7 @@ export interface PasswordResetRequest {
   /** The wall-clock time after which the broker discards the request, so that a forgotten one cannot undo a later change. */
   readonly expiresMs: number;
   readonly iterations: number;
-  /** One for every mechanism, because the command cannot know which of them the user has. */
+  /** The new credential for every SCRAM mechanism, because the command cannot know which mechanisms the user has. */
   readonly credentials: readonly RequestedCredential[];
 }
 

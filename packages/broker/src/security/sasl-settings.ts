@@ -89,7 +89,8 @@ function mechanismSettings(settings: ListenerSettings, name: string): MechanismS
   if (isScramMechanism(name)) {
     const own = module?.options;
     const [username, password] = [own?.get('username'), own?.get('password')];
-    // This login is used to bootstrap a cluster. Users in the metadata log take precedence over it.
+    // Accept the JAAS config's own username and password as a user, so that a new cluster can be bootstrapped. Users in the
+    // metadata log take precedence.
     if (username !== undefined && password !== undefined) passwords.set(username, password);
     return { name, maxReauthMs, passwords };
   }
@@ -187,7 +188,10 @@ function unverified(claim: 'audience' | 'issuer', what: string): SaslSettingErro
   return new SaslSettingError(key, `without it, tokens ${what} would be accepted; ${remedy}`);
 }
 
-/** Kafka's own handler classes are built in. A custom class is rejected, because its checks would silently be skipped. */
+/**
+ * Rejects a custom Java callback handler, because it cannot be loaded and its checks would silently be skipped. Kafka's own
+ * handler classes are accepted, since their behaviour is built in.
+ */
 function expectNoPlugIn(settings: ListenerSettings, key: StringKey): void {
   const name = settings.string(key);
   if (name === null || name === '' || name.startsWith('org.apache.kafka.')) return;

@@ -49,7 +49,7 @@ export function checkSecurity(view: ConfigView, network: NetworkConfig, diagnost
   }
   certificates.report();
   checkPasswordSources(view, network, diagnostics);
-  // The SASL settings cannot be read if they have errors.
+  // This check reads the SASL settings, which is possible only if they have no errors.
   if (diagnostics.errors.length === 0) checkHttpLogins(view, network, diagnostics);
   checkHalfSecured(view, network, diagnostics);
 }
@@ -111,7 +111,7 @@ function checkMapping(settings: ListenerSettings, diagnostics: ConfigDiagnostics
 }
 
 function checkPasswordSources(view: ConfigView, { listeners }: NetworkConfig, diagnostics: ConfigDiagnostics): void {
-  // A controller may share its config file with the brokers.
+  // Skip the check on a controller-only node. It has no client listeners, but may share its config file with the brokers.
   if (listeners.length === 0) return;
   const known = [...listeners.filter(({ protocol }) => protocol.startsWith('SASL')).map(({ name }) => name), ...scramMechanisms];
   for (const source of view.list(passwordSourcesKey)) {

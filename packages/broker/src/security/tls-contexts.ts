@@ -118,7 +118,10 @@ export class TlsContexts {
     this.#revalidateAtMs = Number.POSITIVE_INFINITY;
   }
 
-  /** Combines the configured trust store with the current keys, protocols and ciphers, if it is usable by itself. */
+  /**
+   * Applies only the new trust store, and keeps the current keys, protocols and ciphers. Used when a whole replacement has
+   * failed. Does nothing if the trust store cannot be loaded either.
+   */
   #tryReplaceTrustStore(): void {
     try {
       const trusted = trustStoreOf(this.#settings)?.trusted;

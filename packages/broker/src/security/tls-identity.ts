@@ -60,7 +60,10 @@ const changeableTexts: readonly BrokerKey[] = [
   'ssl.cipher.suites',
 ];
 
-/** Inline PEM text overrides a file, unless the file is the listener's own and the text is the whole broker's. */
+/**
+ * Returns the inline PEM text to use, or null to use the file. Inline text overrides a file, unless the file is set for this
+ * listener and the text only for the whole broker.
+ */
 function inlineText(settings: ListenerSettings, key: StringKey, fileKey: StringKey): string | null {
   const hasOwnFile = settings.prefixedText(fileKey) !== null && settings.prefixedText(key) === null;
   return hasOwnFile ? null : settings.string(key);

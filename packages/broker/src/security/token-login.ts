@@ -32,7 +32,8 @@ export async function logInWithToken(
     const maxSessionMs = mechanism.maxReauthMs > 0 ? mechanism.maxReauthMs : Infinity;
     const lifetimeMs = Math.min(maxSessionMs, (step.expiresMs ?? Infinity) - wallMs());
     if (lifetimeMs > 0) return { kind: 'accepted', principal: step.principal, lifetimeMs };
-    // The token is within the allowed clock skew, but its session would end before the first request.
+    // The token has expired, and passed validation only thanks to the allowed clock skew. Its session would end before the first
+    // request.
     reasons.add('token rejected: it has expired');
   }
   return { kind: 'rejected', reason: reasons.size === 0 ? 'no client listener enables OAUTHBEARER' : [...reasons].join('; ') };

@@ -4,7 +4,10 @@
 import type { AccessDelta } from '@jackdaw/metadata';
 import { tokenHmac } from './scram-keys.ts';
 
-/** Twice the number of tokens in a busy cluster. The limit is needed because a controller is not notified of deleted tokens. */
+/**
+ * The limit on cached HMACs: twice the number of tokens in a busy cluster. A controller is not notified of deleted tokens, so its
+ * cache would otherwise grow forever.
+ */
 const maxCacheEntries = 20_000;
 
 export class TokenSecrets {

@@ -22,7 +22,10 @@ export class TrustedConnections {
     this.#trusted = trusted;
   }
 
-  /** Call this before a handshake, and the result after it. The trust store may change in between. */
+  /**
+   * Call this before a handshake, and pass the secured socket to the returned function. That tracks the connection, and checks it
+   * again if a CA was removed during the handshake.
+   */
   beginHandshake(): (socket: TLSSocket) => void {
     const removals = this.#removals;
     return (socket) => {
@@ -76,7 +79,7 @@ function isTrusted(socket: TLSSocket, trusted: readonly X509Certificate[]): bool
   let previous: X509Certificate | null = null;
   for (let length = 0; peer?.raw !== undefined && length < maxChainLength; length++, peer = peer.issuerCertificate) {
     const certificate = new X509Certificate(peer.raw);
-    // Node links a chain by names alone, and the peer chooses what it sends.
+    // Verify each signature in the chain. Node links certificates by their names alone, and the peer could send forged ones.
     if (previous !== null && !isIssuedBy(previous, certificate)) return false;
     if (trusted.some((one) => one.raw.equals(certificate.raw) || isIssuedBy(certificate, one))) return true;
     previous = certificate;

@@ -78,7 +78,7 @@ export interface WrittenShareState extends KnownShareState {
 
 const initialBackoffMs = 20;
 const maxBackoffMs = 1_000;
-/** A request with more partitions than this is a bulk request. Each coordinator gets one of those at a time. */
+/** A request with more partitions than this is a bulk request. Only one bulk request at a time is sent to each coordinator. */
 const maxSmallRequestPartitions = 100;
 
 const retriableErrors: ReadonlySet<number> = new Set([
@@ -100,7 +100,7 @@ export class ShareStateClient {
     this.#options = options;
   }
 
-  /** Reading fences writes from leaders with an older epoch. */
+  /** Reads a share partition's state. From then on, the coordinator rejects writes from leaders with an older epoch. */
   async read({ groupId, topicId, partition }: ShareStateKey, leaderEpoch: number): Promise<KnownShareState | ErrorCode> {
     const partitions = [{ topicId, partition, leaderEpoch }];
     const [response] = await this.#sendWithRetries({ api: peerApis.readShareGroupState, groupId, partitions });
@@ -143,7 +143,8 @@ export class ShareStateClient {
     let waiting = call.partitions;
     let isUnavailable = false;
     for (let backoffMs = initialBackoffMs; ; backoffMs = Math.min(2 * backoffMs, maxBackoffMs)) {
-      // While no coordinator responds, retry only a sample, and a different one each time.
+      // If every partition failed in the last attempt, the coordinators are probably unavailable. Retry only a small sample, a
+      // different one each time, until one succeeds.
       const requests: typeof waiting = isUnavailable ? waiting.slice(0, maxSmallRequestPartitions) : waiting;
       await this.#sendOnce({ ...call, partitions: requests }, responses);
       const failed: typeof waiting = requests.filter((one) => this.#isRetriable(one, errorOf(responses.get(nameOf(one)))));

@@ -33,7 +33,7 @@ export interface ShareStateServiceOptions extends RuntimeOptions {
 export class ShareStateService implements Coordinator {
   readonly #options: ShareStateServiceOptions;
   readonly #runtime: CoordinatorRuntime<ShareStateShard>;
-  /** The state batches of all shards. */
+  /** The number of state batches (stored ranges of records) in all shards. */
   #batchCount = 0;
 
   constructor(options: ShareStateServiceOptions) {
@@ -95,7 +95,8 @@ export class ShareStateService implements Coordinator {
     return new ShareStateShard({
       config,
       append,
-      // What leaders hold does not count here, or a full pool would reject the acknowledgements that free it.
+      // Count only the coordinator's own batches, not what partition leaders have charged to the pool. Otherwise a full pool
+      // would reject the very acknowledgements that free it.
       freeBatches: () => Math.floor(limits.valueOf('shareState') / bytesPerBatch) - this.#batchCount,
       onBatchesChanged: (change) => {
         this.#batchCount += change;

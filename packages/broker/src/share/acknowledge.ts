@@ -19,7 +19,7 @@ export interface AcknowledgeOptions {
   /** True if the request declares that it renews acquisition locks (KIP-1222). */
   readonly mayRenew: boolean;
   readonly loop: EventLoop;
-  /** The user whose share of the event loop a large request uses. */
+  /** The user to whom the event-loop time of a large request is charged, for fair scheduling. */
   readonly owner: string;
 }
 
@@ -65,7 +65,7 @@ function acknowledgeOne(
   if (isError(ranges)) return ranges;
   if (!mayRead(topicPartition.topicId)) return ErrorCode.TOPIC_AUTHORIZATION_FAILED;
   const partition = service.partitions.open(session.groupId, topicPartition, owner);
-  // No records of a partition that is not loaded have been acquired.
+  // The share partition is not loaded, so the member cannot have acquired the records that it acknowledges.
   if (partition === null) return ErrorCode.INVALID_RECORD_STATE;
   if (isError(partition)) return partition;
   const { acknowledgements } = service;

@@ -12,10 +12,13 @@ export interface Original extends Pick<RecordToWrite, 'key' | 'value'> {
 
 export type DeadLetterContent = Pick<RecordToWrite, 'key' | 'value'> & { readonly headers: readonly RecordHeader[] };
 
-/** The limit for one record, and for all records of a batch. Every header is decoded into objects on the event loop. */
+/**
+ * The most headers that are copied, both for one record and for all records of a batch. It is limited because every header is
+ * decoded into objects on the event loop.
+ */
 export const maxCopiedHeaders = limitTable.copiedHeaders.value;
 
-/** Tells a redrive that it need not read the original. */
+/** Marks a dead-letter record that is a complete copy, so that a redrive need not read the original from the source topic. */
 const completeHeader: RecordHeader = { key: '__dlq.jackdaw.complete', value: Buffer.from('true') };
 
 /** Copies the cursor's record without keeping its batch in memory. Returns null if its key and value exceed `maxBytes`. */
@@ -25,7 +28,7 @@ export function copyOriginal(cursor: RecordCursor, maxBytes: number): Original |
   const payload = { key: copyOf(cursor.key()), value: copyOf(cursor.value()) };
   const headerBytes = cursor.recordEnd - cursor.headersPosition;
   if (cursor.headersCount > maxCopiedHeaders || payloadBytes + headerBytes > maxBytes) return { ...payload, headers: null };
-  // Consumers of a dead-letter topic trust the `__dlq.` headers, so only the broker's own may arrive.
+  // Drop the original's `__dlq.` headers. Consumers of a dead-letter topic trust those headers, so only the broker may set them.
   const headers = readHeaders(cursor)
     .filter(({ key }) => !key.startsWith('__dlq.'))
     .map(({ key, value }) => ({ key, value: copyOf(value) }));

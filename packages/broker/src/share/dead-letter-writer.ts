@@ -70,7 +70,10 @@ const maxBackoffMs = 5_000;
 const timeoutMs = 10_000;
 /** The maximum size of one read from the source log. */
 const maxReadBytes = 1 << 20;
-/** Only a single large record makes a larger batch, even if the topic would accept one. Consumers must read whole batches. */
+/**
+ * The size limit of a dead-letter batch, unless it holds a single larger record. It applies even if the topic accepts larger
+ * batches, because consumers must read whole batches.
+ */
 const targetBatchBytes = 1024 * 1024;
 
 /**
@@ -93,7 +96,10 @@ export const retriableProduceErrors: ReadonlySet<number> = new Set([
 export class DeadLetterWriter {
   readonly #options: DeadLetterWriterOptions;
   #producer: Producer | null = null;
-  /** The record count of the batch in flight. A retry builds it again, so that waiting partitions hold no records. */
+  /**
+   * The record count of the batch in flight, or null. Only the count is kept and a retry rebuilds the batch, so that a blocked
+   * partition holds no records in memory.
+   */
   #openCount: number | null = null;
   /** The number of dead-letter records written by this writer. */
   written = 0;
@@ -114,7 +120,7 @@ export class DeadLetterWriter {
     while (remaining.length > 0 && isActive()) {
       const { deadLetterTopic } = config();
       if (deadLetterTopic === null) break;
-      // The records are already in the dead-letter topic. The group would consume and reject copies of them forever.
+      // The group is consuming its own dead-letter topic. Write no copies, or it would consume and reject them forever.
       if (deadLetterTopic === leaderPartition.replica.topicName) break;
       const outcome = await this.#writeSome(deadLetterTopic, remaining).catch((error: unknown) => retry(String(error)));
       if (outcome.kind === 'written') {
@@ -145,7 +151,8 @@ export class DeadLetterWriter {
     if (producer === null) return retry('failed to get a producer id from the controller');
     const { maxMessageBytes } = this.#options.topicConfigs.of(topic);
     const errorCode = await this.#options.copier.copy(
-      // A dead letter has no user, and anyone can create many groups, so all groups together count as one user.
+      // Dead-letter records belong to no user, and anyone can create many groups. For fair scheduling, all groups therefore count
+      // as one user.
       { user: 'dead letters', source: this.#options.key.groupId, maxRecordBytes: maxMessageBytes },
       () => this.#buildBatch(deadLetters, producer, maxMessageBytes),
       (batch) => this.#send(target, batch),
@@ -176,7 +183,8 @@ export class DeadLetterWriter {
   ): Promise<Uint8Array | { skipped: ErrorCode }> {
     const retried = this.#openCount;
     const records = await this.#compose(retried === null ? deadLetters : splitAfter(deadLetters, retried).head, maxBytes);
-    // Retention or a config change has altered the batch. Its sequence numbers may be used up, so it needs a new producer id.
+    // The rebuilt batch differs from the one being retried, because of retention or a config change. The first attempt may have
+    // used up its sequence numbers, so a new producer id is needed.
     if (retried !== null && records.length !== retried) return { skipped: ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER };
     this.#openCount = records.length;
     return encodeBatch({ records, producerId, producerEpoch: 0, baseSequence });
@@ -234,7 +242,7 @@ export class DeadLetterWriter {
     };
     return [
       ...Object.entries(texts).map(([name, value]) => ({ key: `__dlq.errors.${name}`, value: Buffer.from(String(value)) })),
-      // A redrive must not read the offset from a re-created topic of the same name.
+      // The source's topic id lets a redrive detect that the topic was re-created, where the same offset is a different record.
       { key: '__dlq.jackdaw.topic.id', value: Buffer.from(key.topicId) },
     ];
   }
@@ -253,7 +261,8 @@ export class DeadLetterWriter {
     const endOffset = lastOffset + 1;
     if (!config().copiesDeadLetters) return { records, endOffset };
     if (firstOffset < bounds.logStartOffset) return { records, endOffset: Math.min(endOffset, bounds.logStartOffset) };
-    // Delivered records are committed, even if a new leader's high watermark has not reached them yet.
+    // Read up to the log end offset. These records were delivered, so they are committed even if a new leader's high watermark
+    // has not reached them yet.
     const maxOffset = bounds.logEndOffset;
     const read = await readBothTiers(leaderPartition, {
       fetchOffset: firstOffset,
@@ -261,13 +270,14 @@ export class DeadLetterWriter {
       maxBytes: maxReadBytes,
       minOneBatch: true,
     });
-    // Retry after the repair, or leave the records to the next leader, because another replica may have the keys and values.
+    // If the log is unreadable, throw instead of writing dead-letter records without their keys and values. The write is retried
+    // once the log is repaired, or by the next leader, whose replica may be intact.
     if (isError(read)) throw new Error(`${replica.name} could not be read (${errorName(read)})`);
     if (read.kind === 'corrupt') throw new Error(`${replica.name} is corrupt at offset ${read.baseOffset}`);
     // Retention may have run during the read.
     if (read.kind === 'outOfRange' && firstOffset < bounds.logStartOffset) return await this.#originals(ranges, maxBytes);
     if (read.kind !== 'data' || read.nextOffset <= firstOffset) {
-      // The other ranges may still be readable.
+      // Give up on copying the first range only. The later ranges may still be readable.
       return { records, endOffset: lastOfFirstRange + 1 };
     }
     const maxDecompressedBytes = topicConfigs.decompressionCeilingBytes;

@@ -52,10 +52,13 @@ interface Read {
   readonly errorCode: ErrorCode;
   /** Null after an error, and while the partition waits to be loaded. */
   readonly source: SharePartitionLeader | null;
-  /** The source's change counter before the read. */
+  /** The value of `source.changes` before the read, used to detect a change that happened during it. */
   readonly changes: number;
   readonly fromOffset: number;
-  /** Lists the batches again on each call. A list of tiny batches is several times as large as the data that the grant covers. */
+  /**
+   * Builds the list of batches anew on each call. It is not kept, because a list of tiny batches takes several times the memory
+   * that was granted for their data.
+   */
   readonly batches: () => readonly LogBatch[];
   /** The number of deliverable records. */
   readonly recordCount: number;
@@ -68,7 +71,10 @@ type Watch = Pick<Read, 'source' | 'changes' | 'errorCode' | 'download'>;
 
 const noData = { fromOffset: -1, batches: (): LogBatch[] => [], recordCount: 0, sizeBytes: 0 } as const;
 
-/** The consumer's default fetch size per partition. Share consumers send no such limit, and need only a few records at a time. */
+/**
+ * The most that is read from one partition. Share consumers send no per-partition limit and need few records at a time, so this
+ * is the ordinary consumer's default.
+ */
 const maxReadBytes = 1 << 20;
 const minReadBytes = 16 << 10;
 /** How soon a fetch tries again to load partitions, if its user had too many loads in progress. */
@@ -97,7 +103,8 @@ async function tryFetch(
 ): Promise<ShareFetchResult | { readonly watches: readonly Watch[] } | null> {
   const reads = await readWithinMemory(broker, partitions, params);
   const isDue = broker.clock.monotonicMs() >= deadlineMs;
-  // The session may belong to another connection of the same member, so check both.
+  // Return nothing if the session or this connection has closed. Check both, because the session may belong to another connection
+  // of the same member.
   if (!params.session.isOpen || params.connection.isClosed) return { throttleTimeMs: 0, partitions: [] };
   if (isDue || isEnough(reads, params)) {
     const throttleTimeMs = params.chargeQuota(sizeOf(reads));
@@ -283,7 +290,7 @@ function waitForChange(
     for (const { source } of reads) source?.listen(finish);
     for (const { download } of reads) void download?.whenReady?.then(finish);
     connection.addCloseListener(finish);
-    // A change between the read and now happened before the listeners were registered.
+    // If a partition changed after the read but before the listeners were registered, no listener will fire, so finish at once.
     if (reads.some(({ source, changes }) => source !== null && source.changes !== changes)) finish();
   });
 }

@@ -1,8 +1,8 @@
 /**
- * Accounts for the records of a ShareFetch whose response must wait until the request's acknowledgements are stored.
+ * Accounts for the memory of a ShareFetch response that must wait until the request's acknowledgements are stored.
  *
- * That takes seconds if the share coordinator is slow or moving. Meanwhile the records count as an unread response, so the
- * connection is closed if other users need the memory.
+ * The wait can take seconds if the share coordinator is slow or moving. Meanwhile the records are charged like a response that
+ * the client has not read yet, so the connection is closed if other users need the memory.
  */
 import type { PoolClient } from '../net/backpressure-pool.ts';
 import type { ResponseMemory, WaitingClient } from '../net/response-memory.ts';

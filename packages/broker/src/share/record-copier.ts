@@ -11,10 +11,16 @@ import type { FairTaskQueue } from '../time/task-queue.ts';
 export const maxCopiedRecordBytes = limitTable.copiedRecordBytes.value;
 /** A task should return what it has after decompressing this much, so that other partitions get a turn. */
 export const maxDecompressedBytesPerTask = 64 * 1024 * 1024;
-/** The total for records that are being read, and again for batches that are being sent. */
+/**
+ * The memory limit for all records that are being read for copying. Batches that are being sent have a separate limit of the same
+ * size.
+ */
 const maxCopyBytes = 32 * 1024 * 1024;
 const largeBatchBytes = 4 * 1024 * 1024;
-/** All copies count as one user, who takes turns with the producers of large batches. */
+/**
+ * The owner name under which all large copies enter the large-batch queue. Together they get the same share of it as one
+ * producer.
+ */
 const largeCopyOwner = 'record copies';
 
 export interface RecordCopierOptions {

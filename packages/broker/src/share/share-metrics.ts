@@ -49,7 +49,7 @@ function lagFamilies({ lags }: ShareStats): Family[] {
       name: 'jackdaw_share_group_lag',
       help: 'Records that the share group has not finished, or NaN if this broker cannot tell',
       type: 'gauge',
-      // A missing series would count as 0 in a sum.
+      // Report an unknown lag as NaN. If the series were left out, a sum over partitions would silently count it as 0.
       samples: () => lags.map((stats) => ({ labels: labelsOf(stats), value: stats.lag ?? Number.NaN })),
     },
     {

@@ -62,7 +62,10 @@ const retriableErrors: ReadonlySet<number> = new Set([
 
 /** The backoff after a failure. */
 const retryBackoffMs = 500;
-/** How long a checkpoint waits. While members are busy, their next acknowledgement stores the same progress. */
+/**
+ * The delay before progress is written as a checkpoint. While members are busy, their next acknowledgement persists the same
+ * progress and makes the checkpoint unnecessary.
+ */
 const checkpointDelayMs = 1_000;
 
 export class SharePartitionLeader implements LeaderTask {
@@ -124,7 +127,7 @@ export class SharePartitionLeader implements LeaderTask {
     const isDone = this.#writes.isIdle && !this.#isWritingDeadLetters;
     const isIdle = isDone && this.state !== null && this.state.nextDueMs === null;
     if (!isIdle || this.#options.hasMembers()) return;
-    // This method is called again when the checkpoint has been written.
+    // Persist the remaining progress before unloading. `maybeEnd` runs again once the checkpoint has been written.
     if (this.state?.needsCheckpoint === true) this.#checkpoint();
     else this.end(ErrorCode.COORDINATOR_NOT_AVAILABLE);
   }
@@ -150,7 +153,8 @@ export class SharePartitionLeader implements LeaderTask {
       return { ...current, hasDeadLetters: current.deadLetterTopic !== null };
     };
     this.#state = new SharePartition({ state: { ...found, startOffset }, settings });
-    // Do this before applying the log start offset, so that records deleted by retention are still dead-lettered.
+    // Queue the pending dead-letter records before applying the log start offset, so that those whose originals retention has
+    // deleted are still dead-lettered.
     this.#sendDeadLetters();
     this.onLogStart();
     return undefined;
@@ -336,7 +340,10 @@ export class SharePartitionLeader implements LeaderTask {
   }
 }
 
-/** Not a method, because the result must not keep the unloaded partition alive. */
+/**
+ * Returns a function that asks the share coordinator how many ranges it stores for this partition. It is not a method, because
+ * the returned closure must not keep the unloaded partition in memory.
+ */
 function storedRangeCounter({ key, leaderPartition: { leader }, persister }: SharePartitionLeaderOptions): CountStoredRanges {
   const { leaderEpoch } = leader;
   return async () => {

@@ -34,8 +34,9 @@ export interface TopicPartitionId {
 }
 
 /**
- * A client can name any group, and each load sends requests to a share coordinator. A busy broker sends about one of them per
- * event-loop turn, so a higher limit would delay the inter-broker requests of other users by seconds.
+ * The most share partitions that one user may be loading at once. A client can name any group, and each load sends requests to a
+ * share coordinator. A busy broker sends about one such request per event-loop turn, so a higher limit would delay other users'
+ * inter-broker requests by seconds.
  */
 const maxLoadsPerUser = 50;
 

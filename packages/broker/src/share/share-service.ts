@@ -85,7 +85,8 @@ export class ShareService implements BrokerFeature {
   *#positions(): Generator<ShareStateKey & SharePosition> {
     const { positions, uninitialized, image } = this.#lagSources;
     const keyOf = ({ groupId, topicId, partition }: ShareStateKey): string => `${topicId} ${partition} ${groupId}`;
-    // A share coordinator stores a partition's state shortly before the group coordinator records that.
+    // Avoid reporting a partition twice. Its share coordinator stores its state shortly before the group coordinator stops
+    // listing it as uninitialized.
     const stored = new Set<string>();
     for (const position of positions()) {
       stored.add(keyOf(position));

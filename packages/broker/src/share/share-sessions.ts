@@ -12,7 +12,7 @@ import type { TopicPartitionId } from './share-partitions.ts';
 /** The member's connection. The session is closed when the connection closes. */
 export interface SessionConnection {
   readonly isClosed: boolean;
-  /** The user whose fair share the session uses. The session does not exist for other users. */
+  /** The user that the session belongs to, and whose fair share of sessions it counts toward. Other users cannot access it. */
   readonly owner: string;
   addCloseListener(listener: () => void): void;
   removeCloseListener(listener: () => void): void;
@@ -183,7 +183,8 @@ export class ShareSessions {
 export function moveToEnd({ partitions }: ShareSession, topicPartitions: readonly TopicPartitionId[]): void {
   for (const topicPartition of topicPartitions) {
     const key = keyOf(topicPartition);
-    // Keep the session's own entry. The argument may be a fetch result, which would keep its records in memory.
+    // Reinsert the session's own entry, not the argument. That may be a fetch result, and storing it would keep its records in
+    // memory.
     const entry = partitions.get(key);
     if (entry === undefined) continue;
     partitions.delete(key);

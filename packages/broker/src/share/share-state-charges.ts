@@ -51,7 +51,9 @@ export class ShareStateCharges {
     return room;
   }
 
-  /** Sets the size of a loaded partition. Without an owner, the previous one stays. */
+  /**
+   * Sets the number of ranges that a loaded partition is charged for. If `owner` is omitted, the same user as before is charged.
+   */
   charge(id: string, ranges: number, owner?: string): void {
     this.#unloaded.delete(id);
     this.#set(id, ranges, owner);
@@ -63,7 +65,10 @@ export class ShareStateCharges {
     else this.#unloaded.set(id, countStored);
   }
 
-  /** Leaders are not told when a group is deleted or reset, so they ask about one unloaded partition at a time. */
+  /**
+   * Asks the share coordinator how much state one unloaded partition still has, and lowers its charge. Polling is needed because
+   * leaders are not notified when a group is deleted or reset.
+   */
   async #recheckUnloaded(): Promise<void> {
     const { clock } = this.#options;
     if (this.#unloaded.size === 0 || clock.monotonicMs() < this.#nextRecheckMs) return;

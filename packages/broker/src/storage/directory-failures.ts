@@ -51,7 +51,8 @@ export class DirectoryFailures {
     );
     replicas.onDirectoryFailed(directory, cause);
     lifecycle.onDirectoriesChanged();
-    // The heartbeat does not cover replicas that the controller has recorded in another directory.
+    // Check the failed directory's replicas again later. The heartbeat reports only the directory, which misses any replica that
+    // the controller believes to be in another one.
     timers.setTimer(recheckDelayMs, () => replicas.checkDirectoryOf(directory));
     const timeoutMs = config.view.number('log.dir.failure.timeout.ms');
     timers.setTimer(timeoutMs, () => {

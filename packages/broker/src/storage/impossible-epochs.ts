@@ -1,9 +1,10 @@
 /**
  * Checks at startup that no log ends in a leader epoch that this broker had not heard of when it stopped (B3).
  *
- * A batch's CRC does not cover its epoch, and after a crash nothing else confirms the last one. If uncommitted batches got the
- * epoch of those that replaced them on the other replicas, the logs would seem to match, and this replica would serve the wrong
- * records. A node stores metadata before it acts on it, so its own copy bounds the epochs that it can have written.
+ * A batch's CRC does not cover its leader epoch, so after a crash the last epoch in a log may be corrupt without anything showing
+ * it. Suppose that uncommitted batches appear to have the epoch of the batches that replaced them on the other replicas. The logs
+ * would then seem to match, and this replica would serve the wrong records. A node stores metadata before it acts on it, so it
+ * cannot have written an epoch above the one in its own copy of the metadata.
  */
 import { parsePartitionDirectory, setAsideFromEpoch, type LogManager } from '@jackdaw/log';
 import type { QuorumDriver } from '../quorum/quorum-driver.ts';

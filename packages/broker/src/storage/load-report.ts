@@ -36,7 +36,7 @@ export function disksOf({ logManager }: { readonly logManager: LogManager }, fs:
       const space = fs.space(path);
       disks.set(`${space.totalBytes} ${space.freeBytes}`, space);
     } catch {
-      // The directory is about to be marked offline.
+      // Skip a directory that cannot be read. It is about to be marked offline.
     }
   }
   return [...disks.values()];

@@ -23,9 +23,9 @@ export interface Cleaning {
   readonly waitForMemory: CompactionRun['waitForMemory'];
 }
 
-/** Shorter sleeps are accumulated until they reach this length. */
+/** The shortest sleep when throttling compaction. Shorter delays are accumulated until they reach it. */
 const minPauseMs = 10;
-/** Longer sleeps are split up, because closing a log waits for its compaction. */
+/** The longest single sleep when throttling compaction. Longer ones are split, because closing a log waits for its compaction. */
 const maxPauseMs = 500;
 /** A step that takes longer, for example because a small batch decompresses to many megabytes, is followed by a pause. */
 const freeStepMs = 20;

@@ -64,8 +64,8 @@ export class Maintenance {
     return [
       {
         name: 'ISR check',
-        // Kafka checks every half lag time. Checking more often is cheap and keeps the bound at "lag time + one round trip"
-        // (A16).
+        // Kafka checks every `replica.lag.time.max.ms` / 2. Checking more often is cheap, and removes a lagging follower within
+        // the lag time plus one round trip (A16).
         intervalMs: () => Math.max(50, Math.min(1_000, view.number('replica.lag.time.max.ms') / 4)),
         run: () => {
           isrUpdater.tick();

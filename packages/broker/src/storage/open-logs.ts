@@ -42,8 +42,9 @@ export interface OpenLogsOptions {
 }
 
 /**
- * The in-memory cache of recent batches, for followers and tailing consumers. With twice as much per log, buffers survive two
- * young-generation collections under load, so V8 promotes them and frees them late (124 → 132 MB in P1, at the same speed).
+ * The limits of the in-memory cache of recent batches, which serves followers and tailing consumers. With twice the limit per
+ * log, buffers survive two young-generation collections under load, so V8 promotes them and frees them late. In benchmark P1 that
+ * raised memory use from 124 to 132 MB with no gain in speed.
  */
 const tailCache = { maxTotalBytes: 16 * 1024 * 1024, maxBytesPerLog: 512 * 1024 };
 
@@ -63,7 +64,8 @@ export async function openLogs(config: BrokerConfig, options: OpenLogsOptions): 
   for (const directory of manager.missing)
     options.log.warn({ directory }, 'a partition is missing from the disk: this broker must catch up before it can lead');
   for (const log of manager.logs()) reportRecovery(options.log, log);
-  // A later startup might not notice that a whole partition is missing.
+  // A whole partition is missing, which a later startup might not notice. Forget the last registration, so that the controller
+  // cannot take this broker's logs for complete.
   if (manager.missing.length > 0) forgetLastRegistration(options.platform.fs, config.logDirs);
   return manager;
 }
@@ -160,8 +162,10 @@ function clusterIdIn(fs: Fs, directory: string): string | undefined {
 }
 
 /**
- * Returns the log configs to use until the metadata is loaded, which are the broker's defaults. Offset gaps are legal in the
- * offsets topic only if Kafka compacted it. Jackdaw writes none there, so a gap would be a tail lost in a crash (B2).
+ * Returns the log configs to use until the metadata is loaded, which are the broker's defaults.
+ *
+ * The offsets topic is treated as compacted, which permits offset gaps, only if Kafka may have written it. Jackdaw never leaves
+ * gaps in that topic, so otherwise a gap means that the end of a segment was lost in a crash (B2).
  */
 function configsAtStart(config: BrokerConfig, mayBeOfKafka: boolean): (topicName: string) => LogConfig {
   // Compute these once, because there may be thousands of partitions.

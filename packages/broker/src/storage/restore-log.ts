@@ -33,8 +33,9 @@ export class LogRestorer {
   }
 
   /**
-   * Appends an extent's batches. Abort markers may have needed more offsets than a skipped extent had, and then displace the
-   * first batches. Returns the offset after the displaced ones, or null.
+   * Appends an extent's batches. If the previous extent was skipped, the abort markers written in its place may have taken more
+   * offsets than it had, and the first batches here are dropped because their offsets are taken. Returns the offset after the
+   * dropped batches, or null if there are none.
    */
   append(batches: Buffer): Offset | null {
     const log = this.#log;
@@ -52,8 +53,9 @@ export class LogRestorer {
   /**
    * Leaves the offsets of an unreadable extent empty, so that the other records and the groups' offsets keep their meaning.
    *
-   * The extent may have had the marker of an open transaction, which would now share the outcome of its producer's next one.
-   * Aborted records could become visible, so all open transactions are aborted. Returns their first offsets.
+   * The extent may have held the marker of an open transaction. Without it, the transaction would be decided by its producer's
+   * next marker, and aborted records could become visible. All open transactions are therefore aborted. Returns their first
+   * offsets.
    */
   skip({ baseOffset, endOffset }: Extent): Offset[] {
     const log = this.#log;
@@ -93,7 +95,10 @@ function appendBatches(log: PartitionLog, batches: Buffer): void {
   log.appendAsFollower(batches.subarray(start));
 }
 
-/** A log that Kafka has compacted has gaps, which recovery would take for corruption (decision 0012). */
+/**
+ * Fills an offset gap with empty batches. A log that Kafka has compacted has gaps, which recovery would otherwise take for
+ * corruption (decision 0012).
+ */
 function fillGap(log: PartitionLog, endOffset: Offset, leaderEpoch: LeaderEpoch): void {
   for (let baseOffset = log.logEndOffset; baseOffset < endOffset; baseOffset = log.logEndOffset) {
     const lastOffset = Math.min(endOffset, baseOffset + maxBatchOffsets) - 1;
@@ -101,9 +106,13 @@ function fillGap(log: PartitionLog, endOffset: Offset, leaderEpoch: LeaderEpoch)
   }
 }
 
-/** A transaction that is open at the point has its commit marker in none of its partitions (H7). */
+/**
+ * Aborts the transactions that are open at the restore point. That is consistent across partitions, because such a transaction
+ * has a commit marker in none of them (H7).
+ */
 export function abortOpenTransactions(log: PartitionLog, { leaderEpoch }: PartitionBackup, timestamp: number): void {
-  // Surviving consumers may have read other records at these offsets, in the source's epoch. They must see a divergence.
+  // Write the markers in a new leader epoch. A consumer of the original cluster may have read other records at these offsets, and
+  // the new epoch lets it detect the divergence.
   appendAbortMarkers(log, leaderEpoch + 1, timestamp);
 }
 

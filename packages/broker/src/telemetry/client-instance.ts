@@ -6,7 +6,7 @@ import { ErrorCode, type TelemetryState } from '@jackdaw/protocol';
 import type { CounterReading, DecodedPush } from './decode-push.ts';
 import type { ClientSubscription } from './subscriptions.ts';
 
-/** A push counts as recent for three intervals, but at least for this time. */
+/** A client's last telemetry push counts as recent for three push intervals, but for at least this long. */
 export const minInstanceExpiryMs = 60_000;
 
 export interface Report extends Pick<DecodedPush, 'latencyAvgMs' | 'latencyMaxMs' | 'seriesCount'> {
@@ -46,7 +46,7 @@ export class ClientInstance {
   report: Report | null = null;
   lastPushError: ErrorCode = ErrorCode.NONE;
   isTerminated = false;
-  /** The version of the subscriptions from which this instance's was resolved, or null if it must be resolved again. */
+  /** The version of the cluster's subscriptions from which `subscription` was computed, or null if it must be computed again. */
   subscriptionsVersion: number | null = null;
   subscription = { id: 0, intervalMs: 0, hasMetrics: false, isExcluded: false };
   #lastGetMs = Number.NEGATIVE_INFINITY;

@@ -18,7 +18,7 @@ const expiryCheckMs = 10_000;
 /** The instances with the same user and client id. They share series in /metrics, because instance ids change at every start. */
 export interface ExportedClient {
   readonly key: string;
-  /** The user whose share this entry uses. */
+  /** The user whose memory quota this entry counts toward. */
   readonly owner: string;
   readonly user: string;
   readonly clientId: string;
@@ -45,7 +45,10 @@ export class InstanceTable {
   readonly #timers: Timers;
   readonly #entries = new Map<string, InstanceEntry>();
   readonly #exported = new Map<string, ExportedClient>();
-  /** The instance that last used each connection. There are several only behind a proxy that shares connections. */
+  /**
+   * The client instance that last used each connection. A connection has more than one instance only behind a proxy that shares
+   * connections.
+   */
   readonly #lastEntries = new WeakMap<Connection, InstanceEntry>();
   readonly #memory: TelemetryMemory;
   #timer: Timer | null = null;
@@ -164,7 +167,10 @@ export class InstanceTable {
     this.#timer = null;
   }
 
-  /** A client may push to another broker for a while. Its totals here stay for as long as its connection does. */
+  /**
+   * Returns how long an idle instance is kept. It never expires while it is the last user of an open connection, because its
+   * client may be pushing to another broker for a while, and its totals here must survive that.
+   */
   #expiryMsOf(entry: InstanceEntry): number {
     if (entry.connection === null) return minInstanceExpiryMs;
     return this.#lastEntries.get(entry.connection) === entry ? Infinity : entry.instance.expiryMs;

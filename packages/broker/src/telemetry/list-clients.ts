@@ -32,7 +32,7 @@ export async function listClients(
   let omittedConnections = 0;
   for (const connection of telemetry.connections()) {
     if (slices.isOver) await new Promise<void>(slices.next);
-    // Until then, the connection's client id and user are not known.
+    // Skip a connection that has not yet sent a request and authenticated, because its client id and user are not known.
     if (connection.requestCount === 0 || !connection.isAuthenticated) continue;
     if (owner !== null && connection.owner !== owner) continue;
     const identity = {
@@ -65,7 +65,7 @@ export async function listClients(
   for (const entry of Array.from(telemetry.instances.entries.values())) {
     if (slices.isOver) await new Promise<void>(slices.next);
     const client = clientsByConnection.get(liveConnectionOf(entry));
-    // A connection's principal can change when it authenticates again.
+    // Skip an instance whose connection has since authenticated as another user.
     if (client === undefined || entry.owner !== entry.connection?.owner) continue;
     const encodedSeries = entry.instance.report?.encodedSeries ?? null;
     const fits = encodedSeries !== null && encodedSeries.length <= freeSeriesBytes;
@@ -93,7 +93,8 @@ function describeInstance(
     pushAgeMs: report === null ? Number.NaN : nowMs - report.receivedMs,
     latencyAvgMs: report?.latencyAvgMs ?? Number.NaN,
     latencyMaxMs: report?.latencyMaxMs ?? Number.NaN,
-    // A total is out of date once the subscription no longer includes its metric.
+    // Report a total as unknown if the last push lacked its metric, for example because the subscription no longer includes it.
+    // The total would be out of date.
     retries: report?.hasRetries === false ? Number.NaN : instance.retries.total,
     errors: report?.hasErrors === false ? Number.NaN : instance.errors.total,
     attributes: attributes.map(labelOf),

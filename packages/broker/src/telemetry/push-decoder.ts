@@ -9,7 +9,10 @@ const minCountedBytes = 4 * 1024;
 const pushDecodeTimeoutMs = 10_000;
 /** The thread sleeps this many times as long as it has worked, so it uses at most a quarter of a core. */
 const restFactor = 3;
-/** Longer than the default push interval, because a push that has to start the thread delays its connection. */
+/**
+ * How long the decoding thread is kept while idle. It is longer than the default push interval, because a push that has to start
+ * the thread delays its connection.
+ */
 const idleMs = 600_000;
 
 export class PushDecoder {

@@ -25,7 +25,10 @@ const allMetrics = '*';
 export type ClientAttributes = Readonly<Record<ClientSelector, string | null>>;
 
 export interface ClientSubscription {
-  /** Depends only on the configs and the instance id, so that any broker accepts a push for it. */
+  /**
+   * The subscription id. It depends only on the configs and the client instance id, so every broker computes the same id and
+   * accepts a push that carries it.
+   */
   readonly id: number;
   readonly metrics: readonly string[];
   readonly intervalMs: number;
@@ -136,9 +139,9 @@ function* matches(patterns: Patterns, client: ClientAttributes): Generator<void,
 }
 
 /**
- * librdkafka 2.5.0 aborts the application if a subscription matches none of its metrics (librdkafka#4826). The fix is in 2.5.3.
- * Most wrappers append librdkafka's version to theirs. The others have the same version as the library, except that the .NET
- * client released 2.5.1 and 2.5.2 on top of 2.5.0.
+ * Whether the client uses librdkafka 2.5.0, which aborts the application if a subscription matches none of its metrics
+ * (librdkafka#4826, fixed in 2.5.3). Most wrappers append librdkafka's version to their own. The others share the library's
+ * version number, except that the .NET client released 2.5.1 and 2.5.2 on top of 2.5.0.
  */
 function abortsWithoutMatchingMetrics({
   client_software_name: name,

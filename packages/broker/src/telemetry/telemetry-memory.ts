@@ -1,4 +1,7 @@
-/** Divides the `telemetry` pool, so that many series cannot keep new clients out, nor many clients their own pushes. */
+/**
+ * Divides the `telemetry` memory pool into separate parts. Stored series then cannot use up the memory for new client instances,
+ * and instances cannot use up the memory for pushes.
+ */
 import { Ledger, maxOf, Quota, type Limits } from '@jackdaw/base';
 
 export interface TelemetryMemory {

@@ -40,7 +40,7 @@ export interface TelemetryBroker {
   readonly limits: Limits;
   readonly random: Randomness;
   readonly image: () => MetadataImage;
-  /** It is created after the features, so call this only once the broker runs. */
+  /** Returns the broker's pattern scheduler. It is created after this service, so call this only once the broker is running. */
   readonly patterns: () => PatternScheduler;
   /** The open connections of all Kafka listeners. */
   readonly connections: () => Connection[];
@@ -69,7 +69,7 @@ export class TelemetryService implements BrokerFeature {
   readonly #broker: TelemetryBroker;
   readonly #maxBytes: number;
   readonly #decoder: PushDecoder;
-  /** The reason why a connection has no instance, if the broker is the cause. */
+  /** Why a connection has no telemetry instance, for the cases in which the broker is the cause and not the client. */
   readonly #connectionStates = new WeakMap<Connection, TelemetryState>();
   readonly #pushes = new Map<ErrorCode, number>([[ErrorCode.NONE, 0]]);
   /** Null until they are needed after a change. */

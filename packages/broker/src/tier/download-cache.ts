@@ -1,9 +1,9 @@
 /**
- * A bounded cache of downloads from the store. Its memory counts toward the broker's memory for responses.
+ * A bounded cache of downloads from the object store. Its memory counts toward the broker's memory for responses.
  *
- * A download belongs to the cache, not to the fetch that asked for it, and is not evicted until it has been read once. So a
- * consumer makes progress however short its fetch timeout is, and however many partitions compete. A part of the cache is
- * reserved for users who have nothing waiting in it, and reading ahead never displaces what is in use.
+ * A download belongs to the cache, not to the fetch that asked for it, and is not evicted until it has been read once. A consumer
+ * therefore makes progress however short its fetch timeout is, and however many partitions compete. Part of the cache is reserved
+ * for users who have no unread downloads in it, and read-ahead never evicts an entry that is in use.
  */
 import type { Clock, Timers } from '@jackdaw/base';
 import { TierFormatError } from '@jackdaw/tier';
@@ -51,12 +51,15 @@ interface Entry<T> {
 }
 
 const maxDownloads = 16;
-/** Small entries count as this fraction of the cache, which bounds their number. */
+/** The most entries in the cache. To enforce it, each entry is charged at least the cache size divided by this number. */
 const maxEntries = 256;
-/** The fractions of the cache and of the downloads that a user with unread entries, and reading ahead, may fill. */
+/**
+ * How much of the cache, and of the concurrent downloads, may be filled on behalf of a user who already has unread entries.
+ * `readAheadShare` is the same limit for read-ahead.
+ */
 const busyUserShare = 0.75;
 const readAheadShare = 0.6;
-/** After this long without a read, an entry no longer has any protection. */
+/** An entry that has not been read for this long may be evicted, even if it is unread or partly read. */
 const protectedMs = 5_000;
 const expiryMs = 60_000;
 /** How long a failure is remembered, which is the backoff before the download is repeated. */
@@ -138,7 +141,7 @@ export class DownloadCache<T> {
 
   #start(download: Download<T>): Entry<T> | null {
     const { clock, timers, memory, pacer, maxBytes } = this.#options;
-    // A batch that is larger than the cache is its only entry.
+    // Charge at most the cache's size, so that a larger batch can still be cached, as the only entry.
     const countedBytes = Math.min(maxBytes, Math.max(download.sizeBytes, Math.ceil(maxBytes / maxEntries)));
     const victims = this.#downloads < maxDownloads ? this.#victimsFor(download, countedBytes) : null;
     if (victims === null || !pacer.tryStart(download.sizeBytes)) return null;

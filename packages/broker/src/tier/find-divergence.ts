@@ -1,9 +1,10 @@
 /**
- * Finds where a manifest that a new leader adopts stops agreeing with the leader's log (H3).
+ * Finds the offset at which the tiered records in a partition's manifest stop agreeing with the log of a new leader (H3).
  *
- * Different leader epochs show that records differ, but equal ones do not show that they agree: a cluster whose disks were
- * restored from an older copy uses its epochs again. So the leader also compares the last batch that both should have. A batch's
- * CRC covers its timestamps and its producer's sequence number, so two histories that have parted do not meet again.
+ * Different leader epochs prove that records differ, but equal epochs do not prove that they agree: a cluster whose disks were
+ * restored from an older copy reuses its epochs. The leader therefore also compares the CRC of the last batch that both should
+ * have. The CRC covers timestamps and the producer's sequence number, so two logs that have diverged will not match again at a
+ * later batch.
  */
 import type { Offset } from '@jackdaw/base';
 import { batchCrc } from '@jackdaw/protocol';
@@ -39,12 +40,13 @@ export async function findDivergence(tiers: ComparedTiers, manifest: Manifest, l
   const overlapping = manifest.pieces.filter(
     ({ baseOffset, endOffset }) => Math.max(baseOffset, localStartOffset) < Math.min(endOffset, byEpochs),
   );
-  // Without a piece to compare, nothing shows that the manifest's start offset refers to the local records.
+  // If no tiered object overlaps the local log, nothing proves that the manifest describes the local records. Assume that they
+  // diverge at the local start offset.
   let agreedEnd = overlapping.length === 0 ? localStartOffset : byEpochs;
   for (let piece = overlapping.pop(); piece !== undefined; piece = overlapping.pop()) {
     const endOffset = Math.min(piece.endOffset, agreedEnd);
     const localCrc = await tiers.localCrcAt(endOffset - 1);
-    // A gap that damage or compaction has left shows nothing, so the previous piece decides.
+    // The local log has a gap here, from damage or compaction, so there is nothing to compare. Try the previous piece.
     if (localCrc === null) continue;
     if (localCrc === (await tieredCrcBefore(tiers, piece, endOffset))) break;
     agreedEnd = overlapping.at(-1)?.endOffset ?? localStartOffset;

@@ -1,13 +1,14 @@
 /**
- * Changes a partition's manifest for one leader epoch, one change at a time.
+ * Writes a partition's manifest (its list of tiered objects) on behalf of one leader epoch, one change at a time.
  *
- * Every write is conditional on the version that it replaces. The first one stores this leader's epoch, which makes the writes of
- * earlier leaders fail, and a leader that finds a later epoch writes nothing (H2). After any failed write the manifest is read
- * again, because the write may have happened. If it arrives later still, either it or the next write fails its condition.
+ * Every write is conditional on the version that it replaces. The first write stores this leader's epoch, which makes the writes
+ * of earlier leaders fail, and a leader that finds a later epoch writes nothing (H2). After any failed write the manifest is read
+ * again, because the write may have succeeded. If that write reaches the store even later, either it or the next write fails its
+ * condition.
  *
- * A later epoch may also come from a past that the cluster has forgotten, because its disks were restored from an older copy. A
- * leader takes such a manifest over if the quorum confirms its epoch after the manifest was read. No successor can have written
- * that version, and one that writes later makes the condition fail.
+ * The manifest can also have a later epoch because the cluster's disks were restored from an older copy. The leader takes such a
+ * manifest over if, after reading it, the quorum confirms that the leader's own epoch is still current. A successor then cannot
+ * have written that version, and if one writes afterwards, this leader's conditional write fails.
  */
 import { crc32c } from '@jackdaw/protocol';
 import {
@@ -26,7 +27,7 @@ import { asBuffer, isStoreError } from './tier-store.ts';
 
 /** The signal is aborted when the leader epoch ends. */
 export interface ManifestWriterOptions extends ComparedTiers {
-  /** Runs a change when the broker has room for it. */
+  /** Runs a manifest change under the broker-wide limit on concurrent changes. */
   readonly inTurn: (change: () => Promise<void>) => Promise<void>;
   readonly leaderLog: () => LeaderLog;
   /** Asks the quorum whether the leader epoch is still the partition's latest. */
@@ -45,7 +46,10 @@ interface Version {
 }
 
 const maxManifestBytes = 16 * 1024 * 1024;
-/** A conflict comes from an earlier leader, or from one of this leader's own writes that arrived late. */
+/**
+ * How often a manifest write is attempted if its condition fails. Such a conflict comes from an earlier leader's write, or from
+ * one of this leader's own that arrived late.
+ */
 const maxAttempts = 3;
 /** The number of failed writes that a leader still recognizes as its own if they arrive late. */
 const maxUnconfirmedWrites = 1_000;
@@ -56,7 +60,10 @@ export class ManifestWriter {
   #current: Manifest | null = null;
   /** The version that the store is believed to have. Null after a failed write. */
   #stored: Version | null = null;
-  /** The CRCs of this leader's last version that the store has had, and of the writes since. */
+  /**
+   * The CRC of the last manifest from this leader that the store is known to have had. `#unconfirmedCrcs` has the CRCs of the
+   * writes since, whose outcome is unknown.
+   */
   #confirmedCrc: number | null = null;
   #unconfirmedCrcs: readonly number[] = [];
   #isLost = false;
@@ -65,7 +72,10 @@ export class ManifestWriter {
     this.#options = options;
   }
 
-  /** The last version that the store is known to have had in this epoch. Only this may justify a deletion (H1). */
+  /**
+   * The last manifest that the store is known to have had in this leader epoch. Records may be deleted only on the basis of this
+   * version (H1).
+   */
   get current(): Manifest | null {
     return this.#current;
   }
@@ -99,7 +109,8 @@ export class ManifestWriter {
     const { store, prefix, signal, leaderLog, onChanged } = this.#options;
     signal.throwIfAborted();
     let version = this.#stored ?? (await this.#read());
-    // After the epoch has ended, the log may be another leader's.
+    // Check again after the read. If the leader epoch has ended meanwhile, the local log may already hold another leader's
+    // records.
     signal.throwIfAborted();
     const claimed =
       version !== null && this.#recognize(version) ? version.manifest : await this.#claim(version?.manifest ?? null);
@@ -123,7 +134,10 @@ export class ManifestWriter {
     onChanged(version.manifest);
   }
 
-  /** Returns whether this leader wrote a version that the store has. Its other writes can then no longer succeed. */
+  /**
+   * Returns whether a manifest version read from the store was written by this leader. If it was an unconfirmed write, the other
+   * unconfirmed writes are forgotten, because their conditions can no longer be met.
+   */
   #recognize({ crc }: Version): boolean {
     if (crc === this.#confirmedCrc) return true;
     if (!this.#unconfirmedCrcs.includes(crc)) return false;
@@ -150,7 +164,8 @@ export class ManifestWriter {
     if (found.leaderEpoch > leaderEpoch && !(await this.#options.isStillLeader())) {
       throw new Error(`the manifest belongs to leader epoch ${found.leaderEpoch}, but this broker leads in ${leaderEpoch}`);
     }
-    // Two clusters that kept taking the manifest from each other would each retire the other's records.
+    // Claim the manifest only once per epoch. If it was replaced after this leader's claim, a second copy of the cluster is using
+    // the store. Two copies that kept reclaiming it would each delete the other's records.
     if (this.#confirmedCrc === null) return;
     throw new Error('another copy of this cluster has changed the manifest; stop that copy, and then restart this broker');
   }

@@ -45,7 +45,10 @@ interface Span {
 const footerShare = 1 / 8;
 /** A decoded footer takes about this many times its stored size. */
 const footerExpansion = 2;
-/** How far a consumer's next blocks are downloaded, once it has used blocks that were read ahead. */
+/**
+ * How far ahead of a sequential consumer blocks are downloaded. A consumer counts as sequential once it has used a block that was
+ * read ahead.
+ */
 const maxReadAheadBytes = 12 * 1024 * 1024;
 const maxSpanBytes = 4 * maxBlockBytes;
 /** Smaller spans get a buffer of their own size. */
@@ -110,7 +113,8 @@ export class PieceDownloads {
 
   /** Downloads what follows a block that has been read to its end, continuing into `nextPiece` if there is one. */
   readAhead(reader: PieceReader, piece: Piece, block: Block, nextPiece: Piece | null): void {
-    // A single page in the console must not start many downloads.
+    // Read far ahead only once the reader has used a block that was itself read ahead. A one-off read, such as a page in the
+    // console, must not start many downloads.
     const isSequential = this.#spans.peek(blockKeyOf(reader, piece, block))?.isReadAhead === true;
     const windowBytes = isSequential ? maxReadAheadBytes : 1;
     const position = block.position + block.sizeBytes;

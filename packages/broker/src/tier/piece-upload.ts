@@ -58,7 +58,7 @@ export async function planUpload(
     if (step.endOffset <= endOffset || step.lastAppendMs - (appendTimes[0] ?? Infinity) > maxSegmentSpreadMs) break;
     const overlapping = await replica.reader.abortedTransactions(leader, endOffset, step.endOffset);
     if (isError(overlapping)) throw readError(overlapping);
-    // An earlier step has listed the transactions that began before this one.
+    // Avoid duplicates: an aborted transaction that began before this step's offsets was already listed by an earlier step.
     const listedBelow = endOffset === baseOffset ? 0 : endOffset;
     pushAll(
       aborted,

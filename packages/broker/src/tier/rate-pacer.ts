@@ -1,6 +1,6 @@
 /**
- * Keeps the average rate of transfers below a limit that may change at any time. A transfer starts once the earlier ones are paid
- * for.
+ * Keeps the average rate of transfers below a limit that may change at any time. A transfer may start once enough time has passed
+ * for the bytes of the earlier ones.
  */
 import type { Clock } from '@jackdaw/base';
 

@@ -70,7 +70,8 @@ function readPiece(
   let isTooLarge = false;
   for (let i = blockIndexFor(footer, nextOffset); i < footer.blocks.length; i++) {
     const block = footer.blocks[i] as Block;
-    // Only the first block is taken in part. A fetch then usually starts at a block, and needs no other.
+    // Stop before a later block that does not fit as a whole. The next fetch then usually starts at a block boundary, and needs
+    // only that block.
     if (chunks.length > 0 && sizeBytes + block.sizeBytes > options.maxBytes) break;
     const cached = downloads.block(view, piece, block);
     if (cached.kind !== 'cached' && chunks.length === 0) return cached;
@@ -95,7 +96,8 @@ function readPiece(
     downloads.readAhead(view, piece, block, nextPiece);
   }
   const [first] = chunks;
-  // A new leader's high watermark can lie inside a piece. The reader must then wait there, and not skip the rest.
+  // Move on to the next piece only if the read could reach the end of this one. A new leader's high watermark can lie inside a
+  // piece, and the reader must then wait there instead of skipping the rest.
   if (first === undefined && !isTooLarge && options.maxOffset >= piece.endOffset) return null;
   const startPositionOffset = first === undefined ? nextOffset : batchBaseOffset(first, 0);
   const data: Data = { kind: 'data', chunks, sizeBytes, nextOffset, startPositionOffset };

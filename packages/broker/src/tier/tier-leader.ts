@@ -1,9 +1,10 @@
 /**
- * The tier of one partition during one leader epoch. It claims the manifest, uploads, applies retention and serves reads.
+ * Manages the tiered storage of one partition during one leader epoch. It claims the manifest, uploads, applies retention and
+ * serves reads.
  *
- * A tiered log has no retention of its own. Records leave the disks in one way only: this task advances the local log start
- * offset, as far as a manifest that the store has confirmed accounts for them, and the followers adopt that offset as usual (H1).
- * Followers therefore never use the store, and a new replica copies only the local part.
+ * A tiered log has no retention of its own. Local records are deleted in one way only: this task advances the local log start
+ * offset, no further than a manifest confirmed by the store allows, and the followers adopt that offset as usual (H1). Followers
+ * therefore never use the store, and a new replica copies only the local part.
  */
 import { errorMessageOf, InvariantError, type Offset } from '@jackdaw/base';
 import type { ReadOptions, RetentionOutlook } from '@jackdaw/log';
@@ -68,7 +69,7 @@ export class TierLeader implements LeaderTask, RemoteLog {
   readonly #failures = new Map<Job, string>();
   /** The log start offset that retention, DeleteRecords or a mirror has asked for. */
   #requestedStartOffset: Offset = 0;
-  /** A piece that is in the store, but may not be in the manifest yet. */
+  /** A piece that has been uploaded to the store, but may not be listed in the manifest yet. */
   #unnamedPiece: Piece | null = null;
   #forecast: RetentionForecast | null = null;
   #sweepAtMs: number;
@@ -184,7 +185,7 @@ export class TierLeader implements LeaderTask, RemoteLog {
     this.#writeManifest();
   }
 
-  /** Repeats the claim or a deletion, which clients may be waiting for. */
+  /** Retries claiming the manifest or advancing its start offset. Clients may be waiting for either. */
   retry(): void {
     this.#writeManifest();
   }
@@ -200,7 +201,7 @@ export class TierLeader implements LeaderTask, RemoteLog {
   }
 
   onHighWatermark(): void {
-    // A new leader's high watermark may have been too low to complete a deletion.
+    // Finish deleting local records. A new leader may have been unable to do so earlier, because its high watermark was too low.
     if (this.#leadership.replica.bounds.localLogStartOffset < (this.manifest?.startOffset ?? 0)) this.#trimLocalLog();
   }
 
@@ -216,7 +217,8 @@ export class TierLeader implements LeaderTask, RemoteLog {
       try {
         while (isBehind()) await this.#writer.update((manifest, log) => withStart(manifest, this.#requestedStartOffset, log));
       } finally {
-        // This also covers a request that arrives between the end of the loop and the end of the job.
+        // Schedule a retry even after success, to pick up a deletion that is requested after the loop has ended but before the
+        // job has.
         if (!this.#aborter.signal.aborted) this.#resources.retryLater(this);
       }
     });
@@ -271,7 +273,8 @@ export class TierLeader implements LeaderTask, RemoteLog {
     this.#resources.expectRoomForPiece(this);
     const baseOffset = this.#nextUploadOffset();
     try {
-      // Another replica may have the records that this log has lost, and would then take over (B3).
+      // Do not upload past damage in the local log. Another replica may still have the lost records, and would then take over
+      // (B3).
       const plan = await planUpload(this.#leadership, baseOffset, Math.min(endOffset, replica.damagedFrom ?? Infinity));
       if (plan === null) return null;
       while (!signal.aborted && !uploadPacer.tryStart(plan.dataBytes)) await sleep(broker.timers, throttledPollMs);
@@ -301,7 +304,8 @@ export class TierLeader implements LeaderTask, RemoteLog {
     const { manifest } = this;
     const { broker, store } = this.#resources;
     const keys: string[] = [];
-    // A leader that has been replaced would take its successor's pieces for orphans. Those that come after this check are young.
+    // Delete only objects that are a day old, and only if this leader's manifest is still the latest. A replaced leader would
+    // mistake its successor's pieces for orphans. Any that a successor uploads after the check are too new to be deleted.
     const maxModifiedMs = broker.retentionNowMs() - dayMs;
     if (manifest === null || !(await this.#writer.isLatest(manifest))) return keys;
     for await (const { key, modifiedMs } of listAll(store.objects, this.#prefix, { signal: this.#aborter.signal })) {

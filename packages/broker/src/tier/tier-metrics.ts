@@ -64,7 +64,7 @@ export function tierFamilies(counters: TierCounters, partitions: Iterable<readon
   for (const [topic, stats] of partitions) {
     if (statsByTopic.get(topic)?.push(stats) === undefined) statsByTopic.set(topic, [stats]);
   }
-  // A sum with an unknown part is left out.
+  // Omit the sample if the statistics of any of its partitions are unknown, because a partial sum would mislead.
   const sumOf = (labels: Sample['labels'], all: readonly (TierStats | null)[], field: keyof TierStats): Sample[] =>
     all.includes(null) ? [] : [{ labels, value: all.reduce((sum, stats) => sum + (stats?.[field] ?? 0), 0) }];
   return [

@@ -51,7 +51,7 @@ export class TierResources {
     this.#manifests = broker.limits.ledgerOf('tierManifests');
   }
 
-  /** Runs `work` when the broker has room for it. Topics take turns. */
+  /** Runs `work` under the broker's concurrency limit for this kind of work. Waiting topics are served round-robin. */
   inTurn<T>(kind: 'upload' | 'manifest' | 'delete' | 'sweep', replica: Partition, work: () => Promise<T>): Promise<T> {
     return withPermit(this.#turns[kind], { owner: replica.topicId, amount: 1 }, work);
   }
@@ -72,7 +72,10 @@ export class TierResources {
     this.#pieceCounts.set(client, count);
   }
 
-  /** Throws if the client's manifest may not grow. At the broker's limit, partitions below the average still may. */
+  /**
+   * Throws if the partition's manifest may not get another piece. When the broker's memory for manifests is full, only partitions
+   * with fewer pieces than the average may.
+   */
   expectRoomForPiece(client: TierClient): void {
     const count = this.#pieceCounts.get(client) ?? 0;
     const remedy = 'lower retention.ms or retention.bytes, or raise segment.bytes and segment.ms';

@@ -16,7 +16,7 @@ import { TierPurger } from './tier-purger.ts';
 import { TierResources } from './tier-resources.ts';
 import type { TieringBroker } from './tiering-broker.ts';
 
-/** How soon a failed check, a new leader's claim or a deletion is repeated. */
+/** The backoff before retrying a failed check of the store, a new leader's claim of its manifest, or a deletion. */
 const retryMs = 1_000;
 const maxReportedPartitions = 3;
 

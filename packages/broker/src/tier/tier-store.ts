@@ -23,7 +23,7 @@ export class TierStore {
   readonly objects: ObjectStore;
   readonly #broker: TieringBroker;
   #hasConditionalWrites = false;
-  /** The id that the last completed check found and accepted. */
+  /** The store id that the last completed check found in the store and matched with the metadata, or null. */
   #verifiedId: string | null = null;
   #failure: string | null = null;
   #checking: { readonly startedMs: number; readonly done: Promise<boolean> } | null = null;
@@ -40,12 +40,18 @@ export class TierStore {
     return this.#failure ?? slow;
   }
 
-  /** Whether the store may be used. An outage does not change that, but the wrong id does. */
+  /**
+   * Whether the store has been verified as this cluster's and may be used. It stays true during an outage, and becomes false if a
+   * check finds another store id.
+   */
   get isVerified(): boolean {
     return this.#verifiedId !== null;
   }
 
-  /** Called when the metadata has changed. The cluster gives up its store's id when it has no objects left. */
+  /**
+   * Resets the verification if the store id in the metadata has changed. The cluster drops that id when it has no tiered objects
+   * left.
+   */
   onMetadata(): void {
     const { tiers } = this.#broker.image();
     if (tiers.isEmpty) this.#failure = null;
@@ -100,12 +106,13 @@ export class TierStore {
   async #verify(): Promise<void> {
     const { folder, nodeId, image, random } = this.#broker;
     if (!this.#hasConditionalWrites) {
-      // A new key each time, because a write of an earlier check may still arrive.
+      // Use a new key for each check, because a delayed write from an earlier check may still reach the store.
       const unique = uuidOf(random.bytes(uuidBytes));
       await checkConditionalWrites(this.objects, `${clusterPrefixOf(folder())}checks/${nodeId}-${unique}`);
       this.#hasConditionalWrites = true;
     }
-    // The id in the metadata was written to the store before, so it must be read first.
+    // Read the metadata before the store. An id is written to the store before it is recorded in the metadata, so in this order a
+    // recorded id cannot be missed.
     let expected = image().tiers.storeId;
     let found = await this.#readId();
     if (expected === null) {

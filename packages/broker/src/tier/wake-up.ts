@@ -1,4 +1,7 @@
-/** Lets readers wait for a download without holding on to them: every wait ends after a short time, even if the store hangs. */
+/**
+ * Lets readers wait for a download. Every wait ends after a short time, so that a hanging store does not keep waiting readers in
+ * memory.
+ */
 import type { Timer, Timers } from '@jackdaw/base';
 import type { RemoteDelay } from '../replica/remote-log.ts';
 

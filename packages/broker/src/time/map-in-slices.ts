@@ -4,8 +4,8 @@
 import { Slices, type EventLoop } from '@jackdaw/base';
 
 /**
- * Maps the items, yielding to the event loop as needed, so shared state may change between items. `work` labels it in stall
- * reports, and the tasks of one `owner` share one place in the round-robin order.
+ * Maps the items, yielding to the event loop as needed, so shared state may change between items. `work` is the name in stall
+ * reports. The scheduler serves owners round-robin, so all tasks of one `owner` together get one share of the time.
  */
 export async function mapInSlices<T, R>(
   { work, loop, owner }: { readonly work: string; readonly loop: EventLoop; readonly owner: string },

@@ -1,12 +1,12 @@
 /**
  * Runs all work on the regular expressions of clients: subscriptions, the gateway's `topic_pattern` and ListTransactions.
  *
- * A task is a generator whose steps take a few milliseconds. It runs in time slices, and one user's tasks share one place in the
- * scheduler's order, so more connections, groups or patterns gain a user nothing.
+ * A task is a generator whose steps take a few milliseconds. Tasks run in time slices, which are shared round-robin between
+ * users, so a user gains no time by using more connections, groups or patterns.
  */
 import { FairSemaphore, Slices, type Denial, type EventLoop, type Ledger, type Permit } from '@jackdaw/base';
 
-/** A running task holds a compiled pattern, so further tasks wait. */
+/** The most tasks that one user may have running. Each holds a compiled pattern in memory, so further tasks are queued. */
 const maxRunningPerUser = 256;
 const maxRunning = 4_096;
 
@@ -26,7 +26,10 @@ export class PatternScheduler {
   readonly #slots: FairSemaphore;
   readonly #backgroundKeys = new Set<string>();
 
-  /** Each of the broker's `connections` may have a task waiting, so only clients that disconnect can fill the queue. */
+  /**
+   * The wait queue is as long as the broker's connection limit. Every connection can thus have a task waiting, and only clients
+   * that disconnect and leave tasks behind can fill the queue.
+   */
   constructor(loop: EventLoop, connections: Pick<Ledger, 'capacity'>) {
     this.#loop = loop;
     this.#slots = new FairSemaphore(maxRunning, {

@@ -10,7 +10,10 @@ export const systemScheduler: Scheduler = {
   defer: (callback) => void setImmediate(run, callback),
 };
 
-/** For Node's HTTP and TLS servers, which never run in the simulator. Other code gets the scheduler from its platform. */
+/**
+ * The real event loop's scheduler, for Node's HTTP and TLS servers, which never run in the simulator. Other code gets the
+ * scheduler from its platform.
+ */
 export const systemTurns = TurnScheduler.of({ clock: systemClock, scheduler: systemScheduler });
 
 /** Runs a callback under the event-loop monitor, labeled with its source code unless it names its own work. */

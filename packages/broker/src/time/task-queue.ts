@@ -23,7 +23,7 @@ export class FairTaskQueue {
   readonly #byOwner = new Map<string, TaskQueue>();
   readonly #whenReady: (() => Promise<void>) | undefined;
 
-  /** Each task also waits for `whenReady`. */
+  /** If `whenReady` is given, it is called and awaited before each task starts. */
   constructor(whenReady?: () => Promise<void>) {
     this.#whenReady = whenReady;
   }

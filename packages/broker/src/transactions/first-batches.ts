@@ -81,8 +81,8 @@ export class FirstBatches {
   }
 
   /**
-   * Settles a first batch and its queue in one turn. If it failed, the queued batches fail too, so that they cannot overtake
-   * its retry.
+   * Appends or fails a transaction's first batch and the batches queued behind it, all in one event-loop turn. If the first
+   * failed, the queued ones fail too, so that they cannot overtake its retry.
    */
   #settle(head: FirstBatch, errorCode: ErrorCode, verification: Verification): void {
     const behind = this.#behind.get(keyOf(head)) ?? [];
@@ -111,10 +111,11 @@ function beginVerification(
 }
 
 /**
- * Whether a marker that arrived during the verification requires verifying again. A producer that bumps its epoch per
- * transaction sends the next one's first batch as soon as the last is decided, so the marker may be the previous transaction's.
- * If it was this one's, the coordinator will now say so. Older producers wait for the markers, so theirs can only be this
- * transaction's.
+ * Whether the partition must be verified again, because a transaction marker was appended during the verification.
+ *
+ * A producer that bumps its epoch for each transaction starts the next one without waiting for the markers. The marker may then
+ * belong to its previous transaction, and only the coordinator can tell. Older producers wait for the markers, so for them the
+ * marker has ended the current transaction, and verifying again is pointless.
  */
 function mustVerifyAgain(
   { leaderPartition, producerId, producerEpoch }: Pick<FirstBatch, 'leaderPartition' | 'producerId' | 'producerEpoch'>,

@@ -84,7 +84,10 @@ export class MarkerSender {
     return null;
   }
 
-  /** The caller must release the hold soon, and before it takes another. Aborts are not held. */
+  /**
+   * Holds back the markers of newly committed transactions until the hold is released. Abort markers are still sent. The caller
+   * must release the hold soon, and before it takes another.
+   */
   holdCommits(): CommitHold {
     assert(this.#hold === null, 'commits are held once at a time');
     const orders: MarkerRequest[] = [];

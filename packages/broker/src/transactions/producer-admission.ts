@@ -1,10 +1,11 @@
 /**
- * Decides whether a client's batch may create producer state: a row for its producer in a partition, or an open transaction.
+ * Decides whether a client's batch may create producer state: an entry for its producer in a partition, or an open transaction.
  *
- * State is never evicted before it expires, because a retry would then be stored twice. Instead, new producers are rejected when
- * the pool is full. A batch that needs no new state is always accepted. A producer that any log of this broker knows may also
- * overdraw the pool by a fixed fraction, so that it can write to further partitions. Transactions in a producer's usual
- * partitions may go further, because rows stay for a day, and would otherwise stop them for that long.
+ * State is never evicted before it expires, because a retried batch would then be stored twice. Instead, new producers are
+ * rejected when the memory pool is full. A batch that needs no new state is always accepted. A producer that is known to any log
+ * of this broker may exceed the pool by a fixed fraction, so that it can write to further partitions. A new transaction in a
+ * partition that already knows its producer may exceed it further: producer entries last a day, so a full pool would otherwise
+ * block transactions for that long.
  */
 import { Quota, type Clock, type Limits } from '@jackdaw/base';
 import { bytesPerProducer, bytesPerTransaction, ProducerMemory } from '@jackdaw/log';
@@ -12,14 +13,15 @@ import { batchBaseSequence, batchProducerEpoch, batchProducerId, ErrorCode, isTr
 import type { ProducerState } from '../replica/partition.ts';
 
 /**
- * Java retries this error (TransactionManager.canRetry). So does librdkafka, which also treats the batch as not persisted
+ * The error for a batch that is rejected because the producer state pool is full. It is chosen because the Java client retries it
+ * (TransactionManager.canRetry), and so does librdkafka, which also treats the batch as not persisted
  * (rd_kafka_handle_Produce_error). Neither refreshes its metadata.
  */
 export const producerStateFull = ErrorCode.NOT_ENOUGH_REPLICAS;
 
 /** The fraction of the pool by which known producers may overdraw it. */
 const overdraftShare = 1 / 4;
-/** The batches that a producer had in flight behind a rejected one arrive within this time. */
+/** How long after a rejection the producer's other in-flight batches may still arrive. */
 const inFlightMs = 5_000;
 
 type Producers = Pick<ProducerState, 'hasProducer' | 'hasOpenTransaction'>;
@@ -40,11 +42,14 @@ export class ProducerAdmission {
   readonly #options: ProducerAdmissionOptions;
   readonly #quota: Quota;
   readonly #memory: ProducerMemory;
-  /** The result of each request's search through the logs. A request has one producer, so it gets only one search. */
+  /**
+   * Caches, for each request, whether any log knows its producer. A request has one producer, so the logs are searched only once
+   * per request.
+   */
   readonly #searches = new WeakMap<object, { readonly producerId: number; readonly isKnown: boolean }>();
   /** When each connection last had a batch rejected for lack of memory. */
   readonly #rejectedMs = new WeakMap<Sender, number>();
-  /** The latest of those times, or null once it no longer matters. */
+  /** When any connection last had a batch rejected for lack of memory, or null once that is too long ago to matter. */
   #lastRejectedMs: number | null = null;
 
   constructor(options: ProducerAdmissionOptions) {
@@ -70,15 +75,15 @@ export class ProducerAdmission {
       this.#lastRejectedMs = nowMs;
       return this.#reject(connection.owner);
     }
-    // A partition accepts any sequence from an unknown producer. If memory has been freed since a rejection, the batch behind
-    // the rejected one would overtake it, and its retry would be out of order.
+    // After a recent rejection on this connection, also reject a batch that does not start at sequence 0. A partition accepts any
+    // sequence from an unknown producer, so this batch could overtake the rejected one, whose retry would then be out of order.
     const mayOvertake = batchBaseSequence(batch, 0) !== 0 && nowMs - (this.#rejectedMs.get(connection) ?? -Infinity) < inFlightMs;
     return mayOvertake ? `An earlier batch was rejected. ${this.#options.limits.explain('producerState')}` : null;
   }
 
   /**
-   * Whether a producer may start to commit offsets in a partition of `__consumer_offsets`. The coordinator's write is charged to
-   * no user, so the user's quota alone would not bound it.
+   * Whether a transactional producer may start to commit offsets in a partition of `__consumer_offsets`. The pool's total is
+   * checked as well as the user's quota, because the group coordinator's write is not charged to any user.
    */
   admitsOffsetCommit(request: object, owner: string, producers: Producers, producerId: number): boolean {
     if (producers.hasProducer(producerId)) return true;

@@ -113,7 +113,7 @@ export class TransactionService implements Coordinator {
     };
     this.#options.nextProducerId().then(
       (producerId) => settle({ producerId }),
-      // Every client retries this error.
+      // If no producer id can be allocated, return an error that every client retries.
       () => settle({ errorCode: ErrorCode.COORDINATOR_LOAD_IN_PROGRESS }),
     );
   }

@@ -27,7 +27,7 @@ interface PartitionResult {
   errorCode: ErrorCode;
 }
 
-/** The markers that a request has appended to one partition. They share one wait, because there can be thousands. */
+/** The markers that one request has appended to one partition. There can be thousands, so they wait for replication together. */
 interface AppendedMarkers {
   endOffset: number;
   readonly results: PartitionResult[];
@@ -87,7 +87,8 @@ function writeMarker(
   const leaderPartition = findLeaderPartition(broker, found, partition);
   if (isError(leaderPartition)) return leaderPartition;
   if (topic === offsetsTopic) return broker.groups.endTransaction(partition, endOf(marker));
-  // A mirrored topic cannot contain the transaction's records, and a marker would shift its offsets.
+  // Report success without writing to a mirrored topic. It cannot contain the transaction's records, and a marker would shift its
+  // offsets away from the source's.
   if (broker.topicConfigs.of(topic).mirrored !== null) return ErrorCode.NONE;
   const appendError = leaderPartition.leader.checkAppend(-1);
   if (appendError !== ErrorCode.NONE) return appendError;

@@ -45,7 +45,10 @@ interface CachedLogin extends Login {
 
 const loginCacheMs = 60_000;
 const maxCachedLogins = 1_000;
-/** Credentials that were valid before have their own turn, because bad logins may come through the same proxy. */
+/**
+ * The login queue's key for re-checking credentials that were recently valid. They queue separately, so that failed logins from
+ * the same proxy address cannot delay them.
+ */
 const renewals = 'renewals';
 const challenge = 'Basic realm="Jackdaw", charset="UTF-8"';
 const tokenChallenge = 'Bearer realm="Jackdaw"';

@@ -130,7 +130,8 @@ function sendError(
 }
 
 function limitBody(timers: Timers, request: IncomingMessage): void {
-  // The timer also runs for requests without a body, whose response may take longer; `complete` tells them apart.
+  // Close the connection only if the request is still incomplete. The timer also fires for a fully received request whose
+  // response takes long.
   const timer = timers.setTimer(unreadBodyTimeoutMs, () => {
     if (!request.complete) request.destroy(new Error('timed out reading the request body'));
   });

@@ -21,7 +21,7 @@ import {
 } from './frames.ts';
 
 const headBytes = frameHeaderBytes + messagePrefixBytes;
-/** A message up to this size is copied behind its headers, which is cheaper than a write of several buffers. */
+/** A message up to this size is copied into one buffer with its frame headers, which is cheaper than writing several buffers. */
 const maxCopiedBytes = 2_048;
 
 export class FrameSender {

@@ -14,8 +14,8 @@ const firstStatusIndex = 8;
 const lastStaticIndex = 61;
 
 /**
- * The characters that have a Huffman code of each length, in the order of their codes. The code is canonical, so this defines it.
- * It covers printable ASCII, the only characters that gRPC allows in a header.
+ * HPACK's Huffman table: for each code length, the characters in the order of their codes. The code is canonical, so that is
+ * enough to decode it. Only printable ASCII is covered, because gRPC allows nothing else in a header.
  */
 const charactersByCodeLength: Readonly<Record<number, string>> = {
   5: '012aceiost',
@@ -112,10 +112,10 @@ class BlockReader {
   }
 }
 
-/** The text ends with U+FFFD at the first character that is not printable ASCII. */
+/** Decodes an HPACK Huffman string. At the first character that is not printable ASCII, it appends U+FFFD and stops. */
 function decodeHuffman(bytes: Buffer): string {
   let text = '';
-  /** The bits read so far, minus the first code of that length. */
+  /** The value of the bits read for the current character, minus the first Huffman code of that length. */
   let rank = 0;
   let codeBits = 0;
   for (const byte of bytes) {

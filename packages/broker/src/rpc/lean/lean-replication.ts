@@ -1,5 +1,6 @@
 /**
- * Runs the replication stream on the lean transport: the follower's connection, and the leader's choice of connections.
+ * Runs the replication stream on the lean transport, a minimal gRPC implementation that bypasses grpc-js. It has the follower's
+ * side, which connects, and the leader's, which picks the lean followers out of the incoming connections.
  */
 import { Buffer } from 'node:buffer';
 import { X509Certificate } from 'node:crypto';
@@ -36,7 +37,7 @@ export function openLeanFetch(
   events: RpcStreamEvents<PartitionPush[]>,
 ): RpcStream<FollowerMessage> {
   const options = { ...splitAddress(address), noDelay: true };
-  // Node's TLS sockets cannot read into a given buffer once they wrap another socket.
+  // Use `onread` only for plaintext. A Node TLS socket that wraps another socket cannot read into a caller's buffer.
   const connect = (onread: OnReadOpts): Promise<Socket> =>
     connectLink(security === null ? { ...options, onread } : options, connectLimits, linkTargetOf(address, security));
   return openLeanStream({ address, connect }, followerCodec, headers, events);

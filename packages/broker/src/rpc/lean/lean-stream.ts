@@ -40,7 +40,7 @@ export interface StreamSide {
 
 /** `write` asks the caller to wait once this much is unsent. */
 const highWaterBytes = 4 * 1024 * 1024;
-/** The peer's windows are refilled each time it has used this part of them. */
+/** The peer's flow control windows are refilled each time it has sent this many bytes. */
 const windowUpdateBytes = 256 * 1024 * 1024;
 /** The limit on unsent replies to PING and SETTINGS, for a peer that sends those without reading (CVE-2019-9512). */
 const maxUnsentAcks = 1_000;
@@ -97,7 +97,8 @@ export class LeanStream<Out, In> implements RpcStream<Out> {
       callback: (count, space) => {
         this.receive(count);
         if (count < space.length) return true;
-        // After a read that fills the buffer, Node would read again, up to 32 times in this event-loop turn.
+        // The read filled the buffer, so Node would read again, up to 32 times in this event-loop turn. Pause the socket until
+        // the next turn to let other work run.
         setImmediate(() => this.#socket?.resume());
         return false;
       },
@@ -179,7 +180,10 @@ export class LeanStream<Out, In> implements RpcStream<Out> {
     process.nextTick(() => this.events?.onEnd({ reason, isRefused: isConnectionRefused(reason) }));
   }
 
-  /** Pings even while data arrives, because a peer that is sending a large message hears nothing else from this end (F2). */
+  /**
+   * Aborts the stream if the peer has been silent for too long, and sends keepalive pings. It pings even while data arrives,
+   * because a peer that is sending a large message hears nothing else from this end (F2).
+   */
   #tick(): void {
     const silenceMs = ++this.#silentTicks * tickMs;
     if (silenceMs >= keepaliveTimeMs + keepaliveTimeoutMs) return this.abort(`the peer has sent nothing for ${silenceMs} ms`);
