@@ -32,7 +32,7 @@ const retryBackoffMs = 100;
 
 export class ShareMembership {
   readonly memberId: string;
-  /** The key that selects this member's connections for heartbeats, so that they are not shared. It is unique in the process. */
+  /** The connection lane for heartbeats. Each lane has its own connections, and this one's name is unique in the process. */
   readonly lane = `share-${nextLane++}`;
   readonly #cluster: Cluster;
   readonly #options: ShareMembershipOptions;

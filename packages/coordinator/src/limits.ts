@@ -41,5 +41,8 @@ export const stallThresholdMs = 250;
 export const maxWaitingRequests = 100;
 /** How long a request waits for a pending transaction state change. It blocks later requests on its connection meanwhile. */
 export const settleWaitMs = 250;
-/** The backoff before a mandatory append is retried. */
+/**
+ * The backoff before the transaction coordinator retries an append that must eventually succeed, such as a timed-out
+ * transaction's abort.
+ */
 export const retryAppendMs = 100;

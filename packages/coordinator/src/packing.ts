@@ -33,7 +33,9 @@ export class Packer {
     return this;
   }
 
-  /** Joining yields a flat string. Concatenation would keep every part alive. */
+  /**
+   * Returns the packed string. It uses `join`, which yields a flat string, whereas concatenation would keep every part in memory.
+   */
   finish(): string {
     this.#flush();
     return this.#parts.join('');
@@ -97,7 +99,7 @@ export class Unpacker {
   }
 }
 
-/** The memory of a string's characters. One character beyond Latin-1 doubles it. */
+/** Returns the bytes that V8 needs for a string's characters: one each, or two each if any character is beyond Latin-1. */
 export function charBytes(text: string): number {
   return text !== '' && /[\u0100-\uffff]/.test(text) ? 2 * text.length : text.length;
 }

@@ -18,7 +18,8 @@ export function* snapshotParts(state: ShardState, maxBytes: number): Generator<S
     pushAll(records, added);
     for (const { key, value } of added) sizeBytes += key.length + (value?.length ?? 0);
     if (sizeBytes < maxBytes) return;
-    // Rewriting an offset puts it after the open transactions' offsets for its key, so those must follow at once.
+    // Write these groups' transactional offsets again right after this part. The snapshot's copy of an offset comes later in the
+    // log than the open transactions' offsets for the same key, and would otherwise supersede them.
     yield { records, open: openRecords(state, groupsWithOffsets) };
     [records, sizeBytes, groupsWithOffsets] = [[], 0, new Set()];
   }

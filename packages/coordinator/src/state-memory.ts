@@ -1,25 +1,29 @@
 /**
- * Charges groups and transactional ids to the broker's pool `coordinatorState`.
+ * Charges the memory of groups and transactional ids to the broker's `coordinatorState` pool.
  *
- * A new group or id must fit the pool's quota. One that exists may also grow into a headroom, which is a second quota that new
- * ones cannot use, so that applications can restart and rebalance however full the pool is. State from a log is never rejected.
+ * A new group or id must fit in the pool's quota. An existing one may also grow into the headroom, a second quota that is closed
+ * to new ones, so that applications can restart and rebalance however full the pool is. State that is loaded from a log is never
+ * rejected.
  *
  * A request is charged an estimate before it runs. Shortly afterward, its shard measures the entries that have changed.
  */
 import { Ledger, noOwner, Quota, type Limits } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
 
-/** All clients retry this error, so an application starts by itself once state has expired or the pool is raised. */
+/**
+ * The error for a request that the memory pool has no room for. All clients retry it, so an application recovers by itself once
+ * state has expired or the pool has been enlarged.
+ */
 export const memoryFullError = ErrorCode.COORDINATOR_LOAD_IN_PROGRESS;
 
-/** Is charged for requests that do not name their user. Unlike `noOwner`, it is subject to the quota. */
+/** The owner that is charged for requests that name no user. Unlike `noOwner`, it is subject to the quota. */
 export const unknownUser = '(unknown)';
 
 export type StateKind = 'groups' | 'transactions';
 
-/** What one group or transactional id is charged. */
+/** The memory that is charged to one group or transactional id. */
 export interface Account {
-  /** The first user who added to the entry on this coordinator, or `noOwner`. */
+  /** The first user whose request grew the group or transactional id on this coordinator, or `noOwner`. */
   owner: string;
   bytes: number;
   /** The part of `bytes` that counts against the owner's quota. The rest was loaded from the log, or is borrowed. */
@@ -41,7 +45,11 @@ export interface Growth {
 
 /** The size of the headroom, as a fraction of the pool. */
 const headroomShare = 1 / 8;
-/** Measuring can move a user out of the quota's reserve and so free it for the next user. This multiple of the pool ends that. */
+/**
+ * A hard cap on the memory charged to all users together, as a multiple of the pool. A full pool still admits users who hold
+ * little, from a reserve. If measuring then shows that such a user holds more, the reserve is free for the next user, and without
+ * this cap that could repeat forever.
+ */
 const maxOwnedShare = 5 / 4;
 
 const remedies: Readonly<Record<StateKind, string>> = {
@@ -81,7 +89,10 @@ export class StateMemory {
   }
 }
 
-/** One shard's part of the memory. It keeps its own totals, so that a shard can resign without visiting its accounts. */
+/**
+ * One shard's part of the broker's `StateMemory`. It keeps its own totals, so that a resigning shard can release them without
+ * visiting every account.
+ */
 export class ShardMemory {
   readonly #kind: StateKind;
   #memory: StateMemory | null;
@@ -94,7 +105,7 @@ export class ShardMemory {
     this.#memory = memory;
   }
 
-  /** Charges the growth and returns null, or returns why the request is rejected. */
+  /** Charges the additional memory to the account. Returns null on success, or the error message if there is no room. */
   tryGrow(account: Account, { user, bytes, isNew }: Growth): string | null {
     const memory = this.#memory;
     if (bytes <= 0 || memory === null) return null;
@@ -106,7 +117,10 @@ export class ShardMemory {
     return null;
   }
 
-  /** Replaces the charge with the measured size. A shrinking entry repays the headroom first. */
+  /**
+   * Sets the account's charge to the measured size. If the entry has shrunk, memory that it borrowed from the headroom is
+   * returned first.
+   */
   resize(account: Account, bytes: number): void {
     const change = bytes - account.bytes;
     if (change >= 0) return this.#change(account, change, account.owner === noOwner ? 0 : change, 0);

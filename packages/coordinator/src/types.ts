@@ -165,7 +165,10 @@ export interface RequestContext extends Now {
   readonly apiVersion: number;
   /** Whether the client is authorized to describe a topic. If omitted, all topics are allowed. */
   readonly mayRead?: (topic: string) => boolean;
-  /** If true, the request matches no regular expressions, and the caller does that with `GroupShard.continueMatching`. */
+  /**
+   * If true, the shard does not match topics against subscription patterns during the request. The caller does that later, with
+   * `GroupShard.continueMatching`.
+   */
   readonly defersMatching?: boolean;
   /** Charges the client for state that the group derives from topic metadata. If omitted, there is no limit. */
   readonly tryGrow?: TryGrow;
@@ -246,7 +249,10 @@ export interface TopicResolver {
   racksOf(topicId: string, partition: number): ReadonlySet<string>;
   /** Returns the names of all topics. */
   topicNames(): Iterable<string>;
-  /** Returns the earliest wall-clock time from which the retention of the topic's offsets counts. `Infinity` suspends it. */
+  /**
+   * Returns a wall-clock time before which the topic's committed offsets do not start to age, for example the promotion of a
+   * mirrored topic. With `Infinity`, they do not expire.
+   */
   retentionStartMs?(name: string): number;
   /** Increases whenever a topic, its partitions or its replicas' racks change. */
   readonly version: number;

@@ -133,7 +133,10 @@ export class Gateway {
     this.#parts.clients.close();
   }
 
-  /** The password may be revoked while it is being verified. */
+  /**
+   * Authenticates the request, and repeats that if any credentials changed meanwhile, because the password may have been revoked
+   * while it was being verified.
+   */
   async #authenticate(request: IncomingMessage): Promise<HttpUser> {
     for (;;) {
       const changes = this.#credentialChanges;

@@ -56,8 +56,8 @@ export interface NewSchema {
 
 export interface TopicPattern {
   /**
-   * Returns the sorted names of the allowed topics that match, or null if it was cancelled. The next call continues the work.
-   * Rejects with status 503 if the user has too many patterns in progress.
+   * Returns the sorted names of the allowed topics that match. Returns null if `isCancelled` stopped the matching, which the next
+   * call then resumes. Rejects with status 503 if the user has too many patterns in progress.
    */
   matchingTopics(isAllowed: (topic: string) => boolean, isCancelled: () => boolean): Promise<readonly string[] | null>;
 }

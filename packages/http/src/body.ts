@@ -64,7 +64,8 @@ export async function* chunksOf(scope: RequestScope): AsyncGenerator<Buffer, voi
 export function expectIdentityEncoding({ headers }: IncomingMessage): void {
   const { 'content-encoding': content = '', 'transfer-encoding': transfer, 'content-length': length = '0' } = headers;
   if (transfer === undefined && Number(length) === 0) return;
-  // Some clients mistakenly send a charset or a media type as the Content-Encoding.
+  // Reject only known compression formats, because some clients mistakenly send a charset or a media type as the
+  // Content-Encoding.
   if (/\b(gzip|deflate|compress|br|zstd|snappy|lz4)\b/i.test(content)) {
     const message = `Content-Encoding ${content.slice(0, 60)} is not supported; send the body uncompressed`;
     throw new ApiError(415, 'BAD_REQUEST', message).withHeader('accept-encoding', 'identity');

@@ -46,7 +46,10 @@ export function openEventStream(scope: RequestScope): EventStream {
   return { sendText, send: (event, data) => sendText(event, JSON.stringify(data)), end };
 }
 
-/** The string stays in memory until its encoded bytes are flushed, so both the string and the bytes count against the budget. */
+/**
+ * Returns the memory that writing this text takes. Both the string and its encoded bytes count, because the string stays in
+ * memory until the bytes are flushed.
+ */
 export function writeCostOf(text: string): number {
   return text.length + Buffer.byteLength(text);
 }

@@ -20,9 +20,12 @@ export function expectOnly(fields: Fields, names: readonly string[], advice = ''
 }
 
 /**
- * Rejects the unknown names that cannot be ignored without changing what the client meant: a misspelling of a missing one of
- * `names`, a request for a dry run, and those in `unsupported`. Others are ignored, because clients send back whole responses
- * and proxies add their own parameters.
+ * Rejects unknown fields or parameters that cannot be ignored without changing what the client meant:
+ * - a likely misspelling of one of `names` that the request lacks;
+ * - a request for a dry run;
+ * - any name in `unsupported`.
+ *
+ * Other unknown names are ignored, because clients send back whole responses and proxies add their own parameters.
  */
 export function expectNoMisuse(
   given: Fields,

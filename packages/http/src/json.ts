@@ -38,7 +38,10 @@ export async function readJson(scope: RequestScope, maxBytes = Infinity): Promis
   }
 }
 
-/** JSON can spell half of a surrogate pair, as in "\ud800". Encoding that as UTF-8 would replace it with U+FFFD. */
+/**
+ * A `JSON.parse` reviver that rejects strings with half of a surrogate pair, such as "\ud800". Encoding one as UTF-8 would
+ * silently replace it with U+FFFD.
+ */
 function expectWholeCharacters(key: string, value: unknown): unknown {
   if (!/\p{Cs}/u.test(key) && !(typeof value === 'string' && /\p{Cs}/u.test(value))) return value;
   throw badRequest('a string in the body has half of a surrogate pair, which UTF-8 cannot encode');

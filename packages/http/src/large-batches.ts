@@ -70,7 +70,8 @@ export class LargeBatches {
       const range = (await fetching)[0] as FetchedRange;
       countedBytes = range.bytes.length;
       this.#memory.overdraw(countedBytes);
-      // After compaction or a leader change, the batch at this offset may be larger than announced.
+      // After compaction or a leader change, the batch at this offset may be larger than announced, so the leader sends only a
+      // prefix again. Pass no data then, and let the reader retry later.
       return await use(isBatchPrefix(range.bytes) ? { ...range, kind: 'later', bytes: new Uint8Array(0) } : range);
     } catch (error) {
       if (!(error instanceof RangeError) || !error.message.includes('allocation failed')) throw error;

@@ -79,7 +79,7 @@ function order(a: number | string, b: number | string): number {
   return a < b ? -1 : a > b ? 1 : 0;
 }
 
-/** Rejects a list for the API port that would take more than half of its memory. */
+/** Rejects a list response whose length exceeds half of the API port's memory pool. */
 export function expectListLength(limits: Limits, length: number, remedy: string): void {
   const maxLength = Math.floor(limits.valueOf('apiMemory') / 2);
   if (length <= maxLength) return;

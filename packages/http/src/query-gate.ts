@@ -9,9 +9,12 @@ export type QueryGate = <T>(nodeId: number | null, signal: AbortSignal, send: ()
 
 const maxQueriesInFlight = 4;
 
-/** The gate runs `send` once it has a permit. It rejects with the signal's reason if that is aborted by then. */
+/**
+ * Creates a gate that limits the queries in flight to each broker. When a query's turn comes, the gate calls `send`, unless the
+ * signal has been aborted, in which case it rejects with the signal's reason.
+ */
 export function newQueryGate(): QueryGate {
-  // Each broker counts as an owner.
+  // The semaphore's owners are broker ids, so the limit applies to each broker separately.
   const permits = new FairSemaphore(Infinity, { maxPerOwner: maxQueriesInFlight });
   const lastFailures = new Map<number | null, ConnectionError>();
   return async (nodeId, signal, send) => {
@@ -21,7 +24,8 @@ export function newQueryGate(): QueryGate {
     );
     try {
       signal.throwIfAborted();
-      // As on a pipelined connection, all queries fail together. Otherwise each would wait for its own timeout in turn.
+      // If the connection to this broker failed while the query was waiting, fail the query too, as on a pipelined connection.
+      // Otherwise each queued query would wait for its own timeout in turn.
       const failure = lastFailures.get(nodeId);
       if (failure !== undefined && failure !== earlierFailure) throw failure;
       return await send();

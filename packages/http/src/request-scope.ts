@@ -42,7 +42,10 @@ export interface RequestScopesOptions {
 /** The state that all requests of one pool share. */
 interface Shared extends RequestScopesOptions {
   readonly budget: FairBudget;
-  /** Each waiting request's next attempt to get memory, oldest first. The limits on connections bound their number. */
+  /**
+   * For each request that is waiting for memory, a callback that tries again, oldest first. The connection limits bound their
+   * number.
+   */
   readonly waiters: Set<() => void>;
   /** Schedules an attempt of each waiting request. */
   readonly wakeUp: () => void;
@@ -52,7 +55,7 @@ interface Shared extends RequestScopesOptions {
   readonly stalled: Map<string, Set<RequestScope>>;
   /** The requests that `admitStep` has admitted and that still hold their admission. */
   readonly admitted: Set<RequestScope>;
-  /** For each user, the one request that may receive more than `smallReceivedBytes`. */
+  /** For each user, the one request that may currently receive query results larger than `smallReceivedBytes`. */
   readonly receivers: Map<string, RequestScope>;
 }
 
@@ -63,7 +66,10 @@ const abortGraceMs = 2_000;
 const authorizationCheckMs = 1_000;
 const stalledMs = 5_000;
 const progressCheckMs = 1_000;
-/** A pool also grows without a release, when other pools shrink or its key is raised. */
+/**
+ * How often waiting requests check for memory even if none has been released. A pool can also grow when other pools shrink or its
+ * configured limit is raised.
+ */
 const capacityCheckMs = 500;
 /** New work is admitted until this fraction of the memory is used. The rest is headroom for admitted requests to finish. */
 const admissionFraction = 5 / 8;
@@ -274,7 +280,10 @@ export class RequestScope {
     return true;
   }
 
-  /** Lets the user's next request run a large step or receive large results. */
+  /**
+   * Gives up this request's admission and its right to receive large query results, and wakes the requests that are waiting for
+   * them.
+   */
   #stopBuilding(): void {
     const { receivers, admitted, wakeUp } = this.#shared;
     const wasReceiving = receivers.get(this.owner) === this && receivers.delete(this.owner);
@@ -493,7 +502,10 @@ export class RequestScope {
 const sessionEnded = new ApiError(401, 'LOGIN_REQUIRED', 'the session has ended; log in again');
 const connectionClosed = new ApiError(503, 'CANCELLED', 'the client has closed the connection');
 
-/** The principal, or the client's address if it is not authenticated. */
+/**
+ * Returns the key by which resources are shared fairly among users: the principal, or the client's address if it is not
+ * authenticated.
+ */
 export function ownerOf({ principal: { type, name }, address }: HttpUser): string {
   return name === 'ANONYMOUS' || name === '' ? address : `${type}:${name}`;
 }

@@ -52,7 +52,10 @@ interface Client {
 const maxClients = 200;
 const idleMs = 30_000;
 const requestTimeoutMs = 15_000;
-/** The request timeout. It is shorter than the CLI's timeout, because a user is waiting for the response. */
+/**
+ * The deadline for a client operation, including its retries. It is shorter than the CLI's, because a user is waiting for the
+ * response.
+ */
 const deadlineMs = 10_000;
 
 export class UserClients {
@@ -79,7 +82,10 @@ export class UserClients {
     }
   }
 
-  /** Like `with`, for an HTTP request. Responses to queries count as its memory, and no query is sent after it has ended. */
+  /**
+   * Like `with`, but tied to an HTTP request: query responses are charged to the request's memory, and no query is sent after the
+   * request has ended.
+   */
   withinRequest<T>(scope: QueryScope, user: HttpUser, call: (cluster: Cluster) => Promise<T>): Promise<T> {
     const { queries } = this.#clientOf(user);
     const gate: CallGate = (nodeId, send) => scope.receive((admit) => queries(nodeId, scope.signal, () => send(admit)));

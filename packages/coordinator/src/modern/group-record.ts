@@ -9,7 +9,7 @@ export interface GroupEpoch {
   readonly epoch: number;
   /** A hash of the subscribed topics, including their partition counts and racks (KIP-1101). */
   readonly metadataHash: number;
-  /** Only streams groups record these. */
+  /** The other inputs of the assignment. Only streams groups record them. */
   readonly inputs?: AssignmentInputs | undefined;
 }
 

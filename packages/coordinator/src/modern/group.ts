@@ -280,7 +280,9 @@ function isCommonRecord<S extends GroupSchema>(record: RecordOf<S>): record is C
 export interface GroupDefinition<S extends GroupSchema> extends MemberDefaults<S> {
   readonly type: Exclude<Group['type'], 'classic'>;
   readonly protocolType: string;
-  /** Where the extension's records go in a snapshot, which follows the order that Kafka writes. */
+  /**
+   * Where the records that are specific to this group type go in a snapshot. Snapshots follow the order in which Kafka writes.
+   */
   readonly extensionRecordsPosition: 'after-group-epoch' | 'last';
   /** Null if groups of this type have no committed offsets. Such a group never expires, and exists until it is deleted. */
   readonly offsetRules: OffsetRules<S> | null;
@@ -292,7 +294,10 @@ export interface GroupDefinition<S extends GroupSchema> extends MemberDefaults<S
   readonly activeState: (group: ModernGroup<S>) => string;
   /** Returns the names of all subscribed topics, whether they exist or not. The group caches the result. */
   readonly subscribedTopics: (group: ModernGroup<S>) => ReadonlySet<string>;
-  /** Returns an upper bound on the assignments of partitions that another member is also assigned. */
+  /**
+   * For group types in which members share partitions. Returns an upper bound on the additional partition assignments that
+   * sharing causes, for the memory estimate.
+   */
   readonly maxSharedPartitions?: (group: ModernGroup<S>, existingTopics: number) => number;
   /** Removes members that have left or timed out, normally with `removeMembers` of `sessions.ts`. */
   readonly removeMembers: (state: ShardState, group: ModernGroup<S>, departure: Departure<S>) => void;
@@ -300,7 +305,10 @@ export interface GroupDefinition<S extends GroupSchema> extends MemberDefaults<S
   readonly sessionTimeoutMsOf?: (member: ModernMember<S>) => number | undefined;
   /** Starts a member's timers other than its session, after loading or a failed removal. */
   readonly resumeTimers?: (state: ShardState, group: ModernGroup<S>, member: ModernMember<S>) => void;
-  /** Marks the code path for the simulator, which requires an expired session in each group type. */
+  /**
+   * Called when a session expires. It records a coverage point for the simulator, which checks that this happens in every group
+   * type.
+   */
   readonly onSessionExpired: () => void;
 }
 

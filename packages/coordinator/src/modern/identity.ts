@@ -42,7 +42,8 @@ export function validateIdentity<S extends EpochSchema>(
     const had = member.groupInstanceId ?? 'none';
     return groupError(ErrorCode.INVALID_REQUEST, `Member ${memberId} cannot change its instance id, which is ${had}.`);
   }
-  // A member that rejoins with its own id lost its join response or was fenced, so it is readmitted.
+  // Admit the member if the instance id is free or already its own. In the second case, it is rejoining after a lost response or
+  // after being fenced.
   if (holder === undefined || holder === member) return null;
   if (isReplaceable(holder) || holder.progress.memberEpoch === staticLeaveEpoch) return null;
   const message = `Instance id ${instanceId} belongs to member ${holder.memberId}, which has not left.`;

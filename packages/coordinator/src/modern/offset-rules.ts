@@ -50,7 +50,8 @@ export function offsetRulesOf<S extends EpochSchema>({ assignmentEpochOf, isClas
     const member = memberId === null ? undefined : group.members.get(memberId);
     if (member === undefined) return ErrorCode.UNKNOWN_MEMBER_ID;
     const { memberEpoch, previousMemberEpoch } = member.progress;
-    // If the new epoch is not committed yet, the member cannot know it.
+    // Accept the previous epoch while the group has uncommitted changes, because the member may not have been sent its new epoch
+    // yet.
     const isCurrent = epoch === memberEpoch || (group.pendingChanges.length > 0 && epoch === previousMemberEpoch);
     return isCurrent ? ErrorCode.NONE : staleError(member);
   }

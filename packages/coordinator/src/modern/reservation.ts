@@ -31,7 +31,8 @@ export function reserve(tryGrow: TryGrow | undefined, bytes: number): void {
 /** Sets the reservation of an empty or newly loaded group. Called before a request changes the group. */
 export function initReservation<S extends AssignedSchema>(state: ShardState, group: ModernGroup<S>): void {
   if (group.members.size === 0) group.reservedBytes = 0;
-  // The previous coordinator accepted the group as it is, so a rebalance must not count as growth.
+  // A newly loaded group starts with a reservation for its current state. The previous coordinator accepted that state, so the
+  // next rebalance must not be charged for it as growth.
   group.reservedBytes ??= haveTopicsChanged(state, group) ? sizeOfTargets(group) : maxAssignmentBytes(state, group);
 }
 
@@ -54,7 +55,10 @@ function sizeOfTargets<S extends AssignedSchema>(group: ModernGroup<S>): number 
   return bytes;
 }
 
-/** Assumes that each topic is spread over as many members as possible. The result never grows when a member leaves. */
+/**
+ * Returns an upper bound on the memory of the group's assignment, assuming that each topic is spread over as many members as
+ * possible. The result never grows when a member leaves.
+ */
 function maxAssignmentBytes<S extends AssignedSchema>({ topics }: ShardState, group: ModernGroup<S>): number {
   let bytes = 0;
   let existingTopics = 0;

@@ -42,7 +42,10 @@ export function offsetFetch(state: ShardState, call: FetchCall): void {
   });
 }
 
-/** Consumers before 3.9 treat COORDINATOR_NOT_AVAILABLE as fatal here, whereas NOT_COORDINATOR makes them retry. */
+/**
+ * Maps an append error to the error for OffsetFetch. COORDINATOR_NOT_AVAILABLE becomes NOT_COORDINATOR, because consumers before
+ * 3.9 treat the former as fatal here, but retry the latter.
+ */
 function fetchErrorOf(appendError: ErrorCode): ErrorCode {
   const error = coordinatorErrorOf(appendError);
   return error === ErrorCode.COORDINATOR_NOT_AVAILABLE ? ErrorCode.NOT_COORDINATOR : error;

@@ -34,7 +34,10 @@ export interface OffsetEntry {
   committed: CommittedOffset | null;
   latest: CommittedOffset | null;
   pendingWrites: number;
-  /** The log order of `committed` and, below, of `latest`. 0 before the first write. */
+  /**
+   * `committedOrder` and `latestOrder` are the positions in log order of the writes of `committed` and `latest`. They are 0
+   * before the first write.
+   */
   committedOrder: number;
   latestOrder: number;
 }
@@ -59,7 +62,10 @@ interface GroupOffsets {
 /** The estimated memory of one offset, excluding its metadata. */
 export const offsetBytes = 250;
 const topicBytes = 300;
-/** Larger groups stay unpacked, because every read of a packed group unpacks all its offsets. That is about 2,000 offsets. */
+/**
+ * The size limit for packing a group's offsets, which is about 2,000 offsets. Larger groups stay unpacked, because every read of
+ * a packed group unpacks all its offsets.
+ */
 const maxPackableBytes = 512 * 1024;
 
 /** Returns how many offsets each of the group's offsets counts as, in the limits on their number, memory and batches. */
@@ -67,7 +73,10 @@ export function offsetWeight(groupId: string): number {
   return Math.max(1, Math.ceil(groupId.length / plainGroupIdLength));
 }
 
-/** The log order of unpacked offsets. They are older than any write that is in flight or in an open transaction. */
+/**
+ * The position in log order that offsets get when they are unpacked. It is the lowest, because they are older than any write that
+ * is in flight or in an open transaction.
+ */
 const packedOrder = 1;
 
 export class OffsetStore {
@@ -115,11 +124,11 @@ export class OffsetStore {
   sizeOf(groupId: string): number {
     const group = this.#groups.get(groupId);
     if (typeof group !== 'string') return this.unpackedSizeOf(groupId);
-    // A snapshot repeats a long group id for each offset, so such offsets must not be cheap.
+    // Multiply by the offset weight even for packed offsets, because a snapshot repeats a long group id in every offset's record.
     return mapEntryBytes + 2 * stringBytes + charBytes(groupId) + charBytes(group) * offsetWeight(groupId);
   }
 
-  /** Estimated bytes of the group's offsets after the next write. */
+  /** Estimates the memory of the group's offsets in unpacked form, which they take again at the next write. */
   unpackedSizeOf(groupId: string): number {
     const group = this.#read(groupId);
     if (group === undefined) return 0;
@@ -134,10 +143,10 @@ export class OffsetStore {
     return group.entries;
   }
 
-  /** Returns for how many more partitions the group may commit offsets. */
+  /** Returns the number of additional partitions for which the group may commit offsets. */
   roomOf(groupId: string, limits: Limits): number {
     const [count, weight] = [this.entryCount(groupId), offsetWeight(groupId)];
-    // Record the size for the limit's metric and warning.
+    // This call only reports the count to the `groupOffsets` limit, for its metric and warning. The result is ignored.
     limits.admits('groupOffsets', count * weight);
     return Math.floor(limits.valueOf('groupOffsets') / weight) - count;
   }
@@ -242,7 +251,10 @@ export class OffsetStore {
   }
 }
 
-/** Packs a commit time and a topic id only where they differ from the previous offset's. */
+/**
+ * Packs a group's offsets into one string. An offset's commit time and topic id are stored only if they differ from the previous
+ * offset's.
+ */
 function packOffsets({ topics }: GroupOffsets): string {
   const packer = new Packer();
   let previous: CommittedOffset | null = null;

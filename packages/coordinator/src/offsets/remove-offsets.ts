@@ -68,7 +68,7 @@ function submitBatch(state: ShardState, { offsets, groups }: Removal, onDone: (a
 function onGroupRemoved(state: ShardState, group: Group): void {
   dropGroup(state, group, ErrorCode.COORDINATOR_NOT_AVAILABLE);
   state.onEvent({ kind: 'group-removed', groupId: group.groupId });
-  // If an earlier batch failed, the remaining offsets need a group, just as they would get one on loading.
+  // If an earlier batch of tombstones failed, some offsets outlive the group. Create an empty group for them, as loading would.
   if (state.offsets.has(group.groupId)) createGroup(state, group.groupId).isCommitted = true;
 }
 
@@ -91,7 +91,8 @@ export function offsetDelete(state: ShardState, { request, reply }: DeleteOffset
       return { partitionIndex, errorCode };
     });
     response.topics.push({ name, partitions: results });
-    // Otherwise all records of a topic that the group has given up would count as its lag.
+    // Remove the topic from the group's remembered subscription. With its offsets deleted, all its records would otherwise count
+    // as the group's lag.
     if (results.some(({ errorCode }) => errorCode === ErrorCode.NONE)) group.lastSubscribedTopics?.delete(name);
   }
   if (offsets.length === 0) {
@@ -123,7 +124,10 @@ function hasOffset(state: ShardState, key: OffsetKey): boolean {
   return (state.offsets.entry(key)?.latest ?? null) !== null;
 }
 
-/** Idle groups take little memory, but their tombstones do not. */
+/**
+ * The maximum number of tombstones that one DeleteGroups call writes. Idle groups are compact, so their tombstones can take far
+ * more memory than the groups themselves.
+ */
 const maxTombstonesPerCall = 20_000;
 
 export type DeleteGroupsCall = Call<readonly string[], DeletableGroupResult[]>;
@@ -180,7 +184,7 @@ function onlyInTransactions(state: ShardState, groupId: string): OffsetKey[] {
 /** Removes the offsets of deleted topics, but not those of a new topic with the same name. Empties `deleted`. */
 export function* removeDeletedTopics(state: ShardState, deleted: DeletedTopic[]): Task {
   const cleanup = new Cleanup(state);
-  // Topics that are deleted during one pass share the next.
+  // Topics that are deleted during a pass over the groups are handled together in the next pass.
   while (deleted.length > 0) {
     const topics = deleted.splice(0);
     const names = new Set(topics.map(({ name }) => name));
@@ -204,7 +208,8 @@ export function* removeDeletedTopics(state: ShardState, deleted: DeletedTopic[])
 /** Runs one round of offset expiry (KIP-211), which also removes empty groups that have no offsets left. */
 export function* expireOffsets(state: ShardState): Task {
   const cleanup = new Cleanup(state);
-  // A removal can reinsert a group, so stop after the groups that exist now.
+  // Visit only as many groups as exist now. Removing a group can reinsert it at the end of the table, where this loop would find
+  // it again.
   let left = state.groups.size;
   for (const groupId of state.groups.ids()) {
     if (left-- === 0) return;
@@ -223,7 +228,8 @@ function expireOffsetsOf(state: ShardState, groupId: string, cleanup: Cleanup): 
   const isStale = (stored: StoredOffset): boolean => !group.isSubscribedTo(stored.key.topic) && isExpired(stored);
   const expired = all.filter((stored) => isStale(stored) && !transactions.isOpen(stored.key));
   const isUnused = group.isUnused() && expired.length === all.length && !transactions.hasGroup(groupId);
-  // An idle group was read from a copy, which takes its place while it is being removed.
+  // For an idle group, `group` is a temporary copy. Store it in the table, so that the table's entry is the one that is marked
+  // Dead during the removal.
   if (isUnused) state.groups.set(groupId, group);
   cleanup.submit({ offsets: expired.map(({ key }) => key), groups: isUnused ? [group] : [] });
   if (expired.length > 0) state.onEvent({ kind: 'offsets-expired', count: expired.length });

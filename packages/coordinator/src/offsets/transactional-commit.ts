@@ -169,7 +169,8 @@ export function endOffsetsOfTransaction(state: ShardState, end: EndOfTransaction
     transaction: { producerId, producerEpoch, marker },
     onCommitted: () => {
       for (const offset of pending) {
-        // The offset's append may have failed since the marker was submitted.
+        // The offset's append may have failed since the marker was submitted. In that case, apply the transaction's previous
+        // offset for the key, if there is one.
         const written = lastInLog(offset);
         offsets.endWrite(written ?? offset, { isCommitted: written !== null });
       }

@@ -13,7 +13,10 @@ export interface TransactionalOffset extends OffsetWrite {
   readonly value: CommittedOffset;
   /** False until the offset's append has been committed. */
   isInLog: boolean;
-  /** The transaction's previous offset for this key, which applies again if this append fails. Null once it has succeeded. */
+  /**
+   * The transaction's previous offset for this key, which applies again if this offset's append fails. Null once the append has
+   * succeeded.
+   */
   replaced: TransactionalOffset | null;
 }
 
@@ -29,7 +32,10 @@ export class TransactionalOffsets {
   /** Transactions whose markers are in flight. */
   readonly #ending = new Set<OpenTransaction>();
 
-  /** The open and ending transactions that have an offset, by group id and then by the offset's name. */
+  /**
+   * An index of the transactions that hold an offset for each partition, by group id and then by `nameOf(key)`. It covers open
+   * transactions and those whose marker is in flight.
+   */
   readonly #holders = new Map<string, Map<string, OpenTransaction[]>>();
   /** The estimated memory per group, in bytes. */
   readonly #sizes = new Map<string, number>();
@@ -149,7 +155,7 @@ export class TransactionalOffsets {
     for (const transaction of this.#holdersOf(name, key).toReversed()) {
       const offset = transaction.offsets.get(name);
       if (offset !== undefined && offset.order < order) this.#put(transaction, name, null);
-      // The failure of a later append must not restore a deleted offset.
+      // Also unlink the deleted offsets from the `replaced` chain, so that the failure of a later append cannot restore them.
       for (let later = offset ?? null; later !== null; later = later.replaced) {
         if (later.replaced !== null && later.replaced.order < order) later.replaced = null;
       }
@@ -186,7 +192,10 @@ export class TransactionalOffsets {
   }
 }
 
-/** Returns the offset if it is in the log, or else the newest of those that it replaced that is. */
+/**
+ * Returns the newest offset whose append is committed: this one, or else one in its chain of `replaced` offsets. Null if there is
+ * none.
+ */
 export function lastInLog(offset: TransactionalOffset): TransactionalOffset | null {
   let candidate: TransactionalOffset | null = offset;
   while (candidate !== null && !candidate.isInLog) candidate = candidate.replaced;
@@ -194,6 +203,7 @@ export function lastInLog(offset: TransactionalOffset): TransactionalOffset | nu
 }
 
 function nameOf({ groupId, topic, partition }: OffsetKey): string {
-  // V8 hashes very long strings by their length alone, so the parts that differ come first.
+  // Put the group id, which may be very long, last. V8 hashes very long strings by their length alone, so such keys collide and
+  // must differ early to be compared quickly.
   return `${partition} ${topic.length} ${topic} ${groupId}`;
 }

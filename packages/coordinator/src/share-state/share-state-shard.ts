@@ -45,7 +45,10 @@ interface Change {
 
 /** The wire value of the Archiving state: the record is waiting to be written to the dead-letter topic (KIP-1191). */
 const archiving = 3;
-/** One acknowledged range can split a stored batch in three. Such writes may exceed the memory limit, so that state can drain. */
+/**
+ * Acknowledging one range can split a stored batch in three, which adds two. A write that adds no more than this is allowed even
+ * at the memory limit, so that consumers can keep finishing records and the state can shrink.
+ */
 const maxBatchesAddedByOneRange = 2;
 const maxShareStates = limitTable.storedShareStates.value;
 const maxShareStateBatches = limitTable.storedShareStates.value;
@@ -132,7 +135,8 @@ export class ShareStateShard {
     if (error !== null) return reply(error);
     const value = this.#entries.get(shareStateKeyText(key))?.value;
     const { stateEpoch, leaderEpoch, ...stored } = value ?? emptySummary;
-    // The stored start offset trails the last acknowledgement. A reset to it would redeliver those records.
+    // Report the first unfinished offset. The stored start offset can lag behind the latest acknowledgements, so resetting a
+    // group to it would redeliver finished records.
     const startOffset = skipFinished(value?.stateBatches ?? [], stored.startOffset);
     const skipped = startOffset - stored.startOffset;
     const deliveryCompleteCount =

@@ -36,7 +36,7 @@ function overlay(left: readonly StateBatch[], right: readonly StateBatch[], star
     const winner = (rankAt(one, firstOffset) >= rankAt(other, firstOffset) ? one : other) as StateBatch;
     extend(combined, winner, { firstOffset, lastOffset });
     offset = lastOffset + 1;
-    // Beyond 2^53, adding one changes nothing.
+    // Stop if the offset did not advance. Beyond 2^53, adding one can have no effect, and the loop would never end.
     if (offset <= firstOffset) return combined;
   }
 }
@@ -45,7 +45,7 @@ function isBefore(batch: StateBatch | undefined, offset: number): boolean {
   return batch !== undefined && batch.lastOffset < Math.max(offset, batch.firstOffset);
 }
 
-/** Returns the last offset, from `offset` on, before the batch next starts or ends. */
+/** Returns the offset just before the batch starts if the batch starts after `offset`, and otherwise the batch's last offset. */
 function lastUnchanged(batch: StateBatch | undefined, offset: number): number {
   if (batch === undefined) return Infinity;
   return batch.firstOffset > offset ? batch.firstOffset - 1 : batch.lastOffset;

@@ -24,7 +24,10 @@ export interface ShareStatePosition extends ShareStateKey {
   readonly startOffset: number;
   /** The number of records at or after the start offset whose delivery is complete. */
   readonly deliveryCompleteCount: number;
-  /** The stored start offset trails the latest acknowledgement. This is the offset after the finished records that follow it. */
+  /**
+   * The first offset whose delivery is not complete. It can be above the stored start offset, which lags behind the latest
+   * acknowledgements.
+   */
   readonly firstUnfinishedOffset: number;
 }
 

@@ -26,13 +26,14 @@ export const shareGroupDefinition: GroupDefinition<ShareSchema> = {
     for (const { profile } of members.values()) for (const name of profile.topicNames) all.add(name);
     return all;
   },
-  // If subscriptions differ, each member gets a partition of each of its topics. Otherwise its own size covers the one it shares.
+  // With different subscriptions, each member may share a partition in each of its topics. With equal subscriptions, a member
+  // shares at most one partition, which the member's own size estimate already covers.
   maxSharedPartitions: ({ members, subscribedTopics }, existingTopics) => {
     const sizes = Array.from(members.values(), ({ profile }) => profile.topicNames.size);
     if (sizes.every((size) => size === subscribedTopics.size)) return 0;
     return sizes.reduce((sum, size) => sum + Math.min(size, existingTopics), 0);
   },
-  // Partition leaders release a removed member's records independently.
+  // No share-specific cleanup is needed, because the partition leaders release a removed member's records independently.
   removeMembers,
   onSessionExpired: () => sometimes('groups: session of a share consumer ended'),
 };

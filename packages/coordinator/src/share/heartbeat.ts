@@ -32,7 +32,7 @@ import { applyShareStep } from './step.ts';
 
 export type ShareHeartbeatCall = Call<ShareGroupHeartbeatRequest, ShareGroupHeartbeatResponse>;
 
-/** The length of a UUID string. Kafka's clients generate no longer member ids. */
+/** The maximum length of a member id, which is that of a UUID string. The ids that Kafka's clients generate are never longer. */
 const maxShareMemberIdLength = 36;
 
 export function shareGroupHeartbeat(state: ShardState, call: ShareHeartbeatCall): void {

@@ -39,7 +39,10 @@ export function applyNewPartitions(state: ShardState, change: ShareChange, tryGr
   });
 }
 
-/** Estimates a share partition's memory. The share coordinator and the partition leader each have the group id in its key. */
+/**
+ * Estimates the memory of one share partition. It grows with the length of the group id, which the share coordinator and the
+ * partition leader both keep in the partition's key.
+ */
 export function sizeOfStatePartition(groupId: string): number {
   return 3 * partitionBytes * offsetWeight(groupId);
 }

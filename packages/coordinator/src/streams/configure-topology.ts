@@ -29,7 +29,10 @@ export interface ConfiguredTopology {
 
 const maxListedNames = 3;
 
-/** The result is meaningful only for a topology that has passed `validateTopology`, but no topology makes this throw. */
+/**
+ * Derives the topology's partition and task counts from the current topics. It never throws, but the result is meaningful only
+ * for a topology that has passed `validateTopology`.
+ */
 export function configureTopology(topology: Topology, topics: TopicResolver): ConfiguredTopology {
   const subtopologies = [...topology.subtopologies.values()];
   const counts = new PartitionCounts(topics);

@@ -41,7 +41,10 @@ function activeState({ epoch, targetEpoch, inputs, members, extension }: Streams
   return 'Stable';
 }
 
-/** A partition belongs to the active task with its number in the subtopology that reads its topic. */
+/**
+ * Returns the epoch in which the member was assigned the active task that reads the partition, or null if it does not own that
+ * task. The task has the partition's number, in the subtopology that reads the partition's topic.
+ */
 function assignmentEpochOf(group: StreamsGroup, { progress }: StreamsMember, committed: CommittedPartition): number | null {
   const { topic, partition } = committed;
   const subtopologyId = group.extension.topology?.readers.get(topic);

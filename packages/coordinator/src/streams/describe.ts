@@ -17,7 +17,7 @@ type DescribedMember = DescribedStreamsGroup['members'][number];
 export function describeStreamsGroup(state: ShardState, groupId: string, options: StreamsDescribeOptions): DescribedStreamsGroup {
   const committed = findCommittedGroup(state, groupId, streamsGroupDefinition);
   if ('errorCode' in committed) return describeStreamsGroupError(groupId, committed);
-  // The committed view may be a copy, which lacks the state that is only in memory.
+  // Take in-memory state, such as the topology description, from the live group. The committed view may be a copy that lacks it.
   const latest = state.groups.active(groupId);
   const group = isStreamsGroup(latest) ? latest : committed;
   const { description, reportedOffsets } = group.extension;

@@ -16,7 +16,10 @@ import { isStreamsGroup, type StreamsGroup, type TopologyDescription } from './g
 
 /** The time that a member has to send the description, before another is asked. */
 const requestBackoffMs = 30_000;
-/** The backoff after a description was too large. The application's next start ends it. */
+/**
+ * How long the coordinator stops asking for the description after rejecting one as too large. Restarting the application ends the
+ * backoff.
+ */
 const rejectionBackoffMs = 3_600_000;
 
 /**
@@ -52,7 +55,7 @@ export function updateTopologyDescription(
 
   const sizeBytes = sizeOfDecoded(topologyDescription);
   const failure = validateSize(request) ?? tryGrow?.(sizeBytes - (extension.description?.sizeBytes ?? 0)) ?? null;
-  // After a failure, the previous description may no longer match the application.
+  // If the new description is rejected, drop the previous one too, because it may no longer match the application.
   extension.description = failure === null ? { value: topologyDescription, sizeBytes } : null;
   if (failure === null) return null;
   extension.nextDescriptionRequestMs = state.deadlines.nowMs + rejectionBackoffMs;

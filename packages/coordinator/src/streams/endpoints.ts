@@ -16,7 +16,10 @@ import { inputsOf } from './topology.ts';
 
 type PartitionList = EndpointTable[number]['activePartitions'];
 
-/** A member's set of tasks never changes. Each step of a rebalance rebuilds the table, and must not convert them all again. */
+/**
+ * Caches the partition list of each set of tasks, which is immutable. Every step of a rebalance rebuilds the endpoint table, and
+ * would otherwise convert all members' tasks again.
+ */
 const partitionLists = new WeakMap<AnyTasks, { readonly metadataHash: number; readonly list: PartitionList }>();
 
 export function currentEndpoints(state: ShardState, group: StreamsGroup): { epoch: number; table: EndpointTable } {

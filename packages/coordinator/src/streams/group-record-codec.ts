@@ -33,7 +33,8 @@ import type { StreamsProfile, StreamsProgress, TaskRoles } from './member.ts';
 import { listOfTasks, tasksOfLists } from './tasks.ts';
 import { topologyOf, type Topology } from './topology.ts';
 
-// A warm-up task, which only another implementation would write, is read as a standby task.
+// The format of each record type. Jackdaw never assigns warm-up tasks, so any that another implementation has written are read as
+// standby tasks.
 const formats = {
   group: recordFormat({
     recordType: 17,

@@ -8,7 +8,7 @@ import type { TryGrow } from '../types.ts';
 import { sizeOfDecoded } from './decoded-size.ts';
 import type { ReportedOffsets, StreamsGroup } from './group.ts';
 
-/** An assigned task is in the target assignment, the current assignment and the table of holders. */
+/** The estimated memory of an assigned task, which appears in the target assignment, the current assignment and `TaskHolders`. */
 const taskBytes = 2 * partitionBytes;
 /** The estimated size of an input partition in the endpoint table. */
 const endpointPartitionBytes = 100;
@@ -21,7 +21,8 @@ export function sizeOfStreamsState(state: ShardState, group: StreamsGroup): numb
   for (const { profile } of group.members.values()) bytes += sizeOfDecoded(profile);
   for (const reported of reportedOffsets.values()) bytes += sizeOfReportedOffsets(reported);
   if (group.members.size === 0) return bytes;
-  // The previous coordinator accepted the group as it is, so a rebalance after loading must not count as growth.
+  // A newly loaded group starts with a reservation for its current assignment. The previous coordinator accepted it, so a
+  // rebalance after loading must not be charged as growth.
   return bytes + (group.reservedBytes ??= measureAssignment(state, group, 'loaded').bytes);
 }
 
@@ -37,7 +38,10 @@ export function reserveTasks(state: ShardState, group: StreamsGroup, tryGrow: Tr
   group.reservedBytes = bytes;
 }
 
-/** Measures the largest assignment for the current topics. For a loaded group, that is zero if it could never be assigned. */
+/**
+ * Returns the task count and memory of the largest possible assignment for the current topics. With `loaded`, the memory is 0 if
+ * the task count exceeds the limit, because such a group is never assigned.
+ */
 function measureAssignment(state: ShardState, group: StreamsGroup, which: 'next' | 'loaded'): { tasks: number; bytes: number } {
   const { topics } = state;
   const { topology } = group.extension;

@@ -47,7 +47,9 @@ export class StreamsExtension implements GroupExtension<StreamsSchema> {
   readonly holders = new TaskHolders();
   /** By member id. */
   readonly reportedOffsets = new Map<string, ReportedOffsets>();
-  /** The member that asked the whole application to shut down. The request applies until the group has been empty. */
+  /**
+   * The member that asked the whole application to shut down, or null. The request stays in force until all members have left.
+   */
   shutdownRequester: string | null = null;
   /** The time on the shard's clock before which no tasks are assigned, so that the first members can join together. */
   initialDelayEndMs = Number.NEGATIVE_INFINITY;
@@ -105,7 +107,7 @@ export class StreamsExtension implements GroupExtension<StreamsSchema> {
   onProgressChanged(memberId: string, before: StreamsProgress, after: StreamsProgress): void {
     this.holders.move(memberId, before, after);
     if (!isSameOwnedTasks(before.assigned, after.assigned)) this.endpoints = null;
-    // The member is being removed.
+    // A member's progress is reset to `newProgress` when it is removed, so drop the offsets that it reported.
     if (after === newProgress) this.reportedOffsets.delete(memberId);
   }
 }

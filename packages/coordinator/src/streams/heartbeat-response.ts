@@ -16,7 +16,7 @@ import { isSameOwnedTasks, type OwnedTasks, type StreamsProgress, type TaskRoles
 import type { Heartbeat } from './step.ts';
 import { type AnyTasks, hasTask, listOfTasks, someTask } from './tasks.ts';
 
-/** Kafka 4.4 has only internal configs for these two, so they are its defaults. */
+/** Fixed at Kafka 4.4's defaults, because Kafka has only internal configs for these two values. */
 const taskOffsetIntervalMs = 60_000;
 const acceptableRecoveryLag = 10_000;
 /** The first version with MISSING_CLIENT_TAGS and topology descriptions. */
@@ -34,7 +34,8 @@ export function buildResponse(state: ShardState, group: StreamsGroup, params: Re
   const { request, context, owned } = heartbeat;
   const { memberEpoch, assigned } = member.progress;
   const isJoining = request.memberEpoch === joinEpoch;
-  // After a failed request, a member reports its tasks. If they differ, it may have missed the response that changed them.
+  // Send the tasks if the member is joining, if they have changed, or if the member reports different ones. A member reports its
+  // tasks after a failed request, and may have missed the response that changed them.
   const needsTasks = isJoining || !isSameOwnedTasks(before.assigned, assigned) || (owned !== null && !isOwned(assigned, owned));
   const status = statusesOf(state, group, params);
   const hasStatus = (code: number): boolean => status.some(({ statusCode }) => statusCode === code);
@@ -43,7 +44,8 @@ export function buildResponse(state: ShardState, group: StreamsGroup, params: Re
   const canDescribe = context.apiVersion >= descriptionVersion && !hasStatus(StreamsStatus.STALE_TOPOLOGY);
   return {
     ...emptyStreamsResponse(heartbeatSuccess(member.memberId, memberEpoch)),
-    // Kafka Streams waits two heartbeat intervals for missing source topics, so a shorter interval would make it fail sooner.
+    // Do not shorten the interval while source topics are missing. Kafka Streams waits two heartbeat intervals for them, and
+    // would give up sooner.
     heartbeatIntervalMs: hasStatus(StreamsStatus.MISSING_SOURCE_TOPICS)
       ? state.streamsConfigOf(group.groupId).heartbeatIntervalMs
       : nextHeartbeatMs(state, group, { isWaiting }),

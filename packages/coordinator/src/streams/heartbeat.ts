@@ -87,7 +87,8 @@ function leave(state: ShardState, group: StreamsGroup, { request, reply }: Heart
   if (memberEpoch === leaveEpoch) return removeMembers(state, group, { members: [member], onDone });
 
   const { progress } = member;
-  // Reset the assignment epochs, so that the returning process can commit from its first epoch.
+  // Reset each task's assignment epoch to 0. The restarted member that takes over this instance id can then commit offsets for
+  // the tasks with any member epoch.
   const active = new Map(
     Array.from(progress.assigned.active, ([id, epochs]) => [
       id,

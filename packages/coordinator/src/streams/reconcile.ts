@@ -65,7 +65,10 @@ function advance(progress: StreamsProgress, goal: Goal): StreamsProgress {
   };
 }
 
-/** Divides the member's tasks into those that it keeps and those that it must revoke. A demoted task is in both. */
+/**
+ * Divides the member's tasks into those that it keeps and those that it must revoke. An active task that becomes a standby is in
+ * both: revoked as active, and kept as standby.
+ */
 function splitByTarget(tasks: OwnedTasks, target: TaskRoles): Record<'assigned' | 'revoking', MutableTasks> {
   const assigned: MutableTasks = { active: new Map(), standby: new Map() };
   const revoking: MutableTasks = { active: new Map(), standby: new Map() };

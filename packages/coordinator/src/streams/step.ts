@@ -76,7 +76,8 @@ function applyProfile(change: StreamsChange, { request, context }: Heartbeat): b
   const changed = profileFields.filter((field) => !isSameValue(profile[field], before[field]));
   if (member === undefined || changed.length > 0) change.apply({ kind: 'member', memberId, value: profile });
   if (member !== undefined && isJoining && changed.includes('processId')) {
-    // Another thread of the new process may hold one of the inherited tasks, so the member has to acquire them again.
+    // The member has rejoined from a different process. Another thread of that process may already hold one of its tasks, so
+    // clear its assignment and let it acquire the tasks again.
     const value: StreamsProgress = { ...member.progress, state: 'unreleased', assigned: noTasks, revoking: noTasks };
     change.apply({ kind: 'progress', memberId, value });
   }
@@ -90,11 +91,14 @@ function isSameValue<Value>(a: Value, b: Value): boolean {
   return a === b || JSON.stringify(a) === JSON.stringify(b);
 }
 
-/** The offsets are only a hint for the assignor. If memory is short, the member stays in the group with its previous ones. */
+/**
+ * Stores the changelog offsets that the member reports. They are only a hint for the assignor, so if memory is short, the
+ * previous offsets are kept and the heartbeat still succeeds.
+ */
 function rememberOffsets({ extension }: StreamsGroup, { request, context }: Heartbeat): void {
   const { memberId, taskOffsets, taskEndOffsets } = request;
   if (taskOffsets === null && taskEndOffsets === null) return;
-  // A state directory may have leftovers of an earlier topology.
+  // Ignore offsets of unknown subtopologies, which an earlier topology may have left in the member's state directory.
   const ofTopology = (offsets: TaskOffsets | null): TaskOffsets | undefined =>
     offsets?.filter(({ subtopologyId }) => extension.topology?.subtopologies.has(subtopologyId));
   const before = extension.reportedOffsets.get(memberId) ?? { offsets: [], endOffsets: [] };

@@ -30,7 +30,10 @@ interface Process {
   readonly index: number;
   readonly threads: Thread[];
   load: number;
-  /** How many more of the process's threads may have one active task above the even share. */
+  /**
+   * Tasks may not divide evenly among threads. This is how many more of the process's threads may take one of the extra active
+   * tasks.
+   */
   spareSlots: number;
   /** The threads before this index have no room for another task. */
   firstWithRoom: number;
@@ -113,7 +116,8 @@ function tasksOf({ members, subtopologies }: StickyInput, threads: readonly Thre
 function assignActiveTasks(tasks: readonly Task[], processes: readonly Process[], threadCount: number): void {
   const share = Math.floor(tasks.length / threadCount);
   let spareSlots = tasks.length % threadCount;
-  // Without this, the first process would keep all tasks if there are fewer tasks than threads.
+  // Limit each process's share of the extra tasks in proportion to its threads. Otherwise, with fewer tasks than threads, one
+  // process could keep them all.
   for (const process of processes) process.spareSlots = Math.ceil((spareSlots * process.threads.length) / threadCount);
   const hasRoom = ({ load, process }: Thread): boolean =>
     load < share || (load === share && spareSlots > 0 && process.spareSlots > 0);
@@ -125,7 +129,7 @@ function assignActiveTasks(tasks: readonly Task[], processes: readonly Process[]
     }
     place(task, thread);
   };
-  // Going by partition first, a thread that gives up tasks keeps some of each subtopology.
+  // Visit the tasks in partition order, so that a thread that must give up tasks keeps some from each subtopology.
   const byPartition = tasks.toSorted((a, b) => a.partition - b.partition);
   for (const task of byPartition) if (task.previousOwner !== null && hasRoom(task.previousOwner)) keep(task, task.previousOwner);
   for (const task of byPartition) if (task.holders.length === 0) keep(task, findThreadWithState(task, hasRoom));
@@ -151,7 +155,10 @@ function assignStandbyTasks(
   placeOnLeastLoaded(stateful, processes, 1 + standbys);
 }
 
-/** Returns a thread that has the task's state or shares a state directory with one that does, in a process without the task. */
+/**
+ * Finds a thread with room for the task in a process that has the task's state on disk, but has not been assigned the task yet.
+ * It prefers the thread that has the state to that thread's siblings.
+ */
 function findThreadWithState({ previousOwner, candidates, holders }: Task, hasRoom: (thread: Thread) => boolean): Thread | null {
   for (const { thread } of previousOwner === null ? candidates : [{ thread: previousOwner }, ...candidates]) {
     const { process } = thread;

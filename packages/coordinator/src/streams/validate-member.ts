@@ -23,13 +23,17 @@ export function validateMember(state: ShardState, group: StreamsGroup, heartbeat
   return validateEpoch(group, heartbeat) ?? validateOwnedTasks(state, group, heartbeat.owned);
 }
 
-/** A member with a lower topology epoch may join, and is notified that it is stale. Any other must have the group's topology. */
+/**
+ * Checks a joining member's topology. A member with a lower topology epoch than the group's may join, and is notified that its
+ * topology is stale. Any other member must have exactly the group's topology.
+ */
 function validateTopologyMatch({ groupId, extension }: StreamsGroup, { request, context }: Heartbeat): GroupError | null {
   const { topology } = extension;
   if (topology === null || request.topology === null) return null;
   const { epoch, subtopologies } = topology.spec;
   if (request.topology.epoch < epoch) {
-    // The broker has authorized only the topics of the member's own topology, but responses name those of the group's.
+    // Check that the member may describe the group's topics, because responses name them. The broker has authorized only the
+    // topics in the member's own topology.
     const isAuthorized = topicsOfSubtopologies(subtopologies).every((topic) => context.mayRead?.(topic) !== false);
     return isAuthorized ? null : groupError(ErrorCode.TOPIC_AUTHORIZATION_FAILED, '');
   }
@@ -63,7 +67,7 @@ function validateEpoch({ members, extension }: StreamsGroup, { request, owned }:
 }
 
 function isPartOf(owned: TaskRoles, { active, standby }: OwnedTasks): boolean {
-  // The lost response may have promoted a standby task.
+  // A standby task that is now active counts as assigned, because the response that the member missed may have promoted it.
   const hasOtherStandby = someTask(owned.standby, (...task) => !hasTask(standby, ...task) && !hasTask(active, ...task));
   return !hasOtherStandby && !someTask(owned.active, (...task) => !hasTask(active, ...task));
 }

@@ -36,7 +36,8 @@ export function addPartitions(state: TransactionsState, call: Call): void {
   }
   const value = state.entries.valueOf(transactionalId);
   if (value === null) return respond(ErrorCode.INVALID_PRODUCER_ID_MAPPING);
-  // The producer switches to its next id and epoch once the outcome is decided, before the markers are written.
+  // Compare with the id and epoch that apply after the current transaction. The producer starts using them once the outcome is
+  // decided, before the markers are written.
   const owner = identityAfter(value);
   if (owner.producerId !== request.producerId) return respond(ErrorCode.INVALID_PRODUCER_ID_MAPPING);
   if (owner.producerEpoch !== request.producerEpoch) return respond(ErrorCode.PRODUCER_FENCED);

@@ -38,7 +38,10 @@ export function transactionError(transactionalId: string, errorCode: ErrorCode):
   return { errorCode, transactionalId, ...unknown, topics: [] };
 }
 
-/** Yields the matches among each few hundred ids, so that the caller can pause in between. */
+/**
+ * Lists the transactions that match the filter. It yields a part after every few hundred ids, so that the caller can time-slice
+ * the work.
+ */
 export function* listTransactions(state: TransactionsState, filter: TransactionFilter): Generator<ListedTransaction[], void> {
   let found: ListedTransaction[] = [];
   let visited = 0;

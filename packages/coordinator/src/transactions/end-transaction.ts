@@ -34,7 +34,8 @@ export function endTransaction(state: TransactionsState, call: Call): void {
   const value = entry?.value ?? null;
   if (entry === undefined || value === null) return respond(call, ErrorCode.INVALID_PRODUCER_ID_MAPPING);
   const validate = hasOwnEpochs(request.version) ? validateEndWithEpochBump : validateEnd;
-  // A stale outcome may be that of an earlier transaction, so the request waits and is then fenced.
+  // Do not validate against a stale entry, whose later records may have been lost: its outcome could belong to an earlier
+  // transaction. The request instead waits until the producer id is retired, and is then fenced.
   const verdict = entry.isStale ? 'decide' : validate(value, request);
   if (verdict === ErrorCode.NONE) return respond(call, verdict, identityAfter(value));
   if (verdict !== 'decide') return respond(call, verdict);
@@ -76,8 +77,9 @@ function validateEndWithEpochBump(value: TransactionValue, { producerId, produce
     value.previousProducerId === producerId && isExhausted(producerEpoch) && value.producerEpoch === 0 && !isEnding(value);
   const next = identityAfter(value);
   if (isEnding(value) && next.producerId === producerId && next.producerEpoch === producerEpoch) {
-    // This request ends the next transaction. The Java producer may send a commit ahead of its batches and retries it after
-    // them. An abort is always safe.
+    // The previous transaction is still ending, and this request already has the new epoch, so it ends the next transaction. Make
+    // a commit retry: the Java producer may have sent it ahead of its batches, and retries it after them. An abort is always
+    // safe.
     return isCommit ? ErrorCode.CONCURRENT_TRANSACTIONS : 'decide';
   }
   const isOwn = value.producerId === producerId;

@@ -62,7 +62,8 @@ function waitFor({ state, entry, call }: InitContext): void {
 function matchesProducerId(value: TransactionValue, expected: ProducerIdentity | null): boolean {
   if (expected === null || expected.producerId === value.producerId) return true;
   if (expected.producerId === identityAfter(value).producerId) return true;
-  // The response with the new producer id was lost.
+  // Accept the previous producer id if its epochs were exhausted. The producer is retrying, because the response with its new id
+  // was lost.
   return expected.producerId === value.previousProducerId && isExhausted(expected.producerEpoch);
 }
 
@@ -119,7 +120,8 @@ function reinitialize(context: InitContext): void {
   const moment = { timeoutMs, nowMs: state.wallMs };
   const { producerId, producerEpoch, lastProducerEpoch } = value;
   const isCurrent = expected === null || expected.producerEpoch === producerEpoch;
-  // A retry carries the previous epoch. A newer producer would have reset `lastProducerEpoch` to −1.
+  // An outdated epoch is accepted only from a retry, which carries `lastProducerEpoch`. If a newer producer had taken over, that
+  // field would be −1.
   if (!isCurrent && expected.producerEpoch !== lastProducerEpoch) return fail(call, ErrorCode.PRODUCER_FENCED);
   if (!isCurrent && producerEpoch < maxProducerEpoch) {
     return write(context, initialized(value, { producerId, producerEpoch, lastProducerEpoch }, moment));

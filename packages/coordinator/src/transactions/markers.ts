@@ -10,7 +10,8 @@ export function markerOutcome(errorCode: number): MarkerOutcome {
   switch (errorCode) {
     case ErrorCode.NONE:
     case ErrorCode.INVALID_PRODUCER_EPOCH:
-      // The producer has moved to a later epoch, so its transaction in this partition has already ended.
+      // INVALID_PRODUCER_EPOCH means that the producer has moved to a later epoch, so its transaction in this partition has
+      // already ended.
       return 'written';
     case ErrorCode.TRANSACTION_COORDINATOR_FENCED:
       return 'stale';

@@ -14,7 +14,10 @@ import { change, type TransactionsState } from './transaction-state.ts';
 import type { TransactionEntry } from './transaction-table.ts';
 import { identityAfter, partitionsOf, retired } from './transitions.ts';
 
-/** Aborts whatever a stale entry's producer may have left open. The entry's timer retries a rejected append. */
+/**
+ * Aborts whatever the producer may have left open, for a transactional id whose latest records may have been lost. If the append
+ * is rejected, the entry's timer retries it.
+ */
 export function retireProducer(state: TransactionsState, entry: TransactionEntry): void {
   const { value, transactionalId } = entry;
   if (value === null) return;

@@ -35,7 +35,7 @@ import type { TransactionCounts, TransactionShardOptions } from './types.ts';
 
 type Phase = 'loading' | 'active' | 'resigned';
 
-/** After a loss, stale ids are retired while fewer than this many are in progress. */
+/** The maximum number of stale transactional ids that the background task retires at once, after the log has lost records. */
 const maxConcurrentRetirements = 256;
 
 export class TransactionShard {
@@ -44,7 +44,7 @@ export class TransactionShard {
   readonly #tasks = new BackgroundTasks();
   #phase: Phase = 'loading';
   #nextSettleMs = 0;
-  /** How many ids have been written since the log's last loss, or null if it has shown none. */
+  /** The number of records replayed since the last point at which the log lost records. Null if it has lost none. */
   #recordsSinceLoss: number | null = null;
 
   constructor({ append, memory, ...options }: TransactionShardOptions) {
@@ -146,7 +146,10 @@ export class TransactionShard {
     if (this.#recordsSinceLoss !== null) this.#recordsSinceLoss++;
   }
 
-  /** Called where the log has lost records. Each record holds an id's whole state, so only a later one makes up for that. */
+  /**
+   * Called during replay at a point where the log has lost records. All ids loaded so far become stale. An id stops being stale
+   * if a later record for it is replayed, because each record holds the id's whole state.
+   */
   replayLoss(): void {
     assert(this.#phase === 'loading', 'records are replayed before the shard is loaded');
     this.#state.entries.markLoss();
@@ -168,20 +171,27 @@ export class TransactionShard {
     if (hasStaleIds) this.#tasks.start('retire', this.#retireIdleIds());
   }
 
-  /** Reports a loss in the log. Returns whether it has left any id stale. */
+  /**
+   * Emits an event if replay found that the log has lost records. Returns whether any transactional id is still stale as a
+   * result.
+   */
   #checkForLoss(): boolean {
     if (this.#recordsSinceLoss === null) return false;
     const { entries } = this.#state;
     let staleIds = 0;
     for (const transactionalId of entries.ids()) if (entries.isStale(transactionalId)) staleIds++;
-    // A loss that later records follow has been reported before, unless it still affects an id.
+    // If later records follow the loss, an earlier coordinator has already reported it. Report it again only if ids are still
+    // stale.
     if (staleIds === 0 && this.#recordsSinceLoss > 0) return false;
     this.#state.openPartitions = this.#state.findOpenPartitions();
     this.#state.onEvent({ kind: 'transaction-state-lost', staleIds });
     return staleIds > 0;
   }
 
-  /** Restores the stale ids that are idle, which starts their retirement. A request for an id does that too. */
+  /**
+   * Starts the retirement of stale ids that are stored in compact form, by unpacking each into a full entry. A request for such
+   * an id has the same effect.
+   */
   *#retireIdleIds(): Task {
     const { entries } = this.#state;
     let retiring: TransactionEntry[] = [];
@@ -232,7 +242,8 @@ export class TransactionShard {
   }
 
   get canSnapshot(): boolean {
-    // A snapshot would replace the evidence of a loss with records that look current.
+    // Do not snapshot while any id is stale. The snapshot would erase the sign that the log has lost records, and make the stale
+    // state look current.
     if (this.#tasks.isRunning('retire')) return false;
     for (const { isStale } of this.#state.entries.activeEntries) if (isStale) return false;
     return !this.#state.appends.hasFailedAppends;

@@ -25,7 +25,10 @@ export interface TransactionsState extends Omit<TransactionShardOptions, 'append
   trustedWallMs: number;
   /** False until the shard is loaded, and after it has resigned. */
   isActive: boolean;
-  /** The transactions that were open in the partitions when a loss was found in the log. Otherwise empty. */
+  /**
+   * The transactions that were open in the data partitions when this shard found that its log had lost records. Empty if it has
+   * lost none.
+   */
   openPartitions: OpenPartitions;
 }
 

@@ -24,7 +24,10 @@ export interface TransactionEntry {
   isAllocating: boolean;
   /** Whether the id has expired and its tombstone is in flight. */
   isForgotten: boolean;
-  /** Whether a later record may have been lost. No request may act on `value` until its producer id is retired. */
+  /**
+   * Whether the log may have lost a record that is newer than `value`. If so, no request may act on `value` until its producer id
+   * is retired.
+   */
   isStale: boolean;
   /** Fires to abort a timed-out transaction or to retry a failed append. */
   readonly timer: Deadline;
@@ -39,14 +42,14 @@ export interface Waiting {
   readonly timeout: Deadline;
 }
 
-/** Whether the entry has no change in progress, and need not be retired first. */
+/** Whether a request may change the entry now: no change is in progress, and the entry is not stale. */
 export function isFree(entry: TransactionEntry): boolean {
   return entry.pending === null && !entry.isAllocating && !entry.isForgotten && !entry.isStale;
 }
 
 interface IdleId {
   readonly value: TransactionValue;
-  /** How many losses the log had shown before the value was written. */
+  /** How many record losses replay had found in the log when this value was stored. If more are found later, the id is stale. */
   readonly losses: number;
   readonly account: Account;
 }
@@ -54,7 +57,10 @@ interface IdleId {
 const activeIdBytes = 700;
 const topicBytes = 300;
 const partitionBytes = 40;
-/** The id's entry in the table, its two strings, and the usual length of the packed numbers. */
+/**
+ * The estimated fixed memory of an idle transactional id: its map entry, the overhead of its two strings, and the usual length of
+ * its packed numbers.
+ */
 const idleIdBytes = mapEntryBytes + 2 * stringBytes + 40;
 
 export class TransactionTable {
@@ -145,7 +151,10 @@ export class TransactionTable {
     this.#activate(transactionalId, newAccount()).value = value;
   }
 
-  /** Called where the log has lost records. Every id is stale until a later record replaces it. */
+  /**
+   * Called during replay at a point where the log has lost records. Every id is then stale until a later record replaces its
+   * state.
+   */
   markLoss(): void {
     this.#losses++;
     for (const entry of this.#active) entry.isStale = entry.value !== null && !isRetired(entry.value);

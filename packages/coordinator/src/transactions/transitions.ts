@@ -115,7 +115,10 @@ export function fenced(value: TransactionValue, end: Omit<Ending, 'isCommit'>): 
   return { ...aborted, producerEpoch: Math.min(value.producerEpoch + 1, maxProducerEpoch), lastProducerEpoch: noEpoch };
 }
 
-/** Returns the state that aborts in `partitions` with the highest epoch, after which the producer id is never issued again. */
+/**
+ * Returns the state that retires a producer id: an abort in `partitions` with the highest epoch. The producer id is never issued
+ * again afterward.
+ */
 export function retired(value: TransactionValue, partitions: readonly TopicPartition[], nowMs: number): TransactionValue {
   return {
     ...withPartitions({ ...value, partitions: noPartitions }, partitions, nowMs),

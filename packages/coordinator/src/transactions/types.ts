@@ -126,7 +126,10 @@ export interface TransactionShardOptions {
   readonly newProducerId: NewProducerId;
   readonly sendMarkers: (order: MarkerRequest) => void;
   readonly hasPartition: (topic: string, partition: number) => boolean;
-  /** Asks the partitions for their open transactions. Called only after a loss, and the result may be incomplete. */
+  /**
+   * Asks the data partitions for their open transactions. Called only if the coordinator's log has lost records. The result may
+   * be incomplete.
+   */
   readonly findOpenPartitions: () => OpenPartitions;
   readonly onEvent: (event: TransactionEvent) => void;
 }

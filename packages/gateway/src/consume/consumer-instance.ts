@@ -192,7 +192,8 @@ export class ConsumerInstance {
       let retainedBytes = 0;
       while (taken.length === 0 || (bytes < Math.min(this.options.minBytes, maxBytes) && retainedBytes < maxReadBytes)) {
         signal.throwIfAborted();
-        // The poll of a closed consumer returns at once, so this loop would never yield to the event loop.
+        // Throw if the consumer was closed. Its poll would return at once, and this loop would spin without yielding to the event
+        // loop.
         this.#expectOpen();
         const restMs = endMs - this.#host.clock.monotonicMs();
         if (restMs < 0 && (taken.length > 0 || !(await this.#hasUnreadRecords(source)))) break;
@@ -242,7 +243,10 @@ export class ConsumerInstance {
     await this.#drop();
   }
 
-  /** Returns false if the leaders do not respond promptly, so that an outage does not prolong an empty read. */
+  /**
+   * Whether any assigned partition has records beyond the consumer's position. Returns false if the leaders do not respond
+   * promptly, so that an outage does not prolong an empty read.
+   */
   async #hasUnreadRecords(source: RecordSource): Promise<boolean> {
     const { isolationLevel = 'read_uncommitted' } = this.options.source;
     const queries = source.assignment.map(({ topic, partition }) => ({ topic, partition, at: 'latest' as const }));

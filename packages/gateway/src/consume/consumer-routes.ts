@@ -134,7 +134,7 @@ async function readRecords(call: Call): Promise<RouteResponse | typeof responseS
   return instance.inTurn(async () => {
     const records = await instance.read({ timeoutMs, maxBytes, scope });
     try {
-      // Check again, because the records may have been prefetched before the ACL was removed.
+      // Check the READ permission again, because the records may have been prefetched before the ACL was removed.
       for (const topic of new Set(records.map((record) => record.topic))) expectTopicAcl(call, 'READ', topic);
       const { response: rows, count } = await rowsOf(call, records, format);
       instance.giveBack(records.slice(count));
@@ -153,7 +153,7 @@ function rewindUnlessSent({ request, response }: Call, instance: ConsumerInstanc
   // Node also emits 'finish' when a write is cancelled because the socket was destroyed.
   response.prependOnceListener('finish', () => (isSent = response.statusCode === 200 && !request.socket.destroyed));
   onClosed({ request, response }, () => {
-    // This fails only if the consumer was deleted in the meantime.
+    // Rewind if the response was not sent. The error is ignored, because it can only mean that the consumer has been deleted.
     if (!isSent) instance.inTurn(() => Promise.resolve(instance.giveBack(positions))).catch(() => undefined);
   });
 }
@@ -161,7 +161,8 @@ function rewindUnlessSent({ request, response }: Call, instance: ConsumerInstanc
 /** Commits the offsets in the body or, if there are none, everything that has been read. */
 async function commit(call: Call): Promise<RouteResponse> {
   const instance = instanceOf(call);
-  // Without `offsets`, everything would be committed instead of the partitions that the client names.
+  // Reject a `partitions` field. If it were ignored, a body without `offsets` would commit everything instead of the partitions
+  // that it names.
   const { offsets } = await readFields(call, ['offsets'], ['partitions']);
   const positions = offsets === undefined ? null : listIn(offsets, 'offsets', ['offset', 'metadata']).map(commitOf);
   await instance.inTurn(() => instance.commit(positions));

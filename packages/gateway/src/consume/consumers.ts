@@ -1,11 +1,11 @@
 /**
  * Tracks the REST consumers on this broker, by group and name.
  *
- * A consumer is deleted after an idle timeout, or when its user is deleted, changes password or loses the group ACL. It is
- * also deleted when the bearer token of its latest request expires, so a client keeps it by switching to a new token in time.
+ * A consumer is deleted after an idle timeout, or when its user is deleted, changes password or loses the group ACL. It is also
+ * deleted when the bearer token of its latest request expires, so a client keeps it by switching to a new token in time.
  *
- * One user may use all slots. At the limit, a user with less than an equal share evicts the newest consumer of the user with
- * the most.
+ * The number of consumers is limited, and one user may create all of them. At the limit, a user who has less than an equal share
+ * can still create one, which evicts the newest consumer of the user who has the most.
  */
 import { FairBudget, formatAmount, limitTable, setRepeating, type Timer } from '@jackdaw/base';
 import type { Cluster } from '@jackdaw/client';

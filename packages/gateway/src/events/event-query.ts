@@ -28,7 +28,8 @@ export interface EventQuery {
 export function eventQueryOf({ query, request: { headers }, host: { limits } }: Call, topic: TopicState): EventQuery {
   expectQueryNames(query);
   const header = headers['last-event-id'];
-  // A reconnecting browser sends the header with its original URL, so the header is more recent.
+  // Prefer the header to the query parameter. A reconnecting browser sends its latest event id in the header, but reuses its
+  // original URL.
   const last =
     typeof header === 'string' && header !== '' ? header : (query.get('last-event-id') ?? query.get('lastEventId') ?? '');
   const partitions = partitionsIn(query.get('partition') ?? '', topic);

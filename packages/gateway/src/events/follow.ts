@@ -25,7 +25,9 @@ import { eventQueryOf, type EventQuery } from './event-query.ts';
 import { eventText } from './event-text.ts';
 import { positionText } from './positions.ts';
 
-/** Many proxies close connections after 30 idle seconds. Heartbeats also let pages detect a dead broker. */
+/**
+ * The heartbeat interval. Many proxies close connections after 30 idle seconds. Heartbeats also let pages detect a dead broker.
+ */
 const heartbeatMs = 10_000;
 /** The fetch size per broker, held until the client reads it. A larger batch is still fetched in full. */
 const maxBytes = 256 * 1024;
@@ -33,10 +35,16 @@ const maxPartitionBytes = 64 * 1024;
 const maxWaitMs = 2_000;
 /** Events are written together, up to this length. */
 const maxWriteLength = 64 * 1024;
-/** How long a stream waits for memory before it fails. Many streams may need the same large batch at once. */
+/**
+ * A stream without memory for its fetched records retries after `memoryBackoffMs`, and fails after `maxPrefetchWaitMs`. The wait
+ * is long, because many streams may need the same large batch at once.
+ */
 const memoryBackoffMs = 100;
 const maxPrefetchWaitMs = 60_000;
-/** A busy stream cannot be evicted until it has written this much. Otherwise it would refetch the same batch for every write. */
+/**
+ * How many characters a busy stream must write before its prefetched records may be evicted again. Otherwise it could refetch the
+ * same batch for every write.
+ */
 const minTurnLength = 1024 * 1024;
 /** A client counts as slow only after a write has waited this long, since every large write waits briefly. */
 const slowWriteMs = 100;
@@ -50,7 +58,8 @@ async function follow(call: Call): Promise<typeof responseSent> {
   await offsetsAt(async (cluster) => {
     await expectReadable(call, cluster, topic);
     if (request.method !== 'HEAD') takeStreamSlot(call);
-    // Browsers do not reconnect after a non-200 status, so retriable errors must not cause one.
+    // Send status 200 before fetching anything. Browsers do not reconnect after any other status, so a retriable error must end
+    // the stream instead of setting the status.
     response.writeHead(200, {
       'content-type': 'text/event-stream; charset=utf-8',
       'cache-control': 'no-store',
@@ -157,7 +166,10 @@ class Following {
     }
   }
 
-  /** Returns only positions, because a reference to a record would keep its whole fetch in memory after an eviction. */
+  /**
+   * Polls records into `#pending`, and returns their positions. It does not return the records, because a reference to one would
+   * keep its whole fetch in memory after an eviction.
+   */
   async #poll(consumer: Consumer, buffer: PrefetchBuffer): Promise<RecordPosition[]> {
     const { host, signal } = this.#call;
     const endMs = host.clock.monotonicMs() + maxPrefetchWaitMs;
@@ -165,7 +177,8 @@ class Following {
       try {
         const rewinds = this.#rewinds;
         const records = await consumer.poll(heartbeatMs);
-        // Records polled before an eviction are fetched again, so they must not be sent twice.
+        // If the buffer was evicted during the poll, discard the result. The rewind fetches these records again, and they must
+        // not be sent twice.
         if (rewinds !== this.#rewinds && records.length > 0) {
           this.#rewind(consumer);
           continue;
@@ -231,7 +244,10 @@ class Following {
     this.#assign(consumer);
   }
 
-  /** Returns 0, or the memory that the next write needs if it is not available. */
+  /**
+   * Writes the pending records as events. Returns 0 when done, or the bytes that the next write needs if it stopped for lack of
+   * memory.
+   */
   async #writePending(): Promise<number> {
     const { host, scope } = this.#call;
     if (this.#pending.length > 0) expectTopicAcl(this.#call, 'READ', this.#topic.name);
@@ -279,7 +295,10 @@ class Following {
   }
 }
 
-/** Holds a slot until the response is closed, or until a user with less than an equal share claims it. */
+/**
+ * Takes one of the broker's limited event stream slots until the response is closed. At the limit, a user with less than an equal
+ * share of the slots may take this one, which aborts the stream.
+ */
 function takeStreamSlot({ scope, streams, host }: Call): void {
   const tooMany = (): ApiError => {
     const usage = `${scope.owner} has ${streams.usedBy(scope.owner)} open event streams; close some, or use another broker`;

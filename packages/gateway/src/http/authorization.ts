@@ -24,8 +24,8 @@ export interface GroupAccess {
 }
 
 /**
- * Returns null if the user may use this consumer. As in Kafka, DESCRIBE is enough for a consumer that neither joins nor
- * commits.
+ * Returns the 403 error if the user lacks the group ACL that this consumer needs, and otherwise null. As in Kafka, DESCRIBE is
+ * enough for a consumer that neither joins nor commits.
  */
 export function groupDenial(host: GatewayHost, { user, group, source }: GroupAccess): ApiError | null {
   const operation = source.autoCommit ? 'READ' : 'DESCRIBE';

@@ -6,7 +6,10 @@ import { typoFinder } from '@jackdaw/base';
 import { expectSingleValues } from '@jackdaw/http';
 import { restCodes, RestError } from './rest-error.ts';
 
-/** Names that Kafka's clients or another route use, with the parameter that has the same purpose. */
+/**
+ * Maps parameter names that users may know from Kafka's clients or from another route to the equivalent parameter, which the
+ * error message suggests.
+ */
 const synonyms: ReadonlyMap<string, string> = new Map([
   ['isolation.level', 'isolation'],
   ['isolation_level', 'isolation'],

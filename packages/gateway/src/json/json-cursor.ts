@@ -12,7 +12,10 @@ const { quote, comma, colon, backslash, openBrace, closeBrace, openBracket, clos
 
 /** The maximum size of a value, which is scanned without yielding. It allows a megabyte in base64. */
 const maxValueBytes = limitTable.httpDataBytes.value;
-/** The API's objects have a few fields, but a body could repeat one a million times. */
+/**
+ * The maximum number of members in an object. The API's objects have only a few fields, but a hostile body could repeat one a
+ * million times.
+ */
 const maxMembers = 100;
 
 export class JsonCursor {

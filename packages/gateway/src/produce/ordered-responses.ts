@@ -10,7 +10,10 @@ import type { RequestScope } from '@jackdaw/http';
 /** The maximum number of unacknowledged records per request. */
 const maxPending = 1_000;
 const maxPendingBytes = 4 * 1024 * 1024;
-/** Enough for the responses to 20,000 records, for clients that read only after sending everything. */
+/**
+ * The limit on response bytes that the client has not read yet. It fits the responses to 20,000 records, for clients that read
+ * only after sending everything.
+ */
 const maxUnreadBytes = 4 * 1024 * 1024;
 const stuckMs = 60_000;
 /** The memory that Node allocates for each pending socket write. */
@@ -31,7 +34,10 @@ export class OrderedResponses {
     scope.onAbort(() => this.#maybeResume());
   }
 
-  /** Reserves memory for the next record. If there is none, first waits for this stream's own records. Throws status 503. */
+  /**
+   * Reserves memory for the next record. If none is available, first waits until this stream's pending records have completed and
+   * released theirs. Throws status 503 if there is still none in time.
+   */
   async reserve(bytes: number): Promise<void> {
     if (this.#scope.tryReserve(bytes)) return;
     await this.whenWritten();

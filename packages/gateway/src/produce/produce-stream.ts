@@ -40,8 +40,8 @@ async function produceStream(call: Call): Promise<typeof responseSent> {
   const { 'content-length': length, 'transfer-encoding': coding } = request.headers;
   if (coding === undefined && Number(length ?? 0) === 0) throw noRecords();
   const count = await writablePartitions(call);
-  // Some clients wait for the headers before sending. Without WRITE, hold them back so that the first record's denial sets the
-  // status.
+  // Send the response headers at once, because some clients wait for them before sending records. If the user lacks WRITE, hold
+  // them back, so that the broker's denial of the first record sets the HTTP status.
   if (may('WRITE', topic)) {
     begin(call);
     scope.keepChecking(() => expectTopicAcl(call, 'WRITE', topic));

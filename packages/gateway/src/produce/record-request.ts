@@ -84,7 +84,7 @@ function recordAt(cursor: JsonCursor): RequestedRecord {
     if (name === 'key') key = cursor.takesNull() ? null : cursor.value();
     else if (name === 'value') value = cursor.takesNull() ? null : cursor.value();
     else if (name === 'partition') partition = cursor.takesNull() ? null : wholeIn(cursor.value(), name);
-    // Otherwise a misspelled `value` would write a tombstone.
+    // Reject unknown fields. If a misspelled `value` were ignored, the record would be written as a tombstone.
     else throw new RestError(restCodes.invalidPayload, `unknown record field ${shownName(name)}; use key, value and partition`);
   }
   return { key: key ?? null, value: value ?? null, partition };

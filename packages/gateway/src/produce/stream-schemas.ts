@@ -64,7 +64,8 @@ export async function streamWriter(fields: DataFields, part: RecordPart, context
     const types = [...plain.keys(), ...withSchema.keys()].join(', ');
     throw badRequest(`${part} has the unknown type ${shownName(requestedType ?? '')}; use one of ${types}`);
   }
-  // The id takes precedence over the text, as in v2.
+  // `schema_version` cannot be combined with `schema_id` or `schema`. Those two may both be sent, and the id then takes
+  // precedence, as in v2.
   expectAtMostOne(fields, ['schema_version', fields.has('schema_id') ? 'schema_id' : 'schema']);
   expectAtMostOne(fields, ['subject', 'subject_name_strategy']);
   const { schema, subject } = await findSchema({ ...context, fields, part }, schemaType);
@@ -111,7 +112,10 @@ async function findById(query: SchemaQuery, id: number): Promise<FoundSchema> {
   throw new RestError(restCodes.invalidSchema, `Invalid schema: schema ${id} is not registered under the subject ${subject}`);
 }
 
-/** `schema` is null if the subject is needed to find the schema. */
+/**
+ * Returns the subject that the request's naming strategy selects. `schema` is null if the caller needs the subject in order to
+ * find the schema, in which case the strategies that use the record name fail.
+ */
 async function subjectOf({ fields, topic, part, schemas }: SchemaQuery, schema: StoredSchema | null): Promise<string> {
   const requested = optionalName(fields, 'subject_name_strategy') ?? 'TOPIC_NAME';
   const strategy = strategies.find((one) => one === requested);

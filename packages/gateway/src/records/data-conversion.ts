@@ -41,7 +41,7 @@ const maxCodecs = 200;
 /** The codec cache's limit, in schema characters. A codec takes tens of times the size of its schema. */
 const maxCachedLength: Readonly<Record<Effort, number>> = { quick: 256 * 1024, full: 512 * 1024 };
 const maxQuickBytes = 8 * 1024;
-/** Larger data could need arrays or strings that are too large for the worker thread. */
+/** The size limit for data to convert. Larger data could need arrays or strings that are too large for the worker thread. */
 const maxConvertedBytes = limitTable.httpDataBytes.value;
 
 export class DataConverter {
@@ -82,7 +82,8 @@ export class DataConverter {
   }
 
   #codecOf(schema: StoredSchema): DataCodec {
-    // An id does not identify a schema: contexts have their own ids, and an import can reuse one.
+    // Compare the schema's text as well as its id before using a cached codec. Ids are not unique: each context has its own, and
+    // an import can reuse one.
     const length = schemaLengthOf(schema);
     const key = `${schema.type} ${schema.id} ${length} ${schema.message ?? ''}`;
     const cached = this.#codecs.get(key);

@@ -13,7 +13,10 @@ import type { RecordDecoder } from './record-decoder.ts';
 /** A reader that holds this many bytes skips its other partitions until it has delivered some records. */
 const maxReaderBytes = 2 * 1024 * 1024;
 
-/** Extra memory for the record objects, which are reserved after the fetched bytes. */
+/**
+ * Added to the memory that a retried fetch reserves in advance. It covers the record objects, which are charged only after the
+ * fetched bytes.
+ */
 const decodeMarginBytes = 256 * 1024;
 
 export interface PrefetchReader {
@@ -111,7 +114,10 @@ export class PrefetchBuffer {
     }
   };
 
-  /** Reserves memory for the next fetch after one has run out, so that the next one is not wasted too. */
+  /**
+   * Called after a fetch was dropped for lack of memory. Reserves what that fetch needed in advance, so that the retry is not
+   * dropped too.
+   */
   tryReserveAhead(): boolean {
     this.#ahead?.release();
     this.#ahead = this.#pool.budget.open(this.#reader.owner, () => undefined);
@@ -145,7 +151,10 @@ export class PrefetchBuffer {
     this.clear();
   }
 
-  /** When memory is short, each reader keeps less, so that readers do not evict each other's records before they are sent. */
+  /**
+   * Returns how many bytes this reader may hold. The limit is lower when memory is short, so that readers do not evict each
+   * other's records before they are sent.
+   */
   #allowedBytes(): number {
     const { budget, buffers } = this.#pool;
     if (budget.used < budget.capacity / 4) return maxReaderBytes;

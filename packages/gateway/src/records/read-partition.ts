@@ -16,7 +16,10 @@ const expectQueryNames = queryNameCheck('offset', 'timeout', 'max_bytes', 'isola
 
 const defaultBytes = 1024 * 1024;
 export const maxResponseBytes = 4 * 1024 * 1024;
-/** The most that the decoder returns per partition and call. A larger first batch is still fetched in full. */
+/**
+ * The size of one fetch, which matches the most that the record decoder returns per call. A larger first batch is still fetched
+ * in full.
+ */
 const maxFetchBytes = 1024 * 1024;
 /** The memory for one fetch, its decompressed and decoded records, and their JSON. */
 const readCostBytes = 4 * maxFetchBytes;
@@ -64,7 +67,7 @@ async function readFrom(call: Call, cluster: Cluster, params: ReadParams): Promi
   for (;;) {
     const fetchBytes = Math.min(maxBytes, maxFetchBytes);
     const fetchParams = { topic, from: [{ partition, offset }], isolationLevel, maxBytes: fetchBytes };
-    // The size of the response is not known until it is in memory.
+    // Reserve the full cost before fetching, because the size of the fetch response is not known until it is already in memory.
     await scope.admit(readCostBytes);
     const [found] = await fetchBatches(cluster, fetchParams);
     if (found === undefined || found.kind === 'outside') throw outside(params);
@@ -120,7 +123,10 @@ function outside({ topic, partition, offset }: ReadParams): RestError {
   return new RestError(restCodes.badKafkaRequest, `offset=${offset}: ${message}; ${remedy}`);
 }
 
-/** A longer poll returns early without records, and the client polls again. */
+/**
+ * Reads the `timeout` parameter, capped at `maxTimeoutMs`. A client that asks for longer gets an empty response at the cap, and
+ * polls again.
+ */
 export function timeoutIn(query: URLSearchParams, fallback: number): number {
   return Math.min(maxTimeoutMs, wholeIn(query, 'timeout', { min: 0, max: Number.MAX_SAFE_INTEGER, fallback }));
 }

@@ -17,7 +17,7 @@ import type { GatewayHost } from '../host.ts';
 import { restCodes, RestError } from '../http/rest-error.ts';
 import { bytesOfBase64 } from '../json/json-text.ts';
 
-/** A larger key or value is not returned, because converting it would block the event loop. */
+/** The size limit for a key or value that is read over HTTP. Converting a larger one would block the event loop. */
 export const maxDataBytes = limitTable.httpDataBytes.value;
 /** The limit for a record's key, value and headers together. */
 export const maxRecordBytes = 2 * maxDataBytes;
@@ -167,7 +167,10 @@ interface Source {
   readonly memory: DecodeMemory;
 }
 
-/** Copy the records of a large batch, so that a few returned records do not keep the whole batch in memory. */
+/**
+ * Whether the fetch holds a large batch. The records of such a batch are copied, so that a few returned records do not keep the
+ * whole batch in memory.
+ */
 function isLarge({ bytes }: FetchedBytes): boolean {
   return bytes.length > maxDirectBatchBytes;
 }

@@ -27,7 +27,10 @@ export async function rowsOf(call: Call, records: readonly ConsumedRecord[], for
   }
 }
 
-/** If not even the first row fits, returns its size. The row is dropped, so that it takes no memory while the request waits. */
+/**
+ * Formats as many records as fit in memory. If not even the first fits, returns the bytes that it needs instead. Its row is then
+ * discarded, so that it takes no memory while the request waits.
+ */
 async function fittingRows(call: Call, records: readonly ConsumedRecord[], format: DataFormat): Promise<Rows | number> {
   const { host, schemas, scope } = call;
   const slices = new Slices('records for an HTTP response', host, { owner: scope.owner });

@@ -2,8 +2,8 @@
  * Finds the schemas that requests and records name, and converts data with them, for the gateway and the console. Every lookup
  * runs as the user of the request. Results are cached for each user, until an ACL changes or `recheckMs` has passed.
  *
- * A fallback or a miss is valid only for records that had been received when it was looked up. A later record may use a schema
- * that was registered in between, so its lookup is repeated.
+ * A lookup that found no schema, or only a fallback, is valid only for the records that had been received by then. A later record
+ * may use a schema that was registered in between, so the lookup is repeated for that record.
  */
 import { createHash } from 'node:crypto';
 import { expectDefined } from '@jackdaw/base';
@@ -48,9 +48,14 @@ interface Shared {
 
 const maxCacheEntries = 500;
 const maxUnhashedLength = 300;
-/** Short, because a schema can be deleted permanently, and an import can then give its id to another schema. */
+/**
+ * How long a lookup stays cached. It is short, because a schema can be deleted permanently, and an import can then give its id to
+ * another schema.
+ */
 const recheckMs = 1_000;
-/** Longer, because each repeated denial is written to the audit log. */
+/**
+ * How long a denied lookup stays cached. It is longer than `recheckMs`, because each repeated denial is written to the audit log.
+ */
 const deniedRecheckMs = 10_000;
 
 export class SchemaCodecs {
@@ -114,7 +119,10 @@ export class SchemaCodecs {
     );
   }
 
-  /** Throws the error that `toError` builds unless the topic's readers would find this schema under its id. */
+  /**
+   * Checks that a consumer of the topic that looks up the schema's id would get this same schema. If not, throws the error that
+   * `toError` builds.
+   */
   async expectFoundByReaders(
     schema: StoredSchema,
     { topic, part }: { readonly topic: string; readonly part: RecordPart },
@@ -151,7 +159,10 @@ export class SchemaCodecs {
     throw isOfSchema ? toSchemaError(problem) : toError(problem);
   }
 
-  /** A topic's config selects the context of its subjects, and can change. */
+  /**
+   * Returns the cache key for a subject. It includes the schema context that the topic's config selects, because that config can
+   * change.
+   */
   #subjectKey(subject: string): string {
     const topic = topicOfSubject(subject);
     return `${keyOf(subject)} ${(topic === null ? null : this.#host.schemas.contextOfTopic(topic)) ?? ''}`;
@@ -179,7 +190,7 @@ export class SchemaCodecs {
     if (known !== undefined && known.expiresMs > nowMs && known.aclVersion === aclVersion) return known;
     const schema = find(expectDefined(this.#user, 'schemas are looked up through forUser')).catch((error: unknown) => {
       if (cache.get(key) === entry) cache.delete(key);
-      // The id is ambiguous.
+      // The registry reports an ambiguous schema id with this error code.
       if (error instanceof RegistryError && error.code === errorCodes.notPermitted) throw invalidSchema(error.message);
       if (error instanceof RegistryError && error.code >= errorCodes.store) throw unavailable(error.message);
       if (!(error instanceof ApiError) || error.status !== 403) throw error;

@@ -54,10 +54,13 @@ async function create({ withClient }: Call, acls: readonly Acl[]): Promise<void>
   throw new KafkaError(first.code, `${summary}: ${first.message}`);
 }
 
-/** The four enum parameters have no default here, so that a request without parameters cannot delete every ACL. */
+/**
+ * Deletes the ACLs that match the query parameters. The four enum parameters are required here, so that a request without
+ * parameters cannot delete every ACL.
+ */
 async function deleteMatching(call: Call): Promise<RouteResponse> {
-  // An unset variable in a script must not widen a deletion.
-  // Ignoring a filter in the body would delete more than the client intends.
+  // Reject body fields and empty parameters, which would both widen the deletion: a filter in the body would be ignored, and an
+  // empty parameter, as from an unset variable in a script, would match everything.
   expectOnly(await readUnusedFields(call), []);
   const [empty] = [...call.query].find(([, value]) => value === '') ?? [];
   if (empty !== undefined)

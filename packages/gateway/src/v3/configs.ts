@@ -17,7 +17,10 @@ import { restCodes, RestError } from '../http/rest-error.ts';
 import { topicOf } from '../topics/find-topic.ts';
 import { brokerIn, clusterRoute, listInSlices, resource, type ResourcePath } from './resources.ts';
 
-/** The resource that a request's configs belong to. `path` and `names` end where a config's name is appended. */
+/**
+ * The resource that a request's configs belong to. `path` and `names` are the prefixes of a config's URL path and resource name,
+ * to which the config's name is appended.
+ */
 interface ConfigOwner extends ResourcePath {
   readonly resource: ConfigResource;
   readonly kind: string;
@@ -69,7 +72,8 @@ function routesFor(path: string, ownerOf: (call: Call) => ConfigOwner | Promise<
 
 async function topicOwner(call: Call): Promise<ConfigOwner> {
   const { topic: name = '' } = call.parameters;
-  // DESCRIBE_CONFIGS does not imply DESCRIBE, so a user without DESCRIBE leaves the existence check to the broker.
+  // Check that the topic exists only if the user has DESCRIBE. A user may have DESCRIBE_CONFIGS without it, and the broker then
+  // makes the check.
   if (call.may('DESCRIBE', name)) await topicOf(call);
   return {
     resource: { type: 'topic', name },
@@ -102,10 +106,13 @@ async function describe(call: Call, owner: ConfigOwner): Promise<RouteResponse> 
   return ok(configOf(call, owner, entry));
 }
 
-/** The broker accepts the deletion of any name, so a misspelled one would leave the intended config in place. */
+/**
+ * Throws 404 if a config to delete has an unknown name. The broker would accept the deletion, so a misspelled name would silently
+ * leave the intended config in place.
+ */
 async function expectKnownDeletions(call: Call, owner: ConfigOwner, changes: readonly ConfigChange[]): Promise<void> {
   const deleted = changes.filter(({ operation }) => operation === 'delete');
-  // The cluster-wide defaults list only the configs that are set.
+  // Skip the check for the cluster-wide defaults. They list only the configs that are set, so a valid name can be missing.
   if (deleted.length === 0 || owner === clusterDefaults) return;
   const known = new Set((await entriesOf(call, owner)).map(({ name }) => name));
   const unknown = deleted.find(({ key }) => !known.has(key));
@@ -170,7 +177,7 @@ function changeIn(item: unknown): ConfigChange {
 /** Reads a config's `value`. As in the REST Proxy, a number or a boolean needs no quotes. */
 export function configValueOf({ value }: Fields): string {
   if (typeof value === 'string') return value;
-  // A larger integer has already lost digits in JSON.parse.
+  // Accept a number only in the safe integer range, because `JSON.parse` may already have rounded a larger one.
   if (typeof value === 'boolean' || (typeof value === 'number' && Math.abs(value) <= Number.MAX_SAFE_INTEGER))
     return String(value);
   throw new RestError(restCodes.badRequest, 'a config needs a value in quotes, such as "value": "86400000"');

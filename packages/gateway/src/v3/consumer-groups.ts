@@ -71,9 +71,10 @@ async function listAll(call: Call): Promise<RouteResponse> {
   const ids = listed
     .filter(({ protocolType }) => protocolType === 'consumer' || protocolType === '')
     .map(({ groupId }) => groupId);
-  // The listing lacks the assignor. Members are dropped at once, so that only a few groups' members are in memory.
+  // Describe each group, because ListGroups does not return the assignor. Drop the members at once, so that only a few groups'
+  // members are in memory at a time.
   const summaryOf = async (groupId: string): Promise<GroupDescription[]> => {
-    // DESCRIBE on the cluster lists all groups, including those that the user may not describe.
+    // Skip groups that the user may not describe. With DESCRIBE on the cluster, ListGroups returns those too.
     if (!call.host.mayDescribeGroup(call.user, groupId)) return [];
     const group = await findGroup(call, groupId);
     return group === null ? [] : [{ ...group, members: [] }];

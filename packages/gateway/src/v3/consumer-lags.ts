@@ -35,7 +35,8 @@ export const consumerLagRoutes: readonly Route[] = [
 async function lagsOf(call: Call, isRequested: (partition: TopicPartition) => boolean = () => true): Promise<PartitionLag[]> {
   const { groupId, members } = await groupIn(call);
   const offsets = await call.withClient((cluster) => fetchOffsets(cluster, groupId));
-  // Offsets outlive a deleted topic for a moment, and ListOffsets would retry such a partition until its deadline.
+  // Leave out partitions that no longer exist. A deleted topic's offsets outlive it for a moment, and ListOffsets would retry
+  // such a partition until its deadline.
   const committed = offsets.filter(
     (one) => isRequested(one) && call.host.cluster().topicByName(one.topic)?.partitions.has(one.partition) === true,
   );

@@ -99,7 +99,7 @@ export class CompactedFile {
     try {
       this.#fs.unlink(this.#path);
     } catch (error) {
-      // The file is removed at the next startup.
+      // Ignore a storage error. A leftover file is removed at the next startup.
       if (!(error instanceof StorageError)) throw error;
     }
   }

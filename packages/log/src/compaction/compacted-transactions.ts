@@ -18,7 +18,10 @@ export class CompactedTransactions {
   /** The producers whose current transaction has a batch in the compacted output. */
   readonly #kept = new NumberSet();
 
-  /** Sets the aborted transactions that overlap the next batches. Those of the whole log might not fit in memory. */
+  /**
+   * Sets the aborted transactions that overlap the batches to be scanned next. They are supplied piecemeal, because the list for
+   * the whole log might not fit in memory.
+   */
   setAborted(aborted: readonly AbortedTransaction[]): void {
     this.#next = 0;
     this.#begun = new NumberMap();

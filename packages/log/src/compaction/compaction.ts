@@ -55,11 +55,11 @@ export interface CompactionOptions {
   /** The capacity of the offset map. If the log has more keys, the remainder is compacted in a later round. */
   readonly maxKeys: number;
   /**
-   * Throttles the compaction; awaited after each read, whose processing blocked the event loop for `busyMs`. Must resolve
-   * promptly once the callback returns false.
+   * Throttles the compaction. It is awaited after each read, whose processing blocked the event loop for `busyMs`. It must
+   * resolve promptly once `isWanted` returns false.
    */
   readonly throttle: (bytes: number, isWanted: () => boolean, busyMs: number) => Promise<void>;
-  /** Awaited after a read that decompressed to several megabytes. */
+  /** Resolves when memory for batches is available. It is awaited after each read that decompressed to several megabytes. */
   readonly waitForMemory?: (() => Promise<void>) | undefined;
   /** Polled during the compaction. Returning false cancels it. */
   readonly shouldContinue: () => boolean;
@@ -77,7 +77,10 @@ export type CompactionResult =
 /** The size of one read, small enough to process in a single event-loop turn. */
 const readBytes = 128 << 10;
 const maxDecompressedBytesPerRead = 4 << 20;
-/** The minimum decompression limit per batch. The topic's limit may have been higher when the batch was appended. */
+/**
+ * A lower bound on the decompression limit per batch, even if the topic's limit is smaller. That limit may have been higher when
+ * the batch was appended.
+ */
 const minInflateLimitBytes = 256 << 20;
 
 /** Compacts `range`. Rejects with StorageError; after a `noSpace` error the log is still intact. */
@@ -185,7 +188,7 @@ class Compaction {
       let visitedBytes = 0;
       const startMs = this.#log.clock.monotonicMs();
       for (const batch of batchesOf(result.chunks)) {
-        // The remaining batches are read again, which yields to the event loop.
+        // Stop once this read has decompressed too much. The next read starts at this batch, after yielding to the event loop.
         if (this.#decompressedBytes >= maxDecompressedBytesPerRead) {
           offset = batchBaseOffset(batch, 0);
           break;
@@ -209,7 +212,7 @@ class Compaction {
       return work();
     } catch (error) {
       const isUnreadable = error instanceof CorruptCompressedError || error instanceof CorruptRecordError;
-      // The batch itself is fine, so a later round tries again.
+      // Running out of memory does not mean that the batch is bad, so treat it as an interruption. A later round tries again.
       if (error instanceof DecompressedTooLargeError && error.reason === 'memory') throw new CompactionAborted(interrupted);
       if (!isUnreadable && !(error instanceof DecompressedTooLargeError)) throw error;
       throw new CompactionAborted({ kind: 'unreadable', baseOffset: batchBaseOffset(batch, 0) });
@@ -219,9 +222,10 @@ class Compaction {
   // Building the offset map ---------------------------------------------------------------------------------------
 
   /**
-   * Adds a batch's keys to the map, and returns false if it is full. The first compaction after startup also passes the batches
-   * that the checkpoint calls clean. Their tombstones are mapped, so that a wrong checkpoint cannot make one expire while the
-   * value that it deletes remains.
+   * Adds a batch's keys to the offset map. Returns false if the map is full.
+   *
+   * The first compaction after startup also passes the batches that the checkpoint marks as already compacted. Only their
+   * tombstones are added, so that a wrong checkpoint cannot make a tombstone expire while the value that it deletes remains.
    */
   #collectKeys(batch: Uint8Array): boolean {
     const baseOffset = batchBaseOffset(batch, 0);
@@ -277,9 +281,13 @@ class Compaction {
     return result;
   }
 
-  /** Compacts a transaction marker. One with no remaining data expires, unless it is the only trace of its producer (C5). */
+  /**
+   * Compacts a transaction marker. A marker whose transaction has no batches left expires, unless it is the only record of its
+   * producer's epoch (C5).
+   */
   #compactedMarker(batch: Uint8Array, file: CompactedFile): Uint8Array | null {
-    // A replica that rebuilds its producer state from the log must find the end of a mirror's records.
+    // Always keep the control batch that resets all producer state at the end of a mirrored log. A replica that rebuilds its
+    // producer state from the log needs it.
     if (batchProducerId(batch, 0) === everyProducerId) return batch;
     if (this.#transactions.onMarker(batch)) {
       const aborted = this.#transactions.abortedBy(batch);

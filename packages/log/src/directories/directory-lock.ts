@@ -74,7 +74,8 @@ function takeLockFile(
     if (createExclusively(fs, path, content)) return { release: () => releaseIfOurs(fs, path, content) };
     const held = readText(fs, path);
     const holder = held === null ? null : parseHolder(held);
-    // This process has the exclusive OS lock, so an earlier holder of that lock must have exited.
+    // If both this process and the recorded holder use the exclusive OS lock, the holder must have exited, because this process
+    // has that lock now.
     const isGone = holder === null || (isHolding && holder.isHolding === true);
     if (!isGone && processes.isAlive(holder)) throw inUse(directory, holder);
     sometimes('log: lock of a dead process taken over');

@@ -59,7 +59,10 @@ export interface LogDirectoryOptions {
   /** The event loop on which long tasks are time-sliced. */
   loop: EventLoop;
   onDurable: (log: PartitionLog) => void;
-  /** Called when a move's copy has synced. The source log's durable offset is capped by the copy's, so it may have advanced. */
+  /**
+   * Called when the copy of a log that is moving to this directory has been fsynced. The source log's durable offset is capped by
+   * the copy's, so it may have advanced.
+   */
   onCopyDurable: (name: string) => void;
   onFailure: (directory: LogDirectory, error: StorageError) => void;
   onDamagedFile?: DamageListener | undefined;
