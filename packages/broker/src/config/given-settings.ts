@@ -113,7 +113,8 @@ function addVariables(settings: Settings, entries: readonly EnvironmentEntry[], 
     if (variable.startsWith('KAFKA_CFG_')) aliased.push(variable);
     const text = isFile ? readSecretFile(value, readFile) : { ok: true as const, value };
     if (text.ok) settings.add({ name, value: text.value, origin: { source: 'env', place: variable }, isSecretItself: isFile });
-    // Kafka's images read these only if a listener uses TLS, so a stale variable is not an error.
+    // An unreadable `*_CREDENTIALS` file is not an error. Kafka's images read these variables only if a listener uses TLS, so a
+    // stale one may be left over.
     else if (variable.endsWith('_CREDENTIALS')) settings.ignore(`${variable}: ${text.error}`);
     else settings.errors.push(`${name} (from ${variable}): ${text.error}`);
   }

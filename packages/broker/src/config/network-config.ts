@@ -134,7 +134,8 @@ function boundEndpoints(input: NetworkInput, { advertised, joinsRemoteCluster }:
   if (view.isSet('listeners')) return endpoints;
   // Keep only the default Kafka listener. The controller listener's name, host and port are derived from other keys.
   const ofKafka = input.roles.broker ? endpoints.filter((endpoint) => endpoint.name !== 'CONTROLLER') : [];
-  // The default is for a single machine. In a multi-machine cluster, bind all interfaces.
+  // The default listener's host suits a single machine. A node that joins a cluster on other machines binds all interfaces
+  // instead.
   return joinsRemoteCluster ? ofKafka.map((endpoint) => ({ ...endpoint, host: '' })) : ofKafka;
 }
 

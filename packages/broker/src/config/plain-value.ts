@@ -9,7 +9,10 @@ import type { SettingSource } from './diagnostics.ts';
 
 export type PlainValue = { readonly value: string; readonly error?: undefined } | { readonly error: string };
 
-/** Quotes are an error for these keys, because silently switching to another directory would look like data loss. */
+/**
+ * The keys for which quotes are an error instead of being stripped. Stripping them would silently switch to another directory,
+ * which would look like data loss.
+ */
 const directoryKeys: ReadonlySet<string> = new Set(['log.dir', 'log.dirs', 'metadata.log.dir']);
 
 /** Matches a quoted string that contains no other quotes. */
@@ -26,7 +29,7 @@ export function plainValue(key: ConfigKey, value: string, source: SettingSource)
   if (bare !== value && directoryKeys.has(key.name)) {
     return { error: `the quotes would be part of the directory name; write ${key.name}=${bare}` };
   }
-  // The shell has already removed any comment from a flag.
+  // Flags are not checked for a trailing comment, because the shell has already removed any.
   if (bare !== value || source === 'flag' || !commentStart.test(value)) return { value: bare };
   const meant = withoutQuotes(key, value.slice(0, value.search(commentStart)).trimEnd());
   return { error: `a trailing comment becomes part of the value; move it to its own line, and write ${key.name}=${meant}` };

@@ -150,8 +150,8 @@ export class Settings {
   }
 
   /**
-   * Resolves config provider references. Returns null if one fails, because the reference itself would otherwise become the
-   * password.
+   * Resolves the config provider references in a value. Returns null if one cannot be resolved, so that the reference's own text
+   * is never used as the value, for example as a password.
    */
   #resolved(key: ConfigKey, setting: Setting): Setting | null {
     if (setting.isSecretItself === true || key.name === 'config.providers') return setting;

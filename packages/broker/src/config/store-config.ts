@@ -61,7 +61,7 @@ export function storeSettingsOf(
   env: Readonly<Record<string, string | undefined>>,
   diagnostics: ConfigDiagnostics,
 ): StoreSettings | null {
-  // Templates often write an empty value for an unset one.
+  // Treat an empty value as unset, because config templates often write one for a missing variable.
   const text = (option: Exclude<keyof StoreOptions, 'isPathStyle'>): string | null => view.string(optionKeys[option]) || null;
   const url = text('url');
   const s3Keys = Object.values(optionKeys).filter((key) => key !== optionKeys.url && Boolean(view.text(key)));

@@ -12,7 +12,7 @@ const perListenerLimits: ReadonlySet<string> = new Set(['max.connections', 'max.
 
 /** Returns one warning for each of the config names that has no effect. */
 export function unusedListenerKeys(names: Iterable<string>, network: Listeners): string[] {
-  // A controller without client listeners often shares its config file with the brokers.
+  // Do not warn on a controller without client listeners, because it often shares its config file with the brokers.
   if (network.listeners.length === 0) return [];
   return [...names].flatMap((name) => {
     const parsed = listenerKeyOf(name);
@@ -24,7 +24,7 @@ export function unusedListenerKeys(names: Iterable<string>, network: Listeners):
 function whyUnused({ listener, key }: ListenerKey, { listeners, controllerListener }: Listeners): string | null {
   const clientListeners = listeners.map(({ name }) => name.toLowerCase());
   const known = [...clientListeners, controllerListener.name.toLowerCase(), ...httpListeners];
-  // The brokers' shared login may be under a listener that is not open (link-settings.ts).
+  // The inter-broker SASL login may be configured under `sasl_plaintext` even if no such listener exists (link-settings.ts).
   const mayBeBrokerLogin = listener === 'sasl_plaintext' && key.name === 'sasl.jaas.config';
   if (!known.includes(listener) && !mayBeBrokerLogin) return `this broker's listeners are ${known.join(', ')}`;
   if (!key.name.startsWith('max.connection')) return null;

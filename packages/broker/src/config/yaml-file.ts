@@ -17,7 +17,7 @@ export function parseYamlFile(content: string): ParsedFile {
   const lineCounter = new LineCounter();
   const deepLine = tooDeepLine(text);
   if (deepLine !== null) return { ok: false, error: `line ${deepLine}: the nesting is too deep for any config key` };
-  // The library's pretty errors and duplicate key check can take minutes on a large file.
+  // Disable the library's pretty errors and duplicate key check, which can take minutes on a large file.
   const options = { schema: 'failsafe', lineCounter, uniqueKeys: false, prettyErrors: false } as const;
   const document = parseDocument(text, options);
   const [error] = document.errors;

@@ -31,7 +31,8 @@ async function readPage(folder: BackupFolder, { last, limit }: RestorePointsQuer
   const firstPoint = Math.max(1, lastPoint - limit + 1);
   const sequences: number[] = [];
   let hasOlder = false;
-  // Points are numbered without gaps, and expire in order. The listing starts one early to find out whether an older one exists.
+  // Restore points are numbered without gaps, and expire in order. So start the listing one before the page, to find out whether
+  // an older point exists.
   for await (const { sequence } of folder.points(firstPoint - 1, limit + 2)) {
     if (sequence > lastPoint) break;
     if (sequence < firstPoint) hasOlder = true;

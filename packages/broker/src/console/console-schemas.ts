@@ -57,7 +57,10 @@ async function loadCodecs({ features, access, clock }: Broker, conversions: Conv
   return new gateway.SchemaCodecs({ schemas, clock, convertLarge: (task, owner) => conversions.run(task, owner) });
 }
 
-/** The gateway's errors, such as an ambiguous schema id, would otherwise count as internal ones. */
+/**
+ * Rethrows an error of the HTTP gateway, such as an ambiguous schema id, as a 400. The console would otherwise report an internal
+ * error.
+ */
 function asBadRequest(error: unknown): never {
   throw error instanceof Error && error.name === 'RestError' ? badRequest(error.message) : error;
 }

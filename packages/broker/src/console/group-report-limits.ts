@@ -7,7 +7,10 @@ import type { GroupStats } from '@jackdaw/console';
 
 /** The most pairs of a group and a topic in one broker's statistics. */
 const maxReportedGroupTopics = 50_000;
-/** Groups with longer ids are reported only until those ids total `maxLongIdsLength`. */
+/**
+ * Group ids up to this length are always reported. Longer ones are reported only until their total length reaches
+ * `maxLongIdsLength`.
+ */
 const usualIdLength = 256;
 const maxLongIdsLength = 1_000_000;
 

@@ -1,16 +1,24 @@
 /**
- * Limits the password and token checks in progress on an HTTP port. A failed check keeps its slot during the failure delay, so
- * this also limits the rate of guesses. Sources take turns, so that a flood of bad logins does not lock other clients out.
+ * Limits the password and token checks in progress on an HTTP port.
+ *
+ * A failed check keeps its slot during the failure delay, so this also limits the rate of guesses. Slots are granted round-robin
+ * by client address, so that a flood of bad logins does not lock other clients out.
  */
 import { FairSemaphore, type Denial, type Ledger, type Permit } from '@jackdaw/base';
 import { unavailable } from '@jackdaw/http';
 
 const maxChecks = 8;
 
-/** `source` is usually the client's address. Rejects with status 503 if the queue is full and this source has the most. */
+/**
+ * Runs a login check once a slot is free. `source` is usually the client's address. Rejects with status 503 if the queue is full
+ * and this source has the most waiting checks.
+ */
 export type LoginCheckRunner = <T>(source: string, check: () => Promise<T>) => Promise<T>;
 
-/** Each of the port's `connections` may have a check waiting, so only clients that disconnect can fill the queue. */
+/**
+ * Creates the runner for one HTTP port. Its queue has room for one check per connection, so it can fill up only if clients
+ * disconnect while their checks are waiting.
+ */
 export function loginCheckRunner(connections: Pick<Ledger, 'capacity'>): LoginCheckRunner {
   const slots = new FairSemaphore(maxChecks, {
     get maxWaiting() {

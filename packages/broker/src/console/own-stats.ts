@@ -115,7 +115,7 @@ export class StatsReporter {
     const { broker } = this.#sources;
     const leadersByTopic = new Map<string, Partition[]>();
     for (const replica of broker.replicas.partitions()) {
-      // A new leader's high watermark may be too low at first.
+      // Skip a new leader until its high watermark is known, because it may be too low at first.
       if (replica.leader?.isHighWatermarkReady !== true || replica.bounds.visibleEndOffset === null) continue;
       const ofTopic = leadersByTopic.get(replica.topicName);
       if (ofTopic === undefined) leadersByTopic.set(replica.topicName, [replica]);
@@ -169,7 +169,8 @@ export class StatsReporter {
     const isHandingOver = this.#handover.isUnderWay(broker.groups.shards(), broker.clock.monotonicMs());
     for (const id of this.#groups.keys()) {
       if (seen.has(id)) continue;
-      // The empty fingerprint has the group reported again if it returns to this broker.
+      // The group has just moved to another coordinator, so do not report it as deleted. With an empty fingerprint, it is
+      // reported again if it returns to this broker.
       if (isHandingOver && isError(broker.groups.shardOf(id))) seen.set(id, '');
       else changed.push({ id, state: '', members: 0, isShare: false, topics: [] });
     }

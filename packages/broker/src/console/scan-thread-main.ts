@@ -38,7 +38,7 @@ parentPort?.on('message', (request: ScanRequest) => {
 });
 
 function decode(frame: SchemaFrame, registered: object): Uint8Array | null {
-  // The console passes on what `consoleSchemas` has looked up.
+  // The cast is safe: `registered` is the schema that `consoleSchemas` looked up, which the console passes through untyped.
   const schema = registered as ConversionTask['schema'];
   return converter.convert({ schema, to: 'read', bytes: withIdPrefix(frame, schema) })?.bytes ?? null;
 }

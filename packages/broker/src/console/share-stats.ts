@@ -16,7 +16,10 @@ const maxRanges = 500;
 interface TopicProgress {
   readonly partitions: number[];
   readonly offsets: number[];
-  /** True unless the group starts at the latest offset, so that partitions that it has not fetched from count as unread. */
+  /**
+   * Whether partitions that the group has not fetched from yet count as unread. True unless the group starts at the latest
+   * offset.
+   */
   readonly isWhole: boolean;
 }
 

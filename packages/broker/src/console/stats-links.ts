@@ -119,7 +119,7 @@ class RemoteStats implements StatsSource {
   }
 
   async sharePartitionsOf(groupId: string): Promise<readonly SharePartitionStats[]> {
-    // An older broker would misinterpret this request.
+    // Skip the request below this feature level, because a broker of an older release would misinterpret it.
     if (jackdawLevel(this.#options.image()) < jackdawLevels.guarded) return [];
     const { sharePartitions } = await this.#request({ historyOfTopic: '', withoutLists: true, shareGroup: groupId });
     return sharePartitions ?? [];

@@ -22,7 +22,10 @@ export interface CoordinatorShard {
   replay(key: Uint8Array, value: Uint8Array | null, transaction: TransactionOfRecord | null): void;
   /** Applies a transaction marker from the log. */
   replayMarker?(producerId: number, isCommit: boolean): void;
-  /** Called where the log has lost records, or may have: after a salvage, a repair or an unclean election. */
+  /**
+   * Called during replay at each position where the log has lost records, or may have: after a salvage, a repair or an unclean
+   * election.
+   */
   replayLoss?(): void;
   onLoaded(now: Now): void;
   /** Called when leadership is lost. The shard must complete all pending requests. */
@@ -33,11 +36,14 @@ export interface CoordinatorShard {
   passTime(now: Now): void;
   /** Returns the current state as records from which `replay` can rebuild it. */
   snapshotRecords(): readonly CoordinatorRecord[];
-  /** Yields the same in parts, between which the shard may serve requests. Preferred if the shard has it. */
+  /**
+   * Like `snapshotRecords`, but yields the state in parts, between which the shard may serve requests. Preferred if the shard has
+   * it.
+   */
   snapshotParts?(maxBytes: number): Iterable<SnapshotPart>;
   /** Whether the shard has long work to do, such as expiry. */
   readonly hasTasks?: boolean;
-  /** Does a little of that work. Returns false if the rest must wait for a later tick. */
+  /** Does a small part of the shard's background work (see `hasTasks`). Returns false if the rest must wait for a later tick. */
   continueTasks?(now: Now): boolean;
   /** False while the state may include changes that the log rejected, so no snapshot may be taken. */
   readonly canSnapshot: boolean;
@@ -63,7 +69,7 @@ export interface CoordinatorRuntimeOptions<Shard extends CoordinatorShard> {
   readonly loadReadBytes: number;
   /** The log size at which a partition's state is snapshotted. */
   readonly maxLogBytes: () => number;
-  /** Called when a batch fails its CRC check. */
+  /** Called when a partition has been loaded, with the number of records replayed and the time that it took. */
   readonly onLoaded: (partition: number, records: number, durationMs: number) => void;
   /** Called when loading a partition fails. The load is retried. */
   readonly onFailure: (partition: number, error: unknown) => void;
@@ -104,9 +110,9 @@ const tickMs = 50;
 const loadRetryMs = 5_000;
 const trimCheckMs = 5_000;
 const trimFactor = 4;
-/** About 2,000 records, which take one time slice to encode. */
+/** The size of one part of a snapshot: about 2,000 records, which take one time slice to encode. */
 const snapshotPartBytes = 192 * 1024;
-/** All shards may load at once, and each holds one read. */
+/** Caps the size of one read during loading, because all shards may load at once and each holds one read in memory. */
 const maxLoadReadBytes = 1024 * 1024;
 
 export class CoordinatorRuntime<Shard extends CoordinatorShard> {
@@ -173,7 +179,8 @@ export class CoordinatorRuntime<Shard extends CoordinatorShard> {
       current.shard.onResigned();
     }
     if (replica.leader === null || this.#shards.has(replica.partition)) return;
-    // A sole replica is elected uncleanly if any log on its broker is damaged. Its own losses are marked by the salvage.
+    // After an unclean election, mark the log as possibly incomplete, unless this is the only replica. A sole replica is elected
+    // uncleanly if any log on its broker is damaged, and the salvage has already marked the records that this log really lost.
     const { isRecovering, state } = replica.desired;
     this.#becomeLeader(replica, replica.leader, isRecovering && state.replicas.length > 1);
   }
@@ -286,7 +293,7 @@ export class CoordinatorRuntime<Shard extends CoordinatorShard> {
   #tick(): void {
     this.#tickAtMs = Number.POSITIVE_INFINITY;
     const now = this.#now();
-    // The periodic tick for shards without a due deadline is shared, so that it costs a single wake-up.
+    // Shards without a due deadline get their periodic tick all at the same time, so that it costs a single wake-up.
     const isForAll = now.nowMs - this.#allTickedMs >= maxTickIntervalMs - tickMs;
     if (isForAll) this.#allTickedMs = now.nowMs;
     let nextMs = this.#allTickedMs + maxTickIntervalMs;
@@ -302,7 +309,7 @@ export class CoordinatorRuntime<Shard extends CoordinatorShard> {
     for (const active of this.#shards.values()) if (active.isLoaded && !active.isTrimming) this.#maybeTrim(active);
   }
 
-  /** Continues the shards' background tasks in turn, until all are done or waiting. */
+  /** Runs the shards' background tasks round-robin, until all are done or waiting. */
   async #runTasks(): Promise<void> {
     this.#isRunningTasks = true;
     let slices: Slices | null = null;
@@ -329,7 +336,10 @@ export class CoordinatorRuntime<Shard extends CoordinatorShard> {
     void this.#trim(active).finally(() => (active.isTrimming = false));
   }
 
-  /** Writes each part once the previous one is committed. If it gives up, the log stays whole, and a later check starts anew. */
+  /**
+   * Appends a snapshot of the shard, each part once the previous one is committed, and then deletes the log before it. If the
+   * snapshot is abandoned, nothing is deleted, and a later check starts a new one.
+   */
   async #trim(active: ActiveShard<Shard>): Promise<void> {
     const { replica, shard } = active;
     const slices = new Slices('coordinator snapshot', this.#options);

@@ -95,14 +95,17 @@ function replayBatch(batch: Uint8Array, fromOffset: number, options: ReplayOptio
 }
 
 /**
- * Whether the batch stands for lost records. A salvage or a repair covers the lost offsets with an empty batch, and nothing else
- * does in a log that is never compacted. The empty batches that Kafka's log cleaner leaves keep their timestamp.
+ * Whether the batch marks lost records. A salvage or a repair covers the lost offsets with an empty batch that has no timestamp.
+ * The empty batches that Kafka's log cleaner leaves keep their timestamp, and Jackdaw never compacts this log.
  */
 function isLossMarker(batch: Uint8Array): boolean {
   return batchRecordsCount(batch, 0) === 0 && batchMaxTimestamp(batch, 0) < 0;
 }
 
-/** Appends the batch that a salvage would leave, so that every later load knows of the loss too. Throws StorageError. */
+/**
+ * Appends an empty batch that marks lost records, like the one that a salvage leaves, so that every later load of this partition
+ * learns of the loss too. Throws StorageError.
+ */
 export function appendLossMarker(replica: Partition, leader: PartitionLeader): void {
   const offset = replica.bounds.logEndOffset;
   const marker = encodeBatch({ records: [], baseOffset: offset, lastOffset: offset, leaderEpoch: leader.leaderEpoch });

@@ -10,8 +10,8 @@ export type DatabaseOperation =
 
 export interface Database {
   /**
-   * True if nothing confirmed, when the database was opened, that it still has all of its synced writes. The next synced write
-   * makes it count as complete again.
+   * True if it could not be verified at opening that the database still has all of its synced writes. After the next synced
+   * write, the database counts as complete again.
    */
   readonly mayHaveLostWrites?: boolean;
   get(key: string): Promise<Buffer | undefined>;

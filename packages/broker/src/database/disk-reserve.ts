@@ -79,7 +79,8 @@ export class DiskReserve {
         await file.close();
       }
     } catch {
-      // Without a reserve, a full disk stops the node. A failing disk is reported by the real writes.
+      // Ignore the failure. The only consequence is that a full disk would stop the node, and the database's own writes report a
+      // failing disk.
       this.#isReserved = false;
     }
   }

@@ -56,8 +56,8 @@ export function checkLevelLogs(directory: string, onDamagedFile?: (damage: Damag
 }
 
 /**
- * Without `CURRENT`, LevelDB would create an empty database and delete the tables. It writes that file before its first log, so
- * a crash during creation leaves at most a manifest.
+ * Throws if an existing database has lost its `CURRENT` file, because LevelDB would then create an empty database and delete the
+ * tables. LevelDB writes `CURRENT` before its first log, so a crash during creation leaves at most a manifest.
  */
 function checkCurrent(directory: string, names: readonly string[], current: string | null): void {
   const isNew = current === null && !names.some((name) => name === syncMarkFile || /^\d+\.(log|ldb)$/.test(name));
@@ -71,7 +71,10 @@ function checkCurrent(directory: string, names: readonly string[], current: stri
   throw new StorageError('corrupt', directory, `the quorum's database is corrupt: ${problem}. ${remedy}`);
 }
 
-/** A crash may leave two manifests. LevelDB completes a new one with the record that names the oldest log. */
+/**
+ * Returns the name of the newest complete manifest, since a crash may leave two. A manifest is complete once it has the record
+ * that names the oldest write-ahead log.
+ */
 function newestCompleteManifest(directory: string, names: readonly string[]): string | undefined {
   const manifests = names.filter((name) => /^MANIFEST-\d+$/.test(name)).sort();
   return manifests.findLast((name) => {
@@ -80,14 +83,17 @@ function newestCompleteManifest(directory: string, names: readonly string[]): st
   });
 }
 
-/** LevelDB would carry on without its log. */
+/** Throws if the write-ahead log that the sync mark names has been lost. LevelDB would silently open without it. */
 function checkNewestLog(directory: string, names: readonly string[], { logNumber }: SyncMark): void {
-  // LevelDB deletes a log only after it has created a newer one.
+  // The marked log may be gone if a newer one exists, because LevelDB deletes a log only after it has created its successor.
   if (newestLogNumber(names) < logNumber)
     throw lostSyncedData(directory, `${join(directory, logFileName(logNumber))} is missing`);
 }
 
-/** If the manifest has lost its last records, it names a log that was deleted, and LevelDB would drop that log's table. */
+/**
+ * Throws if the manifest names a write-ahead log that has been deleted. That means the manifest has lost its last records, and
+ * LevelDB would drop the table into which that log was written.
+ */
 function checkOldestLog(directory: string, names: readonly string[], { logNumber }: Manifest): void {
   if (logNumber === 0 || names.includes(logFileName(logNumber)) || newestLogNumber(names) < logNumber) return;
   throw lostSyncedData(directory, `the manifest refers to ${join(directory, logFileName(logNumber))}, which is missing`);
@@ -156,11 +162,15 @@ function flippedBit(log: Buffer, start: number): number | null {
   return found === null ? null : found.bit + (found.isInChecksum ? 0 : typePosition * 8);
 }
 
-/** Not every write is synced, so after a power cut valid records may follow a torn one. */
+/**
+ * Whether the invalid record at `start` looks like a write that a crash interrupted. Not every write is synced, so after a power
+ * cut valid records may follow a torn one.
+ */
 function isTornWrite(log: Buffer, start: number): boolean {
   const end = endOfRecord(log, start);
   if (end <= log.length) return hasUnwrittenSector(log.subarray(start, end), start);
-  // The file ends early, unless the length is damaged and more records follow.
+  // The record extends past the end of the file. That is a torn write, unless valid records follow: then its length field may be
+  // damaged.
   for (let at = start + headerBytes; at + headerBytes <= log.length; at++) {
     const type = log.readUInt8(at + typePosition);
     if (type >= 1 && type <= 4 && isValid(log, at)) return hasUnwrittenSector(log.subarray(start, at), start);

@@ -22,7 +22,10 @@ const footerBytes = 48;
 const magic = 0xdb4775248b80fb57n;
 /** The compression byte and the checksum that follow each block. */
 const trailerBytes = 5;
-/** Random damage to a block of this size passes for one flipped bit once in 8,000 cases. Most blocks have 4 KiB. */
+/**
+ * The largest block in which a flipped bit is corrected. At this size, random damage is mistaken for a single flipped bit once in
+ * 8,000 cases. Most blocks have 4 KiB.
+ */
 const maxCorrectedBytes = 64 * 1024;
 
 interface BlockHandle {
@@ -64,7 +67,10 @@ export function verifyTables(
   }
 }
 
-/** Returns the bit that the block's checksum points to, if any, and then the bits of the footer, which has no checksum. */
+/**
+ * Returns the bits that may have flipped in a damaged table: the one that the block's checksum implicates, if any, and then all
+ * bits of the footer, which has no checksum.
+ */
 function suspectBits(table: Uint8Array, { block }: Problem): number[] {
   const footerStart = Math.max(0, table.length - footerBytes);
   const inFooter = Array.from({ length: (table.length - footerStart) * 8 }, (_, bit) => footerStart * 8 + bit);

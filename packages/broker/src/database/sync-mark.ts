@@ -17,7 +17,10 @@ import { crc32c } from '@jackdaw/protocol';
 export const syncMarkFile = 'sync-mark';
 const crcPosition = 16;
 const markBytes = 20;
-/** The mark itself is synced in the background, so that a commit waits for one sync only. */
+/**
+ * The delay before the sync mark's own file is fsynced. That happens in the background, so that a commit waits for only one
+ * fsync.
+ */
 const syncDelayMs = 1_000;
 
 export interface SyncMark {
@@ -46,7 +49,10 @@ export function logFileName(logNumber: number): string {
   return `${String(logNumber).padStart(6, '0')}.log`;
 }
 
-/** Never fails: if the disk is full or broken, the previous mark is still true, and LevelDB reports the disk. */
+/**
+ * Writes the sync mark. It ignores disk errors: the previous mark is still true, and LevelDB reports a full or broken disk
+ * itself.
+ */
 export class SyncMarkWriter {
   readonly #directory: string;
   #file: FileHandle | null = null;
@@ -56,7 +62,10 @@ export class SyncMarkWriter {
     this.#directory = directory;
   }
 
-  /** Call after a synced write, and wait for it before the next write begins. */
+  /**
+   * Records the write-ahead log's current length as synced. Call it after a synced write, and await it before the next write
+   * begins.
+   */
   async advance(): Promise<void> {
     try {
       const logNumber = newestLogNumber(await readdir(this.#directory));
@@ -69,7 +78,7 @@ export class SyncMarkWriter {
       await this.#file.write(bytes, 0, markBytes, 0);
       this.#timer ??= setTimeout(() => void this.#sync(), syncDelayMs).unref();
     } catch {
-      // The next synced write tries again.
+      // Ignore the error. The next synced write tries to update the mark again.
     }
   }
 

@@ -13,7 +13,7 @@ import type { SearchResult } from './timestamp-searches.ts';
 
 export type LeaderReplica = Pick<LeaderPartition, 'replica' | 'leader'>;
 
-/** The user whose share of the cache the broker's own reads use. */
+/** The pseudo-user to whom the broker's own reads are charged in the cache of tiered records. */
 export const brokerOwner = 'brokers';
 
 export async function readBothTiers({ replica, leader }: LeaderReplica, options: ReadOptions): Promise<ReadResult | ErrorCode> {
@@ -21,7 +21,8 @@ export async function readBothTiers({ replica, leader }: LeaderReplica, options:
     const { remote, bounds, reader } = replica;
     if (remote === null || !bounds.isRemote(fetchOffset)) {
       const local = await reader.read(leader, { ...options, fetchOffset });
-      // The records may have left the disk during the read.
+      // If the local read is out of range, the records may have just moved to the tier. Then try again, which reads them from
+      // there.
       if (isError(local) || local.kind !== 'outOfRange' || !bounds.isRemote(fetchOffset)) return local;
       continue;
     }
@@ -38,7 +39,7 @@ export interface TierSearch extends LeaderReplica {
   readonly owner: string;
   /** Whether to stop waiting for the store, which makes the result REQUEST_TIMED_OUT. */
   readonly isTimedOut: () => boolean;
-  /** Runs a step that may decompress a batch up to the size that it is given. */
+  /** Schedules one step of the search, and passes it the most bytes to which it may decompress a batch. */
   readonly run: (step: (maxBytes: number) => Promise<SearchResult>) => Promise<SearchResult>;
 }
 
@@ -59,7 +60,7 @@ export async function searchBothTiers(search: TierSearch, timestampMs: number, s
 /** Finds the first record with the largest timestamp. */
 export async function searchMaxOfBothTiers(search: TierSearch, searchLocal: LocalSearch): Promise<SearchResult> {
   const { replica } = search;
-  // The disk goes first, so that records that leave it meanwhile are found in the tier.
+  // Search the local disk first, so that records that move to the tier in the meantime are still found there.
   const local = await search.run(searchLocal);
   if (isError(local) || !hasRemoteRecords(search)) return local;
   const manifest = replica.remote?.manifest ?? null;
@@ -74,8 +75,8 @@ export async function searchMaxOfBothTiers(search: TierSearch, searchLocal: Loca
 }
 
 /**
- * Finds the tier's first record with the largest timestamp in a range, by bisection. The manifest has only an upper bound for a
- * piece that has lost records to DeleteRecords or an unclean election.
+ * Finds the first tiered record with the largest timestamp in `[lowMs, highMs]`, by bisection. The manifest cannot supply that
+ * timestamp: for a piece that has lost records to DeleteRecords or an unclean election, it has only an upper bound.
  */
 async function searchRemoteMax(search: TierSearch, lowMs: number, highMs: number): Promise<SearchResult> {
   let best: SearchResult = null;
@@ -89,7 +90,10 @@ async function searchRemoteMax(search: TierSearch, lowMs: number, highMs: number
   return best;
 }
 
-/** Searches only the tier. The wait for a download is outside of `run`, so that it holds up none of the user's other searches. */
+/**
+ * Searches only the tiered records. It waits for downloads outside of `TierSearch.run`, so that the wait does not hold up the
+ * user's other searches.
+ */
 export async function searchRemote(
   { replica, leader, owner, isTimedOut, run }: TierSearch,
   query: Pick<RemoteSearch, 'timestampMs' | 'fromOffset'>,
@@ -114,7 +118,10 @@ function hasRemoteRecords({ replica: { bounds } }: TierSearch): boolean {
   return bounds.logStartOffset < bounds.localLogStartOffset;
 }
 
-/** Records that left the disk between the two searches were in neither. */
+/**
+ * Whether records have moved from the disk to the tier since the search began. The separate searches of the tier and the disk may
+ * both have missed them.
+ */
 function haveRecordsMoved({ replica }: TierSearch, formerLocalStartOffset: number): boolean {
   return replica.remote !== null && replica.bounds.localLogStartOffset !== formerLocalStartOffset;
 }

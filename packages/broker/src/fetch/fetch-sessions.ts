@@ -55,7 +55,10 @@ const maxEpoch = 0x7fff_ffff;
 /** A session idle for so long may be evicted for a new one; Kafka's `min.incremental.fetch.session.eviction.ms`. */
 const evictionMs = 120_000;
 
-/** The partitions of all sessions may be this many for each slot, but at least the minimum. Each takes about 200 bytes. */
+/**
+ * All fetch sessions together may hold this many partitions per session cache slot, but at least `minSessionPartitions`. Each
+ * partition takes about 200 bytes.
+ */
 const partitionsPerSlot = 250;
 export const minSessionPartitions = 250_000;
 

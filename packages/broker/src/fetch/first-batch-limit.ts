@@ -1,9 +1,15 @@
-/** The console and the gateway fetch large batches one at a time, and first ask only for their size (`LargeBatches`). */
+/**
+ * Limits the size of a fetch's first batch for the console and the HTTP gateway. They fetch large batches one at a time, so they
+ * first ask only for such a batch's size (`LargeBatches`).
+ */
 import { maxDirectBatchBytes } from '@jackdaw/http';
 import { linkListenerName } from '@jackdaw/metadata';
 import type { Connection } from '../net/connection.ts';
 
-/** Brokers before 0.4.0 expect every first batch whole. */
+/**
+ * Matches the client software of consoles and gateways that accept a size in place of a large first batch. Releases before 0.4.0
+ * expect the whole batch.
+ */
 const sizeAwareSoftware = /^jackdaw (?!0\.[0-3]\.)/;
 
 /** Returns the size above which only the prefix of a fetch's first batch is sent, or undefined if there is no such limit. */

@@ -67,7 +67,7 @@ export class TimestampSearches {
       const isUnreadable = error instanceof CorruptCompressedError || error instanceof CorruptRecordError;
       if (!isUnreadable && !(error instanceof DecompressedTooLargeError)) throw error;
     }
-    // A consumer that starts at the batch's first offset misses nothing.
+    // The batch cannot be searched, so return its first offset. A consumer that starts there misses nothing.
     return first;
   }
 }

@@ -11,7 +11,10 @@ export interface PlannedRead {
   readonly connection: WaitingClient & { readonly isClosed: boolean };
   readonly requestedBytes: number;
   readonly partitions: Iterable<{ readonly topic?: string; readonly topicId: string }>;
-  /** The size of the first batch to reserve for, if the topics allow more. Set it only if `read` can report a larger one. */
+  /**
+   * Reserve memory for a first batch of only this size, even if the topics allow larger ones. Set it only if the `read` callback
+   * can report that it needs more.
+   */
   readonly expectedBatchBytes?: number;
 }
 

@@ -26,7 +26,7 @@ export interface GroupPositions {
 
 export interface TopicPositions {
   readonly topic: string;
-  /** By partition. `committed` is null while the first commit is being written. */
+  /** The group's offsets by partition. `committed` is null while the partition's first commit is being written. */
   readonly offsets: ReadonlyMap<number, { readonly committed: { readonly offset: number } | null }>;
   /** True if the group consumes the whole topic, so partitions without a committed offset count as unread. */
   readonly isWhole: boolean;

@@ -12,7 +12,10 @@ const noRacks: ReadonlySet<string> = new Set();
 export class GroupTopics implements TopicResolver {
   readonly #image: () => MetadataImage;
   readonly #clock: Pick<Clock, 'wallMs'>;
-  /** When this broker last saw each topic's mirror state change. For a writable topic, that is no earlier than its promotion. */
+  /**
+   * When this broker last saw each topic's mirror state change. For a former mirror, that is no earlier than its promotion to a
+   * writable topic.
+   */
   readonly #mirrorChangedMs = new Map<string, number>();
   #version = 0;
 
@@ -32,7 +35,10 @@ export class GroupTopics implements TopicResolver {
     for (const { name } of delta.deletedTopics.values()) this.#mirrorChangedMs.delete(name);
   }
 
-  /** A mirrored topic's groups are active in another cluster, so their offsets start to age only when it is promoted. */
+  /**
+   * Returns the earliest time from which the retention of a topic's committed offsets counts. A mirrored topic's groups are
+   * active in another cluster, so their offsets start to age only when the topic is promoted.
+   */
   retentionStartMs(name: string): number {
     if (this.#image().mirrors.copyOf(name) !== null) return Infinity;
     return this.#mirrorChangedMs.get(name) ?? -Infinity;

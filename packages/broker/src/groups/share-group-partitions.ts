@@ -44,7 +44,7 @@ export function* uninitializedSharePartitions(
 ): Generator<ShareGroupPartition & { readonly groupId: string }> {
   for (const shard of groups.shards()) {
     for (const { groupId, protocolType, members } of shard.groups()) {
-      // Members initialize a partition with their next heartbeat.
+      // Skip groups with members, because their next heartbeat initializes any missing partition.
       if (protocolType !== 'share' || members.size > 0) continue;
       for (const one of shareGroupPartitions(groups, shard, groupId, image) ?? []) {
         if (!one.isInitialized) yield { ...one, groupId };

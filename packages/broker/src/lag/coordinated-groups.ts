@@ -50,7 +50,7 @@ export async function coordinatedGroups(
     room -= positions.length;
     groups.push({ id, isShare, hasMembers: members > 0, hasKnownTopics, positions });
   }
-  // Empty groups do not count as usage, because they yield their room.
+  // Report only the partitions of groups with members as the pool's usage, because empty groups give way when room is needed.
   if (only === undefined) broker.limits.ledgerOf('lagPartitions').set(noOwner, activePartitions);
   return groups;
 }
@@ -105,7 +105,9 @@ function sharePositions(
 /** An offset that is beyond the end of every log. */
 const logEnd = Number.MAX_SAFE_INTEGER;
 
-/** A share partition's position before the first fetch. With `by_duration` it is unknown. */
+/**
+ * A share partition's position before the group's first fetch, by `share.auto.offset.reset`. With `by_duration` it is unknown.
+ */
 const initialOffsets: ReadonlyMap<string, number> = new Map([
   ['earliest', -1],
   ['latest', logEnd],

@@ -26,7 +26,10 @@ export interface LagBroker extends MeasuringBroker {
 /** The timeout of a request to another broker. The partitions that it covers then have an unknown lag. */
 export const peerTimeoutMs = 3_000;
 
-/** The most groups that are measured, and the most histories of each kind. Each costs about as much as four partitions. */
+/**
+ * The maximum number of groups whose lag is measured, and of histories in each table. One of either costs about as much as four
+ * partitions of the `lagPartitions` limit.
+ */
 export function maxTrackedOf({ limits }: Pick<LagBroker, 'limits'>): number {
   return Math.ceil(limits.valueOf('lagPartitions') / 4);
 }

@@ -18,16 +18,25 @@ import { TrackedGroup } from './tracked-group.ts';
 import { TrafficHistory } from './traffic-history.ts';
 
 const usualIntervalMs = 10_000;
-/** A sample visits every replica and every partition of a group. With more of them, the longer interval limits the CPU time. */
+/**
+ * Above this many partitions, lag is sampled at `longIntervalMs` to limit CPU time. A sample visits every replica and every
+ * partition of every group.
+ */
 const manyPartitions = 5_000;
 const longIntervalMs = 30_000;
 /** A measurement of all groups reads this many timestamps from disk for each second of the interval. */
 const maxDiskReadsPerSecond = 10;
 /** The most timestamps that are read from disk to measure a single group. */
 const maxGroupDiskReads = 1_000;
-/** Each measurement holds all partitions of its group in memory, so further requests wait. */
+/**
+ * The most single-group measurements that run at once. Each holds all partitions of its group in memory, so further requests
+ * wait.
+ */
 const maxConcurrentMeasurements = 4;
-/** Requests reuse a measurement of all groups for this long per partition, so that they cannot keep the broker busy. */
+/**
+ * Requests reuse the last measurement of all groups for this many milliseconds per measured partition, so that frequent requests
+ * cannot keep the broker busy.
+ */
 const reuseMsPerPartition = 1;
 /** How long a request waits for a new measurement of all groups before it gets the previous one. */
 const maxRefreshWaitMs = 800;
@@ -102,7 +111,8 @@ export class LagService implements BrokerFeature {
   /** Resolves when `groups` is up to date, or after a timeout. */
   async refresh(): Promise<void> {
     const { clock, timers, onError } = this.broker;
-    // A sample that is past its measurement resets the counts that the next measurement would carry over.
+    // Do not measure while a periodic sample is writing the history. That step resets the counts of consumed records, which a new
+    // measurement would carry over.
     if (clock.monotonicMs() < this.#freshUntilMs || (this.#isSampling && this.#measuring === null)) return;
     await new Promise<void>((resolve) => {
       const timer = timers.setTimer(maxRefreshWaitMs, resolve);

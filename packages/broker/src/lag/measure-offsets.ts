@@ -64,7 +64,10 @@ export async function measureOffsets(
   return { results };
 }
 
-/** The result may be an aborted record or a marker, which is close enough for an offset that is this far behind. */
+/**
+ * Finds the first tiered record from `fromOffset`. It may be an aborted record or a transaction marker, which is accurate enough
+ * for the lag of a group that is this far behind.
+ */
 async function firstRemoteRecord(partition: LeaderReplica, fromOffset: number, isTimedOut: () => boolean): Promise<FirstRecord> {
   if (isTimedOut()) return { kind: 'unread' };
   const found = await searchRemote(

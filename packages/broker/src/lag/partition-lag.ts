@@ -6,7 +6,7 @@ import { ageOfRecord } from '@jackdaw/client';
 import { ErrorCode, unreadTimestamps } from '@jackdaw/protocol';
 import type { MeasuredOffset } from './measure-offsets.ts';
 
-/** Where a group stands in a partition. */
+/** A group's position in one partition. */
 export interface Position {
   readonly topic: string;
   readonly partition: number;
@@ -37,9 +37,15 @@ export class PartitionLag implements Position {
   readAtMs = 0;
   /** Whether the timestamp is missing or out of date, and can be found only on disk. */
   needsDiskRead = false;
-  /** Whether a mirror sets the offset. It copies offsets later than deletions, so the group only seems to have missed records. */
+  /**
+   * Whether a mirror copies this offset from its source cluster. A mirror copies offsets later than deletions, so an offset below
+   * the log start offset then does not mean that the group has missed records.
+   */
   isCopied = false;
-  /** The leader's report is copied into these fields, which saves an object for each partition. */
+  /**
+   * Whether the partition leader has reported the fields below. They are copied from its report, which saves an object per
+   * partition.
+   */
   #isReported = false;
   #startOffset = 0;
   #endOffset = 0;
@@ -61,7 +67,7 @@ export class PartitionLag implements Position {
     const progress = offset + finished - previous.offset - previous.finished;
     this.consumed = previous.consumed + (progress > 0 && previous.offset >= 0 ? progress : 0);
     if (progress === 0) this.#stalledSinceMs = previous.#stalledSinceMs;
-    // After an offset reset to an earlier record, the old timestamp would understate the lag.
+    // If the group's offset was reset to an earlier record, do not reuse the previous timestamp, which would understate the lag.
     if (offset < previous.offset) return;
     this.#timestampMs = previous.#timestampMs;
     this.#searchedOffset = previous.#searchedOffset;
@@ -81,7 +87,8 @@ export class PartitionLag implements Position {
     if (measured.timestampMs === unreadTimestamps.notInMemory) {
       const isCurrent = this.#searchedOffset === searchedOffset(this.#timestampMs);
       this.needsDiskRead = !isCurrent || nowMs - this.readAtMs > maxTimestampAgeMs;
-      // Until the next read, an earlier record's timestamp is an upper bound of the lag. "No record" would hide it.
+      // An outdated timestamp is kept until the next disk read, because it gives an upper bound of the lag. An outdated "no
+      // record" would hide the lag, so it becomes "missing".
       if (!isCurrent && this.#timestampMs === unreadTimestamps.noRecord) {
         this.#timestampMs = unreadTimestamps.missing;
         this.#searchedOffset = -1;
@@ -101,7 +108,8 @@ export class PartitionLag implements Position {
     const [startOffset, endOffset] = [this.#startOffset, this.#endOffset];
     const position = this.offset + this.finished;
     const lagRecords = Math.max(0, endOffset - (isShare || this.offset < 0 ? Math.max(startOffset, position) : position));
-    // A share group's finished records may lie after the deleted ones, but the record at its start offset is unfinished.
+    // A group whose offset is below the log start offset has missed at least one record. That also holds for a share group with
+    // finished records after that offset, because the record at its start offset is always unfinished.
     const hasMissedRecords = !this.isCopied && this.offset >= 0 && this.offset < startOffset;
     const deletedRecords = hasMissedRecords ? Math.max(1, startOffset - position) : 0;
     const offsetsBeyondEnd = isShare ? 0 : Math.max(0, this.offset - endOffset);
@@ -165,7 +173,10 @@ export function addLag(a: Lag, b: Lag): Lag {
   };
 }
 
-/** If one operand is unknown, returns the other as a lower bound, unless that is zero. */
+/**
+ * Returns `combined`, a sum or maximum of `a` and `b`. If one of them is unknown (NaN), returns the other as a lower bound, or
+ * NaN if that is zero.
+ */
 function knownOr(combined: number, a: number, b: number): number {
   if (!Number.isNaN(combined)) return combined;
   return a > 0 ? a : b > 0 ? b : Number.NaN;

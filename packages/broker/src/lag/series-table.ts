@@ -20,7 +20,7 @@ export interface SeriesPoint {
 interface Tier {
   readonly stepMs: number;
   readonly firstSlot: number;
-  /** Includes the current step, which is incomplete. */
+  /** The number of steps that are kept, including the current, incomplete one. */
   readonly slots: number;
 }
 

@@ -23,7 +23,7 @@ export class TrafficHistory {
   /** The broker's replicas at the last sample. */
   replicaCount = 0;
   readonly #broker: LagBroker;
-  /** While it is full, further topics have no history. */
+  /** The history of each topic. While the table is full, further topics have no history. */
   readonly #topicTable = new SeriesTable(['mean', 'mean', 'last'], () => maxTrackedOf(this.#broker));
   readonly #brokerTable = new SeriesTable(['mean', 'mean', 'last', 'last', 'last'], () => 1);
   readonly #brokerSeries = this.#brokerTable.allocate() ?? 0;
@@ -69,7 +69,7 @@ export class TrafficHistory {
       const sizeBytes = replica.size?.sizeBytes ?? 0;
       totalBytes += sizeBytes;
       const isLeader = replica.leader !== null;
-      // Consumers can fetch from followers.
+      // Count a follower replica too if its topic has sent data from this broker, because consumers can fetch from followers.
       if (!isLeader && traffic.seenOf(replica.topicName).bytesOut === 0) continue;
       const topic = this.#topics.get(replica.topicId) ?? this.#addTopic(replica);
       if (topic !== null && isLeader) topic.sizeBytes += sizeBytes;
@@ -93,7 +93,7 @@ export class TrafficHistory {
       if (++count % itemsPerClockCheck === 0 && slices.isOver) await new Promise<void>(slices.next);
       if (omittedAtMs < oldestMs || !image().topicsById.has(topicId)) this.#omittedAtMs.delete(topicId);
     }
-    // The total is one more pass over all topics, so it gets a new slice.
+    // Computing the broker's total takes another pass over all topics, so start a new time slice.
     await new Promise<void>(slices.next);
     this.#brokerTable.beginSample(clock.wallMs());
     const rates = advance(this.#total, traffic.total(), seconds);
@@ -106,7 +106,7 @@ export class TrafficHistory {
       this.#omittedAtMs.set(topicId, this.#broker.clock.wallMs());
       return null;
     }
-    // The counters of an omitted topic at the last sample are unknown, and so are its first rates.
+    // If the topic was left out of the last sample, its counters at that time are unknown (NaN), and so are its first rates.
     const counted = this.#omittedAtMs.has(topicId) ? Number.NaN : 0;
     const topic = { series, bytesIn: counted, bytesOut: counted, sizeBytes: 0 };
     this.#topics.set(topicId, topic);

@@ -7,7 +7,10 @@ import { createHash } from 'node:crypto';
 const maxIdLength = 256;
 const hashLength = 16;
 
-/** Like `groupLabel`, for an id that is kept. The result is a copy, because a slice would keep the whole id in memory. */
+/**
+ * Like `groupLabel`, for a client id whose label is retained. A shortened label is copied, because a string slice would keep the
+ * whole id in memory.
+ */
 export function clientIdLabel(clientId: string): string {
   return clientId.length <= maxIdLength ? clientId : Buffer.from(groupLabel(clientId)).toString();
 }

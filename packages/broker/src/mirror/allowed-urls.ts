@@ -13,7 +13,7 @@ const allowListKey = 'jackdaw.mirror.allowed.urls';
 export function disallowedUrl(url: string, view: ConfigView): ValidationError | null {
   const trimmed = url.trim();
   if (trimmed === '' || view.list(allowListKey).includes(trimmed)) return null;
-  // The user information and the query can hold credentials.
+  // Redact the URL's user information and query in the message, because they can hold credentials.
   const shown = trimmed
     .replace(/\/\/[^/]*@/, '//…@')
     .replace(/\?.*/s, '?…')

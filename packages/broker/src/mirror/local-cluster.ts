@@ -85,7 +85,8 @@ export class LocalCluster implements TargetCluster {
       validateOnly: false,
     };
     const { topics: results } = await controller.call(controllerApis.createTopics, request, timeoutMs);
-    // If the topic exists, another broker may have created it. Otherwise the next round reports the conflict.
+    // TOPIC_ALREADY_EXISTS is no failure, because another broker may have created the topic for this mirror. If it is an
+    // unrelated topic, the mirror's next sync reports the conflict.
     const failed = results.filter(({ errorCode }) => errorCode !== 0 && errorCode !== ErrorCode.TOPIC_ALREADY_EXISTS);
     return new Map(failed.map(({ name, errorCode, errorMessage }) => [name, errorMessage ?? errorName(errorCode)]));
   }
@@ -94,7 +95,7 @@ export class LocalCluster implements TargetCluster {
     const request = { topics: [{ name, count, assignments: null }], timeoutMs, validateOnly: false };
     const { results } = await this.#broker.controller.call(controllerApis.createPartitions, request, timeoutMs);
     const [result] = results;
-    // Another broker may have added them.
+    // INVALID_PARTITIONS is no failure, because another broker may already have added the partitions.
     if (result !== undefined && result.errorCode !== 0 && result.errorCode !== ErrorCode.INVALID_PARTITIONS) {
       throw failure(`failed to increase topic ${name} to ${count} partitions`, result);
     }

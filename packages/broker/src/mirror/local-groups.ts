@@ -13,7 +13,7 @@ import type { MirroringBroker } from './mirroring-broker.ts';
 
 const timeoutMs = 30_000;
 
-/** Errors that mean the group has members here. Its offsets are then its own. */
+/** Errors that mean the group has members in this cluster. The mirror then leaves its offsets alone. */
 const activeGroupErrors: ReadonlySet<number> = new Set([
   ErrorCode.UNKNOWN_MEMBER_ID,
   ErrorCode.ILLEGAL_GENERATION,

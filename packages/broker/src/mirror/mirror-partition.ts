@@ -43,11 +43,14 @@ export class MirrorPartition implements CopiedPartition {
   readonly #options: MirrorPartitionOptions;
   /** The log end offset after the final marker that ends the mirroring, or null while mirroring continues. */
   #finishedAt: number | null = null;
-  /** The offset of the first closing marker, which an earlier leader may have written. Null if there is none. */
+  /**
+   * The offset of the first of the markers that end the mirroring, which an earlier leader may have written. Null if there is
+   * none.
+   */
   #markersStart: number | null = null;
-  /** Whether this leader has looked for such markers at the end of the log. */
+  /** Whether this leader has checked the end of the log for the markers that end the mirroring. */
   #hasReadEnd = false;
-  /** Marks this topic's closing markers. The abort markers carry it as their coordinator epoch. */
+  /** Identifies the markers that end this topic's mirroring. The abort markers among them carry it as their coordinator epoch. */
   readonly #markerTag: number;
 
   constructor(options: MirrorPartitionOptions) {
@@ -59,7 +62,8 @@ export class MirrorPartition implements CopiedPartition {
     this.sourceTopic = settings?.sourceTopic ?? topicName;
     this.sourceTopicId = settings?.sourceTopicId ?? '';
     this.createdAtMs = settings?.createdAtMs ?? -1;
-    // The source may itself be a former mirror with such markers, so tag this topic's with a number derived from its id.
+    // Derive the tag from the topic id. The source may itself be a former mirror, whose copied end markers must not be taken for
+    // this topic's.
     this.#markerTag = Buffer.from(options.replica.topicId, 'base64url').readUInt32BE(0) % 2 ** 31;
   }
 
@@ -85,7 +89,9 @@ export class MirrorPartition implements CopiedPartition {
     return this.#options.config().isCompacting;
   }
 
-  /** Says why the copy may lack records, if it was compacted under a policy that the source has dropped. */
+  /**
+   * A warning that the copy may lack records, if it was compacted and the source has since turned compaction off. Otherwise null.
+   */
   get compactionProblem(): string | null {
     const { mirrored, isCompacting } = this.#options.config();
     if (mirrored?.wasCompacted !== true || isCompacting || this.logStartOffset === this.logEndOffset) return null;
@@ -192,7 +198,8 @@ export class MirrorPartition implements CopiedPartition {
 
   #endMarker(): Uint8Array {
     const { hasEndRecord, wallMs } = this.#options;
-    // A 0.3.0 broker resets its producers only for a commit marker with the reserved producer id.
+    // While 0.3.0 brokers may exist, write the end marker as a commit marker with the reserved producer id. That is the only form
+    // for which they reset their producer state.
     if (!hasEndRecord()) return this.#txnMarker({ producerId: everyProducerId, producerEpoch: 0, isCommit: true }, 0);
     const { leaderEpoch, logEndOffset: baseOffset } = this;
     return encodeMirrorEnd({ producerId: everyProducerId, tag: this.#markerTag, timestamp: wallMs(), leaderEpoch, baseOffset });

@@ -185,7 +185,8 @@ export class MirrorService implements BrokerFeature {
     const mirror: Mirror = { definition, connectionProblem, copier: this.#newCopier(name), metadataCopier: null };
     this.#mirrors.set(name, mirror);
     this.#chooseMetadataCopier(mirror);
-    // The topics may be older than the mirror, or the mirror may have been replaced to reconnect.
+    // Refresh the copy tasks of the mirror's existing topics. They may predate the mirror, or the mirror may have been replaced
+    // to reconnect.
     for (const topic of image().mirrors.topicsOf(name)) {
       for (const replica of replicas.ofTopic(topic.name)) this.leaderTasks.refresh(replica);
     }

@@ -23,7 +23,10 @@ export interface PoolClient {
 }
 
 export interface Reservation {
-  /** Sets the reserved amount. If that is not available, keeps at most `inUse`, waits, and returns false. */
+  /**
+   * Sets the reserved amount and returns true. If that much is not available, shrinks the reservation to at most `inUse`, queues
+   * the request, and returns false.
+   */
   resize(amount: number, inUse?: number): boolean;
   /** Ends the reservation and any wait. Idempotent. */
   release(): void;
@@ -33,7 +36,7 @@ export interface BackpressurePoolOptions {
   readonly ledger: Ledger;
   /** Names the limit and its key in the reason for closing a connection. */
   readonly description: string;
-  /** Beyond this, the newest waiting connection of the user with the most waiting connections is closed. */
+  /** The maximum number of waiting connections. Beyond it, the user with the most has their newest waiting connection closed. */
   readonly maxWaiting?: () => number;
   readonly clock: Clock;
   readonly scheduler: Scheduler;
@@ -48,7 +51,7 @@ interface Entry {
   waitingSinceMs: number;
 }
 
-/** Ordinary bursts end sooner than this, so they close no connection. */
+/** How long a connection waits before it may reclaim memory by closing other users' connections. Ordinary bursts end sooner. */
 const reclaimAfterMs = 500;
 
 export class BackpressurePool {
@@ -56,7 +59,7 @@ export class BackpressurePool {
   readonly #budget: FairBudget;
   readonly #quota: Quota;
   readonly #entries = new Set<Entry>();
-  /** Oldest first. */
+  /** The reservations that are waiting for memory, oldest first. */
   readonly #waiting = new Set<Entry>();
   #timer: Timer | null = null;
   #isGrantPlanned = false;
@@ -99,7 +102,7 @@ export class BackpressurePool {
 
   #resize(entry: Entry, amount: number, inUse: number): boolean {
     if (entry.owner !== entry.client.owner) {
-      // The connection has authenticated since the last call.
+      // The connection has authenticated since the last call, so move its reservation to the new owner.
       entry.lease.release();
       entry.owner = entry.client.owner;
       entry.lease = this.#lease(entry.client);
@@ -110,7 +113,8 @@ export class BackpressurePool {
       this.#shrinkTo(entry, amount);
       return true;
     }
-    // Two connections that each kept more than they use could wait for each other forever.
+    // Give back unused memory before waiting. Two connections that each kept more than they use could wait for each other
+    // forever.
     this.#shrinkTo(entry, inUse);
     if (!this.#waiting.has(entry)) this.#startWaiting(entry);
     return false;
@@ -118,7 +122,7 @@ export class BackpressurePool {
 
   #tryGrow({ lease, owner, requestedBytes }: Entry, mayReclaim: boolean): boolean {
     const missing = requestedBytes - lease.amount;
-    // A request that is larger than the pool gets it for itself.
+    // If no other connection holds memory, grant the request even if it is larger than the whole pool.
     if (this.#budget.used > lease.amount && !this.#quota.allows(owner, missing)) return mayReclaim && lease.tryGrow(missing);
     lease.overdraw(missing);
     return true;

@@ -21,7 +21,10 @@ import type { SocketNetwork } from '../platform/socket-network.ts';
 const maxOpenRequestsPerConnection = 64;
 /** A connection starts no request while this many response bytes are unsent. Must be at least the socket's high-water mark. */
 const maxUnreadResponseBytes = 64 * 1024;
-/** About this much has been read from a connection that waits for request memory. Together they may hold as much as the pool. */
+/**
+ * The approximate number of bytes already read from a connection that waits for request memory. It limits the number of waiting
+ * connections, so that together they hold at most as much as the pool.
+ */
 const bytesPerWaitingConnection = 100 * 1024;
 const minWaitingConnections = 1_000;
 

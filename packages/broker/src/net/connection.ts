@@ -77,7 +77,7 @@ const stalledRequestMs = 5_000;
 const longRequestBytes = 128 * 1024;
 /** Once this many request bytes are queued, the socket is paused until earlier requests complete. */
 const maxWaitingBytes = 256 * 1024;
-/** The same for queued socket reads, each of which costs a few hundred bytes however small it is. */
+/** Once this many socket reads are queued, the socket is paused too. Each read costs a few hundred bytes, however small it is. */
 const maxWaitingChunks = 128;
 /** How many queued requests other than Produce still run after their client has disconnected. */
 const maxAbandonedRequests = 8;
@@ -91,7 +91,7 @@ interface Slot {
   readonly mayOverlap: boolean;
   /** The bytes of this response that count against the shared memory until they are written to the socket. */
   countedBytes: number;
-  /** Releases the buffers that the response refers to without filling them. */
+  /** Releases the memory counted for larger buffers that this response keeps alive by referring to a part of them. */
   releaseBuffers?: () => void;
 }
 
@@ -269,7 +269,8 @@ export class Connection {
   }
 
   close(reason: string): void {
-    // A connection that is ending may still hold unread responses, or requests that its client left behind.
+    // Always destroy the socket and clear the queues. Even a connection that is already closing may hold unread responses, or
+    // requests that its client left behind.
     this.#socket.destroy();
     this.#slots.length = 0;
     this.#waiting.clear();
@@ -306,7 +307,7 @@ export class Connection {
   #closeAfterWrites(reason: string): void {
     this.#socket.uncork();
     this.#socket.destroySoon();
-    // The socket no longer counts toward any limit, so a peer that stops reading must not keep it open.
+    // The socket no longer counts toward any limit, so time out a peer that keeps it open by not reading.
     this.#socket.setTimeout(closingGraceMs, () => this.#socket.destroy());
     this.#slots.length = 0;
     this.#waiting.clear();
@@ -328,10 +329,13 @@ export class Connection {
     this.#startWaiting();
   }
 
-  /** Pipelined requests share the event loop with other connections. When this returns false, a later turn continues. */
+  /**
+   * Asks the event-loop scheduler whether this request may start now. If not, returns false, and the connection continues in a
+   * later event-loop turn.
+   */
   #hasTurn(frame: Buffer, mayOverlap: boolean): boolean {
     if (this.#isWaitingForTurn) return false;
-    // A Produce request is cheap to decode, because its records stay opaque.
+    // A large Produce request (the only kind with `mayOverlap`) does not count as long, because its records are not decoded.
     const isLong = !mayOverlap && frame.length >= longRequestBytes;
     this.#isWaitingForTurn = this.#limits.turns?.mayBegin(this.owner, this.#startInTurn, isLong) === false;
     return !this.#isWaitingForTurn;
@@ -459,7 +463,7 @@ export class Connection {
   #count(slot: Slot): void {
     let bytes = 0;
     for (const chunk of slot.chunks) bytes += chunk.length;
-    // Only a response of several chunks refers to records.
+    // Only a response of several chunks can refer to record buffers that it keeps alive.
     const releaseBuffers = slot.chunks.length > 1 ? this.#limits.memory.retained.retain(slot.chunks, this) : null;
     if (releaseBuffers !== null) {
       slot.releaseBuffers = releaseBuffers;
@@ -505,7 +509,8 @@ export class Connection {
 
   #updateReading(): void {
     if (this.#isClosed) return;
-    // A disconnect is noticed only while the socket is being read, so a waiting fetch must not pause it.
+    // Keep reading while there is room, even if a fetch is waiting, because a disconnect is noticed only while the socket is
+    // being read.
     this.#reserveMemory();
     const hasRoom = this.#waiting.bytes < maxWaitingBytes && this.#waiting.chunkCount < maxWaitingChunks;
     const mayRead = hasRoom && !this.#isWaitingForMemory;
@@ -517,7 +522,10 @@ export class Connection {
     } else this.#socket.pause();
   }
 
-  /** Reserves a frame's whole size once it has begun to arrive. Frames that got their memory bit by bit could deadlock. */
+  /**
+   * Reserves memory for a whole frame as soon as it begins to arrive. If connections reserved it bit by bit, their partial frames
+   * could fill the pool and deadlock.
+   */
   #reserveMemory(): void {
     const { requestMemory } = this.#limits;
     if (requestMemory === undefined) return;

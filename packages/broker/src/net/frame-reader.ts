@@ -82,7 +82,7 @@ export class FrameReader {
         return noFrames;
       }
       chunk = this.#chunks.length === 1 ? (this.#chunks[0] as Buffer) : Buffer.concat(this.#chunks, this.#bufferedBytes);
-      // The first chunk may also hold earlier frames, which are still in use.
+      // Free all chunks but the first, which may also hold earlier frames that are still in use.
       if (this.#ownsChunks) for (let index = 1; index < this.#chunks.length; index++) free(this.#chunks[index] as Buffer);
       this.#chunks = [];
       this.#bufferedBytes = 0;
@@ -102,7 +102,7 @@ export class FrameReader {
   }
 
   #beginLarge(frameBytes: number): void {
-    // The last chunk may also have the frames that follow.
+    // Leave room for one more socket read, because the frame's last chunk may also contain the frames that follow.
     const large = Buffer.allocUnsafeSlow(frameBytes + socketReadBytes);
     let position = 0;
     for (const chunk of this.#chunks) position += chunk.copy(large, position);
@@ -131,7 +131,10 @@ export class FrameReader {
     return lengthFieldBytes + this.#checkLength(head.readInt32BE(0));
   }
 
-  /** A peer that trickles single bytes must not cost a Buffer object for each of them. */
+  /**
+   * Concatenates the buffered chunks if there are many tiny ones, so that a peer that trickles single bytes does not cost a
+   * Buffer object for each.
+   */
   #joinSmallChunks(): void {
     if (this.#chunks.length < maxSmallChunks || this.#bufferedBytes >= this.#chunks.length * smallChunkBytes) return;
     this.#chunks = [Buffer.concat(this.#chunks, this.#bufferedBytes)];
@@ -145,8 +148,9 @@ export class FrameReader {
 }
 
 /**
- * Frees a chunk's memory now. Otherwise every request would be garbage twice, as chunks and as a frame, and the more frequent
- * minor collections would promote live frames, which only full collections free. Node.js 20 lacks `transfer`.
+ * Frees a chunk's memory immediately. Otherwise every request would become garbage twice, as chunks and as a frame. The resulting
+ * extra minor collections would promote live frames to the old generation, where only a full collection frees them. Does nothing
+ * on Node.js 20, which lacks `transfer`.
  */
 function free(chunk: Buffer): void {
   const buffer: ArrayBufferLike & { transfer?: (byteLength: number) => unknown } = chunk.buffer;

@@ -39,7 +39,7 @@ export class HttpConnections {
     return true;
   }
 
-  /** Moves the connection to the share of an authenticated user. */
+  /** Counts the connection toward an authenticated user's share of the port, instead of its previous owner's. */
   assign(socket: Socket, owner: string): void {
     const key = keyOf(socket);
     const slot = this.#slots.get(key);

@@ -2,8 +2,8 @@
  * Starts the requests of an HTTP port, one at a time on each connection.
  *
  * Node starts pipelined requests at once, without a limit, and emits no `close` for their responses if the client disconnects
- * before their turn. Whatever their handlers held would leak, so they start only when the earlier responses are complete. The
- * requests that wait are limited for the whole port.
+ * while they are still queued. Whatever their handlers held would leak, so a request starts only when the earlier responses are
+ * complete. The number of waiting requests is limited for the whole port.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { FairBudget, limitTable } from '@jackdaw/base';
@@ -24,7 +24,7 @@ export class HttpPipelining {
       socket.destroy();
       return;
     }
-    // Node destroys a connection's pending requests when it closes.
+    // This also releases the slot after a disconnect, because Node then destroys the connection's pending requests.
     request.once('close', () => slot.release());
     response.once('socket', () => {
       slot.release();

@@ -32,11 +32,13 @@ export function newHttpServer(tls: HttpTls | null, options: HttpOptions, handle:
         toOriginForm(request);
         respond(request, response);
       };
-      // Applications schedule their work by user, but rejected requests never get that far.
+      // Schedule the start of each request by client address. Applications schedule their work by user, but that does not cover
+      // requests that are rejected before the user is known.
       const owner = `requests from ${addressOf(request.socket)}`;
       pipelining.admit(request, response, () => systemTurns.enqueue('step', { owner, run: start }));
     };
-  // By default, Node itself rejects a missing Host or an unknown Expect header, and such requests would bypass the limit.
+  // Handle a missing Host and an unknown Expect header here. By default Node rejects such requests itself, which would bypass the
+  // limit on pipelined requests.
   const server = newServer(tls, { ...options, requireHostHeader: false }, inTurn(handle));
   server.on(
     'checkExpectation',

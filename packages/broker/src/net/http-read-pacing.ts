@@ -9,9 +9,15 @@ import { systemClock } from '../time/system-clock.ts';
 import { systemTurns } from '../time/system-scheduler.ts';
 import { addressOf } from './http-connections.ts';
 
-/** The parser cannot be stopped within a slice, not even by destroying the socket. */
+/**
+ * The most input lines that the HTTP parser gets at once. It cannot be interrupted within them, not even by destroying the
+ * socket.
+ */
 const linesPerSlice = 128;
-/** A request buffers this much of a body that its handler is not reading. Each chunk is an object, and may hold only one byte. */
+/**
+ * A request buffers this many bytes of a body that its handler is not reading. The limit is low because each chunk is an object,
+ * and may hold only one byte.
+ */
 const unreadBodyBytes = 256;
 const lineFeed = 0x0a;
 
@@ -19,7 +25,10 @@ const lineFeed = 0x0a;
 export function paceReads(socket: Socket): void {
   const parsers = socket.listeners('data') as ((slice: Buffer) => void)[];
   const owner = `input from ${addressOf(socket)}`;
-  /** A connection that has waited parses one slice even if the turn is over by then. */
+  /**
+   * `resumed` means that the connection has just waited for the event loop. It then parses one slice even if the turn's deadline
+   * has passed.
+   */
   let state: 'reading' | 'waiting' | 'resumed' = 'reading';
   const resume = (): void => {
     state = 'resumed';
@@ -30,7 +39,8 @@ export function paceReads(socket: Socket): void {
   Object.defineProperty(socket, 'readableHighWaterMark', { value: unreadBodyBytes });
   socket.on('data', (data: Buffer) => {
     let rest = data;
-    // The HTTP server resumes a socket whenever a handler reads, even if the socket is waiting here.
+    // Check `state` as well as `isPaused()`, because the HTTP server resumes a socket whenever a handler reads, even while it is
+    // waiting for the event loop.
     while (rest.length > 0 && state !== 'waiting' && !socket.isPaused() && !socket.destroyed) {
       const nowMs = systemClock.monotonicMs();
       if (state === 'reading' && nowMs >= systemTurns.deadlineAt(nowMs)) {

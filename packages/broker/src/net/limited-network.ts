@@ -11,7 +11,10 @@ import { clientHost, RateMeter, type MeterWindows } from '@jackdaw/metadata';
 import type { ClientSocket, SocketNetwork } from '../platform/socket-network.ts';
 
 export interface ConnectionQuotas {
-  /** The pool of `max.connections`, by address. An exempt listener has a limit of the same size to itself. */
+  /**
+   * Counts connections by address against `max.connections`. An exempt listener is counted separately, against a limit of the
+   * same size.
+   */
   readonly connections: Ledger;
   /** `max.connections.per.ip`, with its overrides. */
   readonly maxConnectionsOf: (address: string) => number;
@@ -88,7 +91,7 @@ interface ListenerState {
 
 class ConnectionLimiter {
   readonly #options: LimitedNetworkOptions;
-  /** Includes exempt listeners. */
+  /** The number of connections from each address, including those on listeners that are exempt from `max.connections`. */
   readonly #perAddress = new Ledger(Number.POSITIVE_INFINITY);
   readonly #all: RateMeter;
   readonly #meters = new Map<string, RateMeter>();

@@ -16,11 +16,14 @@ import { RetainedBuffers } from './retained-buffers.ts';
 const stalledReaderMs = 5_000;
 const checkIntervalMs = 100;
 /**
- * Responses below a mebibyte are built without waiting, so thousands of connections could hold any amount. Beyond this factor and
- * one batch, connections are closed without a delay.
+ * Once response memory exceeds its capacity by this factor plus one batch, connections are closed immediately. Responses below a
+ * mebibyte are built without waiting for memory, so thousands of connections could otherwise hold any amount.
  */
 const overdraftFactor = 1.25;
-/** Larger responses are counted apart from a user's others, so that they do not keep the user's ordinary fetches waiting. */
+/**
+ * A response above this fraction of the capacity is counted separately from its user's other responses, so that it does not keep
+ * that user's ordinary fetches waiting.
+ */
 const largeResponseShare = 1 / 32;
 /** How long a fetch may go on reading while other requests wait for memory. */
 const contendedGrantMs = 100;
@@ -45,7 +48,7 @@ export interface Grant {
 }
 
 interface Waiter {
-  /** The least that the request will count, or null if the size of its response is unknown. */
+  /** The minimum memory that the waiting request needs, or null if the size of its response is unknown. */
   readonly neededBytes: number | null;
   readonly resume: () => void;
 }
@@ -63,7 +66,7 @@ type Loop = Pick<Platform, 'clock' | 'scheduler' | 'sendProgress'>;
 export class ResponseMemory {
   /** Pooled buffers that hold data from disk until it is written to a socket. */
   readonly buffers = new ReadBuffers();
-  /** Counts the rest of the buffers that unread responses refer to. */
+  /** Counts the additional memory that unread responses keep alive by referring to parts of larger buffers. */
   readonly retained: RetainedBuffers = new RetainedBuffers(this);
   readonly #loop: Loop;
   readonly #quota: Quota;
@@ -72,7 +75,10 @@ export class ResponseMemory {
   readonly #maxBatchBytes: () => number;
   readonly #backlogs = new Map<PoolClient, Backlog>();
   readonly #waiting = new RoundRobinQueue<string, Waiter>();
-  /** A request without a grant has resumed in this turn. No other resumes until it has had time to add its response. */
+  /**
+   * True if a request has resumed in this event-loop turn and its response is not counted yet. No other request resumes until it
+   * has had time to add that response.
+   */
   #hasUncountedWork = false;
   #isCheckPlanned = false;
   #isResumePlanned = false;
@@ -89,7 +95,10 @@ export class ResponseMemory {
     return this.#ledger.used;
   }
 
-  /** An empty pool is never full, so that no size stops all consumers. */
+  /**
+   * Whether requests with large responses must wait. An empty pool never counts as full, so that even a tiny capacity cannot stop
+   * all consumers.
+   */
   get isFull(): boolean {
     return this.#ledger.used > 0 && this.#ledger.free <= 0;
   }
@@ -193,8 +202,9 @@ export class ResponseMemory {
   }
 
   /**
-   * Picks the user who holds the least. Every second pick also counts what the user needs, so that ordinary fetches do not queue
-   * behind many users of huge batches. The other picks keep those users from starving.
+   * Picks the user whose waiting request resumes next: the one who holds the least memory. Every second pick adds the memory that
+   * the request needs, so that ordinary fetches do not queue behind many users of huge batches. The picks that ignore it keep
+   * those users from starving.
    */
   #nextAccount(): string | null {
     if (this.#hasUncountedWork) return null;
@@ -226,7 +236,7 @@ export class ResponseMemory {
     }
     if (this.#waiting.size > 0) this.#closeStalled();
     this.#isCheckPlanned = false;
-    // The capacity may have grown.
+    // Try to resume waiting requests, because the pool's capacity may have grown.
     this.#planResume();
     this.#planCheck();
   }

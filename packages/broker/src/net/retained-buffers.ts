@@ -18,7 +18,10 @@ interface Holder {
   readonly client: PoolClient;
 }
 
-/** The encoder copies smaller fields, so a response refers to no smaller buffer of records. */
+/**
+ * Buffers up to this size are not tracked. The encoder copies fields that small, so a response never refers to such a buffer of
+ * records.
+ */
 const maxUntrackedBytes = 16 * 1024;
 
 export class RetainedBuffers {

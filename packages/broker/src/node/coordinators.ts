@@ -37,7 +37,6 @@ export interface CoordinatorsOptions {
   readonly nextProducerId: () => Promise<number>;
   /** Creates an internal topic. Resolves when it is usable, or after a short timeout. */
   readonly createTopic: (name: string) => Promise<void>;
-  /** Called when a batch fails its CRC check. */
 }
 
 export class Coordinators implements Coordinator {

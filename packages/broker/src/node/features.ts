@@ -46,7 +46,7 @@ export interface FeatureDependencies extends Pick<
   readonly coordinators: Coordinators;
   /** The queue that lets only one large batch be decompressed at a time. */
   readonly largeBatches: FairTaskQueue;
-  /** It is created after the features, so call this only once the broker runs. */
+  /** Returns the broker's response memory. That is created after the features, so call this only once the broker is running. */
   readonly responseMemory: TieringBroker['responseMemory'];
   readonly timestampSearches: () => BrokerServices['timestampSearches'];
   readonly patterns: TelemetryBroker['patterns'];

@@ -10,8 +10,8 @@ import { registrationOf } from '../quorum/registration.ts';
 import type { NodeEnvironment } from './environment.ts';
 
 /**
- * For this many session timeouts after its registration, a restarted broker asks for its logs to be compared before it is
- * elected. By then each of its replicas has been elected, or has followed a live leader.
+ * For this many session timeouts after its registration, a restarted broker asks the controller to compare its logs with other
+ * replicas before electing it. After that time, each of its replicas has been elected or has followed a live leader.
  */
 const recoverySessions = 4;
 
@@ -28,8 +28,8 @@ export class LocalRegistration {
     this.#environment = environment;
     this.#logManager = logManager;
     this.#previous = previousRun(environment.platform.fs, logManager);
-    // In page-cache mode every crash may lose records. Waiting for all replicas would then block recovery from any second
-    // failure.
+    // An unverified previous run counts as possible record loss only in fsync mode. In page-cache mode every crash may lose
+    // records, and waiting to compare all replicas would block recovery from any second failure.
     const isUnverified = this.#previous.brokerEpoch < 0 && this.#previous.incarnationIds.length === 0;
     const isNew = logManager.directories.every((directory) => directory.isNew);
     const isDamaged = logManager.damagedLogs > 0 || [...logManager.logs()].some(({ upkeep }) => upkeep.hasSalvage);

@@ -48,7 +48,7 @@ export class MetadataPublisher {
     const { replicas, clock } = broker;
     const common = { loop: broker, partitions: () => replicas.partitions() };
     this.#brokersChanged = new PartitionSweep({
-      // Urgent, because producers may be waiting for a replica that is gone.
+      // This sweep is urgent, because producers may be waiting for a replica on a broker that is gone.
       ...common,
       work: 'change of a broker',
       isUrgent: true,
@@ -96,7 +96,7 @@ export class MetadataPublisher {
     }
     for (const topicName of delta.reconfiguredTopics()) {
       broker.topicConfigs.forget(topicName);
-      // The replicas of a deleted topic must not be given the default retention before they are removed.
+      // Skip a deleted topic. Its configs are gone, so its replicas would get the default retention before they are removed.
       if (image.topicByName(topicName) === null) continue;
       for (const replica of broker.replicas.ofTopic(topicName)) broker.replicas.updateConfig(replica);
     }
@@ -124,7 +124,7 @@ export class MetadataPublisher {
     for (const topic of delta.deletedTopics.values()) {
       for (const partition of topic.partitions.keys()) replicas.remove(topic.id, partition, 'deleted');
       traffic.forget(topic.name);
-      // A deletion removes the topic's configs without reporting them as changed.
+      // Forget the configs here, because the delta does not list a deleted topic's configs as changed.
       topicConfigs.forget(topic.name);
     }
     if (delta.deletedTopics.size === 0) return;

@@ -24,7 +24,7 @@ export function guardOrigin({ config, platform, log, events }: NodeEnvironment, 
       } catch (error) {
         log.error(error, 'failed to record that this node was not restored; do not restart it before it has been');
       }
-      // The caller is in the middle of Raft's work, or of a handshake.
+      // Defer the shutdown, because the caller is in the middle of a Raft step or a handshake.
       platform.scheduler.defer(() => events.emit('fatal', new NotRestoredError(config, restoreOptions)));
     },
     onOtherRestore: (otherClusterId, restoreOptions) =>

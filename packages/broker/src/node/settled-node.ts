@@ -44,7 +44,10 @@ export async function settledNode(config: BrokerConfig, options: StartOptions): 
   }
 }
 
-/** TypeScript does not see that a closure has assigned the variable. */
+/**
+ * A separate function, because at the call site TypeScript narrows the variable to null: it does not see that a closure has
+ * assigned it.
+ */
 function closeIfOpen(security: BrokerSecurity | null): void {
   security?.close();
 }

@@ -21,7 +21,10 @@ export interface SettledInput {
   readonly ready: HealthReport;
   readonly image: MetadataImage;
   readonly minIsrOf: (topicName: string) => number;
-  /** Without a controller, nothing updates the image, which still shows every broker in sync. */
+  /**
+   * Whether an active controller is known. Without one, the metadata image is not updated, and may wrongly show every broker in
+   * sync.
+   */
   readonly hasController: boolean;
   readonly voterIds: readonly NodeId[];
   /** The voters with a replaced disk that do not count yet. `voterIds` may omit them. */

@@ -33,7 +33,9 @@ export interface Supervision {
   readonly unit: AdminEndpoints;
   /** Receives the server for the connections that the supervisor passes on, and this broker's own metrics and health. */
   onAdminServer(server: SharedAdminServer, local: AdminEndpoints): void;
-  /** Called whenever the broker could start serving clients. It waits until `serve` is called. */
+  /**
+   * Called whenever the broker is ready to start serving clients. The broker does not start until the supervisor calls `serve`.
+   */
   onJoined(serve: () => void): void;
 }
 

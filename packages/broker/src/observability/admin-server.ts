@@ -54,7 +54,9 @@ export interface HttpApplication {
   /** The broker config that raises `maxConnections`, if there is one. */
   readonly maxConnectionsKey?: string;
   takes(path: string): boolean;
-  /** Calls `onAuthenticated` with the user whose share of the connections this one counts against. */
+  /**
+   * Handles a request. Calls `onAuthenticated` with the request's user, so that the connection counts toward that user's share.
+   */
   handle(request: IncomingMessage, response: ServerResponse, onAuthenticated: (owner: string) => void): Promise<void>;
   /** Called once the port is bound. */
   onListening(port: number): void;
@@ -109,7 +111,7 @@ export async function startAdminServer(options: AdminServerOptions): Promise<Adm
 export function newAdminServer(options: AdminServerOptions): Server {
   const { requestTimeoutMs = defaultRequestTimeoutMs } = options;
   const { applications = [] } = options;
-  // A connection counts as a probe's until its first request for an application.
+  // A connection counts toward the limit for probes and scrapers until its first request for an application, such as the console.
   const probes = new HttpConnections(maxProbeConnections);
   const mounted = applications.map((application) => ({
     application,
@@ -122,7 +124,8 @@ export function newAdminServer(options: AdminServerOptions): Server {
       requestTimeout: requestTimeoutMs,
       headersTimeout: requestTimeoutMs,
       keepAliveTimeout: keepAliveTimeoutMs,
-      // Node's default is 30 s, which would let idle connections lock out probes for that long.
+      // Check for request timeouts often. With Node's default of 30 s, idle connections could lock out health probes for that
+      // long.
       connectionsCheckingInterval: timeoutCheckMs,
     },
     (request, response) => {

@@ -121,7 +121,8 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
     const { type, ...fields } = event;
     const line = type.replaceAll('-', ' ');
     if (event.type === 'leader-elected' && event.onlyReplica === true) {
-      // The controller knows only that the broker may have lost records, not in which logs.
+      // Point to that broker's log, because the controller knows only that the broker may have lost records, not in which
+      // partitions.
       const warning = `broker ${event.leader} is the leader of its unreplicated partitions again; check its log for lost records`;
       this.warnRateLimited({ brokerId: event.leader }, warning, 'controller');
       this.#controllerBursts.log('info', fields, line);

@@ -7,7 +7,10 @@ import { unnamedWork, type Stall } from '../platform/stall-detector.ts';
 import { DurationCounts } from './duration-counts.ts';
 import { gauge, type Family, type Sample } from '../metrics/family.ts';
 
-/** Two windows alternate, so that every scrape sees the worst of the last one to two minutes, however many scrapers there are. */
+/**
+ * The length of a window of lag samples. Two windows alternate, so that every scrape sees the worst lag of the last one to two
+ * minutes, however many scrapers there are.
+ */
 const windowMs = 60_000;
 /** The limit on distinct work names. They are defined by the broker and few; any excess is counted as 'other'. */
 const maxNames = 500;
@@ -40,7 +43,9 @@ export class LoopStats {
   #last = emptyWindow();
   #current = emptyWindow();
   #turnMs = performance.now() + windowMs;
-  /** Starts with a zero entry, so that the first stall shows up as an increase. */
+  /**
+   * The stalls by the name of their cause. It starts with a zero entry, so that Prometheus sees the first stall as an increase.
+   */
   readonly #stalls = new Map<string, WorkStalls>([[unnamedWork, noStalls()]]);
   #utilization = performance.eventLoopUtilization();
 

@@ -18,15 +18,16 @@ export class MetricRegistry {
     metric.reset();
     for (const { labels, value } of samples) {
       if (metric instanceof Gauge) metric.set(labels, value);
-      // A sum of differences, such as the stall times, can round to just below 0. prom-client would fail the whole scrape.
+      // Clamp to 0, because a sum of differences, such as the stall times, can round to just below it. prom-client would then
+      // fail the whole scrape.
       else if (metric instanceof Counter) metric.inc(labels, Math.max(0, value));
     }
     return `${await this.#registry.getSingleMetricAsString(family.name)}\n`;
   }
 
   /**
-   * Renders a histogram family. prom-client's `Histogram` cannot be loaded with counts that were kept elsewhere, so it gets an
-   * object with the method that it reads a metric through.
+   * Renders a histogram family. prom-client's `Histogram` cannot be loaded with counts that were kept elsewhere, so its registry
+   * is given a stand-in object with just the method that it calls to read a metric.
    */
   async renderHistogram({ name, help, series }: HistogramFamily): Promise<string> {
     if (series.length === 0) return '';

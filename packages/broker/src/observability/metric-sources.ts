@@ -28,7 +28,7 @@ export interface ReplicaStats {
   readonly leaderCount: number;
   readonly partitionCount: number;
   readonly offlineReplicaCount: number;
-  /** These three counts cover only the partitions that this broker leads. */
+  /** This count and the next two cover only the partitions that this broker leads. */
   readonly underReplicatedCount: number;
   readonly underMinIsrCount: number;
   readonly atMinIsrCount: number;
@@ -64,8 +64,7 @@ export interface PartitionStats {
   readonly segmentCount: number;
   /** A follower's lag behind its leader, or −1 on the leader. */
   readonly lagRecords: number;
-  /** The remaining fields are used only on the leader. */
-  /** Excludes replicas that a reassignment is adding. */
+  /** This field and the following ones are used only on the leader. The count excludes replicas that a reassignment is adding. */
   readonly replicaCount: number;
   readonly inSyncCount: number;
   readonly minInsyncReplicas: number;
@@ -124,7 +123,7 @@ export interface GroupStats {
   readonly byState: ReadonlyMap<string, number>;
   /** The number of KIP-848 groups by state. They are also included in `byState`. */
   readonly consumerByState: ReadonlyMap<string, number>;
-  /** The same for streams groups. */
+  /** The number of streams groups by state. They are also included in `byState`. */
   readonly streamsByState: ReadonlyMap<string, number>;
   /** The rebalances of KIP-848 groups. */
   readonly rebalances: { readonly count: number; readonly perSecond: number };

@@ -110,7 +110,7 @@ function replicaFamilies(sources: CountedSources): Family[] {
 
 const controllerPrefix = 'kafka_controller_kafkacontroller_';
 const controllerGauges: readonly (readonly [string, (stats: ControllerStats) => number, string])[] = [
-  // Every broker reports this one: the alert is that the sum over the cluster is not 1.
+  // Every broker reports this gauge, so that an alert can fire when its sum over the cluster is not 1.
   ['activecontrollercount', (stats) => (stats.isActive ? 1 : 0), 'Whether this broker is the active controller'],
   ['offlinepartitionscount', (stats) => stats.offlinePartitionCount, 'Partitions without a leader'],
   ['activebrokercount', (stats) => stats.activeBrokerCount, 'Brokers that are registered and not fenced'],

@@ -37,7 +37,7 @@ export function startSharedAdminServer(options: SharedOptions, unit: AdminEndpoi
     isStarted: () => unit.health('started'),
     isSettled: () => unit.health('settled'),
   });
-  // Node starts to track connections and enforce request timeouts on this event.
+  // This server never listens itself, so emit the event on which Node starts to track connections and enforce request timeouts.
   server.emit('listening');
   for (const application of applications) application.onListening(port);
   let isClosed = false;

@@ -1,9 +1,9 @@
 /**
  * Paces all work on large batches by the memory that the process's buffers use.
  *
- * Requests, responses and replication streams have their own totals. Work on a batch also needs memory for a moment: to read it
- * from disk, decompress it or rewrite it. Many components do that, so their sum is measured instead of counted. That includes
- * garbage, and leaves callers nothing to release.
+ * Requests, responses and replication streams have their own memory limits. Work on a batch also needs memory for a moment: to
+ * read it from disk, decompress it or rewrite it. Many components do that, so the total size of all buffers is measured instead
+ * of counted. The measurement includes garbage, and callers have nothing to release.
  */
 import type { Clock, Timers } from '@jackdaw/base';
 import { sleep } from '../time/sleep.ts';
@@ -19,14 +19,14 @@ export interface BatchMemoryOptions {
 }
 
 /**
- * The first waiter proceeds after this long, even without room. The memory may belong to that waiter, or to requests that wait
- * for it, so waiting longer could deadlock.
+ * The longest that the first task in the queue waits for buffer memory before it proceeds anyway. The memory may belong to that
+ * task, or to requests that wait for it, so waiting longer could deadlock.
  */
 const maxBatchMemoryWaitMs = 1_000;
-/** Replaces that time while the buffers exceed the limit by half, because the process may then run out of memory. */
+/** Replaces `maxBatchMemoryWaitMs` while the buffers exceed the limit by half, because the process may then run out of memory. */
 const maxOverloadWaitMs = 5_000;
 const pollMs = 20;
-/** A collection is followed by a pause of this multiple of its duration. */
+/** After a forced garbage collection, the next one waits for this multiple of its duration. */
 const collectionPauseFactor = 4;
 
 export class BatchMemory {
@@ -39,7 +39,10 @@ export class BatchMemory {
     this.#options = options;
   }
 
-  /** Leaves out the buffers that hold lasting state, which waiting would not free. */
+  /**
+   * Excludes `stateBytes` from the measured memory. It is the size of the buffers that hold lasting state, which waiting would
+   * not free.
+   */
   exclude(stateBytes: () => number): void {
     this.#stateBytes = stateBytes;
   }
@@ -60,7 +63,7 @@ export class BatchMemory {
   async #waitFor(sizeBytes: number): Promise<void> {
     const { clock, timers, limitBytes } = this.#options;
     const startMs = clock.monotonicMs();
-    // A batch near the limit, or above it, must not have to wait when little else is in memory.
+    // Wait for at most half of the limit, so that a batch near or above the limit proceeds at once when little else is in memory.
     const neededBytes = Math.min(sizeBytes, limitBytes / 2);
     while (!this.#fits(neededBytes)) {
       const waitedMs = clock.monotonicMs() - startMs;

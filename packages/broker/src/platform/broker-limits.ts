@@ -3,9 +3,12 @@ import { formatAmount, Limits } from '@jackdaw/base';
 import type { ConfigView } from '@jackdaw/metadata';
 import type { Platform } from './platform.ts';
 
-/** The process itself takes about half of this. */
+/** The least memory that a broker should have. The process itself takes about half of it. */
 const minMemoryBytes = 256 * 1024 * 1024;
-/** A batch is copied several times when it is received, decompressed, rewritten, replicated and read over HTTP. */
+/**
+ * The memory that a broker needs for each byte of its largest batch. A batch is copied several times when it is received,
+ * decompressed, rewritten, replicated and read over HTTP.
+ */
 const memoryPerBatchByte = 10;
 
 export function limitsOf(view: ConfigView, platform: Pick<Platform, 'clock' | 'memoryLimitBytes' | 'heapLimitBytes'>): Limits {

@@ -8,7 +8,10 @@ import { setFlagsFromString } from 'node:v8';
 const smallMemoryBytes = 2 * 1024 ** 3;
 let isMemorySmall = false;
 
-/** Returns this broker's share of the machine's memory, or `ulimit -d` if that is less. It applies to each of the `brokers`. */
+/**
+ * Returns the memory for one of `brokers` processes on this machine: an equal share of the machine's memory, or the per-process
+ * `ulimit -d` if that is less.
+ */
 export function memoryLimitBytes(brokers = 1): number {
   return Math.min(Math.floor(machineMemoryBytes() / brokers), dataLimitBytes());
 }

@@ -131,7 +131,8 @@ export class StallDetector implements TurnWatch {
     const last = this.#last;
     const elapsedMs = times.nowMs - last.nowMs;
     const lagMs = Math.max(0, elapsedMs - intervalMs);
-    // The longest interval may include idle time, and the timer may be late even without any work.
+    // Estimate the stall from both the timer's lag and the longest interval between marks. That interval may include idle time,
+    // so it is capped at the busy time. The timer may be late even if no work ran.
     const heldMs = Math.max(lagMs, Math.min(this.#longest.durationMs, elapsedMs - (times.idleMs - last.idleMs)));
     this.#pendingStall = heldMs < stallMs ? null : this.#pendingStallOf(heldMs, times);
     this.#collections = this.#collections.filter(({ startMs }) => startMs >= last.nowMs);

@@ -14,7 +14,7 @@ type TaskProcessMessage =
 export const outOfMemoryCode = 'ERR_WORKER_OUT_OF_MEMORY';
 const relay = new URL('../../task-process.cjs', import.meta.url);
 
-/** Its `events` are `message` and `error`, like those of a `Worker`. */
+/** The parent's handle to the child process. Its `events` emit `message` and `error`, like a `Worker`. */
 export class TaskProcess {
   readonly events = new EventEmitter();
   readonly #child: ChildProcess;

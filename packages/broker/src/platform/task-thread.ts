@@ -57,7 +57,10 @@ const defaultHeapBytes = 64 * 1024 * 1024;
 const youngGenerationMb = 6;
 /** By default, Node 24 reserves 512 MiB for the compiled code of each thread, and `ulimit -d` counts all of it. */
 const codeRangeSizeMb = 32;
-/** A request submits its tasks one by one. The thread waits this long for the next before it turns to a much heavier user. */
+/**
+ * A request submits its tasks one by one. So after a task, the thread waits this long for the same user's next one before it
+ * starts the task of a user who has used much more time.
+ */
 const anticipationMs = 20;
 const heavierByMs = 100;
 
@@ -183,7 +186,8 @@ export class TaskThread<Task, Result> {
     const { clock, restMs } = this.#options;
     const job = this.#finish();
     this.#isWorkerUsed = true;
-    // A task that ran during a sleep extends it, so that the thread's CPU share stays the same.
+    // If this task ran during the thread's sleep, add the skipped time to the next sleep, so that the thread's CPU share stays
+    // the same.
     const skippedMs = Math.max(0, this.#restsUntilMs - this.#startedMs);
     this.#restCauseUsedMs = Math.max(skippedMs > 0 ? this.#restCauseUsedMs : 0, job?.account.usedMs ?? 0);
     this.#restsUntilMs = clock.monotonicMs() + skippedMs + (restMs?.(result) ?? 0);
@@ -195,7 +199,7 @@ export class TaskThread<Task, Result> {
   #onWorkerError(error: Error): void {
     const isOutOfMemory = 'code' in error && error.code === outOfMemoryCode;
     if (isOutOfMemory && this.#isWorkerUsed) {
-      // What other users' tasks have cached may be the cause, so the task is retried once in a new thread.
+      // Caches filled by earlier tasks, possibly of other users, may have used up the heap. Retry the task once in a new thread.
       this.#stopWorker();
       const job = this.#finish();
       job?.account.jobs.unshift(job);

@@ -1,8 +1,8 @@
 /**
  * Starts a worker thread that validates compressed batches.
  *
- * The batches are copied to a shared buffer, because allocating and transferring one for each job costs more than the copy. Jobs
- * use its slots in turn, and the limit on unfinished jobs guarantees that a slot is free when its turn comes.
+ * The batches are copied to a shared buffer, because allocating and transferring a buffer for each job costs more than the copy.
+ * Jobs cycle through the shared buffer's slots, and the limit on unfinished jobs guarantees that the next slot is free.
  */
 import { Buffer } from 'node:buffer';
 import { Worker } from 'node:worker_threads';
@@ -17,7 +17,10 @@ import {
 import type { JobMessage } from '../codecs/validation-thread-main.ts';
 
 const program = new URL('../../validation-thread.cjs', import.meta.url);
-/** The records are in buffers outside the heap. By default, Node 24 would reserve 512 MiB for the thread's compiled code. */
+/**
+ * The thread's heap can be small, because the records are in buffers outside it. The code range is limited because Node 24 would
+ * by default reserve 512 MiB for the thread's compiled code.
+ */
 const resourceLimits = { maxOldGenerationSizeMb: 32, maxYoungGenerationSizeMb: 3, codeRangeSizeMb: 32 };
 
 export function startValidationThread(listener: ValidationWorkerListener): ValidationWorker {
