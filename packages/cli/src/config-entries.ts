@@ -12,7 +12,7 @@ const actions = ['get', 'set', 'unset'] as const;
 
 export interface ConfigTarget {
   readonly type: 'topic' | 'group' | 'broker';
-  /** Empty for the defaults of all brokers. */
+  /** The resource's name. For a broker, an empty name means the defaults of all brokers. */
   readonly name: string;
   /** Rejects if the resource does not exist. */
   readonly expect: (cluster: Cluster) => Promise<unknown>;

@@ -42,15 +42,15 @@ export interface GroupView {
   readonly coordinator: string;
   /** Sorted by topic and partition. */
   readonly rows: readonly GroupRow[];
-  /** The number of partitions that have a row, and of the other partitions of their topics. */
+  /** How many partitions have a row, and how many other partitions of the same topics have none. */
   readonly coverage: { readonly countedPartitions: number; readonly omittedPartitions: number };
   /** The coordinator's measurement, if it was requested and the cluster supports it. */
   readonly measured?: GroupLag | null;
 }
 
 /**
- * With `lag`, the coordinator measures the group, and every partition that it counts gets a row. Throws KafkaError
- * GROUP_ID_NOT_FOUND for a group that does not exist.
+ * Collects a group's state with one row per partition. If `lag` is given, the coordinator also measures the group's lag, and
+ * every partition that it counts gets a row. Throws KafkaError GROUP_ID_NOT_FOUND for a group that does not exist.
  */
 export async function viewGroup(cluster: Cluster, groupId: string, lag?: LagOptions): Promise<GroupView> {
   const measure = async (): Promise<GroupLag | null> =>

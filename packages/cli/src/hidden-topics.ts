@@ -1,4 +1,7 @@
-/** Metadata omits the topics that the user may not describe. A command that draws conclusions from all partitions must say so. */
+/**
+ * The warning and the error for topics that the user is not authorized to describe. Metadata responses omit those topics, so a
+ * command that draws conclusions from all partitions must report that its view is incomplete.
+ */
 import { hasHiddenTopics, type Cluster } from '@jackdaw/client';
 import type { Context } from './command.ts';
 import { CommandError } from './failure.ts';
@@ -10,7 +13,7 @@ export async function expectAllTopicsVisible(cluster: Cluster, question: string)
   if (await hasHiddenTopics(cluster)) throw hiddenTopicsError(question);
 }
 
-/** `question` completes "cannot tell whether". */
+/** Builds the error for a check that hidden topics make impossible. Its message begins "cannot tell whether <question>". */
 export function hiddenTopicsError(question: string): CommandError {
   return new CommandError('TOPIC_AUTHORIZATION_FAILED', `cannot tell whether ${question}, because ${problem}`, {
     hint: 'the user needs DESCRIBE and DESCRIBE_CONFIGS on all topics, including the internal ones',

@@ -18,7 +18,10 @@ interface Load {
 }
 
 const saturatedShare = 0.8;
-/** A short measurement clears most brokers. A longer one follows for the others, so that a single burst does not count. */
+/**
+ * The lengths of the load measurements. Only a broker that looks saturated in the short one gets the long one, which keeps a
+ * single burst from counting.
+ */
 const windowsMs = [200, 2_000];
 
 export async function saturatedBrokers(

@@ -14,7 +14,8 @@ export interface System {
 
 export function expectNativeDatabase(system: System = thisSystem()): void {
   const { platform, arch, glibc } = system;
-  // On x64 there are builds for both C libraries. On unsupported systems, loading fails with its own error.
+  // Only ARM Linux without glibc is rejected here. x64 has builds for both C libraries, and on other unsupported systems LevelDB
+  // fails to load with its own error.
   if (platform !== 'linux' || !['arm', 'arm64'].includes(arch) || glibc !== undefined) return;
   throw new CommandError('UNSUPPORTED_SYSTEM', `brokers require glibc on ${arch}, but this system uses musl`, {
     hint: 'use a system or an image with glibc, such as node:24-bookworm-slim; client commands still work here',
@@ -28,7 +29,7 @@ function thisSystem(): System {
 }
 
 function glibcVersion(): string | undefined {
-  // Without this, the report would resolve the host name of every connected peer.
+  // Exclude network details from Node's diagnostic report, or it would resolve the host name of every connected peer.
   if (process.report !== undefined) Object.assign(process.report, { excludeNetwork: true });
   const report: unknown = process.report?.getReport();
   const header: unknown = typeof report === 'object' && report !== null ? Reflect.get(report, 'header') : undefined;

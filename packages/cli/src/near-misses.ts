@@ -70,7 +70,10 @@ const fileOptions: ReadonlyMap<string, string> = new Map([
   ['produce', '--file'],
 ]);
 
-/** With more differences, a word is more likely a command that this CLI lacks, such as `profile`, than a typo of `produce`. */
+/**
+ * The most differences at which a word still counts as a typo. With more, it is more likely a command that this CLI lacks:
+ * `profile` is not a typo of `produce`.
+ */
 const maxTypos = 2;
 
 /** Matches the options of Kafka's tools that correspond to subcommands in this CLI. */
@@ -126,7 +129,9 @@ export async function suggestCommand(argv: readonly string[]): Promise<string | 
   return first === undefined ? undefined : (examples.get(first.path)?.[0]?.[0] ?? first.path);
 }
 
-/** The cluster-wide configs are the default configs of the brokers. */
+/**
+ * Rewrites `cluster config …` as `broker config … default`, because the cluster-wide configs are the brokers' default configs.
+ */
 function withClusterConfig(words: readonly string[]): readonly string[] {
   const [noun, verb, action = 'get', ...entries] = words;
   if (noun !== 'cluster' || !/^configs?$/.test(verb ?? '')) return words;
@@ -162,7 +167,7 @@ async function knownOptions(command: readonly string[], options: readonly Option
   const known = await optionNames(command);
   return options.flatMap(([option = '', ...value]) => {
     const name = option.replace(/^--?|=.*/gs, '');
-    // Without -b or -X, the suggestion would act on another cluster.
+    // Always keep -b and -X. Without them, the suggested command would act on another cluster.
     if (known.includes(name) || /^-[bX]/.test(option)) return [[option, ...value]];
     const synonym = optionSynonyms.get(name);
     return synonym !== undefined && known.includes(synonym) ? [[option.replace(/^[^=]*/, `--${synonym}`), ...value]] : [];
@@ -209,10 +214,11 @@ function candidatesFor(words: readonly string[]): Suggestion[] {
   const [first, second, ...others] = words;
   if (first === undefined) return [];
   const behind = second === undefined ? [] : [second, ...others];
-  // `restore` is a command of its own, where no verb of the group would lead.
+  // Map `backup restore` to the top-level `restore` command, which matching the verbs of the `backup` group would never find.
   if (first === 'backup' && second === 'restore') return [{ path: 'restore', operands: others, distance: 0 }];
   const inOrder = matchNoun(first).flatMap((thing) => commandsFor(thing, behind));
-  // After a group's name, the next word is the verb. Reading the two in any other way would suggest an unrelated command.
+  // If the first word is exactly a command group, treat the second as its verb. Trying the words in another order would suggest
+  // an unrelated command.
   if (groups.some(({ name }) => name === first)) return inOrder;
   const swapped = second === undefined ? [] : matchNoun(second).flatMap((thing) => commandsFor(thing, [first, ...others]));
   // For a verb without a noun, prefer the topic command, and fall back to other groups that have the verb.

@@ -24,7 +24,10 @@ function isBlank(line: string): boolean {
   return /^[\s,;]*$/.test(line);
 }
 
-/** A header with the columns in another order is not accepted, because its partitions would be read as offsets. */
+/**
+ * Whether a line is a CSV header with the columns topic, partition and offset, in that order. Another order is not accepted,
+ * because the partitions would be read as offsets.
+ */
 function isHeader(line: string): boolean {
   const names = line.split(/[,;\t]/).map((name) => name.toLowerCase().replaceAll(/[^a-z]/g, ''));
   return /^topic(name)? partition(id)? (new|target|committed|current)?offset$/.test(names.join(' ').trim());

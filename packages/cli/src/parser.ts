@@ -52,7 +52,10 @@ export async function parseCommandLine(argv: readonly string[]): Promise<Selecti
   return selection;
 }
 
-/** yargs reads every value other than `true` as false, so `--dry-run=1` would not be a dry run. */
+/**
+ * Rejects a boolean flag with an ambiguous value. yargs reads every value other than `true` as false, so `--dry-run=1` would not
+ * be a dry run.
+ */
 function expectBooleanValues(argv: readonly string[], parser: Argv<GlobalArgs>): void {
   const flags = (parser as unknown as { getOptions(): { boolean: readonly string[] } }).getOptions().boolean;
   for (const word of argv.includes('--') ? argv.slice(0, argv.indexOf('--')) : argv) {

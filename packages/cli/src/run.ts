@@ -128,7 +128,7 @@ function openContext({ args, hasGracefulShutdown }: Selection): OpenContext {
     stdout.off('error', onOutputError);
     const cluster = await connecting?.catch(() => undefined);
     await cluster?.close();
-    // A pipe that nobody reads would keep the process alive after Ctrl-C.
+    // After Ctrl-C, force an exit if output is still pending. A pipe that nobody reads would otherwise keep the process alive.
     if (stop.signal.aborted && out.isPending) setTimeout(() => process.exit(exitCodes.interrupted), drainTimeoutMs).unref();
   };
   return { context, close };

@@ -85,7 +85,10 @@ export async function loadServerConfig(args: ServerArgs, context: Context, unitI
   return mustJoin ? { ...loaded, config: { ...loaded.config, mustJoin } } : loaded;
 }
 
-/** A pipe is empty when it is read again, and a child process has other descriptors. The broker would run with the defaults. */
+/**
+ * Rejects a config path that cannot be read a second time, or by a child process. A pipe would be empty by then, and a child has
+ * different file descriptors, so the broker would silently run with the defaults.
+ */
 function expectRereadable(path: string, isForChild: boolean): void {
   const stats = statSync(path, { throwIfNoEntry: false });
   const isStream = stats !== undefined && (stats.isFIFO() || stats.isSocket() || stats.isCharacterDevice());
@@ -98,7 +101,10 @@ function expectRereadable(path: string, isForChild: boolean): void {
   );
 }
 
-/** The first instance would take a directory like `meta-2` inside its log directory for a partition, and rename it. */
+/**
+ * Rejects a layout that would put a later instance's directory inside a log directory of the first. The first instance would
+ * mistake a directory such as `meta-2` for a partition, and rename it.
+ */
 function expectNotNested({ logDirs, metadataLogDir }: BrokerConfig, instance: number): void {
   const nested = [...logDirs, metadataLogDir].find((path) => logDirs.includes(dirname(path)));
   if (nested === undefined) return;

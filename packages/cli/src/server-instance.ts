@@ -28,9 +28,11 @@ export function unitSettings(config: BrokerConfig, instance: number): Map<string
   if (instance === 1) return settings;
   // All brokers share the supervisor's admin port.
   settings.delete('admin.port');
-  // The brokers stop and fail together, so a second voter among them could only cost the quorum its majority.
+  // Keep the additional brokers out of the quorum. The brokers of one machine stop and fail together, so a second voter among
+  // them would only make it easier to lose the majority.
   settings.set('controller.quorum.auto.join.enable', 'false');
-  // Other machines know this one by the host in its voter address, which need not be its host name.
+  // Advertise the same hosts as the first broker. Other machines know this machine by the host in its voter address, which may
+  // differ from its host name.
   const advertised = [...config.listeners, config.controllerListener].flatMap(({ name, advertised: address }) =>
     address === null ? [] : [addressOf(name, address.host, shifted(address.port, shift))],
   );
@@ -69,7 +71,8 @@ export function configuredPorts({ listeners, controllerListener, api }: BrokerCo
 
 function shiftedSettings(config: BrokerConfig, instance: number, shift: number): Map<string, string> {
   const settings = new Map<string, string>();
-  // Below `jackdaw.version` 3, only the rack keeps a partition's replicas on different machines.
+  // Default the rack to the machine's name. Below `jackdaw.version` 3, only the rack keeps a partition's replicas on different
+  // machines.
   if (config.rack === null) settings.set('broker.rack', config.machine);
   if (instance === 1) return settings;
   settings.set('jackdaw.instance', String(instance));
@@ -108,7 +111,8 @@ function quorumSettings(
   const others = isAlone ? [] : [...bootstrapServers, ...voters.map(({ host, port }) => `${bracketed(host)}:${port}`)];
   const { host: bound, port: boundPort, advertised } = controllerListener;
   const local = { host: ['', '0.0.0.0', '::'].includes(bound) ? 'localhost' : bound, port: boundPort };
-  // A certificate is issued for the advertised name.
+  // If links use certificates, connect to the first instance by its advertised name, because that is what its certificate is
+  // issued for.
   const address = linkProtection === 'certificates' ? (advertised ?? local) : local;
   const first = `${bracketed(address.host)}:${address.port}`;
   return [

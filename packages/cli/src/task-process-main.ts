@@ -14,5 +14,5 @@ function send(message: object): void {
 worker.on('message', (answer: unknown) => send({ answer }));
 worker.on('error', ({ message, code }: NodeJS.ErrnoException) => send({ error: { message: message.slice(0, 1_000), code } }));
 process.on('message', (task) => worker.postMessage(task));
-// `process.exit` would wait for the worker.
+// Kill this process when the broker is gone. `process.exit` would wait for the worker, which may never finish.
 process.on('disconnect', () => process.kill(process.pid, 'SIGKILL'));

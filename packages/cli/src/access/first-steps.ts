@@ -27,7 +27,7 @@ export async function describeNewUserAccess(cluster: Cluster, name: string): Pro
     if (own.length > 0) return `${own.length} ACL(s) already apply to ${name}: \`jackdaw acl list ${word}\``;
     return `${name} has no permissions yet. To let ${name} write to a topic: \`jackdaw ${allowing(name)}\``;
   } catch {
-    // A principal that can create users may not be authorized to read configs or ACLs.
+    // Give no hint if the lookup fails. A principal that can create users may not be authorized to read configs or ACLs.
     return null;
   }
 }

@@ -1,8 +1,10 @@
 /**
- * The options with which commands find a backup, a restore point and the key, and the translation of their failures.
+ * The options with which the backup commands locate a backup, a restore point and the encryption key, and the conversion of their
+ * failures into command errors.
  *
- * These commands read the store directly, because they must work without a cluster. A broker's configuration is optional, and
- * supplies the store's URL, its endpoint and credentials, and the key. Without either, a running cluster supplies the URL.
+ * These commands read the object store directly, because they must work without a cluster. An optional broker configuration
+ * supplies the store's URL, endpoint and credentials, and the key. If neither `--from` nor a configuration gives the URL, a
+ * running cluster is asked for it.
  */
 import { readFileSync } from 'node:fs';
 import type { Argv } from 'yargs';
@@ -38,7 +40,10 @@ export interface Source {
 }
 
 const storeHint = "give --from URL, or a broker's configuration with --config";
-/** A point this much older than the requested time suggests an outage of the backup, or a mistaken time zone. */
+/**
+ * Warn if the chosen restore point is this much older than the requested time. That suggests an outage of the backup, or a
+ * mistaken time zone.
+ */
 const unusualGapMs = 600_000;
 
 export function configOptions(yargs: Argv<GlobalArgs>): Argv<GlobalArgs & Pick<StoreArgs, 'config' | 'set'>> {
@@ -62,7 +67,11 @@ export function pointOptions<Args>(yargs: Argv<Args>): Argv<Args & Omit<PointArg
 
 export const skipDamagedOption = flag('Continue past corrupt or missing objects, and list the records that are missing');
 
-/** `asksCluster` is false if the cluster at the bootstrap servers cannot be the backup's, because that one is lost. */
+/**
+ * Opens the backup's object store and runs `work` with it. If no store is specified, the cluster at the bootstrap servers is
+ * asked for its store, unless `asksCluster` is false. Pass false when the backed-up cluster is presumed lost, so that any running
+ * cluster must be a different one.
+ */
 export async function withSource<T>(
   args: StoreArgs,
   context: Context,

@@ -1,4 +1,4 @@
-/** Shows the records that a restore lacks, or would lack, because of corrupt or missing objects. */
+/** Reports the records that a restore could not bring back, or would not, because their objects are corrupt or missing. */
 import type { MissingRecords } from '@jackdaw/broker';
 import type { Output } from '../output/output.ts';
 
@@ -8,7 +8,9 @@ export function describeMissing(missing: MissingRecords): string {
   return `${topic}-${partition}: ${problem}, so offsets ${startOffset} to ${endOffset - 1} are missing${transactions}`;
 }
 
-/** Lists all of them, because a second restore is the only other way to get the list. */
+/**
+ * Warns about every missing range, without a limit, because the user could get the full list again only by repeating the restore.
+ */
 export function warnOfMissing(out: Output, missing: readonly MissingRecords[]): void {
   for (const one of missing) out.warn(describeMissing(one));
 }

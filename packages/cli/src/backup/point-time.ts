@@ -1,14 +1,20 @@
-/** Reads `--at`, and points out the values that probably mean something else than intended. */
+/** Parses the `--at` option, and rejects or warns about values that probably do not mean what the user intended. */
 import { UsageError } from '../failure.ts';
 import { parseTimestamp } from '../input/quantities.ts';
 
 const dayMs = 86_400_000;
 /** The clocks of the brokers and of this machine may differ by this much without a warning. */
 const clockSkewMs = 60_000;
-/** A date without separators, optionally with a time. As milliseconds, it would be before 1977 or after 2600. */
+/**
+ * Matches a date without separators, optionally with a time, such as 20250131. Such a number is surely not meant as epoch
+ * milliseconds, which would be before 1977 or after 2600.
+ */
 const compactDate = /^(20\d\d)(0[1-9]|1[0-2])([0-3]\d)(?:([0-2]\d)([0-5]\d)([0-5]\d)?)?$/;
 
-/** A time of day means its most recent occurrence. Without a time, there is no limit. */
+/**
+ * Parses `--at` into epoch milliseconds. A time of day means its most recent occurrence. Returns Infinity, which selects the
+ * newest restore point, if the option is absent or `latest`.
+ */
 export function parseAt(given: string | undefined, warn: (message: string) => void, nowMs = Date.now()): number {
   if (given === undefined || given === 'latest') return Infinity;
   if (/^\d{1,2}:\d\d/.test(given)) return parseTimeOfDay(given, warn, nowMs);

@@ -38,7 +38,7 @@ const username = 'rehearsal';
 
 export async function rehearse(point: OpenPoint, options: RehearsalOptions): Promise<RehearsalResult> {
   const { directory, skipsDamaged, signal, onProgress, onLog } = options;
-  // A new id, so that no dynamic config of a single broker applies.
+  // Use a node id that the backed-up cluster did not have, so that none of its per-broker dynamic configs applies.
   const nodeId = maxOf([...point.image.brokers.keys()], 0) + 1;
   const password = randomBytes(16).toString('hex');
   const config = await isolatedConfig(directory, nodeId, password);

@@ -31,7 +31,8 @@ export async function restoreNode(args: NodeRestoreArgs, context: Context): Prom
   const restorePoint = async (point: OpenPoint): Promise<void> => {
     const restore = prepareRestore(config, platform, point, options);
     const { plan } = restore;
-    // Machine-readable output is one document, which cannot list the missing records before they are known.
+    // Machine-readable output is a single document that must include the missing records. Print the plan after the restore in
+    // that case, once they are known.
     const isPlanLast = options.skipsDamaged && !args['dry-run'] && !out.isHumanReadable;
     if (!isPlanLast) await showPlan(context, config, point, plan);
     if (args['dry-run']) return out.note('nothing was changed');

@@ -29,7 +29,7 @@ export interface TopicRestoreArgs extends PointArgs {
 
 const maxBatchBytes = 1024 * 1024 * 1024;
 const producerOptions = { batchSizeBytes: 512 * 1024, lingerMs: 5, maxRequestSizeBytes: maxBatchBytes, autoCreateTopics: false };
-/** Each partition waits for acknowledgements after this much. */
+/** After sending this many bytes to a partition, the restore waits for their acknowledgements. */
 const windowBytes = 4 * 1024 * 1024;
 const recordOverheadBytes = 256;
 
@@ -111,7 +111,7 @@ async function create(
   throw hint === undefined ? created.error : new CommandError(codeName, message, { hint });
 }
 
-/** One atomic change applies the final configs and removes the mark. */
+/** Applies the topic's final configs and removes its "restore incomplete" marker, in one atomic config change. */
 async function finish(
   cluster: Cluster,
   name: string,
@@ -131,7 +131,7 @@ interface Copy {
   readonly backups: readonly PartitionBackup[];
   readonly checkTimestamp: (timestamp: number) => void;
   readonly onProgress: (sizeBytes: number) => void;
-  /** Without it, a damaged object fails the restore. */
+  /** Called for each range of records in a damaged object. If undefined, a damaged object fails the restore. */
   readonly onMissing: ((missing: MissingRecords) => void) | undefined;
 }
 
@@ -159,7 +159,7 @@ async function copyRecords(cluster: Cluster, point: OpenPoint, copy: Copy): Prom
           if (offset < backup.startOffset) continue;
           checkTimestamp(timestamp);
           const sent = producer.send({ topic: name, partition: backup.partition, key, value, headers, timestamp });
-          // The failure is reported when the window is awaited.
+          // Prevents an unhandled rejection. A failed send throws later, when the outstanding sends are awaited.
           sent.catch(() => undefined);
           window.push(sent);
           count++;

@@ -9,10 +9,14 @@ export interface RestoredConfigs {
 }
 
 /**
- * A copy of a schedule topic would deliver its records again. Delays and throttles refer to the original's offsets and replicas.
+ * The config keys that a restored copy of a topic does not inherit. With the scheduling configs, it would deliver its records
+ * again. The delay and throttle configs refer to the original's offsets and replicas.
  */
 const droppedKeys = /^jackdaw\.(?:schedule|retry|delivery|restore)\.|\.throttled\.replicas$/;
-/** These could reject old records, change their timestamps, or depend on the retention. */
+/**
+ * The config keys that are set only after the records have been restored. They could reject old records or change their
+ * timestamps, or they depend on the final retention.
+ */
 const deferredKeys = /^confluent\.|^message\.timestamp\.|^remote\.log\.copy\.disable$/;
 const never = '9223372036854775807';
 

@@ -9,7 +9,8 @@ export async function openRetentionCheck(
   topic: NewTopic & { readonly configs: ReadonlyMap<string, string> },
 ): Promise<(timestamp: number) => void> {
   const known = (await previewTopicConfigs(cluster, topic)) ?? (topic.configs.has('retention.ms') ? topic.configs : null);
-  // The records keep their timestamps even if the topic uses LogAppendTime afterwards.
+  // Evaluate retention as for CreateTime. The restored records keep their old timestamps even if the topic uses LogAppendTime
+  // afterwards.
   const configs = known && new Map([...known, ['message.timestamp.type', 'CreateTime']]);
   const nowMs = Date.now();
   let checkedFromMs = Infinity;

@@ -25,7 +25,10 @@ import { obstaclesIn } from './obstacles.ts';
 import { readBalance, type BalanceState } from './balance-state.ts';
 
 const quietIntervalMs = 250;
-/** One poll may have reached a broker that has not seen the drain begin. */
+/**
+ * How many polls must show no drain before it counts as cancelled. A single poll may have reached a broker that has not yet seen
+ * the drain begin.
+ */
 const pollsToConfirmCancel = 3;
 
 export async function beginDrain(cluster: Cluster, situation: BalanceState, ids: readonly number[]): Promise<void> {

@@ -26,7 +26,8 @@ export async function printCompletions(words: readonly string[]): Promise<number
 export async function completionsFor(words: readonly string[]): Promise<string[]> {
   const typed = words.at(-1) ?? '';
   const before = words.slice(0, -1);
-  // The shell would print a name's control characters, and split it at a line break.
+  // Keep the names that start with the typed text. Leave out any with control characters, which the shell would print, or split
+  // at a line break.
   const fitting = (list: readonly string[]): string[] =>
     list.filter((one) => one.startsWith(typed) && !/\p{Cc}/u.test(one)).slice(0, maxNames);
   const previous = before.at(-1) ?? '';

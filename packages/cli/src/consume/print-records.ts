@@ -66,7 +66,8 @@ export async function printRecords(context: Context, { source, printer, limits, 
         if (shouldPrint && printer.matches(record)) {
           out.raw(printer.write(record));
           if (out.isPending) await out.flush(end);
-          // Do not rely on `end`: stdout reports an error only on the next tick, and another poll would acknowledge the batch.
+          // Stop if the output is still unwritten or has failed, without waiting for the `end` signal. stdout reports an error
+          // only on the next tick, and another poll before then would acknowledge the unprinted records.
           if (out.isPending || out.failure !== undefined) return count;
           count++;
         } else if (source.mustPrintAll === true) throw new Error('a record of a share group cannot be skipped');

@@ -23,7 +23,7 @@ export interface RecordSource {
   readonly partitions: readonly TopicPartition[];
   /** The offset at which to stop reading each partition, keyed by `partitionKey`. Absent if the source is unbounded. */
   readonly ends?: ReadonlyMap<string, number>;
-  /** True if a record that is skipped would be lost to other readers. */
+  /** True if every record must be printed, because a skipped one would be lost to the other members of a share group. */
   readonly mustPrintAll?: boolean;
   /** May commit or acknowledge all earlier records, so call it only after their output has been written. */
   poll(timeoutMs: number): Promise<ConsumedRecord[]>;

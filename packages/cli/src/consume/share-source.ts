@@ -71,7 +71,7 @@ const maxHeld = 500;
 
 export function openShare(cluster: Cluster, { groupId, type, topics, maxMessages, warn }: ShareSetup): RecordSource {
   const consumer = new ShareConsumer(cluster, { groupId, topics, acquireMode: 'record_limit' });
-  // Every acquired record counts as delivered, so the command never acquires more than it will print.
+  // Acquiring a record raises its delivery count, so the command never acquires more records than it will print.
   let remaining = maxMessages;
   let held: readonly SharedRecord[] = [];
   const acknowledge = async (records: readonly SharedRecord[]): Promise<void> => {

@@ -11,8 +11,8 @@ import { devDirectory, readState } from './state.ts';
 const npmStartDirectory = 'data';
 
 /**
- * Returns the given directory, or else the default one. Prefers ./data if its cluster ranks higher (running, then stopped, then
- * absent), and then adds it to later hints.
+ * Returns the directory from `--data-dir`, or else the default one. Without the option, `./data` (used by `npm start`) is
+ * preferred if its cluster ranks higher: running before stopped, and stopped before absent. Later hints then name that directory.
  */
 export function clusterDirectory(given: string | undefined, { env, out }: Pick<Context, 'env' | 'out'>): string {
   const usual = devDirectory(given, env);

@@ -57,7 +57,8 @@ export async function choosePorts(plan: PortPlan): Promise<BrokerPorts[]> {
     });
     result.push({ port, grpcPort, adminPort });
   }
-  // Users who pick Kafka ports for several clusters rarely set this port, and concurrent starts would race for the default.
+  // Use the default schema registry port only with the default Kafka port. A user who runs several clusters usually sets only
+  // their Kafka ports, and clusters that start together would race for the same registry port.
   const first = plan.kafkaPort === usualKafkaPort ? firstRegistryPort : anywhere;
   return withRegistryPorts(result, { taken, explicit: plan.registryPort, first });
 }

@@ -29,7 +29,10 @@ function tryLock(path: string): boolean {
   return false;
 }
 
-/** On Windows, `rmSync` of Node 24 up to 24.13 silently ignores paths with non-ASCII characters. */
+/**
+ * Removes the lock directory. It avoids `rmSync`, which on Windows silently ignores paths with non-ASCII characters in Node 24 up
+ * to 24.13.
+ */
 function unlock(path: string): void {
   try {
     rmdirSync(path);

@@ -30,7 +30,7 @@ export function stopFileOf(runFile: string): string {
 export function isRunning(runFile: string): boolean {
   const held = existsSync(runFile) ? holdFile(runFile) : null;
   if (held === 'taken') return true;
-  // A file that no process holds was left by a power failure. Releasing it deletes it.
+  // No process holds the run file, so if it exists, a power failure left it behind. Releasing it deletes it.
   held?.release();
   // A stop file remains if the process was killed before it saw the request.
   removeFile(stopFileOf(runFile));

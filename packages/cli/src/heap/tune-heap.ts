@@ -10,8 +10,9 @@ import { BufferCollector } from './buffer-collector.ts';
 import { YoungGeneration } from './young-generation.ts';
 
 /**
- * V8 counts external bytes toward a limit derived from the heap size, which causes too many full collections (Node 20). A wider
- * margin makes them rare. With 500, a broker handling many single-record requests used 264 MB instead of 208.
+ * How far V8 lets the heap grow before the next full collection. V8 counts external bytes toward that limit, so the default
+ * causes too many full collections (Node 20). A much higher value wastes memory: with 500, a broker handling many single-record
+ * requests used 264 MB instead of 208.
  */
 const heapGrowthPercent = 150;
 const flags = [

@@ -8,8 +8,8 @@
 import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
 
 /**
- * The target size of both semi-spaces together. At half this size, live objects and their buffers are promoted: 166 MB instead
- * of 137.
+ * The target size of the young generation (both semi-spaces together). At half this size, live objects and their buffers are
+ * promoted to the old generation, and the process used 166 MB instead of 137.
  */
 const enoughBytes = 8 << 20;
 

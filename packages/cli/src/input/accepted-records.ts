@@ -28,7 +28,7 @@ export function acceptedRecords({ filter, contains = '', where = '' }: FilterArg
   };
 }
 
-/** Returns warnings about filters that probably mean something else. */
+/** Returns warnings about filters that probably do not mean what the user intended, such as `=` in place of `==`. */
 export function warningsOfFilters(args: FilterArguments & { readonly match: string | undefined }): string[] {
   const warnings = filterWarnings(args, '--match');
   const [, field, value] = /^\s*([\w.]+)\s*=(?![=>])(.*)$/s.exec(args.filter ?? '') ?? [];

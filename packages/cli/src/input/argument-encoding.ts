@@ -15,7 +15,10 @@ export function expectValidEncoding(argv: readonly string[]): void {
   );
 }
 
-/** Whether the arguments really contain U+FFFD. Windows passes them as UTF-16, and only Linux shows the original bytes. */
+/**
+ * Whether a U+FFFD in the arguments was really typed, and is not Node's replacement for invalid bytes. That is always so on
+ * Windows, which passes UTF-16. On Linux the original bytes are checked. Other systems cannot tell, so the result is false.
+ */
 function isTypedAsShown(): boolean {
   if (process.platform === 'win32') return true;
   try {

@@ -42,7 +42,8 @@ export function chooseBootstrap(sources: BootstrapSources): { readonly bootstrap
     );
   }
 
-  // A file is often passed with -b only for its credentials, as with Kafka's tools, so that needs no warning.
+  // Do not warn when -b overrides the address in a properties file. As with Kafka's tools, such a file is often passed only for
+  // its credentials.
   const isExpected = chosen === fromOption && source !== commandLine;
   const overruled = missed ?? (fromProperty !== undefined && !isExpected && differs(fromProperty) ? fromProperty : undefined);
   const warnings = overruled && [`using ${chosen.value} from ${chosen.origin}, not ${overruled.value} from ${overruled.origin}`];

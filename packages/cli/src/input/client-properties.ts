@@ -31,7 +31,7 @@ const aliases: ReadonlyMap<string, string> = new Map([
   ['ssl.key.pem', 'ssl.keystore.key'],
 ]);
 
-/** What to write instead of rpk's other connection options. */
+/** Maps rpk's connection options that are not accepted as aliases to the property that the user should set instead. */
 const rpkNames: ReadonlyMap<string, string> = new Map([
   ['user', 'sasl.username'],
   ['pass', 'sasl.password'],
@@ -41,12 +41,21 @@ const rpkNames: ReadonlyMap<string, string> = new Map([
   ['tls.key', 'ssl.key.location'],
 ]);
 
-/** How other tools and frameworks name the cluster's address, such as `spring.kafka.bootstrap-servers` or `broker.list`. */
+/**
+ * Matches the property names that other tools and frameworks use for the cluster's address, such as
+ * `spring.kafka.bootstrap-servers` or `broker.list`.
+ */
 const addressName = /^(?!controller\.)(?:.*[._])?(?:bootstrap(?:[._-]?(?:servers?|brokers?))?|brokers|broker[._-]?list)$/i;
-/** In an application's file, these can refer to something else than Kafka. */
+/**
+ * Matches short property names that may hold the cluster's address. In an application's properties file they may also refer to
+ * something other than Kafka.
+ */
 const shortAddressName = /^(?:broker|servers?|hosts?)$/i;
 
-/** Properties whose value may really be enclosed in quotes, or would turn a check off without them. */
+/**
+ * Matches the properties whose values are used verbatim, including any enclosing quotes. The quotes may be part of a password or
+ * name, and stripping them from `""` would turn off host name verification.
+ */
 const verbatimName = /password|secret|user|client\.id|identification/;
 
 /** The properties of Kafka's consumer, producer and admin clients, in all versions since 2.0. */

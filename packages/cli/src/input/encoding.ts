@@ -54,10 +54,14 @@ export function decodeText(bytes: Buffer): string {
   }
 }
 
-/** Like {@link decodeText}, but throws if the text is visibly in another code page, because a schema must not change. */
+/**
+ * Like {@link decodeText}, but throws if the text appears to be in a Windows code page. Decoding it as Latin-1 would silently
+ * change the schema.
+ */
 export function decodeSchema(bytes: Buffer): string {
   const text = decodeText(bytes);
-  // Latin-1 has only control characters in this range. Windows code pages have € and typographic quotes.
+  // Bytes 0x80 to 0x9f reveal a Windows code page, where they are € and typographic quotes. In Latin-1 they are control
+  // characters.
   const at = isUtf8(bytes) || encodingOf(bytes).markBytes === 2 ? -1 : text.search(/[\u0080-\u009f]/);
   if (at < 0) return text;
   throw new UsageError(

@@ -11,7 +11,7 @@ export type JsonRecord = Omit<ProducerRecord, 'topic'> & Required<Pick<ProducerR
 type Fields = Readonly<Partial<Record<string, unknown>>>;
 
 const usedFields: readonly string[] = ['key', 'value', 'headers', 'partition', 'timestamp'];
-/** These describe where the record was read, and cannot be set by a producer. */
+/** The fields of `consume -f json` output that describe where a record was read. A producer cannot set them. */
 const sourceFields: readonly string[] = ['topic', 'offset', 'timestampType', 'leaderEpoch', 'deliveryCount'];
 const example = 'a line looks like {"key":"id-7","value":"text"}; only "value" is required';
 const decoder = new TextDecoder('utf-8', { fatal: true });
@@ -120,7 +120,7 @@ function parseData(data: unknown, what: string): Uint8Array | null {
   if (typeof base64 !== 'string')
     throw new UsageError(`${what} must be a string, null or {"base64":"…"}`, 'to send JSON, put its text in a string');
   const bytes = Buffer.from(base64, 'base64');
-  // Node skips invalid characters.
+  // Validate by encoding again, because Node's base64 decoder silently skips invalid characters.
   if (bytes.toString('base64') !== base64) throw new UsageError(`${what} is not valid base64 with padding`);
   return bytes;
 }

@@ -15,7 +15,10 @@ import {
 import type { Codecs } from '@jackdaw/protocol';
 import type { GroupRow, GroupView } from '../group-view.ts';
 
-/** Each fetch returns at least one batch, so this bounds the markers and aborted batches that are skipped in a partition. */
+/**
+ * The most fetches per partition in the search for its oldest unread record. Several may be needed to get past transaction
+ * markers and aborted batches.
+ */
 const maxFetches = 20;
 const fetchBytes = 64 * 1024;
 const concurrentPartitions = 8;
@@ -58,7 +61,7 @@ export async function fetchedLagOf(cluster: Cluster, { group, rows, coverage }: 
     groupId: group.groupId,
     ...status,
     ...coverage,
-    // Only members reveal a consumer group's topics, through their assignments.
+    // A consumer group's topics are known for certain only from its members' assignments. Without any, some topics may be missed.
     mayOmitTopics: group.type !== 'share' && group.members.every((member) => member.partitions.length === 0),
     trend: isCaughtUp ? 'caught-up' : null,
     growthRate: null,
@@ -67,7 +70,10 @@ export async function fetchedLagOf(cluster: Cluster, { group, rows, coverage }: 
   };
 }
 
-/** A share group's start offset may trail its acknowledgements, and Kafka's APIs do not tell which records are finished. */
+/**
+ * Whether the record at a share group's start offset may already be acknowledged, which would make its age meaningless. The start
+ * offset can trail the acknowledgements, and Kafka's APIs do not tell which records are finished.
+ */
 function mayStartAtFinishedRecord({ lag, currentOffset, logStartOffset, logEndOffset }: GroupRow): boolean {
   if (lag === null || lag === 0 || logEndOffset === null) return false;
   return logEndOffset - lag > Math.max(currentOffset ?? 0, logStartOffset ?? 0);
@@ -103,7 +109,8 @@ async function ageOfOldestUnread(cluster: Cluster, row: GroupRow, codecs: Codecs
     (await fetchBatches(cluster, { topic, from: [{ partition, offset }], isolationLevel, maxBytes: fetchBytes }))[0];
   for (let fetches = 0; offset < logEndOffset; fetches++) {
     if (fetches === maxFetches) return null;
-    // Only read_committed identifies aborted records, and only read_uncommitted sees those of an open transaction.
+    // Fetch with read_committed first, because only that identifies aborted records. If it returns nothing, use read_uncommitted,
+    // which also sees the records of an open transaction.
     let range = await fetchAs('read_committed');
     if (range?.kind === 'empty') range = await fetchAs('read_uncommitted');
     if (range?.kind !== 'data') return null;

@@ -6,7 +6,9 @@ import { fetchedLagOf } from './fetched-lag.ts';
 
 export const stuckAfterOption = duration('stuck-after', 'Warn about a group that makes no progress for this long (default: 5m)');
 
-/** A listing shows the lag of the groups that have not been measured after this long as unknown. */
+/**
+ * The time limit for measuring the lags in a listing. Groups that have not been measured by then are shown with an unknown lag.
+ */
 const maxListingMs = 10_000;
 const concurrentGroups = 8;
 

@@ -26,7 +26,10 @@ export function lagFieldsOf(lag: GroupLag | undefined): LagFields {
   };
 }
 
-/** The trend for a table. It says what it covers if partitions or topics may be left out. */
+/**
+ * Formats the lag trend for a table cell. If some partitions or topics may not have been measured, the text says which part the
+ * trend covers.
+ */
 export function trendCell({ trend, countedPartitions, omittedPartitions, mayOmitTopics }: LagFields): string | null {
   if (countedPartitions === null || omittedPartitions === null || omittedPartitions === 0) {
     return trend === 'caught-up' && mayOmitTopics ? 'caught-up in known topics' : trend;
@@ -79,5 +82,5 @@ function warningText(warning: LagWarning, group: string, partitions: string, lag
   return `${records} ${when}; raise retention.ms to keep them`;
 }
 
-/** `--stuck-after` needs the coordinators' history, and must not be ignored silently. */
+/** The warning for `--stuck-after` on a cluster whose coordinators keep no history of the groups' progress. */
 export const noHistoryWarning = 'this cluster does not track the progress of groups, so --stuck-after has no effect';

@@ -6,7 +6,10 @@ import { enableAuthorizer, unenforcedAcls } from '@jackdaw/mirror';
 import { ErrorCode } from '@jackdaw/protocol';
 import type { Output } from '../output/output.ts';
 
-/** A missing authorizer is not an error, because the operator may enable it later. */
+/**
+ * Warns if the target cluster has no authorizer to enforce the copied ACLs. It is not an error, because the operator may enable
+ * one later.
+ */
 export async function warnWithoutAuthorizer(out: Output, target: Cluster): Promise<void> {
   if (!(await hasAuthorizer(target))) out.warn(`${unenforcedAcls}; ${enableAuthorizer}, or drop --acls`);
 }

@@ -8,12 +8,12 @@ import type { Output } from '../output/output.ts';
 import type { Paint } from '../output/style.ts';
 import { escapeControls } from '../output/table.ts';
 
-/** The timeout for commands that must also work when the source is gone. */
+/** A short verification timeout, for commands that must also work when the mirror's source cluster is gone. */
 export const quickTimeoutMs = 5_000;
 
 export const cannotVerify = 'the brokers run a release that cannot verify a mirror; upgrade them to 0.4.0 or later';
 
-/** Returns null if all brokers run release 0.3.0. */
+/** Verifies the mirror and returns the findings. Returns null if all brokers run release 0.3.0, which cannot verify a mirror. */
 export async function findingsOf(
   out: Output,
   cluster: Cluster,
@@ -49,7 +49,10 @@ export function reportFindings(out: Output, findings: readonly Finding[]): void 
   out.errorLines(findingLines(findings, out, out.paintErr));
 }
 
-/** Whether the brokers wait for an idle source, and remember the topics that they have promoted. */
+/**
+ * Whether the cluster's feature level is high enough that, in a promotion, the brokers wait for an idle source and record which
+ * topics they have promoted.
+ */
 export async function hasMirrorRecords(cluster: Cluster): Promise<boolean> {
   const { features } = await describeFeatures(cluster, { onSilent: () => undefined });
   return features.some(({ name, level }) => name === jackdawVersionFeature && level >= jackdawLevels.since040);

@@ -96,7 +96,10 @@ export async function preview(source: Cluster, target: Cluster, options: Preview
   return { topics, freeBytes: freeBytesOf(await logDirsOf(target)), groupProblems: problems };
 }
 
-/** Includes the topics that the source does not list, if the selection names them or its log directories reveal them. */
+/**
+ * Returns the source's topics that the mirror selects. This includes topics that the source's metadata hides from this user, if
+ * the selection names them or the source's log directories reveal them.
+ */
 async function selectedTopics(
   source: Cluster,
   selection: Selection,
@@ -198,7 +201,10 @@ function freeBytesOf(brokers: readonly (readonly LogDirDescription[] | null)[]):
   return total;
 }
 
-/** Returns 1 if the user may not describe the broker's configs, so that the source's replication factor decides. */
+/**
+ * Returns the target cluster's `default.replication.factor`. If the user is not authorized to read it, returns 1, so that the
+ * source's replication factor decides.
+ */
 async function defaultReplicationFactor(target: Cluster): Promise<number> {
   const resource = { type: 'broker' as const, name: String(await target.controllerNode()) };
   const [configs] = await describeConfigs(target, [resource], { keys: ['default.replication.factor'] });

@@ -28,12 +28,15 @@ export interface Promotion {
 }
 
 const retryMs = 1_000;
-/** The default of `promotion.idle.ms`, which a cluster below `jackdaw.version` 3 does not have. */
+/**
+ * How long the CLI watches the source for new writes if the cluster is below `jackdaw.version` 3 and has no `promotion.idle.ms`.
+ * It is that config's default.
+ */
 const idleMs = 5_000;
 
 /**
- * Throws if there is a difference that the promotion would not resolve. The mirror gets until the timeout for those that it may
- * resolve by itself, such as a new topic.
+ * Verifies a mirror before its promotion, and throws if there is a difference that the promotion would not resolve. For
+ * differences that the mirror may resolve by itself, such as a new topic, it waits until the timeout.
  *
  * Returns the warnings about group offsets instead of printing them, because the promotion copies the offsets again.
  * `earlierDiffer` is true if topics that were promoted earlier differ from the source.
@@ -105,7 +108,7 @@ function sourceEnds({ topics }: MirrorStatus): Map<string, number> {
 export async function confirmLoss({ context, cluster, mirror, named }: Promotion, status: MirrorStatus): Promise<void> {
   const timeoutMs = Math.min(context.timeoutMs, quickTimeoutMs);
   const findings = await findingsOf(context.out, cluster, mirror, { topics: named, timeoutMs, scanTimeoutMs: quickTimeoutMs });
-  // A forced promotion aborts open transactions without waiting.
+  // Count an open transaction as a loss although it is only a warning, because a forced promotion aborts it without waiting.
   const losses = (findings ?? lastKnownLag(status)).filter(
     ({ severity, code, isPromoted }) => isPromoted !== true && (severity !== 'warning' || code === 'transaction'),
   );

@@ -13,7 +13,10 @@ import type { Promotion } from './promotion-checks.ts';
 const intervalMs = 300;
 const remindMs = 5_000;
 
-/** Progress means that the lag or the number of remaining topics has reached a new low. */
+/**
+ * Waits until the topics are promoted, and gives up if there is no progress for the length of the timeout. Progress means that
+ * the lag or the number of remaining topics has reached a new low.
+ */
 export async function waitUntilPromoted(promotion: Promotion, topics: readonly string[]): Promise<void> {
   const { context, cluster, mirror } = promotion;
   let reportedMs = performance.now();
@@ -27,7 +30,8 @@ export async function waitUntilPromoted(promotion: Promotion, topics: readonly s
     const reasons = reasonsToWait(status);
     const nowMs = performance.now();
     const remaining = status.topics.reduce((sum, topic) => sum + 1 + (mirrorLag(topic) ?? Infinity), 0);
-    // A `promotion.idle.ms` that is longer than the timeout must not make an idle source look like a stall.
+    // Count waiting for the source to stay idle as progress. Otherwise a `promotion.idle.ms` longer than the timeout would look
+    // like a stall.
     const idleMs = sourceIdleMs(status);
     const isIdling = idleMs >= context.timeoutMs / 2 && idleMs < status.promotionIdleMs;
     if (remaining < lowest || isIdling) progressMs = nowMs;
@@ -49,7 +53,8 @@ export async function waitUntilPromoted(promotion: Promotion, topics: readonly s
 
 function reasonsToWait({ topics, problems, promotionIdleMs, isPaused }: MirrorStatus): string[] {
   const ofTopics = topics.flatMap((topic) => {
-    // From `finishing` on, the partitions write markers, which are not part of the copy.
+    // Once a topic is past `draining` and has no lag, report only real problems. Its partitions then write transaction markers of
+    // their own, which are not copied records.
     const obstacle = promotionObstacle(topic, promotionIdleMs);
     if (obstacle === null || (topic.state !== 'draining' && obstacle.kind !== 'problem' && (mirrorLag(topic) ?? 1) === 0))
       return [];

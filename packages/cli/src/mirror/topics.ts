@@ -107,7 +107,10 @@ export function problemListing(rows: readonly ProblemRow[]): Listing<ProblemRow>
   };
 }
 
-/** Release 0.3.0 has no `draining` state, and scripts expect `finishing` for the whole of a promotion. */
+/**
+ * Returns the state to print. `draining` is shown as `finishing`, because release 0.3.0 had no such state, and scripts expect
+ * `finishing` for the whole of a promotion.
+ */
 function publicState({ state }: MirrorRow): string {
   return state === 'draining' ? 'finishing' : state;
 }

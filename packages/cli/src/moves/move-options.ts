@@ -25,7 +25,10 @@ export function withMoveOptions<Args>(yargs: Argv<Args>): Argv<Args & MoveArgs> 
     .option('cancel', flag('Cancel the reassignments and keep the original replicas'));
 }
 
-/** Rejects the options that would seem to limit a cancellation. */
+/**
+ * Rejects `--dry-run` and `--from` together with `--cancel`. The user would expect them to limit the cancellation, but they would
+ * not.
+ */
 export function expectPlainCancel(args: MoveArgs & { readonly from?: string | undefined }): void {
   if (!args.cancel) return;
   if (args['dry-run'])

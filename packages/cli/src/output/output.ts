@@ -107,7 +107,7 @@ export class Output {
   escaped(text: string): string {
     if (!this.isTerminal && !this.isHumanReadable) return withColors(text);
     const isDocument = this.format === 'json' || this.format === 'ndjson' || this.format === 'yaml';
-    // Some commands print a line of plain text in every format.
+    // Apply `printable` in the document formats too, because some commands print a line of plain text whatever the format.
     return isDocument ? printableDocument(text).split('\n').map(printable).join('\n') : printable(text);
   }
 

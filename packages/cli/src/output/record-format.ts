@@ -90,7 +90,8 @@ export function jsonWriter(isJson: (data: Uint8Array | null) => boolean = () => 
       const data = name === 'key' || name === 'value' ? record[name] : null;
       return `${JSON.stringify(name)}:${isJson(data) ? String(data) : JSON.stringify(value)}`;
     });
-    // A decoded string looks like plain text, so `produce -f json` needs this mark to avoid writing different bytes.
+    // List the fields that were decoded with a schema. A decoded string looks like plain text, so without this list `produce -f
+    // json` would write it back as different bytes.
     const decoded = (['key', 'value'] as const).filter((name) => isJson(record[name]));
     if (decoded.length > 0) fields.push(`"decoded":${JSON.stringify(decoded)}`);
     return Buffer.from(`{${fields.join(',')}}\n`);

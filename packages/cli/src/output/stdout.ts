@@ -5,7 +5,10 @@ import { fstatSync, writeSync } from 'node:fs';
 import { Writable } from 'node:stream';
 import { CommandError } from '../failure.ts';
 
-/** When a disk fills up in the middle of a write, `process.stdout` drops the rest and reports success. This stream fails. */
+/**
+ * Returns the stream to use for standard output. For a file it is a replacement that reports a partial write, because
+ * `process.stdout` drops the rest and reports success when the disk fills up.
+ */
 export function openStdout(): Writable {
   const { fd } = process.stdout;
   if (!isFile(fd)) return process.stdout;
@@ -24,7 +27,8 @@ export function openStdout(): Writable {
 
 function isFile(fd: number): boolean {
   try {
-    // After an ordinary stat of a pipe, Node stops resolving symlinks in imports. A bigint stat uses another internal buffer.
+    // Use a bigint stat to avoid a Node bug: after an ordinary stat of a pipe, Node stops resolving symlinks in imports. A bigint
+    // stat uses a different internal buffer.
     return fstatSync(fd, { bigint: true }).isFile();
   } catch {
     // On Windows, fstat can fail for an inherited handle that is writable.

@@ -63,7 +63,7 @@ export async function inspectQueue(cluster: Cluster, name: string, options: Queu
 }
 
 export async function describeQueueSupport(cluster: Cluster): Promise<{ isJackdaw: boolean; shareLevel: number }> {
-  // The brokers that respond know the finalized levels too.
+  // Ignore unresponsive brokers, because any broker that responds knows the finalized feature levels.
   const { features } = await describeFeatures(cluster, { onSilent: () => undefined });
   return {
     isJackdaw: features.some(({ name }) => name === 'jackdaw.version'),
@@ -85,7 +85,10 @@ export async function createMissing(cluster: Cluster, resources: readonly QueueR
   }
 }
 
-/** New topics follow an existing job topic. Otherwise they get the brokers' defaults, but three replicas where possible. */
+/**
+ * Returns the default partition count and replication factor for a queue's new topics. They copy the job topic's, if it exists.
+ * Otherwise they are the brokers' defaults, but with three replicas where possible.
+ */
 async function defaultLayout(
   cluster: Cluster,
   queue: string,
@@ -109,7 +112,7 @@ async function inspectTopic(cluster: Cluster, resource: PlannedResource): Promis
   if (topic === null) return missingResource(resource, []);
   const actual = valuesOf(await configsOf(cluster, resource))
     .set(partitionsKey, String(topic.partitions.length))
-    // A partition that is being reassigned has extra replicas.
+    // Use the smallest replica count, because a partition that is being reassigned has extra replicas.
     .set(replicationFactorKey, String(topic.partitions.reduce((min, { replicas }) => Math.min(min, replicas.length), Infinity)));
   return { ...resource, exists: true, actual, differences: differencesOf(resource.settings, actual) };
 }

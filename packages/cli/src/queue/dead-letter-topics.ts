@@ -14,7 +14,7 @@ export async function resolveDeadLetters(cluster: Cluster, name: string): Promis
   const { topic, deadLetterTopic } = queueNames(name);
   if (name.startsWith(queueNames('').deadLetterTopic)) return { deadLetterTopic: name, queueTopic: null };
   if ((await findTopic(cluster, deadLetterTopic)) !== null) return { deadLetterTopic, queueTopic: topic };
-  // The brokers may be configured with another prefix for dead-letter topics.
+  // Accept any topic that is configured to receive dead letters, because the brokers may use another name prefix for such topics.
   if (await acceptsDeadLetters(cluster, name)) return { deadLetterTopic: name, queueTopic: null };
   throw new CommandError('UNKNOWN_QUEUE', `"${name}" is not a dead-letter topic, and there is no topic ${deadLetterTopic}`, {
     hint: 'see `jackdaw queue status` for the queues',

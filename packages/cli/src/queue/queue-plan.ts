@@ -4,7 +4,7 @@
 import { queueNames, redriveLogConfigs, redriveLogOf } from '@jackdaw/client';
 import { UsageError } from '../failure.ts';
 
-/** Undefined means that the user did not choose. A retention of -1 is unlimited. */
+/** The options of `queue create`. Undefined means that the user did not set the option. A retention of -1 is unlimited. */
 export interface QueueOptions {
   readonly partitions: number | undefined;
   readonly replicationFactor: number | undefined;
@@ -47,7 +47,10 @@ export const replicationFactorKey = 'replication factor';
 export const deadLetterTopicKey = 'errors.deadletterqueue.topic.name';
 export const unlimited = -1;
 const defaultRetentionMs = 14 * 86_400_000;
-/** A dead letter is uncompressed and has extra headers, so it can be much larger than its job. */
+/**
+ * The dead-letter topic's `max.message.bytes`. A dead-letter record is uncompressed and has extra headers, so it can be much
+ * larger than the original job.
+ */
 const maxDeadLetterBytes = 8 * 1024 * 1024;
 const maxTopicNameLength = 249;
 
@@ -80,7 +83,7 @@ export function planQueue(name: string, options: QueueOptions, context: PlanCont
   ];
   const partitions = chosen(partitionsKey, options.partitions, context.defaultPartitions);
   const retention = chosen('retention.ms', options.retentionMs, defaultRetentionMs);
-  // Compaction would delete a job when a later one has the same key.
+  // Require `cleanup.policy=delete`, because compaction would delete a job when a later one has the same key.
   const common = [...replication, required('cleanup.policy', 'delete'), preferred('retention.bytes', unlimited)];
   const deadLetters = [
     preferred(partitionsKey, 1),

@@ -29,15 +29,16 @@ export interface UnknownCounts {
   readonly isFailure: boolean;
 }
 
-/** Null is unknown. The lag is the sum of the waiting and the in-flight jobs. */
+/** A queue's job counts. A count is null if it is unknown. The lag is the sum of the waiting and the in-flight jobs. */
 export interface QueueStatus extends Readonly<Record<CountName, number | null>> {
   readonly name: string;
   readonly unknown: readonly UnknownCounts[];
 }
 
 /**
- * Lists the topics that have another part of a queue, unless their group is known not to use the queue's dead-letter topic. Any
- * part counts, because ACLs may hide the others.
+ * Lists the topics that look like a queue's job topic: they have a matching dead-letter topic, schedule topic or share group. One
+ * of the three is enough, because ACLs may hide the others. A topic is left out if its group is known not to use the queue's
+ * dead-letter topic.
  */
 export async function listQueues(cluster: Cluster): Promise<string[]> {
   const topics = new Set((await listTopics(cluster)).map(({ name }) => name));

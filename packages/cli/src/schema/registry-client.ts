@@ -82,7 +82,10 @@ function parsedUrl(given: string): URL {
   throw new UsageError(`--schema-registry: "${given}" is not a URL`, 'for example http://localhost:8081');
 }
 
-/** Returns the registry URL of the first broker that responds and serves one. These two configs need no ACL. */
+/**
+ * Returns the schema registry URL of the first broker that responds and serves a registry. Reading the two configs that this
+ * needs requires no ACL.
+ */
 async function urlOfCluster(context: Context): Promise<URL> {
   const cluster = await context.connect();
   const [portKey, protocolKey] = ['schema.registry.port', 'schema.registry.security.protocol'];

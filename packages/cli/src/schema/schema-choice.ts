@@ -40,7 +40,8 @@ export async function codecFor(
   if (choice.type !== undefined && isStored(choice) && typeNamed(choice.type) !== schema.type) {
     warn(`--schema-type does not apply to ${choice.option} ${choice.text}, which has the type ${schema.type.toLowerCase()}`);
   }
-  // The gateway, the console and other readers know only the topic, not the context in this command's registry URL.
+  // Check that readers will find the schema without the context in this command's registry URL. The gateway, the console and
+  // other readers know only the topic.
   const found = await schemas.withId(schema.id, subject, { isWithoutContext: true });
   const problem = checkReadersFind(schema, found, { topic, part });
   if (problem !== null) throw new CommandError('SCHEMA', `${choice.option}: ${problem}`);

@@ -40,7 +40,10 @@ export class SchemaDecoder {
   #schemas: Promise<StoredSchemas> | undefined;
   /** Keyed by `schemaKeyOf`. */
   readonly #lookups = new Map<string, { readonly lookup: Lookup; readonly expiresMs: number; readonly poll: number }>();
-  /** The number of polls so far. A fallback is looked up again after each, because new records can have new schemas. */
+  /**
+   * The number of polls so far. A schema that was found only by a fallback lookup is looked up again after each poll, because new
+   * records can have new schemas.
+   */
   #polls = 0;
   #isIncomplete = false;
   /** Maps a key's or value's original bytes to its decoded JSON. */
@@ -97,7 +100,8 @@ export class SchemaDecoder {
     const problem = lookup.kind === 'found' ? this.#convert(frame, lookup) : problemOf(frame, lookup);
     if (problem === null) return;
     const isExpected = this.#given !== undefined || (lookup.kind === 'failed' && lookup.isUnreachable);
-    // Keys are often plain numbers in topics whose values have a schema, and small numbers look like the id 0.
+    // Only an undecodable value with a nonzero schema id makes the output incomplete. Keys are often plain numbers even if the
+    // values have a schema, and the bytes of a small number look like schema id 0.
     if (isExpected && part === 'value' && frame.schema !== 0) {
       if (!this.#isIncomplete) this.#context.out.warn(`${problem}; use --schema-registry off to read the bytes without an error`);
       this.#isIncomplete = true;
@@ -133,7 +137,7 @@ export class SchemaDecoder {
 
   async #lookUp(frame: SchemaFrame, previous: Found | null): Promise<Lookup> {
     const schema = await this.#fetchSchema(frame).catch((error: unknown) => {
-      // The broker that served the previous lookup may be gone while others are up.
+      // Retry once after a connection error. The broker that served the previous lookup may be gone while others are up.
       if (previous !== null && codeOf(error) === 'CANNOT_CONNECT') return this.#fetchSchema(frame);
       throw error;
     });
@@ -154,7 +158,10 @@ export class SchemaDecoder {
     });
   }
 
-  /** Throws if `--schema-registry` was given. Otherwise the record may not have a schema at all. */
+  /**
+   * Handles a failed schema lookup. It throws if the user gave `--schema-registry`. Without that option the failure is tolerated,
+   * because the record may not have a schema at all.
+   */
   #failure(error: unknown): Lookup {
     if (!(error instanceof Error) || this.#given !== undefined) throw error;
     const code = codeOf(error);

@@ -1,8 +1,9 @@
 /**
  * Fetches schemas from the registry, including their transitive references.
  *
- * With the parameters in `asGateway`, a broker returns the schema exactly as its gateway and console resolve it. Other registries
- * and 0.3.0 ignore them, and the references are then fetched one by one.
+ * With the query parameters in `asGateway`, a Jackdaw broker returns the schema with its references resolved, exactly as its
+ * gateway and console see it. Other registries and release 0.3.0 ignore those parameters, and the references are then fetched one
+ * by one.
  */
 import type { SchemaType, StoredSchema } from '@jackdaw/schemas';
 import { CommandError } from '../failure.ts';
@@ -44,7 +45,8 @@ export class StoredSchemas {
     const path = `/schemas/${typeof id === 'string' ? 'guids' : 'ids'}/${id}`;
     const found = await this.#find(`${path}?subject=${encodeURIComponent(subject)}&${asGateway}`, request);
     if (found === null) {
-      // A URL with a context confines the lookup to the subject, but the record name strategies use other subjects.
+      // If the registry URL has a context, the lookup was confined to this subject. Try again without the subject, because the
+      // record name strategies register schemas under other subjects.
       const isConfined = subject !== '' && request.isWithoutContext !== true && /\/contexts\/[^/]+$/.test(this.#registry.url);
       const inContext = isConfined ? await this.withId(id, '', request) : null;
       return inContext === null ? null : { ...inContext, isFallback: true };

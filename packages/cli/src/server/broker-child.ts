@@ -19,7 +19,7 @@ export interface BrokerChild {
 }
 
 export interface ChildExit {
-  /** Such as "exited with code 1". */
+  /** How the process ended, such as "exited with code 1". */
   readonly description: string;
   readonly isClean: boolean;
   /** The error that the broker reported, if it did. */
@@ -33,11 +33,17 @@ export interface ChildEvents {
   readonly onExit: (exit: ChildExit) => void;
 }
 
-/** A hung broker delays a probe by at most `canAcceptTimeoutMs` plus the health timeout, and a scrape by the metrics timeout. */
+/**
+ * The timeouts of the supervisor's requests to one broker. A hung broker delays a health probe by at most `canAcceptTimeoutMs`
+ * plus the health timeout, and a scrape by the metrics timeout.
+ */
 const timeoutsMs = { metrics: 4_000, health: 1_000 };
 const canAcceptTimeoutMs = 500;
 
-/** Runs this process's command line again, as the given instance. `unit` answers the broker's requests for the whole unit. */
+/**
+ * Starts a broker as a child process, by running this process's command line again for the given instance. `unit` serves the
+ * broker's requests for the metrics and health of all the supervisor's brokers.
+ */
 export function spawnBroker(instance: number, unit: AdminEndpoints, events: ChildEvents): BrokerChild {
   const child: ChildProcess = spawn(
     process.execPath,

@@ -95,7 +95,7 @@ const storageFailures: ReadonlyMap<string, { code: string; hint: string }> = new
   ['notFound', { code: 'STORAGE', hint: 'make sure that the disk is healthy and writable, or change log.dirs' }],
 ]);
 
-/** An unreadable `meta.properties` keeps the error code of earlier releases, but has its own remedy. */
+/** The error code and hint for an unreadable `meta.properties`. The code is the one that earlier releases report for it. */
 const damagedIdentity = {
   code: 'FOREIGN_DIRECTORY',
   hint: "if this directory is this node's, delete only that file and start again: the file is recreated and the data is kept",
@@ -107,7 +107,10 @@ const damagedQuorum = {
   hint: 'if a majority of the voters is healthy, remove the whole raft directory; the node will restore it from them',
 };
 
-/** No other node can restore the `raft` directory of a single voter, and without it every topic is forgotten. */
+/**
+ * The error code and hint for a corrupt `raft` directory on the only voter. No other node can restore it, and removing it would
+ * lose every topic.
+ */
 const damagedOnlyVoter = {
   code: 'DAMAGED',
   hint:

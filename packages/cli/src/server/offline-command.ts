@@ -7,7 +7,10 @@ import { CommandError } from '../failure.ts';
 import { loadServerConfig, type ServerArgs } from '../server-config.ts';
 import { explainStart } from './explain-failure.ts';
 
-/** Connection attempts to lost machines can outlive the command by minutes, and would keep the process alive. */
+/**
+ * How long the process may stay alive after the command has finished. Connection attempts to lost machines could otherwise keep
+ * it alive for minutes.
+ */
 const lingerMs = 1_000;
 
 export async function runOffline(
@@ -29,7 +32,10 @@ export async function runOffline(
   }
 }
 
-/** Even opening the database creates files, which the broker could not use if they belonged to root. */
+/**
+ * Throws if the command runs as root but the directory belongs to another user. Even opening the database creates files, which
+ * the broker could not use if they belonged to root.
+ */
 export function expectOwner(directory: string): void {
   const owner = ownerOf(directory);
   if (owner === null || owner === 0 || process.getuid?.() !== 0) return;
@@ -47,7 +53,10 @@ function ownerOf(path: string): number | null {
   }
 }
 
-/** Two remedies for a failed startup are wrong here: the node must be stopped, and no majority can restore its metadata. */
+/**
+ * Explains a failure like `explainStart`, but replaces two hints that are wrong for an offline command. A directory in use means
+ * that the node must be stopped first, and damaged metadata cannot be restored from a majority that is lost.
+ */
 function explainFailure(error: unknown, config: BrokerConfig): unknown {
   const explained = explainStart(error, config);
   if (!(explained instanceof CommandError)) return explained;

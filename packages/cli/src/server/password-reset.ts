@@ -24,7 +24,10 @@ const pollMs = 50;
 /** How long a broker may take beyond the request's expiry to report the outcome of a request that it has accepted. */
 const resultGraceMs = 7_000;
 
-/** `directory` is the quorum's. Throws if the broker does not respond before the request expires or `signal` is aborted. */
+/**
+ * Writes the request into the quorum's directory, and waits for the broker's result. Throws if the broker does not respond before
+ * the request expires or `signal` is aborted.
+ */
 export async function submitPasswordReset(
   directory: string,
   request: PasswordResetRequest,
@@ -51,7 +54,8 @@ function writeRequest(directory: string, path: string, request: PasswordResetReq
   const temporary = `${path}.tmp`;
   const file = openSync(temporary, 'wx', 0o600);
   try {
-    // The broker could not read a private file that belongs to root.
+    // When running as root, give the file to the directory's owner. The broker would be unable to read a private file that
+    // belongs to root.
     const { uid, gid } = statSync(directory);
     if (process.getuid?.() === 0 && uid !== 0) fchownSync(file, uid, gid);
     writeFileSync(file, JSON.stringify(request));

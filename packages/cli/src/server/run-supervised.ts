@@ -13,7 +13,10 @@ import { expectSameBroker } from './unit-state.ts';
 
 type StartMessage = Extract<SupervisorMessage, { type: 'start' }>;
 
-/** Longer than the supervisor's timeouts for a single broker, so that one hung broker does not fail the request. */
+/**
+ * The timeouts of a broker's requests to the supervisor for the metrics and health of the whole unit. They exceed the
+ * supervisor's timeouts for a single broker, so that one hung broker does not fail the request.
+ */
 const unitTimeoutsMs = { metrics: 15_000, health: 5_000 };
 const voterCheckIntervalMs = 5_000;
 
@@ -86,7 +89,7 @@ class SupervisorLink {
     return this.#channel.send(message);
   }
 
-  /** Resolves to null if the broker is stopped before its turn. */
+  /** Waits for the supervisor's `start` message. Resolves to null if the broker is stopped before that. */
   whenStarted(): Promise<StartMessage | null> {
     return new Promise((resolve) => {
       this.#onStart = resolve;
@@ -112,7 +115,8 @@ class SupervisorLink {
   onStarted(broker: Broker): void {
     void broker.whenReady.then(
       () => {
-        // A broker knows the current voters only after it has caught up.
+        // Report whether this broker is a voter only once it is ready, because it knows the current voters only after catching up
+        // with the metadata.
         this.#reportVote = () => this.send({ type: 'voter', isVoter: broker.isVoter });
         setInterval(() => void this.#reportVote(), voterCheckIntervalMs).unref();
         void this.#reportVote();

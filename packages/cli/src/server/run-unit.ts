@@ -51,7 +51,8 @@ export async function runUnit({ config, brokers }: UnitPlan, context: Context, s
     if (signal.aborted) return;
     log.info({ brokers: brokers.length, adminPort: admin?.port, memoryBytesPerBroker: memoryLimitBytes }, 'starting brokers');
     signal.addEventListener('abort', () => supervisor.stop());
-    // A second signal ends this process at once. A hung broker would not notice that, and would keep its ports and locks.
+    // Kill the brokers if this process exits abruptly, as it does on a second signal. A hung broker would not notice the exit,
+    // and would keep its ports and locks.
     process.once('exit', () => {
       for (const { child } of supervisor.members) child?.kill();
     });

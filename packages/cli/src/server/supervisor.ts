@@ -85,8 +85,8 @@ export class Supervisor {
       backoffMs: minBackoffMs,
       restartTimer: null,
     }));
-    // A topic that is created before a new broker has joined would not use it. Brokers with data must not wait for each other,
-    // because one may need a long recovery.
+    // If any broker is new, delay serving until all have joined, because a topic created earlier would get no replicas on the new
+    // one. If all have data, they do not wait for each other, because one may need a long recovery.
     this.#mayServe = !options.brokers.some(({ isNew }) => isNew);
   }
 
@@ -159,7 +159,7 @@ export class Supervisor {
   #onMessage(member: Member, message: BrokerMessage): void {
     if (message.type === 'loaded') {
       member.phase = 'loaded';
-      // A process does not listen for messages until it has loaded its code.
+      // Send `stop` again, because the process was not listening for messages until it had loaded its code.
       if (this.#isStopping) member.child?.send({ type: 'stop' });
       this.#startLoaded();
     } else if (message.type === 'identified') this.#onIdentified(member, message);
@@ -189,8 +189,9 @@ export class Supervisor {
   }
 
   /**
-   * Brokers without an id ask the cluster for one in turn, so that the ids are in the order of the ports and directories. A new
-   * broker waits until the unit's cluster is known, because the configured addresses may lead to another one.
+   * Starts the loaded broker processes that need not wait any longer. Brokers without an id start one at a time, so that the
+   * cluster assigns their ids in the order of their ports and directories. A new broker waits until the unit's cluster id is
+   * known, because the configured addresses may lead to another cluster.
    */
   #startLoaded(): void {
     if (this.#isStopping) return;
@@ -267,7 +268,10 @@ export function nameOf({ nodeId, instance }: Pick<Member, 'nodeId' | 'instance'>
   return nodeId === null ? `instance ${instance}` : `broker ${nodeId} (instance ${instance})`;
 }
 
-/** The first instance may be a voter that has not reported it yet. */
+/**
+ * Whether the broker is stopped with the voters, after the others. That includes the first instance, which may be a voter without
+ * having reported it yet.
+ */
 function stopsLast({ instance, isVoter }: Member): boolean {
   return instance === 1 || isVoter;
 }

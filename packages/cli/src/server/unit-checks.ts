@@ -47,10 +47,14 @@ export function expectUsable(config: BrokerConfig, count: number): void {
   }
 }
 
-/** A sole voter without data would form a new, empty cluster, which the other instances could not join. */
+/**
+ * Throws if the first instance is the sole voter and has no metadata, while a later instance has data. It would form a new, empty
+ * cluster, which the other instances could not join.
+ */
 export function expectFirstHasData(config: BrokerConfig): void {
   if (!wouldFormCluster(config)) return;
-  // All instances of a new cluster may have been formatted in advance.
+  // If the first instance is formatted too, all may have been formatted in advance for a new cluster. Then only an instance that
+  // has been used counts as having data.
   const other = storedNodeId(config, 1) === null ? highestFormattedInstance(config) : (firstUsedInstance(config) ?? 1);
   if (other === 1) return;
   throw new UsageError(
@@ -60,7 +64,10 @@ export function expectFirstHasData(config: BrokerConfig): void {
   );
 }
 
-/** Separate instances of a new cluster start in any order, so a formatted directory does not show that the cluster exists. */
+/**
+ * Throws if the first instance would form a new cluster although another instance has already been used. A directory that is
+ * merely formatted does not count, because separately started instances of a new cluster come up in any order.
+ */
 export function expectNoSecondCluster(config: BrokerConfig): void {
   const other = wouldFormCluster(config) ? firstUsedInstance(config) : null;
   if (other === null) return;
@@ -71,7 +78,10 @@ export function expectNoSecondCluster(config: BrokerConfig): void {
   );
 }
 
-/** Brokers of two clusters would each be healthy, and clients would see different topics on different ports. */
+/**
+ * Throws if the unit's brokers belong to different clusters, or would form them. Each would look healthy, but clients would see
+ * different topics on different ports.
+ */
 export function expectOneCluster(first: BrokerConfig, brokers: readonly CheckedBroker[], votersFile: string): void {
   const clusterId = storedClusterId(first, 1);
   const laterIds = new Set(brokers.slice(1).map(({ nodeId }) => nodeId));
@@ -91,7 +101,10 @@ export function expectOneCluster(first: BrokerConfig, brokers: readonly CheckedB
   }
 }
 
-/** Without `node.id`, the cluster assigns the ids of the later instances. They differ from those that are derived from it. */
+/**
+ * Throws if a later instance's stored node id differs from the one derived from `node.id`. That happens if the unit was created
+ * without `node.id`, so that the cluster assigned the ids.
+ */
 export function expectStoredIds(first: BrokerConfig, brokers: readonly CheckedBroker[]): void {
   if (storedNodeId(first, 1) !== brokers[0]?.nodeId) return;
   for (const { instance, nodeId } of brokers.slice(1)) {
@@ -133,8 +146,9 @@ export function expectSeparateDirectories(brokers: readonly CheckedBroker[]): vo
 }
 
 /**
- * The other brokers' directories are siblings of the first one's. If that is a mount point, such as a container's volume, they
- * would be created on the disk below it, and could be lost with the container.
+ * Throws if the later brokers' directories would not be on the same disk as the first broker's. They are created next to its
+ * directory. If that is a mount point, such as a container's volume, they would be outside the volume and could be lost with the
+ * container.
  */
 export function expectSameDisk({ logDirs, metadataLogDir }: BrokerConfig, count: number): void {
   for (const path of new Set([...logDirs, metadataLogDir])) {

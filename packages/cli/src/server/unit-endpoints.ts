@@ -6,7 +6,10 @@ import type { AdminEndpoints, HealthCheck, HealthReport } from '@jackdaw/broker'
 import { mergeMetrics } from './merge-metrics.ts';
 import { nameOf, type Member, type Supervisor } from './supervisor.ts';
 
-/** A scrape within this time after another gets the same page, as on a single broker, unless a process has started or ended. */
+/**
+ * How long the merged metrics page is cached, as on a single broker. It is rebuilt sooner if a broker process has started or
+ * ended.
+ */
 const cacheMs = 1_000;
 
 export function unitEndpoints(unit: () => Pick<Supervisor, 'members' | 'isStopping'>): AdminEndpoints {

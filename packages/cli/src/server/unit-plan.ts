@@ -59,7 +59,8 @@ export async function planUnit(args: UnitArgs, context: Context, { config }: Goo
     throw new UsageError('--brokers cannot be combined with --instance', '--brokers N runs the instances 1 to N');
   }
   const size = { cores: availableParallelism(), memoryBytes: (await fromBroker('machineMemoryBytes'))() };
-  // A unit takes over from `--instance`. A plain single broker does not, because the other instances may run beside it.
+  // When several brokers are requested, count those that were started with `--instance` as the previous run. For a plain single
+  // broker do not, because the other instances may still be running beside it.
   const last = lastState(config, args.brokers !== undefined && args.brokers !== 1);
   const automatic = config.roles.broker ? Math.max(automaticCount(size), last.brokers) : 1;
   const count = args.brokers === 'auto' ? automatic : (args.brokers ?? 1);
@@ -99,12 +100,15 @@ function lostDataWarning(instance: number, { logDirs }: BrokerConfig, nodeId: nu
   return `${problem}: ${outcome}. If a disk is not mounted, stop and mount it`;
 }
 
-/** Returns the brokers that ran last time. Without a record of a unit, these are the ones that `--instance` started, if any. */
+/**
+ * Returns how many brokers ran on this machine last time, and which were voters. If `--brokers` has saved no state and
+ * `includesInstances` is set, this is inferred from the directories of brokers that were started with `--instance`.
+ */
 function lastState(config: BrokerConfig, includesInstances: boolean): UnitState {
   const saved = readUnitState(config);
   if (saved === null && !includesInstances) return { brokers: 1, voters: [] };
   const highest = highestFormattedInstance(config);
-  // A start that failed may have recorded brokers that never existed.
+  // Cap the saved count at the directories that exist, because a failed start may have recorded brokers that were never created.
   if (saved !== null) return { ...saved, brokers: Math.min(saved.brokers, highest) };
   const instances = Array.from({ length: highest }, (_unused, index) => index + 1);
   const voters = instances.filter((instance) => instanceSettings(config, instance).has('controller.quorum.auto.join.enable'));

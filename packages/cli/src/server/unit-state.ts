@@ -32,7 +32,7 @@ export function readUnitState(first: Directories): UnitState | null {
     const { brokers, voters } = JSON.parse(readFileSync(path, 'utf8')) as UnitState;
     if (Number.isInteger(brokers) && brokers >= 1 && brokers <= maxBrokers && Array.isArray(voters)) return { brokers, voters };
   } catch {
-    // The file is damaged, but it shows that there was a unit.
+    // The state file is damaged, but its existence shows that several brokers ran here. Infer their number from the directories.
   }
   return { brokers: highestFormattedInstance(first), voters: [] };
 }
@@ -91,7 +91,10 @@ export function directoriesOf({ logDirs, metadataLogDir }: Directories): string 
   return [...new Set([...logDirs, metadataLogDir])].join(',');
 }
 
-/** Whether the broker has no metadata, even if it is formatted, and would elect itself. */
+/**
+ * Whether starting this broker would form a new cluster: it is the sole voter and has no metadata yet. Being formatted makes no
+ * difference.
+ */
 export function wouldFormCluster(config: BrokerConfig): boolean {
   const isSoleVoter = config.voters.length === 1 && config.voters[0]?.id === config.nodeId && config.mustJoin !== true;
   return isSoleVoter && !existsSync(join(config.metadataLogDir, 'raft', 'CURRENT'));

@@ -8,7 +8,7 @@ import { exitCodes } from '../../failure.ts';
 import { formatBytes } from '../../input/quantities.ts';
 import { renderFacts } from '../../output/table.ts';
 
-/** JSON output has all of them. */
+/** The most problems that text output lists. JSON output lists all of them. */
 const maxShownProblems = 20;
 
 const advice =

@@ -27,7 +27,10 @@ export const command = defineCommand({
   },
 });
 
-/** A broker validates and describes its own configs, so it must be running. */
+/**
+ * Throws unless the named broker is running, because a broker validates and describes its own configs. An empty name means the
+ * cluster default and needs no check.
+ */
 async function expectRunning(cluster: Cluster, name: string): Promise<void> {
   if (name === '') return;
   const { brokers } = await describeCluster(cluster);

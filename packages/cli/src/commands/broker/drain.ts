@@ -48,7 +48,8 @@ export const command = defineCommand({
         context.out.note(`${moves}; follow the progress with \`jackdaw broker drain ${ids.join(' ')} --watch\``);
       }
     } catch (error) {
-      // A running drain can be watched although a new one would be refused, for example while a broker is down.
+      // With `--watch`, keep following a drain that is already running, even if a new one would be rejected, for example because
+      // a broker is down.
       const isWatchable = args.watch && !args['dry-run'] && ids.every((id) => situation.drain.has(id));
       if (!(error instanceof CommandError && isWatchable)) throw error;
       context.out.warn(error.message);

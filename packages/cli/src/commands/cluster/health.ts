@@ -55,7 +55,10 @@ interface Health {
   /** The failed log directories, as `broker:path`. */
   readonly failedDisks: readonly string[];
   readonly leaderless: readonly string[];
-  /** The brokers that are down and have a replica of a partition without a leader. Its election may be waiting for them. */
+  /**
+   * The brokers that are down and have a replica of a leaderless partition. The partition may be unable to elect a leader until
+   * they are started.
+   */
   readonly brokersToStart: readonly number[];
   readonly underReplicated: readonly string[];
   readonly underMinIsr: readonly string[];
@@ -63,7 +66,7 @@ interface Health {
   readonly hasHiddenTopics: boolean;
   /** Null if none were found but a broker did not respond. */
   readonly stuckSchedules: readonly StuckSchedule[] | null;
-  /** What mirrors should copy and cannot. Null if the brokers could not be asked. */
+  /** The topics and other items that a mirror should copy but cannot. Null if the brokers could not be asked. */
   readonly mirrorProblems: readonly MirrorProblem[] | null;
   /** Null if the cluster could not be asked. */
   readonly backupProblems: readonly string[] | null;
@@ -116,7 +119,8 @@ export const command = defineCommand({
 
 async function readHealth(cluster: Cluster): Promise<Health> {
   const described = await describeCluster(cluster);
-  // Without a quorum nothing updates the metadata, which then still lists the last controller and every broker as up.
+  // Trust this controller id only if the quorum responds. Without a quorum nothing updates the metadata, so it still lists the
+  // last controller, and every broker as up.
   let { controllerId } = described;
   const quorum = await describeQuorum(cluster).catch((error: unknown) => {
     const isDenied = error instanceof KafkaError && error.codeName === 'CLUSTER_AUTHORIZATION_FAILED';
@@ -287,7 +291,10 @@ function failedPaths(directories: BrokerStorage['directories']): string[] {
 /** The maximum number of partitions named in text output. JSON output lists all of them. */
 const shownPartitions = 10;
 
-/** Returns one fact for each problem, up to a limit. Null means that the problems are unknown. */
+/**
+ * Returns one labelled line of the health report for each problem, up to a limit. If `problems` is null, the line says that they
+ * are unknown.
+ */
 function problemFacts(
   name: string,
   problems: readonly string[] | null,

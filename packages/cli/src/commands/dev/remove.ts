@@ -90,7 +90,7 @@ async function leaveQuorum(
   const left = voters.map(({ replicaId }) => replicaId).filter((nodeId) => nodeId !== id);
   const successors = observers.map(({ replicaId }) => replicaId).filter((nodeId) => nodeId !== id && isRunning(nodeId));
   for (const successor of successors) {
-    // This fails for brokers that `dev up` started without the controller role.
+    // Promoting fails for a broker that `dev up` started without the controller role. The next observer is tried then.
     const isVoter = await makeVoter(cluster, successor).then(
       () => true,
       () => false,

@@ -31,7 +31,8 @@ export const command = defineCommand({
     await expectNoCopyRunning(directory, before);
     for (const { port } of chosen) await expectFree(port, 'Kafka', 'stop the process that is using it');
     const surroundings = await spawnOptionsOf(context);
-    // The first write into a copied directory removes the original's lock files, so it must precede the brokers.
+    // Write the state once before starting any broker. In a copied directory, the first write deletes the copied lock files,
+    // which must not happen after the brokers have created their own.
     changeState(directory, (latest) => latest);
     const state = changeState(directory, (latest) => ({
       ...latest,
@@ -66,7 +67,8 @@ function stoppedBrokers(state: DevState, id: string | undefined): readonly DevBr
 async function waitFor({ timeoutMs, signal }: Context, state: DevState, brokers: readonly DevBroker[]): Promise<void> {
   if (missingVoters(state) !== null) return waitUntilListening({ brokers, timeoutMs, signal });
   const isWhole = state.brokers.every(({ process }) => stateOf(process) === 'running');
-  // Once brokers have been added or removed, the state file no longer tells which of them are voters.
+  // Too few voters may be running without `missingVoters` noticing: once brokers have been added or removed, the state file no
+  // longer shows which of them are voters.
   const mayLackVoters = state.hasChanged === true && !isWhole;
   try {
     await waitUntilServing(state, { brokers, signal, timeoutMs: mayLackVoters ? Math.min(timeoutMs, quietMs) : timeoutMs });

@@ -192,7 +192,10 @@ async function createState(directory: string, params: ClusterParams & { readonly
   };
 }
 
-/** Adds the configs of a tier that acts within seconds. Those that are set already are kept. */
+/**
+ * Adds the configs that enable tiered storage in a local directory, with intervals short enough to act within seconds. Configs
+ * that are already set are kept.
+ */
 function withTier(directory: string, state: DevState): DevState {
   const storePath = join(directory, 'store');
   mkdirSync(storePath, { recursive: true });

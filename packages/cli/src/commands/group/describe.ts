@@ -142,7 +142,7 @@ function reportNotReady({ out }: Context, { group }: GroupView): void {
   if (reason !== null) out.warn(`${group.groupId} is not ready: ${reason}`);
 }
 
-/** A partition whose lag is unknown may have unread records. */
+/** Whether the partition may have unread records: its lag is not zero, or is unknown. */
 function mayLag({ lag }: Pick<GroupRow, 'lag'>): boolean {
   return lag !== 0;
 }
@@ -285,7 +285,8 @@ function offsetsListing(views: readonly GroupView[], lags: ReadonlyMap<string, G
 }
 
 function totalLagOf(rows: readonly GroupRow[], measured: GroupLag | undefined): number | null {
-  // There are no rows if the user may describe none of the group's topics.
+  // Without rows, rely on the broker's measurement to tell whether the lag is unknown. There are no rows if the user is not
+  // authorized to describe any of the group's topics.
   const isUnknown = rows.length === 0 ? measured?.lag === null : rows.some(({ lag }) => lag === null);
   return isUnknown ? null : rows.reduce((sum, row) => sum + (row.lag ?? 0), 0);
 }

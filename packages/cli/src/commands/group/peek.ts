@@ -89,7 +89,10 @@ export const command = defineCommand({
   },
 });
 
-/** A consumer that fails in its first poll has not committed an offset, so assigned and measured partitions count too. */
+/**
+ * Returns the partitions that the group consumes: those with committed offsets, with a measured lag, or assigned to a member.
+ * Committed offsets alone would miss a consumer that fails in its first poll.
+ */
 async function partitionsOf(
   cluster: Cluster,
   group: GroupActivity,

@@ -82,7 +82,8 @@ export const command = defineCommand({
       if (!args.export) context.out.note('nothing was changed; add --execute to apply the reset');
       return exitCodes.done;
     }
-    // The plan is the only record of the old offsets.
+    // Make sure that the printed plan has been written before changing anything, because it is the only record of the old
+    // offsets.
     await context.out.flush();
     expectWritten(context.out.failure);
     const outcomes = await applyOffsetReset(cluster, activity, plan);
@@ -145,7 +146,7 @@ async function partitionsOf(
   }
   if (args['all-topics']) {
     const own = await fetchGroupPositions(cluster, args.group);
-    // A new group has no topics yet, so it takes those of the group that it copies.
+    // A new group has no offsets yet, so for `--all-topics` use the topics of the group that `--to-group` copies from.
     const source = own.length === 0 ? args['to-group'] : undefined;
     const committed = source === undefined ? own : await fetchGroupPositions(cluster, source);
     const topics = [...new Set(committed.map((one) => one.topic))];

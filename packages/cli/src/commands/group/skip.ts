@@ -136,7 +136,10 @@ async function onePartition(cluster: Cluster, selector: string): Promise<TopicPa
   throw new UsageError(`--topic ${selector} selects ${others.length + 1} partitions`, `select one, as in ${first?.topic}:0`);
 }
 
-/** Returns after the timeout too. The skip then fails with an error that names the members. */
+/**
+ * Waits until the group has no members. It does not throw on timeout: the skip that follows then fails with an error that names
+ * the members.
+ */
 async function waitUntilInactive(cluster: Cluster, group: GroupActivity, timeoutMs: number, out: Output): Promise<void> {
   if (isInactive(group)) return;
   out.note(`waiting for the members of ${group.groupId} to leave`);

@@ -63,7 +63,7 @@ interface DumpOptions {
 async function dumpFile(context: Context, file: string, options: DumpOptions): Promise<number> {
   if (/^\d+-[\da-f]+\.piece$/.test(basename(file))) {
     const maxBytes = Math.min(options.maxBytes, batchBytesOfPiece(file));
-    // A piece's first batch may begin below the offset in its name.
+    // Do not check offsets against the file name: the first batch of a tiered piece may begin below the offset in its name.
     return dumpLog(context.out, file, { ...options, maxBytes, baseOffset: Number.parseInt(basename(file)), minOffset: 0 });
   }
   const match = /^(\d+)\.(log|index|timeindex)$/.exec(basename(file));

@@ -18,7 +18,7 @@ import { withSource } from '../../mirror/source-connection.ts';
 import { keptProperties } from '../../mirror/source-properties.ts';
 import { sourceProperties } from '../../settings.ts';
 
-/** How many copies are compared by topic id, to recognize the source cluster. */
+/** The most mirrored topics whose topic ids are compared to tell whether a new source address leads to the same cluster. */
 const maxComparedTopics = 100;
 
 export const command = defineCommand({

@@ -11,7 +11,10 @@ import { shellQuote } from '../../invocation.ts';
 import { changeMirror, expectMirror, mirrorOverrides } from '../../mirror/change-mirror.ts';
 import { cannotVerify, findingsOf, quickTimeoutMs, reportFindings, warnIfPromotionsAreForgotten } from '../../mirror/findings.ts';
 
-/** Something selected was never copied, or the source has received records since the promotion. */
+/**
+ * The findings which mean that deleting the mirror would leave something behind in the source: a selected item was never copied,
+ * or the source has received records since the promotion.
+ */
 const leftBehind: ReadonlySet<FindingCode> = new Set([
   'topic-missing',
   'group-missing',
@@ -49,8 +52,8 @@ async function expectNothingLeft({ out, timeoutMs }: Context, cluster: Cluster, 
   const findings = await findingsOf(out, cluster, name, { timeoutMs: Math.min(timeoutMs, quickTimeoutMs) });
   if (findings === null) return out.warn(cannotVerify);
   await warnIfPromotionsAreForgotten(out, cluster);
-  // A transaction is a difference only if the source committed what the promotion aborted. Keys that could not be compared are
-  // an obstacle too, because nothing can compare them once the mirror is gone.
+  // A transaction finding blocks the deletion only if the source committed a transaction that the promotion aborted. Keys that
+  // could not be compared block it too, because they cannot be compared once the mirror is gone.
   const isLeftBehind = ({ code, severity }: Finding): boolean =>
     leftBehind.has(code) ||
     (code === 'transaction' && severity === 'difference') ||

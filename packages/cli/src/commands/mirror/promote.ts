@@ -50,7 +50,7 @@ export const command = defineCommand({
     const { offsetWarnings, earlierDiffer } = await verifyBefore(promotion);
     const hasRecords = await hasMirrorRecords(cluster);
     if (!hasRecords) await expectIdleSource(promotion);
-    // The mirror may have created more topics during the verification.
+    // Read the topic list again, because the mirror may have created more topics during the verification.
     const topics = expectSome(await mirrorStatus(cluster, mirror, named));
     const exitCode = await promote(promotion, 'promote', topics);
     if (hasRecords && exitCode === 0) await verifyAfter(promotion, topics);

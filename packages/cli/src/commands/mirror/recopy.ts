@@ -40,7 +40,7 @@ export const command = defineCommand({
       'records that the source no longer has are lost, and so are the offsets that groups have committed here';
     await confirm(context, { warning, answer: 'yes', withoutTerminal: 'refuse' });
     const oldIds = new Set((await cluster.fetchMetadata(topics)).topics.map(({ topicId }) => topicId));
-    // A promotion may have completed while the prompt was open.
+    // Check again that the topics are read-only copies, because a promotion may have completed while the prompt was open.
     expectCopies(await mirrorStatus(cluster, name, topics), topics);
     const outcomes = await deleteTopics(cluster, topics);
     const deleted = outcomes.filter(({ error }) => error === undefined).map((outcome) => outcome.name);

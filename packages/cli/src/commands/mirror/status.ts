@@ -51,7 +51,7 @@ export const command = defineCommand({
     if (mirrors.some(({ topics }) => topics.length > 0)) await sleep(intervalMs, undefined, { signal: context.signal });
     await out.listing(await nextTopics());
     for (const line of await problemLines(out.paint)) out.line(line);
-    // The machine-readable formats are lists of topics, which have no place for the other problems.
+    // Machine-readable output is a list of topics with no field for a mirror's other problems, so report those as warnings.
     if (!out.isHumanReadable) {
       for (const { mirror, message } of mirrorProblems(mirrors)) out.warn(`mirror ${mirror}: ${escapeControls(message)}`);
     }

@@ -11,7 +11,7 @@ import type { Output } from '../../output/output.ts';
 import { createMissing, inspectQueue, type InspectedQueue, type QueueResource } from '../../queue/create-queue.ts';
 import { checkQueueName, partitionsKey, replicationFactorKey, unlimited } from '../../queue/queue-plan.ts';
 
-/** The brokers' configs set the bounds, so the broker checks them. */
+/** The CLI accepts any number of attempts. The real bounds depend on the broker's configs, so the broker checks them. */
 const anyAttempts = { min: 0, max: 2 ** 31 - 1 };
 
 export const command = defineCommand({

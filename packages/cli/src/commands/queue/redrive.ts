@@ -50,7 +50,7 @@ export const command = defineCommand({
     const expectSameTopics = await pinTopics(context, cluster, [deadLetterTopic, ...targets]);
     await confirm(context, { warning, answer: name, withoutTerminal: 'goOn' });
     await expectSameTopics();
-    // Another redrive may have run while the prompt was open.
+    // Read the dead-letter topic's state again, because another redrive may have run while the prompt was open.
     const current = await openDeadLetters(cluster, deadLetterTopic);
     const report = await withSender(cluster, (send) =>
       redrive(current, { selection, groupId, allowedTopics: targets, send, signal }),
@@ -89,7 +89,9 @@ async function discardSelection(
   return exitCodes.done;
 }
 
-/** Returns the other groups by topic. */
+/**
+ * Warns about other groups that read the redrive's target topics and will also get the records. Returns those groups by topic.
+ */
 async function warnOfOtherGroups(out: Output, cluster: Cluster, { targets }: RedriveReport): Promise<Map<string, string[]>> {
   const { groupsByTopic, isComplete } = await findReaders(
     cluster,

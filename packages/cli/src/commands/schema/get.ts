@@ -27,7 +27,7 @@ export const command = defineCommand({
     const { out } = context;
     if (!out.isHumanReadable && out.format !== 'kafka')
       return out.sheet({ data: found, name: String(found.id), lines: () => [] });
-    // A schema that is redirected to a file keeps its bytes.
+    // Escape control characters only on a terminal, so that a schema that is redirected to a file is not altered.
     const schema = out.format === 'kafka' ? found.schema : readable(found);
     return out.raw(`${out.isTerminal ? escapeControlsInLines(schema) : schema}\n`);
   },

@@ -49,7 +49,10 @@ async function confirmTopic(context: Context, cluster: Cluster, described: Descr
   await confirm(context, { warning, answer: described.name, withoutTerminal: 'refuse' });
 }
 
-/** Offsets do not reveal how many records a delay hides. Returns false if the user may not read the config. */
+/**
+ * Whether the topic has a delivery delay, in which case its offsets do not show how many records it holds. Returns false if the
+ * user is not authorized to read the config.
+ */
 async function hasDeliveryDelay(cluster: Cluster, name: string): Promise<boolean> {
   const key = 'jackdaw.delivery.delay.ms';
   const [described] = await describeConfigs(cluster, [{ type: 'topic', name }], { keys: [key] });
