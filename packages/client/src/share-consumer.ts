@@ -187,7 +187,10 @@ export class ShareConsumer {
     if (!this.#membership.leaders().isComplete) await this.#backOff();
   }
 
-  /** Runs at most one request per broker; -1 means any broker. The next `poll` retries after a retriable error. */
+  /**
+   * Runs `work` in the background, unless a request to this broker is already running. A `nodeId` of -1 stands for requests that
+   * any broker can serve. After a retriable error, the next `poll` tries again.
+   */
   #inBackground(nodeId: number, work: () => Promise<void>): void {
     if (this.#busyNodes.has(nodeId)) return;
     this.#busyNodes.add(nodeId);

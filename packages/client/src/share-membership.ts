@@ -64,8 +64,8 @@ export class ShareMembership {
   }
 
   /**
-   * Groups partitions by their cached leader: either the assigned ones, or all partitions of the assigned topics. Leaders do not
-   * enforce the assignment, which only spreads the members.
+   * Groups partitions by their cached leader. `scope` selects either the assigned partitions, or all partitions of the assigned
+   * topics. A member may fetch from any of those, because the assignment only spreads the load and leaders do not enforce it.
    */
   leaders(scope: 'assigned partitions' | 'assigned topics' = 'assigned partitions'): AssignmentByLeader {
     const assigned = this.partitions;

@@ -119,7 +119,7 @@ export class ShareSession {
   }
 
   #inTurn<T>(work: () => Promise<T>): Promise<T> {
-    // A new connection would end the session, so an expiring SASL session is renewed on the current one.
+    // Renew an expiring SASL session on the current connection first. Reconnecting instead would end the share session.
     const { lane } = this.#options;
     const hasSasl = this.#cluster.options.sasl !== undefined;
     const done = (hasSasl ? this.#turn.then(() => this.#cluster.reauthenticate(this.#nodeId, lane)) : this.#turn).then(work);

@@ -114,7 +114,7 @@ export function plural(value: number, noun: string, many = `${noun}s`): string {
   return `${count(value)} ${value === 1 ? noun : many}`;
 }
 
-/** Ranges beyond this number are replaced by an ellipsis. */
+/** The maximum number of partition ranges to list. Further ranges are replaced by an ellipsis. */
 const maxRanges = 6;
 
 /** Formats partitions as ranges, such as `orders 0–2, payments 0`. */

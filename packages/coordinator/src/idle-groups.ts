@@ -57,7 +57,10 @@ class PackedGroup implements IdleGroup {
   readonly type: Group['type'];
   readonly generationId: number;
   readonly #deadlines: Deadlines;
-  /** The protocol type, the last subscription, a classic group's state timestamp, and the group's records. */
+  /**
+   * The group's state, packed into one string: the protocol type, the last subscription, a classic group's state timestamp, and
+   * the group's records.
+   */
   readonly #packed: string;
 
   constructor(group: Group, deadlines: Deadlines) {

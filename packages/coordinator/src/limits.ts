@@ -14,7 +14,9 @@ export const maxMemberIdLength = limitTable.groupIdLength.value;
 export const plainGroupIdLength = 256;
 /** Expiry and the cleanup after a topic's deletion pause while this many of their tombstones are in flight. */
 export const maxPendingTombstones = 1_000;
-/** The minimum interval at which a shard compacts and measures the entries that have changed. */
+/**
+ * The minimum interval at which a shard compacts the groups or transactional ids that have changed, and measures their memory.
+ */
 export const settleIntervalMs = 250;
 /** The maximum number of records per cleanup append (expiry, deleted topics), which keeps batches well below the size limit. */
 export const maxRecordsPerAppend = 500;

@@ -55,7 +55,10 @@ const routes: readonly Route[] = [
 ];
 
 const firstParts: ReadonlySet<string> = new Set(['topics', 'brokers', 'consumers', 'v3']);
-/** After an error, the client may still be sending its body. Closing the connection immediately could discard the response. */
+/**
+ * How long the connection stays open after an error response if the client is still sending its body. Closing it immediately
+ * could discard the response.
+ */
 const lingerMs = 1_000;
 
 export class Gateway {

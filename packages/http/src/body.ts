@@ -82,7 +82,7 @@ export class BodyBuffer {
   #buffer = Buffer.alloc(0);
   #length = 0;
 
-  /** The buffer reserves spare capacity as it grows, but never lets that take its total size above `maxBytes`. */
+  /** `maxBytes` caps the spare capacity: the buffer over-allocates as it grows, but not beyond this total size. */
   constructor(scope: Pick<RequestScope, 'reserve' | 'release'>, maxBytes: number) {
     this.#scope = scope;
     this.#maxBytes = maxBytes;

@@ -183,7 +183,7 @@ export class RequestScope {
     return this.#aborted.signal;
   }
 
-  /** The most that `admitStep` is sure to grant, however many other requests have been admitted. */
+  /** The largest reservation that `admitStep` is sure to grant, however many other requests have been admitted. */
   get maxStepBytes(): number {
     return this.limits.valueOf(this.#shared.pool) * (1 - admissionFraction);
   }

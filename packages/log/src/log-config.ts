@@ -14,9 +14,15 @@ export interface LogConfig {
   retentionMs: number;
   /** −1 disables size-based retention. */
   retentionBytes: number;
-  /** True if consumers do not see committed records immediately, so that the cleanup limit can be far below the log end. */
+  /**
+   * True if consumers do not see committed records immediately, as with a delivery delay. The offset up to which retention may
+   * delete can then be far below the log end.
+   */
   hidesRecords?: boolean;
-  /** True if the log start offset replaces retention, so that even the active segment is deleted once it is below that. */
+  /**
+   * True if the topic uses tiered storage. The log start offset then controls local deletion in place of retention, and even the
+   * active segment is deleted once it lies entirely below that offset.
+   */
   isTiered?: boolean;
   isDelete: boolean;
   isCompact: boolean;
@@ -36,7 +42,10 @@ export interface LogConfig {
   flushMessages: number;
   /** Milliseconds between two syncs in page-cache mode. */
   flushMs: number;
-  /** `durable`: an offset is durable once synced. `pageCache`: as soon as it is written, as Kafka ships. */
+  /**
+   * When an offset counts as durable: with `durable`, once it is synced; with `pageCache`, as soon as it is written, which is
+   * Kafka's default behavior.
+   */
   flushMode: 'durable' | 'pageCache';
 }
 

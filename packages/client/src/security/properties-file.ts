@@ -41,7 +41,7 @@ export type ParsedValue = { readonly ok: true; readonly value: string } | { read
  */
 export function parsePropertyValue(text: string): ParsedValue {
   const joined = joinedLines(text);
-  // A path such as C:\data cannot have come from a properties file, so take it literally.
+  // A Windows path such as C:\data was not written with properties-file escapes, so take it literally instead of unescaping it.
   if (windowsPathIn(joined) !== null) return { ok: true, value: joined };
   const value = unescape(joined.replaceAll(/^[ \t\f]+|(?<![\r\n])[\r\n]+$/g, ''));
   return value === null ? { ok: false, error: brokenEscape } : { ok: true, value };

@@ -56,7 +56,7 @@ export function keyOfMessage({ partition, offset }: Pick<Message, 'partition' | 
 export interface ConsumeOptions {
   readonly topic: string;
   readonly query: MessageQuery;
-  /** The messages shown on the page, or null to consume new messages only. */
+  /** The messages shown on the page, which the command should print. If null, the command consumes only new messages. */
   readonly messages: readonly Pick<Message, 'partition' | 'offset'>[] | null;
 }
 

@@ -54,7 +54,10 @@ export async function previewResend(resend: Resend, onProgress: (count: number) 
   return plan;
 }
 
-/** Continues from `start` until everything is sent, or a record fails that the preview did not predict. */
+/**
+ * Sends the parts that remain in the `start` report. Stops when everything is sent, or when a record fails that the preview did
+ * not predict.
+ */
 export async function runResend(resend: Resend, plan: Plan, start: Report, onProgress: (report: Report) => void): Promise<void> {
   const predicted = new Set(plan.problems.map(keyOfMessage));
   let report = start;

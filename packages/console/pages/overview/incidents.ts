@@ -52,7 +52,8 @@ function leadersMsIn(events: readonly TimelineEvent[]): number | null {
   const lost = events.findLastIndex(({ kind }) => kind === 'partitions-offline');
   const online = events.findLast(({ kind }) => kind === 'partitions-online');
   if (lost >= 0) return online !== undefined && events.indexOf(online) > lost ? online.sinceMs : null;
-  // Leadership moves again when the broker returns. Ignore those moves, because they are not part of the failover.
+  // Count only leadership moves away from the failed broker. Leadership moves again when that broker returns, but that is not
+  // part of the failover.
   const gone = events.find(({ kind }) => kind === 'broker-fenced')?.brokerId;
   const moved = events.filter(({ kind, brokerId }) => kind === 'leaders-moved' && (gone === undefined || brokerId === gone));
   return moved.length === 0 ? null : Math.max(...moved.map(({ lastMs }) => lastMs));

@@ -5,7 +5,7 @@ import type uPlot from 'uplot';
 
 export interface Line {
   readonly title: string;
-  /** The name of a CSS custom property. */
+  /** The line's color, given as the name of a CSS custom property. */
   readonly color: string;
 }
 

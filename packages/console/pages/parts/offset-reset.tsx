@@ -37,7 +37,7 @@ export function OffsetResetDialog({ group, onClose, reload }: ResetProps) {
   const [preview, setPreview] = useState<(Plan & { request: string }) | null>(null);
   const [error, setError] = useState<string | null>(null);
   const to = targetOf(strategy, detail);
-  // With a single topic, its partitions can be chosen without choosing the topic first.
+  // The topic whose partitions the dialog offers. If the group has only one topic, the user need not choose it first.
   const partitionsTopic = topics.length === 1 ? (topics[0] ?? '') : chosenTopic;
   const partitions = group.offsets.filter((one) => one.topic === partitionsTopic).map((one) => String(one.partition));
   const topic = partition === '' ? chosenTopic : partitionsTopic;

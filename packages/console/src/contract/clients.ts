@@ -1,7 +1,7 @@
 /** Connected clients and their telemetry. A null statistic means that the client has not reported it. */
 import type { Page } from './envelopes.ts';
 
-/** docs/operate/monitoring.md explains the states. */
+/** Whether a client pushes telemetry and, if not, why. docs/operate/monitoring.md explains the states. */
 export type TelemetryState =
   | 'none'
   | 'not-offered'

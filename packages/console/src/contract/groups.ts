@@ -12,11 +12,11 @@ export interface GroupProgress extends PartitionProgress {
   readonly trend: 'caught-up' | 'shrinking' | 'steady' | 'growing' | null;
   /** The change of the lag, in records per second. */
   readonly growthRate: number | null;
-  /** Null unless the group is caught up or its lag is shrinking. */
+  /** The estimated time until the lag reaches zero. Null unless the group is caught up or its lag is shrinking. */
   readonly catchUpSeconds: number | null;
   /** The longest time that a partition has had unread records without progress. */
   readonly stalledSeconds: number | null;
-  /** How close an unread record is to the retention limit, from 0 to 1. */
+  /** How close the group's unread records are to being deleted by retention, from 0 to 1, where 1 is the retention limit. */
   readonly retentionUsed: number | null;
   /**
    * The time until retention deletes the unread record that is closest to the limit. Null unless `retention.ms` is the nearer

@@ -42,6 +42,8 @@ export interface ChartHistory {
    * on stored history.
    */
   readonly incompleteBrokers: readonly number[];
-  /** Those of `incompleteBrokers` that had no room for the history of the topic, or of a group that reads it. */
+  /**
+   * The brokers in `incompleteBrokers` whose limit on stored history left no room for this topic, or for a group that reads it.
+   */
   readonly brokersAtLimit: readonly number[];
 }

@@ -28,7 +28,7 @@ export interface MessagePage {
   readonly scanned: number;
   /** The cursor of the next page, or null if this is the last. */
   readonly next: string | null;
-  /** Set on the first page if partitions have no leader. This page and the following ones leave them out. */
+  /** The partitions that have no leader, reported on the first page only. That page and the following ones leave them out. */
   readonly offlinePartitions?: readonly number[];
   readonly unevaluated?: Unevaluated;
 }
@@ -104,7 +104,10 @@ export interface OffsetSpan {
 export interface ResendRequest {
   /** The destination topic. */
   readonly to: string;
-  /** Replaces the query's `partition` and `from`. Each partition has at most one range. */
+  /**
+   * If set, only these offset ranges are read, in place of the query's `partition` and `from`. Each partition has at most one
+   * range.
+   */
   readonly ranges?: readonly OffsetSpan[];
   /** By default, a record's key chooses its partition. */
   readonly keepPartitions?: boolean;

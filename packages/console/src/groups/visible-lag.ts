@@ -71,8 +71,8 @@ export class VisibleLag {
   }
 
   /**
-   * Whether the user may see a total over all groups. Its history can include groups and topics that no longer exist, so this
-   * also needs the wildcard ACLs.
+   * Whether the user may see the total lag over all groups. The total's history can include groups and topics that no longer
+   * exist, so the user also needs DESCRIBE on the wildcard group and the wildcard topic.
    */
   showsAllGroups(): boolean {
     const { stats, rights } = this.#sources;

@@ -67,7 +67,7 @@ export class Sessions {
     if (this.#ledger.free <= 0) this.#evictOne();
     this.#ledger.add(ownerOf(user), 1);
     const ended = new AbortController();
-    // Every open request of the session adds a listener.
+    // Lift Node's limit on listeners, because every open request of the session adds one to this signal.
     setMaxListeners(0, ended.signal);
     const expiryTimer = this.#checkExpiryIn(token, idleMs);
     this.#sessions.set(token, { user: { ...user, sessionEnded: ended.signal }, beganMs: now, usedMs: now, ended, expiryTimer });

@@ -4,7 +4,9 @@ import type { RecordQuery } from './query.ts';
 
 const maxNamedPartitions = 10;
 
-/** Returns the offline partitions that a page leaves out. Throws if there is nothing else to read. */
+/**
+ * Returns the partitions without a leader, which a page of messages leaves out. Throws if all the queried partitions are offline.
+ */
 export function skippedPartitionsOf(topic: TopicState, query: RecordQuery): number[] {
   const offline = offlinePartitionsOf(topic, query);
   if (offline.length === (query.partition === null ? topic.partitions.size : 1)) expectOnline(topic, query);

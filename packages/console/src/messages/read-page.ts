@@ -47,8 +47,8 @@ interface PartitionScan {
   /** The offset at which the next step starts when reading backward. */
   offset: number;
   /**
-   * The number of steps that returned data for this partition. The least served go first, because a response may not fit all
-   * partitions.
+   * The number of steps that returned data for this partition. Partitions with the lowest count are fetched first, because a
+   * response may not have room for all of them.
    */
   served: number;
   /** For each step, the records for which the filter expression had no result. */

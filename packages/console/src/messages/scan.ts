@@ -82,8 +82,8 @@ export interface ScannedPart {
   readonly from: number;
   readonly to: number;
   /**
-   * Set in a backward scan if the fetched batches end at this offset, short of the range's end. Nothing was scanned in that
-   * case.
+   * Set if a backward scan could not start, because the fetched batches end before the end of the range. It is the offset at
+   * which they end.
    */
   readonly missingFrom: number | null;
   /** The average stored size of the batches per offset. */

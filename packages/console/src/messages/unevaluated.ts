@@ -11,7 +11,10 @@ export interface UnevaluatedOffsets {
   readonly reason: string;
 }
 
-/** Adds a scan's unevaluated records to a total. Those in `unread` are skipped, because a later scan examines them again. */
+/**
+ * Adds a scan's unevaluated records, for which the filter expression had no result, to a total. Records in `unread` are skipped,
+ * because a later scan examines them again.
+ */
 export function addUnevaluated(
   total: Unevaluated | undefined,
   unevaluated: UnevaluatedOffsets | undefined,

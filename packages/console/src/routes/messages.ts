@@ -52,7 +52,8 @@ export const messageRoutes: readonly Route[] = [
       const topic = state.name;
       const format = formatOf(query);
       const limit = wholeIn(query, 'limit', { min: 1, max: Number.MAX_SAFE_INTEGER, fallback: Number.POSITIVE_INFINITY });
-      // Authorize now. The status is sent before the first Fetch, so a later denial could only close the connection.
+      // Authorize before streaming. The HTTP status is sent before the first Fetch, so a denial by the broker could only close
+      // the connection.
       expectAuthorized(call, topic, 'READ');
       const recordQuery = await checkedQueryOf(call, topic);
       expectOnline(state, recordQuery);

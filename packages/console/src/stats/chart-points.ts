@@ -11,7 +11,7 @@ export interface ChartSources {
   readonly lag?: Iterable<readonly LagPoint[]>;
 }
 
-/** The time after a step's start by which every broker has sampled it. */
+/** How long after the start of a chart step every broker can be assumed to have sampled it. */
 const settlingMs = 35_000;
 
 /**

@@ -202,7 +202,8 @@ export class ClusterStats {
     const watched = this.#watched.get(id) ?? { source: this.#options.sourceOf(id), asking: null, listedMs: null };
     this.#watched.set(id, watched);
     if (watched.asking !== null) {
-      // Do not send a second request to an unresponsive broker, or make another page wait for it.
+      // A request to this broker is already in flight, so do not send another. Wait for it only if it is recent, so that an
+      // unresponsive broker does not delay more pages.
       const { answered, sinceMs } = watched.asking;
       if (!hasLists || this.#options.clock.monotonicMs() - sinceMs > updateWaitMs) return;
       await answered;

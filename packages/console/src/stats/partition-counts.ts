@@ -61,7 +61,8 @@ export class PartitionCounts {
     }
     if (this.#counted !== null) this.#apply(this.#counted, change, () => true);
     const partial = this.#partial;
-    // Topics that have not been visited yet will be counted later, in their new state.
+    // Apply the change only to the topics that the count in progress has already visited. It will count the others later, in
+    // their new state.
     if (partial !== null) this.#apply(partial, change, (id) => partial.minIsrs.has(id));
   }
 

@@ -22,7 +22,7 @@ export interface BrokerStats {
   readonly topics: readonly TopicStats[];
   readonly groups: readonly GroupStats[];
   readonly history: readonly HistoryStats[];
-  /** Empty if the broker runs an older release. */
+  /** The progress of the share groups whose state the broker stores. Empty if the broker runs an older release. */
   readonly shares?: readonly ShareGroupStats[];
   /** Present only if requested. */
   readonly sharePartitions?: readonly SharePartitionStats[];

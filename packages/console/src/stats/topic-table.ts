@@ -165,7 +165,10 @@ export class TopicTable {
     return this.#topics.get(name)?.groups.get(groupId)?.isWhole === true;
   }
 
-  /** Returns the group's lag on the topic. Only its committed offsets are visited, because many groups may share a wide topic. */
+  /**
+   * Returns the group's lag on the topic. It visits only the partitions with a committed offset, because many groups may read a
+   * topic with many partitions.
+   */
   lagOf(groupId: string, name: string): Lag {
     const positions = this.#topics.get(name)?.groups.get(groupId);
     if (positions === undefined) return { lag: 0, uncommitted: 0 };

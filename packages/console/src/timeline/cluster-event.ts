@@ -6,7 +6,7 @@ import type { TimelineKind } from '../contract.ts';
 
 /** Another broker's timeline events. */
 export interface SeenEvents {
-  /** That broker's applied index in the metadata log. */
+  /** The reporting broker's applied index in the metadata log. */
   readonly appliedIndex: number;
   readonly happenings: readonly ClusterEvent[];
 }

@@ -31,7 +31,7 @@ const validPreviousStates: Readonly<Record<ClassicState, readonly ClassicState[]
 };
 
 interface LoadedFrom {
-  /** Null for a group that only stores offsets. */
+  /** The metadata record that the group was loaded from. Null for a group that only stores offsets. */
   readonly record: CoordinatorRecord | null;
 }
 

@@ -84,7 +84,8 @@ function writeReplacement(state: ShardState, group: ClassicGroup, replacement: W
       const isLeader = group.isLeader(member.memberId);
       const canSkip = call.context.apiVersion >= skipAssignmentVersion;
       const response = currentGeneration(group, member.memberId, { withMembers: canSkip });
-      // Before version 9, return the old leader's id so that this member does not compute an assignment.
+      // Before version 9, a leader cannot be told to skip the assignment. Name the old member id as the leader, so that this
+      // member does not compute one.
       const leader = canSkip ? response.leader : (oldLeader ?? '');
       group.respondToJoin(member, { ...response, leader, skipAssignment: canSkip && isLeader });
       restartSession(member);

@@ -83,7 +83,8 @@ function memberAssignments(group: ClassicGroup, request: SyncGroupRequest): Map<
 }
 
 function writeAssignments(state: ShardState, group: ClassicGroup, request: SyncGroupRequest): void {
-  // The write can outlive the request's connection, so its callback must not capture the request.
+  // Copy what the callback needs out of the request. The write can outlive the request's connection, so its callback must not
+  // keep the request in memory.
   const assignments = memberAssignments(group, request);
   const writtenGenerationId = request.generationId;
   writeGroup(state, {

@@ -22,7 +22,8 @@ export function validateMember(group: ConsumerGroup, request: ConsumerGroupHeart
  */
 function validateEpoch({ progress }: ConsumerMember, request: ConsumerGroupHeartbeatRequest): GroupError | null {
   const { memberEpoch, topicPartitions } = request;
-  // A newer release wrote a state that we do not understand, so the member must give up its partitions and rejoin.
+  // If a newer release stored a member state that this one does not know, a member that may still own partitions must give them
+  // up and rejoin.
   const isUnclear = progress.state === 'unknown' && (topicPartitions === null || topicPartitions.length > 0);
   if (memberEpoch === progress.memberEpoch && !isUnclear) return null;
   const isBehind = memberEpoch < progress.memberEpoch && memberEpoch === progress.previousMemberEpoch;

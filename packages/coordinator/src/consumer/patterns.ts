@@ -21,7 +21,7 @@ import { compilePattern } from './subscription-pattern.ts';
 
 export interface MatchingParams {
   readonly mayRead: MayRead;
-  /** See `RequestContext.defersMatching`. */
+  /** If true, the heartbeat matches no topics itself, and the broker does that later. See `RequestContext.defersMatching`. */
   readonly defersMatching: boolean;
   readonly tryGrow: TryGrow | undefined;
 }

@@ -81,7 +81,10 @@ const nonElement = /^(?:[*+?]|\(\?[a-zA-Z-]*\)|\\Q\\E)$/;
 
 /** Estimates the compiled pattern's size. The result for an invalid pattern is arbitrary, but the compiler rejects it anyway. */
 function expandedSize(text: string): number {
-  /** The sizes of the open groups, innermost last, each excluding its last element. */
+  /**
+   * The size so far of each parenthesized group that is still open, innermost last. The most recent element is held separately,
+   * because a repetition may still multiply it.
+   */
   const groups = [0];
   const popGroup = (): number => expectDefined(groups.pop(), 'the outermost group is never closed');
   let element = 0;

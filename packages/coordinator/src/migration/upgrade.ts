@@ -35,7 +35,10 @@ interface Upgraded {
   readonly claims: Partitions;
 }
 
-/** The limit on the partitions of a converted group, and on the topic names in its members' subscriptions. */
+/**
+ * The size limit for upgrading a classic group to a consumer group. It applies to the group's partitions, and to the topic names
+ * in its members' subscriptions.
+ */
 const maxConverted = maxEmbeddedElements / 5;
 
 export function upgrade(state: ShardState, classic: ClassicGroup): ConsumerChange | GroupError {

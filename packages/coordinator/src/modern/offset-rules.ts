@@ -45,7 +45,7 @@ export function offsetRulesOf<S extends EpochSchema>({ assignmentEpochOf, isClas
   }
 
   function fetchError(group: ModernGroup<S>, memberId: string | null, epoch: number): ErrorCode {
-    // Admin and older clients send no member id.
+    // Allow a fetch without a member id or epoch, as admin clients and older consumers send it.
     if (memberId === null && epoch < 0) return ErrorCode.NONE;
     const member = memberId === null ? undefined : group.members.get(memberId);
     if (member === undefined) return ErrorCode.UNKNOWN_MEMBER_ID;

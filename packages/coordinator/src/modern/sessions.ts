@@ -72,7 +72,8 @@ export function submitRemoval<S extends GroupSchema>(
   const metadataHash = metadataHashOf(group, state);
   change.apply({ kind: 'group', value: { epoch: group.epoch + 1, metadataHash, inputs: group.inputs } });
   if (group.members.size === 0) {
-    // An empty group has nothing to assign, and its next member need not wait for the assignment interval.
+    // An empty group has nothing to assign, so mark its target assignment as current. Clear the assignment time too, so that the
+    // next member need not wait for the assignment interval.
     change.apply({ kind: 'target-epoch', value: { epoch: group.epoch, timestampMs: 0 } });
     group.assignedAtMs = null;
   }

@@ -139,7 +139,8 @@ export function deleteGroups(state: ShardState, { request: groupIds, reply }: De
     const group = state.groups.peek(groupId);
     if (group === undefined || group.state === 'Dead') return { groupId, errorCode: ErrorCode.GROUP_ID_NOT_FOUND };
     if (!group.isEmpty()) return { groupId, errorCode: ErrorCode.NON_EMPTY_GROUP };
-    // The admin client retries the groups that do not fit this call.
+    // Once this call has enough tombstones, fail the remaining groups with a retriable error. The admin client then sends them
+    // again.
     if (offsets.length + groups.length >= maxTombstonesPerCall)
       return { groupId, errorCode: ErrorCode.COORDINATOR_LOAD_IN_PROGRESS };
     state.groups.set(groupId, group);

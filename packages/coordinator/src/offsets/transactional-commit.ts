@@ -107,7 +107,9 @@ function validate(state: ShardState, { request, context }: TransactionalCommitCa
   return error === ErrorCode.STALE_MEMBER_EPOCH && !hasGroupErrors ? ErrorCode.ILLEGAL_GENERATION : error;
 }
 
-/** Rejects the new partitions that the group has no room for, and returns the others. */
+/**
+ * Sets an error for each partition that would take the group beyond its limit on offsets, and returns the remaining partitions.
+ */
 function rejectAboveLimit(state: ShardState, groupId: string, accepted: readonly Accepted[]): Accepted[] {
   const writes: Accepted[] = [];
   let room = state.offsets.roomOf(groupId, state.limits);

@@ -17,7 +17,7 @@ export interface Topology {
   readonly readers: ReadonlyMap<string, string>;
   /**
    * The order in which subtopologies pass their partition counts on to the repartition topics that they write. A subtopology is
-   * absent if no count ever reaches it.
+   * left out if none of its inputs ever gets a partition count.
    */
   readonly resolutionOrder: readonly Subtopology[];
   /** The estimated memory of the topology and of what is derived from it. */

@@ -170,7 +170,7 @@ export class TransactionTable {
     if (this.#active.has(entry)) this.#changed.add(entry);
   }
 
-  /** Compacts or measures the entries that have changed. */
+  /** Packs each changed entry that has become idle into its compact form, and updates the memory that the others are charged. */
   *settle(): Task {
     const changed = this.#changed;
     this.#changed = new Set();

@@ -52,7 +52,8 @@ export interface TransactionValue extends ProducerIdentity {
   /** The id that replaces an exhausted `producerId` once the markers are written, or −1. */
   readonly nextProducerId: number;
   /**
-   * The previous epoch if its producer may continue with the new one, or −1 if it is fenced. As in Kafka, it is not persisted.
+   * The epoch before the last bump, if the producer that had it may continue with the new epoch. It is −1 if that producer is
+   * fenced. As in Kafka, it is not persisted.
    */
   readonly lastProducerEpoch: number;
   readonly timeoutMs: number;

@@ -86,7 +86,8 @@ async function subscribe(call: Call): Promise<RouteResponse> {
   const instance = instanceOf(call);
   const subscription = await subscriptionOf(call, await readFields(call, ['topics', 'topic_pattern']));
   for (const topic of subscription.topics) {
-    // Let the broker deny the request, so that the denial is written to the audit log.
+    // If the user lacks DESCRIBE, request the topic's metadata anyway, so that the broker denies it and writes the denial to the
+    // audit log.
     if (!call.may('DESCRIBE', topic)) await call.withClient((cluster) => cluster.topic(topic, { isFresh: true }));
   }
   await instance.inTurn(() => instance.subscribe(subscription));

@@ -106,7 +106,7 @@ class Following {
   #pending: ConsumedRecord[] = [];
   #isWriting = false;
   #lastWriteMs = 0;
-  /** Characters written since the stream last dropped its records. */
+  /** The number of characters written since the stream last discarded its prefetched records. */
   #turnLength = 0;
   #rewinds = 0;
 

@@ -50,7 +50,7 @@ async function produce(call: Call): Promise<RouteResponse> {
     encoded.push({ topic: call.parameters['topic'] ?? '', key, value, ...(target !== null && { partition: target }) });
   }
   call.scope.tryReserveAhead(0);
-  // Nothing is written unless all records are valid.
+  // Send only now that every record has been encoded, so that nothing is written unless all records are valid.
   return responseOf(await call.withClient((cluster) => send(call, cluster, { encoded, slices })), writers);
 }
 

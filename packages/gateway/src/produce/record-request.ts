@@ -26,7 +26,10 @@ const parsedRecordBytes = 256;
 const schemaFields = new Set(['key', 'value'].flatMap((part) => [`${part}_schema`, `${part}_schema_id`, `${part}_message_name`]));
 const bodyFields = ['records', ...schemaFields];
 
-/** Parses the body, after waiting for all the memory that its records need until they are acknowledged. */
+/**
+ * Parses the body. It first waits until it can reserve all the memory that the records will need until the brokers acknowledge
+ * them.
+ */
 export async function recordRequestOf(
   bytes: Buffer,
   slices: Slices,
@@ -90,7 +93,10 @@ function recordAt(cursor: JsonCursor): RequestedRecord {
   return { key: key ?? null, value: value ?? null, partition };
 }
 
-/** Whether a raw JSON value is what clients send for a schema field that they do not use. */
+/**
+ * Whether a raw JSON value is a placeholder, such as `null`, `""` or `0`, that clients send for a schema field that they do not
+ * use.
+ */
 export function isUnset(value: Buffer): boolean {
   return ['null', '""', '0', 'false', '{}', '[]'].includes(value.toString('latin1', 0, 6));
 }

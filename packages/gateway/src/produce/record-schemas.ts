@@ -26,7 +26,7 @@ async function writerFor(
   { format, request }: { readonly format: DataFormat; readonly request: RecordRequest },
 ): Promise<DataWriter> {
   const type = schemaTypes.get(format);
-  // As in the REST Proxy, the content type decides whether the schema fields apply.
+  // As in the REST Proxy, the schema fields are ignored unless the content type names a format with a schema.
   if (type === undefined) return plainWriter(format as PlainFormat);
   const [id, text, message] = ['schema_id', 'schema', 'message_name'].map((name) => request.schemas.get(`${part}_${name}`));
   const subject = `${parameters['topic']}-${part}`;

@@ -82,7 +82,7 @@ async function readFrom(call: Call, cluster: Cluster, params: ReadParams): Promi
       const { records, nextOffset } = await decoder.decode(fetched, { owner: scope.owner, reserve, cluster, expectWanted });
       scope.tryReserveAhead(Math.min(2 * reservedBytes, Math.max(0, readCostBytes - reservedBytes)));
       if (records.length > 0) return within(records, maxBytes);
-      // The fetch held only transaction markers, aborted records or batches emptied by compaction.
+      // The fetch held only transaction markers, aborted records or batches emptied by compaction, so fetch again after them.
       offset = nextOffset;
       scope.release(reservedBytes);
       continue;

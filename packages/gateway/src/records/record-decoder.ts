@@ -21,7 +21,7 @@ import { bytesOfBase64 } from '../json/json-text.ts';
 export const maxDataBytes = limitTable.httpDataBytes.value;
 /** The limit for a record's key, value and headers together. */
 export const maxRecordBytes = 2 * maxDataBytes;
-/** The size of the length fields in a record with the maximum number of headers. */
+/** An upper bound on the bytes that a record's length fields take, assuming the maximum number of headers. */
 const maxFramingBytes = 128 * 1024;
 /** The JSON length limit for a record from a large compressed batch. One byte may need a six-character escape. */
 const maxRecordText = 6 * maxDataBytes;
@@ -112,7 +112,7 @@ export class RecordDecoder {
     try {
       bytes = uncompressedRecords(batch, this.#host.codecs, { maxDecompressedBytes });
     } catch (error) {
-      // A large or corrupt batch may fail the read, so return the records before it first.
+      // If earlier batches yielded records, return those first. Reading this large or corrupt batch may fail the whole read.
       if (found.records.length > 0) return false;
       if (!(error instanceof DecompressedTooLargeError)) throw error;
       return this.#readLarge(source, found);

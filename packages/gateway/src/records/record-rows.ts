@@ -42,7 +42,8 @@ async function fittingRows(call: Call, records: readonly ConsumedRecord[], forma
     try {
       row = await rowOf(record, format, { slices, schemas });
     } catch (error) {
-      // Return the records before this one. A client that skips the offset named in the error would otherwise miss them.
+      // If a later record cannot be converted, return the records before it, and leave the error to the next read. A client that
+      // skips the offset named in the error would otherwise miss them.
       if (rows.length > 0 && error instanceof RestError) break;
       throw error;
     }

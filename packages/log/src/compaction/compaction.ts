@@ -265,7 +265,8 @@ class Compaction {
       throw error;
     }
     this.#truncations = segments.truncations;
-    // Sync before starting the next file. Recovery distrusts a `.swap` file that it finds next to an unfinished one.
+    // Sync the directory before compacting the next group. Recovery distrusts a `.swap` file that it finds next to an unfinished
+    // `.cleaned` file.
     await fs.syncDirectory(directory.path);
     return file.sizeBytes;
   }

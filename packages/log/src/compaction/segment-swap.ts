@@ -41,7 +41,8 @@ export function replaceSegments(log: SwappedLog, old: readonly Segment[], file: 
     fs.rename(path + swapSuffix, path);
   } catch (error) {
     if (!(error instanceof StorageError)) throw error;
-    // The swap may be partly done, so the files no longer match the in-memory state.
+    // Report an `io` error, which takes the log offline. The swap may be partly done, so the files no longer match the in-memory
+    // state.
     throw new StorageError('io', directory.path, 'failed to replace the old segments with the compacted one', error);
   }
   const { sizeBytes, baseOffset } = file;

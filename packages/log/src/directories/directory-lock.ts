@@ -112,7 +112,7 @@ function removeStale(fs: Fs, path: string, stale: { held: string; token: string 
     fs.rename(path, aside);
     if (readText(fs, aside) !== stale.held) fs.link(aside, path);
   } catch (error) {
-    // Another process won the race. The next attempt identifies it.
+    // These errors mean that another process won the race for the lock. The next attempt finds that process's lock file.
     if (!(error instanceof StorageError) || (error.kind !== 'notFound' && error.kind !== 'exists')) throw error;
   } finally {
     fs.unlink(aside);

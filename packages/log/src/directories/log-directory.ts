@@ -157,7 +157,8 @@ export class LogDirectory {
       [this.highWatermarks, this.#highWatermarkWriter] = this.#openCheckpoint(highWatermarkFile);
       [this.compactedOffsets, this.#compactedWriter] = this.#openCheckpoint(compactedOffsetFile);
       [this.dueOffsets, this.#dueWriter] = this.#openCheckpoint(dueOffsetFile);
-      // A corrupt checkpoint may have lost its checksum entry, and does not show which release wrote it.
+      // A checkpoint without a checksum entry was written by Kafka or an older release. Ignore corrupt checkpoints here, because
+      // the corruption may have removed that entry.
       this.hadOlderWriter = [recoveryPointFile, highWatermarkFile].some(
         (name) => !this.damagedCheckpoints.has(name) && lacksChecksum(fs, join(path, name)),
       );
@@ -192,7 +193,8 @@ export class LogDirectory {
     });
     const writer = new CheckpointWriter(this.#options.fs, path, { ...found, offsets: new Map(found.offsets) }, (logName) => {
       const log = this.logs.get(logName) ?? this.copies.get(logName);
-      // Writing the topic id would vouch for the offset.
+      // Omit the topic id while the log start offset may belong to an earlier topic with this name. With the id, the next startup
+      // would trust that offset.
       return name === logStartOffsetFile && log?.hasUnconfirmedStart === true ? undefined : log?.topicId;
     });
     this.#checkpoints.set(name, { ...found, writer });
@@ -206,7 +208,8 @@ export class LogDirectory {
 
   /**
    * Drops the checkpoint entries that were written for another topic with this log's name. Call this before an existing log is
-   * opened. `onLostState` is called before the evidence is removed.
+   * opened. If that means that the directory has lost state (`hasLostState`), `onLostState` is called before the entry is removed
+   * from the file, after which the loss could no longer be detected.
    */
   async dropStaleEntries({ name, topicId }: { name: string; topicId: string }, onLostState?: () => void): Promise<void> {
     for (const [file, { offsets, writer }] of this.#checkpoints) {
@@ -237,8 +240,8 @@ export class LogDirectory {
 
   /** Whether corruption may have lost records, log start offsets or due offsets in this directory. */
   get hasLostState(): boolean {
-    // A log that has lost its last batches can look intact. After a clean shutdown the recovery points show where each log
-    // ended, and after a crash the saved high watermarks show how far it reached at least.
+    // A log that has lost its last batches can look intact, and only a checkpoint reveals the loss: the recovery points after a
+    // clean shutdown, and the high watermarks after a crash. If that checkpoint is corrupt, assume that records may be lost.
     if (this.damagedCheckpoints.has(this.wasCleanlyShutDown ? recoveryPointFile : highWatermarkFile)) return true;
     return (
       this.journaled.isDamaged || this.damagedCheckpoints.has(logStartOffsetFile) || this.damagedCheckpoints.has(dueOffsetFile)
@@ -361,7 +364,8 @@ export class LogDirectory {
           return offset;
         });
       });
-      // A newer write may have started with higher offsets.
+      // If a newer write has started, the file may already hold its higher offsets, so do not report this write's offsets as the
+      // checkpointed ones.
       if (number !== this.#recoveryPointWrites) return;
       for (const { point, offset } of written) point.onCheckpointed(offset);
     });
@@ -493,7 +497,7 @@ export class LogDirectory {
     await this.#highWatermarkWriter.forget(name);
     await this.#compactedWriter.forget(name);
     await this.journal.forgetName(name);
-    // A new partition would otherwise start with the high watermark read at startup.
+    // Drop the high watermark that was read at startup, so that the new log does not inherit it.
     this.highWatermarks.delete(name);
   }
 
@@ -529,7 +533,7 @@ export class LogDirectory {
       this.journal.close();
       this.#lock.release();
     } catch (error) {
-      // The disk has failed. The next process will find the lock stale.
+      // Ignore a disk failure. If the lock file remains, the next process will recognize it as stale.
       if (!(error instanceof StorageError)) throw error;
     }
   }
@@ -539,7 +543,7 @@ function lowerUnlessFull(writer: CheckpointWriter, name: string, limit: Offset):
   try {
     writer.lowerOneNow(name, limit);
   } catch (error) {
-    // A full disk must not prevent the truncation.
+    // Ignore a transient error such as a full disk, which must not prevent the log's truncation.
     if (!isTransientError(error)) throw error;
   }
 }

@@ -26,7 +26,10 @@ interface PendingDelete {
   readonly dueMs: number;
 }
 
-/** With more directories waiting, the oldest do not wait for `file.delete.delay.ms`, which may be unlimited. */
+/**
+ * The maximum number of deleted logs that wait for removal. Beyond it, the oldest are removed without waiting for
+ * `file.delete.delay.ms`, which may be unlimited.
+ */
 const maxPendingDeletes = 20_000;
 
 export class RemovedLogs {

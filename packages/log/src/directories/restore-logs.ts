@@ -40,7 +40,7 @@ export async function restoreLogs({ path, logs, journaled }: LogDirectory, optio
     const isKnown = log !== undefined && log.topicId !== '';
     if (isKnown) restored.push(log);
     const unapplied = isKnown ? restore(log, entries) : entries.filter(({ topicId }) => topicId === entries.at(-1)?.topicId);
-    // Without a directory, the partition was deleted or has moved.
+    // If the partition's directory no longer exists, the partition was deleted or has moved, and its entries are not needed.
     if (unapplied.length === 0 || fs.stat(directory) === null) continue;
     sometimes('log: batches of the journal set aside');
     onDamage?.();
@@ -72,9 +72,11 @@ function restore(log: PartitionLog, entries: readonly JournalEntry[]): JournalEn
 }
 
 /**
- * An entry of an older epoch than the log's end is normally left over from before a truncation. But if it starts exactly where
- * the log ends, and only the log's last batch claims the newer epoch, that batch's epoch is more likely damaged: its CRC does not
- * cover the field.
+ * Whether the journal entry suggests that the epoch of the log's last batch is corrupt, which is possible because the batch CRC
+ * does not cover that field.
+ *
+ * An entry with an older epoch than the log's end is normally left over from before a truncation. But if it continues exactly
+ * where the log ends, and only the log's last batch has the newer epoch, corruption is more likely.
  */
 function followsUnconfirmedEpoch(log: PartitionLog, { batches, to }: JournalEntry): boolean {
   const { unconfirmedEpoch } = log.current;
@@ -87,7 +89,8 @@ function followsUnconfirmedEpoch(log: PartitionLog, { batches, to }: JournalEntr
 
 function appendMissing(log: PartitionLog, batches: Uint8Array): void {
   for (let start = 0; start < batches.length; start = endOfBatch(batches, start)) {
-    // After a truncation a log syncs its segments before it uses the journal again, so the segments are never the stale copy.
+    // Where the journal and the segments both have an offset, the segments win. After a truncation, a log syncs its segments
+    // before it uses the journal again, so only the journal's copy can be stale.
     const isPresent = batchBaseOffset(batches, start) < log.logEndOffset && log.logEndOffset > log.logStartOffset;
     const isOutdated = batchLeaderEpoch(batches, start) < (log.latestEpoch() ?? -1);
     const isDeleted = batchLastOffset(batches, start) < log.logStartOffset;

@@ -46,7 +46,7 @@ export function hasUnwrittenSector(bytes: Uint8Array, filePosition: BytePosition
   return false;
 }
 
-/** Compares two whole numbers as 64-bit values. */
+/** Whether two integers differ in exactly one bit of their 64-bit representations. */
 export function differsInOneBit(a: number | bigint, b: number | bigint): boolean {
   const difference = BigInt.asUintN(64, BigInt(a) ^ BigInt(b));
   return difference !== 0n && (difference & (difference - 1n)) === 0n;

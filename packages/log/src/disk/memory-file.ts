@@ -88,7 +88,8 @@ export class MemoryFile {
    */
   failSync(sequence: number, prng: Prng | null): void {
     for (const change of this.#takeBefore(sequence)) {
-      // A truncation goes through the file system's journal, which is retried as long as the disk is mounted.
+      // A truncation always survives a failed sync. It goes through the file system's journal, which is retried as long as the
+      // disk is mounted.
       if (change.kind === 'truncate') apply(this.#durable, change);
       else if (prng !== null) keepDropOrTear(this.#durable, change, prng);
     }

@@ -46,7 +46,7 @@ export class NodeFs implements Fs {
     return attempt('', () => nodeFs.fstatSync(file).size);
   }
 
-  /** Does not use `attempt`, to avoid allocating a closure for every batch. */
+  /** Handles errors inline instead of through the `attempt` wrapper, to avoid allocating a closure for every batch. */
   write(file: FileHandle, buffers: readonly Uint8Array[], position: number): number {
     try {
       const first = buffers[0];

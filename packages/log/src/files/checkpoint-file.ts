@@ -131,12 +131,13 @@ function hasValidChecksum(entries: readonly (readonly string[])[]): boolean {
 }
 
 function checksumLine(lines: readonly string[]): string {
-  // Add one so that the value is never −0, which would be read as a valid offset.
+  // The checksum is stored as a negative offset, so that older releases skip it. Add one so that it is never −0, which they would
+  // read as a valid offset.
   return `${checksumName} 0 -${String(crc32c(utf8Encode(lines.join('\n'))) + 1).padStart(10, '0')}`;
 }
 
 export function encodeOffsetCheckpoint(offsets: OffsetCheckpoint, topicIds: CheckpointTopicIds = new Map()): Uint8Array {
-  // Entries without a topic id must come first.
+  // Entries without a topic id must come first, because a `#topic-id` entry applies to the entries that follow it.
   const byTopicId = new Map<string, string[]>([['', []]]);
   for (const [name, offset] of offsets) {
     const dash = name.lastIndexOf('-');

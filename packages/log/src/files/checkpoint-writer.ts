@@ -35,7 +35,10 @@ export class CheckpointWriter {
   readonly #topicIdOf: (name: string) => string | undefined;
   #previous: Promise<void> = Promise.resolve();
 
-  /** `found` is the content that was read from the file at startup. `topicIdOf` identifies the log that has a name now. */
+  /**
+   * `found` is the content that was read from the file at startup. `topicIdOf` returns the topic id of the log that currently has
+   * the given name.
+   */
   constructor(fs: Fs, path: string, found: StoredOffsets, topicIdOf: (name: string) => string | undefined = () => undefined) {
     this.#fs = fs;
     this.#path = path;

@@ -2,9 +2,9 @@
  * Records the base offset of a log's first segment in the name of an empty file, so that recovery can tell a lost first segment
  * from one that retention deleted.
  *
- * The log start offset checkpoint cannot show that: it follows a deletion, and cannot be written on a full disk. The marker
- * moves before the segments are deleted, in the same directory, and needs no sync. Until the directory has been synced, the
- * deleted segments are still there as `.deleted` files.
+ * The log start offset checkpoint cannot serve this purpose: it is written after a deletion, and cannot be written on a full
+ * disk. The marker is renamed before the segments are deleted, in the same directory, and needs no sync: until the directory has
+ * been synced, the deleted segments are still there as `.deleted` files.
  *
  * A log with one segment needs no marker, because the recovery point and the high watermark reveal its loss.
  */
@@ -49,7 +49,8 @@ export class FirstSegmentMarker {
       fs.close(fs.open(this.#pathOf(baseOffset), 'write'));
       this.#baseOffset = baseOffset;
     } catch (error) {
-      // A full disk must not stop retention. The next roll or deletion creates the marker.
+      // Ignore a transient error such as a full disk, which must not stop retention. The next roll or deletion creates the
+      // marker.
       if (!isTransientError(error)) throw error;
     }
   }

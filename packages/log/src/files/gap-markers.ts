@@ -32,7 +32,10 @@ export function findGap(fileNames: readonly string[]): Gap | null {
   };
 }
 
-/** Needs no sync, because a marker that reappears only causes a needless refetch. Throws StorageError. */
+/**
+ * Removes all gap markers. The directory is not synced, because a marker that reappears after a crash only causes a needless
+ * refetch. Throws StorageError.
+ */
 export function removeGapMarkers({ fs, path }: PartitionDirectory): void {
   for (const name of fs.list(path)) if (name.endsWith(gapSuffix)) fs.unlink(join(path, name));
 }

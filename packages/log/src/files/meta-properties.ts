@@ -38,7 +38,7 @@ export function readMetaProperties(fs: Fs, directory: string): MetaProperties | 
   return { clusterId, nodeId, directoryId };
 }
 
-/** The cluster id is sent in a gRPC header, which allows only printable ASCII. */
+/** Whether the text is printable ASCII. A cluster id must be, because it is sent in a gRPC header. */
 function isPlainText(text: string): boolean {
   return /^[\x20-\x7e]+$/.test(text);
 }

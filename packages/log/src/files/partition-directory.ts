@@ -89,11 +89,12 @@ export class PartitionDirectory {
 
   /** Asynchronously deletes the files whose delay has expired. Rejects with StorageError. */
   async removeDue(nowMs: number): Promise<void> {
-    // Until all renames are durable, recovery needs the `.deleted` file to distinguish a deleted segment from a lost one.
+    // Sync pending renames before removing files. Until the renames are durable, recovery needs the `.deleted` file to
+    // distinguish a deleted segment from a lost one.
     const due = [...this.#removals].filter(([, dueMs]) => dueMs <= nowMs).map(([path]) => path);
     if (this.#hasNewNames && due.length > 0) await this.fs.syncDirectory(this.#path);
     for (const path of due) {
-      // The directory may have been renamed meanwhile.
+      // Skip a path that is outdated, because the directory was renamed while this loop was waiting.
       if (!this.#removals.has(path)) continue;
       try {
         await this.fs.remove(path);

@@ -53,7 +53,7 @@ export function loadTopicId(fs: Fs, directory: string, onDamagedFile?: DamageLis
       replaceFileNow(fs, path, encodePartitionMetadata(copy));
     }
   } catch (error) {
-    // The next startup retries the write.
+    // Ignore a transient error such as a full disk. The next startup retries the write.
     if (!isTransientError(error)) throw error;
   }
   return copy ?? stored;

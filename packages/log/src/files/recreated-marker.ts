@@ -1,9 +1,9 @@
 /**
- * Marks a log that was started empty at startup, although the broker may have had its records before (A30).
+ * Marks a log that was created empty at startup, although the broker may have had its records before (A30).
  *
- * A partition that a crash left without a directory or a segment cannot be told from one whose files were lost. Only other
- * replicas can show the difference, and the marker keeps the doubt across restarts until they have. It is an empty file, which is
- * created before the log's other files and becomes durable with them.
+ * If a partition has no directory or no segment, either a crash interrupted its creation or its files were lost. Only other
+ * replicas can show which, and the marker preserves that uncertainty across restarts until they have. It is an empty file, which
+ * is created before the log's other files and becomes durable with them.
  */
 import { join } from 'node:path';
 import type { Fs } from '../disk/fs.ts';
@@ -20,7 +20,10 @@ export function isMarkedRecreated(fs: Fs, directory: string): boolean {
   return fs.stat(join(directory, recreatedFile)) !== null;
 }
 
-/** Needs no sync, because a marker that reappears only makes an election wait for more replicas. Throws StorageError. */
+/**
+ * Removes the marker. The directory is not synced, because a marker that reappears after a crash only makes an election wait for
+ * more replicas. Throws StorageError.
+ */
 export function unmarkRecreated({ fs, path }: PartitionDirectory): void {
   fs.unlink(join(path, recreatedFile));
 }

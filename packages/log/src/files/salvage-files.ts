@@ -62,8 +62,8 @@ export async function saveSegmentEnd(
 }
 
 /**
- * Records, in the name of an empty file, that everything below `offset` was synced. The recovery point no longer shows that if
- * the broker restarts before the salvage. Throws StorageError.
+ * Records, in the name of an empty file, that everything below `offset` had been synced before the log was damaged. If the broker
+ * restarts before the salvage, the recovery point will no longer show this. Throws StorageError.
  */
 export function saveSyncedOffset(fs: Fs, directory: string, offset: Offset): void {
   fs.close(fs.open(join(directory, segmentFileName(offset, syncedSuffix)), 'write'));
@@ -86,7 +86,8 @@ export async function removeSalvage(fs: Fs, directory: string): Promise<void> {
   const names = fs.list(directory).filter((name) => name.endsWith(salvageSuffix));
   for (const name of names) if (name !== salvageLossesFile) await fs.remove(join(directory, name));
   await fs.syncDirectory(directory);
-  // Any file that a crash leaves starts another salvage, which would report no loss without this one.
+  // Remove the list of losses last. If a crash leaves any other salvage file, the salvage runs again, and it needs this list to
+  // report the losses.
   if (!names.includes(salvageLossesFile)) return;
   await fs.remove(join(directory, salvageLossesFile));
   await fs.syncDirectory(directory);

@@ -12,7 +12,10 @@ import type { Segment } from '../segment/segment.ts';
 import type { SegmentList } from '../segment/segment-list.ts';
 import { RecentAppends } from './recent-appends.ts';
 
-/** Copies below 4 KiB come from Node's buffer pool. A larger one needs its own allocation. */
+/**
+ * The largest borrowed append that is copied for the journal. Copies below 4 KiB come from Node's buffer pool, whereas a larger
+ * one needs its own allocation.
+ */
 const maxCopiedBytes = 4_095;
 
 /** A snapshot of the log end, taken when a sync starts. */
@@ -59,8 +62,8 @@ export class DurableEnd {
   }
 
   /**
-   * Records an append at `position` in the active segment. Small appends are kept in memory for the journal. The caller reuses a
-   * borrowed buffer, so those bytes are copied, or read back from the file if that is cheaper.
+   * Records an append at `position` in the active segment. Small appends are kept in memory for the journal. `isBorrowed` means
+   * that the caller will reuse the buffer: a small append is then copied, and a large one is later read back from the file.
    */
   onAppended(batches: Uint8Array, position: BytePosition, isBorrowed: boolean): void {
     if (!isBorrowed) this.#recent.add(batches, position);
@@ -91,7 +94,7 @@ export class DurableEnd {
 
   // Segment syncs -----------------------------------------------------------------------------------------------
 
-  /** Call this before syncing the files, and pass the result to `onSynced` afterwards. */
+  /** Takes a snapshot of the log end. Call this before syncing the files, and pass the result to `onSynced` afterwards. */
   beginSync(): LogEnd {
     this.#syncTarget = this.#segments.endOffset;
     return this.#logEnd();

@@ -46,7 +46,10 @@ export interface LogFlusherOptions<Log extends Flushable> {
   journal?: FlusherJournal<Log>;
 }
 
-/** More parallel syncs use more CPU without improving throughput, even with a thousand logs. */
+/**
+ * The default limit on concurrent syncs per log directory. More use more CPU without improving throughput, even with a thousand
+ * logs.
+ */
 export const defaultMaxParallelSyncs = 4;
 
 export class LogFlusher<Log extends Flushable> {
@@ -76,7 +79,8 @@ export class LogFlusher<Log extends Flushable> {
   /** Schedules a sync for a log that has unsynced data. */
   markDirty(log: Log): void {
     this.#dirty.add(log);
-    // A sync in progress checks for more work when it completes.
+    // Nothing needs scheduling if a round is already scheduled, or if a sync is in progress, which checks for more work when it
+    // completes.
     if (this.#isScheduled || this.#isJournaling || this.#inFlight.has(log)) return;
     this.#isScheduled = true;
     this.#options.defer(() => {

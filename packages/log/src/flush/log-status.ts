@@ -100,7 +100,10 @@ export class LogStatus {
     return new StorageError('offline', directory.path, `the log directory of ${name} is offline`, this.#failure);
   }
 
-  /** Like `expectStorageError`. An append opens its files before it writes, so it can be retried if that fails. */
+  /**
+   * Like `expectStorageError`, but running out of file descriptors does not take the directory offline. An append opens its files
+   * before it writes anything, so it can safely be retried.
+   */
   expectAppendError(error: unknown): StorageError {
     return error instanceof StorageError && error.kind === 'noDescriptors' ? error : this.expectStorageError(error);
   }

@@ -62,7 +62,9 @@ async function writeEpochsIfRoom(epochs: LeaderEpochCache, { context }: SegmentL
   }
 }
 
-/** Index files can be rebuilt, so a full disk may leave them for the next flush. */
+/**
+ * Saves the segment's index files. A full disk is not an error: the next flush tries again, and recovery can rebuild the indexes.
+ */
 async function saveIndexes(segment: Segment): Promise<void> {
   if (!segment.hasUnsavedIndexes) return;
   try {
@@ -72,7 +74,7 @@ async function saveIndexes(segment: Segment): Promise<void> {
   }
 }
 
-/** Recovery can do without a size file, so a full disk must not fail the sync. */
+/** Writes the size file of a closed segment. A full disk does not fail the sync, because recovery can do without the file. */
 async function saveSize(segment: Segment, segments: SegmentList): Promise<void> {
   const next = segments.at(segments.indexFor(segment.baseOffset) + 1);
   if (next === undefined) return;
@@ -91,7 +93,8 @@ export async function saveForClose({ segments, epochs, producers }: StoredLog): 
   if (segments.active.hasUnsavedIndexes) segments.active.indexes.complete();
   for (const segment of [...segments.all]) await saveIndexes(segment);
   for (const segment of [...segments.all]) {
-    // After a clean shutdown, a torn tail that a power loss brought back would be reported as damage.
+    // Sync any truncation. Otherwise a power loss could bring back a torn tail, which the next startup would report as damage,
+    // because the shutdown was clean.
     if (segment.hasUnsyncedTruncation) await segment.sync();
     if (segment.hasUnsavedSize) await saveSize(segment, segments);
   }

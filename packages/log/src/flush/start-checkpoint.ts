@@ -33,8 +33,8 @@ export class StartCheckpoint {
   }
 
   /**
-   * The value to checkpoint next. While the journal is needed it is capped at the synced offset, because a start beyond the end
-   * of the segments would hide the journaled records from recovery.
+   * The log start offset to checkpoint next. While some records are durable only in the journal, it is capped at the synced
+   * offset: a start offset beyond the end of the segments would hide the journaled records from recovery.
    */
   get next(): Offset {
     const { segments, durable } = this.#options;

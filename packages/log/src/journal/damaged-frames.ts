@@ -22,7 +22,8 @@ export function correctFrame(file: Buffer, start: BytePosition, secret: string):
   const sizes = [sizeBytes, ...singleBitVariants(sizeBytes, 32)];
   const trueSize = sizes.find((size) => fits(size) && crc32c(file, start + 12, start + size) === crc);
   if (trueSize !== undefined) {
-    // A torn write can leave the magic number zero. Such a frame was never acknowledged.
+    // If only the magic number is wrong, repair it only if it differs in one bit. A torn write can leave it zero, and such a
+    // frame was never acknowledged.
     if (trueSize === sizeBytes && !singleBitVariants(frameMagic, 32).includes(file.readUInt32BE(start))) return false;
     file.writeUInt32BE(frameMagic, start);
     file.writeUInt32BE(trueSize, start + 4);

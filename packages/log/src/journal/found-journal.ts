@@ -37,11 +37,12 @@ export function readJournal(fs: Fs, directory: string, onDamagedFile?: DamageLis
   });
   const [newer, older] = files.toSorted((a, b) => b.generation - a.generation);
   if (newer === undefined) return noJournal;
-  // Once the older file is released, a crash may catch it half overwritten. Until then, all of it must be intact.
+  // A release entry in the newer file allows the older file to be overwritten, so a crash may have left that half written.
+  // Without such an entry, the older file must be intact.
   const isReleased = newer.frames.some(({ entries }) => entries.some(({ name }) => name === everyLog));
   const isOlderNeeded = older !== undefined && newer.generation > 0 && !isReleased && !isOverwritten(older, newer);
   const found = [...(isOlderNeeded ? [framesOfOlder(older, newer)] : []), framesOfNewer(newer)];
-  // The first frame of a generation may also be its only one.
+  // Also check the file without a valid frame. It may hold the next generation, whose only frame is damaged.
   if (older !== undefined && newer.generation === 0) found.push(framesOfNewer(older));
   const damaged = found.filter(({ hasGap }) => hasGap);
   for (const { path } of damaged) {
@@ -60,8 +61,8 @@ interface UsableFrames {
 }
 
 /**
- * Detects that an older release, which writes no release entry, had started to overwrite the file. The first header usually
- * shows it.
+ * Whether an older Jackdaw release had started to overwrite this file with the next generation. Those releases write no control
+ * entry that frees the file first, so this relies on the generation in the first frame's header.
  */
 function isOverwritten({ partialFrames, firstGeneration }: JournalFileContent, newer: JournalFileContent): boolean {
   return partialFrames.length > 0 && firstGeneration === newer.generation + 1;

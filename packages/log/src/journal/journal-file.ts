@@ -48,13 +48,17 @@ export function readJournalFile(source: JournalFileSource): JournalFileContent {
     position = endOf(bytes, frame);
   }
   const lastInvalid = secret === null ? null : invalidFrameAt(bytes, position, secret);
-  // Frames are written only after the header is durable, so any further content means that the header is corrupt.
+  // Without a secret, a file that extends beyond its header has a corrupt header, because frames are written only after the
+  // header is durable.
   const isUnreadable = secret === null && bytes.length > firstFramePosition;
   const firstGeneration = readFrameHeader(bytes, firstFramePosition)?.generation ?? null;
   return { path, frames, generation, firstGeneration, partialFrames, lastInvalid, isUnreadable };
 }
 
-/** The header has no checksum, but the first frame repeats the secret under its CRC, at a position that no record can occupy. */
+/**
+ * Returns the secret that identifies the file's frames. The file header holds it, but has no checksum. The first frame repeats it
+ * under a CRC, at a position that record data can never occupy, so that copy wins if the two differ.
+ */
 function findSecret({ path, bytes, otherSecret, onDamagedFile }: JournalFileSource): string | null {
   const inHeader = secretOf(bytes);
   const first = readFrameHeader(bytes, firstFramePosition);
@@ -84,7 +88,8 @@ function invalidFrameAt(bytes: Buffer, position: BytePosition, secret: string): 
   if (header?.secret !== secret) return null;
   const { generation, number, end } = header;
   const frame = bytes.subarray(position, end);
-  // From the third generation on, frames overwrite old ones, and a sector that was not written does not read as zeros.
+  // From the third generation on, a torn write cannot be ruled out: frames overwrite old ones, so an unwritten sector does not
+  // read as zeros.
   const mayBeTorn = generation >= 2 || end > bytes.length || hasUnwrittenSector(frame, position);
   return { position, generation, number, entries: intactEntries(frame), mayBeTorn };
 }

@@ -28,8 +28,8 @@ export const settledMark = -1;
 export const truncatedMark = -2;
 
 /**
- * The log name of a control entry that releases the other file: no log needs it, so it may be overwritten. Older releases treat
- * this as an entry for a nonexistent log.
+ * The log name in the control entry that releases the journal's other file, which means that no log needs that file and it may be
+ * overwritten. Older Jackdaw releases treat this as an entry for a nonexistent log.
  */
 export const everyLog = '';
 

@@ -65,10 +65,13 @@ interface JournalFile<Log> {
 
 /** The default size limit per file. Crash recovery reads both files into memory. */
 const defaultMaxFileBytes = 32 << 20;
-/** Larger tails are synced directly, because writing them twice is not worth the saved fsync. */
+/**
+ * The largest unsynced tail that is journaled. A larger one is synced in its segment, because writing it twice is not worth the
+ * saved fsync.
+ */
 export const maxTailBytes = 64 << 10;
 const maxFrameBytes = 8 << 20;
-/** An upper bound on the size of a frame header plus the entry that releases the other file. */
+/** An upper bound on the size of a frame header plus the control entry that allows the other journal file to be overwritten. */
 const frameMarginBytes = 100;
 /** The number of rounds for which the journal is skipped after a disk-full error. */
 const pauseAfterFull = 1_000;
@@ -84,7 +87,10 @@ export class SyncJournal<Log extends Journaled> {
   #nextNumber = 1;
   /** True if the other file may be overwritten, because it is empty or a frame in the current file has released it. */
   #isOtherReleased = true;
-  /** The number of the last frame with data for each log name. Removed once the log has settled past that frame. */
+  /**
+   * The number of the last frame with data for each log name. An entry is removed once the log's segments have been synced past
+   * that frame.
+   */
   readonly #lastNumbers = new Map<string, number>();
   /** The pending control entries (settled or truncated) for the next frame, keyed by log name. */
   readonly #pendingUpdates = new Map<string, LogUpdate>();
@@ -148,7 +154,8 @@ export class SyncJournal<Log extends Journaled> {
     const { generation } = full;
     const number = this.#nextNumber;
     return () => {
-      // Only the full file is settled. The current file may have received more of this log's data during the sync.
+      // Clear the log only from the journal file that was full when the sync began. The current file may have received more of
+      // this log's data during the sync.
       if (full.generation === generation) full.pending.delete(log);
       this.#recordSettled(log.name, number);
     };
@@ -292,8 +299,8 @@ export class SyncJournal<Log extends Journaled> {
     if (!isFull) return true;
     const next = this.#otherFile();
     if (next.pending.size > 0) return false;
-    // Write one more frame to the full file, to release the other. Otherwise recovery would mistake a torn overwrite for
-    // corruption.
+    // Do not switch yet. First write one more frame to the full file, with the control entry that allows the other file to be
+    // overwritten. Without that entry, recovery would mistake a torn overwrite for corruption.
     if (!this.#isOtherReleased) return true;
     this.#isOtherReleased = false;
     sometimes('log: journal goes on in its other file');

@@ -2,8 +2,8 @@
  * One compaction round over all of a broker's logs (Kafka's LogCleaner). Eligible logs are compacted one at a time, dirtiest
  * first.
  *
- * A few kilobytes can decompress to minutes of work. A long round is therefore suspended regularly for a quick pass, which
- * compacts the other logs that need little time and memory.
+ * Even a small log can take minutes, if its batches are highly compressed. A long round is therefore suspended regularly for a
+ * quick pass, which compacts the other logs that need little time and memory.
  */
 import { Slices, type EventLoop, type Offset } from '@jackdaw/base';
 import type { CompactionOptions, CompactionResult } from '../compaction/compaction.ts';
@@ -24,9 +24,12 @@ export interface CompactionRound extends CompactionRun {
   readonly loop: EventLoop;
 }
 
-/** The processing time between two quick passes, and the most that a log may take in one. */
+/**
+ * How much processing time a long compaction gets before it is suspended for a quick pass over the other logs. It is also each
+ * log's time limit in that pass.
+ */
 const turnMs = 250;
-/** The size of a quick pass's offset map, which exists beside that of the suspended compaction. */
+/** The capacity of a quick pass's offset map. It is small, because the suspended compaction's map stays in memory too. */
 const maxQuickKeys = 100_000;
 
 /** Returns whether any log was compacted. A log whose compaction fails is retried in the next round. */
@@ -57,7 +60,10 @@ export async function runCompactions(round: CompactionRound): Promise<boolean> {
   return hasCompacted;
 }
 
-/** Gives each eligible log one turn. One that needs more is added to `slowLogs`, and waits for its place in a round. */
+/**
+ * Tries to compact each eligible log within `turnMs`. A log that needs more is added to `slowLogs`, and is left to the regular
+ * round.
+ */
 async function runQuickPass(run: CompactionRound, slowLogs: Set<PartitionLog>): Promise<void> {
   for (const log of await dueLogs({ ...run, mayCompact: (one) => !slowLogs.has(one) && run.mayCompact(one) })) {
     let usedMs = 0;
@@ -97,7 +103,7 @@ async function compact(log: PartitionLog, run: CompactionRound): Promise<Compact
     run.onResult(log, result);
     return result;
   } catch (error) {
-    // A full disk is retried in the next round, and a failed disk has already gone offline.
+    // Ignore storage errors. After a full disk, the next round tries again, and a failed disk has already gone offline.
     if (!(error instanceof StorageError)) throw error;
     return null;
   }

@@ -47,7 +47,7 @@ function extentOf({ directory, logStartOffset, logEndOffset }: PartitionLog): Lo
 }
 
 function isMoreUpToDate(a: PartitionLog, b: PartitionLog): boolean {
-  // The offset ranges do not overlap, so the log with the higher offsets is newer.
+  // If the offset ranges do not overlap, the log with the higher offsets is newer.
   if (a.logStartOffset >= b.logEndOffset || b.logStartOffset >= a.logEndOffset) return a.logEndOffset > b.logEndOffset;
   const [epochA, epochB] = [a, b].map((log) => log.epochForOffset(log.logEndOffset - 1) ?? -1) as [number, number];
   if (epochA !== epochB) return epochA > epochB;

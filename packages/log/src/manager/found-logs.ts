@@ -63,7 +63,8 @@ export class FoundLogs {
       if (error.kind !== 'corrupt') directory.goOffline(error);
       this.unreadable.push({ directory: path, error });
       if (error.kind !== 'corrupt') return;
-      // Once an empty log has replaced this one, a later start could not tell that records are missing.
+      // Report the damage now. The unreadable log will be replaced with an empty one, after which a later startup could not tell
+      // that records are missing.
       this.#options.onDamage?.();
       const consequence = 'the partition directory is kept under a name that ends in -stray, and the replica starts empty';
       this.#options.onDamagedFile?.({ path: error.path, problem: error.message, consequence });
@@ -120,7 +121,8 @@ export class FoundLogs {
       const highWatermark = current.config.flushMode === 'durable' ? (highWatermarks.get(name) ?? 0) : 0;
       const syncedOffset = Math.max(highWatermark, current.recoveryPointAtOpen);
       if (logEndOffset >= syncedOffset) continue;
-      // Even with nothing to salvage, a sole replica must skip the lost offsets. The next checkpoints will no longer show them.
+      // Save the synced offset even if there is nothing to salvage. A sole replica must skip the lost offsets instead of reusing
+      // them, and the next checkpoints will no longer show where they end.
       saveSyncedOffset(this.#options.fs, active.context.directory.path, syncedOffset);
       current.hasSalvage = true;
       if (recovery.lostDurableRecords || recovery.wasCutInTheMiddle) continue;
@@ -152,7 +154,7 @@ export class FoundLogs {
    */
   async syncRecovered({ logs }: LogDirectory): Promise<void> {
     await visitAll([...logs.values()], this.#maxConcurrency, async (log) => {
-      // The flusher may have started this sync when the log was opened.
+      // First wait for any sync that the flusher started when the log was opened.
       await log.current.commits.settled();
       if (log.needsSync && log.durableOffset < log.logEndOffset) await log.syncOnce();
     });

@@ -61,9 +61,14 @@ export interface LogManagerOptions {
    * callback must persist the fact if it is needed after a restart. May throw StorageError.
    */
   onDamage?: () => void;
-  /** A file other than a segment is damaged, or the journal cannot be applied. Called at startup and later. */
+  /**
+   * Called when a file other than a segment is damaged, or the journal cannot be applied. This can happen at startup or later.
+   */
   onDamagedFile?: DamageListener;
-  /** Called at startup if two log directories have logs of one partition, and the discarded one has records of its own. */
+  /**
+   * Called at startup if two log directories both have a log of the same partition, and the discarded log has records that the
+   * kept one lacks.
+   */
   onConflictingLogs?: (conflict: LogConflict) => void;
   /** Returns the free space below which a log directory rejects appends (see SpaceGuard). By default no space is reserved. */
   minFreeBytes?: () => number;

@@ -27,7 +27,10 @@ import { StrayLogs } from './stray-logs.ts';
 
 type SharedOptions = LogManagerOptions & Pick<LogDirectoryOptions, 'loop'> & { readonly counts: { damagedFiles: number } };
 
-/** With more deleted files waiting, the logs with the most do not wait for `file.delete.delay.ms`, which may be unlimited. */
+/**
+ * The limit on deleted files that wait for removal. Beyond it, the logs with the most such files remove them without waiting for
+ * `file.delete.delay.ms`, which may be unlimited.
+ */
 const maxPendingRemovals = 100_000;
 
 export class LogManager {
@@ -218,7 +221,10 @@ export class LogManager {
     return this.#strays.of(key).map(({ path }) => path);
   }
 
-  /** Makes the partition's only stray directory its log, unless it has one. Returns null otherwise. Rejects with StorageError. */
+  /**
+   * Makes the partition's stray directory its log again. Returns null if the partition already has a directory or does not have
+   * exactly one stray. Rejects with StorageError.
+   */
   restoreStray(key: PartitionKey, config: LogConfig): Promise<PartitionLog | null> {
     return this.#new.restoreStray(key, config);
   }

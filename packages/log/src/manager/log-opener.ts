@@ -40,7 +40,10 @@ export class LogOpener {
     this.#smallRolls = new SmallRolls(options.clock, countSegments);
   }
 
-  /** Rejects with StorageError. No checkpoint or shutdown marker covers a former stray, so it is recovered in full. */
+  /**
+   * Opens a log. A restored stray directory is recovered in full, because no checkpoint or clean shutdown marker covers it.
+   * Rejects with StorageError.
+   */
   async open(directory: LogDirectory, { path, ...log }: LogToOpen, { wasStray = false } = {}): Promise<PartitionLog> {
     const { fs, clock, maxProducerIdExpirationMs, codecs, onSynced } = this.#options;
     const { name } = log;

@@ -136,7 +136,8 @@ export class NewLogs {
     let isCreated = false;
     directory.pendingCreations++;
     try {
-      // This comes first: after a crash, an empty directory with an earlier log's entries would look like lost records.
+      // Remove an earlier log's checkpoint entries before creating the directory. After a crash, an empty directory with those
+      // entries would look as if it had lost records.
       await directory.forget(name);
       if (directory.ignoresCase) await this.#expectNoCaseCollision(directory, name);
       if (fs.stat(path) !== null) await this.#renameAsStray(path, key);
@@ -183,7 +184,7 @@ export class NewLogs {
       for (const name of fs.list(path)) fs.unlink(join(path, name));
       fs.removeDirectory(path);
     } catch (error) {
-      // The next attempt renames the directory as a stray.
+      // Ignore a storage error. The next attempt to create the log renames the leftover directory as a stray.
       if (!(error instanceof StorageError)) throw error;
     }
   }

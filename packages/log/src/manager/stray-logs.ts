@@ -43,7 +43,10 @@ export class StrayLogs {
   }
 }
 
-/** A stray belongs to the operator, so an unreadable one must not take its log directory offline. */
+/**
+ * Runs `read`, and returns null if the stray directory cannot be read. A stray is kept only for the operator, so an unreadable
+ * one must not take its log directory offline.
+ */
 function unlessUnreadable<T>(read: () => T): T | null {
   try {
     return read();

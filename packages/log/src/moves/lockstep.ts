@@ -81,7 +81,7 @@ export class Lockstep implements LockstepCopy {
 
   onAppended(batches: Uint8Array): void {
     if (this.#buffered === null) return this.#change(() => void this.#copy.appendAsFollower(batches));
-    // A follower's batches lie in a receive buffer that is reused.
+    // Copy the bytes, because on a follower they are in a receive buffer that will be reused.
     this.#buffered.push(new Uint8Array(batches));
     this.#bufferedBytes += batches.length;
     if (this.#bufferedBytes > maxBufferedBytes) this.detach();

@@ -61,7 +61,8 @@ export class LogMove {
   async run(): Promise<MoveOutcome> {
     const { current, upkeep } = this.#options.log;
     current.isMoving = true;
-    // Interrupting the repair that this move needs could keep both from ever finishing.
+    // Let any repair or compaction finish first. Copying interrupts a repair, and the move stops at the corrupt batch, so the two
+    // could otherwise block each other forever.
     await upkeep.settled();
     current.isCopying = true;
     try {
@@ -81,7 +82,7 @@ export class LogMove {
       await copy.flush();
       const lockstep = new Lockstep(log.current, copy, this.#options.onDurable);
       try {
-        // The log may have been truncated before the lockstep was attached.
+        // Check again that the copy is a prefix of the log, which may have been truncated before the lockstep was attached.
         const isAligned = this.#commonEnd() === copy.logEndOffset;
         const formerPath = isAligned && (await this.#fillGap(lockstep)) ? await this.#changeOver(lockstep) : null;
         if (formerPath !== null) {
@@ -159,7 +160,7 @@ export class LogMove {
     if (logStartOffset === logEndOffset) return logEndOffset === log.logStartOffset ? logEndOffset : null;
     if (logEndOffset < log.logStartOffset) return null;
     const epoch = copy.latestEpoch();
-    // These records predate leader epochs.
+    // The copy's records predate leader epochs. They match the log only if its record at the same offset has no epoch either.
     if (epoch === null) return log.epochForOffset(logEndOffset - 1) === null ? Math.min(logEndOffset, log.logEndOffset) : null;
     const ofLog = log.endOffsetForEpoch(epoch);
     if (ofLog.leaderEpoch === epoch) return Math.min(logEndOffset, ofLog.endOffset);

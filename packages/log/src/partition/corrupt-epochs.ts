@@ -6,8 +6,8 @@ import type { EpochRaise } from '../recovery/batch-chain.ts';
 import type { PartitionLog } from './partition-log.ts';
 
 /**
- * Moves the batches from one of the log's `unconfirmedRaises` on to salvage files, as recovery does with any corrupt batch. Call
- * this before the log is used. Rejects with StorageError.
+ * Moves all batches from the start of a corrupt leader epoch onward to salvage files, as recovery does after any corrupt batch.
+ * The epoch must be one of the log's `unconfirmedRaises`. Call this before the log is used. Rejects with StorageError.
  */
 export async function setAsideFromEpoch(log: PartitionLog, { location, baseOffset }: EpochRaise): Promise<void> {
   const { current, directory } = log;

@@ -122,7 +122,10 @@ function appendNextGroup(
   return end;
 }
 
-/** Whether this marker resets all producers. It must be appended alone, because an append's producer updates are unordered. */
+/**
+ * Whether the batch at `position` is the marker that resets all producer state. It must be appended alone, because the producer
+ * updates of one append are not applied in order.
+ */
 function resetsAllProducers(batches: Uint8Array, position: number): boolean {
   return batchProducerId(batches, position) === everyProducerId;
 }

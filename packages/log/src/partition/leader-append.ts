@@ -28,7 +28,10 @@ export interface LeaderAppendOptions {
   transactionVersion?: number;
   /** For a transaction's first batch in this partition: the verification that its coordinator has confirmed (KIP-890). */
   verification?: { lowestSequence: number; supportsEpochBump: boolean; isOver?: boolean };
-  /** Control batches without a producer that go immediately before the batches, unless those are rejected or duplicates. */
+  /**
+   * Control batches without a producer id, to write immediately before the appended batches. They are not written if the append
+   * is rejected or is a duplicate.
+   */
   prefix?: Uint8Array;
 }
 

@@ -29,8 +29,8 @@ export interface RetentionLimits {
 interface Retained {
   readonly deletedSegments: number;
   /**
-   * The offset below which segments can be deleted once the producer snapshot and leader epochs are durable, or null if nothing
-   * is pending. Recovery could not rebuild that state after the records are gone (C1, B5, B6).
+   * Set if retention must wait before it can delete the segments below this offset, because the producer snapshot and the leader
+   * epochs are not durable yet. Recovery could not rebuild them once the records are gone (C1, B5, B6).
    */
   readonly awaitedStart: Offset | null;
 }
@@ -45,7 +45,7 @@ export async function retainLog(log: RetainedLog, limits: RetentionLimits, isOve
     const count = await retainOnce(log, limits, isOver);
     deletedSegments += count;
     if (count < maxSegmentsPerRemoval || isOver()) return deletedSegments;
-    // Other requests are served during the sync.
+    // Sync between groups of deletions, which also lets the event loop serve other requests.
     await fs.syncDirectory(directory.path);
     if (isOver()) return deletedSegments;
   }
@@ -69,7 +69,10 @@ async function retainOnce(log: RetainedLog, limits: RetentionLimits, isOver: () 
   return isOver() ? deletedSegments : deletedSegments + deleteOldSegments(log, limits).deletedSegments;
 }
 
-/** Returns the first segment whose expiry is indicated only by its time index, which has no checksum. */
+/**
+ * Returns the first segment that looks expired, but only according to its time index. That index has no checksum, so the
+ * timestamp must be confirmed before the segment is deleted.
+ */
 function firstUnconfirmed({ segments, config }: RetainedLog, { nowMs }: RetentionLimits): Segment | null {
   if (!config.isDelete || config.retentionMs < 0) return null;
   const first = segments.all.find((segment) => segmentAge(segment, nowMs, config.retentionMs) !== 'expired');
@@ -80,7 +83,8 @@ function firstUnconfirmed({ segments, config }: RetainedLog, { nowMs }: Retentio
 function deleteOldSegments(log: RetainedLog, { nowMs, cleanupLimit }: RetentionLimits): Retained {
   const { segments, config } = log;
   const { retentionBytes, retentionMs } = config;
-  // Hidden segments do not count toward the size. They would push out every record as soon as it becomes visible.
+  // Records that consumers cannot see yet do not count toward `retention.bytes`. Otherwise a large hidden backlog would cause
+  // every record to be deleted as soon as it becomes visible.
   const countedEnd = config.hidesRecords === true ? cleanupLimit : Infinity;
   const rules = [(_segment: Segment, next: Segment | undefined) => next !== undefined && next.baseOffset <= segments.startOffset];
   if (config.isTiered === true) rules.push(() => segments.endOffset <= segments.startOffset);
@@ -117,7 +121,8 @@ function deleteWhile(
   for (; count < segments.count; count++) {
     const segment = segments.at(count);
     const next = segments.at(count + 1);
-    // A step can end only at a producer snapshot, as explained below.
+    // Limit the segments deleted in one step, but stop only at a segment that has a producer snapshot, because the new first
+    // segment needs one.
     if (segment !== undefined && count >= maxSegmentsPerRemoval && producers.hasSnapshotAt(segment.baseOffset)) break;
     if (segment === undefined || limits.cleanupLimit < (next?.baseOffset ?? segments.endOffset)) break;
     if (next === undefined && segment.sizeBytes === 0) break;
@@ -141,7 +146,8 @@ function deleteWhile(
   }
   sometimes('log: segments deleted by retention');
   raiseLogStart(log, newStart);
-  // The remaining segment's directory entry may be unsynced. A crash could then leave a log that ends at offset 0 (B8).
+  // Sync the directory if the remaining segment's entry may not be durable yet. Otherwise a crash could leave no segment, and
+  // thus a log that ends at offset 0 (B8).
   if (newStart >= log.durable.syncedOffset) directory.syncNow();
   const removed = segments.removeFirst(count);
   segments.markFirst();

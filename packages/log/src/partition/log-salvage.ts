@@ -52,7 +52,8 @@ export async function salvageLog(log: MaintainedLog, leaderEpoch: LeaderEpoch, i
     if (batchLastOffset(batch, 0) < log.logEndOffset) continue;
     if (batchBaseOffset(batch, 0) < log.logEndOffset && log.logEndOffset > log.logStartOffset) continue;
     await skipTo(log, batchBaseOffset(batch, 0), { lost, aborted, isReplicated });
-    // The CRC does not cover the epoch. One that does not fit between its neighbors is replaced with the previous one.
+    // The CRC does not cover the leader epoch, so it may be corrupt. If it does not lie between the epochs of the neighboring
+    // batches, replace it with the previous batch's epoch.
     const previous = log.latestEpoch() ?? 0;
     const following = next === undefined ? -1 : batchLeaderEpoch(next.bytes, 0);
     const highest = following >= previous ? Math.min(following, leaderEpoch - 1) : leaderEpoch - 1;
@@ -60,7 +61,8 @@ export async function salvageLog(log: MaintainedLog, leaderEpoch: LeaderEpoch, i
     if (epoch < previous || epoch > highest) new DataView(batch.buffer, batch.byteOffset).setInt32(leaderEpochPosition, previous);
     appendReplicated(log, batch);
   }
-  // Reusing the lost offsets would hide new records from consumers that have already passed them.
+  // Move the log end past the lost offsets. If they were reused, consumers that have already passed them would miss the new
+  // records.
   const endOffset = Math.max(syncedOffsetOf(log), endOfDamagedTail(log.logEndOffset, unusable));
   await skipTo(log, endOffset, { lost, aborted, isReplicated });
   await log.flush();
@@ -71,8 +73,9 @@ export async function salvageLog(log: MaintainedLog, leaderEpoch: LeaderEpoch, i
 }
 
 /**
- * The offset after the last batch that `salvageLog` would recover. An election compares it with other replicas' logs, so it
- * counts an unconfirmed base offset only up to the synced offset. Rejects with StorageError.
+ * Returns the offset after the last batch that `salvageLog` would recover. An election compares it with other replicas' logs, so
+ * it must not be too high: a batch whose base offset no other batch confirms counts only up to the synced offset. Rejects with
+ * StorageError.
  */
 export async function salvageableEndOffset(log: MaintainedLog): Promise<Offset> {
   let endOffset = log.logEndOffset;
@@ -83,13 +86,16 @@ export async function salvageableEndOffset(log: MaintainedLog): Promise<Offset> 
   return endOffset;
 }
 
-/** The checkpoints show that every record below this offset was synced. */
+/** Returns the offset below which every record is known to have been synced before the damage. */
 function syncedOffsetOf({ current }: MaintainedLog): Offset {
   const { fs, directory } = current.segments.context;
   return Math.max(current.recoveryPointAtOpen, readSyncedOffset(fs, directory.path));
 }
 
-/** The offset after the damaged batches that start at `logEndOffset`. They may be newer than the checkpoints. */
+/**
+ * Returns the offset after the damaged batches that start at `logEndOffset`. It can be above the synced offset, because those
+ * batches may be newer than the checkpoints.
+ */
 function endOfDamagedTail(logEndOffset: Offset, unusable: readonly FilePart[]): Offset {
   let endOffset = logEndOffset;
   for (const { kind, bytes, correction } of unusable) {
@@ -157,7 +163,10 @@ function readJournalBatches(fs: Fs, directory: string): Uint8Array[] {
   return [...batches].sort(([a], [b]) => a - b).map(([, batch]) => batch);
 }
 
-/** Reports the undecided transactions of earlier attempts again, and returns the offsets that those attempts skipped. */
+/**
+ * Picks up the losses that earlier, interrupted salvage attempts have saved. Reports their transactions of unknown outcome again,
+ * and returns the offset ranges that those attempts skipped.
+ */
 function resumeLosses(log: MaintainedLog): OffsetRange[] {
   const { context } = log.current.segments;
   const lost: OffsetRange[] = [];
@@ -203,7 +212,7 @@ async function skipTo(
 function appendEmptyBatch(log: MaintainedLog, offset: Offset): void {
   const baseOffset = log.logEndOffset;
   if (offset <= baseOffset) return;
-  // One batch cannot span more offsets. The remainder stays a gap, which readers accept between valid batches.
+  // A batch can span at most `maxRelativeOffset` offsets. Any remainder stays a gap, which readers accept between valid batches.
   const lastOffset = Math.min(offset - 1, baseOffset + maxRelativeOffset);
   log.appendAsFollower(encodeBatch({ records: [], baseOffset, lastOffset, leaderEpoch: log.latestEpoch() ?? 0 }));
 }

@@ -58,7 +58,8 @@ export function truncateLog(log: TruncatedLog, offset: Offset): void {
   const last = segments.indexFor(offset);
   // Lower the recovery point so that recovery scans this segment if a crash undoes the truncation.
   if (last + 1 < segments.count) log.recoveryPoint.lower(segments.at(last)?.baseOffset);
-  // After a crash, a log that ends below its recovery point would be reported as damaged.
+  // Lower the recovery point to the new log end. After a crash, a log that ends below its recovery point would be reported as
+  // damaged.
   else log.recoveryPoint.lower(offset);
   log.startCheckpoint.lower(offset);
   log.lowerHighWatermark(offset);
@@ -85,7 +86,7 @@ export function truncateWholeLog(log: TruncatedLog, offset: Offset, snapshot: Ui
   const recoveryPoint = Math.min(offset, segments.startOffset);
   log.recoveryPoint.lower(recoveryPoint);
   log.startCheckpoint.lower(offset);
-  // A crash may leave no segment at all.
+  // Lower the checkpointed high watermark to 0, because a crash during this truncation may leave no segment at all.
   log.lowerHighWatermark(0);
   log.lowerCompactedOffset(0);
   segments.firstMarker.set(null);
@@ -94,7 +95,8 @@ export function truncateWholeLog(log: TruncatedLog, offset: Offset, snapshot: Ui
   context.directory.syncNow();
   log.producers.resetAt(offset, snapshot);
   segments.add(Segment.create(context, offset, log.clock.wallMs()));
-  // Only this file's name records the log end offset, which counts as durable from now on (B8).
+  // Sync the new segment's directory entry. Its file name is the only record of the log end offset, which counts as durable from
+  // now on (B8).
   context.directory.syncNow();
   log.epochs.clear();
   segments.startOffset = offset;

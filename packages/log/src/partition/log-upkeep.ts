@@ -35,7 +35,7 @@ export class LogUpkeep {
       status.expectOpen();
       deletedSegments = await retainLog(current, { nowMs, cleanupLimit }, () => status.isOver);
     } catch (error) {
-      // The log may have been closed for deletion.
+      // Ignore the error if the log has been closed meanwhile, for example because it is being deleted.
       if (status.isClosed) return { deletedSegments };
       throw status.expectStorageError(error);
     }
@@ -119,12 +119,18 @@ export class LogUpkeep {
     }
   }
 
-  /** The range that spans the offsets which a salvage skipped and another replica may have, or null. */
+  /**
+   * The offset range that covers everything that a salvage had to skip and that another replica may still have. Null if there is
+   * none.
+   */
   get gap(): Gap | null {
     return this.#log.current.gap;
   }
 
-  /** Call this once the gap has been truncated, or no other replica is left. Throws StorageError. */
+  /**
+   * Clears `gap` and removes its marker files. Call this once the log has been truncated to refetch the gap, or if no other
+   * replica is left. Throws StorageError.
+   */
   forgetGap(): void {
     const { current } = this.#log;
     if (current.gap === null) return;
@@ -141,7 +147,10 @@ export class LogUpkeep {
     return this.#log.current.isRecreated;
   }
 
-  /** Call this once no election relies on what the missing log had. Throws StorageError. */
+  /**
+   * Clears `isRecreated` and removes its marker file. Call this once no leader election can depend on the records that the
+   * missing log had. Throws StorageError.
+   */
   forgetRecreation(): void {
     const { current } = this.#log;
     try {
@@ -199,7 +208,7 @@ export class LogUpkeep {
     try {
       await writeLeaderEpochs(epochs, segments.context.directory);
     } catch (error) {
-      // The log may have been closed and its directory renamed during the write.
+      // Ignore the error if the log was closed during the write, because its directory may have been renamed.
       if (!status.isClosed) throw error;
     }
   }

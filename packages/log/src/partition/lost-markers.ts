@@ -34,11 +34,12 @@ export interface LostMarker {
 }
 
 /**
- * Returns the markers that were certainly in `lost`, in offset order. `aborted` are the aborts within it, from a complete index,
- * and `open` the transactions that were open where it begins.
+ * Returns the markers that were certainly in `lost`, in offset order. `aborted` are the aborts within that range, from a complete
+ * transaction index, and `open` are the transactions that were open where the range begins.
  *
- * A transaction that started before its producer's first abort there was committed in between. Without that commit marker, the
- * abort marker would apply to it too. Its exact offset is unknown, so it takes the first free one.
+ * If a producer's open transaction started before the first transaction that the producer aborted in the range, it must have been
+ * committed. Its commit marker is recreated, because the abort marker would otherwise apply to it too. The marker's exact offset
+ * is unknown, so it takes the first free one.
  */
 export function markersWithin(
   aborted: readonly AbortedTransaction[],

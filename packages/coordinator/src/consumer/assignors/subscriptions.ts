@@ -9,7 +9,10 @@ import type { AssignorMember } from './input.ts';
 /** Indices into a list of members, ascending. */
 export type Subscribers = readonly number[];
 
-/** Above this many distinct subscriptions, topics rarely share subscribers and grouping does not pay off. */
+/**
+ * The maximum number of distinct subscriptions for which members are grouped by subscription. With more, topics rarely have the
+ * same subscribers, and grouping does not pay off.
+ */
 const maxShared = 16;
 
 /** Returns the subscribers of every subscribed topic, by topic id. */
