@@ -46,7 +46,10 @@ function didYouMean(command: string): string {
   return `did you mean \`jackdaw ${command}\`?`;
 }
 
-/** What a missing `id` or `name` argument is called, for groups where the group's name would be wrong. */
+/**
+ * The noun that an error message uses for a missing `id` or `name` argument, by command group. Only groups whose own name would
+ * be the wrong noun are listed.
+ */
 const ownersOfIds: ReadonlyMap<string, string> = new Map([
   ['dev', 'broker'],
   ['quorum', 'node'],

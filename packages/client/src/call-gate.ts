@@ -13,7 +13,10 @@ export class ResponseDiscardedError extends Error {
   override readonly name = 'ResponseDiscardedError';
 }
 
-/** ListOffsets is not a query, because it returns only one small entry for each partition in the request. */
+/**
+ * Whether the API's requests are queries, which pass through a `CallGate`. ListOffsets is exempt, because it returns only one
+ * small entry for each partition in the request.
+ */
 export function isQuery(api: AnyApi): boolean {
   return /Describe|^List(?!Offsets)|^OffsetFetch/.test(apiNameOf(api));
 }

@@ -1,6 +1,4 @@
-/**
- * The connections and caches of a `Cluster`, which its gated views share.
- */
+/** The connections and caches of a `Cluster`. The views of it that `Cluster.gatedBy` creates share this state. */
 import { setMaxListeners } from 'node:events';
 import type { Clock } from '@jackdaw/base';
 import type { Connection } from './connection.ts';
@@ -28,7 +26,7 @@ export class ClusterState {
 
   constructor(clock: Clock) {
     this.topics = new TopicCache(clock);
-    // Every connection listens while it opens. With more than ten brokers, Node would warn of a leak.
+    // Every connection listens to this signal while it opens, so with more than ten brokers Node would warn of a listener leak.
     setMaxListeners(0, this.closing.signal);
   }
 }

@@ -43,7 +43,10 @@ export type CoordinatorKind = 'group' | 'transaction';
 
 export class Cluster {
   readonly options: ResolvedOptions;
-  /** The client that this one is a gated view of, or this client itself. Use it for anything that outlives the gate. */
+  /**
+   * The underlying client if this one was created by `gatedBy`, and otherwise this client itself. Use it for work that outlives
+   * the gate.
+   */
   readonly ungated: Cluster;
   readonly #state: ClusterState;
   readonly #gate: CallGate | undefined;
@@ -217,7 +220,7 @@ export class Cluster {
       firstMs: overdueAfterMs + (watch.maxWaitMs ?? 0),
       check: async (isOver) => {
         this.#state.unresponsive.add(connection.address);
-        // If no broker responds, the request's own timeout applies.
+        // Ignore a failed refresh. If no broker responds, the original request's own timeout ends the wait.
         await this.fetchMetadata(watch.topics).catch(() => undefined);
         // The response arrived during the refresh. Keep the connection open for other requests.
         if (isOver()) return false;

@@ -57,7 +57,7 @@ interface Pending {
   readonly resolve: (frame: Buffer) => void;
   readonly reject: (error: Error) => void;
   timer: Timer;
-  /** Cleared once it has been called. */
+  /** The caller's callback that accepts or discards the response by its size. Cleared once it has been called. */
   admit: CallOptions['admit'];
 }
 
@@ -146,7 +146,10 @@ export class Connection {
     this.#reauthenticateAtMs = lifetimeMs > 0 ? nowMs + lifetimeMs * usableSessionFraction : Infinity;
   }
 
-  /** The application's callback may never settle, so the wait ends after the request timeout or when the connection closes. */
+  /**
+   * Gets a SASL token from the application's callback. That may never settle, so the wait ends after the request timeout or when
+   * the connection closes.
+   */
   #waitForToken(token: () => Promise<string>): Promise<string> {
     const { platform, requestTimeoutMs } = this.#options;
     const timer = platform.scheduler.setTimer(requestTimeoutMs, () => this.close());

@@ -365,7 +365,8 @@ export class Consumer {
       return;
     }
     const isStale = isRetriableCode(errorCode) || errorCode === ErrorCode.FENCED_LEADER_EPOCH;
-    // If the cache already names a different leader, keep it and fetch from there next.
+    // Drop the cached metadata only if it still names the broker that failed. If it already names another leader, fetch from
+    // there next.
     if (isStale && (this.#leaderOf(state) ?? asked) === asked) this.#cluster.forgetTopic(topic);
     if (!isStale) this.#failure = new KafkaError(errorCode, `${topic}-${partition}: ${new KafkaError(errorCode).message}`);
   }

@@ -72,7 +72,10 @@ export function* eachFetchedBatch(fetched: Omit<FetchedBytes, 'fromOffset'>): Ge
   }
 }
 
-/** A broker accepts batches that decompress to more than this client reads, so that error says how to get past the batch. */
+/**
+ * Decodes a batch's records. A broker may have accepted a batch that exceeds this client's decompression limit, so the error for
+ * that case explains how to get past the batch.
+ */
 function decodeBatch({ topic, partition, bytes }: FetchedBytes, header: BatchHeader, codecs: Codecs): DecodedRecord[] {
   try {
     return decodeRecords(bytes.subarray(header.position, header.position + header.sizeInBytes), codecs, { maxDecompressedBytes });

@@ -1,6 +1,7 @@
 /**
- * Recognizes valid filters that probably mean something else, such as `country==DE` as a field condition, which searches for the
- * text `=DE`. The filter keeps its meaning, because such data can exist. The CLI and the console show the warnings.
+ * Recognizes valid filters that probably do not mean what the user intended. For example, the field condition `country==DE`
+ * searches for the text `=DE`. Such a filter is still applied as written, because such data can exist. The CLI and the console
+ * show the warnings.
  */
 import { timestampUnitWarning } from './old-timestamps.ts';
 
@@ -10,7 +11,10 @@ export interface FilterTexts {
   readonly match?: string | undefined;
 }
 
-/** `expressionName` is how the user enters an expression, such as `--match`. */
+/**
+ * Returns the warnings for a set of filters. `expressionName` is how the messages refer to the expression filter, such as
+ * `--match`.
+ */
 export function filterWarnings({ contains = '', where = '', match = '' }: FilterTexts, expressionName: string): string[] {
   return [
     containsWarning(contains, expressionName),

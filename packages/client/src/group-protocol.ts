@@ -15,7 +15,10 @@ import {
 import { KafkaError } from './errors.ts';
 import type { TopicPartition } from './records.ts';
 
-/** Other members write these bytes, and the console and the gateway decode them in the broker's process. */
+/**
+ * The most elements that are decoded from an assignment. A limit is needed because other group members write these bytes, and the
+ * console and the gateway decode them inside the broker's process.
+ */
 export const maxAssignmentElements = 50_000;
 export const maxSubscriptionElements = 100_000;
 const nameLengthPerElement = 128;
@@ -38,7 +41,8 @@ export function readAssignment(bytes: Uint8Array, budget = new ElementBudget(max
   return withinLimit('assignments', budget, () => {
     const body = budget.decode(bytes.subarray(2), (reader) => decodeBody(consumerProtocolAssignment, 0, reader));
     return body.assignedPartitions.flatMap(({ topic, partitions }) => {
-      // Callers repeat the name for each partition, in map keys and in JSON.
+      // Charge a long topic name to the budget once per partition, because callers repeat the name for each partition, in map
+      // keys and in JSON.
       budget.add(partitions.length * Math.floor(JSON.stringify(topic).length / nameLengthPerElement));
       return partitions.map((partition) => ({ topic, partition }));
     });

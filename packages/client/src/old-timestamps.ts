@@ -10,7 +10,7 @@ export type RetentionConfigs = ReadonlyMap<string, string> | null;
 
 const keys = ['retention.ms', 'cleanup.policy', 'message.timestamp.type'];
 const defaultRetentionMs = 7 * 86_400_000;
-/** A record counts as expiring in the last tenth of its retention, but no earlier than this before the end. */
+/** A record counts as about to expire in the last tenth of its retention time. This caps the length of that period. */
 const maxMarginMs = 3_600_000;
 
 export async function readRetentionConfigs(cluster: Cluster, topic: string): Promise<RetentionConfigs> {

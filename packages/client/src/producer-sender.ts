@@ -158,7 +158,8 @@ export class ProducerSender {
       const ageMs = nowMs - queue.open.createdAtMs;
       if (isFlushing) queue.closeOpen();
       else if (ageMs < lingerMs - 0.5) this.wakeWithin(lingerMs - ageMs);
-      // Also keep filling it while the leader has `maxInFlight` requests, unless it is about to expire.
+      // Close the open batch only if its leader can take another request, or if the batch is about to expire. While the leader
+      // has `maxInFlight` requests, the batch keeps filling.
       else if (!this.#isBusy(this.#leaderOf(queue)) || ageMs > deliveryTimeoutMs) queue.closeOpen();
     }
   }
@@ -335,8 +336,8 @@ export class ProducerSender {
     for (const batch of batches) {
       const { topic, partition } = batch.queue;
       const topicResponse = byTopic.get(topic) ?? byTopic.get(this.#topicIdOf(topic));
-      // If the topic was re-created in flight, its cached id no longer matches. A response with a single topic is still
-      // unambiguous.
+      // If the topic was re-created while the request was in flight, its cached id no longer matches the response. Fall back to
+      // the response's only topic, if there is just one.
       const only = response.responses.length === 1 ? response.responses[0] : undefined;
       const result = (topicResponse ?? only)?.partitionResponses.find((one) => one.index === partition);
       if (result === undefined) {
@@ -376,7 +377,8 @@ export class ProducerSender {
     batch.queue.inFlight.delete(batch);
     const code = error instanceof KafkaError ? error.code : undefined;
     batch.isOutOfOrder = code === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER;
-    // The gap is expected if an earlier batch is still being retried, or has failed and so requires a new producer id.
+    // OUT_OF_ORDER_SEQUENCE_NUMBER is retried if it has a known cause: an earlier batch is still being retried, or has failed and
+    // a new producer id is on its way.
     const mayRetry = isRetriable(error) || (batch.isOutOfOrder && (this.#needsIdentity || batch.queue.hasEarlier(batch)));
     const isExpired = this.#nowMs() - batch.createdAtMs > this.#setup.options.deliveryTimeoutMs;
     if (mayRetry) (batch.retriedErrors ??= new Set()).add(error instanceof KafkaError ? error.codeName : error.name);

@@ -39,7 +39,8 @@ function rowOf(cells: readonly (string | number | null)[]): string {
 function cellOf(bytes: Uint8Array | null): { readonly text: string | null; readonly format: 'text' | 'hex' | 'null' } {
   if (bytes === null) return { text: null, format: 'null' };
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  // Many CSV readers reject a zero byte. Base64 is not used because it can start with a plus sign.
+  // Write data with a zero byte as hex too, because many CSV readers reject that byte. Hex is used because base64 can start with
+  // a plus sign, which a spreadsheet takes for a formula.
   const isText = isUtf8(buffer) && !buffer.includes(0);
   return isText ? { text: buffer.toString(), format: 'text' } : { text: `0x${buffer.toString('hex')}`, format: 'hex' };
 }

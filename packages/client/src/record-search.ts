@@ -31,7 +31,10 @@ export interface RecordSearch {
 }
 
 const maxLength = 1_000;
-/** Deeper values are slow to parse, and overflow the stack when they are compared. */
+/**
+ * The deepest JSON nesting that a field condition examines. Deeper values are slow to parse, and overflow the stack when they are
+ * compared.
+ */
 const maxSearchedLevels = limitTable.jsonDepth.value;
 const stringOrNumber = /"[^"\\]*(?:\\.[^"\\]*)*"?|-?\d[\d.eE+-]*/g;
 
@@ -51,7 +54,8 @@ export function recordSearch({ contains, where }: SearchTerms): RecordSearch | n
 
 function containing(text: string): RecordSearch {
   const needle = text.toLowerCase();
-  // An accent can be composed or decomposed. Normalizing the records instead could take more than linear time.
+  // Search for both the composed and the decomposed form of accented letters. Normalizing the records instead could take more
+  // than linear time.
   const spellings = [...new Set([needle, needle.normalize('NFC'), needle.normalize('NFD')])];
   const isInText = (haystack: string): boolean => {
     const lower = haystack.toLowerCase();
@@ -119,7 +123,7 @@ function having(condition: string): RecordSearch {
       const text = textOf(value);
       const found = valueAt(parsed(text), path);
       if (typeof found === 'string') return found === needle;
-      // Parsing has rounded the numbers, so a match is confirmed with their digits.
+      // `JSON.parse` rounds large numbers, so confirm a match by parsing again with their exact digits.
       return JSON.stringify(found) === rounded && JSON.stringify(valueAt(parsedExactly(text), path)) === exact;
     },
     candidatesIn: (bytes) => (literal === null || bytes.includes('\\') ? null : (from) => bytes.indexOf(literal, from)),

@@ -30,7 +30,7 @@ export interface FramedRecord {
 const headerNames = { key: '__key_schema_id', value: '__value_schema_id' } as const;
 const idMagic = 0;
 const guidMagic = 1;
-/** The sizes of the two forms, including the magic byte. */
+/** The sizes of a schema id and of a schema GUID in the wire format, each including the magic byte. */
 const idBytes = 5;
 const guidBytes = 17;
 const firstMessageIndexes = Uint8Array.of(0);

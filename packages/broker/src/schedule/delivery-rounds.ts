@@ -42,8 +42,8 @@ export interface Backoff {
   /** The reason to show to operators, or null if the problem is probably about to pass. */
   readonly stuckReason: string | null;
   /**
-   * Set if the route's dead-letter topic cannot be written. The records that were bound for it are then retried against their
-   * original targets.
+   * Set if the route's dead-letter topic cannot be written. Records that were bound for it because their target rejected them are
+   * then retried at that target.
    */
   readonly deadLetterProblem?: string;
 }

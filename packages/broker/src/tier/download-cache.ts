@@ -1,9 +1,10 @@
 /**
  * A bounded cache of downloads from the object store. Its memory counts toward the broker's memory for responses.
  *
- * A download belongs to the cache, not to the fetch that asked for it, and is not evicted until it has been read once. A consumer
- * therefore makes progress however short its fetch timeout is, and however many partitions compete. Part of the cache is reserved
- * for users who have no unread downloads in it, and read-ahead never evicts an entry that is in use.
+ * A download belongs to the cache, not to the fetch that asked for it, and is not evicted until it has been read once or has been
+ * idle for `protectedMs`. A consumer therefore makes progress however short its fetch timeout is, and however many partitions
+ * compete. Part of the cache is reserved for users who have no unread downloads in it, and read-ahead never evicts an entry that
+ * is in use.
  */
 import type { Clock, Timers } from '@jackdaw/base';
 import { TierFormatError } from '@jackdaw/tier';

@@ -42,7 +42,7 @@ export class BrokerFanOut<Result> {
   /** Returns the responses by broker id. Rejects if a broker responds with an error. */
   async ask(nodeIds: Iterable<number>, onSilent: OnUnreachable): Promise<ReadonlyMap<number, Result>> {
     const requested = [...nodeIds];
-    // A broker that is missing from the cached metadata may have restarted.
+    // Refresh the metadata if it lacks one of the brokers, which may have restarted since it was cached.
     if (requested.some((id) => !this.#cluster.brokers.has(id))) await this.#cluster.fetchMetadata([]);
     const responses = await this.#gather(requested.filter((id) => !this.#outstanding.has(id)));
     for (const id of requested) if (!responses.has(id)) onSilent(id);

@@ -19,7 +19,7 @@ import { askBrokers } from './broker-fan-out.ts';
 import { describeCluster } from './cluster-info.ts';
 import { describeConfigs } from './configs.ts';
 
-/** Null means that the client has not reported the value. */
+/** The statistics that a client reports through telemetry. Null means that it has not reported the value. */
 export interface ClientStatistics {
   readonly latencyAvgMs: number | null;
   readonly latencyMaxMs: number | null;
@@ -47,7 +47,7 @@ export interface ClientInstance extends ClientStatistics {
   readonly pushAgeMs: number | null;
   readonly attributes: Readonly<Record<string, string>>;
   readonly series: readonly ClientSeries[];
-  /** The series of the last push that `series` lacks. */
+  /** The number of series in the last push that are not included in `series`. */
   readonly omittedSeries: number;
 }
 
@@ -200,7 +200,11 @@ function mergeClient(parts: Group<OnBroker<WireClient>>): ConnectedClient {
   };
 }
 
-/** An instance may move between brokers. Each has counted the deltas that it received, and the last one has the current state. */
+/**
+ * Merges the brokers' reports of one client instance, which may have pushed to several of them over time. Each broker counted
+ * only the increments that it received, so the totals are summed. The current state comes from the broker that heard from it
+ * last.
+ */
 function mergeInstance(parts: Group<WireInstance>): ClientInstance {
   const last = parts.reduce((a, b) => (b.idleMs < a.idleMs ? b : a));
   const telemetry = telemetryStates[last.state] ?? 'none';

@@ -54,7 +54,9 @@ export async function describeCluster(cluster: Cluster): Promise<ClusterDescript
   );
 }
 
-/** Whether ACLs hide a topic from this user. Apache Kafka and Jackdaw before 0.4.0 do not tell, which yields false. */
+/**
+ * Whether ACLs hide any topic from this user. Always false for Apache Kafka and for Jackdaw before 0.4.0, which do not report it.
+ */
 export async function hasHiddenTopics(cluster: Cluster): Promise<boolean> {
   return cluster.retrying(
     async () => {

@@ -32,7 +32,7 @@ export interface DrainPlan {
 
 export type StuckReplica = TopicPartition & { readonly message: string } & (
     | { readonly code: 'LEADER_NOT_AVAILABLE' }
-    /** The planner waits for the stopped brokers in `awaited`. */
+    /** The replica cannot move until the stopped brokers in `awaited` are back. */
     | { readonly code: 'BROKER_NOT_AVAILABLE'; readonly awaited: readonly number[] }
     | { readonly code: 'NO_ROOM'; readonly sizeBytes: number }
     /** `eligible` has the brokers that accept replicas, and `down` the stopped ones that are not being drained. */
@@ -68,7 +68,10 @@ export function changesToDrain({ fill }: BalanceGoals, ids: readonly number[]): 
   ];
 }
 
-/** Unless balancing is off, the brokers are refilled, though not necessarily with the partitions that they had before. */
+/**
+ * Returns the config changes that cancel a drain. Unless balancing is off, the brokers get replicas again, though not necessarily
+ * of the partitions that they had before.
+ */
 export function changesToCancelDrain({ mode }: BalanceGoals, ids: readonly number[]): ConfigChange[] {
   return [
     { key: balanceKeys.drain, operation: 'subtract', value: ids.join(',') },

@@ -18,7 +18,10 @@ export interface LagStatus {
   readonly stalledSeconds: number | null;
   /** How close an unread record is to the retention limit, from 0 to 1. */
   readonly retentionUsed: number | null;
-  /** The time until that record expires. Null unless `retention.ms` is the nearer limit. */
+  /**
+   * The time until retention deletes the oldest unread record. Null unless `retention.ms` is the retention limit that it will
+   * reach first.
+   */
   readonly expiresInSeconds: number | null;
   /** The records that were deleted before the group read them. */
   readonly deletedRecords: number | null;
@@ -57,7 +60,10 @@ export interface LagPoint {
   readonly consumeRate: number;
 }
 
-/** A coordinator that waits for a partition leader must not hold up the client's other requests. */
+/**
+ * Lag requests use their own connection, because a coordinator that waits for a partition leader must not hold up the client's
+ * other requests.
+ */
 const callOptions = { lane: 'group-lag', timeoutMs: 10_000 };
 
 /** Measures one group now, with the lag of each partition. */

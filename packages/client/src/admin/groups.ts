@@ -63,7 +63,8 @@ export interface DescribedGroup extends Outcome {
 
 /**
  * Describes a classic, KIP-848 or streams group. An unknown group yields an error or the state "Dead", depending on the broker's
- * version. The leader of a classic group can assign anything, so `maxElements` limits the assignments of all members together.
+ * version. `maxElements` limits the decoded assignments of all members together, because a classic group's leader can make them
+ * arbitrarily large.
  */
 export async function describeGroup(
   cluster: Cluster,
@@ -222,7 +223,8 @@ function fetchCommitted(cluster: Cluster, { groupId, partitions, requireStable }
       ? null
       : byTopic(partitions).map(([name, list]) => ({ name, partitionIndexes: list.map((one) => one.partition) }));
   return atCoordinator(cluster, groupId, async (nodeId) => {
-    // Version 10 identifies topics only by id, which cannot be looked up for a deleted topic.
+    // Use at most version 9 of OffsetFetch. Version 10 identifies topics only by id, which cannot be looked up for a deleted
+    // topic.
     const draft = { groupId, topics, groups: [{ groupId, topics }], requireStable };
     const body = await cluster.callNode(nodeId, apis.offsetFetch, draft, { maxVersion: 9 });
     const group = body.groups[0] ?? body;

@@ -3,7 +3,7 @@
 export interface HealthFacts {
   readonly hasController: boolean;
   readonly brokers: readonly BrokerHealth[];
-  /** Numbers of partitions. Those without a leader may also count as under min.insync.replicas. */
+  /** The number of partitions without a leader. They may also be counted in `underMinIsr`. */
   readonly offline: number;
   readonly underReplicated: number;
   readonly underMinIsr: number;

@@ -25,7 +25,10 @@ export type LagWarning = 'stuck' | 'stopped' | 'retention' | 'deleted' | 'beyond
 /** The default of Kafka's `max.poll.interval.ms`, within which a healthy consumer makes progress. */
 export const defaultStuckAfterMs = 300_000;
 const retentionWarningRatio = 0.8;
-/** Consumers commit every five seconds by default, so a healthy group's lag varies by that much consumption. */
+/**
+ * The default auto-commit interval. A healthy group's lag varies by as many records as it consumes in this time, so smaller
+ * changes are not a trend.
+ */
 const commitIntervalMs = 5_000;
 /** A timestamp up to this far in the future is put down to clock skew. */
 const maxClockSkewMs = 60_000;
@@ -38,7 +41,7 @@ export function ageOfRecord(timestampMs: number, nowMs: number): number | null {
 /** Returns null if the trend is unknown. */
 export function trendOf(measurement: LagMeasurement): LagTrend | null {
   const { lagRecords, lagMs, offsetsBeyondEnd, growthRate, consumeRate, trendWindowMs } = measurement;
-  // Such an offset does not tell what the group has read.
+  // A committed offset beyond the log end says nothing about what the group has read, so the trend is unknown.
   if (offsetsBeyondEnd > 0) return null;
   if (lagRecords === 0 || lagMs === 0) return 'caught-up';
   if (Number.isNaN(lagRecords) || Number.isNaN(growthRate)) return null;

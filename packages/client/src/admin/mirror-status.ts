@@ -10,9 +10,9 @@ import { askBrokers } from './broker-fan-out.ts';
 import { describeConfigs } from './configs.ts';
 import { listMirrors, mirroredTopics, type MirroredPartition, type MirroredTopic } from './mirrors.ts';
 
-/** The fields that {@link MirroredPartition} lacks are null while they are unknown. */
+/** A mirrored partition's progress, with additional fields that are null while they are unknown. */
 export interface MirrorPartitionStatus extends MirroredPartition {
-  /** The end of the copied records that are replicated. */
+  /** The offset up to which records have been copied from the source and replicated in this cluster. */
   readonly copiedEndOffset: number | null;
   /** The time since the source last responded to a fetch. */
   readonly lastContactAgeMs: number | null;

@@ -111,7 +111,10 @@ export async function mirroredTopics(
   });
 }
 
-/** A topic can also be missing from a listing because it has just been created or deleted. */
+/**
+ * Returns those of the topics that the user is not authorized to describe. It asks for them by name, because a topic can also be
+ * missing from a listing for having just been created or deleted.
+ */
 async function deniedAmong(cluster: Cluster, names: readonly string[]): Promise<string[]> {
   if (names.length === 0) return [];
   const draft = { topics: names.map((name) => ({ name, topicId: zeroUuid })), allowAutoTopicCreation: false };

@@ -16,7 +16,10 @@ export type ResetTarget =
   | { readonly kind: 'offset'; readonly offset: number }
   | { readonly kind: 'shift'; readonly by: number }
   | { readonly kind: 'timestamp'; readonly timestamp: number }
-  /** `previewed` offsets come from an earlier plan, so one beyond the end means that the log has changed, and is rejected. */
+  /**
+   * Explicit offsets. `previewed` ones come from an earlier plan. If one of those is beyond the log end, the log has changed
+   * since, and the reset is rejected.
+   */
   | { readonly kind: 'offsets' | 'previewed'; readonly offsets: readonly PartitionOffset[] }
   | { readonly kind: 'group'; readonly groupId: string };
 
@@ -30,7 +33,9 @@ export interface PlannedReset extends TopicPartition {
   readonly newOffset: number;
 }
 
-/** The state of the group or the log does not allow the change. Each front end adds a remedy in its own terms. */
+/**
+ * Thrown if the state of the group or the log does not allow an offset change. The CLI and the console each add their own remedy.
+ */
 export class OffsetChangeError extends Error {
   override readonly name = 'OffsetChangeError';
   readonly code: 'NON_EMPTY_GROUP' | 'NO_OFFSET' | 'OFFSET_OUT_OF_RANGE' | 'OFFSET_MOVED' | 'SHARE_GROUP' | 'TOO_MANY_RECORDS';
@@ -65,7 +70,10 @@ export function isInactive({ state }: GroupActivity): boolean {
 
 const maxNamedMembers = 3;
 
-/** The first sentence of the error is that of kafka-consumer-groups, which scripts search for. */
+/**
+ * Throws if the group has active members. The error's first sentence matches that of kafka-consumer-groups, because scripts
+ * search for it.
+ */
 export function expectInactive(group: GroupActivity): void {
   if (isInactive(group)) return;
   const { groupId, state, members } = group;
@@ -75,7 +83,10 @@ export function expectInactive(group: GroupActivity): void {
   throw new OffsetChangeError('NON_EMPTY_GROUP', names.length === 0 ? rule : `${rule} Members: ${names.join(', ')}${more}.`);
 }
 
-/** Leaves out the partitions for which a list of offsets or another group has no offset. */
+/**
+ * Computes each partition's new offset. If the target is a list of offsets or another group, partitions for which it has no
+ * offset are left out.
+ */
 export async function planOffsetReset(
   cluster: Cluster,
   groupId: string,

@@ -30,7 +30,9 @@ export interface StuckSchedule extends TopicPartition {
   readonly reason: string;
 }
 
-/** A leader that cannot report a reason counts as stuck once a record is overdue by this much. */
+/**
+ * A leader on release 0.3.0 does not report why it is stuck. Its partition counts as stuck once a record is overdue by this much.
+ */
 const maxOverdueMs = 60_000;
 
 export interface ScheduledRecordsQuery {
@@ -62,14 +64,17 @@ export async function listScheduledRecords(cluster: Cluster, query: ScheduledRec
     .slice(0, query.limit);
 }
 
-/** Returns the stuck partitions of the topics that the user may describe. Brokers of release 0.4.0 or later read no records. */
+/**
+ * Returns the stuck schedule partitions of the topics that the user may describe. It is cheap on brokers of release 0.4.0 or
+ * later, which read no records for it.
+ */
 export async function listStuckSchedules(cluster: Cluster, onSilent: OnUnreachable): Promise<StuckSchedule[]> {
   await cluster.fetchMetadata([]);
   const ask = (nodeId: number): Promise<ListedPartition[]> => requestList(cluster, nodeId, { topics: null, limit: 0 });
   const byBroker = await askBrokers(cluster, [...cluster.brokers.keys()], { ask, what: 'stuck schedules', onSilent });
   const nowMs = cluster.options.platform.clock.wallMs();
   return [...byBroker.values()].flat().flatMap(({ topic, partition, stuckReason, records: [first] }) => {
-    // Only release 0.3.0 returns a record here.
+    // Release 0.3.0 reports no reason, but returns the first pending record despite the limit of 0. Use its due time instead.
     const isOverdue = first !== undefined && first.dueMs < nowMs - maxOverdueMs;
     const reason = stuckReason ?? (isOverdue ? "a record is overdue; the reason is in the log of the partition's leader" : null);
     return reason === null ? [] : [{ topic, partition, reason }];

@@ -31,7 +31,10 @@ export interface ShareBacklog extends TopicPartition {
 
 /** An unavailable partition is reported as unknown after this long. */
 const maxWaitMs = 5_000;
-/** A leader that waits for a share coordinator must not hold up the client's other requests. */
+/**
+ * These requests use their own connection, because a leader that waits for a share coordinator must not hold up the client's
+ * other requests.
+ */
 const lane = 'share-backlog';
 
 /** Returns one result per partition, in order. A partition that fails does not affect the others. */
@@ -83,7 +86,10 @@ export async function describeShareBacklog(
   });
 }
 
-/** Adds the other partitions of the same topics. A group without members has no offsets for partitions that were added. */
+/**
+ * Extends a share group's offsets with the other partitions of the same topics. A group has no offsets for partitions that were
+ * added while it had no members.
+ */
 export async function withAddedPartitions(cluster: Cluster, offsets: readonly ShareOffset[]): Promise<ShareOffset[]> {
   if (offsets.length === 0) return [];
   const known = new Set(offsets.map(({ topic, partition }) => partitionKey(topic, partition)));
@@ -117,7 +123,7 @@ async function fromLeader(
   );
 }
 
-/** A group that no member has joined has no offsets. */
+/** Returns the share group's offsets, or none if the group does not exist because no member has joined it yet. */
 function shareOffsetsOf(cluster: Cluster, groupId: string): Promise<ShareOffset[]> {
   return fetchShareOffsets(cluster, groupId).catch((error: unknown) => {
     if (error instanceof KafkaError && error.code === ErrorCode.GROUP_ID_NOT_FOUND) return [];
@@ -125,7 +131,10 @@ function shareOffsetsOf(cluster: Cluster, groupId: string): Promise<ShareOffset[
   });
 }
 
-/** Takes the lag from the group's offsets. Where they have none, it is known only if the partition is empty. */
+/**
+ * Takes each partition's lag from the share group's offsets. If those report no lag, it is 0 for an empty partition and unknown
+ * otherwise.
+ */
 async function fromOffsets(
   cluster: Cluster,
   offsets: readonly ShareOffset[],

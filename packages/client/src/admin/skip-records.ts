@@ -1,8 +1,8 @@
 /**
  * Moves a consumer group past records in one partition, optionally after copying them to another topic.
  *
- * A request names the offsets of the records that its user has seen, not a number of records. A skip is rejected unless the
- * first of them is the group's next record, so it never passes over other records, and repeating it changes nothing.
+ * A skip names the offsets of the records that the user has seen, not a number of records. It is rejected unless the first of
+ * those is the group's next record. A skip therefore never passes over other records, and repeating it changes nothing.
  */
 import { errorMessageOf } from '@jackdaw/base';
 import { ErrorCode, isInternalTopic } from '@jackdaw/protocol';
@@ -15,7 +15,7 @@ import { commitOffsets, fetchOffsets } from './groups.ts';
 import { describeGroupActivity, expectInactive, OffsetChangeError, type GroupActivity } from './offset-reset.ts';
 import { maxUnreadRecords, readUnreadRecords, type GroupPosition, type UnreadRecord } from './unread-records.ts';
 
-/** The offsets of two records. Both are included. */
+/** An inclusive range of offsets, from a first record to a last one. */
 export interface RecordSpan {
   readonly first: number;
   readonly last: number;
@@ -72,7 +72,10 @@ export async function readRecordSpan(
   return records;
 }
 
-/** A producer would wait for a missing topic, or create one with a misspelled name. */
+/**
+ * Throws unless the destination is an existing topic that is neither the source nor internal. A producer would wait for a missing
+ * topic, or auto-create one with a misspelled name.
+ */
 export async function expectCopyDestination(cluster: Cluster, source: string, destination: string): Promise<void> {
   if (destination === source || isInternalTopic(destination)) {
     const reason = destination === source ? 'the group would read the copy too' : 'it is an internal topic';
@@ -95,7 +98,7 @@ export async function copyRecords(records: readonly UnreadRecord[], { topic, sen
   }
 }
 
-/** A copy of an aborted record would look committed, so a skip does not make one. */
+/** Returns the skipped records that should be copied. Aborted ones are left out, because their copies would look committed. */
 export function recordsToCopy(skipped: readonly UnreadRecord[]): UnreadRecord[] {
   return skipped.filter(({ status }) => status !== 'aborted');
 }
@@ -115,7 +118,8 @@ export async function applySkip(
     const offsets = [{ topic: last.topic, partition: last.partition, offset: last.offset + 1, metadata }];
     const [outcome] = await commitOffsets(cluster, groupId, { offsets });
     if (outcome?.error === undefined) return;
-    // A member that has just joined is the usual cause, and Kafka's error for it, UNKNOWN_MEMBER_ID, would not say so.
+    // The usual cause of a failed commit is a member that has just joined. Check for that first, because Kafka's error,
+    // UNKNOWN_MEMBER_ID, would not explain it.
     expectInactive(await describeGroupActivity(cluster, groupId));
     throw outcome.error;
   };
@@ -128,7 +132,10 @@ export async function applySkip(
   });
 }
 
-/** Returns the metadata of the committed offset. A skip keeps it, because Kafka Streams stores its stream time there. */
+/**
+ * Throws if the group has become active or its committed offset has moved. Returns that offset's metadata, which the skip must
+ * preserve because Kafka Streams stores its stream time there.
+ */
 async function expectUnchanged(
   cluster: Cluster,
   groupId: string,

@@ -116,7 +116,7 @@ function subtopologiesOf({ topology }: WireGroup): StreamsSubtopology[] {
     repartitionSinkTopics: one.repartitionSinkTopics,
     changelogTopics: one.stateChangelogTopics.map(({ name }) => name),
   }));
-  // The ids are numbers, sorted as text.
+  // The ids are numbers that arrive sorted as text. A stable sort by length puts them in numeric order.
   return subtopologies.sort((a, b) => a.id.length - b.id.length);
 }
 

@@ -152,7 +152,7 @@ export async function listTopics(
   cluster: Cluster,
   { atController = false }: { readonly atController?: boolean } = {},
 ): Promise<TopicMetadata[]> {
-  // Without a controller no reassignment makes progress, so any broker will do.
+  // If there is no controller, ask any broker. No reassignment can make progress then, so the result is still consistent.
   const fetch = (): Promise<ClusterMetadata> =>
     cluster.fetchMetadata(null, atController && cluster.controllerId >= 0 ? { from: cluster.controllerId } : {});
   const metadata = await cluster.retrying(fetch, { what: 'list topics' });

@@ -13,7 +13,10 @@ export type TrimBoundary = 'latest' | { readonly timestamp: number } | { readonl
 
 export interface Trim extends TopicPartition {
   readonly startOffset: number;
-  /** Exceeds `endOffset` only if the boundary is such an offset. The caller must reject that plan. */
+  /**
+   * The log start offset after the trim. It exceeds `endOffset` only if the user gave an offset beyond the end, and the caller
+   * must reject such a plan.
+   */
   readonly newStartOffset: number;
   readonly endOffset: number;
 }
@@ -21,12 +24,12 @@ export interface Trim extends TopicPartition {
 const deliveryDelayKey = 'jackdaw.delivery.delay.ms';
 /** The bit of the DELETE operation in a topic's authorized operations. */
 const deleteBit = 1 << 6;
-/** Allows for time zones and clock skew. */
+/** How far in the future a timestamp may be and still be plausible, allowing for time zones and clock skew. */
 const maxFutureMs = 86_400_000;
 
 /**
- * Returns the problem with a number that is unlikely to be epoch milliseconds. `20261220` and epoch seconds would be decades ago,
- * and `20261220000000` and microseconds would select every record.
+ * Returns an error message if a number is unlikely to be meant as epoch milliseconds, or null. A date such as `20261220`, or
+ * epoch seconds, would be decades ago. `20261220000000`, or microseconds, would be so far ahead that every record is deleted.
  */
 export function epochTimeProblem(time: string): string | null {
   if (!/^\d+$/.test(time) || (time.length > 11 && Number(time) <= Date.now() + maxFutureMs)) return null;
@@ -81,7 +84,8 @@ async function expectDeletable(cluster: Cluster, topic: string): Promise<void> {
       `deleting records requires the DELETE operation on topic ${topic}`,
     );
   }
-  // Without DESCRIBE_CONFIGS there are no entries, and only the deletion itself fails.
+  // If the user lacks DESCRIBE_CONFIGS, no entries are returned and this check passes. A compacted topic is then rejected only by
+  // the deletion itself.
   const [described] = await describeConfigs(cluster, [{ type: 'topic', name: topic }], { keys: ['cleanup.policy'] });
   const policy = described?.entries.find(({ name }) => name === 'cleanup.policy')?.value ?? '';
   if (!policy.includes('compact') || policy.includes('delete')) return;
@@ -97,7 +101,7 @@ export async function applyTrim(cluster: Cluster, { topic, partition, newStartOf
   } catch (error) {
     if (!(error instanceof KafkaError)) throw error;
     if (error.code !== ErrorCode.POLICY_VIOLATION) return error;
-    // A DeleteRecords response has no error message.
+    // Supply an explanation, because a DeleteRecords response has no error message.
     return new KafkaError(
       error.code,
       "records can be deleted only if the topic's cleanup.policy includes delete, and only up to the first pending record of a " +

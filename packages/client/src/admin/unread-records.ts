@@ -27,7 +27,7 @@ export interface UnreadRecord extends PageRecord, TopicPartition {
 }
 
 export interface UnreadRecords {
-  /** All records from the first requested offset up to the last of them, in order. */
+  /** The records from the first requested offset on, in order and with none left out in between. */
   readonly records: readonly UnreadRecord[];
   /** Whether the requested offsets have further records that a limit excluded. */
   readonly hasMore: boolean;
@@ -37,11 +37,14 @@ export interface UnreadRecords {
 
 export interface UnreadLimits {
   readonly maxRecords: number;
-  /** The first record is returned even if it is larger. */
+  /** The limit on the records' total size. The first record is returned even if it is larger. */
   readonly maxBytes: number;
 }
 
-/** The default of Kafka's `max.poll.records`, so the record at which a consumer fails is normally among this many. */
+/**
+ * The most unread records that are returned. It is Kafka's default `max.poll.records`, so the record at which a consumer fails is
+ * normally among them.
+ */
 export const maxUnreadRecords = 500;
 /** Roughly the memory of a decoded header, apart from its bytes. */
 const headerOverheadBytes = 100;
@@ -52,7 +55,8 @@ export async function describeGroupPositions(
   partitions: readonly TopicPartition[],
 ): Promise<GroupPosition[]> {
   const queries = (at: 'earliest' | 'latest') => partitions.map(({ topic, partition }) => ({ topic, partition, at }));
-  // The order matters while records arrive. In another one, the group could seem to be beyond the end, or a transaction open.
+  // Read the committed offsets, then the log ends, then the last stable offsets. In any other order, records that arrive in
+  // between could make the group seem to be beyond the end, or a transaction seem to be open.
   const committed = await fetchOffsets(cluster, groupId, partitions);
   const ends = await listOffsets(cluster, queries('latest'));
   const stable = await listOffsets(cluster, queries('latest'), { isolationLevel: 'read_committed' });
@@ -98,7 +102,10 @@ export async function readUnreadRecords(
   return { records, hasMore, unreadable };
 }
 
-/** Returns sentences about anything that makes the first record an uncertain cause of a stuck consumer. */
+/**
+ * Returns notes for the user on why the first unread record may not be the one that the consumer is stuck on, such as a missing
+ * committed offset.
+ */
 export function explainUnreadRecords(position: GroupPosition, { records, unreadable }: UnreadRecords): string[] {
   const { committedOffset: committed, startOffset, lastStableOffset, endOffset } = position;
   const notes: string[] = [];

@@ -1,8 +1,9 @@
 /**
- * Corrects the results of cel-js that differ from CEL's specification: conversions that accept what JavaScript accepts,
- * `lowerAscii()` on other letters than A to Z, bytes literals that are not UTF-8, and unsigned integers in lists.
+ * Corrects the cases in which cel-js differs from CEL's specification: conversions that are as lenient as JavaScript's,
+ * `lowerAscii()` changing letters other than A to Z, bytes literals that are not UTF-8, and unsigned integers in lists.
  *
- * The library does not allow replacing a function, so calls in the syntax tree are redirected to functions with a prefix.
+ * The library does not allow replacing a function. The corrected functions are therefore registered under prefixed names, and the
+ * calls in the syntax tree are redirected to them.
  */
 import { parse, type ASTNode, type Environment } from '@marcbachmann/cel-js';
 import { UnsignedInt } from '@marcbachmann/cel-js/evaluator';

@@ -1,7 +1,7 @@
 /** The error for an invalid filter expression. Its message has the position, the problem and a remedy. */
 export class ExpressionError extends Error {
   override readonly name = 'ExpressionError';
-  /** Counted from 0. The message counts from 1. */
+  /** The 0-based position of the problem in the expression. The error message shows it 1-based. */
   readonly position: number;
 
   constructor(position: number, problem: string, remedy: string) {

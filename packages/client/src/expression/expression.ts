@@ -22,7 +22,7 @@ export type RecordExpression = (record: ExpressionRecord) => Verdict;
 
 const maxExpressionLength = limitTable.expressionLength.value;
 const maxExpressionDepth = 50;
-/** A reason can quote a record's data. */
+/** Limits the length of the reason why an expression has no result, because the reason can quote a record's data. */
 const maxReasonLength = 200;
 const example = 'json.amount > 100 && headers.source == "web"';
 
@@ -46,7 +46,7 @@ export function compileExpression(source: string): RecordExpression {
 }
 
 function parse(source: string): ParseResult {
-  // An environment caches the types that it meets in records, so expressions do not share one.
+  // Each expression gets its own cel-js environment, because an environment caches the types that it meets in records.
   const environment = new Environment({ homogeneousAggregateLiterals: false, limits: { maxDepth: maxExpressionDepth } });
   for (const [name, type] of variableTypes) environment.registerVariable(name, type);
   environment.registerFunction('time(string): int', timeOf);

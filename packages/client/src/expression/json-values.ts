@@ -7,7 +7,7 @@ import { numberIn } from './numeric-strings.ts';
 
 export type JsonValue = null | boolean | string | bigint | number | JsonValue[] | Map<string, JsonValue>;
 
-/** The parsed values must fit in the scanning thread's heap. */
+/** The most JSON values that are parsed from one record. They must all fit in the heap of the thread that scans records. */
 const maxExpressionValues = limitTable.jsonValues.value;
 const maxExpressionLevels = limitTable.jsonDepth.value;
 
@@ -16,7 +16,10 @@ export function parseJsonValue(bytes: Buffer): JsonValue | undefined {
   return new JsonReader(bytes).readAll();
 }
 
-/** Each method returns undefined at a syntax error. Exceptions would be slow for a topic of plain text. */
+/**
+ * A JSON parser whose methods return undefined at a syntax error. Throwing would be slow for a topic of plain text, in which
+ * every record fails to parse.
+ */
 class JsonReader {
   readonly #bytes: Buffer;
   #position = 0;

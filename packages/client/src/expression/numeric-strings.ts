@@ -7,7 +7,7 @@ import { parse, type ASTNode, type Environment } from '@marcbachmann/cel-js';
 
 type CelNumber = bigint | number;
 
-/** Converting digits to a bigint takes more than linear time. */
+/** The longest string that is treated as a number, because converting digits to a bigint takes more than linear time. */
 const maxNumberLength = 1_000;
 const numberPattern = /^-?\d+(?:\.\d+)?(?:e[+-]?\d+)?$/i;
 
@@ -21,10 +21,10 @@ const orderings: ReadonlyMap<string, (a: CelNumber, b: CelNumber) => boolean> = 
 
 export function registerNumericStrings(environment: Environment): void {
   for (const type of ['int', 'double']) {
-    // The library derives `!=` and the reverse order.
+    // Registering `string == number` is enough: cel-js derives `!=` and the swapped operands from it.
     environment.registerOperator(`string == ${type}`, (text: string, other: CelNumber) => {
       const number = numberIn(text);
-      // `===` is false for a bigint and a number, whatever their values.
+      // Test equality with `<`, because `===` is always false between a bigint and a number.
       return number !== null && !Number.isNaN(other) && !(number < other) && !(other < number);
     });
     for (const [operator, holds] of orderings) {

@@ -90,7 +90,10 @@ function checkVariable({ start }: ASTNode, name: string): void {
   throw new ExpressionError(start, `unknown name ${name}`, remedy);
 }
 
-/** `timestamp == "2026-01-31"` would otherwise be false for every record. */
+/**
+ * Rejects a comparison of `timestamp` with a non-numeric string. `timestamp == "2026-01-31"` would silently be false for every
+ * record.
+ */
 function checkComparison(operands: readonly ASTNode[]): void {
   if (!operands.some((node) => node.op === 'id' && node.args === 'timestamp')) return;
   for (const node of operands) {

@@ -22,7 +22,7 @@ export interface ExpressionRecord {
   readonly headers: readonly RecordHeader[] | null;
 }
 
-/** Text if the bytes are valid UTF-8. */
+/** A record's key, value or header value: a string if its bytes are valid UTF-8, and otherwise the bytes. */
 type Data = string | Uint8Array | null;
 
 export const variableTypes: ReadonlyMap<string, string> = new Map([

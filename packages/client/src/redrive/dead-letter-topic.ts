@@ -15,7 +15,10 @@ export interface DeadLetterRange extends OffsetRange {
   readonly partition: number;
 }
 
-/** Consecutive offsets of one partition. Those without a record hold nothing to redrive, unless they are unreadable. */
+/**
+ * The dead-letter records in a range of consecutive offsets of one partition. An offset without a record has nothing to redrive,
+ * unless the range is `unreadable`.
+ */
 export interface DeadLetterPage extends DeadLetterRange {
   readonly records: readonly PageRecord[];
   /** Why the offsets cannot be read, or null. */

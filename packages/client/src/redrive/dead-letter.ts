@@ -20,7 +20,7 @@ export interface DeadLetter extends PageRecord {
 
 const prefix = '__dlq.';
 const scheduleHeaders: ReadonlySet<string> = new Set(['deliver-at', 'deliver-after', 'deliver-to', 'deliver-id']);
-/** Longer values are truncated, because they end up in messages. */
+/** The most bytes that are read from a `__dlq.*` header. Longer values are truncated, because they end up in error messages. */
 const maxTextBytes = 1_024;
 
 /** Returns null if the record does not name its source. */

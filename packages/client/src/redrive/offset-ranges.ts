@@ -28,7 +28,7 @@ export function subtractRanges(ranges: readonly OffsetRange[], removed: readonly
     for (let hole = removed[index]; hole !== undefined && hole.from < to; hole = removed[++index]) {
       if (hole.from > from) rest.push({ from, to: hole.from });
       from = Math.max(from, hole.to);
-      // This hole may also cover a part of the next range.
+      // This removed range extends past the current range, so keep it for the next one, which it may overlap too.
       if (hole.to > to) break;
     }
     if (from < to) rest.push({ from, to });

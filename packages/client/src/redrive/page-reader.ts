@@ -23,7 +23,10 @@ import type { ConsumedRecord, TopicPartition } from '../records.ts';
 export type PageRecord = Pick<ConsumedRecord, 'offset' | 'timestamp' | 'key' | 'value' | 'headers'>;
 
 export type Page =
-  /** The offsets before `nextOffset` that have no record are transaction markers, aborted or compacted. */
+  /**
+   * An offset before `nextOffset` that has no record held a transaction marker, an aborted record, or one that compaction
+   * removed.
+   */
   | { readonly kind: 'records'; readonly records: readonly PageRecord[]; readonly nextOffset: number }
   | { readonly kind: 'unreadable'; readonly reason: string; readonly nextOffset: number }
   /** The offset is before the start of the log, or not before its end. */
@@ -38,7 +41,7 @@ export interface PageReaderOptions {
 
 const maxPageRecords = 500;
 const maxPageBytes = 1024 * 1024;
-/** Twice what the broker copies into a dead letter. */
+/** The most record headers in one page. It is twice the number that the broker copies into a dead-letter record. */
 const maxPageHeaders = 20_000;
 
 export class PageReader {
@@ -97,7 +100,8 @@ export class PageReader {
       page.nextOffset = Math.max(page.nextOffset, header.lastOffset + 1);
       if (page.sizeBytes >= maxPageBytes) break;
     }
-    // A broker sends its own HTTP applications only the length of a large batch.
+    // The response had no complete batch. That happens when the client runs inside a broker, which sends its own HTTP
+    // applications only the length of a large batch.
     if (page.nextOffset === offset) return { kind: 'unreadable', reason: 'its batch is too large', nextOffset: offset + 1 };
     return { kind: 'records', records: page.records, nextOffset: page.nextOffset };
   }

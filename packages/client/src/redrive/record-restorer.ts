@@ -13,7 +13,7 @@ import { partitionKey, type ProducerRecord } from '../records.ts';
 import { headersToRedrive, headerText, isTopicName, type DeadLetter } from './dead-letter.ts';
 import type { PageReader, PageRecord } from './page-reader.ts';
 
-/** `gone` is final, whereas a `failed` dead letter may succeed once its cause is fixed. */
+/** Why a dead letter cannot be redriven. `gone` is final, whereas a `failed` one may succeed once the cause is fixed. */
 export interface RedriveProblem {
   readonly kind: 'gone' | 'failed';
   readonly reason: string;
@@ -38,7 +38,10 @@ export class RecordRestorer {
     this.#reader = reader;
   }
 
-  /** Throws only if the cluster is unavailable. An error about this dead letter's topics is a result. */
+  /**
+   * Builds the record to send for a dead letter. Throws only if the cluster is unavailable. An error that concerns this dead
+   * letter's source or target topic is returned as a problem.
+   */
   async restore(letter: DeadLetter): Promise<Restored> {
     try {
       const found = letter.content === 'whole' ? letter : await this.#readOriginal(letter);
@@ -104,7 +107,10 @@ export class RecordRestorer {
   }
 }
 
-/** Without a topic id, only the payload or the time can show that the offset now belongs to a re-created topic. */
+/**
+ * Whether the record at a dead letter's source offset is its original. Without a topic id, only the key and value, or else the
+ * timestamp, can reveal that the offset belongs to a re-created topic.
+ */
 function isOriginalOf(letter: DeadLetter, record: PageRecord): boolean {
   if (letter.content === 'none') return record.timestamp <= letter.timestamp;
   return isSame(letter.key, record.key) && isSame(letter.value, record.value);
@@ -114,7 +120,7 @@ function isSame(one: Uint8Array | null, other: Uint8Array | null): boolean {
   return one === null || other === null ? one === other : Buffer.compare(one, other) === 0;
 }
 
-/** A view would keep its whole batch in memory until the record is sent. */
+/** Copies the bytes, because a view would keep its whole batch in memory until the record is sent. */
 function copyOf(bytes: Uint8Array | null): Uint8Array | null {
   return bytes === null ? null : new Uint8Array(bytes);
 }

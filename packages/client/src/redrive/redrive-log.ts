@@ -19,9 +19,15 @@ import { clampRanges, countOffsets, mergeRanges, subtractRanges, type OffsetRang
 import type { PageReader } from './page-reader.ts';
 import { redriveLogConfigs, redriveLogOf } from './redrive-log-topic.ts';
 
-/** Keeps a partition's entry well below the default maximum size of a record. */
+/**
+ * The most offset ranges in one partition's entry of the redrive log. It keeps the entry well below the default maximum record
+ * size.
+ */
 const maxRanges = 20_000;
-/** Concurrent redrives can each add `maxRanges`, but a longer list was not written by a redrive. */
+/**
+ * The most ranges that are accepted when loading the redrive log. Concurrent redrives can each add `maxRanges`, but an even
+ * longer list cannot have come from redrives.
+ */
 const maxLoadedRanges = 4 * maxRanges;
 const maxEntryLength = 1024 * 1024;
 
@@ -60,7 +66,10 @@ export class RedriveLog {
     return countOffsets(this.remaining.flat());
   }
 
-  /** Throws unless the partition's entry has room for these offsets. Offsets that close gaps always fit. */
+  /**
+   * Throws if marking these offsets as handled would split the partition's entry into too many ranges. Offsets that do not
+   * increase the number of ranges always fit.
+   */
   expectRoom(partition: number, ranges: readonly OffsetRange[]): void {
     const handled = this.#handled[partition] ?? [];
     if (mergeRanges([...handled, ...ranges]).length <= Math.max(maxRanges, handled.length)) return;

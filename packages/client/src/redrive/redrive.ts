@@ -32,14 +32,14 @@ export interface RedriveTarget {
   count: number;
   /** The share groups that gave up on these records. */
   readonly groupIds: string[];
-  /** True if some came from a retry topic, which does not say whose they were. */
+  /** True if some of the records came from a retry topic, whose dead letters do not name the group that failed them. */
   hasRetries: boolean;
 }
 
 export interface RedriveReport {
   /** The number of records that were sent, or would be in a dry run. */
   sent: number;
-  /** How many of those have lost their headers, because they are older dead letters whose original is gone. */
+  /** How many of the sent records lack their headers, because the dead letter had no copy of them and the original is gone. */
   withoutHeaders: number;
   gone: number;
   failed: number;
@@ -49,7 +49,7 @@ export interface RedriveReport {
 }
 
 const maxProblems = 100;
-/** Limits the report, whose size the dead letters' headers would otherwise decide. */
+/** The most target topics in a report. Dead letters name their targets in headers, so the number would otherwise be unbounded. */
 const maxTargets = 1_000;
 const maxGroupsPerTarget = 10;
 const maxCheckpointBytes = 1024 * 1024;
@@ -83,9 +83,12 @@ export async function discardDeadLetters(
   return countOffsets(ranges);
 }
 
-/** Returns the groups that would process a target's records although they did not fail them, given the groups that read it. */
+/**
+ * Returns the groups that would process redriven records that they had not failed on, and so see them twice. `readers` are all
+ * groups that read the target topic.
+ */
 export function otherGroupsOf({ groupIds, hasRetries }: RedriveTarget, readers: readonly string[]): string[] {
-  // A scheduled record has not reached any group yet.
+  // These dead letters come from a schedule topic. No group has seen their records yet, so none would see them twice.
   if (groupIds.length === 0 && !hasRetries) return [];
   const all = [...new Set([...groupIds, ...readers])].sort();
   if (groupIds.length === 1 && !hasRetries) return all.filter((groupId) => groupId !== groupIds[0]);
@@ -201,7 +204,10 @@ const notADeadLetter: RedriveProblem = {
   reason: 'it has no valid __dlq.errors.topic, .partition and .offset headers',
 };
 
-/** Writes to the log before any record is sent, because records that cannot be logged would be sent again by every redrive. */
+/**
+ * Checks that the redrive log is writable, by creating it and writing to it before any record is sent. Records that are sent but
+ * cannot be logged would be sent again by every later redrive.
+ */
 async function prepareLog(topic: DeadLetterTopic, partition: number, send: SendRecord): Promise<void> {
   await topic.log.createTopic(topic.reader.cluster);
   await writeLog(topic, partition, send);
