@@ -22,7 +22,7 @@ export const clusterLimits = {
     value: (memory) => memory / 24,
     exceeded: '`POLICY_VIOLATION`',
   }),
-  /** Kafka has the same limit. */
+  /** Kafka has the same limit on the length of a topic name. */
   topicNameLength: fixed({
     what: "length of a topic's name",
     unit: 'characters',

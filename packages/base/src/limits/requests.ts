@@ -62,7 +62,7 @@ export const requestLimits = {
     exceeded: 'fetches get less at a time, and then wait. A connection that reads nothing for 5 s can be closed',
     isCommon: true,
   }),
-  /** Kafka's default. */
+  /** The default is the same as Kafka's. */
   fetchSessions: pool({
     what: 'fetch sessions',
     unit: 'count',

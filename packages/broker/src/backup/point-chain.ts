@@ -25,7 +25,7 @@ const unknownHeadWarning =
 
 export class PointChain {
   readonly folder: BackupFolder;
-  /** Null if there is no point, or the newest is corrupt. */
+  /** The header of the newest restore point. Null if there is none, or if it is corrupt. */
   newest: PointHeader | null = null;
   readonly #broker: BackupBroker;
   #head: ListedPoint | null = null;

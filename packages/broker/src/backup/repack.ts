@@ -28,7 +28,10 @@ const extentsPerMerge = 16;
 /** A bundle is not rewritten before this age, which bounds the cost. A shorter backup window lowers it. */
 const minRewriteAgeMs = 86_400_000;
 
-/** Starts no request after `deadlineMs`, but sends each broker at least one. Rejects if a request fails. */
+/**
+ * Uploads the runs of extents that need merging or moving. It starts no request after `deadlineMs`, but sends each broker at
+ * least one. Rejects if a request fails.
+ */
 export async function repack(target: UploadTarget, entries: readonly CutEntry[], deadlineMs: number): Promise<void> {
   const { broker, sequence } = target;
   const ageMs = Math.min(minRewriteAgeMs, broker.view.number('jackdaw.backup.retention.ms'));

@@ -71,7 +71,7 @@ export class TrackedPartition implements PartitionBackup {
     if (config.isCompacting && sizeOfExtents(this.extents) > 2 * cut.sizeBytes + compactionSlackBytes) this.extents = [];
   }
 
-  /** Returns null once the extents reach the cut. */
+  /** Returns the next offset range to upload, or null once the uploaded extents reach the cut's end offset. */
   nextRange(cut: CutPartition, config: CompactionConfig, cutMs: number, nowMs: number): UploadRange | null {
     const { topicId, partition, leaderEpoch, endOffset: toOffset } = cut;
     const last = this.extents.at(-1);
@@ -151,7 +151,7 @@ export class TrackedPartition implements PartitionBackup {
   }
 }
 
-/** Returns null if the range was empty. */
+/** Returns the extent that describes an uploaded range, or null if the range was empty. */
 export function extentOf(range: UploadRange, result: UploadResult, bundles: readonly Bundle[], level: number): Extent | null {
   const { endOffset, lastEpoch, lastBatchCrc, position, sizeBytes, crc } = result;
   const bundle = bundles[result.bundle];

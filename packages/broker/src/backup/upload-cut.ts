@@ -16,7 +16,7 @@ export interface UploadTarget {
   readonly broker: BackupBroker;
   readonly peers: BackupPeers;
   readonly folder: BackupFolder;
-  /** The number of the next point. */
+  /** The sequence number of the next restore point. */
   readonly sequence: number;
 }
 
@@ -39,7 +39,7 @@ export class CutUpload {
   #spareExtents: number;
   #failure: Error | null = null;
 
-  /** `spareExtents` is how many the catalog has room for. */
+  /** `spareExtents` is the number of further extents for which the backup's catalog has room. */
   constructor(target: UploadTarget, cut: Cut, spareExtents: number) {
     this.#target = target;
     this.#cut = cut;
@@ -50,7 +50,7 @@ export class CutUpload {
     return [...this.#pending.values()].reduce((sum, count) => sum + count, 0);
   }
 
-  /** Rejects with the first failure, after the requests in flight have ended. */
+  /** Uploads all entries up to the cut. Rejects with the first failure, after the requests in flight have ended. */
   async run(entries: readonly CutEntry[]): Promise<void> {
     const byLeader = grouped(entries, ({ cut }) => cut.leaderId);
     await Promise.all([...byLeader].map(([brokerId, ofBroker]) => this.#uploadFrom(brokerId, ofBroker)));
@@ -60,7 +60,7 @@ export class CutUpload {
   async #uploadFrom(brokerId: NodeId, entries: readonly CutEntry[]): Promise<void> {
     const { broker } = this.#target;
     const maxUploads = this.#cut.brokers.get(brokerId)?.maxUploads ?? 1;
-    // The logs that delete their own records soonest go first.
+    // Upload internal topics and partitions that have lost records to retention first, because their logs delete records soonest.
     const isUrgent = ({ tracked, cut }: CutEntry): boolean => tracked.isUrgent || isInternalTopic(cut.topicName);
     let queue = await this.#pendingOf([...entries.filter(isUrgent), ...entries.filter((entry) => !isUrgent(entry))]);
     // Start with a single request, so that a broker with few new records needs only one PUT to the object store.

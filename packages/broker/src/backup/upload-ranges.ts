@@ -59,7 +59,7 @@ const nothing = {
   lastBatchCrc: 0,
 };
 
-/** Rejects with StoreError. */
+/** Uploads the requested log ranges as bundles, and returns the outcome for each range. Rejects with StoreError. */
 export async function uploadRanges(context: UploadContext, request: UploadBackupRequest): Promise<UploadBackupResponse> {
   const { broker, folder } = context;
   const slices = new Slices('backup', broker);

@@ -16,7 +16,10 @@ export interface ShareGroupPartition {
 
 type Topics = Pick<MetadataImage, 'topicsById'>;
 
-/** Returns null if the shard is not active. The partitions of a topic are adjacent. */
+/**
+ * Returns the partitions that count toward a share group's lag, with those of a topic adjacent. Returns null if the shard is not
+ * active.
+ */
 export function shareGroupPartitions(
   groups: Pick<GroupService, 'now'>,
   shard: GroupShard,

@@ -13,7 +13,7 @@ export interface CoordinatedGroup {
   readonly isShare: boolean;
   readonly hasMembers: boolean;
   readonly hasKnownTopics: boolean;
-  /** The partitions of a topic are adjacent. */
+  /** The group's position in each partition. The partitions of a topic are adjacent in the list. */
   readonly positions: readonly Position[];
 }
 

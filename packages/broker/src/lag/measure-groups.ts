@@ -17,7 +17,7 @@ export interface MeasuredGroup extends MeasurementContext {
   readonly id: string;
   readonly hasMembers: boolean;
   readonly hasKnownTopics: boolean;
-  /** The partitions of a topic are adjacent. */
+  /** The group's lag in each partition. The partitions of a topic are adjacent in the list. */
   readonly partitions: readonly PartitionLag[];
 }
 

@@ -5,7 +5,7 @@
 import type { MetadataImage } from '@jackdaw/metadata';
 import type { Position } from './partition-lag.ts';
 
-/** The positions of a topic must be adjacent. */
+/** Counts the partitions of the group's topics that are not in `counted`, in which the positions of a topic must be adjacent. */
 export function countOmitted(counted: readonly Position[], image: Pick<MetadataImage, 'topicByName'>): number {
   let total = 0;
   let previous = '';

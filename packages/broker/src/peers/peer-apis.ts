@@ -53,26 +53,26 @@ function ofKafka<Request, RequestDraft, Response, ResponseDraft>({
 }
 
 export const peerApis = {
-  // These require `jackdaw.version` 1.
+  // The following APIs require `jackdaw.version` 1.
   writeTxnMarkers: ofKafka(apis.writeTxnMarkers),
   addPartitionsToTxn: ofKafka(apis.addPartitionsToTxn),
-  // These require `share.version` 1.
+  // The following APIs require `share.version` 1.
   listOffsets: ofKafka(apis.listOffsets),
   initializeShareGroupState: ofKafka(apis.initializeShareGroupState),
   readShareGroupState: ofKafka(apis.readShareGroupState),
   writeShareGroupState: ofKafka(apis.writeShareGroupState),
   deleteShareGroupState: ofKafka(apis.deleteShareGroupState),
   readShareGroupStateSummary: ofKafka(apis.readShareGroupStateSummary),
-  // These require `share.version` 2.
+  // The following APIs require `share.version` 2.
   produce: ofKafka(apis.produce),
   shareAcknowledge: ofKafka(apis.shareAcknowledge),
-  // These require `jackdaw.version` 2.
+  // The following APIs require `jackdaw.version` 2.
   describeGroups: ofKafka(apis.describeGroups),
   readSchemaLog: api(readSchemaLogKey, readSchemaLogRequest, readSchemaLogResponse),
   forwardToRegistry: api(forwardToRegistryKey, forwardToRegistryRequest, forwardToRegistryResponse),
   offsetCommit: ofKafka(apis.offsetCommit),
   describeLogDirs: ofKafka(apis.describeLogDirs),
-  // These require `jackdaw.version` 3.
+  // The following APIs require `jackdaw.version` 3.
   fenceSchedules: api(fenceSchedulesKey, fenceSchedulesRequest, fenceSchedulesResponse),
   describeMirrors: ofKafka(apis.describeMirrors),
   offsetFetch: ofKafka(apis.offsetFetch),

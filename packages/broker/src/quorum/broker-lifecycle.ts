@@ -108,7 +108,10 @@ export class BrokerLifecycle {
   #endShutDown: ((outcome: ShutDownOutcome) => void) | null = null;
   /** The directory states that the controller has acknowledged. */
   #reportedDirectories: DirectoryStates = { offline: [], cordoned: [] };
-  /** The monotonic deadline for a duplicate registration of this id to expire. */
+  /**
+   * The monotonic time until which a registration that is rejected as a duplicate is retried. By then the session of a killed
+   * predecessor has expired.
+   */
   #duplicateUntilMs = Number.POSITIVE_INFINITY;
   #duplicateRejections = 0;
   #hasServed = false;
@@ -197,7 +200,7 @@ export class BrokerLifecycle {
   /** Reports a failed, cordoned or uncordoned log directory to the controller immediately. */
   onDirectoriesChanged(): void {
     if (this.#phase === 'starting' || this.#phase === 'stopped' || this.#isHeartbeatInFlight || !this.#hasChanges()) return;
-    // Rescheduling would hide that the next heartbeat is overdue.
+    // Check for a process pause first, because rescheduling the heartbeat would hide that it is overdue.
     this.#checkForPause(this.#options.clock.monotonicMs());
     this.#schedule(0);
   }
@@ -295,7 +298,8 @@ export class BrokerLifecycle {
     const error = isDuplicate
       ? new NodeIdTakenError(nodeId, null)
       : new Error(`the controller rejected the registration of broker ${nodeId}: ${errorName(errorCode)}`);
-    // A broker that has served may hold records that others lack, so it keeps retrying instead of exiting.
+    // After a duplicate-id rejection, a broker that has already served clients keeps retrying instead of exiting, because it may
+    // hold records that other brokers lack.
     const isRetriable = isDuplicate
       ? this.#hasServed || this.#options.clock.monotonicMs() < this.#duplicateUntilMs
       : errorCode !== ErrorCode.INCONSISTENT_CLUSTER_ID;

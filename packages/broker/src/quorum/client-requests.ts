@@ -1,7 +1,10 @@
-/** Identifies the controller requests that need no cluster ACL. They must not delay broker heartbeats and ISR changes. */
+/**
+ * Identifies the controller requests that ordinary users can send, without an ACL on the cluster. They must not delay broker
+ * heartbeats and ISR changes.
+ */
 import { ApiKey } from '@jackdaw/protocol';
 
-/** The other requests come from brokers, or need an ACL on the cluster. */
+/** The controller APIs that need no ACL on the cluster. All others need one, or are sent only by brokers. */
 const userApiKeys: ReadonlySet<number> = new Set([
   ApiKey.CreateTopics,
   ApiKey.DeleteTopics,

@@ -56,22 +56,29 @@ const retryMs = 50;
 const firstRetryMs = 5;
 /** The maximum number of in-flight requests. */
 const maxCalls = 10_000;
-/** The part of `maxCalls` that users' requests leave to heartbeats and ISR changes. */
+/** The part of `maxCalls` that is reserved for heartbeats and ISR changes, and unavailable to users' requests. */
 const reservedCalls = 1_000;
-/** How long a user's request keeps its place in the window if the controller does not respond, however short its timeout is. */
+/**
+ * If the controller does not respond, a user's request counts toward the user's `windowBytes` for at least this long, however
+ * short its timeout is.
+ */
 const minWindowHoldMs = 30_000;
-/** The size of the requests that one user may have at the controller. A larger request is sent alone. */
+/** The total size of the requests that one user may have in flight to the controller. A larger request is sent alone. */
 const windowBytes = 16 * 1024;
 export const maxCallsPerUser = 16;
-/** A request keeps waiting after its client has disconnected, so the number of connections does not bound them. */
+/**
+ * The most requests that may wait to be sent to the controller. The connection limit does not bound them, because a request keeps
+ * waiting after its client has disconnected.
+ */
 export const maxWaitingCalls = 16_384;
 
 export class ControllerClient {
   readonly #options: ControllerClientOptions;
   readonly #calls: PendingCalls<Uint8Array>;
   /**
-   * Limits what each user has at the controller. Other requests wait here, where they are dropped when they time out. At the
-   * controller they would run long after their clients had given up, and heartbeats would wait for their records to commit.
+   * Limits each user's requests in flight to the controller. Further requests wait here, and are dropped when they time out. If
+   * they queued at the controller instead, they would run long after their clients had given up, and heartbeats would wait for
+   * their records to commit.
    */
   readonly #windows = new FairSemaphore(Infinity, { maxPerOwner: windowBytes, maxWaiting: maxWaitingCalls });
   readonly #channels = new Map<NodeId, { readonly address: string; readonly channel: RpcChannel }>();
@@ -133,7 +140,7 @@ export class ControllerClient {
           timer.cancel();
           return reject(deniedError(permit));
         }
-        // The request keeps its place until the controller responds, even after its timeout.
+        // The request counts toward the user's window until the controller responds, even after the caller has timed out.
         void this.#send(call, Math.max(timeoutMs, minWindowHoldMs))
           .then(resolve, reject)
           .finally(() => {

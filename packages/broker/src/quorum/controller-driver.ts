@@ -106,7 +106,7 @@ export class ControllerDriver {
   }
 
   onSoftState(state: SoftState): void {
-    // A node that lost and regained leadership may see only the term change.
+    // Compare the term too: a node that lost and regained leadership may never see itself in another role.
     if (state.role !== 'leader' || state.term !== this.#activeTerm) this.#deactivate();
     if (state.role === 'leader') this.onApplied();
   }
@@ -128,7 +128,10 @@ export class ControllerDriver {
     return await this.handleFor<Response>('', { apiKey, apiVersion, body });
   }
 
-  /** Like `handle`, but on behalf of a client principal such as `User:alice`. Users take turns, and heartbeats go first. */
+  /**
+   * Like `handle`, but on behalf of a client principal such as `User:alice`. Such requests run round-robin by user, after
+   * heartbeats.
+   */
   async handleFor<Response>(
     principal: string,
     request: { readonly apiKey: number; readonly apiVersion: number; readonly body: object },
@@ -198,7 +201,8 @@ export class ControllerDriver {
   #activate(term: Term): void {
     const { nodeId, prng, settings, metadata, clock, scheduler, random } = this.#options;
     this.#activeTerm = term;
-    // A proposal that failed in an earlier term would otherwise fail every request that changes nothing, such as a heartbeat.
+    // Forget the last term's final proposal. If it failed, it would otherwise fail every request that changes nothing, such as a
+    // heartbeat, because those wait for it.
     this.#lastCommitted = Promise.resolve();
     this.#active = new ActiveController({
       image: metadata.image,
@@ -309,7 +313,8 @@ export class ControllerDriver {
       this.#isRebuilding = false;
       this.onApplied();
     };
-    // Back off first. A pending decision would be rejected again immediately, causing a busy loop.
+    // Back off before rebuilding the controller. Otherwise the quorum would immediately reject its pending decision again,
+    // causing a busy loop.
     const pause = (): void => void this.#options.scheduler.setTimer(tickMs, finish);
     this.#lastCommitted.then(pause, pause);
   }

@@ -230,9 +230,11 @@ export class ControllerService {
   }
 
   /**
-   * Lets a new process register immediately if the registered one is gone (E13). If it has the same disks, no other process can
-   * have them, so an unresponsive old address counts as gone. With different disks it may be a copied configuration, and the
-   * address may even be its own, so the registered broker counts as alive while its stream is open.
+   * Checks whether the registered process with this broker id is gone, so that a new one can register immediately (E13).
+   *
+   * If the new process has the same disks, the old one cannot still be using them, so an unresponsive old address counts as gone.
+   * With different disks, the new process may run on a copied configuration, and may itself be what responds at the old address.
+   * The registered broker then counts as alive while its stream is open.
    */
   async #beforeRegistration({ brokerId, incarnationId, logDirs }: BrokerRegistrationRequest): Promise<void> {
     const registered = this.#options.registeredProcess(brokerId);

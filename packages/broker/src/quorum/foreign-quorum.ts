@@ -85,7 +85,10 @@ export class ForeignQuorumCheck {
     this.#error = error;
   }
 
-  /** A node of this cluster at one of the addresses shows that the configuration is meant for it. */
+  /**
+   * Pings the configured addresses, and returns an error if they lead to another cluster or to a second recovery of this one.
+   * Another node of this cluster at one of the addresses shows that the configuration is meant for this cluster.
+   */
   async #check(): Promise<ForeignQuorumError | null> {
     const { config, rpc, clusterId } = this.#options;
     const results = await Promise.all(

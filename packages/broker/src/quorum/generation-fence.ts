@@ -24,7 +24,10 @@ import { generationOf } from './generation.ts';
 import type { OriginCheck } from './origin-check.ts';
 import { clusterMismatch } from './raft-transport.ts';
 
-/** Absent in generation 0, as in releases that cannot recover a quorum. */
+/**
+ * The gRPC header with the sender's quorum generation. It is omitted in generation 0, which matches releases that cannot recover
+ * a quorum.
+ */
 const generationHeader = 'jackdaw-quorum-generation';
 const anyGeneration = 'any';
 const rejoiningHeader = 'jackdaw-rejoining';
@@ -43,7 +46,7 @@ export interface FenceListener {
 }
 
 export class GenerationFence {
-  /** Until the metadata log is open, the node counts as empty. */
+  /** Null until the metadata log is open. The node counts as having an empty log until then. */
   #listener: FenceListener | null = null;
 
   attach(listener: FenceListener): void {
@@ -88,8 +91,9 @@ export class GenerationFence {
   }
 
   /**
-   * A rejoining node copies the metadata only from a recovered quorum. The empty replacements of the lost voters may have formed
-   * a new cluster, in which all of this node's partitions would be strays.
+   * Returns the reason to reject a stream between a rejoining node and a peer that is not in a recovered quorum, or null. The
+   * empty replacements of the lost voters may have formed a new cluster, in which all of the rejoining node's partitions would be
+   * strays.
    */
   #rejoinProblem(headers: RpcHeaders): string | null {
     if (this.#isRejoining && !(Number(headers[generationHeader]) > 0)) return 'the peer waits for a recovered quorum';
@@ -131,7 +135,8 @@ export class GenerationFence {
       const own = this.#generation;
       const theirs = headers[generationHeader] ?? '0';
       if (own === null || theirs === anyGeneration || theirs === String(own)) return handler(stream, headers);
-      // The handler rejects another cluster's node, which must not conclude that its own quorum was recovered.
+      // Let the stream's handler reject a node of another cluster. Rejected for its generation, that node could wrongly conclude
+      // that its own quorum was recovered.
       if (clusterMismatch(headers, this.#listener?.clusterId ?? '') !== null) return handler(stream, headers);
       this.#listener?.onRejected();
       stream.cancel(new Error(`${rejectionText}${own}`));
@@ -140,8 +145,9 @@ export class GenerationFence {
   }
 
   /**
-   * An empty node may have Raft streams to former voters as well as to the recovered quorum. Once it has received a recovered
-   * log, its streams are cancelled so that they are checked again.
+   * Wraps the events of a stream that is opened while this node's log is empty. Such a node may have Raft streams to former
+   * voters as well as to the recovered quorum. Once it has received a recovered log, the stream is cancelled, so that its
+   * generation is checked again.
    */
   #untilJoined<In>(stream: () => Pick<RpcStream<never>, 'cancel'>, events: RpcStreamEvents<In>): RpcStreamEvents<In> {
     if (this.#generation !== null) return events;
@@ -155,7 +161,7 @@ export class GenerationFence {
   }
 }
 
-/** The events may be an object's methods, which a spread would not copy. */
+/** Forwards each event explicitly, because the handlers may be methods of a class, which a spread would not copy. */
 function forwardedTo<In>(events: RpcStreamEvents<In>): RpcStreamEvents<In> {
   return {
     onOpen: () => events.onOpen?.(),

@@ -10,7 +10,10 @@ import type { Fs } from '@jackdaw/log';
 
 /** A quorum that commits 1,000 entries per second would need 30 years to reach the next generation by itself. */
 const entriesPerGeneration = 1e12;
-/** An empty file in the quorum's directory. It keeps former voters from forming a quorum while they cannot reach the new one. */
+/**
+ * An empty file in the quorum's directory, written when this node learns that the quorum was recovered without it. It keeps
+ * former voters from forming a quorum while they cannot reach the new one.
+ */
 const supersededFile = 'superseded';
 
 /** Returns null for an empty log, which may join any generation. */
@@ -41,13 +44,13 @@ export class SupersededError extends Error {
   }
 }
 
-/** Throws StorageError. */
+/** Durably records that this node's metadata is from before a quorum recovery. Throws StorageError. */
 export function markSuperseded(fs: Fs, quorumDirectory: string): void {
   fs.close(fs.open(join(quorumDirectory, supersededFile), 'write'));
   fs.syncDirectoryNow(quorumDirectory);
 }
 
-/** Throws StorageError. */
+/** Whether this node has recorded that its metadata is from before a quorum recovery. Throws StorageError. */
 export function isSuperseded(fs: Fs, quorumDirectory: string): boolean {
   return fs.stat(join(quorumDirectory, supersededFile)) !== null;
 }

@@ -49,7 +49,10 @@ export function imageDifference(before: MetadataImage, after: MetadataImage): Me
   return delta;
 }
 
-/** A tier that was disabled and enabled again has the same configs, but a new generation. It counts as a config change. */
+/**
+ * Adds the changes of tiered topics to the delta. A topic whose tiering was disabled and enabled again has the same configs but a
+ * new tier generation, which counts as a config change.
+ */
 function recordTierChanges(before: MetadataImage, after: MetadataImage, delta: MetadataDelta): void {
   delta.tiersChanged = !before.tiers.isEmpty || !after.tiers.isEmpty;
   for (const [topicId, generation] of after.tiers.active) {

@@ -113,7 +113,7 @@ export function forgetLastRegistration(fs: Fs, directories: readonly string[]): 
  */
 export function previousRun(fs: Fs, logManager: LogManager): PreviousRun {
   const { directories, unreadable, damagedLogs, failed } = logManager;
-  // A disk can be corrupted even after a clean shutdown.
+  // Report no previous run if any log is damaged or unreadable, because a disk can be corrupted even after a clean shutdown.
   if (unreadable.length > 0 || damagedLogs > 0 || failed.length > 0) return nothingKnown;
   const found = directories.map(({ path }) => readLastRegistration(fs, path));
   if (isOneMissing(directories, found)) return nothingKnown;

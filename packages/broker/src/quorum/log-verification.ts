@@ -34,13 +34,16 @@ export class LogVerification {
     return this.#isPending;
   }
 
-  /** Rejects if the disk fails. */
+  /** Records that the log has been verified. Rejects if the disk fails. */
   async complete(): Promise<void> {
     this.#isPending = false;
     await this.#store();
   }
 
-  /** Not synced: that would create a new mark before producer-id-floor.ts has acted on the missing one. */
+  /**
+   * Stores the state without an fsync. A synced write would create a new sync mark before producer-id-floor.ts has acted on the
+   * missing one.
+   */
   async #store(): Promise<void> {
     await this.#db.write([{ type: 'put', key: stateKey, value: Buffer.from(this.#isPending ? 'pending' : 'verified') }], false);
   }

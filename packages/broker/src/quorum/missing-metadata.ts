@@ -1,5 +1,5 @@
 /**
- * Keeps a voter that has lost sight of its metadata from forming a new cluster (B16).
+ * Keeps a voter that cannot find its metadata from forming a new cluster (B16).
  *
  * The usual causes are temporary: a disk is not mounted, or `log.dirs` was reordered. A new cluster would know no topics, users
  * or ACLs, would quarantine every partition, and would acknowledge writes that are lost once the mistake is corrected.
@@ -155,7 +155,7 @@ function describeEarlierUse(fs: Fs, directory: string): string | null {
   return `${directory} holds ${others.length + 1} partitions, such as ${first}`;
 }
 
-/** The name is not enough, because an unrelated directory may be called `backup-1`. */
+/** Whether a directory holds a partition. Its name is not enough, because an unrelated directory may be called `backup-1`. */
 function isPartition(fs: Fs, directory: string, name: string): boolean {
   return parsePartitionDirectory(name) !== null && namesIn(fs, join(directory, name)).includes('partition.metadata');
 }

@@ -16,11 +16,11 @@ export interface OriginCheckOptions {
   readonly clusterId: string;
   readonly clock: Clock;
   readonly hasLogs: boolean;
-  /** The options with which this node was restored, or null. */
+  /** The command-line options of the `jackdaw restore` that restored this node, or null if it was not restored. */
   readonly restoreOptions: string | null;
   readonly log: () => OriginEvidence['log'];
   readonly image: () => MetadataImage;
-  /** Called once. The node must stop. */
+  /** Called once, when this node learns that its cluster was restored from a backup without it. The node must stop. */
   readonly onNotRestored: (restoreOptions: string) => void;
   /** Called for each stream from a restored node that has another cluster id. */
   readonly onOtherRestore: (clusterId: string, restoreOptions: string) => void;
@@ -34,19 +34,26 @@ interface Label {
   readonly restoreOptions: string;
 }
 
-/** Release 0.4.0 neither sends nor reads it. */
+/** The gRPC header that describes the origin of the sender's metadata. Release 0.4.0 neither sends nor reads it. */
 const originHeader = 'jackdaw-origin';
 const rejectionText = 'the peer was restored from a backup: ';
-/** A node that was restored late awaits every broker until it has caught up. Other peers have this long to contradict it. */
+/**
+ * How long an empty node waits before it stops, once a peer has reported it as a broker that still has to be restored. A peer
+ * that was itself restored late reports that of every broker until it has caught up, so other peers get this long to contradict
+ * it.
+ */
 const awaitedGraceMs = 2_000;
 
 export class OriginCheck {
   readonly #options: OriginCheckOptions;
-  /** The options that a restored peer has reported, or null if this node has met none. */
+  /** The `jackdaw restore` options that a restored peer has reported, or null if this node has met no such peer. */
   #optionsOfPeers: string | null = null;
-  /** Whether a peer's metadata has shown that this empty node is not awaited. A broker never becomes awaited again. */
+  /**
+   * Whether a peer's metadata has shown that this empty node is not among the brokers that still have to be restored. That is
+   * final.
+   */
   #isAdmitted = false;
-  /** When a peer first reported that this empty node is awaited. */
+  /** When a peer first reported that this empty node is among the brokers that still have to be restored. */
   #awaitedSinceMs: number | null = null;
   #isStopping = false;
 
@@ -63,7 +70,7 @@ export class OriginCheck {
   checkIncoming(headers: RpcHeaders): string | null {
     const theirs = parseLabel(headers[originHeader] ?? '');
     if (theirs.clusterId !== this.#options.clusterId) {
-      // The stream's handler rejects it. A node of another cluster must never stop this one.
+      // Leave a node of another cluster to the stream's handler, which rejects it. Such a node must never make this one stop.
       if (theirs.origin === 'restored') this.#options.onOtherRestore(theirs.clusterId, theirs.restoreOptions);
       return null;
     }
@@ -80,8 +87,9 @@ export class OriginCheck {
   }
 
   /**
-   * Must be asked before each Raft message is sent. Empty voters may still elect one of themselves after they have accepted a
-   * restored node's stream, and that node would take their entries for a continuation of its snapshot.
+   * Whether this node may send Raft messages; call it before each one. Empty voters may still elect a leader among themselves
+   * after they have accepted a restored node's stream. The restored node would then take that leader's entries for a continuation
+   * of its snapshot.
    */
   maySend(): boolean {
     if (this.#optionsOfPeers === null) return true;
@@ -113,7 +121,7 @@ export class OriginCheck {
     if (origin !== 'empty' || awaitedIds === null) return;
     this.#isAdmitted = !awaitedIds.includes(nodeId);
     if (this.#isAdmitted) return;
-    // Rejected streams are opened again and again, so this needs no timer.
+    // The grace period needs no timer, because peers keep reopening rejected streams, and each attempt runs this check again.
     this.#awaitedSinceMs ??= clock.monotonicMs();
     if (clock.monotonicMs() - this.#awaitedSinceMs >= awaitedGraceMs) this.#stop();
   }

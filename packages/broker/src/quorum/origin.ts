@@ -11,7 +11,10 @@ import { brokersAwaitingRestore, isNeverRestored, type MetadataImage } from '@ja
 import type { RaftStatus } from '@jackdaw/raft';
 import type { BrokerConfig } from '../config/broker-config.ts';
 
-/** `empty` is a node with neither metadata nor partitions. `unknown` is accepted by every node. */
+/**
+ * Where a node's metadata comes from: a restore, or the first election of a `new` quorum. An `empty` node has neither metadata
+ * nor partitions. A node of `unknown` origin is accepted by every peer.
+ */
 export type Origin = 'restored' | 'new' | 'empty' | 'unknown';
 
 export interface OriginEvidence {
@@ -48,7 +51,7 @@ export class NotRestoredError extends Error {
   }
 }
 
-/** Throws StorageError. */
+/** Records that this node was restored from a backup, and with which options. Throws StorageError. */
 export function markRestored(fs: Fs, quorumDirectory: string, restoreOptions: string): void {
   writeText(fs, quorumDirectory, restoredFile, restoreOptions);
 }
@@ -58,7 +61,10 @@ export function readRestoreOptions(fs: Fs, quorumDirectory: string): string | nu
   return readText(fs, join(quorumDirectory, restoredFile));
 }
 
-/** Keeps the nodes that were not restored from serving an empty cluster while the others are down. Throws StorageError. */
+/**
+ * Records that the cluster was restored without this node. After a restart, the record keeps such nodes from serving an empty
+ * cluster while the restored ones are down. Throws StorageError.
+ */
 export function markNotRestored(fs: Fs, quorumDirectory: string, restoreOptions: string): void {
   writeText(fs, quorumDirectory, notRestoredFile, restoreOptions);
 }
@@ -68,7 +74,10 @@ export function readMissedRestore(fs: Fs, quorumDirectory: string): string | nul
   return readText(fs, join(quorumDirectory, notRestoredFile));
 }
 
-/** The options end up in a suggested command, and may come from another node. Anything unexpected is dropped. */
+/**
+ * Returns the restore options, or '' if they contain unexpected characters. They may come from another node, and end up in a
+ * command that is suggested to the operator.
+ */
 export function safeRestoreOptions(text: string): string {
   return /^[\w ,-]{1,2000}$/.test(text) ? text : '';
 }

@@ -35,7 +35,10 @@ interface Probe {
   retry: Timer | null;
 }
 
-/** Well above common DNS cache times. A permanent network fault must not block leader balancing or a rolling restart forever. */
+/**
+ * How long to keep probing an unreachable broker. It is well above common DNS cache times, but finite, because a permanent
+ * network fault must not block leader balancing or a rolling restart forever.
+ */
 export const maxProbeMs = 120_000;
 const pingTimeoutMs = 2_000;
 const retryMs = 500;

@@ -12,7 +12,9 @@ import { sealedDatabase } from '../database/sealed-database.ts';
 import { hardKey } from './raft-store.ts';
 
 const floorKey = 'min-producer-id';
-/** Far more than a cluster allocates. */
+/**
+ * The producer id floor grows by this much per millisecond of wall-clock time, which is far faster than a cluster allocates ids.
+ */
 const idsPerMs = 100;
 /** Leaves half of the safe integers for allocation, even if the clock is far ahead. */
 const maxFloor = 2 ** 52;

@@ -45,7 +45,10 @@ export class QuorumTicker {
     this.#timer?.cancel();
   }
 
-  /** Delivers the due ticks that have no effect. The tick that acts is left to the timer, so that received messages go first. */
+  /**
+   * Delivers the overdue ticks that only increment Raft's counters. A tick that may trigger an action, such as an election, is
+   * left to the timer, so that received messages are handled first.
+   */
   catchUp(): void {
     if (this.#isRunning) this.#deliver(Math.min(this.#dueTicks(), this.#plannedTicks - 1));
   }

@@ -101,7 +101,8 @@ export class RaftStore {
 
   #putSnapshot(operations: DatabaseOperation[], snapshot: Snapshot): void {
     const { index, term, identities, voters } = snapshot.metadata;
-    // Omit the identities so that 0.1.0 rejects the database. It would otherwise assume its configured voters.
+    // Once the voters are in the log, omit the `identities` field, so that release 0.1.0 rejects the database. It would otherwise
+    // open it and use its configured voters.
     const membership = voters === null ? { identities: wireIdentitiesOf(identities) } : { voters: storedVoters(voters) };
     putJson(operations, snapshotKey, { index, term, ...membership });
     operations.push({ type: 'put', key: snapshotDataKey, value: Buffer.from(snapshot.data) });

@@ -129,7 +129,8 @@ export class RaftTransport {
     const { to, toDirectoryId } = message;
     const link = this.#links.get(to);
     const isReached = link !== undefined && link.reachedAt !== null;
-    // Several streams may mean two processes with this id, and the outgoing link reaches only one of them.
+    // Use the outgoing link unless the peer has several incoming streams. Those may come from two processes with its id, and the
+    // link reaches only one of them.
     if (isReached && this.#streams.of(to).length < 2) return link.send(frame);
     const incoming = this.#streams.streamTo(to, toDirectoryId);
     const prefersIncoming = incoming !== undefined && (!isReached || incoming.isLeading || toDirectoryId !== undefined);

@@ -2,7 +2,10 @@
 import { decodeRecordBatch, MetadataImage } from '@jackdaw/metadata';
 import type { Entry, RaftStorage, Voters } from '@jackdaw/raft';
 
-/** Applies every stored entry, because the stored commit index may be behind what the node had applied. */
+/**
+ * Returns the image after all stored entries, even those not known to be committed, because the stored commit index may be behind
+ * what the node had applied.
+ */
 export function latestStoredImage(storage: RaftStorage): MetadataImage {
   const snapshot = storage.snapshot();
   const image =

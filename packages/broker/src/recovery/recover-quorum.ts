@@ -39,14 +39,19 @@ export interface PartitionElsewhere {
   readonly partition: number;
   /** The brokers that had every acknowledged record, according to this node's metadata. */
   readonly brokers: readonly NodeId[];
-  /** The folder of its tiered records in the store, or null. A leader with an empty log gives them up (H3). */
+  /**
+   * The object store folder with the partition's tiered records, or null. A leader with an empty log gives those records up (H3).
+   */
   readonly tierFolder: string | null;
 }
 
 /** Decides whether to go ahead. `obstacle` is the reason why the recovery would be rejected, if any. */
 export type RecoveryReview = (plan: RecoveryPlan, obstacle: RecoveryError | null) => Promise<boolean>;
 
-/** Rejects with RecoveryError or StorageError, or with the error of `review`. */
+/**
+ * Makes this stopped node the only voter, once `review` has accepted the plan. Rejects with RecoveryError or StorageError, or
+ * with the error of `review`.
+ */
 export async function recoverQuorum(config: BrokerConfig, platform: Platform, review: RecoveryReview): Promise<void> {
   await withStoppedNode(config, platform, async (node) => {
     const obstacle = localObstacle(node) ?? peerObstacle(node, await findRunningPeers(node));
@@ -137,7 +142,8 @@ async function writeRecoveredLog({ config, platform, store, image, voterIds }: S
   const { host, port } = controllerListener.advertised ?? controllerListener;
   const endpoints = encodeEndpoints([{ name: controllerListener.name, host, port }]);
   const voters: Voters = new Map([[nodeId, { directoryId: store.directoryId, data: endpoints, isVacant: false }]]);
-  // A broker epoch is the index of a registration, so this jump also keeps broker epochs from being reused.
+  // A broker epoch is the log index of a registration, so jumping to the next generation's first index also keeps broker epochs
+  // from being reused.
   const index = firstIndexOfNextGeneration(store.storage.lastIndex());
   const term = epochAfterRecovery(store.storage.initialState().term);
   await store.persist({

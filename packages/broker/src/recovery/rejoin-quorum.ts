@@ -19,7 +19,10 @@ export interface RejoinPlan {
   readonly formerMetadata: string;
 }
 
-/** Rejects with RecoveryError or StorageError, or with the error of `confirm`. */
+/**
+ * Sets this stopped node's metadata aside, once `confirm` has agreed. Rejects with RecoveryError or StorageError, or with the
+ * error of `confirm`.
+ */
 export async function rejoinQuorum(
   config: BrokerConfig,
   platform: Platform,
@@ -39,14 +42,18 @@ export async function rejoinQuorum(
   });
 }
 
-/** The recovered node need not be running yet, so the only possible check is for signs that this node's metadata is in use. */
+/**
+ * Throws if there are signs that this node's metadata is still in use. A positive check for the recovered quorum is impossible,
+ * because the recovered node need not be running yet.
+ */
 async function expectQuorumLost(node: StoppedNode): Promise<void> {
   const { nodeId } = node.config;
   const generation = generationOf(node.store.storage.lastIndex()) ?? 0;
   const peers = await findRunningPeers(node);
   if (peers.some((peer) => peer.generation > generation)) return;
   if (node.voterIds.length === 1 && node.voterIds[0] === nodeId) {
-    // The quorum was recovered on both nodes, and the operator has chosen the one that runs.
+    // If a running peer is also the only voter of this generation, the quorum was recovered on both nodes. The operator has
+    // chosen the running one, so this node may rejoin it.
     if (generation > 0 && peers.some((peer) => peer.generation === generation && peer.isOnlyVoter)) return;
     throw new RecoveryError(
       'ONLY_VOTER',

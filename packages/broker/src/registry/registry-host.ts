@@ -127,7 +127,7 @@ class BrokerRegistryHost implements RegistryHost {
 
   whyReadOnly(): string | null {
     const { topic, others } = this.#options;
-    // Only the leader knows whether another registry writes, and it reports that itself.
+    // Only the leader of `_schemas` checks whether another schema registry is writing, so only the leader reports that reason.
     return this.#featureLevelError() ?? topic.problem ?? (this.leadership() === 'here' ? others.reason : null);
   }
 

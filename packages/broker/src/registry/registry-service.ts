@@ -68,7 +68,9 @@ export class RegistryService implements BrokerFeature {
     await (await this.get()).readAll();
   }
 
-  /** Also starts a refresh, so that an otherwise idle broker's statistics stay current. */
+  /**
+   * Returns the registry's metrics. Also starts reading new schemas, so that an otherwise idle broker's statistics stay current.
+   */
   metrics(): FeatureMetrics {
     this.#loaded?.refresh();
     const stats = this.#loaded?.stats() ?? null;

@@ -59,7 +59,7 @@ export async function checkSchemas(
           status = await registry.statusOf(schema, subjects, batch.deferredAtMs);
           statuses.set(key, status);
           if (status !== 'registered') unknownSchemas++;
-          // A lookup scans the subjects that share the schema, which can be many.
+          // Yield between lookups, because each scans the subjects that share the schema, which can be many.
           if (slices.isOver) await new Promise<void>(slices.next);
         }
         if (status === 'registered') continue;
@@ -128,7 +128,7 @@ function schemaNamedBy(cursor: RecordCursor, part: 'key' | 'value'): NamedSchema
   const data = cursor[part]();
   if (data === null) return null;
   const header = headerValue(cursor, schemaHeaders[part]);
-  // Deserializers disagree on which of several headers applies.
+  // Reject conflicting schema id headers, because deserializers disagree on which of them applies.
   if (header === 'conflicting') return { problem: `the record has __${part}_schema_id headers that differ; send only one` };
   // Protobuf serializers append the message indexes to the GUID.
   if (header !== null && header.length >= 17 && header[0] === 1) {

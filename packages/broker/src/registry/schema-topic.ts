@@ -43,7 +43,10 @@ export interface RecordDraft {
 const maxReadBytes = 1024 * 1024;
 /** How long a read waits for the log end to be committed. After that, it returns what is committed. */
 const commitWaitMs = 5_000;
-/** A smaller backlog is read from the leader, which must be asked for the end of the topic anyway. */
+/**
+ * The smallest backlog that is read from the local replica. A smaller one is read from the leader, which must be asked for the
+ * end of the topic anyway.
+ */
 const minBacklogRecords = 1_000;
 const targetReplicationFactor = 3;
 

@@ -25,7 +25,7 @@ interface Batch {
 
 /** The decompressed size limit for one batch. Other clients can write to the topic too. */
 const maxDecompressedBytes = 256 * 1024 * 1024;
-/** One read can hold hundreds of batches that each decompress to many megabytes. */
+/** The most bytes to decompress from one read of `_schemas`, which can hold hundreds of batches of many megabytes each. */
 const maxBytesPerRead = 16 * 1024 * 1024;
 
 interface RecordsRead {
@@ -66,7 +66,7 @@ function checkedBatch(batch: Uint8Array, codecs: Codecs): Batch {
 
 function* eachRecord(batches: readonly Batch[], from: number): Generator<RegistryRecord | RecordGap> {
   for (const { records, baseOffset, lastOffset } of batches) {
-    // A salvage covers lost offsets with an empty batch, and so does compaction.
+    // Report an empty batch as a gap of missing records. A salvage covers lost offsets with such a batch, and so does compaction.
     if (records.length === 0 && lastOffset >= from) yield { missingRecords: lastOffset + 1 - Math.max(from, baseOffset) };
     const cursor = new RecordCursor(records);
     while (!cursor.isAtEnd()) {

@@ -35,7 +35,10 @@ export class DeliveryDelay implements Visibility {
   readonly #exposed = new ExposedEnd();
   /** Null if the topic has no delay. */
   #active: ActiveDelay | null = null;
-  /** While the topic is mirrored, no record is due before the source shows it, because the source's delay may have grown. */
+  /**
+   * The end of the records that a mirror's source cluster shows to its consumers. While the topic is mirrored, no record beyond
+   * it becomes due, because the source's delay may have grown.
+   */
   #sourceVisibleEnd: Offset = 0;
 
   constructor(partition: Partition, options: DeliveryDelayOptions) {

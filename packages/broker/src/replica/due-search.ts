@@ -99,7 +99,8 @@ export class DueSearch {
     if (isError(firstNotDue)) return null;
     if (firstNotDue === null) return { offset: highWatermark, nextAtMs: null };
     if (firstNotDue.offset >= end.dueOffset) return { offset: firstNotDue.offset, nextAtMs: firstNotDue.timestamp + delayMs };
-    // A faster clock made this record due. The time index cannot find lower timestamps after it, so scan the batches.
+    // This record is already due, although it is too young by this broker's clock: a faster clock made it due. The time index
+    // cannot find lower timestamps after it, so scan the batches.
     sometimes('broker: record that is due is too young for this clock');
     const fetchOffset = Math.max(end.dueOffset, bounds.localLogStartOffset);
     if (fetchOffset >= highWatermark) return { offset: highWatermark, nextAtMs: null };

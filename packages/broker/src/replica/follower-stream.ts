@@ -26,7 +26,10 @@ export const streamWindowBytes = 16 * 1024 * 1024;
 export const catchUpWindowBytes = 4 * 1024 * 1024;
 /** How long an offset update that a client is waiting for may wait to be piggybacked on data. */
 const urgentBoundsDelayMs = 5;
-/** The same for a high watermark that no client reads from the follower. Sent alone, it would be a third of all messages. */
+/**
+ * How long a high watermark update may wait to be piggybacked on data if no client reads from the follower. Sent on their own,
+ * such updates would be a third of all messages.
+ */
 const lazyBoundsDelayMs = 50;
 /** How often throttled partitions are rechecked, in case the limit was raised or removed. */
 const maxThrottledMs = 500;
@@ -330,7 +333,10 @@ export class FollowerStream {
     return leader.isAwaited(this.#brokerId, this.#options.clock.monotonicMs());
   }
 
-  /** Consumers of a delayed topic wait until the followers have stored the due offset. */
+  /**
+   * Returns how long a high watermark update may wait to be piggybacked on data. It is urgent if consumers read from followers,
+   * or if the topic has a delivery delay, whose consumers wait until the followers have stored the due offset.
+   */
   #highWatermarkDelayMs({ visibility }: Partition): number {
     return this.#options.hasFollowerReads || visibility.ends !== null ? urgentBoundsDelayMs : lazyBoundsDelayMs;
   }
@@ -388,7 +394,7 @@ export class FollowerStream {
     return hasRoom;
   }
 
-  /** Serves the catching-up fetches in turn, within their window and the throttle. */
+  /** Serves the catching-up fetches round-robin, within their window and the throttle. */
   #catchUp(): void {
     const { throttle, readBytes } = this.#options;
     for (const fetch of this.#behind) {
@@ -423,7 +429,8 @@ export class FollowerStream {
       maxOffset: log.logEndOffset,
       maxBytes: buggify('broker: one batch in a push') ? 1 : maxBytes,
       minOneBatch: true,
-      // A large batch takes its place in the window before it is read. Otherwise all partitions could read one at once.
+      // Read a large batch only after its size has been reserved in the stream's window. Otherwise every partition could read one
+      // at once.
       maxFirstBatchBytes: largeBatchBytes > 0 ? undefined : maxOrdinaryBatchBytes,
     });
     if (!(result instanceof Promise)) {
@@ -537,10 +544,11 @@ function pushOf(handle: number, partition: Partition | undefined, content: PushC
 }
 
 /**
- * Whether an empty follower of a tiered partition must start over at the leader's local start. It has no epoch to show that the
- * records which it has dropped are the leader's. After an unclean election they may have been replaced by ones that are not in
- * the store yet, and it would lose those if it were elected (H1). A replica in the ISR or the ELR has not missed such an
- * election.
+ * Whether an empty follower of a tiered partition must start over at the leader's local log start offset.
+ *
+ * An empty log has no leader epoch to prove that the records which the follower has dropped match the leader's. After an unclean
+ * election, the leader may have different records there that are not in the object store yet. Those would be lost if the follower
+ * were elected (H1). A replica in the ISR or the ELR has not missed such an election.
  */
 function startsTooLate(partition: Partition, leader: PartitionLeader, id: NodeId, open: OpenFetchMessage): boolean {
   const { remote, bounds, desired } = partition;

@@ -8,9 +8,15 @@
 import type { Clock, NodeId, Offset } from '@jackdaw/base';
 import type { Partition } from './partition.ts';
 
-/** Enough to keep the network busy, but few enough for a disk to create their files within milliseconds. */
+/**
+ * The most reassigned replicas that start on this broker at once. That is enough to keep the network busy, but few enough for a
+ * disk to create their files within milliseconds.
+ */
 export const maxIncomingReplicas = 4;
-/** The limit if reassignments have priority. A small replica spends most of its turn waiting to join the ISR. */
+/**
+ * Replaces `maxIncomingReplicas` if reassignments have priority. It can be high, because a small replica holds its slot mostly
+ * while waiting to join the ISR.
+ */
 export const maxUrgentIncomingReplicas = 32;
 export const incomingStallTimeoutMs = 2_000;
 

@@ -262,8 +262,9 @@ export class LeaderLink {
   }
 
   /**
-   * Compares an unconfirmed log start offset with the leader's, and returns true if it is wrong. Any other start offset may be
-   * ahead of the leader's, because each replica applies retention by itself.
+   * Checks a log start offset that only this replica's checkpoint vouches for. Returns true if it is above the leader's, and so
+   * wrong. A confirmed start offset is not checked: it may be above the leader's, because each replica applies retention by
+   * itself.
    */
   #checkStart(partition: Partition, { error, logStartOffset }: PartitionPush): boolean {
     const { log } = partition;
@@ -278,7 +279,7 @@ export class LeaderLink {
     const plan = fetch.follower.planOutOfRange(push);
     // The leader's producer snapshot is valid only at its log start offset.
     const isAtStart = plan !== null && plan.isFull && plan.offset === push.logStartOffset;
-    // The log may keep the snapshot, and the push's buffer is reused.
+    // Copy the producer snapshot, because the log may keep it and the push's buffer is reused.
     this.#truncate(fetch, plan, isAtStart && push.producers !== null ? new Uint8Array(push.producers) : null);
   }
 

@@ -16,8 +16,10 @@ export type LogPosition = BrokerHeartbeatRequest['logPositions'][number];
 const maxEpochs = 8;
 
 /**
- * `log` is null if it has failed or could not be opened. Returns null while the log has unsynced records: they must not win an
- * election, because another crash could lose them, and without them the controller would take the log for a shorter one.
+ * Returns the position of a replica's log for a leader election. `log` is null if it has failed or could not be opened.
+ *
+ * Returns null while the log has unsynced records. They must not win an election, because another crash could lose them. Nor can
+ * they be left out, because the controller would then take the log for shorter than it is.
  */
 export function logPositionOf(
   replica: Pick<Partition, 'topicId' | 'partition' | 'leaderEpoch'>,

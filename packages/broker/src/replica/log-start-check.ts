@@ -21,7 +21,7 @@ export class LogStartCheck {
   readonly #replica: CheckedReplica;
   readonly #loadedEndOffset: Offset;
   readonly #onAdopted: (formerStartOffset: Offset) => void;
-  /** Each follower's first report. Later ones also reflect its own retention. */
+  /** The log start offset that each follower reported first. Later reports also reflect the follower's own retention. */
   readonly #startOffsets = new Map<NodeId, Offset>();
 
   /** `loadedEndOffset` is where the log ended at startup. No earlier leader can have deleted the records after it. */
@@ -38,7 +38,7 @@ export class LogStartCheck {
     const [, agreed = 0] = [...this.#startOffsets.values()].sort((a, b) => b - a);
     const formerStartOffset = replica.bounds.localLogStartOffset;
     if (agreed > formerStartOffset && agreed <= this.#loadedEndOffset) {
-      // The high watermark may not have reached the offset yet. The next position retries.
+      // The deletion fails if the high watermark has not reached the offset yet. The next report from a follower retries it.
       if (replica.deleteLocalBefore(leader, agreed) !== ErrorCode.NONE) return;
       this.#onAdopted(formerStartOffset);
     }

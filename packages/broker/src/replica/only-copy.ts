@@ -23,7 +23,10 @@ export interface GapContext {
   readonly events: OnlyCopyEvents;
 }
 
-/** Whether it is known if this replica is the only usable copy. With several replicas, that takes a leader election (A30). */
+/**
+ * Whether it can be decided yet if this replica is the partition's only usable copy. With several replicas, that is known only
+ * after a leader election (A30).
+ */
 export function canSettleSalvage({ desired: { state } }: Partition): boolean {
   return state.leader >= 0 || state.replicas.length === 1;
 }
@@ -88,7 +91,8 @@ export async function repairOnlyCopy(replica: Partition, events: OnlyCopyEvents)
     if (result === null) return;
     forgetGap(replica, log);
     replica.clearCorrupt(damagedFrom);
-    // The repair covers the whole segment. A follower that has any of the dropped batches takes over once it has caught up.
+    // The repair covers the whole segment, so it may have dropped earlier batches too. If a follower may have those, mark the log
+    // as corrupt from there, so that the follower takes over once it has caught up.
     const firstLost = result.lost[0]?.firstOffset ?? damagedFrom;
     if (firstLost < damagedFrom && mayHaveOtherCopy(replica, leader, firstLost)) replica.markCorrupt(firstLost);
     events.onSalvaged(replica, result);
@@ -99,8 +103,9 @@ export async function repairOnlyCopy(replica: Partition, events: OnlyCopyEvents)
 }
 
 /**
- * Whether the leader should wait for another replica to take over, rather than drop the batch at `offset`. Any replica that is
- * down may have the batch, even one that is being added. One whose log ends before the batch cannot catch up while it is there.
+ * Whether the leader should wait for another replica to take over, rather than drop the corrupt batch at `offset`. Any replica
+ * that is down may have the batch, even one that is being added. A follower whose log ends before the batch is no help, because
+ * it cannot catch up past the corruption.
  */
 function mayHaveOtherCopy({ desired, gapGuard, log }: Partition, leader: PartitionLeader, offset: Offset): boolean {
   const { replicas, adding = [], leader: leaderId } = desired.state;
@@ -112,7 +117,8 @@ function mayHaveOtherCopy({ desired, gapGuard, log }: Partition, leader: Partiti
     return follower?.hasReported !== true || follower.fetchOffset > firstNeeded;
   };
   if (others.some(mayHaveBatch)) return true;
-  // A gap does not block followers. An uncommitted batch must stay, or its producer would get an acknowledgement for it.
+  // No follower has the batch, but keep waiting in two cases. A gap from a salvage does not block followers. And an uncommitted
+  // batch must not be dropped, or its producer would get an acknowledgement for lost records.
   const isReplicated = others.some((id) => !adding.includes(id) || leader.maximalIsr.has(id));
   return isReplicated && (gapGuard !== null || offset >= leader.highWatermark);
 }

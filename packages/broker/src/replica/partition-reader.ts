@@ -27,7 +27,7 @@ import { isOutOfMemory } from '../codecs/out-of-memory.ts';
 import type { ReadAhead } from './read-ahead.ts';
 import type { RemoteLog } from './remote-log.ts';
 
-/** Bounds the reads of one ListOffsets request. */
+/** The most empty batches that a search for the last record skips. It bounds the reads of one ListOffsets request. */
 const maxEmptyBatches = 1_000;
 
 export type ReaderRole = PartitionLeader | PartitionFollower;
@@ -108,7 +108,7 @@ export class PartitionReader {
 
   /** Finds the record with the largest timestamp below `endOffset`. The topic must use LogAppendTime. */
   async lastAppendTimeOffset(role: ReaderRole, endOffset: Offset, maxBytes: number): Promise<TimestampOffset | null | ErrorCode> {
-    // Compaction can leave empty batches at the end, whose timestamps belong to no record.
+    // Walk backwards over the empty batches that compaction can leave at the end, because their timestamps belong to no record.
     for (
       let end = endOffset, skipped = 0;
       end > (this.#replica.log?.logStartOffset ?? 0) && skipped < maxEmptyBatches;
@@ -181,9 +181,12 @@ export class PartitionReader {
     }
   }
 
-  /** Files that vanished because the topic was deleted only mean that the role was lost. */
+  /**
+   * Maps a failed read to an error code. If the reader's role has ended, as when the topic was deleted and its files vanished,
+   * the result is NOT_LEADER_OR_FOLLOWER instead of a storage failure.
+   */
   #errorCodeOf(role: ReaderRole, error: unknown): ErrorCode {
-    // Callers retry this error. The disk has not failed, so it is not reported.
+    // Out of memory: return an error that callers retry, but report no storage failure, because the disk is fine.
     if (isOutOfMemory(error)) return ErrorCode.KAFKA_STORAGE_ERROR;
     if (!(error instanceof StorageError)) throw error;
     if (!this.#replica.hasRole(role)) return ErrorCode.NOT_LEADER_OR_FOLLOWER;

@@ -32,7 +32,7 @@ export interface DesiredPartition {
   readonly isOnlyCandidate: boolean;
   /** True if the controller counts on this replica to have every committed record, although it is not in the ISR. */
   readonly isInElr?: boolean;
-  /** All replicas of which that is true. */
+  /** The partition's eligible leader replicas (ELR): those that have every committed record although they are not in the ISR. */
   readonly elr?: readonly NodeId[];
   /** The log directory that the controller has recorded for this replica. */
   readonly directoryId: string | null;
@@ -70,7 +70,9 @@ export class Partition {
   readonly partition: number;
   /** Set while the log has a gap from a salvage that another replica may be able to fill. */
   gapGuard: GapGuard | null = null;
-  /** Set while this replica leads with a log start offset that only its own disk has supplied. */
+  /**
+   * Set while this replica leads with a log start offset that comes from its own checkpoint, and that no follower has confirmed.
+   */
   startCheck: LogStartCheck | null = null;
   /** Null unless the topic is tiered. The replica manager sets and clears it, and the leader's tier task replaces it. */
   remote: RemoteLog | null = null;

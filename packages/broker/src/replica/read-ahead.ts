@@ -12,7 +12,10 @@ import type { PartitionLog, ReadOptions, ReadResult } from '@jackdaw/log';
 const maxReads = 8;
 /** Larger fetches are not prefetched, which bounds the memory. */
 const maxBytes = 1 << 20;
-/** A shorter read probably hit the end of a segment or of the readable range, so a fresh read may return more. */
+/**
+ * A prefetch starts only after a read of at least this size. A shorter read probably hit the end of a segment or of the readable
+ * range.
+ */
 const minPrefetchBytes = maxBytes / 4;
 /** A prefetch is dropped after this long. Its consumer has stopped, or is too slow to benefit. */
 const prefetchTtlMs = 2_000;
@@ -115,7 +118,10 @@ export class ReadAhead {
   }
 }
 
-/** In the simulator logs are short, and every read may count as long. */
+/**
+ * Whether a read is long enough to start or serve a prefetch. Logs are short in the simulator, so there any read may count as
+ * long.
+ */
 function isLong({ sizeBytes }: Data): boolean {
   return sizeBytes >= minPrefetchBytes || (sizeBytes > 0 && buggify('broker: short reads are read on from'));
 }

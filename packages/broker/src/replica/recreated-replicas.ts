@@ -2,15 +2,15 @@
  * Tracks the replicas that the metadata assigned to this broker before it started, but whose logs were missing (A30).
  *
  * The broker may have crashed before it created such a log, or its disk may have lost it. While the replica is in the ELR, the
- * controller must not take it for complete. That ends once the partition has a leader and the replica has left the ELR, because
- * it can return there only by way of the ISR.
+ * controller must not assume that its log is complete. Tracking ends once the partition has a leader and the replica has left the
+ * ELR, because a replica can return to the ELR only by first joining the ISR.
  */
 import { StorageError } from '@jackdaw/log';
 import type { Partition } from './partition.ts';
 import type { ReplicaEvents } from './replica-events.ts';
 
 export class RecreatedReplicas {
-  /** Includes the replicas whose logs have not been opened yet. */
+  /** The replicas whose log was missing at startup, or may have been because it has not been opened yet. */
   readonly #replicas = new Set<Partition>();
   readonly #reported = new WeakSet<Partition>();
   readonly #events: Pick<ReplicaEvents, 'onLogMissing' | 'onFailure'>;

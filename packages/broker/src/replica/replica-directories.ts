@@ -120,14 +120,16 @@ export class ReplicaDirectories {
   /** Returns the directory id to report for the replica, or null if there is nothing to report now. */
   #directoryToReport(replica: Partition): string | null {
     if (replica.isRemoved) return null;
-    // The controller knows from the heartbeat that the real directory has failed.
+    // For an offline replica that is still in the ISR, report its real directory. The controller knows from the heartbeat that
+    // this directory has failed.
     if (replica.storageFailure !== null) return this.#isOfflineInIsr(replica) ? this.#options.directoryOf(replica) : null;
     if (!replica.desired.isLost) {
       if (replica.damagedFrom !== null) return directoryIds.lost;
       if (this.isInOtherDirectory(replica)) sometimes('broker: replica is in another directory than the controller believes');
       return this.isInOtherDirectory(replica) ? this.#options.directoryOf(replica) : null;
     }
-    // Until the leader responds, it may still have this replica's position from before the truncation, which must not count.
+    // Report the real directory again only after the leader has responded to the truncated log's fetch. Until then, the leader
+    // may still have this replica's position from before the truncation, which must not get it back into the ISR.
     const isKnownToLeader = replica.isRefetching && replica.role.kind === 'follower' && replica.leaderEndOffset >= 0;
     return isKnownToLeader ? this.#options.directoryOf(replica) : null;
   }
@@ -184,9 +186,10 @@ function keyOf(topicId: string, partition: number): string {
 }
 
 /**
- * Returns the error that keeps a replica without a local log offline, or null. That applies if its recorded directory has
- * failed. It is not recreated elsewhere, or a dead disk's partitions would fill the remaining disks (KIP-858). That happens at
- * startup, once the disk has been replaced or removed from `log.dirs`.
+ * Returns the error that keeps a replica without a local log offline because its recorded directory has failed, or null.
+ *
+ * Such a replica is not recreated in another directory, or a dead disk's partitions would fill the remaining disks (KIP-858). It
+ * is recreated only at a later startup, once the disk has been replaced or removed from `log.dirs`.
  */
 export function failureOfDisk({ name, desired }: Partition, { failed, directoryIds: online }: LogManager): Error | null {
   const { directoryId } = desired;

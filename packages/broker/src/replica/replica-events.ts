@@ -13,7 +13,7 @@ export interface ReplicaEvents {
   onFailure(partition: PartitionName, error: unknown): void;
   /** A batch on disk failed its CRC check. Reported only if its offset is lower than any reported before (B3). */
   onCorrupt(partition: Partition, offset: Offset): void;
-  /** The checkpointed log start offset is above the leader's, and nothing confirms it. */
+  /** A follower's log start offset from its checkpoint is above the leader's, so it hides records that were never deleted. */
   onWrongStart(partition: Partition, leaderStartOffset: Offset): void;
   /** The followers have deleted the records from `formerStartOffset` to the new log start offset, and the leader now has too. */
   onStartAdopted(partition: Partition, formerStartOffset: Offset): void;

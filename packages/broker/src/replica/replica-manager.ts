@@ -272,7 +272,10 @@ export class ReplicaManager implements PartitionHost {
     this.onCorrupt(localReplica, damagedFrom);
   }
 
-  /** Gives up a follower's log like a corrupt one. As leader, it would impose its log start offset on every replica. */
+  /**
+   * Marks a follower's log as corrupt because its log start offset is wrongly above the leader's. If that follower became the
+   * leader, it would impose the wrong offset on every replica.
+   */
   onWrongStart(localReplica: Partition, leaderStartOffset: Offset): void {
     if (!localReplica.markCorrupt(leaderStartOffset)) return;
     this.#options.events.onWrongStart(localReplica, leaderStartOffset);
@@ -384,7 +387,8 @@ export class ReplicaManager implements PartitionHost {
 
   async #settleSalvage(replica: Partition, log: PartitionLog): Promise<void> {
     const isGone = (): boolean => replica.isRemoved || this.#isClosed;
-    // Records above the saved high watermark count too: it is up to five seconds old, and no other replica may have them.
+    // Count the records above the checkpointed high watermark as salvageable too. The checkpoint is up to five seconds old, and
+    // no other replica may have them.
     const salvageEndOffset = await log.upkeep.salvageableEndOffset();
     await this.#untilCurrent(replica);
     if (!isGone() && !canSettleSalvage(replica)) this.#options.events.onAwaitingElection(replica);
@@ -440,9 +444,9 @@ export class ReplicaManager implements PartitionHost {
   }
 
   /**
-   * Restores a stray directory if the partition has no other replica, so that the alternative is an empty log. Any other replica
-   * starts empty and fetches from the leader: its stray may date from an earlier assignment, and have missed tombstones, but an
-   * election would trust it. The metadata must be current.
+   * Takes a stray (quarantined) directory back as the partition's log, but only if the partition has no other replica and would
+   * otherwise be empty. With other replicas, this one starts empty and fetches from the leader: its stray may date from an
+   * earlier assignment and have missed tombstones, yet an election would trust it. The metadata must be current.
    */
   async #maybeRestoreStray(localReplica: Partition, key: PartitionKey): Promise<void> {
     const { logManager, logConfig, events } = this.#options;
@@ -482,8 +486,9 @@ export class ReplicaManager implements PartitionHost {
       const localReplica = this.get(topicName, partition);
       // A log of an earlier topic with this name may remain in a directory that was offline when that topic was deleted.
       if (localReplica !== undefined && (localReplica.log === null || localReplica.log === log)) continue;
-      // If the log has a later epoch than the metadata, the metadata was rolled back, and this may be the only copy. A quorum
-      // recovery can roll it back too, but raises the epoch.
+      // Delete the log only if the metadata is at least as new. If the log has a later leader epoch, the metadata was rolled
+      // back, and this may be the only copy. A quorum recovery can also roll the metadata back, but raises the epochs, so it is
+      // checked separately.
       const epoch = servedEpoch(log.topicId, partition);
       const logEpoch = log.latestEpoch() ?? -1;
       if (localReplica === undefined && epoch !== null && epoch >= logEpoch && !spansRecovery(logEpoch, epoch)) {
@@ -550,7 +555,8 @@ export class ReplicaManager implements PartitionHost {
 
   #hasCorruptEpoch(localReplica: Partition, log: PartitionLog): boolean {
     if (!this.#isMetadataCurrent || localReplica.desired.isLost) return false;
-    // Only this process can have written in an epoch that it was given after it registered.
+    // If this process has just been elected for the first time, even the current epoch must not be in the log yet, because only
+    // this process can have written in an epoch that it was given after it registered.
     return (log.latestEpoch() ?? -1) > localReplica.leaderEpoch - (this.#isFirstTerm(localReplica) ? 1 : 0);
   }
 
@@ -570,7 +576,8 @@ export class ReplicaManager implements PartitionHost {
       sometimes('broker: elected in an epoch that its log has reached');
       // The log already has records from this epoch or a later one, so leading in it again could write different ones (A9).
       this.#leaveRole(localReplica, ErrorCode.NOT_LEADER_OR_FOLLOWER);
-      // `#checkCorruptEpoch` handles a first term as soon as the metadata is current.
+      // If this process has not led the partition before, report nothing yet: `#checkCorruptEpoch` handles that case once the
+      // metadata is current.
       if (!this.#isMetadataCurrent && this.#isFirstTerm(localReplica)) return;
       const text = `elected leader in epoch ${state.leaderEpoch}, but its log has already reached epoch ${log.latestEpoch()}`;
       this.#options.events.onFailure(localReplica, new Error(text));
