@@ -23,7 +23,10 @@ export interface CoordinatorTopic {
   readonly cleanup: Readonly<Record<string, string>>;
 }
 
-/** The minimum of `segment.bytes`. As in Kafka, the segment size keys of two coordinators accept less. */
+/**
+ * The lowest `segment.bytes` that a coordinator's topic can have. As in Kafka, two of the coordinators' segment size broker
+ * configs accept lower values.
+ */
 export const minCoordinatorSegmentBytes = 1024 * 1024;
 
 const compacted = { 'cleanup.policy': 'compact' };

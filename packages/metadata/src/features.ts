@@ -56,7 +56,7 @@ export function hasTierCapability({ features }: { readonly features: readonly Br
   return features.some(({ name }) => name === tierCapability.name);
 }
 
-/** Likewise for a broker that has backup enabled. */
+/** A broker that has backup enabled adds this to the features in its registration. It is never finalized. */
 export const backupCapability: BrokerFeature = { name: 'jackdaw.backup', minSupportedVersion: 0, maxSupportedVersion: 1 };
 
 export function hasBackupCapability({ features }: { readonly features: readonly BrokerFeature[] }): boolean {

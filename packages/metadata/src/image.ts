@@ -60,7 +60,10 @@ export class MetadataImage {
   tierFolder: string | null = null;
   /** Names the cluster's backup in the object store. Null until backup has been enabled. */
   backupId: string | null = null;
-  /** The latest restore point that the cluster has begun. A later one in the store shows that the disks were rolled back. */
+  /**
+   * The sequence number of the latest restore point that the cluster has begun. A higher number in the object store shows that
+   * the cluster's disks were rolled back.
+   */
   backupSequence = 0;
   readonly #topicsById = new Map<string, TopicImage & { readonly partitions: Map<number, PartitionRegistration> }>();
   readonly #topicIdsByName = new Map<string, string>();

@@ -68,7 +68,7 @@ export const recordTables = {
   partition: partitionRecord,
   config: configRecord,
   partitionChange: partitionChangeRecord,
-  /** This and the next are written by old Kafka versions only; understood on replay. */
+  /** Only old Kafka versions write `fenceBroker` and `unfenceBroker` records. Jackdaw can replay them. */
   fenceBroker: fenceBrokerRecord,
   unfenceBroker: unfenceBrokerRecord,
   removeTopic: removeTopicRecord,
@@ -89,7 +89,7 @@ export const recordTables = {
   mirror: mirrorRecord,
   removeMirror: removeMirrorRecord,
   mirrorTopic: mirrorTopicRecord,
-  // So do those of tiered storage and backup.
+  // Tiered storage and backup records also require `jackdaw.version` 3.
   tier: tierRecord,
   tierStore: tierStoreRecord,
   backup: backupRecord,

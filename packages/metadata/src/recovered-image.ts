@@ -19,7 +19,7 @@ export interface RecoveryOptions {
   readonly minProducerId: number;
 }
 
-/** A recovery raises epochs to a multiple of this. They are 32-bit integers, which leaves room for 2,000 recoveries. */
+/** A quorum recovery raises epochs to a multiple of this. Epochs are 32-bit integers, which leaves room for 2,000 recoveries. */
 const epochStride = 1_000_000;
 export const skippedProducerIds = 1_000_000_000;
 const skippedNodeIds = 100;
@@ -35,12 +35,15 @@ export function recoveredImage(image: MetadataImage, options: RecoveryOptions): 
   return recovered;
 }
 
-/** Returns an epoch or a term that is at least half a stride above this one. */
+/** Returns the epoch or term to use after a quorum recovery, which is at least half of `epochStride` above `epoch`. */
 export function epochAfterRecovery(epoch: number): number {
   return Math.ceil(epoch / epochStride + 0.5) * epochStride;
 }
 
-/** Whether a recovery may lie between two leader epochs. If so, the later one does not imply knowledge of the earlier one. */
+/**
+ * Whether a quorum recovery may have happened between two leader epochs. If so, the leader of the later epoch may know nothing of
+ * the earlier one.
+ */
 export function spansRecovery(earlier: LeaderEpoch, later: LeaderEpoch): boolean {
   return Math.floor(Math.max(0, earlier) / epochStride) < Math.floor(later / epochStride);
 }
@@ -75,7 +78,8 @@ function raisedCounters(image: MetadataImage, { survivorId, voterIds, minProduce
   const nextNodeId = maxOf([...image.brokers.keys(), ...voterIds, survivorId], image.nextNodeId) + skippedNodeIds;
   const clusterWide = { resourceType: configResourceTypes.broker, resourceName: '' };
   return [
-    // The new voter set contradicts a static list, so it must be stored in the log.
+    // Raise the feature levels so that the voter set is stored in the metadata log. The new voter set would contradict a
+    // statically configured one.
     {
       type: 'featureLevel',
       name: jackdawVersionFeature,

@@ -10,7 +10,10 @@ export function brokersAwaitingRestore({ brokers, clusterId }: Pick<ImageContent
     .map(({ brokerId }) => brokerId);
 }
 
-/** Every restore skips producer ids. So do other events, and false therefore does not prove that there was a restore. */
+/**
+ * True if the cluster was certainly never restored from a backup, because every restore skips producer ids. Other events skip ids
+ * too, so false does not prove a restore.
+ */
 export function isNeverRestored({ clusterId, nextProducerId }: Pick<ImageContents, 'clusterId' | 'nextProducerId'>): boolean {
   return clusterId !== null && nextProducerId < skippedProducerIds;
 }

@@ -27,7 +27,9 @@ export interface RestoreLayout {
   readonly clusterId: string;
   /** The brokers of the new cluster, in ascending order. */
   readonly brokerIds: readonly NodeId[];
-  /** The epoch with which the brokers are registered. Their restored log directories name it as that of a clean shutdown. */
+  /**
+   * The broker epoch with which the brokers are registered. Their restored log directories record a clean shutdown in this epoch.
+   */
   readonly brokerEpoch: RaftIndex;
   /** False turns tiered topics into ordinary ones. */
   readonly keepsTier: boolean;
@@ -38,7 +40,7 @@ export interface RestoreLayout {
 type Placer = (replicas: readonly NodeId[]) => NodeId[];
 
 const clusterWide = { resourceType: configResourceTypes.broker, resourceName: '' };
-/** The dynamic broker configs that describe the source's brokers. */
+/** The dynamic broker configs that refer to the backed-up cluster's brokers, and are therefore not restored. */
 const sourceKeys: ReadonlySet<string> = new Set([fillKey, drainKey, 'cordoned.log.dirs', 'listeners', 'advertised.listeners']);
 
 export function restoredImage(source: MetadataImage, layout: RestoreLayout): MetadataImage {
@@ -57,7 +59,8 @@ export function restoredImage(source: MetadataImage, layout: RestoreLayout): Met
   const nextProducerId = source.nextProducerId + skippedProducerIds;
   image.replay({ type: 'config', ...clusterWide, name: clusterIdConfig, value: clusterId });
   image.replay({ type: 'config', ...clusterWide, name: nextNodeIdConfig, value: String(nextNodeId) });
-  // The source has allocated more producer ids since the point, and their producers may still be running.
+  // Skip ahead in the producer ids. The backed-up cluster has allocated more since the restore point, and those producers may
+  // still be running.
   image.replay({ type: 'producerIds', brokerId: -1, brokerEpoch: -1, nextProducerId });
   return image;
 }
@@ -76,7 +79,10 @@ function isConfigKept({ resourceType, resourceName, name }: ConfigRecord, { brok
   return resourceName === '' || brokerIds.includes(Number(resourceName));
 }
 
-/** With as many brokers as before, each takes the place of a former one. Otherwise the replicas are dealt out in turn. */
+/**
+ * Returns a function that maps a partition's former replicas to the new cluster's brokers. With the same number of brokers, each
+ * new broker replaces one former broker. Otherwise replicas are assigned round-robin.
+ */
 function placerOf(formerIds: readonly NodeId[], brokerIds: readonly NodeId[]): Placer {
   const added = brokerIds.filter((id) => !formerIds.includes(id));
   const successors = new Map(formerIds.map((id) => [id, brokerIds.includes(id) ? id : added.shift()]));
@@ -103,7 +109,8 @@ function restoredPartition(record: PartitionRecord, place: Placer, isElrEnabled:
     originalReplicas: null,
     leader: noLeader,
     leaderRecoveryState: 0,
-    // Clients that outlive the source ignore metadata with a lower leader epoch than they have seen.
+    // Raise the leader epoch. Clients of the backed-up cluster may still be running, and they ignore metadata with a lower epoch
+    // than they have seen.
     leaderEpoch: epochAfterRecovery(record.leaderEpoch),
     isr: isElrEnabled ? [] : replicas.slice(0, 1),
     eligibleLeaderReplicas: isElrEnabled ? replicas.toSorted((a, b) => a - b) : null,
@@ -111,7 +118,10 @@ function restoredPartition(record: PartitionRecord, place: Placer, isElrEnabled:
   };
 }
 
-/** The broker has no address until it starts, so the new cluster never contacts the source. */
+/**
+ * Builds a placeholder registration for a broker of the restored cluster. It has no address until the broker starts, so the new
+ * cluster never contacts the backed-up cluster's brokers.
+ */
 function registrationOf(brokerId: NodeId, { clusterId, brokerEpoch }: RestoreLayout): MetadataRecord {
   return {
     type: 'registerBroker',

@@ -47,7 +47,10 @@ export function hasSharedMachines(brokers: readonly Pick<MachineInstance, 'machi
 
 export interface LocatedBroker extends BrokerLocation {
   readonly id: NodeId;
-  /** A broker that is fenced or leaving is set aside, so that the other brokers of its machine cover all lanes. */
+  /**
+   * True for a broker that is fenced or leaving. It is left out when its machine is divided into lanes, so that the machine's
+   * other brokers cover all of them.
+   */
   readonly isSetAside: boolean;
 }
 
@@ -113,8 +116,8 @@ export function canSeparateMachines(replicas: readonly Site[], targets: readonly
 }
 
 /**
- * Returns the rack of each machine, for those of its brokers that have none. `--instance` defaults the rack to the machine's
- * name, but the machine's first broker is often started without that option.
+ * Returns each machine's rack, which applies to its brokers that have no rack of their own. `--instance` defaults the rack to the
+ * machine's name, but a machine's first broker is often started without that option.
  */
 function racksOfMachines(brokers: readonly LocatedBroker[]): ReadonlyMap<string | null, string> {
   const racks = new Map<string | null, string>();

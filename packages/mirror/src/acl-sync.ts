@@ -12,10 +12,11 @@ export const unenforcedAcls =
   'this cluster has no authorizer, so copied ACLs are not enforced and any client can read the copies';
 export const enableAuthorizer = 'set authorizer.class.name=StandardAuthorizer and super.users on all brokers';
 
-/** Returns false if the source may have ACLs that should be here and are not. */
+/** Copies the source's ACLs to this cluster. Returns false if some ACLs that should be copied may still be missing. */
 export async function syncAcls({ source, target, definition, problems }: SyncContext): Promise<boolean> {
   if (!definition.copiesAcls) return true;
-  // The mirror keeps running, because the operator may want the ACLs in place before enabling the authorizer.
+  // A missing authorizer is reported but does not stop the sync, because the operator may want the ACLs in place before enabling
+  // it.
   if (!target.hasAuthorizer) {
     const remedy = `${enableAuthorizer}, or run \`jackdaw mirror alter ${definition.name} --no-acls\``;
     problems.add('acl', 'authorizer', `${unenforcedAcls}; ${remedy}`);

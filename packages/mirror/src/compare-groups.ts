@@ -27,7 +27,8 @@ export function compareGroup(source: SourceGroup, local: LocalGroup | Unreadable
   if ('error' in local) return [localUnreadable(resource, group, local)];
   const localOffsets = new Map(local.offsets.map(({ topic, partition, offset }) => [partitionKey(topic, partition), offset]));
   const positions = source.offsets.map((one) => ({ ...one, here: localOffsets.get(partitionKey(one.topic, one.partition)) }));
-  // A copied offset never lies beyond the copied records. If records are missing, the topic's finding says so.
+  // The mirror caps a group's offset at the end of the copied records, so expect the capped value. Missing records are reported
+  // for the topic, not for the group.
   const expected = ({ topic, partition, offset }: Position): number =>
     Math.min(offset, context.ends.get(topic)?.get(partition) ?? Infinity);
   const findings = compareStreamsOffsets(source, local, context.status);
@@ -59,7 +60,8 @@ export function compareGroup(source: SourceGroup, local: LocalGroup | Unreadable
     const message = `${group} is ahead here, and skips records unless it has consumed them here: ${positionsText(ahead)}`;
     findings.push({ ...warning, code: 'group-ahead', message, remedy: 'if it has not moved, reset its offsets here' });
   }
-  // The source's end offsets are read first, so a group that is still consuming can pass them.
+  // Find the offsets beyond the source's log end. Warn only for a group without members: the end offsets were read first, so a
+  // group that is still consuming can legitimately be ahead of them.
   const lowered = positions.filter(
     ({ topic, partition, offset, here = -1 }) =>
       here < offset && offset > (context.sourceEnds.get(topic)?.get(partition) ?? Infinity),
@@ -134,7 +136,7 @@ function excludeRemedy(groupId: string, { name }: MirrorStatus): string {
   return `exclude it with \`jackdaw mirror alter ${name} --exclude-group ${shellArgument(groupId)}\``;
 }
 
-/** Unlike a topic name, a group id may contain any character. */
+/** Quotes a group id for a suggested shell command. Unlike a topic name, a group id may contain any character. */
 function shellArgument(text: string): string {
   return /^[\w.-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;
 }

@@ -93,7 +93,7 @@ function checkNotEmpty({ topics }: MirrorSourceListing, { name }: MirrorStatus):
   return [{ severity: 'unknown', code: 'nothing-selected', resource: '', message, remedy, resolvedBy: 'operator' }];
 }
 
-/** Without the source, the mirror's own progress still gives a lower bound for what is missing. */
+/** Reports the mirror's last known lag when the source cannot be reached. That lag is a lower bound for the missing records. */
 export function lastKnownLag({ topics }: MirrorStatus): Finding[] {
   return topics.flatMap((copy): Finding[] => {
     const lag = mirrorLag(copy);

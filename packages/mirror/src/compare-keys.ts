@@ -21,7 +21,10 @@ export const defaultKeyLimits: KeyLimits = { maxKeys: 500_000, maxBatchBytes: ma
 
 export interface KeyDifference {
   readonly message: string;
-  /** True if the only differences are keys without a value here, and compaction here has removed offsets beyond the range. */
+  /**
+   * True if later tombstones may explain the difference: the only differing keys have no value in the local copy, and local
+   * compaction has removed offsets beyond the compared range.
+   */
   readonly mayBeDeletedLater: boolean;
 }
 
@@ -38,7 +41,7 @@ interface KeyStates {
   readonly hasGapsBeyondRange: boolean;
 }
 
-/** The keys whose hash has this remainder. */
+/** A subset of the record keys: those for which `hash % modulus === remainder`. */
 interface Bucket {
   modulus: number;
   readonly remainder: number;
@@ -86,7 +89,7 @@ class KeyComparison {
       const records = [...this.#recordsOf(there), ...this.#recordsOf(here)].sort((a, b) => a.offset - b.offset);
       for (const [i, record] of records.entries()) {
         const isMatched = isSameRecord(record, records[i - 1]) || isSameRecord(record, records[i + 1]);
-        // Compaction may have removed the earlier records of a key that was written beyond the range.
+        // Ignore a key that was written again beyond the compared range, because compaction may have removed its earlier records.
         if (isMatched || record.offset >= range.endOffset) keys.delete(record.hash);
         else if (record.hash % bucket.modulus === bucket.remainder) keys.add(record.hash);
       }
@@ -95,7 +98,10 @@ class KeyComparison {
     return keys;
   }
 
-  /** Also removes from `keys` those that were written beyond the range since the first pass. */
+  /**
+   * Reads one log and returns the last value of each of `keys`. Also removes from `keys` those that were written beyond the
+   * compared range since the first pass.
+   */
   async #statesOf(read: ReadChunk, keys: Set<number>): Promise<KeyStates> {
     const { endOffset } = this.#range;
     const values = new Map<number, KeyedRecord>();

@@ -78,7 +78,8 @@ export async function* batchesOf(
   let endOffset = range.endOffset;
   for (let offset = range.startOffset; offset < endOffset;) {
     const { bytes, aborted, endOffset: readableEnd } = await read(offset, isReadCommitted);
-    // The end is fixed when the range has been read, because a producer could otherwise keep this loop running.
+    // Stop extending the end offset once the requested range has been read. Otherwise an active producer could keep this loop
+    // running forever.
     if (isReadCommitted && offset < range.endOffset) endOffset = Math.max(endOffset, readableEnd);
     const fetchOffset = offset;
     for (const { header, isHidden } of eachFetchedBatch({ topic, partition, bytes, aborted })) {

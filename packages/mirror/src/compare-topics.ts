@@ -91,7 +91,7 @@ function notCopied(source: SourceTopic, status: MirrorStatus): TopicFinding {
       resolvedBy: 'operator',
     };
   }
-  // The reported problem may be outdated, so the next sync gets its chance.
+  // Even if the mirror reports a problem with the topic, the next sync may still create it, because the report may be outdated.
   const problem = reportedProblem(status, 'topic', name);
   if (problem === undefined) return { ...common, message: `${prefix} yet`, remedy: waitRemedy(status), resolvedBy: 'mirror' };
   return { ...common, message: `${prefix}: ${problem}`, remedy: `remove the cause, or ${exclude}`, resolvedBy: 'mirror' };
@@ -188,7 +188,10 @@ function comparePromoted(source: SourceTopic, copy: PromotedTopic): TopicFinding
   return findings;
 }
 
-/** The records of a schedule or retry topic are copied like any others, and both clusters deliver those that are pending. */
+/**
+ * Reports a mirrored schedule or retry topic that has records. They are copied like any others, so both clusters would deliver
+ * those that are still pending.
+ */
 function checkSchedules({ name, localName, configs, partitions }: SourceTopic, copy: Copy): TopicFinding[] {
   const valueOf = (key: string): string =>
     configs
@@ -209,7 +212,10 @@ function checkSchedules({ name, localName, configs, partitions }: SourceTopic, c
   return [{ ...common, severity: 'difference', message, remedy }];
 }
 
-/** This cluster is read first, so a copy is ahead only if the source has lost records. */
+/**
+ * Reports the partitions whose copy ends beyond the source's log end. The local offsets are read before the source's, so this
+ * happens only if the source has lost records.
+ */
 function compareLostEnds(source: SourceTopic, copy: Copy, remedy: string): TopicFinding[] {
   const ends = copiedEnds(copy);
   const ahead = source.partitions.filter(({ partition, endOffset }) => endOffset < (ends.get(partition) ?? 0));
@@ -227,7 +233,7 @@ function compareStarts(source: SourceTopic, copy: Copy, local: LocalTopic, statu
     const isShort = Math.min(start, endOffset) > startOffset;
     return isShort ? [`partition ${partition} starts at ${start} here, and at ${startOffset} there`] : [];
   });
-  // Kafka Streams deletes the records that it has read from a repartition topic.
+  // Records missing from a promoted repartition topic are expected, because Kafka Streams deletes them after reading them.
   if (details.length === 0 || (isPromoted(copy) && copy.topic.endsWith('-repartition'))) return [];
   // After a promotion, each cluster applies the retention on its own schedule.
   const isExpected = isPromoted(copy) && !differingConfigs(source, local).some(({ name }) => retentionConfigs.has(name));
@@ -242,7 +248,10 @@ function compareStarts(source: SourceTopic, copy: Copy, local: LocalTopic, statu
   ];
 }
 
-/** A running mirror follows the source's log start offset by itself. */
+/**
+ * Warns if a paused mirror's copy still has records that the source has deleted. A running mirror needs no warning, because it
+ * follows the source's log start offset.
+ */
 function checkPendingDeletions(source: SourceTopic, local: LocalTopic, copy: Copy, status: MirrorStatus): TopicFinding[] {
   if (!status.isPaused || isPromoted(copy)) return [];
   const ends = copiedEnds(copy);

@@ -216,7 +216,8 @@ export class Copier {
       const waitMs = Math.max(minWaitMs, maxWaitMs / Math.ceil(copies.size / maxPartitions));
       void this.#fetch(cluster, { leader, withDelayed, copies: [...copies.values()].slice(0, maxPartitions), waitMs });
     }
-    // Forgetting a topic earlier would hide the leaders of its remaining partitions.
+    // Drop stale topic metadata only after the loop. Dropping it earlier would hide the leaders of the topic's remaining
+    // partitions.
     for (const topic of staleTopics) cluster.forgetTopic(topic);
     return nextMs;
   }
@@ -361,7 +362,8 @@ export class Copier {
         if (slices.isOver) await new Promise<void>(slices.next);
         const copy = copyOf(topic, part.partitionIndex);
         if (copy === undefined || !this.#has(copy)) continue;
-        // The local delay was removed during the fetch, so nothing would hide the records.
+        // Discard the records if the local topic's delivery delay was removed during the fetch. They may still be hidden at the
+        // source, but would be visible here at once.
         if (withDelayed && !copy.partition.isDelayed) continue;
         const bytes = part.records?.length ?? 0;
         this.#limit.onRead(bytes);
@@ -397,7 +399,7 @@ export class Copier {
   async #onError(cluster: Cluster, copy: PartitionCopy, code: number): Promise<void> {
     const { sourceTopic: topic, partition } = copy.partition;
     copy.backoffUntilMs = this.#nowMs() + retriableBackoffMs;
-    // A follower can be behind, so only the leader's answer counts as out of range.
+    // Act only on errors from the source's leader. A follower can be behind, so its OFFSET_OUT_OF_RANGE proves nothing.
     const isFromFollower = copy.readReplica !== null;
     copy.onFailure(`the source cluster returned ${errorName(code)}`);
     if (isFromFollower) return;

@@ -12,7 +12,10 @@ const checkIntervalMs = 2_000;
 export class DeletedTopics {
   #nextCheckMs = 0;
 
-  /** Retries the partitions whose source topic exists again. The copier then finds out that it is a different topic. */
+  /**
+   * Retries the partitions that stopped because their source topic was deleted, if a topic of that name exists again. The copier
+   * then detects the new topic id and reports the topic as recreated.
+   */
   async retryRecreated(source: Cluster, copies: Iterable<PartitionCopy>, nowMs: number): Promise<void> {
     if (nowMs < this.#nextCheckMs) return;
     this.#nextCheckMs = nowMs + checkIntervalMs;

@@ -38,7 +38,7 @@ export type FindingCode =
   | 'quota-differs';
 
 export interface Finding {
-  /** `unknown` means that something could not be checked. Only warnings leave a migration complete. */
+  /** `unknown` means that something could not be checked. A migration is complete only if every finding is a `warning`. */
   readonly severity: 'difference' | 'unknown' | 'warning';
   readonly code: FindingCode;
   /** A local topic name or a group id, or '' if the finding concerns the whole mirror. */
@@ -46,15 +46,17 @@ export interface Finding {
   readonly message: string;
   readonly remedy: string;
   /**
-   * `mirror`: it may go away while the mirror runs. `promotion`: a promotion resolves it or waits for it. `operator`: waiting
-   * does not help.
+   * What resolves the finding:
+   * - `mirror`: it may go away while the mirror keeps running.
+   * - `promotion`: a promotion resolves it, or waits until it is gone.
+   * - `operator`: an operator must act, and waiting does not help.
    */
   readonly resolvedBy: 'mirror' | 'promotion' | 'operator';
-  /** True if it concerns only topics that are already promoted. */
+  /** True if the finding concerns only topics that are already promoted. */
   readonly isPromoted?: boolean;
 }
 
-/** A section is null if it was not read. */
+/** What the mirror selects at the source cluster, in four sections. A section is null if it was not read. */
 export interface SourceInventory {
   readonly topics: MirrorSourceListing;
   readonly groups: MirrorSourceListing | null;
@@ -70,7 +72,7 @@ export interface Unreadable {
 export interface LocalTopic {
   /** The effective configs. */
   readonly configs: ReadonlyMap<string, string>;
-  /** By partition. */
+  /** The log start offsets, indexed by partition. */
   readonly startOffsets: readonly number[];
 }
 

@@ -35,7 +35,8 @@ const maxAttempts = 3;
 
 export async function listSelectedGroups(source: Cluster, selection: Selection, filter: GroupFilter = {}): Promise<GroupListing> {
   for (let attempt = 1; ; attempt++) {
-    // A group that is selected by name is read from its coordinator, which fails if there is none.
+    // Only wildcards depend on a complete listing. A group that is selected by name is read from its coordinator, so a missing
+    // coordinator causes an error rather than a silent omission.
     const before = hasWildcard(selection) ? await offsetsPartitions(source) : [];
     const listed = (await listGroups(source, filter)).filter(({ protocolType }) => protocolType !== 'connect');
     const after = hasWildcard(selection) ? await offsetsPartitions(source) : [];
@@ -53,17 +54,23 @@ export async function listSelectedGroups(source: Cluster, selection: Selection, 
   }
 }
 
-/** The state is empty if the broker is too old to report it. */
+/**
+ * Whether a group in this ListGroups state has members. An empty state, from a broker too old to report it, counts as no members.
+ */
 export function hasMembers(state: string): boolean {
   return !/^(empty|dead|)$/i.test(state);
 }
 
-/** Returns null if the user may not describe the topic. The topic does not exist before the first group does. */
+/**
+ * Returns the partitions of `__consumer_offsets`, or null if the user may not describe it. The list is empty if the topic does
+ * not exist, as is the case before the first group is created.
+ */
 async function offsetsPartitions(source: Cluster): Promise<readonly PartitionMetadata[] | null> {
   const [topic] = (await source.fetchMetadata([offsetsTopic])).topics;
   if (topic?.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) return [];
   if (topic?.errorCode !== ErrorCode.NONE) return null;
-  // Metadata can still name a leader that it no longer lists among the live brokers, which are the only ones asked.
+  // Treat a leader that is not among the live brokers as missing. Metadata can still name it, but ListGroups is sent only to live
+  // brokers.
   return topic.partitions
     .map((one) => (source.brokers.has(one.leaderId) ? one : { ...one, leaderId: -1 }))
     .sort((a, b) => a.partition - b.partition);

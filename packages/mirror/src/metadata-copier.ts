@@ -31,7 +31,10 @@ export interface SyncStatus {
 
 /** The polling interval during a promotion. It is short, because an operator is waiting. */
 const promotionPollMs = 200;
-/** A new problem is often a coordinator that is still loading, so the status should not show it for a whole interval. */
+/**
+ * The short delay before the next sync after a new problem appears. The cause is often a coordinator that is still loading, and
+ * the status should not show that for a whole refresh interval.
+ */
 const firstRetryMs = 1_000;
 
 export class MetadataCopier {
@@ -96,7 +99,7 @@ export class MetadataCopier {
     }
   }
 
-  /** This is a separate loop, because a sync blocks while the source is unreachable. */
+  /** Advances promotions in a loop of its own, because the sync loop blocks while the source is unreachable. */
   async #promoteRepeatedly(): Promise<void> {
     while (!this.#isClosed) {
       this.#promotionChanged = new AbortController();
@@ -119,7 +122,7 @@ export class MetadataCopier {
       await syncTopics(context, topics, { mayCreate });
     } catch (error) {
       problems.add('source', '', `cannot sync the topics of the source cluster: ${errorMessageOf(error)}`);
-      // Nothing says that the earlier problems are gone.
+      // Keep the problems from earlier syncs, because this failed sync could not check whether they are gone.
       const current = new Set(problems.list.map(({ message }) => message));
       const earlier = this.#problems.filter(({ kind, message }) => kind !== 'source' && !current.has(message));
       this.#problems = [...problems.list.filter(({ kind }) => kind === 'source'), ...earlier];

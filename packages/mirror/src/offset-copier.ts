@@ -34,20 +34,23 @@ const maxDeletedGroups = 1_000;
 interface Round extends SyncContext {
   /** The local copies of each source topic. */
   readonly copies: ReadonlyMap<string, readonly TopicCopy[]>;
-  /** By `partitionKey` of the local partition. */
+  /** The mirroring progress, keyed by the `partitionKey` of the local partition. */
   readonly progress: ReadonlyMap<string, MirrorPartitionStatus>;
-  /** True for a promotion, after which no round can make up for a failure. */
+  /** True for the final round during a promotion. No later round can make up for a failure in it. */
   readonly isLast: boolean;
 }
 
 interface CopyOptions {
   readonly isLast: boolean;
-  /** The names of the source's topics. With them, the Streams applications that are copied only in part are reported. */
+  /**
+   * The names of the source's topics. If given, the round also reports the Kafka Streams applications that are only partly
+   * copied.
+   */
   readonly sourceTopics?: readonly string[];
 }
 
 interface GroupHistory {
-  /** By `partitionKey` of the local partition. */
+  /** The offsets that were last copied for the group, keyed by the `partitionKey` of the local partition. */
   readonly copied: Map<string, CopiedOffset>;
   renewedMs: number;
 }
@@ -111,7 +114,8 @@ export class OffsetCopier {
       },
     });
     for (const { kind, groupId, message } of streamsProblems) problems.add(kind, groupId, message);
-    // A group that was not listed may still exist, and its history is what keeps its offsets from being moved back.
+    // Forget deleted groups only after a complete listing. An unlisted group may still exist, and without its history its local
+    // offsets could be rewound.
     if (coverage.kind === 'incomplete') return;
     const known = new Set(groups.map(({ groupId }) => groupId));
     const deleted = [...this.#groups.keys()].filter((groupId) => !known.has(groupId));
@@ -130,14 +134,15 @@ export class OffsetCopier {
     this.#groups.set(group.groupId, history);
     const local = await target.groupOffsets(group, offsets);
     const localOffsets = new Map(local?.map((one) => [partitionKey(one.topic, one.partition), one]));
-    // A share group's offsets do not expire, and setting them resets its delivery counts.
+    // Recommit unchanged offsets periodically so that they do not expire. Skip share groups: their offsets do not expire, and
+    // setting them resets the delivery counts.
     const mustRenew = !group.isShare && !isLast && nowMs - history.renewedMs >= repeatMs;
     const commits: LocalOffset[] = [];
     const copied = new Map<string, CopiedOffset>();
     let movedBack: string | null = null;
     let isBehind = false;
     for (const one of offsets) {
-      // A topic that was promoted in the meantime has its own consumers' offsets.
+      // Skip a topic that was promoted in the meantime. Its offsets belong to this cluster's consumers.
       if ((target.topic(one.topic)?.copy?.state ?? 'promoted') === 'promoted') continue;
       const key = partitionKey(one.topic, one.partition);
       const { copiedEndOffset = null, logEndOffset = 0 } = progress.get(key) ?? {};
@@ -158,7 +163,8 @@ export class OffsetCopier {
         movedBack ??= `${one.topic}-${one.partition}`;
       if (offset === null) continue;
       copied.set(key, { offset, source: one.offset });
-      // Below `jackdaw.version` 3 the local offset is unknown, and the group may well have moved here.
+      // Below `jackdaw.version` 3 the local offsets cannot be read (`local` is null). Do not count the group as behind then,
+      // because it may be consuming here already.
       isBehind ||= local !== null && (here === null || here < offset);
       const hasNewMetadata = stored?.offset === one.offset && stored.metadata !== one.metadata;
       if (offset !== here || hasNewMetadata || mustRenew) commits.push({ ...one, offset });

@@ -46,7 +46,10 @@ const maxEmptyEnds = 2;
  * coordinator, which then writes the markers.
  */
 const markerTimeoutMs = 15_000;
-/** One Metadata response does not prove that the source lacks a partition, because the source broker may lag behind. */
+/**
+ * How many consecutive Metadata responses must omit a partition before the source is taken to lack it. One is not enough, because
+ * a source broker's metadata may lag.
+ */
 const absencesToConfirm = 5;
 /** After this long without a response, the source's log may have changed, so the last batch is compared again. */
 const trustedMs = 10_000;
@@ -63,17 +66,17 @@ export class PartitionCopy {
   readonly #contact = new SourceContact();
   #timestamp = -1;
   #problem: string | null = null;
-  /** True if only a new copy can fix the problem, so that it is not retried. */
+  /** True if the error can be fixed only by copying the topic again from scratch, so that the partition is not retried. */
   #needsRecopy = false;
   /**
-   * True if the last response had nothing but the batch that was compared. Comparing it again would keep a throttled mirror from
-   * ever getting further.
+   * True if the last response contained only the batch that was refetched for the divergence check. That check is then not
+   * repeated, or a throttled mirror would refetch the same batch forever.
    */
   #hasOnlyCompared = false;
   #readReplica: { readonly nodeId: number; readonly untilMs: number } | null = null;
   /** The source's leader epoch in the last fetched batch, or −1 before the first one. */
   #sourceEpoch = -1;
-  /** The source leader epoch that triggered the last comparison. */
+  /** The source leader epoch that triggered the most recent divergence check of the last local batch. */
   #comparedFor = -1;
   /** The number of consecutive responses whose high watermark did not cover the last local batch. */
   #emptyEnds = 0;
@@ -114,7 +117,8 @@ export class PartitionCopy {
     const { partition, logEndOffset, copiedEndOffset, isFinished, isEnding, mayAppend } = this.partition;
     const nowMs = this.#clock.monotonicMs();
     const lastKnownEnd = this.#contact.endOffset(logEndOffset, nowMs);
-    // While nothing is fetched, the last known end says nothing about what is missing now.
+    // While the partition is not being fetched, the source's last known end offset may be outdated. Report it only if it shows
+    // missing records.
     const isFetched = !isPaused && this.#problem === null && mayAppend;
     const currentEnd = isFetched || lastKnownEnd > logEndOffset ? lastKnownEnd : -1;
     const sourceEndOffset = isEnding && copiedEndOffset !== null ? Math.max(copiedEndOffset, lastKnownEnd) : currentEnd;
@@ -203,14 +207,17 @@ export class PartitionCopy {
 
   async #readEnd(): Promise<void> {
     const last = await this.partition.lastBatch();
-    // The source cannot return a batch that it has deleted.
+    // Skip the divergence check if the source cannot return the last local batch, because it has deleted that batch.
     const isComparable = last !== null && batchRecordsCount(last, 0) > 0 && batchLastOffset(last, 0) >= this.#sourceStart;
     this.#toCompare = isComparable ? last : null;
     if (last !== null) this.#timestamp = Math.max(this.#timestamp, batchMaxTimestamp(last, 0));
     if (this.#contact.completeAsOfMs === null) this.#estimateCompleteness();
   }
 
-  /** A new leader does not know when the copy was last complete. The topic's age and its last record give a lower bound. */
+  /**
+   * Estimates when the copy last had all of the source's records, which a new leader does not know. The later of the topic's
+   * creation time and its last record's timestamp is a lower bound.
+   */
   #estimateCompleteness(): void {
     const wallMs = this.#clock.wallMs();
     const times = [this.partition.createdAtMs, this.#timestamp].filter((timeMs) => timeMs >= 0 && timeMs <= wallMs);
@@ -297,7 +304,7 @@ export class PartitionCopy {
 
   #takeRecords(part: FetchedPart, sentMs: number): number {
     const { partition } = this;
-    // This can be below the local log end, because a new leader's high watermark may be stale.
+    // The source's high watermark can be below the local log end offset, because a new source leader's value may be stale.
     this.#contact.onResponse(part.highWatermark, sentMs, this.#clock.monotonicMs());
     const { divergingEpoch, highWatermark, lastStableOffset, records } = part;
     this.#hasOpenTransaction = lastStableOffset >= 0 && lastStableOffset < highWatermark;
@@ -342,7 +349,8 @@ export class PartitionCopy {
    */
   #mayHaveMissedDeletions({ records, logStartOffset: sourceStart }: FetchedPart, sentMs: number): boolean {
     const { logStartOffset, logEndOffset, deleteRetentionMs, topic } = this.partition;
-    // No copied record survives that a missed tombstone or marker could refer to.
+    // If all copied records have been deleted, here or at the source, a missed tombstone or abort marker cannot affect any of
+    // them.
     if (logEndOffset <= Math.max(logStartOffset, sourceStart)) {
       this.#contact.onCompleteAsOf(sentMs);
       return false;

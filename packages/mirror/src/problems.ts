@@ -8,7 +8,7 @@ import type { StreamsProblem } from './streams-problems.ts';
 export type ProblemKind = 'source' | 'topic' | 'config' | 'group' | 'acl' | 'quota' | 'promotion' | StreamsProblem['kind'];
 
 const maxProblems = 1_000;
-/** Messages quote the source's errors, which can have any length. */
+/** The length limit for a problem's message, which may quote a source error of any length. */
 const maxMessageLength = 1_000;
 
 export class Problems {

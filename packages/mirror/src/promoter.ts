@@ -108,7 +108,8 @@ export class Promoter {
     const problemsBefore = problems.list.length;
     await syncCopies(context, copies);
     await this.#copyOffsets(context, copies);
-    // The sync may have added partitions, and the source may have been written to meanwhile.
+    // Check again that the topics are caught up. The sync may have added partitions, and the source may have received writes
+    // meanwhile.
     const isStillDrained = this.#isDrained(copies, await target.progressOf(copies));
     if (isStillDrained && problems.list.length === problemsBefore && !signal.aborted) {
       await target.finishCopies(definition.name, copies);

@@ -5,7 +5,7 @@ import type { Finding } from './findings.ts';
 
 /** Returns the differences that a promotion would not resolve, and would therefore make permanent. */
 export function promotionObstacles(findings: readonly Finding[]): Finding[] {
-  // What went wrong in an earlier promotion cannot be repaired by delaying this one.
+  // Findings about already promoted topics do not block this promotion, because delaying it cannot repair them.
   return findings.filter((finding) => isBlocking(finding) && finding.resolvedBy !== 'promotion' && finding.isPromoted !== true);
 }
 

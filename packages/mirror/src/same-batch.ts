@@ -13,7 +13,10 @@ import {
   eachBatch,
 } from '@jackdaw/protocol';
 
-/** Both arrays start with the batch. For a compacted topic, the source's batch may have lost records, or be the next one. */
+/**
+ * Whether the source's batch is the one that was copied. Each array starts with its batch. In a compacted topic the source's
+ * batch may have lost records, or may have been removed so that `source` holds the following batch.
+ */
 export function isSameBatch(source: Uint8Array, local: Uint8Array, { isCompacted }: { readonly isCompacted: boolean }): boolean {
   if (batchCrc(source, 0) === batchCrc(local, 0)) return true;
   if (!isCompacted) return false;

@@ -37,7 +37,10 @@ export class ScanMonitor {
     this.#startMs = this.#reportedMs = this.#yieldedMs = platform.clock.monotonicMs();
   }
 
-  /** Returns the range with supervision. Throws if it has records and no time is left. */
+  /**
+   * Returns the range with an `onBatch` hook that reports progress, enforces the time limit and yields to the event loop. Throws
+   * if the range has records and no time is left.
+   */
   watch(range: ComparedRange): ComparedRange {
     if (range.startOffset < range.endOffset) this.#expectTimeLeft();
     return { ...range, onBatch: (offset) => this.#onBatch(range, offset) };

@@ -37,7 +37,7 @@ export const noApplication: Application = {
 export class SourceApplications {
   readonly #context: InventoryContext;
   readonly #groups: GroupTypes;
-  /** By source topic. */
+  /** The mirrored and promoted topics, keyed by source topic name. */
   readonly #copies: ReadonlyMap<string, RecordedCopy>;
   #listing: ReturnType<typeof listInternalTopics> | null = null;
 

@@ -2,7 +2,7 @@
  * Tracks what a partition's leader knows about the source partition, and how fresh that knowledge is. All times are monotonic.
  */
 
-/** The source had no records from `endOffset` on at this time. */
+/** An observation that the source partition ended at `endOffset` at time `atMs`. */
 interface Checkpoint {
   readonly endOffset: number;
   readonly atMs: number;
@@ -12,7 +12,10 @@ interface Checkpoint {
 const checkpointSpacing = 1 / 16;
 /** A failure is reported once the source has been out of reach for this long, so that a leader change raises no alarm. */
 const failureGraceMs = 3_000;
-/** After this long without a response, having caught up with the last known end offset says nothing. */
+/**
+ * After this long without a response from the source, reaching its last known end offset no longer shows that the copy has caught
+ * up.
+ */
 const staleMs = 15_000;
 
 export class SourceContact {
@@ -40,7 +43,7 @@ export class SourceContact {
     this.#endOffset = endOffset;
     this.#respondedMs = nowMs;
     this.#failure = null;
-    // A missing checkpoint only makes the copy look older than it is.
+    // Skip a checkpoint that is close to the previous one. That is safe, because it can only overstate the lag.
     const [oldestMs, newestMs] = [this.#checkpoints[0]?.atMs ?? sentMs, this.#checkpoints.at(-1)?.atMs ?? -Infinity];
     if (sentMs - newestMs > (sentMs - oldestMs) * checkpointSpacing) this.#checkpoints.push({ endOffset, atMs: sentMs });
   }

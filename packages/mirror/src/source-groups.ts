@@ -54,7 +54,8 @@ export async function describeSourceGroups(context: InventoryContext): Promise<I
     describe: async (chunk) => (await Promise.all(chunk.map(describe))).flat(),
     entriesOf: ({ offsets }) => offsets.length,
   });
-  // ListGroups returns every group to a user who has DESCRIBE on the cluster.
+  // ListGroups hides groups unless the user has DESCRIBE on the cluster. `storedTopics` with an empty list tests for that
+  // permission.
   const mayHide = hasWildcard(selection) && (coverage.kind === 'unchecked' || (await storedTopics(source, [])) === null);
   return { isExhaustive: !mayHide, unselectedCount, nextCursor, groups: items };
 }

@@ -73,7 +73,10 @@ export function quotaKey({ entity, key }: QuotaEntry): string {
   return JSON.stringify([entity.map(({ type, name }) => [type, name]), key]);
 }
 
-/** The mirror's user needs no access to a section that is not copied, so a failure is not an error. */
+/**
+ * Returns only the item count of a section that the mirror does not copy. A failed listing counts as 0, because the mirror's user
+ * needs no access to such a section.
+ */
 async function countOnly(listing: Promise<readonly unknown[]>): Promise<InventoryPage> {
   return { unselectedCount: (await listing.catch(() => [])).length };
 }

@@ -13,7 +13,7 @@ export interface RecordedCopy {
   readonly name: string;
   readonly sourceTopic: string;
   readonly sourceTopicId: string;
-  /** Empty unless the topic is promoted. */
+  /** The offset at which each partition's copied records end. Empty unless the topic is promoted. */
   readonly copiedEndOffsets: readonly number[];
 }
 

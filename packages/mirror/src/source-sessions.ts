@@ -67,7 +67,10 @@ export class SourceSessions {
     for (const session of this.#idle) void this.#take(session).close();
   }
 
-  /** A change of the mirror's configs replaces its definition, so a connection with outdated credentials is never reused. */
+  /**
+   * Reuses an idle connection for the same mirror definition, or opens a new one. A config change replaces the definition, so a
+   * connection with outdated credentials is never reused.
+   */
   #connect({ definition, connect }: MirrorSource): Promise<Cluster> {
     const session = [...this.#idle].find((one) => one.definition === definition);
     return session === undefined ? connect() : Promise.resolve(this.#take(session));

@@ -34,7 +34,10 @@ type Copies = ReadonlyMap<string, readonly RecordedCopy[]>;
 type PartitionsOrError = Pick<SourceTopic, 'errorCode' | 'errorMessage' | 'partitions'>;
 
 const topicsPerChunk = 50;
-/** A longer tail is taken to have records without being read. A transaction marker has 78 bytes. */
+/**
+ * Limits on reading a source partition beyond a promoted copy's end, to see whether it has only transaction markers there (78
+ * bytes each). A longer range is assumed to contain records.
+ */
 const maxTailOffsets = 1_000;
 const maxTailBytes = 128 * 1024;
 const tailsAtOnce = 16;
@@ -77,7 +80,8 @@ function requestedNames({ definition: { prefix } }: InventoryContext, requested:
 async function describeChunk(context: InventoryContext, names: readonly string[], copies: Copies): Promise<SourceTopic[]> {
   const { source, definition, hasLocalTopic, requested } = context;
   const named = new Set(literalNames(definition.topics));
-  // A topic that only a wildcard selects may have been deleted since it was listed, or may be a leftover log directory.
+  // Omit a missing topic if only a wildcard selects it. It may have been deleted since it was listed, or its name may come from a
+  // leftover log directory.
   const topics = (await source.fetchMetadata(names)).topics.filter(
     ({ name, errorCode }) =>
       errorCode !== ErrorCode.UNKNOWN_TOPIC_OR_PARTITION || copies.has(name) || named.has(name) || requested !== null,
@@ -132,7 +136,7 @@ async function offsetsOfTopics(
   try {
     const starts = await query('earliest', 'read_uncommitted');
     const ends = await query('latest', 'read_uncommitted');
-    // Read last, so that it is below the end offset only if a transaction is open.
+    // Read the last stable offset after the end offset, so that it is lower only if a transaction is open.
     const stable = await query('latest', 'read_committed');
     const results = new Map<string, PartitionsOrError>();
     for (const { name } of topics) results.set(name, { errorCode: ErrorCode.NONE, errorMessage: null, partitions: [] });

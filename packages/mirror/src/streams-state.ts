@@ -24,7 +24,8 @@ export function checkStreamsState(group: SourceGroup, mirror: string, promoted: 
   if (group.mayHideStreamsTopics) {
     findings.push({
       ...subject,
-      // An operator who has granted access to some of the internal topics knows about them, so a promotion may go ahead.
+      // If some internal topics are visible, use the code `hidden`, which does not block a promotion. An operator who has granted
+      // access to some of them knows about them.
       ...(streamsTopics.length > 0 && { code: 'hidden' }),
       severity: 'unknown',
       message: `the source may hide internal topics of Kafka Streams application ${groupId}, which would resume without them`,
@@ -75,12 +76,15 @@ export function checkUnselectedApplications(
     }
     const exclude = `jackdaw mirror alter ${name} --exclude ${copies.join(',')}`;
     const remedy = `${select}. To start the application afresh instead, run \`${exclude}\`, and delete those topics here`;
-    // The problem goes away with the next sync after the operator's change.
+    // `resolvedBy` is `mirror`, because once the operator has applied the remedy, only the next sync clears the problem.
     return [{ ...common, severity: 'difference', resolvedBy: 'mirror', resource, message, remedy }];
   });
 }
 
-/** Without the source, the problems of the mirror's last sync still show which applications would lose their state. */
+/**
+ * Reports the Kafka Streams applications that would lose their state, based on the problems of the mirror's last sync. Used when
+ * the source cannot be reached.
+ */
 export function lastKnownLostState({ topics, problems }: MirrorStatus): Finding[] {
   if (topics.length === 0) return [];
   const remedy = 'reset the application before you start it here';
@@ -89,7 +93,10 @@ export function lastKnownLostState({ topics, problems }: MirrorStatus): Finding[
     .map(({ resource, message }) => ({ ...common, severity: 'difference', resource, message, remedy }));
 }
 
-/** Returns the warning for a promotion of these topics, if any. A broker cannot check a client's local state. */
+/**
+ * Returns a reminder to delete Kafka Streams state directories if any of the promoted topics is a changelog. A broker cannot
+ * check a client's local state.
+ */
 export function stateDirectoryWarnings(topics: readonly string[], isForced: boolean): string[] {
   if (!topics.some((topic) => topic.endsWith('-changelog'))) return [];
   const warning = 'delete the state directories of Kafka Streams applications before you restart them here';

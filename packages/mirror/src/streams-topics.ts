@@ -8,7 +8,10 @@ import { storedTopics } from './source-page.ts';
 
 const internalSuffix =
   /-(changelog|repartition|subscription-(registration|response)-topic|SUBSCRIPTION-(REGISTRATION|RESPONSE)-\d+-topic)$/;
-/** An application id is the start of a topic name, which has at most 249 characters. */
+/**
+ * Matches a possible application id. It is the prefix of internal topic names, so it must leave room for a suffix within their
+ * limit of 249 characters.
+ */
 const applicationId = /^[\w.-]{1,237}$/;
 /** Since Kafka 2.4, Streams commits each offset with this metadata: the version 1 or 2 and a timestamp, in Base64. */
 const streamsMetadata = /^A[Qfgv][A-Za-z\d+/]{10,}={0,2}$/;
@@ -78,14 +81,17 @@ export async function listInternalTopics(
   await source.fetchMetadata([]);
   const stored = await storedTopics(source, null);
   const unlisted = [...(stored ?? [])].filter((name) => !visible.has(name) && possibleOwners(name, groups).length > 0);
-  // A log directory may also be left over from a deleted topic.
+  // Check the names against Metadata, because a log directory may be left over from a deleted topic.
   const hidden = (await source.fetchMetadata(unlisted)).topics
     .filter(({ errorCode }) => errorCode !== ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
     .map(({ name }) => name);
   return { byGroup: await internalTopicsByGroup(source, [...visible, ...hidden], groups), isExhaustive: stored !== null };
 }
 
-/** Whether the source would hide an internal topic of this group. Metadata checks the ACLs before it looks for the topic. */
+/**
+ * Whether the source would hide an internal topic of this group from the mirror's user. It probes a made-up topic name, which
+ * works because Metadata checks ACLs before it looks for the topic.
+ */
 export async function hidesInternalTopics(source: Cluster, groupId: string): Promise<boolean> {
   const [topic] = (await source.fetchMetadata([`${groupId}-x-changelog`])).topics;
   return topic?.errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED;

@@ -9,7 +9,10 @@ const clusterSpecific = /^(mirror|remote|local|leader|follower)\.|^(min\.insync\
 /** Configs that get an override if the source's brokers set them, so that a later change of the local default has no effect. */
 const pinned: ReadonlySet<string> = new Set(['max.message.bytes', 'message.timestamp.type', 'retention.bytes', 'retention.ms']);
 
-/** Configs that decide what compaction removes. A compacted copy always overrides them, for the same reason. */
+/**
+ * Configs that decide what compaction removes. A compacted copy always gets overrides for them, so that a later change of the
+ * local defaults has no effect.
+ */
 const compactionConfigs: ReadonlySet<string> = new Set(['delete.retention.ms', 'min.compaction.lag.ms']);
 
 /** The target cluster's topic configs. */

@@ -176,8 +176,9 @@ async function updateCopy(
 }
 
 /**
- * A leader judges by the local `delete.retention.ms` whether it may have missed tombstones (G4). So a higher value is copied
- * only while no partition is behind by the current one. Otherwise a new leader would resume a copy that must be made again.
+ * Whether a changed `delete.retention.ms` may be copied now. A partition leader uses the local value to decide whether it may
+ * have missed tombstones (G4). A higher value is therefore copied only while no partition lags by more than the current value.
+ * Otherwise a new leader would resume mirroring a topic that must be copied again from scratch.
  */
 async function mayChangeDeleteRetention(
   target: TargetCluster,

@@ -13,7 +13,7 @@ import { aclEntries, aclKey, quotaEntries, quotaKey } from './source-inventory.t
 
 const warning = { severity: 'warning', code: 'only-here', resolvedBy: 'operator' } as const;
 
-/** What the caller may not read is skipped. */
+/** Returns warnings about leftovers of earlier mirroring in this cluster. Resources that the caller may not read are skipped. */
 export async function findLeftovers(cluster: Cluster, source: SourceInventory, local: LocalInventory): Promise<Finding[]> {
   const [described] = await describeConfigs(cluster, [{ type: 'mirror', name: local.status.name }]);
   const textOf = (key: string): string => described?.entries.find(({ name }) => name === key)?.value ?? '';

@@ -49,7 +49,10 @@ interface Comparison extends TopicPartition {
 }
 
 const scanFetchBytes = 4 * 1024 * 1024;
-/** A fetch returns at least one whole batch, whatever its limit. */
+/**
+ * The fetch size for reading a single batch. It can be small, because a fetch returns at least one whole batch whatever its
+ * limit.
+ */
 const lastBatchFetchBytes = 1_024;
 const lastBatchesAtOnce = 16;
 /** A mirror that is fetching gets a response from its source at least this often. */
@@ -83,7 +86,7 @@ function* comparisonsOf(
 ): Generator<Comparison> {
   const [copy, found] = [copies.get(topic), localTopics.get(topic)];
   if (copy === undefined || found === undefined || isRecreated) return;
-  // A promotion tolerates a local topic that cannot be described, so its records must be compared all the same.
+  // Compare the records even if the local topic cannot be described, because that failure does not block a promotion.
   const local = 'error' in found ? undefined : found;
   const sourceConfig = (key: string): string => configs.find(({ name }) => name === key)?.value ?? '';
   const isCompacted = [sourceConfig('cleanup.policy'), local?.configs.get('cleanup.policy')].some((one) =>
@@ -116,7 +119,8 @@ function* comparisonsOf(
       yield { ...common, kind: 'last batch', run };
     }
     if (isCompacted) {
-      // The source compacts neither beyond its last stable offset nor delayed records, so the mirror's own check covers those.
+      // Compare keys only up to the source's last stable offset and its first delayed record. The source does not compact beyond
+      // those, so the mirror's last-batch check covers the rest.
       const run = async (): Promise<Difference | null> => {
         const visibleEnd = isDelayed ? (await rangeOf(lastBatchFetchBytes).source(startOffset, true)).endOffset : Infinity;
         const range = monitor.watch(rangeOf(scanFetchBytes, Math.min(lastStableOffset, visibleEnd)));
@@ -165,13 +169,14 @@ async function findingsOf({ kind, topic, partition, copy, run }: Comparison, sta
     const message = `${where}: cannot compare the ${kind === 'keys' ? 'keys' : 'records'}: ${errorMessageOf(error)}`;
     const lasting = lastingRemedy(error);
     const remedy = lasting ?? `verify this topic again; if this persists, ${recopyRemedy(status, copy)}`;
-    // A promotion fetches from the source, so the mirror then compares the last batch itself. Nothing else compares the keys.
+    // A failed batch comparison does not block a promotion, because the mirror compares the last batch itself when it fetches. A
+    // failed key comparison does, because nothing else compares the keys.
     const resolvedBy = kind !== 'keys' ? 'promotion' : lasting === null ? 'mirror' : 'operator';
     return [{ ...common, severity: 'unknown', message, remedy, resolvedBy }];
   }
 }
 
-/** Returns null if another attempt may succeed. */
+/** Returns the remedy for a permanent comparison error, or null if a retry may succeed. */
 function lastingRemedy(error: unknown): string | null {
   if (error instanceof CorruptRecordError || error instanceof CorruptCompressedError)
     return 'find the corrupt replica with `jackdaw log dump`';

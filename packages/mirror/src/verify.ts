@@ -25,7 +25,10 @@ export interface VerifyOptions extends RecordOptions {
   readonly topics?: readonly string[] | undefined;
   /** Whether to watch a source that has changed recently for a few seconds, to find out if it is still being written. */
   readonly waitsForIdle?: boolean;
-  /** Whether the topics are about to be promoted. Their records are then read only if nothing else prevents that. */
+  /**
+   * Whether the topics are about to be promoted. If so, their records are compared only if no other finding already blocks the
+   * promotion.
+   */
   readonly isForPromotion?: boolean;
 }
 
@@ -42,7 +45,10 @@ export interface Verification {
 const maxIdleWaitMs = 10_000;
 const pollMs = 500;
 
-/** Rejects with UnsupportedError if all brokers run release 0.3.0. */
+/**
+ * Compares what the mirror selects at its source with this cluster. Rejects with UnsupportedError if all brokers run release
+ * 0.3.0.
+ */
 export async function verifyMirror(cluster: Cluster, mirror: string, options: VerifyOptions): Promise<Verification> {
   const { topics: names, isDeep = false } = options;
   const status = await (options.waitsForIdle === true ? statusWhenIdle : mirrorStatus)(cluster, mirror, names);

@@ -111,7 +111,8 @@ const pemBlock = /-----BEGIN ([A-Z0-9 ]+)-----((?:[^-]|-(?!----))*)-----END \1--
 
 /** Like OpenSSL, this skips a block that is commented out. */
 function pemBlocksOf(text: string): RegExpExecArray[] {
-  // A line of Base64 can start with two slashes, so those mark a comment only before the start of a block.
+  // Remove comment lines. `//` counts as a comment only before `-----BEGIN`, because a line of Base64 can also start with two
+  // slashes.
   return [...text.replaceAll(/^[ \t]*(?:#|;|\/\/[ \t/]*-----BEGIN).*$/gm, '').matchAll(pemBlock)];
 }
 

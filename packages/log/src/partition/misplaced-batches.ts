@@ -1,9 +1,11 @@
 /**
- * Tells a batch whose base offset is corrupt from a batch that the disk wrote over another one of the same size (B3).
+ * Distinguishes two kinds of batch that have a valid CRC but the wrong base offset (B3): one whose base offset field is corrupt,
+ * and a misplaced one, which the disk wrote over another batch of the same size.
  *
- * Both have a valid CRC and the wrong base offset. Correcting the second kind would serve its records under the offsets of lost
- * ones. A correction is therefore rejected if the log has the same batch at the stored offset, or if the producer's sequence
- * numbers go backward. It is accepted if they continue, if one bit explains the damage, or if no log reaches the stored offset.
+ * Only the first kind may have its base offset corrected. Correcting a misplaced batch would serve its records under the offsets
+ * of the overwritten ones. A correction is therefore rejected if the log has the same batch at the offset stored in the header,
+ * or if the producer's sequence numbers go backward. It is accepted if the sequence numbers continue, if one flipped bit explains
+ * the damage, or if the stored offset is too high for any real log.
  */
 import { NumberMap, type Offset } from '@jackdaw/base';
 import {
@@ -28,12 +30,16 @@ type PartReader = () => AsyncIterable<FilePart>;
 
 type LastBatch = Pick<ActiveProducer, 'producerEpoch' | 'lastSequence' | 'lastTimestamp'>;
 
-/** A partition that grows by a million records per second reaches this offset after nine years. */
+/**
+ * No real log reaches this offset: at a million records per second it would take nine years. A higher stored base offset must be
+ * corrupt.
+ */
 const unreachableOffset = 2n ** 48n;
 
 /**
- * Yields the parts, but turns a batch whose correction is not confirmed into damaged bytes. `producers` is the state before the
- * first part. Rejects with StorageError.
+ * Yields the batches and unusable byte ranges of a damaged file. A batch whose base offset was corrected, but which may be a
+ * misplaced copy of another batch, is yielded as damaged bytes. `producers` is the producer state at the start of the file.
+ * Rejects with StorageError.
  */
 export async function* withoutMisplacedBatches(
   log: ReadableLog,
@@ -45,7 +51,8 @@ export async function* withoutMisplacedBatches(
     const { bytes, correction } = part;
     const last = part.kind === 'batch' ? lastBatches.get(batchProducerId(bytes, 0)) : undefined;
     if (correction !== undefined && correction.stored < unreachableOffset) {
-      // A producer's markers within one millisecond are identical, so a copy of one proves nothing.
+      // Transaction markers written for one producer within one millisecond are identical. Finding an identical marker elsewhere
+      // therefore does not show that this one is misplaced.
       const mayRepeat = isControlBatch(bytes, 0) && last?.lastTimestamp === batchMaxTimestamp(bytes, 0);
       const isMisplaced =
         !isLikelyInPlace(bytes, correction.stored, last) ||
@@ -71,7 +78,7 @@ function isLikelyInPlace(batch: Uint8Array, stored: bigint, last: LastBatch | un
   const baseSequence = batchBaseSequence(batch, 0);
   if (baseSequence >= 0 && last?.producerEpoch === batchProducerEpoch(batch, 0)) {
     if (isInSequence(last.lastSequence, baseSequence)) return true;
-    // A jump forward proves nothing, because compaction removes batches.
+    // A sequence number that goes backward shows a misplaced batch. A jump forward does not, because compaction removes batches.
     if (baseSequence <= last.lastSequence) return false;
   }
   return differsInOneBit(stored, batchBaseOffset(batch, 0));

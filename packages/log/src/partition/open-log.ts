@@ -60,7 +60,7 @@ export class OpenLog {
   /** See `LoadedLog`. */
   readonly unconfirmedEpoch: LoadedLog['unconfirmedEpoch'];
   readonly unconfirmedRaises: LoadedLog['unconfirmedRaises'];
-  /** True while the log has the marker of `files/recreated-marker.ts`. */
+  /** True while the log's directory has the marker file for a log that was recreated empty (see `files/recreated-marker.ts`). */
   isRecreated: boolean;
   /** True if recovery left salvage files in the log's directory. */
   hasSalvage: boolean;
@@ -144,7 +144,7 @@ export class OpenLog {
     const { name, topicId } = this;
     if (this.commits.isPaused || this.status.isOffline || this.status.isClosing || this.config.flushMode !== 'durable')
       return null;
-    // A move's copy has a different directory name, so journal replay would not find it.
+    // The temporary copy made while moving a log has a different directory name, so journal replay would not find it.
     if (basename(this.segments.context.directory.path) !== name) return null;
     const tail = this.durable.unsyncedTail(maxBytes);
     return tail === null ? null : { name, topicId, ...tail };
@@ -252,7 +252,7 @@ export async function openLog(options: PartitionLogOptions): Promise<OpenedLog> 
   segments.compactedOffset = options.compactedOffset ?? 0;
   segments.hasUnconfirmedCompaction = segments.compactedOffset > 0;
   const log = new OpenLog(options, loaded);
-  // The missing records may be fetched from a replica that has not compacted them.
+  // If recovery lost records, they may be refetched from a replica that has not compacted them. Compaction must then start over.
   const hasShrunk = report.lostDurableRecords || report.wasCutInTheMiddle || segments.endOffset < segments.compactedOffset;
   try {
     if (hasShrunk) log.lowerCompactedOffset(0);

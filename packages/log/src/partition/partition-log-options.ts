@@ -32,19 +32,19 @@ export interface PartitionLogOptions {
   /** Called when `PartitionLog.damagedFrom` may have changed, possibly in the middle of another operation on the log. */
   onCorrupt?: () => void;
   hadCleanShutdown: boolean;
-  /** See `LogDirectory`. Default: false. */
+  /** True if Kafka or an older Jackdaw release may have modified the log's files. See `LogDirectory`. Default: false. */
   hadOlderWriter?: boolean;
   /** True if the checkpoint file is corrupt, so that the offset is unknown rather than 0. */
   isRecoveryPointCorrupt?: boolean;
   isHighWatermarkCorrupt?: boolean;
   /** `producer.id.expiration.ms`. */
   maxProducerIdExpirationMs: () => number;
-  /** By default the producer state is not counted. */
+  /** Accounts for the memory of the log's producer state. By default that memory is not counted. */
   producerMemory?: ProducerMemory | undefined;
   flusher: SharedFlusher;
   tailCache: TailCacheBudget;
   openSegments: OpenSegments;
-  /** The limit that all logs of a broker share. By default the log has its own. */
+  /** Limits how often small segments roll, across all logs of a broker. By default the log has a separate limit. */
   smallRolls?: SmallRolls;
   /** Used to decompress batches in timestamp lookups. Without codecs, a lookup returns the batch's base offset. */
   codecs?: Codecs;

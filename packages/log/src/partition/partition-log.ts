@@ -206,7 +206,8 @@ export class PartitionLog implements Flushable {
     try {
       return readMemory(this.current, options) ?? this.#readDisk(options);
     } catch (error) {
-      // A page of the transaction index is unreadable. The read from disk reports that.
+      // A StorageError here means that a page of the transaction index is unreadable. Fall back to a disk read, which reports the
+      // error.
       if (!(error instanceof StorageError)) throw error;
       return this.#readDisk(options);
     }
@@ -397,7 +398,9 @@ export class PartitionLog implements Flushable {
     return this.current.segments.hasUnconfirmedStart;
   }
 
-  /** Call this once the leader's log starts no earlier than this one, or this replica leads. */
+  /**
+   * Clears `hasUnconfirmedStart`. Call this once the leader's log start offset is at least this replica's, or this replica leads.
+   */
   confirmStart(): void {
     this.current.segments.hasUnconfirmedStart = false;
   }

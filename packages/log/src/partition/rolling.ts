@@ -76,8 +76,9 @@ export function rollAt(log: RollingLog, baseOffset: Offset, nowMs: number): void
   const { segments, producers, epochs } = log;
   if (segments.active.baseOffset >= baseOffset) return;
   sometimes('log: segment rolled');
-  // Recovery rebuilds uncheckpointed epochs only from the batches that it scans. After a truncation, the log may have grown
-  // back to the checkpointed recovery point with different epochs, so keep that point in the old segment (B6, A4).
+  // If the epoch checkpoint is out of date, keep the recovery point inside the old segment, so that recovery scans that segment
+  // (B6, A4). Recovery rebuilds epochs only from the batches that it scans, and after a truncation the log may have grown back to
+  // the checkpointed recovery point with different epochs.
   log.recoveryPoint.lower(epochs.isInFile ? undefined : baseOffset - 1);
   // Snapshot the producers at each segment's base offset, so that recovery can start there.
   producers.endOffset = baseOffset;

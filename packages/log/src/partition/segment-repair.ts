@@ -53,13 +53,15 @@ export async function repairSegment(
     if (isInterrupted()) return null;
     const keptBefore = readSmallFile(segment.context.fs, segment.path(damagedSuffix));
     for (const aborted of segment.aborted.entries()) file.aborted.append(aborted);
-    // Nothing shows the loss once the segment has been replaced, and the broker may crash right after that.
+    // Report the lost offsets before replacing the segment. The new file shows no trace of the loss, and the broker may crash
+    // right after the replacement.
     announce?.({ lost });
     for (const { range, open } of undecided) reportUnknownOutcomes(segments.context, open, range);
     replaceSegments(log, [segment], file);
     keepDamagedBytes(segment, keptBefore === null ? unusable : [keptBefore, ...unusable]);
     segments.corruptOffset = null;
-    // No other replica has the lost batches, so the producer state cannot get any better.
+    // Unless other damage remains, treat the producer state as complete again. No replica has the lost batches, so no later
+    // replay can improve it.
     log.producers.isIncomplete &&= segments.all.some(({ damagedFrom }) => damagedFrom !== null);
     await segments.context.fs.syncDirectory(segments.context.directory.path);
     return { lost };
@@ -84,7 +86,8 @@ async function copyIntactBatches(log: OpenLog, segment: Segment, file: Compacted
   const unusable: Uint8Array[] = [];
   const undecided: CopyResult['undecided'] = [];
   let nextOffset = segment.baseOffset;
-  // The log's producer state is that of its end, so replay the segment to learn which transactions were open at the damage.
+  // The log's producer state describes the log end. Replay this segment separately to learn which transactions were open at the
+  // damaged offsets.
   const replayed = producers.emptyCopy();
   replayed.readNewestSnapshot(producers.snapshots, { limit: nextOffset, firstOffset: nextOffset, nowMs: clock.wallMs() });
   const add = (batch: Uint8Array): void => {
@@ -95,7 +98,8 @@ async function copyIntactBatches(log: OpenLog, segment: Segment, file: Compacted
     if (offset <= nextOffset) return;
     const range = { firstOffset: nextOffset, lastOffset: offset - 1 };
     lost.push(range);
-    // A consumer drops a producer's records until it sees the abort marker.
+    // Recreate the abort markers that were in the lost range. Without one, a consumer would keep dropping the producer's later
+    // records.
     const aborted = abortedWithin(segment.aborted.entries(range.firstOffset), range);
     for (const marker of markersWithin(aborted, openTransactions(replayed), range)) {
       add(encodeLostMarker(marker, producers, epochs.epochForOffset(marker.lastOffset) ?? noLeaderEpoch));
@@ -104,7 +108,7 @@ async function copyIntactBatches(log: OpenLog, segment: Segment, file: Compacted
   };
   await segment.acquire();
   try {
-    // The index in memory may have been rebuilt, and then ends at the damage.
+    // Use the offset index on disk. The one in memory may have been rebuilt, in which case it ends at the damage.
     const saved = readSmallFile(segment.context.fs, segment.path(offsetIndexSuffix));
     const offsetIndex = saved === null ? null : new OffsetIndex(segment.baseOffset, saved);
     const parts = withoutMisplacedBatches(log, replayed.activeProducers(), () =>

@@ -11,9 +11,9 @@ import { limitTable, type Clock } from '@jackdaw/base';
 const smallSegmentBytes = 1024 * 1024;
 const maxSmallRollsAtOnce = 1_000;
 const smallRollsPerSecond = 50;
-/** Each roll writes a producer snapshot, so this many producers count as one more roll. */
+/** For the rate limit, a roll counts once more for each this many producers in the log, because it writes a producer snapshot. */
 const producersPerRoll = 1_000;
-/** From these segment counts on, small segments roll only by `guaranteedAgeMs`. */
+/** Once a log or the broker has this many segments, a small segment rolls only when it reaches `guaranteedAgeMs`. */
 const maxSegmentsPerLog = limitTable.smallSegmentsPerPartition.value;
 const maxSegmentsPerBroker = limitTable.smallSegmentsPerBroker.value;
 const recountIntervalMs = 1_000;

@@ -195,7 +195,7 @@ function checkMarker(
     return null;
   }
   const marker = readEndTxnMarker(bytes, position);
-  // Other control records do not belong to a producer.
+  // Control records other than transaction markers do not affect producer state.
   if (marker === null) return null;
   const rejection = checkEpoch(update, marker.producerEpoch, context);
   if (rejection !== null) return rejection;

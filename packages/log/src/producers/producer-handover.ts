@@ -53,7 +53,7 @@ async function findProducers({ segments, producers, clock }: KnownLog): Promise<
       });
       if (isComplete || end >= sizeBytes) continue;
       await segment.locateDamage();
-      // A missed marker would leave its transaction open forever on the other replica.
+      // Send no snapshot. The damage may hide a marker, whose transaction would then stay open forever on the receiving replica.
       return { offset, snapshot: null };
     } finally {
       segment.release();
@@ -62,7 +62,10 @@ async function findProducers({ segments, producers, clock }: KnownLog): Promise<
   return { offset, snapshot: snapshotToSend(state) };
 }
 
-/** The last batch of each producer is enough to prevent duplicates. A retry of an older one is then out of order. */
+/**
+ * Encodes the snapshot for another replica, or returns null if it is empty or too large. A large snapshot keeps only each
+ * producer's last batch. That still prevents duplicates, because a retry of an older batch is then rejected as out of order.
+ */
 function snapshotToSend(state: ProducerState): Uint8Array | null {
   if (state.producerCount === 0 || state.encodedSize(false) > limitTable.producerHandoverBytes.value) return null;
   return state.encoded(state.encodedSize(true) <= maxBytesWithOlderBatches);

@@ -5,17 +5,25 @@
  */
 import { Ledger, noOwner } from '@jackdaw/base';
 
-/** A row of `ProducerTable`, with its share of the hash index and of a page's overhead. It does not grow after it is created. */
+/**
+ * The memory charged per producer: a `ProducerTable` row, plus its part of the hash index and page overhead. A row never grows.
+ */
 export const bytesPerProducer = 180;
-/** An open transaction in one partition, or its verification. Includes what its marker will need. */
+/**
+ * The memory charged for an open transaction in one partition, or for its pending verification. Includes the memory that its
+ * marker will need.
+ */
 export const bytesPerTransaction = 1_024;
 
-/** From this multiple of the capacity on, even known producers cannot open transactions. Only brokers' own writes go further. */
+/**
+ * Once usage exceeds the capacity by this factor, even known producers cannot open transactions. Only the brokers' internal
+ * writes may still add state.
+ */
 const exhaustedMultiple = 1.5;
 
 export class ProducerMemory {
   readonly ledger: Ledger;
-  /** The owners of rows, by the number that a row stores instead of the name. */
+  /** The names of the users who are charged, indexed by owner id. A producer's row stores the id instead of the name. */
   readonly #owners = [noOwner];
   readonly #ownerIds = new Map([[noOwner, 0]]);
   readonly #freeOwnerIds: number[] = [];
@@ -24,7 +32,10 @@ export class ProducerMemory {
     this.ledger = ledger;
   }
 
-  /** Whether the broker must avoid even the optional state that its coordinators create for clients. */
+  /**
+   * Whether usage is so far above the capacity that logs must skip optional state, such as an entry for a producer that is known
+   * only from a marker.
+   */
   get isExhausted(): boolean {
     return this.ledger.used > this.ledger.capacity * exhaustedMultiple;
   }

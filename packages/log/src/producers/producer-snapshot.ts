@@ -156,7 +156,7 @@ function readExtension(reader: ChunkReader, table: ProducerTable): boolean {
     for (let i = 0; i < count; i++) batches.push(getBatch(reader.view, at + i * olderBatchBytes, older[i] as ProducerBatch));
     batches.push(last);
     table.write(row, entry);
-    // The next `read` overwrites the first batch, which must not be one of `older`.
+    // The next `table.read` reuses the object in `batches[0]`. It must not be one of the `older` objects, which are reused too.
     batches[0] = last;
   }
   return true;
@@ -177,7 +177,10 @@ function getBatch(view: DataView, at: number, batch: ProducerBatch): ProducerBat
   return batch;
 }
 
-/** A timestamp of Long.MAX_VALUE is 2^63 as a number, and must not overflow. */
+/**
+ * Writes a number as an int64, clamped to Long.MAX_VALUE. That value rounds up to 2^63 as a JavaScript number, and would
+ * overflow.
+ */
 function setInt64(view: DataView, at: number, value: number): void {
   const high = Math.min(Math.floor(value / twoTo32), 0x7fff_ffff);
   view.setInt32(at, high);

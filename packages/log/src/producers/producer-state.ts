@@ -39,7 +39,7 @@ import { Verifications } from './verification.ts';
 const rowsPerStep = 8_192;
 /** While memory is short, a table that has grown by this fraction is checked for expired producers. */
 const growthBetweenExpiries = 1 / 8;
-/** A scratch state is not counted in the pool, so it treats memory as short from this many producers on. */
+/** A temporary state, used for a replay, has no memory accounting. It is considered short of memory above this many producers. */
 const maxScratchProducers = 100_000;
 
 /** Reused by all replays, which are synchronous. */
@@ -172,14 +172,21 @@ export class ProducerState {
   }
 
   /**
-   * A marker cannot be rejected, and a transaction can name any number of partitions without writing to them. Such a marker's
-   * entry detects no duplicates. It only fences older epochs, which the coordinator's verification does too (C7).
+   * Whether to store the producer's updated entry. When memory is exhausted, a producer that is known only from a transaction
+   * marker is not stored.
+   *
+   * Markers cannot be rejected, and a transaction can add any number of partitions without writing to them, so these entries are
+   * unbounded. Dropping one is safe: it has no batches for duplicate detection, and the coordinator's verification also fences
+   * older epochs (C7).
    */
   #isWorthKeeping({ wasKnown, after }: ProducerUpdate): boolean {
     return wasKnown || after.batches.length > 0 || this.#memory?.isExhausted !== true;
   }
 
-  /** A replay, or a follower that catches up, can meet a week's producers between two retention checks. */
+  /**
+   * Removes expired producers early if memory is short. A replay, or a follower that is catching up, can add a week's worth of
+   * producers before the next periodic expiry.
+   */
   #expireIfShortOfMemory(): void {
     const isShort = this.#memory === null ? this.#producers.size > maxScratchProducers : this.#memory.ledger.free < 0;
     if (isShort) this.#removeExpiredRows(0, this.#producers.size, this.#options.clock.wallMs(), Infinity);
@@ -347,7 +354,10 @@ export class ProducerState {
     return new ProducerState({ ...this.#options, memory: null });
   }
 
-  /** Takes over the in-memory state of another log with the same records, which is about to be released. Files stay. */
+  /**
+   * Takes over the in-memory producer state of another log that has the same records and is about to be released. Snapshot files
+   * are not moved.
+   */
   adopt(other: ProducerState): void {
     [this.#producers, other.#producers] = [other.#producers, this.#producers];
     [this.#openTransactions, other.#openTransactions] = [other.#openTransactions, this.#openTransactions];

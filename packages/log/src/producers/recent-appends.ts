@@ -8,17 +8,20 @@
 import type { Offset } from '@jackdaw/base';
 
 /**
- * How long a batch is held if its time of arrival at the leader is unknown, because it was replicated or found at startup. That
- * covers a producer's retries, without keeping a week of producers that a new replica copies.
+ * How long a batch keeps its producer from expiring if the batch was replicated or found at startup, so that its arrival time at
+ * the leader is unknown. This covers the producer's retries, without making a new replica keep a week's worth of producers.
  */
 const graceMs = 60 * 60_000;
-/** Appends within this fraction of the expiration time share a hold, which bounds their number. */
+/**
+ * Appends whose protection from expiry ends within this fraction of the expiration time share one `Hold`. This bounds the number
+ * of `Hold` entries.
+ */
 const resolution = 1 / 16;
 
 interface Hold {
   fromOffset: Offset;
   untilMs: number;
-  /** The `untilMs` with which the hold began. */
+  /** The initial value of `untilMs`, before later appends extended it. */
   readonly firstUntilMs: number;
 }
 
@@ -30,7 +33,7 @@ export class RecentAppends {
     this.#expirationMs = expirationMs;
   }
 
-  /** Records a batch that was appended now. One whose timestamp is current needs no hold. */
+  /** Records a batch that was just appended. If its timestamp is old, its producer is protected from expiring early. */
   onAppend(offset: Offset, timestamp: number, nowMs: number, isFromClient: boolean): void {
     const expirationMs = this.#expirationMs();
     const holdMs = isFromClient ? expirationMs : Math.min(graceMs, expirationMs);
@@ -44,7 +47,10 @@ export class RecentAppends {
     if (first !== undefined) this.#hold(first.baseOffset, nowMs + Math.min(graceMs, expirationMs));
   }
 
-  /** The offset from which batches keep their producers, or Infinity. */
+  /**
+   * Returns the lowest offset that counts as recently appended, or Infinity. A producer with a batch at or above it must not
+   * expire.
+   */
   heldFrom(nowMs: number): Offset {
     if (this.#holds.length > 0) this.#holds = this.#holds.filter(({ untilMs }) => untilMs > nowMs);
     return this.#holds.reduce((offset, { fromOffset }) => Math.min(offset, fromOffset), Infinity);

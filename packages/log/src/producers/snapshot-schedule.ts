@@ -9,7 +9,10 @@ import type { ProducerState } from './producer-state.ts';
 
 /** The minimum number of bytes appended between two snapshots within a segment. */
 const intervalBytes = 64 << 20;
-/** A snapshot is due once this many times its own size has been appended, or one batch for each of its producers. */
+/**
+ * A snapshot is due once the bytes appended reach this multiple of the snapshot's size, or the batches appended reach the number
+ * of producers.
+ */
 const snapshotShare = 64;
 const bytesPerProducer = 150;
 /** The number of snapshots kept in addition to those at segment boundaries. */

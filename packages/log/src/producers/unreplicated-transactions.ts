@@ -17,7 +17,10 @@ interface Span {
 const maxSpans = 128;
 /** The newest spans are never merged. */
 const exactSpans = 32;
-/** A merged span's markers cover at most this fraction of all markers' offsets, so the high watermark keeps passing spans. */
+/**
+ * Limits merging: the markers of a merged span cover at most this fraction of the offset range of all markers. The high watermark
+ * can then pass the spans one by one, so the last stable offset keeps advancing.
+ */
 const maxMergedShare = 1 / 16;
 
 export class UnreplicatedTransactions {

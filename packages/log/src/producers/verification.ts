@@ -82,7 +82,7 @@ export class Verifications {
     for (const [producerId, { attemptedMs }] of this.#open) if (nowMs - attemptedMs >= maxIdleMs) this.end(producerId);
   }
 
-  /** Stops charging their memory, because the log has been closed. */
+  /** Stops charging the memory of the pending verifications, because the log has been closed. */
   release(): void {
     for (const { ownerId } of this.#open.values()) this.#memory?.release(ownerId, bytesPerTransaction);
     this.#memory = null;

@@ -11,10 +11,13 @@ import { NumberMap } from '@jackdaw/base';
 import { batchLastOffset, batchProducerId, batchRecordsCount, eachBatch } from '@jackdaw/protocol';
 import type { AbortedTransaction } from '../segment/transaction-index-file.ts';
 
-/** The fields of an aborted transaction that are kept wherever its records are. */
+/** The fields of an aborted transaction that are available wherever its records are stored. */
 export type AbortedOffsets = Pick<AbortedTransaction, 'producerId' | 'firstOffset' | 'lastOffset'>;
 
-/** `overlapping` must be in marker order. */
+/**
+ * Returns the aborted transactions of the producers in `chunks`, in the order in which they appear in the data. `overlapping`
+ * must be in marker order.
+ */
 export function abortedListFor<Entry extends AbortedOffsets>(
   chunks: readonly Uint8Array[],
   overlapping: readonly Entry[],
@@ -32,7 +35,7 @@ export function abortedListFor<Entry extends AbortedOffsets>(
       while ((entries.at(-1)?.firstOffset ?? Infinity) <= lastOffset) list.push(entries.pop() as Entry);
     }
   }
-  // These have only batches that compaction has emptied.
+  // Append the transactions that are still unlisted. They have only batches that compaction has emptied.
   for (const entries of unlisted.values()) for (const entry of entries.toReversed()) list.push(entry);
   return list;
 }

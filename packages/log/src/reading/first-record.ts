@@ -32,7 +32,10 @@ export type FirstRecord =
 
 type Log = ReadableLog & SearchedLog;
 
-/** After this many markers and aborted batches, the next batch is used whatever it holds. */
+/**
+ * The search skips at most this many markers and aborted batches. It then uses the next batch, even if a consumer would not
+ * receive it.
+ */
 const maxSkippedBatches = 100;
 /** The search in memory runs for every partition of every group, so it decodes only small batches. */
 const maxDecodedInMemoryBytes = 64 * 1024;
@@ -46,7 +49,7 @@ export function firstRecordInMemory(log: Log, from: Offset, end: Offset): FirstR
   try {
     return searchTail(log, from, end);
   } catch (error) {
-    // A page of the transaction index is unreadable. The search on disk reports that.
+    // A StorageError here means that a page of the transaction index is unreadable. `firstRecordOnDisk` reports the error.
     if (error instanceof StorageError) return unread;
     throw error;
   }
@@ -91,7 +94,7 @@ function isDelivered(log: Log, header: Uint8Array): boolean {
   return !aborted.some(({ producerId }) => producerId === batchProducerId(header, 0));
 }
 
-/** Returns null if the records have to be decoded. */
+/** Finds the first record's timestamp from the batch header alone. Returns null if the records have to be decoded. */
 function fromHeader({ config }: Log, header: Uint8Array, offset: Offset): FirstRecord | null {
   const [first, largest] = [batchBaseTimestamp(header, 0), batchMaxTimestamp(header, 0)];
   if (batchTimestampType(header, 0) === 'LogAppendTime') return { kind: 'found', timestampMs: largest };

@@ -14,7 +14,7 @@ export interface ExtentQuery {
 
 /** Whole batches of one segment, starting with the one that contains the fetch offset. */
 export interface BatchExtent {
-  /** At most the fetch offset if no batch ends below the max offset. */
+  /** The offset after the last measured batch. It is at most the fetch offset if no batch ends below `maxOffset`. */
   readonly endOffset: Offset;
   readonly sizeBytes: number;
   /** The wall-clock time of the segment's last append. */

@@ -77,11 +77,12 @@ async function searchSegments(log: SearchedLog, query: TimestampQuery): Promise<
       segment.maxTimestamp.timestamp < query.timestampMs &&
       segment.lastAppendMs >= query.timestampMs
     ) {
-      // The file was written late enough to hold a match. Loading its time index checks the largest timestamp against the batch.
+      // The segment was last written at or after the target time, so it may hold a match despite its cached max timestamp.
+      // Acquiring it loads the time index, which verifies that timestamp against the log.
       await segment.acquire();
       segment.release();
     }
-    // The batches after damage may be missing from the max timestamp.
+    // Always search a damaged segment, because its max timestamp may not include the batches after the damage.
     const mayMatch = segment.maxTimestamp.timestamp >= query.timestampMs || hasLiveDamage(log, segment);
     if (!mayMatch || segment.sizeBytes === 0) continue;
     const found = await searchSegment(log, segment, query);

@@ -244,7 +244,8 @@ async function readSegment(log: ReadableLog, segment: Segment, options: ReadOpti
       const bytes = takeBuffer(Math.min(limitBytes, view.endPosition - position), options);
       const count = await readFully(fs, segment.file(), bytes, position);
       const result = check(bytes.subarray(0, count), position, options.fetchOffset);
-      // Otherwise the batch is too large, follows a gap or is corrupt. The search below determines which.
+      // If this read found no data, the batch is too large, follows an offset gap or is corrupt. The search below determines
+      // which.
       if (result.kind === 'data') return result;
     }
     const start = await findBatch(view, indexes, options.fetchOffset);

@@ -47,10 +47,14 @@ export class AbortedTransactionLoader {
     if (checksum === null && index.sizeBytes > 0) segment.hasUnsavedIndexes = true;
   }
 
-  /** Call this after the rebuild. */
+  /**
+   * Reports the transaction index files that turned out to be missing, outdated or corrupt. Call this after the indexes have been
+   * rebuilt.
+   */
   reportDamage(): void {
     for (const segment of this.#lost) {
-      // An older release removes an index that is no longer needed, but not the other files.
+      // An empty rebuilt index means that nothing was lost. An older release deletes an index that it no longer needs, but leaves
+      // `.hasaborts`.
       if (segment.aborted.sizeBytes === 0) continue;
       const path = segment.path(transactionIndexSuffix);
       segment.context.onDamagedFile?.({ path, problem: 'it is missing', consequence: 'it is rebuilt from the batches' });

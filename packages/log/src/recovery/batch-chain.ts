@@ -27,7 +27,7 @@ export class BatchChain {
   readonly #isCompact: boolean;
   #nextOffset: Offset;
   #epoch: LeaderEpoch;
-  /** The last batch and the previous epoch, if that batch raised the epoch. */
+  /** Set if the last batch raised the leader epoch. `from` is the epoch before it. */
   #raise: (EpochRaise & { readonly from: LeaderEpoch }) | null = null;
   /** The first batch of each epoch, in order. */
   readonly raises: EpochRaise[] = [];
@@ -86,7 +86,10 @@ export class BatchChain {
     return true;
   }
 
-  /** A gap is suspect if nothing has confirmed it, or if `offset` would continue the log without it. */
+  /**
+   * A batch at `offset` overlaps the earlier ones. Returns the location of the offset gap that probably caused this: the last gap
+   * if the overlap has the same size, otherwise an unconfirmed gap, or null.
+   */
   #causeOfOverlap(offset: Offset): BatchLocation | null {
     return this.#nextOffset - offset === this.#lastGap?.size ? this.#lastGap.location : this.gap;
   }

@@ -75,7 +75,7 @@ export interface LoadOptions {
   hadOlderWriter: boolean;
   /** The checkpointed recovery point. */
   recoveryPoint: Offset;
-  /** Every record below it was durable, in the log's files or in the journal. */
+  /** The checkpointed high watermark. Every record below it was durable, in the log's files or in the journal. */
   highWatermark: Offset;
   /** True if the checkpoint that shows which records were durable is corrupt, so that any of them may have been. */
   isDurableOffsetUnknown: boolean;
@@ -187,11 +187,12 @@ class Loader {
     const hasEpochs = isEpochFileValid && this.#epochs.entries.length > 0;
     if (!hasEpochs || !(await epochsFit(this.#epochs, this.#segments, { segmentCount: firstWalked, logStartOffset }))) {
       const path = join(directory.path, leaderEpochFile);
-      // After a crash the file may simply be older than a truncation.
+      // After a crash, a mismatch is not damage, because the epoch file may simply predate a truncation.
       const isDamaged = epochsInFile === null ? fs.stat(path) !== null : !isEpochFileValid || (hasEpochs && hadCleanShutdown);
       if (isDamaged) {
         context.onDamagedFile?.(await this.#describeEpochMismatch(path, isEpochFileValid, firstWalked));
-        // The file is rewritten only by a later sync. After another crash, it would be reported again.
+        // Delete the damaged file now. Only a later sync rewrites it, so after another crash the same damage would be reported
+        // again.
         fs.unlink(path);
       }
       this.#recoverFrom(await rebuildEpochs(this.#epochs, this.#segments.all.slice(0, firstWalked)));
@@ -206,12 +207,14 @@ class Loader {
     if (this.#report.lostDurableRecords) {
       sometimes('log: records below the recovery point are gone');
       this.#options.onDamage?.();
-      // A clean shutdown records the exact end. Even with nothing to salvage, a sole replica must skip the lost offsets.
+      // After a clean shutdown the exact log end offset is known. Run the salvage even if no bytes were saved for it, so that a
+      // partition's only replica skips the lost offsets.
       this.#hasSalvage ||= hadCleanShutdown;
       if (this.#segments.endOffset < this.#closedEndOffset) saveSyncedOffset(fs, directory.path, this.#closedEndOffset);
     }
     if (this.#wasSynced(this.#segments.endOffset)) {
-      // The active segment's transaction index may list abort markers among the lost offsets, and is about to be rewritten.
+      // Save the active segment's transaction index for the salvage before it is rewritten. It may list abort markers among the
+      // lost offsets.
       saveTransactionIndex(fs, directory.path, this.#segments.active.baseOffset);
       this.#hasSalvage ||= fs.list(directory.path).some((name) => name.endsWith(salvageSuffix));
     }
@@ -231,7 +234,10 @@ class Loader {
     };
   }
 
-  /** Deleting records moves the epoch file's first entry. If nothing else is wrong, the log start offset may be outdated. */
+  /**
+   * Describes an epoch file that does not match the log. If the file would match with a later log start offset, the checkpointed
+   * log start offset may be outdated instead, because deleting records advances the file's first entry.
+   */
   async #describeEpochMismatch(path: string, isValid: boolean, segmentCount: number): Promise<DamagedFile> {
     const { context, logStartOffset } = this.#options;
     const firstOffset = this.#epochsInFile[0]?.startOffset ?? 0;
@@ -248,7 +254,10 @@ class Loader {
     };
   }
 
-  /** Drops a marker that a deletion has made stale. Call this while the `.deleted` files that show the deletion still exist. */
+  /**
+   * Loads the marker file that names the log's first segment, and drops it if that segment may have been deleted on purpose. Call
+   * this while the `.deleted` files that show the deletion still exist.
+   */
   #loadFirstMarker(halfDeleted: ReadonlySet<Offset>): void {
     const { context, hadOlderWriter } = this.#options;
     const { firstMarker } = this.#segments;
@@ -261,7 +270,7 @@ class Loader {
     const { firstMarker, context } = this.#segments;
     const isStale = firstMarker.baseOffset !== null && firstMarker.baseOffset !== baseOffset;
     firstMarker.set(baseOffset);
-    // After another crash, nothing would explain the stale marker.
+    // Sync the change. If a crash brought the stale marker back, recovery would take its segment for a lost one.
     if (isStale) context.directory.syncNow();
   }
 
@@ -300,7 +309,8 @@ class Loader {
     const names = fs.list(directory);
     const bases = baseOffsetsIn(names);
     const known = new Set(bases);
-    // The transaction index of a missing active segment lists the abort markers that it had.
+    // If the active segment's `.log` file is missing, save its transaction index, so that the salvage knows the lost abort
+    // markers.
     for (const offset of names.flatMap((name) => offsetOfFileName(name, transactionIndexSuffix) ?? [])) {
       if (offset > (bases.at(-1) ?? Infinity) && this.#wasSynced(offset)) saveTransactionIndex(fs, directory, offset);
     }
@@ -446,7 +456,8 @@ class Loader {
       }
       this.#takeSnapshotAt(index);
       const end = await segment.whilePinned(() => this.#walk(segment, chain));
-      // A gap that no batch confirms must go first, because the salvage file is named after the offset at which the log ends.
+      // A batch after an unconfirmed offset gap must be dropped first, because the salvage file is named after the final log end
+      // offset.
       const suspect = chain.suspect ?? chain.gap;
       if (end < segment.sizeBytes && suspect !== null) return suspect;
       if (end === segment.sizeBytes && this.#emptied.includes(segment)) {
@@ -457,7 +468,8 @@ class Loader {
       // A following segment means that this one was complete, and probably synced.
       const isFollowed = index + 1 < this.#segments.count || (await hasValidBatchFrom(segment, end));
       const isCovered = this.#isCovered(segment.indexes.nextOffset);
-      // Corruption counts even in the last batch or if the journal has a copy, since later records may have been acknowledged.
+      // Report corruption even if it is in the last batch or the journal has a copy, because later records may have been
+      // acknowledged.
       const isTorn = await this.#isTornWrite(segment, end, isFollowed);
       this.#report.wasCutInTheMiddle = !isTorn || (!isCovered && isFollowed);
       if (this.#report.wasCutInTheMiddle) {
@@ -508,7 +520,8 @@ class Loader {
 
   get #syncedOffset(): Offset {
     const { recoveryPoint, journaled, highWatermark } = this.#options;
-    // A high watermark within the journal's range may cover records that never reached the segments.
+    // If the high watermark does not exceed the journal's range, its records may be only in the journal. Use the start of that
+    // range instead.
     const committed = journaled === undefined || highWatermark > journaled.to ? highWatermark : journaled.from;
     return Math.max(recoveryPoint, committed, this.#syncedSegmentsEnd, this.#closedEndOffset);
   }
@@ -595,7 +608,7 @@ class Loader {
     try {
       this.#producers.takeSnapshot();
     } catch (error) {
-      // Without the snapshot, retention will not make this segment the first one.
+      // A transient error is safe to ignore: retention does not delete the earlier segments while this snapshot is missing.
       if (!isTransientError(error)) throw error;
     }
   }
@@ -610,7 +623,7 @@ class Loader {
       if (segment === undefined || this.#producers.endOffset >= limit) break;
       this.#takeSnapshotAt(index);
       const isCollecting = this.#aborted.toRebuild.has(segment);
-      // An earlier replay may have collected them already.
+      // An earlier replay may have added this segment's aborted transactions already. Remove them to avoid duplicates.
       if (isCollecting) segment.aborted.truncateTo(this.#producers.endOffset);
       const isIntact = await segment.whilePinned(() => this.#replaySegment(segment, isCollecting ? segment : null));
       if (isCollecting) segment.hasUnsavedIndexes = true;
@@ -657,7 +670,7 @@ class Loader {
   /** Removes the segments from `index` onward, last first, so that a crash leaves a prefix of the log. */
   #dropFrom(index: number, isKept = false): void {
     const { fs, directory } = this.#options.context;
-    // Include the preceding segment, which is about to be truncated.
+    // Save the indexes for the salvage, including those of the preceding segment, which is about to be truncated.
     for (const { baseOffset } of isKept ? this.#segments.all.slice(Math.max(0, index - 1)) : []) {
       saveTransactionIndex(fs, directory.path, baseOffset);
       saveOffsetIndex(fs, directory.path, baseOffset);

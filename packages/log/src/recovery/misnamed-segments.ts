@@ -35,9 +35,12 @@ export interface NameEvidence {
 
 /** The offsets at which the other files say that a segment starts. */
 interface KnownOffsets {
-  /** From indexes, size files and the first segment's marker. */
+  /** Offsets that are certainly segment base offsets. They come from index files, size files and the first segment's marker. */
   readonly certain: ReadonlySet<Offset>;
-  /** From snapshots and the log start offset, which can also lie inside a segment. */
+  /**
+   * Offsets that are probably segment base offsets. They come from producer snapshots and the log start offset, which can also
+   * lie inside a segment.
+   */
   readonly likely: ReadonlySet<Offset>;
 }
 

@@ -68,7 +68,7 @@ export async function recreateMissingSegments(context: SegmentContext, logStartO
     if (known.has(base)) continue;
     const next = bases.find((other) => other > base);
     if (next === undefined || next <= logStartOffset || !hasIndexEntries(context, base)) continue;
-    // Compaction may have merged it into the previous segment.
+    // Skip the missing segment if the previous one covers its base offset, because compaction has merged the two.
     const previous = bases.findLast((other) => other < base);
     if (previous !== undefined && (await endOffsetOf(context, previous)) > base) continue;
     saveSyncedOffset(fs, directory.path, next);

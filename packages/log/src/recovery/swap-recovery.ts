@@ -42,7 +42,8 @@ async function endOffsetOf(fs: Fs, path: string, baseOffset: Offset): Promise<Of
   const file = fs.open(path, 'read');
   let endOffset = baseOffset;
   try {
-    // The result decides which segments are deleted, so a damaged header must not raise it.
+    // The end offset decides which segments the swap file replaces. Count only intact batches, so that a damaged header cannot
+    // raise it.
     for await (const { kind, bytes } of readIntactBatches({ fs, file, baseOffset, sizeBytes: fs.size(file) })) {
       if (kind === 'batch') endOffset = batchLastOffset(bytes, 0) + 1;
     }

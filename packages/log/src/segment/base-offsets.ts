@@ -20,11 +20,14 @@ interface Part {
 export interface Surroundings extends Pick<BatchFile, 'endOffset' | 'syncedOffset'> {
   /** The offset after the last accepted batch. */
   readonly minOffset: Offset;
-  /** Where the batch starts if there is no gap. After damaged bytes, there may be no such value, or several. */
+  /**
+   * The base offsets that the batch could have if no offset gap precedes it. Normally there is one. After damaged bytes there may
+   * be none, or several.
+   */
   readonly expected: readonly Offset[];
   /** The next few parts of the file. */
   readonly following: readonly Part[];
-  /** True if the file ends after them. */
+  /** True if the file ends after the parts in `following`. */
   readonly isAtEnd: boolean;
 }
 
@@ -34,7 +37,7 @@ export interface Placement {
   readonly isConfirmed: boolean;
 }
 
-/** A later position in the file, with the offset that is stored for it. */
+/** Evidence for a batch's base offset: a later position in the file, and the offset that is stored for that position. */
 interface Witness {
   /** The number of offsets from the start of the batch to that position. */
   readonly distance: number;
@@ -44,7 +47,10 @@ interface Witness {
 const headerBytes = 61;
 const lengthEnd = 12;
 
-/** Returns null if the batch does not belong here. */
+/**
+ * Determines the batch's true base offset from its neighbors. Returns null if the batch does not belong at this position in the
+ * file.
+ */
 export function placeBatch(batch: Uint8Array, around: Surroundings): Placement | null {
   const { minOffset, expected, following, isAtEnd, endOffset, syncedOffset } = around;
   const stored = batchBaseOffset(batch, 0);
@@ -69,10 +75,12 @@ export function placeBatch(batch: Uint8Array, around: Surroundings): Placement |
     const areAllNear = witnesses.every(({ offset, distance }) => differsInOneBit(offset, nearExpected + distance));
     if (isLast || (isActiveEnd && areAllNear)) return confirmed(nearExpected);
   }
-  // A lower offset could also be an old batch that the disk wrote to the wrong place.
+  // Correct only a stored offset that is too high. One that is too low could belong to an old batch that the disk wrote to the
+  // wrong place.
   if (isLast && expected.includes(minOffset)) return stored > minOffset ? confirmed(minOffset) : null;
 
-  // A synced offset is only a lower bound for the end of the log.
+  // Without `endOffset`, only later batches can show an overlap. `syncedOffset` cannot, because it is just a lower bound for the
+  // log end.
   const limits = endOffset === undefined ? byBatches : implied;
   const overlaps = limits.filter((offset) => offset < stored).length > limits.length / 2;
   const [first, second] = implied;
@@ -87,7 +95,7 @@ export function placeBatch(batch: Uint8Array, around: Surroundings): Placement |
 export function offsetCountsOf({ kind, bytes }: Part): number[] {
   if (kind === 'batch') return [batchLastOffsetDelta(bytes, 0) + 1];
   if (kind === 'torn' || bytes.length < headerBytes) return [];
-  // Unless the length fits, the bytes may be several batches.
+  // If the stored length does not match the damaged bytes, even allowing for one flipped bit, they may hold several batches.
   const [storedLength, length] = [batchSizeInBytes(bytes, 0) - lengthEnd, bytes.length - lengthEnd];
   if (storedLength !== length && !differsInOneBit(storedLength, length)) return [];
   const count = offsetCountOf(bytes);

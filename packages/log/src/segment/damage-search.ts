@@ -50,14 +50,16 @@ export async function examineDamage(source: BatchFile, position: BytePosition): 
   if (bytes.length < headerBytes) return { kind: 'torn', bytes, nextPosition: source.sizeBytes };
   const claimedBytes = batchSizeInBytes(bytes, 0);
   const variants = singleBitVariants(claimedBytes - lengthEnd, 32).map((length) => length + lengthEnd);
-  // The CRC decides first, because a wrong length can end at a later batch, or at a copy of one inside a record.
+  // Find the batch's end by its CRC before searching for the next batch. A corrupt length can happen to point at a later batch,
+  // or at a copy of a batch inside a record.
   const early = withValidCrc(bytes, [claimedBytes, ...variants]) ?? withValidCrc(bytes, searchSize(bytes));
   if (early !== null) return { kind: 'repaired', bytes: early, nextPosition: position + early.length };
   const { position: nextPosition, firstSkipped } = await findNextBatch(source, position, bytes);
   const unusable = bytes.slice(0, nextPosition - position);
   const repaired = withValidCrc(unusable, [nextPosition - position]) ?? correctedMarker(unusable) ?? rebuiltMarker(unusable);
   if (repaired !== null) return { kind: 'repaired', bytes: repaired, nextPosition };
-  // A torn write is recognized by the bytes up to the first valid batch, whether or not that batch is used.
+  // To detect a torn write, examine only the bytes before the first batch with a valid CRC, even if the search skipped that
+  // batch.
   const invalidEnd = firstSkipped ?? nextPosition;
   const isComplete = batchMagic(bytes, 0) === 2 && claimedBytes >= headerBytes && claimedBytes <= nextPosition - position;
   const batch = unusable.subarray(0, isComplete ? claimedBytes : invalidEnd - position);
@@ -133,7 +135,7 @@ function correctedMarker(bytes: Uint8Array): Uint8Array | null {
  */
 function rebuiltMarker(bytes: Uint8Array): Uint8Array | null {
   if (bytes.length !== markerBytes || batchSizeInBytes(bytes, 0) !== markerBytes || !isControlBatch(bytes, 0)) return null;
-  // The epoch is followed by the record's header count.
+  // The coordinator epoch (4 bytes) is followed only by the record's header count (1 byte).
   const epochPosition = markerBytes - 5;
   const storedEpoch = new DataView(bytes.buffer, bytes.byteOffset).getInt32(epochPosition);
   for (const isCommit of [false, true]) {

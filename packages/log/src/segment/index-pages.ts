@@ -41,7 +41,8 @@ export class IndexPages {
       try {
         return file.write(bytes);
       } catch (error) {
-        // A full or failed disk also stops appends, so keeping this page in memory does not lead to many more.
+        // If the write fails, keep the page in memory despite the limit. A full or failed disk also stops appends, so few more
+        // pages can follow.
         if (!(error instanceof StorageError)) throw error;
       }
     }
@@ -98,7 +99,7 @@ class PageFile {
       if (file !== null) this.#fs.close(file);
       this.#fs.unlink(this.#path);
     } catch (error) {
-      // The file is removed at the next startup.
+      // Ignore a failed deletion. The next startup removes the file.
       if (!(error instanceof StorageError)) throw error;
     }
   }

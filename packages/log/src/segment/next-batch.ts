@@ -33,7 +33,7 @@ export interface BatchFile {
 }
 
 export interface NextBatch {
-  /** The size of the file if no batch follows. */
+  /** The file position of the next batch, or the size of the file if no batch follows. */
   readonly position: BytePosition;
   /** The first valid batch before `position`, which was skipped because nothing shows that it belongs to the log. */
   readonly firstSkipped: BytePosition | null;
@@ -90,7 +90,8 @@ async function findConfirmedRun(source: BatchFile, from: BytePosition): Promise<
     if (run.isConfirmed) return (torn ?? run).start;
     if (torn === null && run.hasSyncedOffset && run.baseOffset > source.baseOffset && (await endsInTornWrite(source, run)))
       torn = run;
-    // Search the last batch too: if it is a truncated copy, its length covers batches of the log.
+    // Continue the search inside the run's last batch. If that is a truncated copy within a record, its length field extends over
+    // real batches of the log.
     searchFrom = run.last + 1;
   }
   return torn?.start ?? source.sizeBytes;

@@ -25,7 +25,10 @@ export interface OpenSegmentsLimits {
   maxOpenSegments: number;
   /** The limit on the open files of active segments. Default: none. */
   maxActiveFiles?: number;
-  /** The descriptors from `first` on are kept for syncs and checkpoints, so active segments may hold only a few of them. */
+  /**
+   * File descriptors numbered `first` or higher are reserved for syncs and checkpoints. Active segments may hold at most
+   * `maxActiveFiles` of them.
+   */
   reserve?: { readonly first: number; readonly maxActiveFiles: number };
   maxIndexBytes: number;
   /** The limit on the pages of transaction indexes in memory. */
@@ -74,7 +77,7 @@ export class OpenSegments {
   addActive(segment: Evictable, descriptor: number): void {
     this.forget(segment);
     const { maxActiveFiles = Number.POSITIVE_INFINITY, reserve } = this.#limits;
-    // The system hands out the lowest free descriptor, so a high one shows that connections and logs have taken the others.
+    // The OS assigns the lowest free file descriptor, so a high number means that the process is running out of descriptors.
     const isInReserve = reserve !== undefined && descriptor >= reserve.first;
     const [open, limit] = isInReserve ? [this.#activeInReserve, reserve.maxActiveFiles] : [this.#active, maxActiveFiles];
     open.add(segment);

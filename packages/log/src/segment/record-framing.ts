@@ -30,7 +30,7 @@ function followRecord(bytes: Uint8Array, start: number): Framing | null {
   const cursor = { bytes, position: start };
   const length = readVarint(cursor);
   const end = cursor.position + length;
-  // A record's attributes are unused.
+  // Kafka does not use a record's attributes byte, so it must be 0.
   if (!(length > 0) || bytes[cursor.position++] !== 0) return null;
   const [timestampDelta, offsetDelta] = [readVarint(cursor), readVarint(cursor)];
   if (Number.isNaN(timestampDelta) || !(offsetDelta >= 0)) return null;

@@ -11,7 +11,10 @@ import { OffsetIndex } from './offset-index.ts';
 
 const savedSuffix = offsetIndexSuffix + salvageSuffix;
 
-/** Keeps a copy that an earlier recovery saved, since the index has been truncated since. Throws StorageError. */
+/**
+ * Saves a copy of the segment's offset index for the salvage. An existing copy is kept, because it predates an earlier recovery's
+ * truncation and is more complete. Throws StorageError.
+ */
 export function saveOffsetIndex(fs: Fs, directory: string, baseOffset: Offset): void {
   const path = join(directory, segmentFileName(baseOffset, savedSuffix));
   const index = readSmallFile(fs, join(directory, segmentFileName(baseOffset, offsetIndexSuffix)));

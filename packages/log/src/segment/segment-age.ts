@@ -28,7 +28,8 @@ export async function confirmTimestamp(segment: Segment): Promise<void> {
       largest = Math.max(largest, batchMaxTimestamp(bytes, position));
       return true;
     });
-    // A damaged batch hides its timestamp and those after it.
+    // If the scan stopped at a damaged batch, the remaining timestamps are unknown. Assume that they are as late as the last
+    // append.
     segment.confirmTimestamp(end < range.end ? Math.max(largest, segment.lastAppendMs) : largest);
     if (end < range.end) await segment.locateDamage();
     if (largest <= indexed) return;

@@ -30,13 +30,19 @@ export class SegmentList {
   readonly firstMarker: FirstSegmentMarker;
   /** The log start offset. Records below it are hidden even if still on disk. Only a truncation can lower it (B14). */
   startOffset: Offset = 0;
-  /** True while only a checkpoint entry without a topic id supports `startOffset`, and no leader has confirmed it. */
+  /**
+   * True while `startOffset` may belong to an earlier topic with the same name: it comes from a checkpoint entry without a topic
+   * id, and no leader has confirmed it.
+   */
   hasUnconfirmedStart = false;
   /** Next offset to write. */
   endOffset: Offset = 0;
   /** The offset up to which the log has been compacted. */
   compactedOffset: Offset = 0;
-  /** True while `compactedOffset` rests on the checkpoint, which may describe records that have since been replaced. */
+  /**
+   * True while `compactedOffset` is known only from the checkpoint. The records below it may have been replaced by uncompacted
+   * ones since then.
+   */
   hasUnconfirmedCompaction = false;
   /** The base offset of the first corrupt batch that a read encountered, or null. */
   corruptOffset: Offset | null = null;

@@ -398,7 +398,8 @@ export class Segment {
         this.context.fs.unlink(this.path(transactionIndexSuffix));
       }
       if (indexes.isPartial) return;
-      // These come last: recovery takes a time index as proof that the transaction index was saved.
+      // Write the offset and time indexes last, because recovery takes a time index as proof that the transaction index was
+      // saved.
       await this.#saveFile(offsetIndexSuffix, [indexes.offsets.toBytes().slice()]);
       await this.#saveFile(timeIndexSuffix, [indexes.times.toBytes().slice()]);
       this.#hasUnsavedSize = isSealed && truncations === this.#truncations;
@@ -434,7 +435,8 @@ export class Segment {
   async #markAborts(): Promise<void> {
     const { fs, directory } = this.context;
     if (this.#isDeleted || fs.stat(this.path(hasAbortsSuffix)) !== null) return;
-    // A crash must not leave this file without the index.
+    // Make the transaction index's directory entry durable first. A marker without the index would be reported as a lost index
+    // after a crash.
     await fs.syncDirectory(directory.path);
     await this.#saveFile(hasAbortsSuffix, []);
   }

@@ -44,7 +44,7 @@ const levels: readonly Level[] = [
 export const maxQuotaClientIdLength = 256;
 
 export function quotaScope(user: string, clientId: string): string {
-  // Unlike concatenation, `join` copies, so that the result does not keep a long client id in memory.
+  // Use `join`, which copies the characters. A concatenated string would reference the whole client id and keep it in memory.
   return [user.length, user, clientId.slice(0, maxQuotaClientIdLength)].join(':');
 }
 

@@ -15,7 +15,7 @@ const levels = ['rack', 'machine'] as const;
 /** The most replicas that one rack or machine can hold while all partitions are spread evenly. */
 type Capacities = Record<(typeof levels)[number], number>;
 
-/** Returns the counts by broker index. */
+/** Returns each broker's target replica count, indexed like `layout.brokers`. */
 export function* attainableCounts(layout: WorkingLayout): Steps<Int32Array> {
   const capacities = yield* capacitiesOf(layout);
   const counts = new Map<WorkingBroker, number>();

@@ -11,7 +11,10 @@ import { takesReplicas, WorkingLayout, type WorkingBroker } from './working-layo
 const toleratedShare = 0.2;
 const toleratedBytes = 1024 ** 3;
 
-/** For replicas, leaders and bytes: if any broker is over 20% from its fair share, returns the brokers below their share. */
+/**
+ * Compares each broker's replica count, leader count and bytes with its fair share. For each measure in which some broker is over
+ * 20% off, returns the brokers that are below their share.
+ */
 export function* driftedBrokers(layout: Layout): Steps<NodeId[]> {
   const members = (yield* WorkingLayout.of(layout)).brokers.filter(takesReplicas);
   const below = new Set<NodeId>();

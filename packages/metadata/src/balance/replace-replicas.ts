@@ -53,7 +53,7 @@ export function* separateRacks(layout: WorkingLayout): Steps<boolean> {
       if (partition.origin.freedom !== 'free' || !layout.canSeparateRacks(partition)) continue;
       for (;;) {
         const crowded = partition.replicas.filter((one) => layout.neighbours('rack', partition, one, null) > 0);
-        // Move a replica that also shares its machine, if there is one, so that no second copy is needed.
+        // Prefer a replica that also shares its machine, so that one move fixes both the shared rack and the shared machine.
         const from = heaviest(
           layout,
           lowest(crowded, (one) => -layout.neighbours('machine', partition, one, null)),

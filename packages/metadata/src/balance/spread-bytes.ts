@@ -35,7 +35,9 @@ type Sorted = readonly WorkingPartition[][];
 interface Swap {
   readonly from: number;
   readonly to: number;
-  /** Moves from `from` to `to`, while `small` moves in the opposite direction. */
+  /**
+   * The partition whose replica moves from broker `from` to broker `to`. The replica of `small` moves in the opposite direction.
+   */
   readonly large: WorkingPartition;
   readonly small: WorkingPartition;
 }

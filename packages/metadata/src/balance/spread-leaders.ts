@@ -48,8 +48,9 @@ function mayPrefer(layout: WorkingLayout, { origin, isMoved }: WorkingPartition,
 }
 
 /**
- * `filling` brokers may gain leaders. With lanes, so may the others while some broker is filling: a new broker shares few
- * partitions with them, so it cannot even out their leaderships by taking some.
+ * Whether the plan may make the broker the preferred leader of more partitions. This is always true for `filling` brokers. If
+ * machines run several brokers, it is also true for `open` brokers while some broker is filling: lanes make a new broker share
+ * few partitions with them, so it cannot balance their leaderships by itself.
  */
 function mayGainLeaders(layout: WorkingLayout, number: number): boolean {
   const { part } = layout.broker(number);

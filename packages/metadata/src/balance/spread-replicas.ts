@@ -21,7 +21,10 @@ const comparedTargets = 8;
 
 /** What a move must achieve to be made in one pass over the replicas. */
 interface Pass {
-  /** The least decrease in the replica's lane mismatch. */
+  /**
+   * The minimum decrease in the replica's `laneMismatch`, which measures how badly its broker fits the lanes of the partition's
+   * other replicas.
+   */
   readonly leastLaneGain: number;
   /** The least improvement in the balance of the replica's topic. */
   readonly leastTopicGain: number;
@@ -101,7 +104,8 @@ function* sweep(layout: WorkingLayout, filter: MoveFilter, pass: Pass): Steps<bo
   let isChanged = false;
   for (const { partitions } of layout.topics) {
     if (search.takers.length === 0) break;
-    // A search for the partition's lane may check all takers instead of the first few.
+    // Count more work per partition if machines are shared, because the search for a broker in the right lane may check every
+    // target broker.
     const effort = layout.hasSharedMachines ? Math.ceil(search.takers.length / comparedTargets) : 1;
     if (layout.meter.isDone(partitions.length * effort)) yield;
     inTopic.fill(0);

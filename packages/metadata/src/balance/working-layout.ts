@@ -115,7 +115,8 @@ export class WorkingLayout {
     if (known !== undefined) return known;
     const number = this.brokers.length;
     this.#numbers.set(id, number);
-    // No other broker has this rack or machine number, because there are at most as many of those as brokers.
+    // Give the broker a rack and a machine of its own. Its index is unused as a rack or machine number, because there are never
+    // more racks or machines than brokers.
     const site = { rack: number, machine: number, lane: 0, laneCount: 1 };
     this.brokers.push({ ...emptyBroker, ...site, id, part: 'leaving', weight: 1 });
     return number;
@@ -239,8 +240,9 @@ export class WorkingLayout {
 }
 
 /**
- * The balance gain from moving one unit from a broker that has `givers` to one that has `takers`, measured as the decrease in
- * the sum of count² / weight. If it is positive, the reverse move is not, so the planner terminates.
+ * The balance gain from moving one replica or leadership from a broker that has `givers` of them to a broker that has `takers`,
+ * measured as the decrease in the sum of count² / weight. If a move has a positive gain, the reverse move does not, so the
+ * planner terminates.
  */
 export function gainOf(givers: number, takers: number, { from, to }: { from: WorkingBroker; to: WorkingBroker }): number {
   return (2 * givers - 1) / from.weight - (2 * takers + 1) / to.weight;

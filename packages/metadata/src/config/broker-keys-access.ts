@@ -21,7 +21,10 @@ delegation.token.secret.key password null - ro medium
   disabled.
 `;
 
-/** In Kafka these belong to the authorizer, so DescribeConfigs lists them only if they are set. */
+/**
+ * In Kafka these are configs of the authorizer plug-in rather than of the broker, so DescribeConfigs lists them only if they are
+ * set.
+ */
 const authorizer = `
 allow.everyone.if.no.acl.found boolean false - ro low
   Whether every principal may access a resource that has no ACLs.
@@ -35,7 +38,7 @@ jackdaw.ignored.guards list '' [${[...guardKeys.keys()].join(',')}] ro medium
   listed here. The policy is then not enforced, and the broker logs a warning every day.
 `;
 
-/** DescribeConfigs lists these only if they are set. */
+/** Broker configs for mirrors and the schema registry. DescribeConfigs lists them only if they are set. */
 const featureKeys = `
 jackdaw.mirror.allowed.urls list '' - ro medium
   Allowed values for a mirror's sasl.oauthbearer.token.endpoint.url. The broker opens no other URL or file for a mirror. Can also

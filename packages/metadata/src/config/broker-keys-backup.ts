@@ -17,5 +17,5 @@ jackdaw.backup.max.bytes.per.second long 9223372036854775807 >=1024 cluster low
   Maximum average rate at which each broker uploads records to the backup.
 `;
 
-/** Kafka does not have these, so DescribeConfigs lists them only if they are set. */
+/** The backup configs. Kafka does not have them, so DescribeConfigs lists them only if they are set. */
 export const backupBrokerKeys: readonly ConfigKey[] = readKeyTable(table, { status: 'honoured', isDynamicOnly: true });

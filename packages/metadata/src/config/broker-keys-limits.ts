@@ -1,9 +1,15 @@
-/** The broker configs of the pools and ceilings. Those that no other table declares are derived from the table of limits. */
+/**
+ * The broker configs for Jackdaw's adjustable limits: pools (totals that users share) and ceilings (the size of one request or
+ * object). A config that no other key table declares is generated from `limitTable`.
+ */
 import { adjustableNames, limitTable } from '@jackdaw/base';
 import type { ConfigKey } from './config-key.ts';
 import { readKeyTable } from './key-table.ts';
 
-/** Adds the missing keys, and has DescribeConfigs list every limit even if it is unset. */
+/**
+ * Adds a config key for each adjustable limit that `declared` lacks, and makes DescribeConfigs list every limit even if it is
+ * unset.
+ */
 export function withLimitKeys(declared: readonly ConfigKey[]): ConfigKey[] {
   const limits = adjustableNames.map((name) => limitTable[name]);
   const limitKeys = new Set(limits.map(({ key }) => key));

@@ -288,7 +288,7 @@ const url: CustomRule = {
       ? null
       : 'must be a URL such as https://ops.example.com/jackdaw/',
 };
-/** The limit fits any DNS name, and so any host or Kubernetes node. */
+/** Validates a machine name. 253 characters fit any DNS name, and therefore the name of any host or Kubernetes node. */
 const machine: CustomRule = {
   text: '1 to 253 printable ASCII characters without spaces',
   check: (value) =>

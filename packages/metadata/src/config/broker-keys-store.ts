@@ -45,5 +45,5 @@ rsm.config.upload.rate.limit.bytes.per.second long null >=1 ro low
   Alias of remote.log.manager.copy.max.bytes.per.second.
 `;
 
-/** Kafka does not have these, so DescribeConfigs lists them only if they are set. */
+/** The object store configs. Kafka does not have them, so DescribeConfigs lists them only if they are set. */
 export const storeBrokerKeys: readonly ConfigKey[] = readKeyTable(store + aliases, { status: 'honoured', isDynamicOnly: true });

@@ -110,7 +110,10 @@ export class ConfigView {
     return dynamicBroker.has(name) || dynamicDefault.has(name) || staticBroker.has(name);
   }
 
-  /** Returns the value to which a limit's config is set, or null if it is unset or negative, and so has its automatic value. */
+  /**
+   * Returns the configured value of a limit. Returns null if the config is unset or negative, in which case the limit's automatic
+   * value applies.
+   */
   readonly limitSetting = (name: string): number | null => {
     if (!this.isSetByName(name)) return null;
     const value = this.number(name as NumberKey);

@@ -10,7 +10,7 @@ jackdaw.delivery.delay.ms long 0 0..31536000000 cluster medium
   than the delay.
 `;
 
-/** DescribeConfigs lists these only if they are set. */
+/** The delayed delivery configs. DescribeConfigs lists them only if they are set. */
 export const deliveryKeys = readKeyTable(topicKeys, {
   status: 'honoured',
   synonyms: new Map([['jackdaw.delivery.delay.ms', []]]),

@@ -95,7 +95,10 @@ interface CanonicalText {
 }
 
 const maxUncachedLength = 256;
-/** The canonical form of each long override, with the text that it was made from. A group's overrides are changed in place. */
+/**
+ * Caches the canonical form of each long group override. An entry also keeps the original text to detect a change, because a
+ * group's overrides map is modified in place.
+ */
 const canonicalTexts = new WeakMap<ConfigMap, Map<string, CanonicalText>>();
 
 /** Returns a group's override without padding. It is cached, because a value may be 32 KB long and is read for each partition. */

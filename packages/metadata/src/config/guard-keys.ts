@@ -109,7 +109,9 @@ const rows: readonly (readonly [name: string, harmless: RegExp, lost: string, in
   ],
 ];
 
-/** Kafka 4.4 ignores these keys too, and none of them protects access. */
+/**
+ * Configs that cause only a warning instead of preventing startup. Kafka 4.4 ignores them too, and none of them protects access.
+ */
 const warningOnly: ReadonlySet<string> = new Set([
   'quota.producer.default',
   'quota.consumer.default',

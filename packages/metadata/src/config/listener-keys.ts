@@ -21,7 +21,10 @@ export const saslMechanismNames: ReadonlySet<string> = new Set([
 /** Matches the configs that can be set per listener. */
 const perListenerKeyPattern = /^(ssl\.|sasl\.|principal\.builder\.class$|connections\.max\.reauth\.ms$|max\.connection)/;
 
-/** Longer than any mechanism and config name together. Trying every dot of a long name would take quadratic time. */
+/**
+ * Only this many trailing characters of a name are searched for the mechanism and config name, which are always shorter. Trying
+ * every dot of a long name would take quadratic time.
+ */
 const maxSuffixLength = 200;
 
 export interface ListenerKey {

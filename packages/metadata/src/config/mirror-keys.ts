@@ -117,7 +117,7 @@ mirror.topic.state string mirroring {finishing,mirroring,promoting} cluster medi
   becomes writable.
 `;
 
-/** DescribeConfigs lists these only if they are set. */
+/** The topic configs of a mirrored topic. DescribeConfigs lists them only if they are set. */
 export const mirroredTopicKeys = readKeyTable(topicKeys, {
   status: 'honoured',
   synonyms: noSynonyms(topicKeys),

@@ -36,7 +36,7 @@ jackdaw.schedule.enable boolean false - cluster medium
 
 const names = Array.from(topicKeys.matchAll(/^(\S+) /gm), (row) => row[1] ?? '');
 
-/** DescribeConfigs lists these only if they are set. */
+/** The configs of schedule and retry topics. DescribeConfigs lists them only if they are set. */
 export const scheduleTopicKeys = readKeyTable(topicKeys, {
   status: 'honoured',
   synonyms: new Map(names.map((name) => [name, []])),
@@ -146,7 +146,8 @@ function delaysProblem(value: ConfigValue): ValidationError | null {
     const delayMs = text === '' ? 0 : parseDuration(text);
     if (typeof delayMs === 'string') return delayMs;
     if (delayMs > maxDelayMs) return `'${text}' is too long; the limit is 366d`;
-    // Python prints a comma after the days, which also separates the delays.
+    // Python formats a timedelta as "1 day, 2:00:00". Commas also separate the delays in this list, so reject that form as
+    // ambiguous.
     const next = texts[index + 1] ?? '';
     if (/ days?$/.test(text) && next.includes(':')) {
       return `'${text}, ${next.slice(0, 50)}' is ambiguous: it can be one delay or two; write the days as in 1d2h`;

@@ -1,7 +1,10 @@
 /** Resolves the effective configs of a tiered topic. */
 import type { ConfigValue } from './config-key.ts';
 
-/** The configs of a tiered topic, with the values that stand for another config resolved. −1 disables a limit. */
+/**
+ * The effective configs of a tiered topic. Special values that mean "same as another config" have been replaced by that config's
+ * value. −1 disables a limit.
+ */
 export interface TierConfig {
   readonly localRetentionMs: number;
   readonly localRetentionBytes: number;

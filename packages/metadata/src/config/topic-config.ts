@@ -34,7 +34,10 @@ export interface TopicConfig {
   readonly fileDeleteDelayMs: number;
   readonly flushMessages: number;
   readonly flushMs: number;
-  /** Comma-separated `partition:broker` pairs, or `*` for all. As a list, they would take several times the memory. */
+  /**
+   * Comma-separated `partition:broker` pairs, or `*` for all. Kept as a string, because a parsed list would take several times
+   * the memory.
+   */
   readonly followerThrottledReplicas: string;
   /** Whether record keys must reference a schema that is registered for the topic. */
   readonly areKeySchemasChecked: boolean;

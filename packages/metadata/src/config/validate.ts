@@ -37,7 +37,10 @@ export function validateTopicConfigs(overrides: ReadonlyMap<string, string | nul
   return scheduleProblem(overrides);
 }
 
-/** A delivery delay is measured from the append time, and retention must not delete records before they become readable. */
+/**
+ * Validates a topic's delivery delay. The delay is measured from the append time, so it needs LogAppendTime. Retention must be
+ * longer than the delay, or records would be deleted before they become readable.
+ */
 function delayProblem(overrides: ReadonlyMap<string, string | null>): ValidationError | null {
   const delayMs = numberOf(overrides, 'jackdaw.delivery.delay.ms');
   if (delayMs === 0) return null;

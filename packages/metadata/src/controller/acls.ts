@@ -28,7 +28,10 @@ import type { ControllerContext, OperationResult } from './operation.ts';
 
 /** A DeleteAcls request applies no further filters after this many comparisons of a filter with an ACL. */
 const maxAclComparisons = limitTable.aclComparisons.value;
-/** The extra cost of an ACL that an earlier filter has matched too, because the response lists it again. */
+/**
+ * The extra comparisons charged against `maxAclComparisons` when a filter matches an ACL that an earlier filter also matched,
+ * because the response lists that ACL again.
+ */
 const comparisonsPerRepeatedMatch = 40;
 
 const tooManyComparisons = apiError(
@@ -87,7 +90,7 @@ function aclIndex(all: readonly AclEntry[]): (filter: AclFilter) => readonly Acl
   const byName = grouped(all, ({ resourceName }) => resourceName);
   return ({ principalFilter, resourceNameFilter, patternTypeFilter }) => {
     const ofPrincipal = principalFilter === null ? all : (byPrincipal.get(principalFilter) ?? []);
-    // MATCH also selects prefixes and the wildcard, which have other names.
+    // A MATCH filter cannot use the name index, because it also selects prefixed and wildcard ACLs, whose resource names differ.
     if (resourceNameFilter === null || patternTypeFilter === AclPattern.MATCH) return ofPrincipal;
     const ofName = byName.get(resourceNameFilter) ?? [];
     return ofName.length < ofPrincipal.length ? ofName : ofPrincipal;

@@ -271,7 +271,7 @@ export class ActiveController {
     return controllerConfigView(this.#image, this.#options).number('delegation.token.expiry.check.interval.ms');
   }
 
-  /** Infinite while `auto.leader.rebalance.enable` is off. */
+  /** The interval between preferred leader elections. Infinite while `auto.leader.rebalance.enable` is off. */
   #balanceIntervalMs(): number {
     const view = controllerConfigView(this.#image, this.#options);
     if (!view.boolean('auto.leader.rebalance.enable')) return Number.POSITIVE_INFINITY;

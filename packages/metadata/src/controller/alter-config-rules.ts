@@ -76,7 +76,10 @@ export function checkTopicConfigs(image: MetadataImage, overrides: ReadonlyMap<s
   return message === null ? checkMirrorExists(image, overrides) : apiError('INVALID_CONFIG', message);
 }
 
-/** Validates a topic's schedule and retry settings against its name. A mirrored topic keeps whatever its source has. */
+/**
+ * Checks that a topic's schedule and retry settings can deliver records. A mirrored topic is exempt, because its settings are
+ * copied from the source.
+ */
 export function checkScheduleSettings(
   topicName: string,
   overrides: ReadonlyMap<string, string>,
@@ -86,7 +89,10 @@ export function checkScheduleSettings(
   return message === null ? null : apiError('INVALID_CONFIG', message);
 }
 
-/** Settings that an older release accepted do not block changes to the topic's other configs. */
+/**
+ * Validates a topic's schedule and retry settings only if the request changes them. Invalid settings that an older release
+ * accepted then do not block changes to the topic's other configs.
+ */
 function checkChangedSchedule(image: MetadataImage, change: ConfigChangeSet, context: ControllerContext): ApiError | null {
   const { resourceName, overrides, changes } = change;
   const before = image.overridesOf(configResourceTypes.topic, resourceName);

@@ -96,7 +96,8 @@ function assignOne({ image, decision, topic, partitionIndex }: AssignmentTarget,
 /** Whether this replica is the only one that could lead without losing committed records. */
 function isOnlyCandidate(image: MetadataImage, before: PartitionRegistration, brokerId: number): boolean {
   const { isr, elr, lastKnownElr } = before;
-  // Only a last known leader can be elected now. Marking it lost would block that forever, with no replica to repair it from.
+  // With an empty ISR and ELR, only a replica in the last known ELR can be elected. Marking that replica's log as lost would
+  // block the election forever, because there is no leader to refetch from.
   if (isr.length === 0 && elr.length === 0) return lastKnownElr.includes(brokerId);
   if (!isr.includes(brokerId) && !elr.includes(brokerId)) return false;
   const inSync = isr.filter((id) => id !== brokerId);

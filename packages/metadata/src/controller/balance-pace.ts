@@ -16,7 +16,10 @@ const firstPace = 1 / 8;
 const slowestPace = 1 / 64;
 /** The weight of a new sample in the baseline's moving average. */
 const learningShare = 0.2;
-/** The weight of a slower sample while copying. The baseline still adapts slowly, because load may grow for other reasons. */
+/**
+ * The moving-average weight of a latency sample that is above the baseline while replicas are being copied. It is small but not
+ * zero, because latency may also grow for reasons other than the copying.
+ */
 const driftShare = 0.01;
 
 export class BalancePace {

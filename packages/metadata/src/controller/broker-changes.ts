@@ -132,7 +132,8 @@ export function leavingIsrs(image: MetadataImage, brokerId: NodeId): ManyChanges
   const isAlive = (id: NodeId): boolean => id !== brokerId && image.isActiveBroker(id);
   // Without ELR, the last ISR member stays in the ISR so that it can lead again. Such a partition needs no further change.
   const isLastKept = !image.isElrEnabled();
-  // The other brokers of the machine are likely to stop or fail next, and the leadership would have to move again.
+  // Prefer a new leader on another machine. The other brokers on this machine are likely to stop or fail next, and the leadership
+  // would have to move again.
   const machine = image.brokers.get(brokerId)?.machine ?? null;
   const isGoodSuccessor = (id: NodeId): boolean => machine === null || image.brokers.get(id)?.machine !== machine;
   return {

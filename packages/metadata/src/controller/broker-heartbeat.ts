@@ -158,7 +158,10 @@ function lowestActiveIndex(image: MetadataImage, context: ControllerContext): nu
   return lowest;
 }
 
-/** Completes a registration from before `jackdaw.version` 3, so that raising the level needs no restart. */
+/**
+ * Adds the machine and instance number from a heartbeat to a registration that lacks them because it predates `jackdaw.version`
+ * 3. Raising the feature level then needs no broker restart.
+ */
 function recordMissingMachine(
   decision: Decision,
   broker: BrokerRegistration,

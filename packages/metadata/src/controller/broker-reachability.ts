@@ -8,7 +8,7 @@ import type { MetadataImage } from '../image.ts';
 import type { BrokerHeartbeats } from './broker-heartbeats.ts';
 
 export class BrokerReachability {
-  /** The brokers that each broker has not reached. Empty reports are not stored. */
+  /** For each broker, the brokers that it has not been able to connect to. Empty reports are not stored. */
   readonly #unreached = new Map<NodeId, readonly NodeId[]>();
 
   record(reporterId: NodeId, unreached: readonly NodeId[]): void {
@@ -24,7 +24,10 @@ export class BrokerReachability {
     return true;
   }
 
-  /** The active brokers that have not reached `brokerId`, including those that have not reported since it registered. */
+  /**
+   * Returns the active brokers that have not connected to `brokerId` yet, including those that have not reported since it
+   * registered.
+   */
   awaitedBy(image: MetadataImage, brokerId: NodeId, heartbeats: BrokerHeartbeats): NodeId[] {
     const brokerEpoch = image.brokers.get(brokerId)?.brokerEpoch ?? -1;
     const hasReached = (id: NodeId): boolean =>

@@ -19,7 +19,8 @@ export function confirmBackup(
     const message = `Backup requires feature level ${jackdawVersionFeature} ${jackdawLevels.since040}.`;
     return { records: [], response: failedConfirmBackup(apiError('UNSUPPORTED_VERSION', message)), events: [] };
   }
-  // A former backup leader may be behind. The numbers only go back when the backup starts over in an empty store.
+  // Never lower the restore point sequence number, because the request may come from a former backup leader that is behind. The
+  // exception is 1, which means that the backup starts over in an empty store.
   const latest = pointSequence === 1 ? 1 : Math.max(pointSequence, image.backupSequence);
   // The record is written even if it changes nothing. Only a commit shows that this controller has not been replaced.
   return {

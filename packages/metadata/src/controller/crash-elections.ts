@@ -29,7 +29,10 @@ export interface CrashElection extends LeaderlessPartition {
   readonly candidate: NodeId;
   /** Whether the metadata says that the candidate has every committed record. */
   readonly isEligible: boolean;
-  /** `never`: an operator forces the election. `limited`: unclean elections are enabled. */
+  /**
+   * How long the election waits for the replicas' log positions. `never` if an operator forces the election, and `limited` (one
+   * session timeout) if unclean elections are enabled.
+   */
   readonly wait: 'never' | 'limited' | 'unlimited';
   readonly nowMs: number;
 }
@@ -42,13 +45,16 @@ interface PartitionId {
 interface PendingElection extends PartitionId {
   /** The epoch in which the partition has no leader. */
   readonly leaderEpoch: number;
-  /** The broker epoch of the candidate that the deadline belongs to. */
+  /** The candidate's broker epoch when `deadlineMs` was set. If the candidate's epoch changes, the deadline is reset. */
   candidateEpoch: number;
   deadlineMs: number;
   readonly positions: Map<NodeId, { readonly brokerEpoch: number; readonly position: LogPosition }>;
 }
 
-/** Keeps a heartbeat small when thousands of partitions wait. */
+/**
+ * Limits the log positions that are requested per heartbeat, to keep heartbeats small when thousands of partitions await an
+ * election.
+ */
 const maxPositionsPerHeartbeat = 1_000;
 /** How often pending elections are retried when no report has arrived. */
 const retryIntervalMs = 500;
@@ -57,9 +63,9 @@ export class CrashElections {
   readonly #image: MetadataImage;
   readonly #heartbeats: BrokerHeartbeats;
   readonly #timeoutMs: number;
-  /** From each broker's latest heartbeat. */
+  /** Each broker's epoch and recovery flags, from its latest heartbeat. */
   readonly #brokers = new Map<NodeId, { readonly brokerEpoch: number; readonly recoveryFlags: number }>();
-  /** At most one for each partition without a leader. */
+  /** The elections that are waiting for log positions. There is at most one for each partition without a leader. */
   readonly #pending = new Map<string, PendingElection>();
   /** One event for each set of brokers that elections are waiting for. */
   readonly #events = new Map<string, ControllerEvent>();
@@ -104,7 +110,10 @@ export class CrashElections {
     return true;
   }
 
-  /** Called for a partition that still has no leader. Reports it if a replica is running, but the candidates are down. */
+  /**
+   * Called for a partition that still has no leader. Queues an `election-blocked` event if some replica is running, but all
+   * replicas that could be elected are down.
+   */
   onLeaderless(partition: LeaderlessPartition): void {
     const { replicas, elr, lastKnownElr } = partition.registration;
     const candidates = elr.length > 0 ? elr : lastKnownElr.slice(0, 1);
@@ -175,7 +184,10 @@ export class CrashElections {
     return slow.length > 0;
   }
 
-  /** A comparison that has begun must finish, even if it takes so long that the candidate no longer counts as just restarted. */
+  /**
+   * Whether a log comparison has already begun for this partition and candidate. It must finish, even if it takes so long that
+   * the candidate no longer counts as just restarted.
+   */
   #isComparing({ topicId, partitionId: partition, registration, candidate }: CrashElection): boolean {
     const pending = this.#pending.get(keyOf({ topicId, partition }));
     return pending?.leaderEpoch === registration.leaderEpoch && pending.candidateEpoch === this.#epochOf(candidate);
@@ -198,7 +210,7 @@ export class CrashElections {
 
   #pendingFor({ topicId, partitionId: partition, registration, candidate, nowMs }: CrashElection): PendingElection {
     const key = keyOf({ topicId, partition });
-    // If the partition still has a leader, the change that is being decided removes it.
+    // If the partition still has a leader, the change being decided removes that leader and so bumps the leader epoch.
     const leaderEpoch = registration.leaderEpoch + (registration.leader === noLeader ? 0 : 1);
     let pending = this.#pending.get(key);
     if (pending?.leaderEpoch !== leaderEpoch) {
@@ -212,7 +224,10 @@ export class CrashElections {
     return pending;
   }
 
-  /** False for a broker that has been unregistered, runs an older release, or is up without the replica's directory. */
+  /**
+   * Whether the broker can be expected to report its log position. False if it has been unregistered, runs an older release, or
+   * is up without the replica's directory.
+   */
   #canReport(brokerId: NodeId, mayLead: CrashElection['mayLead']): boolean {
     if (!this.#image.brokers.has(brokerId) || this.#has(brokerId, 'reportsLogs') === false) return false;
     return mayLead(brokerId) || !this.#image.isActiveBroker(brokerId);

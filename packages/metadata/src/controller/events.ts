@@ -42,7 +42,10 @@ export type ControllerEvent =
       readonly leaderEpoch: number;
       /** Whether committed records may have been lost. Unclean elections are logged and counted separately (A23). */
       readonly unclean: boolean;
-      /** Set for an unclean election of a partition's only replica, unless it gets a new directory. It discards nothing. */
+      /**
+       * Set if an unclean election chose the partition's only replica, and that replica kept its directory. Such an election
+       * discards no records.
+       */
       readonly onlyReplica?: true;
       /** The candidate that was passed over, because its log is shorter than the new leader's (A30). */
       readonly shorterReplica?: NodeId;

@@ -41,7 +41,10 @@ const maxTopicsAtOnce = 50;
 const maxExtensionsAtOnce = 10_000;
 /** The maximum number of resources with short configs that are altered in one step. */
 const maxResourcesAtOnce = 200;
-/** Configs of this length weigh as much as one more topic or resource, because a step must validate them. */
+/**
+ * When a request is split, each this many characters of configs count as one more topic or resource, because validating them
+ * takes time.
+ */
 const configCharactersPerWeight = 1_024;
 
 type Configs = AlterConfigsRequest['resources'][number]['configs'];
@@ -58,7 +61,8 @@ export const creationInParts: RequestSplitter<CreateTopicsRequest, CreateTopicsR
     const total = request.topics.reduce((sum, topic) => sum + countOf(topic), 0);
     // Do not split a request that exceeds the partition limit, so that it is rejected as a whole.
     if (total > maxPartitionsPerRequest) return [request];
-    // Keep duplicate and colliding names in the same part, so that validation detects the conflict, unless they overfill it.
+    // Keep duplicate and colliding topic names in the same sub-request, so that validation detects the conflict. If more names
+    // collide than fit in one sub-request, keep only exact duplicates together.
     const unified = ({ name }: { name: string }): string => unifyCollisionChars(name).toLowerCase();
     const namesakes = groupBy(request.topics, unified);
     const keyOf = (topic: { name: string }): string =>
@@ -87,14 +91,14 @@ const resourceKeyOf = ({ resourceType, resourceName }: ConfigResource): string =
 export const alterationInParts: RequestSplitter<AlterConfigsRequest, AlterConfigsResponseDraft> = {
   divide: (image, request) => {
     const weightOf = ({ resourceType, resourceName, configs }: AlterConfigsRequest['resources'][number]): number => {
-      // The resource's other overrides are validated again.
+      // Count the resource's stored overrides too, because a change validates them again.
       const stored = Array.from(image.overridesOf(resourceType, resourceName), ([name, value]) => ({ name, value }));
       return 1 + weightOfConfigs(configs) + weightOfConfigs(stored);
     };
     const parts = inParts(request.resources, { keyOf: resourceKeyOf, weightOf, maxWeight: maxResourcesAtOnce });
     return parts.map((resources) => ({ ...request, resources }));
   },
-  // The broker matches results to resources by position.
+  // Restore the order of the original request, because the broker matches results to resources by position.
   join: (parts, { resources }) => {
     const results = new Map(parts.flatMap(({ responses }) => responses).map((result) => [resourceKeyOf(result), result]));
     const responses = resources.map((one) => expectDefined(results.get(resourceKeyOf(one)), 'every resource has a result'));

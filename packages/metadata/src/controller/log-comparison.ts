@@ -27,7 +27,10 @@ export function mostCompleteLog(candidate: ReplicaLog, others: readonly ReplicaL
   return best;
 }
 
-/** Two logs can both contain the candidate's and then diverge. An eligible one has the committed branch. */
+/**
+ * Orders replica logs, best first. Two logs can both contain the candidate's log and diverge after it. An ELR member has the
+ * committed branch, so it comes first, followed by the later epoch and the longer log.
+ */
 function byPreference(a: ReplicaLog, b: ReplicaLog): number {
   return (
     Number(b.isEligible) - Number(a.isEligible) ||
@@ -39,7 +42,8 @@ function byPreference(a: ReplicaLog, b: ReplicaLog): number {
 function canReplace(other: ReplicaLog, { position: current, isEligible }: ReplicaLog): boolean {
   const { position } = other;
   if (!isProperPrefix(current, position)) return false;
-  // A corrupt log ends at the damage, but its broker can salvage what follows, which the other replica may not have.
+  // The candidate's log may have been truncated at corruption, with later records that its broker can salvage. Keep the candidate
+  // if the other replica's log ends before those records do.
   if (position.endOffset < current.salvageEndOffset) return false;
   if (other.isEligible) return true;
   // A replica that was out of sync may have missed a DeleteRecords request (B14), or the release of delayed records (A28).

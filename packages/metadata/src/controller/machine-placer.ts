@@ -89,7 +89,8 @@ export class MachinePlacer {
         laneDistance(leader, a) - laneDistance(leader, b) ||
         a.replicaCount - b.replicaCount,
     );
-    // A larger machine is drawn more often, and each of its brokers according to its part of the leader's lane.
+    // Break the tie at random. A machine with more brokers is more likely, and each of its brokers is weighted by how much of the
+    // leader's lane it covers.
     return this.#draw(best, (broker) => broker.laneCount * (laneOverlap(leader, broker) || 1));
   }
 
@@ -103,7 +104,10 @@ export class MachinePlacer {
   }
 }
 
-/** Spaces each machine's turns evenly over the cycle, and alternates between racks, so that a small topic is spread too. */
+/**
+ * Returns the order in which machines provide partition leaders. Each machine appears once per unfenced broker, evenly spaced,
+ * and racks alternate, so that even a topic with few partitions is spread out.
+ */
 function leaderCycleOf(candidates: readonly Candidate[], prng: Prng): Machine[] {
   const unfenced = candidates.filter(({ fenced }) => !fenced);
   const racks = groupBy(prng.shuffled(groupBy(unfenced, ({ machine }) => machine)), (machine) => machine[0]?.rack ?? 0);
@@ -120,7 +124,8 @@ function interleave<Item>(lists: readonly (readonly Item[])[]): Item[] {
 
 /**
  * Returns 0 if the follower's lane overlaps the leader's, and otherwise how many lanes later it comes, wrapping around. A second
- * replica on a machine thus takes the next lane, which adds one stream instead of one to each broker.
+ * replica on a machine therefore goes to the next lane, so that a leader needs one more replication stream instead of one to each
+ * of that machine's brokers.
  */
 function laneDistance(leader: Site, follower: Site): number {
   if (laneOverlap(leader, follower) > 0) return 0;

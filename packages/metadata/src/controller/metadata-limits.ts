@@ -13,7 +13,10 @@ import { configResourceTypes, type ConfigRecord } from '../records.ts';
 import { apiError, type ApiError } from './api-error.ts';
 import type { ControllerSettings } from './operation.ts';
 
-/** A node without the broker role stores only metadata, so its memory says little about what the brokers can host. */
+/**
+ * Scales up the memory-based default limit on replicas for a dedicated controller. It stores only metadata, so it usually has far
+ * less memory than the brokers that host the replicas.
+ */
 const dedicatedControllerFactor = 16;
 /** The approximate overhead of one stored config or token, beyond its strings. */
 const entryOverheadBytes = 150;
@@ -26,7 +29,10 @@ export class MetadataLimits {
   readonly #memoryBytes: number;
   /** Counted on first use. */
   #replicas: number | null = null;
-  /** By resource type. Each type has its own total, so that group configs cannot block changes to topics. */
+  /**
+   * The size of the stored configs, by resource type. Each type has its own total, so that group configs cannot block changes to
+   * topics.
+   */
   readonly #configBytes = new Map<number, number>();
 
   constructor(image: MetadataImage, view: ConfigView, { memoryLimitBytes }: ControllerSettings) {

@@ -26,7 +26,7 @@ export function recordsOfConfigChange(
   }
   if (resourceType !== configResourceTypes.topic) return records;
   const topic = image.mirrors.topics.get(resourceName);
-  // Below level 3, a broker completes a promotion by deleting the configs.
+  // Below `jackdaw.version` 3, a broker completes a mirrored topic's promotion by deleting its `mirror.*` configs.
   const isCompletion = topic?.state !== 'mirroring' && mirrorTopicKeys.every((key) => changes.get(key) === null);
   if (isCompletion && !hasMirrorRecords(image)) return records;
   const error = checkMirrorTopicConfigs(resourceName, topic, changes);

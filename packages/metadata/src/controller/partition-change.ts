@@ -172,11 +172,15 @@ interface Election {
   readonly unclean: boolean;
 }
 
-/** An ISR member has been running since it last caught up. Any other candidate may have restarted with a damaged log. */
+/**
+ * Has the replicas' logs compared before a candidate from outside the ISR is elected, because it may have restarted with a
+ * damaged log. An ISR member needs no check, since it has been running since it last caught up.
+ */
 function confirmByLogs(elected: Election, target: Target, input: PartitionChangeInput): Election {
   const { registration: before, compareLogs } = input;
   const { leader: candidate, unclean } = elected;
-  // Without ELR, the last member stays in the ISR while it is down.
+  // Without ELR, the last ISR member stays in the ISR while it is down, so in a leaderless partition membership does not prove
+  // that it is in sync.
   const isInSync = target.isr.includes(candidate) && (input.elrEnabled || before.leader !== noLeader);
   if (candidate === noLeader || isInSync || target.replicas.length === 1 || compareLogs === undefined) return elected;
   const leader = compareLogs(candidate, !unclean);

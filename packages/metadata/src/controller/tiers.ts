@@ -14,7 +14,10 @@ import { apiError, noError, type ApiError } from './api-error.ts';
 import { controllerConfigView } from './effective-config.ts';
 import type { ControllerContext, OperationResult } from './operation.ts';
 
-/** Bounds the metadata while topics are created and deleted, and the store is down. */
+/**
+ * The limit on tier generations whose objects still await deletion. It bounds the metadata if tiered topics keep being created
+ * and deleted while the object store is down.
+ */
 const maxDeletingTiers = 100_000;
 
 /** Validates a topic's new overrides, each of which is valid by itself. The topic need not exist yet. */
@@ -31,8 +34,8 @@ export function checkTierConfigs(
 }
 
 /**
- * Kafka checks the controller's own `remote.log.storage.system.enable`, which operators forget to set. Here the brokers'
- * registrations decide.
+ * Checks that a topic may enable tiered storage, based on the capabilities in the brokers' registrations. Kafka instead checks
+ * the controller's own `remote.log.storage.system.enable`, which operators forget to set.
  */
 function checkEnabling(image: MetadataImage, topicName: string): ApiError | null {
   const brokers = [...image.brokers.values()].filter(({ fenced }) => !fenced);

@@ -50,7 +50,7 @@ export function mirrorTopicConfigs(topic: Pick<MirrorTopic, 'mirror' | 'sourceTo
     [sourceTopicKey, topic.sourceTopic],
   ]);
   if (topic.sourceTopicId !== '') configs.set(sourceTopicIdKey, topic.sourceTopicId);
-  // The config has one value for both phases of an orderly promotion.
+  // The state config shows both phases of an orderly promotion, `draining` and `finishing`, as `finishing`.
   if (topic.state !== 'mirroring') configs.set(mirrorStateKey, topic.state === 'draining' ? 'finishing' : topic.state);
   return configs;
 }

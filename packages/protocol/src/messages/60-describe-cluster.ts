@@ -51,7 +51,10 @@ export const describeClusterResponse = message(
       port: int32,
       rack: withDefault(nullable(string), null),
       isFenced: since(2, boolean),
-      /** Null unless it was requested, the broker has registered it, and the client may describe the cluster. */
+      /**
+       * The broker's machine. Null unless the client requested it and may describe the cluster, and the broker has registered
+       * one.
+       */
       machine: tagged(ownTag, withDefault(nullable(string), null)),
       instance: tagged(ownTag + 1, withDefault(int32, 1)),
     }),

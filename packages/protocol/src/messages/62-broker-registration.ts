@@ -45,7 +45,7 @@ export const brokerRegistrationRequest = message(
     isMigratingZkBroker: since(1, boolean, false),
     logDirs: since(2, array(uuid)),
     previousBrokerEpoch: since(3, int64, -1),
-    /** The broker's earlier incarnations since which it has lost no acknowledged data. */
+    /** The ids of the broker's earlier incarnations whose acknowledged records are all still in its logs. */
     wholeSinceIncarnationIds: tagged(ownTag, since(4, array(uuid))),
     /** The controller ignores the machine and the instance number below `jackdaw.version` 3. */
     machine: tagged(ownTag + 1, since(4, nullable(string), null)),

@@ -52,7 +52,7 @@ export const brokerHeartbeatRequest = message(
     diskFreeBytes: tagged(ownTag + 1, withDefault(int64, -1)),
     /** The recent p99 Produce latency, or -1 if there are too few requests. */
     produceP99Ms: tagged(ownTag + 2, withDefault(float64, -1)),
-    /** Sent only if the previous response requested them. */
+    /** The sizes of the broker's partitions. Sent only if the previous response requested them. */
     partitionSizes: tagged(
       ownTag + 3,
       withDefault(nullable(array({ topicId: uuid, partitions: array({ partition: int32, sizeBytes: int64 }) })), null),
