@@ -62,7 +62,9 @@ function planField(name: string, field: Field, version: number): PlannedField {
   return { name, shape: field.shape, nullable, tag: field.tag, defaultValue: field.defaultValue, optional };
 }
 
-/** Whether a handler might use the field as a key. That is assumed of every int32 except sizes and durations. */
+/**
+ * Whether a request handler might use the field's value as a map key. That is assumed of every int32 except sizes and durations.
+ */
 export function isIdentifier({ name, shape }: Pick<PlannedField, 'name' | 'shape'>): boolean {
   return shape.kind === 'int32' && !/(Bytes|Ms)$/.test(name);
 }

@@ -33,7 +33,7 @@ export class Reader {
   /** How many entries of an array of numbers count as one element. */
   numbersPerElement = 1;
   hasLongName = false;
-  /** The different large numbers that {@link identifier} has seen. Null until the first one. */
+  /** The distinct values outside [-1, `smallNumberBound`) that {@link identifier} has seen, or null if there were none. */
   largeNumbers: Set<number> | null = null;
   readonly #maxRequestElements: number;
   #elementsLeft = maxElementsPerMessage;
@@ -59,7 +59,10 @@ export class Reader {
     );
   }
 
-  /** Returns a number that may become a key. A reader with a request limit throws beyond {@link maxLargeNumbers}. */
+  /**
+   * Returns `value`, an integer that a handler may use as a map key. A reader with a request limit throws if the message has more
+   * than {@link maxLargeNumbers} distinct large values of this kind.
+   */
   identifier(value: number): number {
     if (value < -1 || value >= smallNumberBound) this.#addLargeNumber(value);
     return value;

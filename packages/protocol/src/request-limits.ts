@@ -31,8 +31,9 @@ export const stringBytesPerElement = 64;
 export const longNameBytes = 256;
 
 /**
- * The extra elements that long names add to a decoded request. Handlers repeat a group id or a topic name in the key, record or
- * error message of every partition under it, so each of those elements counts once more for each 256 characters of the name.
+ * Returns the extra elements that long names add to a request's element count. Handlers repeat a group id or topic name in the
+ * key, record or error message of every partition under it, so each such array element counts once more per 256 characters of the
+ * name.
  */
 export function repeatedNameElements(value: unknown, inherited = 0): number {
   if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return 0;

@@ -40,7 +40,7 @@ function checkTls(tls: unknown): void {
 
 function toClientSasl(sasl: SaslOptions): ClientSaslOptions {
   const given: unknown = sasl;
-  // The value is not shown, because it may be a password.
+  // The error message omits the value, because it may be a password.
   if (typeof given !== 'object' || given === null)
     throw new TypeError('sasl must be an object with a mechanism and credentials.');
   if (!mechanisms.includes(sasl.mechanism)) {

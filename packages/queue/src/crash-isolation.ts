@@ -41,14 +41,18 @@ export class CrashIsolation {
     return nowMs < this.#sequentialUntilMs;
   }
 
-  /** Returns whether fetching must pause. The time until the next call counts against the budget. */
+  /**
+   * Returns whether fetching must pause because the worker holds a job on one of its last attempts. Time spent paused is deducted
+   * from a budget that refills slowly.
+   */
   isPaused(nowMs: number): boolean {
     const elapsedMs = nowMs - this.#updatedAtMs;
     this.#updatedAtMs = nowMs;
     const changeMs = elapsedMs * pauseFraction - (this.#isPaused ? elapsedMs : 0);
     this.#pauseBudgetMs = Math.min(maxPauseMs, this.#pauseBudgetMs + changeMs);
     for (const [job, isHeld] of this.#suspects) if (!isHeld()) this.#suspects.delete(job);
-    // A job that outlasts the budget is not isolated again when the budget has recovered.
+    // When the pause budget is used up, stop isolating the current jobs for good, so that they do not pause the worker again as
+    // it refills.
     if (this.#pauseBudgetMs < 1) this.#suspects.clear();
     this.#isPaused = this.#suspects.size > 0;
     return this.#isPaused;

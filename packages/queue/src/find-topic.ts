@@ -2,7 +2,7 @@
 import { apis, KafkaError, queueNames, sleepUnlessAborted, type Cluster, type TopicMetadata } from '@jackdaw/client';
 import { ErrorCode } from '@jackdaw/protocol';
 
-/** A topic that was just created may not have reached every broker yet. */
+/** How many times a missing topic is looked up, because a topic that was just created may not have reached every broker yet. */
 const lookupsOfMissingTopic = 5;
 const lookupIntervalMs = 200;
 
@@ -27,7 +27,10 @@ export async function findScheduleTopic(cluster: Cluster, queue: string): Promis
   return topic;
 }
 
-/** Listing needs only DESCRIBE, which WRITE implies, whereas reading the topic's config would need another ACL. */
+/**
+ * Checks that the topic has scheduling enabled, by sending ListScheduledRecords. That needs only DESCRIBE, which WRITE implies,
+ * whereas reading the topic's config would need another ACL.
+ */
 async function expectSchedules(cluster: Cluster, name: string): Promise<void> {
   const { partitions } = await cluster.topic(name);
   const partition = partitions.find(({ leaderId }) => leaderId >= 0)?.partition ?? 0;

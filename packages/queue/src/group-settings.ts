@@ -5,7 +5,7 @@ import { describeConfigs, queueNames, type Cluster } from '@jackdaw/client';
 export const defaultMaxAttempts = 5;
 
 export interface GroupSettings {
-  /** False if the user may not read the group's config, which a worker does not need to. */
+  /** False if the user is not authorized to read the group's config. A worker can run without that permission. */
   readonly isKnown: boolean;
   readonly maxAttempts: number;
   /** Why the group can lose jobs, with the remedy. Null if it cannot. */

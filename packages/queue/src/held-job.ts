@@ -6,7 +6,7 @@ export type JobOutcome = Exclude<AcknowledgeType, 'renew'>;
 interface Lock {
   /** When the lock was acquired or last renewed. */
   readonly sinceMs: number;
-  /** The group's lock duration at that time. */
+  /** The group's lock duration when the lock was acquired or last renewed. */
   readonly durationMs: number;
 }
 

@@ -24,7 +24,10 @@ export interface JobDispatcherOptions {
   readonly problems: ProblemReporter;
 }
 
-/** Well below a third of the shortest lock that Kafka allows, which is one second. */
+/**
+ * How often locks are checked for renewal. This must be well below a third of the shortest lock that Kafka allows, which is one
+ * second.
+ */
 const lockCheckIntervalMs = 200;
 const metadataBackoffMs = 100;
 const joinBackoffMs = 500;
@@ -117,7 +120,8 @@ export class JobDispatcher {
     for (const { leader, maxRecords, maxWaitMs } of planFetches(leaders, slots, nowMs)) {
       void this.#fetch(leader.session, { partitions: leader.partitions, maxRecords, maxWaitMs });
     }
-    // A leader may be waiting for its turn or for the end of a backoff, and no event announces that.
+    // If slots are free but no fetch is in flight, poll again soon. No event signals that a leader's backoff has ended or that it
+    // is due for a fetch.
     if (idle > 0 && this.#reservedCount === 0 && leaders.length > 0) this.#wakeSoon();
   }
 
@@ -154,7 +158,8 @@ export class JobDispatcher {
     const { cluster, queue, problems } = this.#options;
     const { groupId, topic } = queueNames(queue);
     const onProblem = (error: unknown): void => {
-      // An added partition has no share state until the coordinator notices it, which a heartbeat prompts.
+      // INVALID_REQUEST may mean a newly added partition, which has no share state until the coordinator notices it. A heartbeat
+      // makes the coordinator do so.
       const mayBeNewPartition = error instanceof KafkaError && error.code === ErrorCode.INVALID_REQUEST;
       if (mayBeNewPartition) this.#membership.heartbeatNow();
       problems.onFailure(error, mayBeNewPartition || isRetriable(error));

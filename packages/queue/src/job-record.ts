@@ -33,9 +33,9 @@ export function encodeData(data: unknown): string {
   return json;
 }
 
-/** `JSON.stringify` would silently turn these values into `null` or `{}`. */
+/** A `JSON.stringify` replacer that throws for values that would silently become `null` or `{}`, such as NaN. */
 function rejectLossyValues(this: Readonly<Record<string, unknown>>, key: string, converted: unknown): unknown {
-  // An invalid Date has already been converted to null.
+  // Check the original value if the converted one is null, because `toJSON` has already turned an invalid Date into null.
   const value = converted === null ? this[key] : converted;
   const isLossy =
     typeof value === 'number'

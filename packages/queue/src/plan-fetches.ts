@@ -41,7 +41,7 @@ export function planFetches<Leader extends LeaderState>(
 ): PlannedFetch<Leader>[] {
   const free = idle - reserved;
   if (free <= 0 || (isSequential && reserved > 0)) return [];
-  // A leader with more partitions gets more turns, so that all partitions advance at a similar rate.
+  // Fetch more often from a leader with more partitions, so that all partitions advance at a similar rate.
   const urgency = ({ fetchedAtMs, partitions }: Leader): number => (nowMs - fetchedAtMs) * partitions.length;
   const ready = leaders.filter(({ isReady }) => isReady).toSorted((a, b) => (urgency(a) > urgency(b) ? -1 : 1));
   const pollMs = ({ hasRunningJobs }: Leader): number => (hasRunningJobs ? shortPollMs : longPollMs);

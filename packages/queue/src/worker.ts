@@ -25,7 +25,7 @@ export class Worker<Data = unknown> {
   readonly #problems: ProblemReporter;
   /** Aborted when the worker must stop fetching. */
   readonly #stopping = new AbortController();
-  /** Aborted when it must also stop waiting for running jobs. */
+  /** Aborted when a closing worker must also stop waiting for running jobs. */
   readonly #abandoning = new AbortController();
   readonly #lifetime: Promise<void>;
   #settings: GroupSettings | undefined;
@@ -69,7 +69,8 @@ export class Worker<Data = unknown> {
         run: (held) => runHandler(held, handler, (error, job) => this.#report(error, job)),
         problems: this.#problems,
       });
-      // The coordinator does not report a deleted topic. It only assigns no partitions.
+      // Check periodically that the queue still exists. The coordinator does not report a deleted topic, and only stops assigning
+      // partitions.
       while (await this.#sleep(checkIntervalMs)) await this.#retry(() => this.#checkQueue(cluster));
       await ignoreAbort(dispatcher.drain(), this.#abandoning.signal);
       await ignoreAbort(dispatcher.close(), AbortSignal.timeout(leaveTimeoutMs));
@@ -81,7 +82,7 @@ export class Worker<Data = unknown> {
   async #checkQueue(cluster: Cluster): Promise<GroupSettings> {
     await cluster.fetchMetadata([]);
     await findJobTopic(cluster, this.name);
-    // Every denied request appears in the broker's log, so do not repeat it.
+    // If reading the group's config was denied before, do not ask again, because the broker logs every denied request.
     if (this.#settings?.isKnown === false) return this.#settings;
     const settings = await readGroupSettings(cluster, this.name);
     if (settings.risk !== null && settings.risk !== this.#settings?.risk) this.#problems.report(settings.risk);

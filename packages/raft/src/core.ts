@@ -75,7 +75,10 @@ export interface RaftCore {
   ticksSinceStart: number;
   /** True from a restart until this node knows a leader or starts an election. */
   isRestarting: boolean;
-  /** The value of `ticksSinceStart` at which a restarting node settles for a majority. Null until it has had one. */
+  /**
+   * The value of `ticksSinceStart` at which a restarting node stops waiting for every voter's pre-vote and accepts a majority.
+   * Null until a majority has granted its pre-vote.
+   */
   restartGraceEndTicks: number | null;
   /** Once set, this node ignores all messages and ticks. */
   divergence: Divergence | null;
@@ -114,7 +117,7 @@ export interface LogEnd {
   readonly lastIndex: RaftIndex;
 }
 
-/** See unverified-log.ts. */
+/** What a voter that may have lost acknowledged entries has learned about the other voters' logs. See unverified-log.ts. */
 export interface UnverifiedLog {
   /** The log end in each voter's latest pre-vote. */
   readonly logEnds: Map<NodeId, LogEnd>;

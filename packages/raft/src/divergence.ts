@@ -36,7 +36,10 @@ function isImpossible(log: RaftLog, index: RaftIndex, term: Term): boolean {
   return ownTerm === null ? term > commitTerm : term !== ownTerm;
 }
 
-/** A restored voter has also forgotten its votes, so two histories can use the same term. */
+/**
+ * Whether `entry` differs from the committed local entry at the same index. Equal terms do not prove equal content here: a voter
+ * restored from an old copy has forgotten its votes, so two leaders can have used the same term.
+ */
 function hasOtherContent(log: RaftLog, entry: Entry): boolean {
   if (entry.index > log.commitIndex || entry.index < log.firstIndex()) return false;
   const [own] = log.entriesFrom(entry.index, 1);

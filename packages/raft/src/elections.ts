@@ -92,7 +92,8 @@ export function handlePreVote(core: RaftCore, request: PreVote): void {
     isGranted,
     isUnknownIdentity: !isKnown,
   });
-  // The candidate would wait for this node in vain, so take over without waiting for the election timeout.
+  // If this node has restarted and has a newer log than the candidate, campaign at once. It will never grant the candidate's
+  // pre-vote, so waiting for the election timeout would only delay the election.
   const isAhead = isKnown && !core.log.isUpToDate(request.lastTerm, request.lastIndex);
   if (isAhead && core.isRestarting && mayCampaign(core)) startPreElection(core);
 }
@@ -242,7 +243,10 @@ function countOf(core: RaftCore, isGranted: boolean): number {
   return count;
 }
 
-/** Call this once a majority has granted the pre-vote. The first call starts the grace period. */
+/**
+ * Whether a restarting node must still wait for the remaining voters' pre-votes. Call this once a majority has granted the
+ * pre-vote. The first call starts the grace period.
+ */
 function awaitsOtherVoters(core: RaftCore): boolean {
   if (!core.isRestarting || countOf(core, true) === core.log.votersInForce().ids.length) return false;
   core.restartGraceEndTicks ??= core.ticksSinceStart + (core.options.restartGraceTicks ?? 0);
@@ -256,13 +260,13 @@ function mayFormCluster(core: RaftCore): boolean {
 }
 
 /**
- * Handles a reply that says this node's identity is unknown. The node believes that its disk was wiped unless its own log
- * records it.
+ * Handles a reply in which a voter does not recognize this node's directory id. If the local log has a voter set or this node's
+ * identity, the node may have been removed. Otherwise it concludes that its disk was wiped.
  */
 function handleUnknownIdentity(core: RaftCore, reply: PreVoteReply | VoteReply): void {
   if (!reply.isUnknownIdentity || !isCounted(core, reply.from, reply.directoryId)) return;
   const { identities, voters } = core.log.votersInForce();
-  // The local log lists this node as a voter, so it may have been removed since.
+  // The local log records this node as a voter, so its disk was not wiped. It may have been removed from the voter set instead.
   core.mayBeRemoved = voters !== null || identities.has(core.id);
   if (core.mayBeRemoved) return;
   sometimes('raft: node learns that its disk was wiped');

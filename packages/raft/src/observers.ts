@@ -18,7 +18,8 @@ import type { NodeId } from '@jackdaw/base';
 
 /** Detects a silent leader, and then queries the known nodes in turn for the new one. */
 export function tickObserver(core: RaftCore): void {
-  // A returning voter with an empty log never campaigns, and no leader contacts it if it has been removed in the meantime.
+  // A node that was in a cluster before (`isReturning`) but has an empty log must look for the leader itself. It never campaigns,
+  // and no leader contacts it if it has been removed in the meantime.
   const awaitsLog = core.options.isReturning === true && core.log.lastIndex() === 0;
   if (isVoter(core) && !isOwnDiskWiped(core) && !core.mayBeRemoved && !awaitsLog) return;
   if (core.leaderId !== null && core.electionElapsedTicks >= core.options.electionTicks) {

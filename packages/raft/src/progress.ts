@@ -186,7 +186,7 @@ export class Progress {
       return true;
     }
     if (this.#state === 'snapshot' && rejectedIndex === this.#snapshotProbeIndex) {
-      // The probe that followed the snapshot arrived, so the snapshot itself was lost.
+      // The peer rejected the probe that was sent after the snapshot, so the snapshot itself was lost.
       this.#nextIndex = rejectedIndex + 1;
       this.#enter('probe');
     }

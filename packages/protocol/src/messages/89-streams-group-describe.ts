@@ -64,11 +64,11 @@ export const streamsGroupDescribeResponse = message(
         isClassic: boolean,
       }),
       authorizedOperations: withDefault(int32, -2147483648),
-      /** Null unless the status is AVAILABLE. */
+      /** Null unless `topologyDescriptionStatus` is AVAILABLE. */
       topologyDescription: since(1, nullable(topologyDescription, 1), null),
       topologyDescriptionStatus: since(1, int8, 0),
       assignorName: since(1, nullable(string, 1), null),
-      /** Jackdaw-specific: what the members of a NotReady group are told about its topics. */
+      /** Jackdaw-specific: the problem with the topology's topics that is reported to the members of a NotReady group. */
       notReadyReason: tagged(ownTag, withDefault(nullable(string), null)),
     }),
   },

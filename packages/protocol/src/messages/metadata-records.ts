@@ -49,7 +49,7 @@ export const registerBrokerRecord = message(
     inControlledShutdown: since(1, boolean, false),
     /** The ids of the broker's online log directories. */
     logDirs: tagged(0, since(3, array(uuid))),
-    /** Null until the broker has reported them in a heartbeat. */
+    /** The ids of the cordoned log directories. Null until the broker has reported them in a heartbeat. */
     cordonedLogDirs: tagged(1, since(4, nullable(array(uuid)), null)),
     /** The broker's machine and its number there. Written from `jackdaw.version` 3. */
     machine: tagged(ownTag, since(4, nullable(string), null)),

@@ -21,9 +21,9 @@ const describeKey = 20_033;
 export const confirmBackupRequest = message(
   { name: 'ConfirmBackupRequest', key: confirmBackupKey, versions: [0, 0], flexibleFrom: 0 },
   {
-    /** It becomes the cluster's backup id if there is none yet. */
+    /** The id to use as the cluster's backup id if the cluster has none yet. */
     proposedId: string,
-    /** The number of the point that the caller is about to write, or 0. */
+    /** The sequence number of the restore point that the caller is about to write, or 0. */
     pointSequence: int64,
   },
 );
@@ -35,7 +35,10 @@ export const confirmBackupResponse = message(
 );
 export type ConfirmBackupResponseDraft = Draft<typeof confirmBackupResponse>;
 
-/** The steps of a cut, in their order. Each of the five in the middle records the offsets of one kind of partition. */
+/**
+ * The steps of a cut, which takes a consistent set of partition offsets for a restore point, in execution order. The steps from
+ * `groups` to `schemas` each record the offsets of one kind of partition.
+ */
 export const cutSteps = {
   prepare: 0,
   hold: 1,
@@ -123,7 +126,7 @@ export const uploadBackupResponse = message(
     /** Null on success. */
     errorMessage: nullable(string),
     bundles: array({ id: int64, sizeBytes: int32 }),
-    /** In the order of the request. The ranges that did not fit are left out. */
+    /** One result per range, in request order. Ranges that did not fit in this upload are omitted. */
     results: array({
       /** One of `uploadOutcomes`. */
       outcome: int8,

@@ -11,7 +11,10 @@ import { array, boolean, float64, int16, int32, int64, int8, message, nullable, 
 
 const key = 20_040;
 
-/** The states of a client's telemetry, in wire order. If its instances or brokers differ, the later state is reported. */
+/**
+ * The states of a client's telemetry, in wire order. If a client's instances or brokers disagree, the state that comes later in
+ * this list is reported.
+ */
 export const telemetryStates = [
   'none',
   'not-offered',
@@ -77,7 +80,7 @@ export const describeClientsResponse = message(
       softwareName: nullable(string),
       softwareVersion: nullable(string),
       connections: int32,
-      /** The requests that those connections have sent. */
+      /** The number of requests that this client's connections have sent. */
       requests: int64,
       /** An index into `telemetryStates`, for a client without instances. */
       state: int8,
@@ -96,7 +99,10 @@ export const describeClientsResponse = message(
         /** The sums of the deltas that this broker has received. */
         retries: float64,
         errors: float64,
-        /** The client's description of itself, such as its group id. Empty without `includeSeries`, like `series`. */
+        /**
+         * The attributes with which the client describes itself, such as its group id. This and `series` are empty unless the
+         * request sets `includeSeries`.
+         */
         attributes: labels,
         series: array({ name: string, labels, kind: int8, value: float64 }),
         /** The series of the last push that `series` lacks because of a limit. */

@@ -20,7 +20,10 @@ const lagFields = {
   stalledMs: float64,
   /** How close the oldest unread record is to the topic's retention limit. At 1 it can be deleted. */
   retentionUsed: float64,
-  /** The time until `retention.ms` expires that record. NaN unless that is the nearer limit. */
+  /**
+   * The time until `retention.ms` expires the oldest unread record. NaN unless `retention.ms` will delete it sooner than
+   * `retention.bytes`.
+   */
   expiresInMs: float64,
   /** The records between the committed offset and the log start offset. */
   deletedRecords: float64,
@@ -49,13 +52,16 @@ export const describeGroupLagResponse = message(
       ...lagFields,
       /** The recent change of the lag, in records per second. */
       growthRate: float64,
-      /** The records per second that the group finished in the same period. */
+      /** The records per second that the group finished during the last `trendWindowMs`. */
       consumeRate: float64,
-      /** The length of that period. */
+      /** The period over which `growthRate` and `consumeRate` were measured. */
       trendWindowMs: float64,
       /** The number of partitions that the totals cover. */
       countedPartitions: int32,
-      /** The other partitions of the same topics. They have no committed offset, and the group has no subscription to them. */
+      /**
+       * The number of partitions of the same topics that the totals leave out, because the group has neither a committed offset
+       * nor a subscription for them.
+       */
       omittedPartitions: int32,
       /** True if the group's subscription is unknown, or includes a topic that the client may not describe. */
       mayOmitTopics: boolean,
@@ -110,7 +116,7 @@ export const measureOffsetsRequest = message(
 );
 export type MeasureOffsetsRequest = Body<typeof measureOffsetsRequest>;
 
-/** The values of `timestampMs` that are not times. */
+/** The special values of `timestampMs` in a MeasureOffsets response, used when no timestamp is available. */
 export const unreadTimestamps = { missing: -1, noRecord: -2, notInMemory: -3 } as const;
 
 export const measureOffsetsResponse = message(
@@ -124,7 +130,9 @@ export const measureOffsetsResponse = message(
       /** The timestamp of the first record at or after the offset plus the delivery delay, or one of `unreadTimestamps`. */
       timestampMs: int64,
       retentionUsed: float64,
-      /** −1 unless `retention.ms` is the nearer limit. */
+      /**
+       * The time until `retention.ms` expires the record. −1 unless `retention.ms` will delete it sooner than `retention.bytes`.
+       */
       expiresInMs: int64,
     }),
   },

@@ -1,4 +1,7 @@
-/** DescribeLimits, which is Jackdaw-specific: how much of each of its pools and ceilings one broker uses. */
+/**
+ * DescribeLimits, which is Jackdaw-specific: one broker's usage of each of its limits. A limit is a pool (a total that users
+ * share) or a ceiling (the size of one request or object).
+ */
 import { api } from '../api.ts';
 import type { Body } from '../schema.ts';
 import { array, int16, int32, int64, message, string } from '../schema.ts';
@@ -19,7 +22,10 @@ export const describeLimitsResponse = message(
       description: string,
       /** `bytes`, `count` or another unit of the table of limits. */
       unit: string,
-      /** For a ceiling, the largest amount that was requested in the last ten minutes. */
+      /**
+       * The current usage. For a limit on one request or object (a ceiling), the largest amount requested in the last ten
+       * minutes.
+       */
       used: int64,
       limit: int64,
     }),

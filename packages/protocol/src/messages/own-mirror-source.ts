@@ -13,7 +13,10 @@ const fetchKey = 20_012;
 export const mirrorSourceSections = ['topics', 'groups', 'acls', 'quotas'] as const;
 export type MirrorSourceSection = (typeof mirrorSourceSections)[number];
 
-/** What the source partition of a promoted topic has beyond the copied records. A commit marker outranks abort markers. */
+/**
+ * Classifies what a source partition contains after the last offset that was copied to a promoted topic: nothing, only
+ * transaction markers, or data records. If it contains several kinds, the highest value is reported.
+ */
 export const mirrorSourceTails = { nothing: 0, abortMarkers: 1, commitMarker: 2, records: 3 } as const;
 
 export const describeMirrorSourceRequest = message(
@@ -84,7 +87,10 @@ export const describeMirrorSourceResponse = message(
       configs: array({ name: string, value: string }),
       /** The committed offsets, or a share group's start offsets, by local topic name. */
       offsets: array({ topic: string, partition: int32, offset: int64 }),
-      /** Whether the group's type or its offsets' metadata confirm what the following fields suggest. */
+      /**
+       * True if the group's type or its committed offsets' metadata confirms that it is a Kafka Streams application. The topic
+       * names in `streamsTopics` only suggest that.
+       */
       isStreamsApplication: boolean,
       /** The source's topics that are named like the internal topics of a Kafka Streams application with this id. */
       streamsTopics: array({
@@ -92,7 +98,7 @@ export const describeMirrorSourceResponse = message(
         /** Null if the mirror neither selects the topic nor has copied it. */
         localName: nullable(string),
       }),
-      /** Whether the source may have more of them, which it hides from the mirror's user. */
+      /** Whether the source may have further internal topics of this application that it hides from the mirror's user. */
       mayHideStreamsTopics: boolean,
       /** The application's unpromoted topics that the request does not name. Empty once its internal topics are promoted. */
       omittedStreamsTopics: array(string),

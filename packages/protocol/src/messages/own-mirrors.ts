@@ -100,7 +100,10 @@ export const alterMirrorTopicsRequest = message(
     action: int8,
     topics: array({
       name: string,
-      /** For `finish` and `complete`: the promotion that the broker has checked. */
+      /**
+       * For `finish` and `complete`: the id of the promotion that the sending broker has checked. The controller rejects the
+       * action if another promotion has replaced it.
+       */
       promotionId: int64,
       /** For `complete`: the offset at which each partition's copied records end. */
       copiedEndOffsets: array(int64),

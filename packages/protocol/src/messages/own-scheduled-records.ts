@@ -52,7 +52,10 @@ export const listScheduledRecordsResponse = message(
         }),
         /** Why some due records are not being delivered. It can accompany an error. Release 0.3.0 never sets it. */
         stuckReason: tagged(0, withDefault(nullable(string), null)),
-        /** The number of all pending records, not only those listed. −1 if the limit is 0, and from an older broker. */
+        /**
+         * The number of all pending records, not only those listed. −1 if the request's `limit` is 0 or the broker runs an older
+         * release.
+         */
         pendingCount: tagged(1, withDefault(int64, -1)),
       }),
     }),

@@ -29,7 +29,7 @@ export const describeShareBacklogResponse = message(
         errorCode: int16,
         /** The number of unfinished records. Before the group's first fetch, it follows from `share.auto.offset.reset`. */
         lag: int64,
-        /** How many of those records members have acquired. */
+        /** How many of the unfinished records are currently acquired by members. */
         acquired: int64,
       }),
     }),

@@ -27,11 +27,13 @@ export const updateTiersKey = 20_020;
 export const updateTiersRequest = message(
   { name: 'UpdateTiersRequest', key: updateTiersKey, versions: [0, 0], flexibleFrom: 0 },
   {
-    /** The id of the broker's store. It becomes the cluster's if there is none yet. */
+    /** The id of the broker's object store. The cluster adopts it if it has no store id yet. */
     storeId: string,
     /** The generations whose objects have been deleted. */
     purged: array({ topicId: uuid, generation: int64 }),
-    /** Has the controller commit an entry even if nothing changes, which shows that it has not been replaced. */
+    /**
+     * If true, the controller commits an entry even if nothing changes. The commit proves that it is still the active controller.
+     */
     needsCommit: boolean,
   },
 );

@@ -23,7 +23,10 @@ export const streamsGroupMetadataValue = message(
     validatedTopologyEpoch: tagged(0, withDefault(int32, -1)),
     /** The assignor's settings at this epoch. */
     lastAssignmentConfigs: tagged(1, withDefault(nullable(keyValues), null)),
-    /** Kafka tracks its description plug-in in these two fields. Jackdaw keeps descriptions in memory, and writes -1. */
+    /**
+     * Kafka uses these two fields for its topology description plug-in. Jackdaw keeps topology descriptions in memory, and writes
+     * -1.
+     */
     storedDescriptionTopologyEpoch: tagged(2, withDefault(int32, -1)),
     failedDescriptionTopologyEpoch: tagged(3, withDefault(int32, -1)),
   },

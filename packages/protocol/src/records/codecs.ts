@@ -36,13 +36,16 @@ export interface Codecs {
   isReadableByAll?(codec: CodecId, bytes: Uint8Array): boolean;
 }
 
-/** Collects the work that the size of the output does not show. */
+/** Accumulates the CPU cost of decompression that is not reflected in the size of the output. */
 export interface DecompressionCost {
   /** The work of starting blocks and frames, as the number of output bytes that take as long. */
   blockBytes: number;
 }
 
-/** A limit other than the output size. `detail` completes a sentence about the data. */
+/**
+ * Describes an exceeded decompression limit other than the output size. `detail` is a phrase about the data for the error
+ * message.
+ */
 interface OtherExcess {
   readonly reason: 'input' | 'memory';
   readonly detail: string;

@@ -11,14 +11,17 @@ import { encodeBatch } from './encode.ts';
 import { batchRecordsCount, batchSizeInBytes } from './header.ts';
 import { batchHeaderBytes } from './layout.ts';
 
-/** Far above Kafka's own types, to avoid collisions. */
+/** The control record type that marks the end of mirroring. It is far above Kafka's own types, to avoid collisions. */
 const controlMirrorEnd = 0x4a4d;
 const keyBytes = 4;
 const valueBytes = 6;
 
 export interface MirrorEnd {
   readonly producerId: number;
-  /** Tells this topic's record from one that was copied from a source that was itself a mirror. */
+  /**
+   * Identifies the topic that wrote this record. If the source was itself a promoted mirror, its end record is copied too, and
+   * has a different tag.
+   */
   readonly tag: number;
   readonly timestamp: number;
   readonly leaderEpoch: number;
