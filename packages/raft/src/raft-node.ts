@@ -54,8 +54,8 @@ export class RaftNode {
   }
 
   /**
-   * The number of ticks until one has an effect. A driver may sleep until then, and deliver the skipped ticks before the next
-   * event.
+   * The number of ticks until the next tick that may have an effect, such as a heartbeat or an election. A driver may sleep until
+   * then, and deliver the skipped ticks before the next event.
    */
   get ticksToNextAction(): number {
     return ticksToNextAction(this.#core);

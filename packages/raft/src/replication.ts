@@ -148,7 +148,7 @@ export function handleAppendReply(core: RaftCore, reply: AppendReply): void {
 }
 
 function onAppendAccepted(core: RaftCore, progress: Progress, reply: AppendReply): void {
-  // A correct peer cannot have more of this term's log than the leader.
+  // Ignore a reply that acknowledges entries beyond the end of the leader's log. A correct peer never sends such a reply.
   if (reply.matchIndex > core.log.lastIndex()) return;
   if (!progress.onAccepted(reply.matchIndex, core.log.firstIndex())) return;
   maybeCommit(core);

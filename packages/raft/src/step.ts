@@ -86,8 +86,8 @@ export function tick(core: RaftCore): void {
 }
 
 /**
- * Returns the number of ticks until one may do more than increment counters. The driver may sleep until then, provided that it
- * delivers the skipped ticks before the next event.
+ * Returns the number of ticks until the next tick that may do more than increment counters. The driver may sleep until then,
+ * provided that it delivers the skipped ticks before the next event.
  */
 export function ticksToNextAction(core: RaftCore): number {
   const { leader, options } = core;
@@ -143,8 +143,8 @@ function mayLead(core: RaftCore, id: NodeId): boolean {
 }
 
 /**
- * Replies to a leader from an older term with this node's term, which makes it step down. A failed election can leave a node in
- * a higher term, and with pre-vote that node could otherwise never rejoin.
+ * Replies to a leader from an older term with this node's term, which makes that leader step down. A failed election can leave
+ * this node in a higher term than the leader. With pre-vote, this reply is then the only way for the node to rejoin the quorum.
  */
 function deposeStaleLeader(core: RaftCore, message: Append | Heartbeat | InstallSnapshot | TimeoutNow): void {
   sometimes('raft: response sent to a stale leader');

@@ -24,7 +24,8 @@ export function withAliasResolved(state: RegistryState, route: Route, call: Call
   const hint = /^\/schemas\/(ids|guids)\//.test(route.path) ? call.query.get('subject') : null;
   if (hint === null) return call;
   const { subject, topicContext } = scopeFor(nameIn(call.context, hint));
-  // Here the subject only selects a context, and the route authorizes the schema that it finds.
+  // The `subject` query parameter only guides the schema lookup, so a caller who may not read that subject is not rejected here:
+  // its alias is just not followed. The route authorizes the schema that it finds.
   const target = call.caller.may('read', subject) ? aliasTarget(state, subject) : null;
   if (target === null && topicContext === null) return call;
   const query = new URLSearchParams(call.query);

@@ -66,7 +66,7 @@ export function subjectOf({ parameters, context }: Call): string {
 /** Reads a boolean query parameter. It ignores case, because some clients send `True`. */
 export function isTrue({ query }: Call, name: string): boolean {
   const value = query.get(name)?.toLowerCase() ?? '';
-  // Confluent's registry reads these as false, which is not what the client means.
+  // Reject `1`, `yes` and `on`. Confluent's registry reads these values as false, although the client means true.
   if (['1', 'yes', 'on'].includes(value)) throw badRequest(`${name} is ${value}; it must be true or false`);
   return value === 'true';
 }

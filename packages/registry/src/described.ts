@@ -37,8 +37,9 @@ export function formattedFields(state: RegistryState, call: Call, version: Schem
 }
 
 /**
- * With `withReferences=true`, returns the schema as the broker converts records with it. A client that fetched the references
- * itself could get other schemas, because requests for a subject follow aliases and references do not.
+ * With `withReferences=true`, returns a `resolved` response field: the schema and its references, exactly as the broker uses them
+ * to encode and decode records. A client that fetched the references itself could get other schemas, because requests for a
+ * subject follow aliases and references do not.
  */
 export function resolvedField(state: RegistryState, call: Call, match: Match): object {
   return isTrue(call, 'withReferences') ? { resolved: storedSchemaOf(state, match, call.caller) } : {};
@@ -53,7 +54,11 @@ export function textOf(state: RegistryState, call: Call, version: SchemaVersion)
   return state.schemas.formatted(version, format);
 }
 
-/** Confluent's registry ignores an unknown value. This one rejects those that are misspelled or that only Confluent's has. */
+/**
+ * Returns the query parameter's value if it is one of `choices`. Throws if the value looks like a misspelled choice, or is
+ * `ignore_extensions`, which only Confluent's registry supports. Any other value is ignored, as in Confluent's registry, and the
+ * result is null.
+ */
 function choiceOf<Choice extends string>({ query }: Call, name: string, choices: readonly Choice[]): Choice | null {
   const value = query.get(name)?.toLowerCase() ?? '';
   const choice = choices.find((one) => one === value) ?? null;

@@ -35,7 +35,8 @@ export interface RegistryHost extends EventLoop {
    */
   whyReadOnly(): string | null;
   /**
-   * Returns the reason why a setting that 0.3.0 ignores cannot be changed yet, or null once no such broker can join the cluster.
+   * Returns why the named config field cannot be changed yet, or null if it can. Brokers of release 0.3.0 ignore the field, so it
+   * must stay unchanged for as long as such a broker can join the cluster.
    */
   whyNoNewSetting(name: string): string | null;
   /** Returns the context that a topic's config names, such as `.sales`, or null if it names none. */

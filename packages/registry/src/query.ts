@@ -54,14 +54,18 @@ const findTypo = typoFinder(knownNames);
 export function checkedQuery(given: URLSearchParams): URLSearchParams {
   const query = new URLSearchParams();
   for (const [name, value] of given) query.append(bySnakeCase.get(name) ?? name, value);
-  // Ignoring a parameter that is turned off changes nothing.
+  // Look for typos only among parameters that are neither empty nor `false`. Ignoring a parameter that is turned off is harmless.
   const typo = findTypo([...query].filter(([, value]) => !/^(false)?$/i.test(value)).map(([name]) => name));
   if (typo !== null) throw badRequest(`unknown query parameter ${typo.name}; did you mean ${typo.intended}?`);
   expectSingleValues(query, singleValued);
   return query;
 }
 
-/** Rejects a write whose query or body names another target than its path. Ignoring that would change a wider scope. */
+/**
+ * Rejects a write whose query or body names a subject, context or version that differs from the one in its path. Only the path
+ * selects the target, so the write could otherwise affect more than the client meant, such as the global config instead of one
+ * subject's.
+ */
 export function expectTargetInPath({ query, body, parameters, context }: Call): void {
   const inPath: Readonly<Record<string, string>> = { context, ...parameters };
   for (const name of ['subject', 'context', 'version']) {

@@ -78,7 +78,8 @@ function versionsFound(
     const found = matchRecord(state, schema, scope, broker)?.version;
     if (found === undefined) return [];
     if (typeof schema === 'number') return usesOf(state, found, 'with');
-    // Without references, a GUID denotes the same schema in every context.
+    // A schema with references can mean something different in each context, so only its versions in the context where it was
+    // found count. Without references, a GUID denotes the same schema everywhere, so the versions in all contexts count.
     if (found.content.references.length > 0) return usesOf(state, found, 'with');
     return idsOfContent(state, found.content).flatMap(({ context, id }) => state.withId(context, id));
   } catch (error) {

@@ -127,7 +127,10 @@ export class SchemaRegistry {
     }
   }
 
-  /** Handles an in-process request from another component of this broker. With a scope, a read waits for its turn. */
+  /**
+   * Handles an in-process request from another component of this broker. If `scope` is given, a read that had to wait for the
+   * topic is resumed through that scope, which schedules work fairly among users.
+   */
   async execute(request: RegistryRequest, caller: Caller, scope?: RequestScope): Promise<RegistryResponse> {
     try {
       return await this.#dispatch(request, caller, { mayForward: true, scope });
@@ -156,8 +159,9 @@ export class SchemaRegistry {
    * Looks up a schema by id or GUID, and returns null if it is not registered. `subject` selects the context. Rejects with status
    * 403 if the caller may not read the schema.
    *
-   * The result reflects every registration before the monotonic time `asOfMs`, which is when the caller received the record.
-   * Only a fallback or a miss needs a read of the topic for that, and lookups with the same time share it.
+   * The result reflects every registration before the monotonic time `asOfMs`, which is when the caller received the record. The
+   * lookup catches up with the topic only if the cached state is older than that, and either lacks the schema or has it only
+   * under another subject. Lookups with the same `asOfMs` therefore share one read of the topic.
    */
   schemaOf(id: number | string, caller: Caller, subject = '', asOfMs = Infinity): Promise<StoredSchema | null> {
     const scope = topicScopeOf(this.#host, subject);
@@ -281,7 +285,10 @@ export class SchemaRegistry {
     return isSteps(body) ? this.#log.finish(body, scope?.owner) : body;
   }
 
-  /** Reads that were waiting for the topic all resume at once, so each then waits for its user's turn. */
+  /**
+   * Catches up with the topic, and then runs `readState` when the request's scope schedules it. All reads that were waiting for
+   * the topic become ready at once, and this keeps one user's reads from delaying those of other users.
+   */
   async #readInTurn(scope: RequestScope, readState: (state: RegistryState) => unknown): Promise<unknown> {
     const caughtUp = await scope.resumeAfter(this.#log.read((state) => state));
     scope.signal.throwIfAborted();
@@ -307,7 +314,8 @@ export class SchemaRegistry {
   async #write(route: WriteRoute, call: Call, forward: () => Promise<RegistryResponse>): Promise<RegistryResponse> {
     const { registered } = route;
     if (registered !== undefined && this.#host.leadership() === 'elsewhere' && this.#host.whyReadOnly() === null) {
-      // Only look for an existing version. The leader checks a new schema's compatibility anyway.
+      // This broker is not the leader, so it only checks whether the subject already has the schema. A new schema is forwarded to
+      // the leader, which checks its compatibility.
       const known = await this.#log.read((state) =>
         during(workOf(route), () => registered(state, withAliasResolved(state, route, call))),
       );
@@ -332,7 +340,8 @@ export class SchemaRegistry {
   #errorResponseFor(error: unknown): RegistryResponse {
     if (error instanceof RegistryError) return errorResponse(Math.floor(error.code / 100), error.code, error.message);
     const problem = problemOf(error);
-    // Only a request that contains a schema can be this large.
+    // Report an oversized request body (413) as an oversized schema, because only a request that contains a schema can be that
+    // large.
     if (problem?.status === 413)
       return errorResponse(422, errorCodes.schemaTooLarge, `The schema is too large. ${problem.body.error.message}`);
     if (problem !== null) return errorResponse(problem.status, problem.status, problem.body.error.message);

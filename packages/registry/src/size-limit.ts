@@ -1,8 +1,9 @@
 /**
  * Limits the size of the registry, which every broker holds in memory, and the time that one request may take.
  *
- * The topic does not record who registered a schema. So the state belongs to no user, until the pool is full and a user needs its
- * reserve. That user is then charged for the subjects that the user may change.
+ * The topic does not record who registered a schema, so the registry's memory is normally charged to no user. Once the memory
+ * pool is full, a user can write only within the reserve that the pool keeps for each user. To decide whether a write fits, the
+ * user is charged for all subjects that the user may change.
  */
 import { limitTable, noOwner, Quota, type Ledger, type Limits } from '@jackdaw/base';
 import { errorCodes, RegistryError, registryErrors, type Decision, type RegistryState, type Steps } from '@jackdaw/schemas';
@@ -13,7 +14,10 @@ const maxContexts = limitTable.schemaContexts.value;
 const maxContextLength = 255;
 const subjectsPerStep = 500;
 
-/** Brings the pool up to date with the state. */
+/**
+ * Updates the memory ledger so that its total matches the size of the registry's state. Bytes that are not charged to a user go
+ * to `noOwner`. While the state is below the limit, no user is charged.
+ */
 export function chargeState(ledger: Ledger, { sizeBytes }: RegistryState): void {
   if (sizeBytes < ledger.capacity)
     for (const owner of [...ledger.usedByOwner.keys()]) if (owner !== noOwner) ledger.set(owner, 0);
@@ -42,9 +46,10 @@ export function* withinSizeLimit<Result>(
     const chargedBytes = ledger.usedBy(owner);
     ledger.set(owner, usedBytes);
     chargeState(ledger, state);
-    // The state's estimate counts two bytes for each character.
+    // Double the record's size, because the estimate of the state's memory counts two bytes for each character.
     if (new Quota(ledger).tryTake(owner, 2 * size)) return decision;
-    // Several users may change the same subjects, so keeping the charge would count those more than once.
+    // The write is rejected, so undo the charge to this user. Several users may be allowed to change the same subjects, and
+    // keeping the charge would count those subjects more than once.
     ledger.set(owner, Math.min(chargedBytes, usedBytes));
     chargeState(ledger, state);
   }

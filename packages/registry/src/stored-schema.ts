@@ -24,7 +24,10 @@ import type { LookupScope } from './topic-context.ts';
 
 export interface Match {
   readonly version: SchemaVersion;
-  /** Whether the version belongs to another subject than the requested one, so that a new registration could take its place. */
+  /**
+   * True if the lookup found the version under another subject than the requested one. A later registration under the requested
+   * subject could then change the lookup's result.
+   */
   readonly isFallback: boolean;
 }
 
@@ -60,9 +63,11 @@ export function matchId(state: RegistryState, id: number, { subject, topicContex
 }
 
 /**
- * A GUID covers the names of a schema's references but not their contents, so it can denote a different schema in each context.
- * The subject in `scope` then selects the context. Otherwise a version that the caller may read is preferred. Throws if a
- * subject is given, and the contexts that it could mean disagree.
+ * Finds a version of the schema with this GUID, or returns null.
+ *
+ * A GUID covers the names of a schema's references but not their contents, so a schema with references can differ between
+ * contexts. For such a schema, the subject in `scope` selects the context, and the lookup throws if that subject leaves several
+ * contexts with different schemas. Among the remaining versions, one that the caller may read is preferred.
  */
 export function matchGuid(state: RegistryState, guid: string, scope: string, caller: Caller): Match | null {
   const content = contentWithGuid(state, guid, scope, caller);

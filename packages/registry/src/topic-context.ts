@@ -10,7 +10,10 @@ import type { RegistryHost } from './host.ts';
 export interface LookupScope {
   /** A subject, a context prefix, or empty for the default context. */
   readonly subject: string;
-  /** The context that the topic's config names. It replaces the default context for an id that the subject lacks. */
+  /**
+   * The schema context that the topic's config names, or null. A schema id that is not found under `subject` is looked up in this
+   * context.
+   */
   readonly topicContext: string | null;
 }
 

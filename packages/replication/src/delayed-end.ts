@@ -84,7 +84,10 @@ export class DelayedEnd implements DelayedDelivery {
     return !this.#isDueKnown || this.#due < this.#options.replica.highWatermark;
   }
 
-  /** Adopts offsets that a leader has decided: another broker, or this one before the delay was set. */
+  /**
+   * Adopts the due offset and visible end that a leader has decided. That leader is another broker, or this broker before the
+   * topic had a delivery delay.
+   */
   learn({ dueOffset, visibleOffset }: DeliveryEnds): void {
     this.#isDueKnown = true;
     this.#hasLeaderOffsets = true;

@@ -28,7 +28,10 @@ export class ExposedEnd {
     this.#undelayedEnd = Math.min(this.#undelayedEnd, logEndOffset);
   }
 
-  /** Returns the offsets that a new delay must adopt, oldest first. */
+  /**
+   * Returns the due and visible offsets that the replica must adopt, in order, when the topic gets a delivery delay. They keep
+   * visible the records that consumers may already have seen.
+   */
   initialEnds(highWatermark: Offset): DeliveryEnds[] {
     const dueOffset = this.#undelayedEnd;
     const undelayed = dueOffset < 0 ? [] : [{ dueOffset, visibleOffset: Math.min(highWatermark, dueOffset) }];

@@ -94,7 +94,8 @@ function adjusted(pace: MovePace, { p99, used }: { readonly p99: MeasuredLatency
       heldUntilMs: lookedMs + holdMs,
     };
   }
-  // An underused limit is no evidence that a higher one would be harmless.
+  // Do not raise the rate limit while less than half of it is used. Good latency at that load does not show that a higher rate
+  // would be harmless.
   if (used < bytesPerSecond / 2) return pace;
   if (used > noticedBytesPerSecond * provenHarmless) {
     return { ...pace, bytesPerSecond: bytesPerSecond * fastGrowth, noticedBytesPerSecond: Number.POSITIVE_INFINITY };

@@ -132,8 +132,9 @@ export class PartitionFollower {
   }
 
   /**
-   * Whether the leader considers this replica caught up (A16), in which case its high watermark waits for it even outside the
-   * ISR. Call this for every response, because the result depends on the leader's earlier log end offsets.
+   * On a follower, estimates whether the leader considers this replica caught up (A16). If so, the leader's high watermark waits
+   * for this replica even while it is outside the ISR. Call this for every response, because the result depends on the leader's
+   * earlier log end offsets.
    */
   isAwaited(leaderEndOffset: Offset, { nowMs, lagTimeMaxMs }: { nowMs: number; lagTimeMaxMs: number }): boolean {
     this.#progress.onReport({ ...this.position(), brokerEpoch: -1 }, leaderEndOffset, nowMs);

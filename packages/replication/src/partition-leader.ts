@@ -80,7 +80,10 @@ export class PartitionLeader {
   readonly #onUnsettled: () => void;
   readonly #isr: IsrState;
   readonly #waiters = new AppendWaiters();
-  /** The coordinators' waits. Unlike produce requests, they do not fail when the ISR shrinks below the minimum. */
+  /**
+   * The coordinators' writes that are waiting for the high watermark. Unlike produce requests, they do not fail when the ISR
+   * shrinks below the minimum.
+   */
   readonly #commits = new AppendWaiters();
   readonly #followers = new Map<NodeId, FollowerProgress>();
   #replicas: readonly NodeId[];
@@ -293,9 +296,10 @@ export class PartitionLeader {
     const { logStartOffset, logEndOffset } = this.#log;
     if (start.lastFetchedEpoch >= 0) {
       const epochEnd = this.#log.endOffsetForEpoch(start.lastFetchedEpoch);
-      // If the point of divergence has been deleted on the leader, the follower's records before the leader's log start cannot
-      // be verified. They would reappear if a crash reverted the follower's log start offset, so it must truncate fully. This
-      // does not apply to the latest epoch, which the leader knows from its start.
+      // If the leader has already deleted the point where the logs may diverge, it cannot verify the follower's records below the
+      // leader's log start offset. Those records would reappear if a crash reverted the follower's log start offset, so the
+      // follower must truncate fully. A follower that is in the leader's latest epoch is exempt, because the leader knows that
+      // epoch from its start.
       const isOlder = start.lastFetchedEpoch !== this.#log.latestEpoch();
       const isDivergenceDeleted = logStartOffset > 0 && epochEnd.endOffset <= logStartOffset && isOlder;
       if (epochEnd.leaderEpoch < 0 || start.fetchOffset < logStartOffset || isDivergenceDeleted) {
@@ -384,8 +388,8 @@ export class PartitionLeader {
   ): void {
     if ('error' in response) this.#onIsrError(response.error);
     else if (response.leaderEpoch === this.leaderEpoch) {
-      // The ISR change that adds the last new replica completes a reassignment. Count those replicas now, before the metadata
-      // arrives.
+      // The ISR change that adds the last new replica completes a reassignment. Treat the adding replicas as regular ones
+      // immediately, without waiting for the metadata update.
       const isNew = response.partitionEpoch > this.#isr.partitionEpoch;
       if (isNew && this.#adding.every((id) => response.isr.includes(id))) this.#adding = [];
       this.#isr.onAccepted(response.isr, response.partitionEpoch);
@@ -525,9 +529,11 @@ export class PartitionLeader {
       sometimes('replication: follower kept out until it reaches the start of the epoch');
     }
     if (!progress.hasReported || !progress.hasReportedSinceLeft || !this.#isEligible(progress)) return false;
-    // As an ISR member it could become the leader, and would hide records that consumers have already seen (A28).
+    // Keep a follower out of the ISR while its due offset is below what consumers have seen. It could become the leader, and
+    // would hide those records again (A28).
     if (this.#delivery !== null && progress.dueOffset < this.#delivery.shownOffset) return false;
-    // As an ISR member it could become the leader, and would serve records that were deleted while it was offline (B14).
+    // Keep a follower out of the ISR while its log start offset is below the leader's. It could become the leader, and would
+    // serve records that were deleted while it was offline (B14).
     if (progress.logStartOffset < this.#log.logStartOffset) return false;
     if (progress.durableOffset < this.#highWatermark || progress.durableOffset < this.leaderEpochStartOffset) return false;
     return progress.isCaughtUp(this.#log.logEndOffset, nowMs, this.#config.replicaLagTimeMaxMs());

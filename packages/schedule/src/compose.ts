@@ -42,7 +42,8 @@ export function compose(
   };
   const batch = encode(true, codecNone);
   if (batch.length <= from.maxBytes) return batch;
-  // The records may have been produced compressed, and may fit only if they are compressed again.
+  // The batch is too large for the target topic, so compress it. The client may have produced the records compressed, in which
+  // case they may fit only in that form.
   const packed = encode(true, codecGzip);
   // If a dead letter is still too large, omit its content, so that at least the failure is recorded.
   return packed.length <= from.maxBytes || reasons === undefined ? packed : encode(false, codecGzip);
@@ -57,7 +58,8 @@ function recordFor(
   if (reason === undefined) return { key, value, timestamp, headers: headersOf(headers, from.origin) };
   const message = omitted === undefined ? reason : `${reason} Its content is omitted: ${omitted.reason}.`;
   const why = deadLetterHeaders({ offset, message, attempts: attemptOf(headers) }, from.origin);
-  // Consumers of a dead-letter topic trust these headers, so only the broker's own may arrive.
+  // Drop any `__dlq.` headers that the client set. Consumers of a dead-letter topic trust those headers, so only the broker may
+  // add them.
   const kept = headers.filter((header) => !header.key.startsWith('__dlq.'));
   return withContent
     ? { key, value, timestamp, headers: [...kept, ...why] }

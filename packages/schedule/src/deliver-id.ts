@@ -11,7 +11,10 @@ export const replacementCharacter = '\ufffd';
 /** An exact key has the lone surrogate U+DC00 + byte for each byte. Decoded text never contains lone surrogates. */
 const firstByteCode = 0xdc00;
 
-/** Returns a key that only these bytes have, or null if their decoded text is such a key. */
+/**
+ * Returns a lossless string key for a binary `deliver-id`. Returns null if the bytes decode as UTF-8 without any U+FFFD, because
+ * the decoded text then identifies them exactly.
+ */
 export function exactIdKey(bytes: Uint8Array): string | null {
   if (!utf8Decode(bytes).includes(replacementCharacter)) return null;
   return String.fromCharCode(...Array.from(bytes, (byte) => firstByteCode + byte));

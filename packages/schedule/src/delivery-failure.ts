@@ -17,7 +17,10 @@ export interface DeliveryFailure {
 }
 
 const firstBackoffMs = 1_000;
-/** Each attempt appends notes that retention cannot delete while the record is pending, so attempts must become rare. */
+/**
+ * The longest backoff between delivery attempts. It is long because each attempt appends control records (notes) to the log,
+ * which retention cannot delete while the record is pending.
+ */
 const longestBackoffMs = 3_600_000;
 
 /** Returns the delay before the record is sent to its target again, after `count` rejections. */

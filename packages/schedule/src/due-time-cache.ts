@@ -6,7 +6,7 @@ import type { ValidationError } from '@jackdaw/base';
 import { dueAfter, dueAt } from './due-time.ts';
 
 const maxCachedValues = 1_000;
-/** A whole number with at most one short unit, which takes the parsers' fast paths. */
+/** Matches header values that are cheap to parse: a whole number with at most one short unit, such as `30s`. */
 const plainValue = /^\d{1,20}(?:ms|s|m|h|d)?$/;
 
 export class DueTimeCache {

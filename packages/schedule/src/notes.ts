@@ -76,7 +76,7 @@ export interface RoundNote {
 export interface Rejection {
   readonly offsets: readonly Offset[];
   readonly reason: string;
-  /** False if the records can be retried with new sequence numbers. */
+  /** True if the target's rejection is final. False if the records can be sent again with new producer sequence numbers. */
   readonly isFinal: boolean;
 }
 
@@ -161,8 +161,8 @@ export function encodeDecision(kind: 'hastened' | 'cancelled', offsets: readonly
 }
 
 /**
- * Encodes a note without any effect. Between the notes of an interrupted append and those of its retry, it keeps release 0.3.0
- * from reading them all as the notes of one batch.
+ * Encodes a note that has no effect, to be written between the notes of an interrupted append and the notes of its retry. Without
+ * this separator, release 0.3.0 would read both groups as the notes of one batch.
  */
 export function encodeSeparator(atMs: number): Uint8Array {
   return encodeNotes([{ kind: 'hastened', atMs, offsets: [] }], atMs);

@@ -17,7 +17,10 @@ export class OvertakenSpans {
     else this.#spans.push({ first: offset, last: replacedOffset });
   }
 
-  /** Lowers `offset` to the start of any span that it would split. Also forgets the spans below `logStartOffset`. */
+  /**
+   * Returns the highest offset, at most `offset`, at which the log can start without separating a replaced record from the
+   * transactional record that replaced it. Also forgets the spans below `logStartOffset`.
+   */
   roundDown(offset: Offset, logStartOffset: Offset): Offset {
     this.#spans = this.#spans.filter(({ last }) => last >= logStartOffset);
     let lowest = offset;

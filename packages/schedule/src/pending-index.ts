@@ -85,7 +85,8 @@ export class PendingIndex {
 
   /** Returns the subset of `offsets` that is in the index. */
   among(offsets: ReadonlySet<Offset>): Offset[] {
-    // The same offsets are looked up in the index of every target, so a small index must not iterate over them.
+    // If this index is smaller than `offsets`, iterate over the index instead. The caller looks up the same offsets in the index
+    // of every target, so iterating over them each time would be slow.
     if (this.#size < offsets.size) {
       return [...this.#ranges.values()].flatMap((heap) => heap.offsets().filter((offset) => offsets.has(offset)));
     }

@@ -18,13 +18,16 @@ export type SchedulePlan = PlannedRecord | ValidationError;
 export const attemptHeader = 'retry-attempt';
 export const scheduleHeaders: ReadonlySet<string> = new Set(['deliver-at', 'deliver-after', 'deliver-to', 'deliver-id']);
 
-/** Longer values of the headers that the broker interprets are never decoded. */
+/** The size limit for the value of a header that the broker interprets, such as `deliver-at`. Longer values are never decoded. */
 export const maxScheduleHeaderBytes = 1_024;
 const maxIdLength = limitTable.deliverIdLength.value;
 
 type GivenRecord = Pick<DecodedRecord, 'value' | 'headers'>;
 
-/** The records of a batch share `dueTimes`, which must have been created with the same `nowMs`. */
+/**
+ * Returns when and where a record must be delivered, or an error message if its headers are invalid. The records of a batch share
+ * the cache `dueTimes`, which must have been created with the same `nowMs`.
+ */
 export function planRecord(
   record: GivenRecord,
   settings: ScheduleSettings,
@@ -41,7 +44,8 @@ function planRetry(
 ): SchedulePlan {
   for (const name of scheduleHeaders) {
     if (valueOf(headers, name) === null || (name === 'deliver-to' && textOf(headers, name) === to)) continue;
-    // Consumers forward headers, so an id is ignored. A cancellation would be delivered as a tombstone.
+    // A retry topic ignores `deliver-id`, because consumers copy a record's headers when they retry it. With a null value the
+    // record is meant as a cancellation, and is rejected because it would be delivered as a tombstone.
     if (name === 'deliver-id' && value !== null) continue;
     return `${name} has no effect in a retry topic, whose config sets the delay and target; remove it, or use a schedule topic`;
   }
@@ -66,7 +70,8 @@ function planDelivery({ value, headers }: GivenRecord, dueTimes: DueTimeCache): 
   const at = textOf(headers, 'deliver-at');
   const after = textOf(headers, 'deliver-after');
   if (id !== null && (value === null || value.length === 0)) {
-    // Some tools cannot send a null value, so an empty one cancels too, unless the record also has a due time.
+    // A record with a `deliver-id` and a null value cancels the pending record with that id. Some tools cannot send null, so an
+    // empty value cancels too, unless the record also has a due time.
     if (value === null || (at === null && after === null)) return { dueMs: -1, target: '', id };
     return 'with a deliver-id and a due time, an empty value is ambiguous; send a value to schedule it, or null to cancel';
   }

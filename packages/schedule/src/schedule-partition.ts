@@ -62,7 +62,10 @@ export interface SchedulePartitionOptions {
 
 interface OpenRoute extends Route {
   round: RoundNote | null;
-  /** The records of the round that were pending when it began. Only these return if the target rejects them. */
+  /**
+   * The offsets in the current delivery round that were still pending when the round began. If the target rejects the round, only
+   * these records are retried or dead-lettered.
+   */
   inFlight: Set<Offset>;
   readonly heap: PendingIndex;
   /** Records removed from the heap for a round whose note is not in the log yet. */
@@ -76,7 +79,10 @@ interface OpenRoute extends Route {
   blockedReason: string | null;
 }
 
-/** The longest backoff for a route. One that appears longer must have started before the clock was set back (B19). */
+/**
+ * The longest backoff before a route's deliveries are retried. If a remaining backoff appears to be longer, the clock must have
+ * been set back since it started (B19).
+ */
 const maxBackoffMs = 5_000;
 const retriesExhausted = 'The record has exhausted the retries in jackdaw.retry.delays.';
 /** The backoff before a rejected dead letter is retried. */
@@ -107,7 +113,10 @@ export class SchedulePartition {
   readonly #failures = new Map<Offset, DeliveryFailure>();
   /** The rejected records that have returned to their targets, each with the reason why it could not be dead-lettered. */
   readonly #deadLetterProblems = new Map<Offset, string>();
-  /** The first offset that was replayed. Notes often name lower ones, which are not worth searching for. */
+  /**
+   * The first offset that this leader replayed. Notes in the log often refer to lower offsets, which cannot be pending here, so
+   * no search for them is needed.
+   */
   #firstOffset = Infinity;
   #idBytes = 0;
   #discardsSinceSweep = 0;
@@ -169,7 +178,10 @@ export class SchedulePartition {
     return `${count} rejected ${count === 1 ? 'record is' : 'records are'} being retried: ${this.#stuckReasonOf(offset)}`;
   }
 
-  /** Explains the record's latest rejection, and why it is not a dead letter. Returns null if it was never rejected. */
+  /**
+   * Returns why the record's target last rejected it, and why dead-lettering it failed, if it did. Returns null if the record was
+   * never rejected.
+   */
   #stuckReasonOf(offset: Offset): string | null {
     const deadLetterProblem = this.#deadLetterProblems.get(offset);
     const reasons = [this.#failures.get(offset)?.reason, this.#hasDeadLetterTopic ? deadLetterProblem : undefined];
@@ -212,7 +224,10 @@ export class SchedulePartition {
     return { kind: 'begin', route: best, offsets, reasons };
   }
 
-  /** Moves the dead letters that were just taken back to their targets' routes, because the dead-letter topic has been unset. */
+  /**
+   * Moves the rejected records in a dead-letter route's `taken` list back to the routes of their original targets, for when no
+   * dead-letter topic is configured any more. Returns whether any record was moved.
+   */
   #returnToTargets(route: OpenRoute): boolean {
     const { taken, name } = route;
     route.taken = taken.filter(({ offset }) => !this.#failures.has(offset));
@@ -244,7 +259,10 @@ export class SchedulePartition {
     return nowMs + Math.max(1, ((1 - this.#allowance.records) * 1_000) / this.#options.recordsPerSecond);
   }
 
-  /** Returns a route whose work could not be done. It is retried at `notBeforeMs`, and is stuck if there is a reason. */
+  /**
+   * Hands back a route whose delivery work the caller could not do. The work is retried at `notBeforeMs`. If `blockedReason` is
+   * given, the route's due records are reported as stuck for that reason.
+   */
   release({ name }: Route, notBeforeMs: number, blockedReason: string | null = null): void {
     const route = this.#routes.get(keyOf(name));
     if (route === undefined) return;
@@ -286,7 +304,8 @@ export class SchedulePartition {
         if (count === limit || record.dueMs > latestMs) break;
         if (this.#gone.has(record.offset)) continue;
         const blockedReason = record.dueMs <= nowMs ? route.blockedReason : null;
-        // What blocks a target now supersedes its earlier rejection of the record.
+        // If deliveries to the target topic are currently blocked, report only that reason, and not the target's earlier
+        // rejection of this record.
         const rejection = route.name.target !== '' && blockedReason !== null ? null : this.#stuckReasonOf(record.offset);
         const stuckReason = [rejection, blockedReason].filter((reason) => reason !== null).join('; ') || null;
         found.push({ ...record, target: route.name.target, id: this.#idOf.get(record.offset) ?? null, stuckReason });
@@ -447,7 +466,10 @@ export class SchedulePartition {
     this.#forget(offset);
   }
 
-  /** Removes a record that was replaced or cancelled by its id. A round in flight cannot be recalled, but it is the last one. */
+  /**
+   * Removes a record that a later record with the same `deliver-id` has replaced or cancelled. If the record is already being
+   * sent, it may still arrive, but it is not retried.
+   */
   #withdraw(offset: Offset): void {
     for (const route of this.#sending) {
       const isInGroup = route.retryGroups.some((group) => group.includes(offset));
@@ -465,7 +487,10 @@ export class SchedulePartition {
     this.#deadLetterProblems.delete(offset);
   }
 
-  /** A rejected record keeps its id, and its writer, whose ACLs also apply to the dead-letter topic. */
+  /**
+   * Queues a record that its target rejected: for the dead-letter topic if there is one, or else for the same target after a
+   * backoff. The record keeps its id and its writer, whose ACLs also apply to the dead-letter topic.
+   */
   #onRejected({ writer, target }: RouteName, { offset, dueMs }: PendingRecord, reason: string): void {
     const count = (this.#failures.get(offset)?.count ?? 0) + 1;
     const failure = { writer, target, reason, count, retryAtMs: dueMs + redeliveryBackoffMs(count) };
@@ -519,7 +544,8 @@ export class SchedulePartition {
       for (const other of this.#routes.values()) if (other.name.target === otherTarget) this.#removeFrom(other, same);
       for (const one of candidates) if (!same.has(one)) remaining.delete(one);
     }
-    // A record that was replaced or cancelled after it was taken is in the round, but must not return from it.
+    // Leave out records that were replaced or cancelled after they were picked for the delivery round. They are sent with the
+    // round, but must not become pending again if the target rejects it.
     return new Set(candidates.filter((offset) => !remaining.has(offset) && !this.#gone.delete(offset)));
   }
 

@@ -47,7 +47,10 @@ export class WrittenRecords {
   readonly #events: WrittenRecordsEvents;
   /** The notes that may describe the next client batch, by offset. */
   readonly #notes = new Map<Offset, WrittenNote>();
-  /** The lowest offset at which the next batch's notes can start. Any offset since then without a note is damaged or deleted. */
+  /**
+   * The lowest offset at which the next client batch's notes can start. If a later offset has no entry in `#notes`, its note was
+   * corrupt or has been deleted.
+   */
   #notesFrom: Offset = 0;
   /** The open transactions, by producer ID. */
   readonly #transactions = new NumberMap<OpenTransaction>();
@@ -87,7 +90,10 @@ export class WrittenRecords {
     this.#notes.delete(offset - maxNotesPerBatch);
   }
 
-  /** `exactIds` replaces the lossy text of binary ids, by offset. */
+  /**
+   * Matches a client batch with the notes that precede it, which say when and where to deliver its records. `exactIds` maps
+   * offsets to the lossless keys of binary `deliver-id`s, which the notes store only as lossy text.
+   */
   onData(batch: Uint8Array, exactIds?: ReadonlyMap<Offset, string>): void {
     const baseOffset = batchBaseOffset(batch, 0);
     const recordsCount = batchRecordsCount(batch, 0);

@@ -11,7 +11,7 @@ interface Source {
   readonly imports: Imports;
 }
 
-/** These keywords hold data, in which a `description` is not documentation. */
+/** The schema keywords whose values are data. A `description` key inside such a value is part of the data, not documentation. */
 const dataKeywords: ReadonlySet<string> = new Set(['default', 'const', 'enum']);
 
 export function differOnlyIn(keywords: readonly string[], a: Source, b: Source): boolean {

@@ -9,7 +9,10 @@ interface Source {
   readonly imports: Imports;
 }
 
-/** A step takes about a microsecond. The limit grows with the input, because large inputs are processed in a worker thread. */
+/**
+ * Returns the step budget for processing these schemas. A step takes about a microsecond. The budget grows with their length,
+ * because large schemas are processed in a worker thread.
+ */
 export function maxStepsFor(...sources: readonly Source[]): number {
   let steps = limitTable.schemaSteps.value;
   for (const { text, imports } of sources) for (const { length } of [text, ...imports.values()]) steps += length;

@@ -169,12 +169,18 @@ function assertValidRun({ firstOffset, lastOffset, state, memberId, pending }: R
   );
 }
 
-/** Stored state may have any 64-bit offset, and arithmetic beyond 2^53 is rounded. That must not end the process. */
+/**
+ * Whether arithmetic on this offset is exact. Persisted share state may hold any 64-bit offset, and rounding beyond 2^53 must not
+ * fail an assertion and end the process.
+ */
 function isExact(offset: Offset): boolean {
   return Math.abs(offset) < Number.MAX_SAFE_INTEGER;
 }
 
-/** Lists the fields because objects built with a spread are larger and slower, and there can be one run per record. */
+/**
+ * Creates a run. The fields are copied one by one because objects built with a spread are larger and slower, and there can be one
+ * run per record.
+ */
 function newRun(firstOffset: Offset, lastOffset: Offset, fields: RunFields): Run {
   const { state, deliveryCount, memberId, isRejected, dueMs, pending } = fields;
   return { firstOffset, lastOffset, state, deliveryCount, memberId, isRejected, dueMs, pending };

@@ -86,7 +86,10 @@ export class SharePartition {
   #expiredEnd: Offset = 0;
   /** The offset after the last one that was skipped: a transaction marker, an aborted record or a compacted one. */
   #skippedEnd: Offset = 0;
-  /** The progress that the most recent write reported, whether or not it succeeded. */
+  /**
+   * The start offset and count of complete records in the most recent write to the share coordinator, whether or not that write
+   * succeeded.
+   */
   #written: Pick<ShareWrite, 'startOffset' | 'deliveryCompleteCount'>;
 
   constructor({ state, settings }: SharePartitionOptions) {
@@ -100,12 +103,13 @@ export class SharePartition {
 
   #load({ firstOffset, lastOffset, deliveryState, deliveryCount }: StateBatch): void {
     if (lastOffset < this.#runs.startOffset) return;
-    // Records in a gap were acquired under the previous leader, and their outcome was not persisted, so they are available
-    // again.
+    // Offsets between the persisted state batches were acquired under the previous leader, and their outcome was not persisted.
+    // They become available again.
     this.#runs.extend(firstOffset - 1, newRecords);
     const isLocked = deliveryState === recordState.acquired;
     const state = isLocked ? recordState.available : (deliveryState as RecordState);
-    // The reason is not persisted, so infer it from the delivery count.
+    // The persisted state does not say why a record is being dead-lettered. If it is below the delivery count limit, a member
+    // must have rejected it.
     const isRejected = state === recordState.archiving && deliveryCount < this.#settings().deliveryCountLimit;
     this.#runs.extend(lastOffset, { ...newRecords, state, deliveryCount, isRejected });
   }
@@ -145,8 +149,9 @@ export class SharePartition {
   }
 
   /**
-   * Returns how much of the record lock limit is used. Kafka counts every record after the start offset, so one slow record stops
-   * the partition. Here a range of complete records counts as one, which bounds the state just as well.
+   * Returns how much of the share partition's record lock limit is used. Kafka counts every record after the start offset, so one
+   * slow record stops the partition. Here a range of acknowledged or archived records counts as one, which bounds the state just
+   * as well.
    */
   #locksInUse(): number {
     let count = 0;
@@ -174,7 +179,8 @@ export class SharePartition {
     const room = settings.partitionMaxRecordLocks - this.#locksInUse();
     const lastAllowed = room > 0 ? Infinity : this.#runs.endOffset - 1;
     let left = Math.min(request.maxRecords, room > 0 ? room : Math.max(0, this.#runs.endOffset - fromOffset));
-    // The first record is always delivered, so that every partition makes progress and its state can drain.
+    // The record at the start offset is exempt from the memory limit `request.room`, so that every partition can make progress
+    // and release its state.
     let hardLeft = Math.max(request.room ?? Infinity, fromOffset <= this.#runs.startOffset ? 1 : 0);
     let nextOffset = fromOffset;
     for (const batch of batches) {
@@ -191,7 +197,7 @@ export class SharePartition {
       this.#runs.extend(lastInFlight, newRecords);
       const limit = Math.min(hardLeft, request.isRecordLimit ? left : Infinity);
       const taken = this.#acquireOf({ ...batch, lastOffset: lastInFlight }, request, { limit, acquired, settings });
-      // Moving on to the next batch would skip the rest of this one.
+      // Stop if this batch was acquired only in part. Moving on to the next batch would skip its remaining records.
       if (taken.isLast || lastInFlight < batch.lastOffset) break;
       left -= taken.count;
       hardLeft -= taken.count;
@@ -239,8 +245,9 @@ export class SharePartition {
   }
 
   /**
-   * True if skipped offsets have advanced the group beyond what the stored state shows. No member acknowledges them, so without a
-   * checkpoint the stored start offset would stop at the first one, and an offset reset would redeliver finished records.
+   * True if the share partition has advanced over skipped offsets, such as transaction markers, since its state was last
+   * persisted. No member acknowledges those offsets, so only a checkpoint persists that progress. Without one, the stored start
+   * offset would stop at the first skipped offset, and an offset reset would redeliver finished records.
    */
   get needsCheckpoint(): boolean {
     const { startOffset, deliveryCompleteCount } = this.#written;
@@ -284,8 +291,8 @@ export class SharePartition {
         changed.push(run);
       }
     }
-    // Records archived on lock expiry advance the start offset before it is persisted, so a new leader could redeliver them.
-    // Persist it before confirming a late acknowledgement.
+    // Records that were archived when their lock expired advance the start offset in memory before it is persisted, so a new
+    // leader could redeliver them. If a member acknowledges such a record late, persist the start offset before confirming.
     const mustPersistStart = ranges.some(({ firstOffset }) => firstOffset < Math.min(this.#expiredEnd, this.#runs.startOffset));
     return this.#toWrite(changed, write, mustPersistStart);
   }
@@ -304,8 +311,8 @@ export class SharePartition {
   }
 
   /**
-   * Releases the records of a member whose session has ended. The delivery counts, as it does when a lock times out: otherwise a
-   * record that crashes its consumers would be redelivered forever (KAFKA-19972).
+   * Releases the records of a member whose session has ended. The attempt counts toward their delivery limit, as it does when a
+   * lock times out. Otherwise a record that crashes its consumers would be redelivered forever (KAFKA-19972).
    */
   release(memberId: string, nowMs: number): ShareWrite | null {
     const held = this.#runs.all.filter((run) => run.memberId === memberId && run.pending === null);
@@ -393,7 +400,10 @@ export class SharePartition {
 
   // -----------------------------------------------------------------------------------------------------------------
 
-  /** Builds the write for the changed runs. It reuses `identity`, which their pending transitions refer to. */
+  /**
+   * Builds the state update to persist for the changed runs. The result is the `identity` object itself, because the runs'
+   * pending transitions already refer to that object.
+   */
   #toWrite(changed: readonly Run[], identity: object, mustPersistStart = false): ShareWrite | null {
     const batches: { firstOffset: Offset; lastOffset: Offset; deliveryState: number; deliveryCount: number }[] = [];
     for (const { firstOffset, lastOffset, pending, state, deliveryCount } of changed) {
@@ -455,7 +465,10 @@ function stateAfter(type: number, deliveryCount: number, settings: ShareSettings
   return settings.hasDeadLetters ? recordState.archiving : recordState.archived;
 }
 
-/** Ranges grow up to the size that the member requested. */
+/**
+ * Adds a run to the acquired ranges. It extends the last range if that is adjacent, has the same delivery count, and is still
+ * smaller than the `batchSize` that the member requested.
+ */
 function addAcquired(acquired: AcquiredRecords[], { firstOffset, lastOffset, deliveryCount }: Run, batchSize: number): void {
   const last = acquired.at(-1);
   const isNext = last?.deliveryCount === deliveryCount && last.lastOffset + 1 === firstOffset;

@@ -1,7 +1,7 @@
 /** The page size of listings, and iteration over all pages. */
 import { StoreError, type CallOptions, type ListOptions, type ObjectInfo, type ObjectStore } from './object-store.ts';
 
-/** S3's limit. */
+/** The most keys that S3 returns in one page of a listing. */
 const maxPageSize = 1_000;
 
 export function pageSizeOf({ maxKeys = maxPageSize }: ListOptions): number {

@@ -27,7 +27,7 @@ interface StoredObject {
 
 export class MemoryStore implements ObjectStore {
   readonly url = 'memory://store';
-  /** Never aborted, because the objects outlive the brokers that share them. */
+  /** This signal is never aborted. Closing a memory store has no effect, because several simulated brokers share it. */
   readonly closeSignal: AbortSignal = new AbortController().signal;
   readonly #clock: Pick<Clock, 'wallMs'>;
   readonly #objects = new Map<string, StoredObject>();

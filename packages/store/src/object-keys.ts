@@ -2,7 +2,7 @@
 import type { ValidationError } from '@jackdaw/base';
 import { StoreError } from './object-store.ts';
 
-/** S3's limit. */
+/** The maximum length of an object key in S3, in UTF-8 bytes. */
 const maxKeyBytes = 1024;
 
 /** Throws an `invalid` StoreError if the key is malformed. */

@@ -15,7 +15,10 @@ export interface ObjectStore {
   readonly closeSignal: AbortSignal;
   put(key: string, body: ObjectBody, options?: PutOptions): Promise<{ etag: string }>;
   get(key: string, options?: GetOptions): Promise<{ body: Buffer; etag: string }>;
-  /** Resolves with null if the object does not exist. Unlike `get`, S3 cannot tell that from a missing bucket. */
+  /**
+   * Returns an object's metadata, or null if the object does not exist. On S3 a missing bucket also gives null, which only `get`
+   * can tell apart.
+   */
   head(key: string, options?: CallOptions): Promise<ObjectInfo | null>;
   /** Lists one page of the keys that start with `prefix`, in the order of their UTF-8 bytes. */
   list(prefix: string, options?: ListOptions): Promise<ObjectPage>;
@@ -62,7 +65,10 @@ export interface GetOptions extends CallOptions {
 }
 
 export interface ListOptions extends CallOptions {
-  /** Lists only the keys and prefixes that sort after this one. To get the next page, pass the greatest of the last page. */
+  /**
+   * Lists only the keys and prefixes that sort after this value. To get the next page, pass the greatest key or prefix of the
+   * previous page.
+   */
   readonly startAfter?: string;
   /** Groups the keys that have another `/` after the prefix into `prefixes`, like folders. */
   readonly delimiter?: '/';

@@ -25,7 +25,7 @@ export class StoreCalls {
 
   constructor(stallTimeoutMs: number) {
     this.#stallTimeoutMs = stallTimeoutMs;
-    // Every call that waits for a retry listens to the signal.
+    // Disable the listener limit warning, because every store call that is waiting to retry listens to this signal.
     setMaxListeners(0, this.#closer.signal);
   }
 

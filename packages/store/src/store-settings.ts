@@ -74,7 +74,8 @@ function directorySettings(url: string): DirectorySettings {
       throw malformed;
     }
   }
-  // A single letter before the colon is a Windows drive.
+  // Reject an unknown URL scheme. A scheme has at least two characters, because a single letter before the colon is a Windows
+  // drive.
   if (url.trim() === '' || url.includes('\0') || /^[a-z][a-z0-9+.-]+:/i.test(url)) throw malformed;
   return { kind: 'directory', path: resolve(url) };
 }
@@ -98,7 +99,8 @@ function s3Settings(options: StoreOptions, env: Environment, warn: (message: str
   const endpoint = configured ?? s3EndpointOf(location);
   if (!isAmazon && location.isFips) warn(`${fipsVariable} does not apply to the store, because its endpoint is set`);
   if (!isAmazon && location.isDualStack) warn(`${dualStackVariable} does not apply to the store, because its endpoint is set`);
-  // Most other servers have no DNS name for each bucket, and Amazon's certificate does not cover a name with dots.
+  // Default to path-style addressing for servers other than Amazon's, most of which have no DNS name for each bucket. Also use it
+  // for a bucket name with dots, which Amazon's certificate does not cover.
   const isPathStyle = options.isPathStyle ?? (!isAmazon || !/^[a-z0-9-]+$/.test(bucket));
   if (!isPathStyle && !URL.canParse(`http://${bucket}.${new URL(endpoint).host}`)) {
     throw new SettingError('isPathStyle', 'it must be true if the endpoint is an IP address');

@@ -66,7 +66,8 @@ async function tryListen(port: number): Promise<Server | undefined> {
   const server = createServer();
   try {
     await once(server.listen(port, '127.0.0.1'), 'listening');
-    // The claim alone must not keep the process alive. If a test forgets to stop its cluster, the brokers do that.
+    // The socket that reserves the ports must not keep the process alive. If a test forgets to stop its cluster, the running
+    // brokers already do that.
     return server.unref();
   } catch {
     return undefined;

@@ -199,7 +199,10 @@ export class TestCluster implements AnyTestCluster {
     return first.topicByName(name);
   }
 
-  /** A broker is ready once the controller has unfenced it, which can be before its own metadata says so. */
+  /**
+   * Whether every broker's own metadata lists all brokers as unfenced. A broker reports that it is ready once the controller has
+   * unfenced it, which can be before its own metadata says so.
+   */
   #areAllListed(): boolean {
     return this.#members.every(
       ({ image }) => [...(image?.brokers.values() ?? [])].filter(({ fenced }) => !fenced).length >= this.#members.length,

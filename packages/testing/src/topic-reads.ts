@@ -27,7 +27,8 @@ export async function readTopic(
   try {
     const { partitions } = await client.topic(topic, { isFresh: true });
     consumer.assign(partitions.map(({ partition }) => ({ topic, partition, start: 'earliest' as const })));
-    // A commit is acknowledged before its markers are written, so the last stable offset could still miss its records.
+    // Read up to the high watermark rather than the last stable offset. A transaction's commit is acknowledged before its markers
+    // are written, so the last stable offset may still be below its records.
     const ends = count === undefined ? await endOffsets(client, topic, 'read_uncommitted') : [];
     const records: ConsumedRecord[] = [];
     while (count === undefined ? !hasReached(consumer, ends) : records.length < count) {
@@ -77,7 +78,8 @@ export async function hasCaughtUp(client: Cluster, group: string, ends: readonly
     const positions = (): string => behind.map(({ topic, partition }) => consumer.position(topic, partition)).join();
     const isUnread = ({ partition, offset }: ConsumedRecord): boolean =>
       behind.some((end) => end.partition === partition && offset < end.offset);
-    // A poll that makes no progress has met an open transaction.
+    // Poll until the end offsets are reached. Stop early if a poll makes no progress, which means that an open transaction is in
+    // the way.
     for (let before = ''; !hasReached(consumer, behind) && positions() !== before;) {
       before = positions();
       if ((await consumer.poll(5 * pollMs)).some(isUnread)) return false;

@@ -34,7 +34,10 @@ export function encodeEnvelope({ magic }: ObjectFormat, writeBody: (writer: Writ
   return bytes;
 }
 
-/** Throws {@link TierFormatError}. */
+/**
+ * Verifies an object's size, checksum, magic number and version, and decodes its body with `readBody`. Throws {@link
+ * TierFormatError} if the object is invalid.
+ */
 export function decodeEnvelope<T>({ name, magic }: ObjectFormat, bytes: Uint8Array, readBody: (reader: Reader) => T): T {
   if (bytes.length < envelopeBytes) throw new TierFormatError(`the ${name} has only ${bytes.length} bytes`);
   const trailer = new Reader(bytes, bytes.length - trailerBytes);
@@ -58,7 +61,10 @@ export function writeList<T>(writer: Writer, items: readonly T[], writeItem: (it
   for (const item of items) writeItem(item);
 }
 
-/** `itemBytes` is the least size of an item, which bounds the count that a malformed list can claim. */
+/**
+ * Reads a list that is prefixed with its item count. `itemBytes` is the minimum size of an item, and is used to reject a count
+ * that the remaining bytes cannot hold.
+ */
 export function readList<T>(reader: Reader, itemBytes: number, readItem: () => T): T[] {
   const count = reader.int32();
   if (count < 0 || count * itemBytes > reader.remaining) throw new TierFormatError(`a list claims to have ${count} items`);

@@ -32,8 +32,8 @@ export function joinEpochs(tiered: readonly EpochStart[], local: readonly EpochS
 }
 
 /**
- * Returns the largest epoch up to `requested`, and its end offset. `requested` must be below the last of `epochs`. If it precedes
- * them all, it ends where they begin.
+ * Returns the largest leader epoch that is at most `requested`, and its end offset. `requested` must be below the last of
+ * `epochs`. If it precedes all of them, it is returned itself, with the first epoch's start offset as its end.
  */
 export function endOfEpoch(
   epochs: readonly EpochStart[],

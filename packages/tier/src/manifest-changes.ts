@@ -17,12 +17,15 @@ export interface LeaderLog {
   readonly nowMs: number;
 }
 
-/** Older epochs are dropped. A consumer that validates its position against one sees no truncation. */
+/**
+ * The most leader epochs that a manifest keeps. Older ones are dropped, and a consumer that validates its position against a
+ * dropped epoch detects no truncation.
+ */
 const maxEpochs = 10_000;
 
 /**
- * Returns a new leader's first version of the manifest. Writing it fences the previous leaders (H2). The records from
- * `divergence` on are retired (H3).
+ * Returns a new leader's first version of the tier manifest. Writing it fences the previous leaders (H2). Tiered records from
+ * offset `divergence` on differ from the leader's log, and are removed from the manifest's live pieces (H3).
  */
 export function claimManifest(found: Manifest | null, log: LeaderLog, divergence: Offset | null): Manifest {
   const { quorumGeneration, leaderEpoch, localStartOffset } = log;
@@ -36,16 +39,19 @@ export function claimManifest(found: Manifest | null, log: LeaderLog, divergence
 }
 
 /**
- * Returns the first offset at which the leader epochs show that another leader's manifest differs from the log, or null. It is
- * never below the local start offset, so only records that the log replaces, or that lie beyond its end, are ever given up.
+ * Compares the leader epochs of a manifest that another leader wrote with those of the local log. Returns the first offset at
+ * which they differ, or null. The result is never below the local start offset, so tiered records are dropped only if the local
+ * log replaces them or ends before them.
  */
 export function divergenceOf(manifest: Manifest, { leaderEpoch, epochs, localStartOffset }: LeaderLog): Offset | null {
-  // The cluster has forgotten this writer, so its disks are older than the store, and none of the writer's changes count.
+  // The manifest was written in this leader epoch or a later one, so the cluster's disks have been rolled back to before that
+  // write. No tiered record from the local start offset on can be trusted.
   if (manifest.leaderEpoch >= leaderEpoch) return localStartOffset < tierEndOf(manifest) ? localStartOffset : null;
   const differs = (offset: Offset): boolean => {
     const local = epochAt(epochs, offset);
     if (local === null) return false;
-    // The manifest's writer cannot have seen a later epoch. This also applies below the start, where the epochs are forgotten.
+    // A local record with a later epoch than the manifest's writer cannot be in the tier. This test also works below the
+    // manifest's start offset, where the manifest no longer lists epochs.
     return local > manifest.leaderEpoch || local !== (epochAt(manifest.epochs, offset) ?? local);
   };
   const boundaries = [...epochs, ...manifest.epochs].map(({ startOffset }) => Math.max(startOffset, localStartOffset));
@@ -69,7 +75,10 @@ function truncated(manifest: Manifest, offset: Offset, nowMs: number): Manifest 
   };
 }
 
-/** Names an uploaded piece. The start offset may have passed it during the upload, in which case it is retired at once. */
+/**
+ * Adds an uploaded object (a piece) to the manifest. If the log start offset passed the piece during the upload, the piece is
+ * immediately marked for deletion.
+ */
 export function withPiece(manifest: Manifest, piece: Piece, log: LeaderLog): Manifest {
   if (piece.endOffset <= manifest.copiedEndOffset) return manifest;
   assert(piece.baseOffset >= manifest.copiedEndOffset, 'pieces do not overlap', piece.baseOffset);
@@ -90,8 +99,9 @@ export function withoutRetired(manifest: Manifest, deleted: readonly PieceId[]):
 }
 
 /**
- * Whether a piece that was found in the store is left over from a failed upload. The manifest must account for its first offset
- * in another way. A piece in a gap is kept, because the manifest may have been restored from an older version.
+ * Whether a piece that was found in the store is left over from a failed upload, and can be deleted. That is the case if the
+ * manifest does not list it, and its first offset is below the log start or is covered by another piece. A piece in a gap is
+ * kept, because the manifest may have been restored from an older version.
  */
 export function isOrphan(manifest: Manifest, found: PieceId): boolean {
   const index = pieceIndexFor(manifest, found.baseOffset);

@@ -1,6 +1,7 @@
 /**
- * The manifest, which lists a partition's pieces. Only the pieces that it names are part of the log: a piece is uploaded before
- * it is named, and retired before it is deleted. The partition's leader replaces the manifest with conditional writes (H2).
+ * The manifest, which lists the objects (pieces) that hold a partition's tiered records. Only the listed pieces are part of the
+ * log: a piece is uploaded before it is listed, and is marked as retired before it is deleted. The partition's leader replaces
+ * the manifest with conditional writes (H2).
  */
 import { floorIndex, type LeaderEpoch, type Offset } from '@jackdaw/base';
 import type { Reader, Writer } from '@jackdaw/protocol';
@@ -15,7 +16,10 @@ export interface PieceId {
 }
 
 export interface Piece extends PieceId {
-  /** Batches that reach this offset are not part of the log. The object has such batches only if `isTruncated` is set. */
+  /**
+   * The exclusive end offset of the piece's records. If `isTruncated` is set, the object also has batches that extend beyond this
+   * offset, and those are not part of the log.
+   */
   readonly endOffset: Offset;
   readonly dataBytes: number;
   readonly footerBytes: number;
@@ -31,7 +35,10 @@ export interface Piece extends PieceId {
 export interface RetiredPiece extends PieceId {
   readonly sizeBytes: number;
   readonly retiredAtMs: number;
-  /** True if a leader's log did not have these records, after an unclean election or a rollback of the disks. */
+  /**
+   * True if the piece was retired because a new leader's log did not have its records, after an unclean election or a rollback of
+   * the disks.
+   */
   readonly isDiverged: boolean;
 }
 
@@ -39,7 +46,10 @@ export interface Manifest {
   /** The quorum generation and the epoch of the leader that wrote this version. */
   readonly quorumGeneration: number;
   readonly leaderEpoch: LeaderEpoch;
-  /** Counts the versions. An ETag may be a hash of the content, so no two versions may be equal. */
+  /**
+   * Incremented with every write of the manifest. An ETag may be a hash of the content, so two versions with equal bytes would
+   * defeat the conditional writes.
+   */
   readonly revision: number;
   /** The log start offset that clients see. */
   readonly startOffset: Offset;
@@ -84,7 +94,7 @@ export function encodeManifest(manifest: Manifest): Uint8Array {
   });
 }
 
-/** Throws TierFormatError. */
+/** Decodes a manifest object. Throws TierFormatError if it is corrupt or was written by a newer release. */
 export function decodeManifest(bytes: Uint8Array): Manifest {
   return decodeEnvelope(format, bytes, (reader) => ({
     quorumGeneration: reader.int32(),

@@ -19,12 +19,15 @@ export interface TopicGeneration {
 /** Upload ids are below this number. */
 export const uploadIdBound = 2 ** 48;
 
-/** A cluster id may have any printable ASCII character. The unusual ones are written as `!` and their hexadecimal code. */
+/**
+ * Returns the key prefix of a cluster's tiered objects. A cluster id may contain any printable ASCII character, so all but
+ * letters, digits, `_` and `-` are escaped as `!` and their hexadecimal code.
+ */
 export function clusterPrefixOf(clusterId: string): string {
   return `${clusterId.replaceAll(/[^\w-]/g, (character) => `!${character.charCodeAt(0).toString(16)}`)}/`;
 }
 
-/** The object whose content identifies the store that has the cluster's tier. */
+/** Returns the key of the object whose content identifies this store as the one that holds the cluster's tiered data. */
 export function storeIdKeyOf(clusterId: string): string {
   return `${clusterPrefixOf(clusterId)}tier-id`;
 }

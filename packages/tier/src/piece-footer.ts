@@ -46,12 +46,15 @@ export interface PieceFooter extends PiecePlan {
   readonly blocks: readonly Block[];
 }
 
-/** A block is larger only if it has a single batch. This is the default of the consumer's `max.partition.fetch.bytes`. */
+/**
+ * The size limit of a block, the unit in which a piece is read. Only a block with a single batch can be larger. The value is the
+ * default of the consumer's `max.partition.fetch.bytes`.
+ */
 export const maxBlockBytes = 1024 * 1024;
 
 /** The magic number is "JDPF". */
 const format = { name: 'piece footer', magic: 0x4a445046 };
-/** The offsets, the data size and the lengths of the three lists. */
+/** The size of the footer's fixed fields: two offsets, the data size, and the lengths of its three lists. */
 const fixedBytes = 3 * 8 + 3 * 4;
 const abortedBytes = 24;
 const blockBytes = 24;
@@ -61,7 +64,10 @@ export function footerBytesOf(plan: PiecePlan): number {
   return envelopeBytes + fixedBytes + listBytes;
 }
 
-/** Any two consecutive blocks together exceed `maxBlockBytes`, or they would be one. */
+/**
+ * Returns an upper bound on the number of blocks in a piece. Any two consecutive blocks together exceed `maxBlockBytes`, or they
+ * would have been one block.
+ */
 function maxBlocksOf({ dataBytes }: PiecePlan): number {
   return 2 * Math.floor(dataBytes / maxBlockBytes) + 1;
 }
@@ -82,7 +88,7 @@ export function encodeFooter(footer: PieceFooter): Uint8Array {
     writeList(writer, footer.blocks, ({ sizeBytes, endOffset, maxTimestamp, crc }) => {
       writer.int32(sizeBytes);
       writer.int64(endOffset);
-      // Producers choose timestamps, so one may be beyond the safe integers.
+      // Store the timestamp as a float, because producers choose timestamps and may send one beyond the safe integers.
       writer.float64(maxTimestamp);
       writer.uint32(crc);
     });
@@ -90,7 +96,7 @@ export function encodeFooter(footer: PieceFooter): Uint8Array {
   });
 }
 
-/** Throws TierFormatError. */
+/** Decodes a piece's footer. Throws TierFormatError if it is corrupt or was written by a newer release. */
 export function decodeFooter(bytes: Uint8Array): PieceFooter {
   return decodeEnvelope(format, bytes, (reader) => {
     let nextPosition = 0;

@@ -36,7 +36,7 @@ export class PieceIndexer {
     this.#crc = crc32c(batches, uncheckedFrom, batches.length, this.#crc);
   }
 
-  /** Throws TierFormatError unless exactly the planned batches were added. */
+  /** Returns the piece's footer. Throws TierFormatError unless exactly the planned batches were added. */
   finish(): PieceFooter {
     if (this.#sizeBytes > 0) this.#closeBlock();
     if (this.#position !== this.#plan.dataBytes || this.#endOffset > this.#plan.endOffset) throw this.#mismatch();

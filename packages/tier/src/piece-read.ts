@@ -26,7 +26,7 @@ export function blockIndexFor({ blocks }: PieceFooter, offset: Offset): number {
   return floorIndex(blocks, offset, ({ endOffset }) => endOffset) + 1;
 }
 
-/** Throws TierFormatError unless `bytes` are the block's. */
+/** Checks downloaded bytes against the block's entry in the piece's footer. Throws TierFormatError if they do not match. */
 export function expectIntactBlock(block: Block, bytes: Uint8Array): void {
   if (bytes.length === block.sizeBytes && crc32c(bytes) === block.crc) return;
   throw new TierFormatError(`the block that ends at offset ${block.endOffset} fails its checksum`);

@@ -61,7 +61,10 @@ export function uploadEndOf(log: LocalLog, settings: TierSettings): Offset {
   return end;
 }
 
-/** Returns the new local start offset under `local.retention.*`. It never passes what the manifest accounts for (H1). */
+/**
+ * Returns the new local log start offset under `local.retention.*`. It never passes the end of the tiered records in the
+ * manifest, so that no record leaves the disk before it is uploaded (H1).
+ */
 export function localStartOf(manifest: Manifest, log: LocalLog, settings: TierSettings): Offset {
   const limit = Math.min(tierEndOf(manifest), log.cleanupLimit);
   let start = Math.max(log.startOffset, Math.min(manifest.startOffset, limit));
@@ -111,7 +114,10 @@ export class RetentionForecast {
     }
   }
 
-  /** `used` is the fraction of the nearer limit that is used up. `expiresInMs` is null unless that limit is `retention.ms`. */
+  /**
+   * Estimates how close retention is to deleting the record at `offset`. `used` is the fraction of `retention.ms` or
+   * `retention.bytes` that is used up, whichever is higher. `expiresInMs` is null unless that limit is `retention.ms`.
+   */
   of(offset: Offset, log: LocalLog, settings: TierSettings): { used: number; expiresInMs: number | null } {
     const index = pieceIndexFor(this.manifest, offset);
     const piece = this.manifest.pieces[index];
@@ -129,14 +135,18 @@ export class RetentionForecast {
 /** A piece or a segment, as retention sees it. */
 type Part = Omit<LocalSegment, 'baseOffset'>;
 
-/** A size that is known only in part counts as 0, so that retention errs on the side of keeping records. */
+/**
+ * Returns a piece's size and timestamps for the retention rules. A truncated piece counts as 0 bytes, because the size of its
+ * remaining records is unknown and retention should err on the side of keeping records.
+ */
 function partOfPiece({ endOffset, dataBytes, maxTimestamp, lastAppendMs, isTruncated }: Piece): Part {
   return { endOffset, sizeBytes: isTruncated ? 0 : dataBytes, maxTimestamp, lastAppendMs };
 }
 
 /**
- * Returns the segments with records that the tier does not have. Their timestamps may come from a time index, which has no
- * checksum, so they also have to be old by their last append. Records that consumers cannot see yet do not count toward the size.
+ * Returns the local segments that have records not yet uploaded, for the retention rules. A segment's timestamp is raised to the
+ * time of its last append, because it may come from a time index, which has no checksum. A segment that is partly uploaded, or
+ * that consumers cannot see yet, counts as 0 bytes.
  */
 function untieredParts(manifest: Manifest, { segments, cleanupLimit }: LocalLog): Part[] {
   return segments

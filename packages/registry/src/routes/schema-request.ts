@@ -35,7 +35,8 @@ export function schemaRequestOf(state: RegistryState, call: Call): SchemaRequest
     throw registryErrors.invalidSchema(`The schema has ${references.length} references; the limit is ${maxReferences}`);
   }
   const id = requested('id', fields['id']);
-  // A client that copies a response to another subject means the schema, and not its place in the source's history.
+  // Detect a registry response that a client has posted to another subject. Its `version` field is ignored, because that number
+  // belongs to the source subject.
   const isCopy = id === null && !isEmpty(fields['guid']) && !isEmpty(fields['subject']) && fields['subject'] !== subject;
   const request = {
     subject,
@@ -52,7 +53,8 @@ export function schemaRequestOf(state: RegistryState, call: Call): SchemaRequest
     isForced: isTrue(call, 'force'),
     mayRead: (other: string) => call.caller.may('read', other),
   };
-  // Reject a large text before it is parsed, unless the subject got such a version under a higher limit.
+  // Reject an oversized schema text before it is parsed. The check is skipped if the subject already has an oversized version,
+  // which was registered under a higher limit.
   const { limits } = call.host;
   const isLarge = ({ text }: { readonly text: string }): boolean => text.length > limits.valueOf('schemaBytes');
   if (isLarge(request) && !state.versions(subject).some(({ content }) => isLarge(content)))
@@ -80,7 +82,8 @@ function expectSupportedFields(fields: Readonly<Record<string, unknown>>): void 
   const others = Object.keys(fields).filter((one) => fields[one] !== null && !supportedFields.includes(one));
   if (others.length === 0) return;
   const missing = supportedFields.filter((one) => fields[one] === undefined);
-  // An empty field matters only if it would drop the inherited metadata or rules.
+  // Look for misspelled field names. An unknown field with an empty value is harmless, unless it is a misspelled `metadata` or
+  // `ruleSet`: an empty value for those is meant to drop the inherited metadata or rules.
   const typo =
     typoFinder(missing)(others.filter((one) => !isEmpty(fields[one]) && fields[one] !== 'AVRO')) ??
     typoFinder(missing.filter((one) => one === 'metadata' || one === 'ruleSet'))(others);

@@ -95,7 +95,7 @@ function readById(state: RegistryState, call: Call): object {
   const match = withId(state, call);
   const { subject, version, content } = match.version;
   return {
-    // A schema can belong to many subjects, so return one only if the request names it.
+    // A schema can belong to many subjects, so the response includes a subject and version only if the request names a subject.
     ...(call.query.has('subject') && { subject, version }),
     ...describeContent(content),
     ...formattedFields(state, call, match.version),

@@ -69,7 +69,8 @@ function readConfig(state: RegistryState, call: Call): Config {
 function changeConfig(state: RegistryState, call: Call): Decision<object> {
   const scope = scopeIn(call, 'configure');
   const change = fieldsOf(call.body);
-  // An alias reveals its target's config, and broker-side validation reveals the target's schema ids.
+  // The caller must be allowed to read the alias's target. An alias reveals the target's config, and broker-side validation
+  // reveals the target's schema ids.
   const alias = 'alias' in change ? change['alias'] : ownConfig(state, scope)?.alias;
   if (typeof alias === 'string' && alias !== '') expectAuthorized(call, 'read', aliasedSubject(scope ?? '', alias));
   const { records, result } = setConfig(state, scope, change);

@@ -85,7 +85,8 @@ function findSchema(state: RegistryState, call: Call): object {
       return lookUp(state, { ...request, subject: name }, { withDeleted });
     } catch (error) {
       if (!(error instanceof RegistryError) || error.code !== errorCodes.invalidSchema) throw error;
-      // The schema's references may exist in a later context.
+      // The schema is invalid in this context, but the schemas that it references may exist in another one. Keep searching, and
+      // report this error only if nothing is found.
       failures.push(error);
       return null;
     }

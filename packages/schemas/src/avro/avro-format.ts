@@ -108,7 +108,10 @@ class ParsedAvro implements ParsedSchema {
     });
   }
 
-  /** Some serializers name a primitive schema by its type. */
+  /**
+   * Returns the schema's name for the record name strategies, as a JSON array. A primitive schema is named by its type, as some
+   * serializers do.
+   */
   recordNames(): string {
     return JSON.stringify([labelOf(this.#schema)]);
   }

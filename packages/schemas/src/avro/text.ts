@@ -51,8 +51,9 @@ function describe(schema: AvroSchema, space: string | null, writing: Writing): J
 function describeNamed(type: NamedType, space: string | null, writing: Writing): Json {
   const { name, doc } = type;
   const { written, enclosing, isNormal, budget } = writing;
-  // Inside its own definition, a record's short name denotes a complete type without a namespace if there is one. Java writes
-  // the short name anyway, and then reads another schema back.
+  // A record `a.Foo` that refers to itself needs its full name if a type `Foo` without a namespace is already defined, because
+  // the short name would resolve to that other type. Java writes the short name anyway, so its text parses back to a different
+  // schema.
   const isShadowed = enclosing.has(name.full) && written.has(name.simple) && !enclosing.has(name.simple);
   if (isShadowed) return nameWithin(name, { space: null, budget });
   if (written.has(name.full)) return nameWithin(name, { space, budget });

@@ -18,7 +18,10 @@ const maxValuesPerByte = 20;
 /** The absolute limit on decoded values, regardless of the record's size. */
 const maxAvroValues = limitTable.recordValues.value;
 const maxQuickValues = 10_000;
-/** The base limit on the field names of all decoded records. A record without data takes no bytes, however long its names are. */
+/**
+ * The base limit on the total length of the field names in a decoded value. Names need their own limit because an Avro record can
+ * take no bytes at all, however long its field names are.
+ */
 const maxDecodedNamesLength = 1024 * 1024;
 const maxNamesLengthPerByte = 1_000;
 
@@ -91,7 +94,7 @@ class Decoder {
         const entries: [string, unknown][] = [];
         this.#blocks(() => {
           const key = this.#in.text();
-          // A map entry takes three times the memory of an array item.
+          // Count a map entry as three values toward the limit, because it takes three times the memory of an array item.
           this.#values += 2;
           entries.push([key, this.#at(key, schema.element)]);
         });

@@ -18,7 +18,7 @@ export function expectOneAvroEncoding(schema: AvroSchema, versions: readonly Ref
 function namesUsedBy(root: AvroSchema): Set<string> {
   const names = new Set<string>();
   const schemas = new Set([root]);
-  // The set grows during this loop.
+  // Types that this loop adds to `schemas` are visited too.
   for (const schema of schemas) {
     if ('name' in schema) names.add(schema.name.full);
     if (schema.type === 'record') for (const field of schema.fields) schemas.add(field.schema);

@@ -35,7 +35,7 @@ export interface StoredSchema extends FlatReferences {
   readonly message?: string;
 }
 
-/** Whether the two have the same text and references, wherever they were found. */
+/** Whether two schemas have the same type, text and references, regardless of the subject or context in which they were found. */
 export function isSameSchema(a: StoredSchema, b: StoredSchema): boolean {
   const isSameReference = ({ name, text }: StoredSchema['references'][number], i: number): boolean =>
     b.references[i]?.name === name && b.references[i].text === text;
@@ -65,7 +65,7 @@ export interface DataCodec {
 }
 
 const headerSize = 5;
-/** The maximum combined length of a schema and its references for a quick codec. */
+/** The maximum combined length of a schema and its references for a `quick` codec, which runs on the event loop. */
 const maxQuickSchemaLength = 4 * 1024;
 
 /** Creates a codec, or throws an InvalidSchemaError. Reuse the codec, because parsing a schema is slow. */
@@ -94,7 +94,8 @@ export function dataCodecOf(schema: StoredSchema, effort: Effort = 'full'): Data
     expectReadable(record) {
       const data = record.subarray(headerSize);
       if (form.isSurelyReadable?.(data) === true) return;
-      // Spelling out the defaults of a wide message costs far more than encoding it, so it is done only near the limit.
+      // Decode without default values first, and add an upper bound for their length. Filling in the defaults of a message with
+      // many fields is slow, so the full decode runs only if that estimate exceeds the limit.
       const sparse = form.decodeSparse?.(data);
       if (sparse !== undefined && limitedJsonText(sparse.json, effort).length + sparse.maxDefaultsLength <= maxDecodedLength)
         return;

@@ -13,7 +13,7 @@ import { NumberLiteral, type JsonNumber } from './json-number.ts';
 export const maxLevels = limitTable.schemaDepth.value;
 
 const maxDigits = limitTable.numberDigits.value;
-/** Keeps arithmetic on exponents exact. */
+/** The maximum number of digits in a number's exponent. Up to this length, arithmetic on exponents is exact in a double. */
 const maxExponentDigits = 15;
 
 /** Finds every number that a double might not reproduce: a long one, an exponent, a trailing zero or a tiny fraction. */
@@ -116,7 +116,8 @@ class ExactReader {
   }
 
   value(level: number, token = this.#token()): unknown {
-    // `checkLevels` does not see a value that a duplicate key has replaced.
+    // Check the nesting depth here too. `checkLevels` inspects the result of `JSON.parse`, which lacks any value that a duplicate
+    // key has replaced.
     if (level > maxLevels) throw nestedTooDeeply();
     if (token === '[') return this.#items(']', (first) => this.value(level + 1, first));
     if (token !== '{') return /^[-\d]/.test(token) ? numberOf(token) : JSON.parse(token);

@@ -59,7 +59,8 @@ export function isMultipleOf(value: JsonNumber, divisor: JsonNumber): boolean {
   const y = decimalOf(divisor);
   if (x.sign === 0) return true;
   if (x.exponent < y.exponent) return false;
-  // Further zeros only add factors of 2 and 5, and the divisor has fewer than four of those per digit.
+  // Cap the zeros appended to the dividend, so that a huge exponent does not create a huge bigint. Each zero only adds a factor
+  // of 2 and of 5, and the divisor has fewer than four of each per digit, so more zeros cannot change the result.
   const zeros = Math.min(x.exponent - y.exponent, 4 * y.digits.length);
   return BigInt(x.digits + '0'.repeat(zeros)) % BigInt(y.digits) === 0n;
 }
@@ -100,7 +101,8 @@ export function doubleJson(value: number): number | string {
 /** Returns the JSON for a 32-bit float: the shortest decimal that identifies it. */
 export function floatJson(value: number): number | string {
   if (value === 0 || !Number.isFinite(value)) return doubleJson(value);
-  // A normal float keeps six digits, so a shorter decimal is found there too, padded with zeros.
+  // Start at six digits, except for subnormal floats. A normal float preserves six decimal digits, so if a shorter decimal
+  // identifies it, rounding to six digits gives that same decimal.
   for (let digits = Math.abs(value) < 2 ** -126 ? 1 : 6; digits < 9; digits++) {
     const short = Number(value.toPrecision(digits));
     // Many parsers round twice, by way of a double. The decimal must identify the float for them too.

@@ -12,7 +12,10 @@ import { parsePattern, UnsupportedPatternError } from './pattern-syntax.ts';
 const maxPatternLength = limitTable.schemaPatternLength.value;
 /** The total size of the cached patterns, in states. The cache is shared, because a short schema can have large patterns. */
 const maxCachedStates = 200_000;
-/** What each character of a pattern adds to its size, for the character classes that it may need. */
+/**
+ * How many states each character of a pattern adds to the pattern's estimated size in the cache. This accounts for the memory of
+ * character classes.
+ */
 const statesPerCharacter = 10;
 const visitsPerStep = 100;
 const compiledStatesPerStep = 20;

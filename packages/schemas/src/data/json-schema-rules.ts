@@ -15,7 +15,10 @@ export type Schema = boolean | JsonObject;
 
 export interface Reference {
   readonly uri: string;
-  /** Undefined if there is no such schema, which only a schema from another registry can cause. */
+  /**
+   * The subschema that the reference points to. Undefined if it does not exist, which is possible only in a schema that another
+   * registry stored.
+   */
   readonly target: Schema | undefined;
   /** The anchor to search for in the dynamic scope, if the target allows that. It is '' for `$recursiveRef`. */
   readonly dynamicAnchor: string | undefined;
@@ -88,9 +91,12 @@ export function canonicalText(value: unknown): string {
   return `{${names.map((name) => `${JSON.stringify(name)}:${canonicalText(value[name])}`).join(',')}}`;
 }
 
-/** The result also contains exact numbers, which `References` passes over like any other value without an id. */
+/**
+ * Parses a schema's JSON without rounding its numbers. The result may contain bigints and number literals despite its `Json`
+ * type. That is safe for `References`, which skips any value without an id.
+ */
 function parseExactSchema(name: string, text: string): Json {
-  // This checks the limits on length and nesting.
+  // `parseJson` is called only to enforce its limits on length and nesting.
   parseJson(name, text);
   try {
     return parseExactJson(text) as Json;

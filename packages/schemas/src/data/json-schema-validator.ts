@@ -39,7 +39,10 @@ const membersPerStep = 10;
 /** Up to this many declared properties are looked up in the data. With more, the data's names are looked up in the schema. */
 const maxProbedProperties = 10;
 const maxQuickSteps = 5_000;
-/** One step may read the whole schema and all the data. A quick check stops when it may have read this many characters. */
+/**
+ * Limits a validation on the event loop to reading about this many characters, on the assumption that each step may read the
+ * whole schema and all the data.
+ */
 const maxQuickCharacters = 4_000_000;
 
 /** Throws an {@link InvalidDataError} if the data does not match the schema. `length` is the data's size as JSON. */
@@ -54,7 +57,8 @@ export function checkOf(text: string, imports: Imports, effort: Effort): Check {
     try {
       const validate = (keywords: Keywords): Mismatch | null =>
         new Validation(rules, { effort, steps, keywords }).check(rules.root, data, null, null);
-      // A later draft's keyword can also admit data, for example under `not`. Consumers that ignore it would reject that data.
+      // The data must be valid both with and without the keywords of later drafts. Such a keyword can make a schema accept more,
+      // for example under `not`, and consumers that ignore the keyword would reject that data.
       const mismatch = validate('laterDrafts') ?? (rules.usesLaterKeywords ? validate('ownDraft') : null);
       if (mismatch !== null) throw invalidData(mismatch);
     } catch (error) {
@@ -245,7 +249,8 @@ class Validation {
         if (mismatch !== null) return mismatch;
       }
     }
-    // Listing the names of a large object is slow, so it is avoided where the schema only describes some of them.
+    // Listing all property names of a large object is slow. If no keyword needs them and the schema declares few properties, look
+    // up only the declared ones.
     const needsAllNames =
       rules.patternProperties.length > 0 ||
       (minProperties ?? maxProperties ?? rules.additionalProperties ?? rules.propertyNames ?? unevaluatedProperties) !==
@@ -317,7 +322,10 @@ class Validation {
     return text;
   }
 
-  /** A few members are covered by the step of their subschema. */
+  /**
+   * Charges the step budget for inspecting `count` properties or items. The cost is rounded down, because the step already
+   * charged for the subschema covers the first few.
+   */
   #spendOnMembers(count: number): void {
     this.#spend(Math.floor(count / membersPerStep));
   }

@@ -111,7 +111,10 @@ export class PatternMatcher {
     }
   }
 
-  /** Starts the automaton at every position. Marks the end of every match in `table`, or stops at the first if there is none. */
+  /**
+   * Runs the automaton from every position of the text. With a `table`, marks the end position of every match in it. If `table`
+   * is null, stops at the first match.
+   */
   #run({ start, isBackward }: Automaton, search: Search, table: Uint8Array | null): boolean {
     const { text, spend } = search;
     const pending: State[] = [];

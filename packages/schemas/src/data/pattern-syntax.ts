@@ -37,7 +37,8 @@ const character = new RegExp(String.raw`\[(?:\\.|[^\\\]])*\]|${surrogatePair}|\\
 export function parsePattern(pattern: string): PatternNode | null {
   const strict = withStrictEscapes(pattern);
   try {
-    // This only checks the syntax. The engine backtracks, so it never runs the whole pattern.
+    // The built-in RegExp is used only to check the syntax. It is never run on the whole pattern, because its backtracking can
+    // take exponential time.
     void new RegExp(strict, 'u');
   } catch {
     return null;
@@ -85,7 +86,8 @@ class Parser {
   #atom(): PatternNode {
     const [group] = this.#take(groupStart) ?? [];
     if (group !== undefined) {
-      // Newer versions of Node.js accept groups that set flags.
+      // Reject a group that sets flags, such as `(?i:…)`. Newer versions of Node.js accept that syntax, but this matcher does not
+      // support it.
       if (this.#text[this.#at] === '?') throw new UnsupportedPatternError('sets flags for a group');
       const body = this.choice();
       if (!/[=!]$/.test(group)) return body;

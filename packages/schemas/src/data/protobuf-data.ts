@@ -29,7 +29,8 @@ const maxQuickFields = 50_000;
 
 export function protobufData(text: string, imports: Imports, effort: Effort, message?: string): DataForm {
   const messages = new Messages(text, imports);
-  // Each message can cost as much as its type has fields, so the work is estimated before it begins.
+  // Converting a message can take time proportional to the number of fields in its type. A `quick` codec, which runs on the event
+  // loop, therefore estimates the work first and throws if it is too much.
   const expectAffordable = (messageCount: number): void => {
     if (effort === 'quick' && messageCount * messages.mostFields > maxQuickFields) throw new NotQuickError();
   };
@@ -69,7 +70,10 @@ export function protobufData(text: string, imports: Imports, effort: Effort, mes
   };
 }
 
-/** The types that an index path can denote. The first counts map entries if there is such a type, as `pathOf` does. */
+/**
+ * The message types that an index path can denote, since serializers differ on whether map entry types have an index. If counting
+ * map entries, as `pathOf` does, gives a valid type, that type is first.
+ */
 type MessageCandidates = readonly [protobuf.Type, ...protobuf.Type[]];
 
 /** Looks up a file's message types by index path. */

@@ -138,7 +138,10 @@ class Decoder {
     return hasSpecialJson(inner) ? { '@type': url, value: json } : { '@type': url, ...(json as object) };
   }
 
-  /** Calls `read` after each tag. It returns false for an unknown field, which is then skipped. */
+  /**
+   * Iterates over the fields in the byte ranges, and calls `read` after each field's tag. `read` returns false for an unknown
+   * field, which is then skipped.
+   */
   #scan(ranges: Ranges, depth: number, read: (number: number, wireType: number) => boolean): void {
     const reader = this.#in;
     for (let at = 0; at < ranges.length; at += 2) {
@@ -227,7 +230,10 @@ class Decoder {
       : this.message(type, ranges, depth + 1);
   }
 
-  /** Returns a map entry in a list, which is empty if the value is not one of a closed enum's. */
+  /**
+   * Decodes one map entry, and returns it as a one-element list. Returns an empty list if the entry's value is a number that its
+   * closed enum does not declare.
+   */
   #entry(info: FieldInfo, keyType: ValueType, range: Ranges, depth: number): [string, unknown][] {
     const { resolvedType: type } = info.field;
     let key = zeroOf(keyType.kind);

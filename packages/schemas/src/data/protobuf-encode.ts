@@ -149,7 +149,10 @@ function setFields(type: protobuf.Type, message: MessageInfo, json: object): (re
   return set.sort(([a], [b]) => a.field.id - b.field.id);
 }
 
-/** For all other fields, null means that the field is not set. */
+/**
+ * Whether JSON null is a real value for this field, as it is for a singular `google.protobuf.Value` or `NullValue`. For all other
+ * fields, null means that the field is not set.
+ */
 function isNullAValue({ repeated, map, resolvedType }: protobuf.Field): boolean {
   const name = resolvedType?.fullName;
   return !repeated && !map && (name === '.google.protobuf.Value' || name === '.google.protobuf.NullValue');
@@ -185,7 +188,7 @@ function scalarOf({ kind, field }: ValueType, value: unknown): Scalar {
   }
 }
 
-/** The mapping allows every number to be quoted. */
+/** Reads a JSON number, or a string that contains one. Protobuf's JSON mapping allows every number to be quoted. */
 function numberIn(field: protobuf.Field, value: unknown, problem: string): JsonNumber {
   if (isJsonNumber(value)) return value;
   if (typeof value === 'string' && /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?$/i.test(value)) return numberOf(value);

@@ -7,7 +7,7 @@ import { maxDecodedLength } from './data-limits.ts';
 
 /** The most characters that one byte adds apart from names: a number, an escape or a timestamp, and punctuation. */
 const maxValueLength = 48;
-/** Well below the 100 levels that the decoder allows. */
+/** The deepest message nesting for which a size bound is computed. It is well below the 100 levels that the decoder allows. */
 const maxDepth = 40;
 /** The JSON of these well-known types does not follow from their fields. */
 const irregularTypes = /^\.google\.protobuf\.(Any|FieldMask|Struct|Value|ListValue)$/;
@@ -30,7 +30,7 @@ export function alwaysReadableBytesOf(root: protobuf.Type, defaultsLengthOf: (ty
     const cached = known.get(type);
     if (cached !== undefined) return cached;
     const defaultsLength = defaultsLengthOf(type);
-    // A recursive type finds this entry while its own fields are being visited.
+    // Cache the type as unbounded before visiting its fields. A recursive type then finds this entry, which ends the recursion.
     known.set(type, { ...unbounded, defaultsLength });
     if (irregularTypes.test(type.fullName) || level > maxDepth) return { ...unbounded, defaultsLength };
     const expansion = { lengthPerByte: maxValueLength, depth: 1, defaultsLength };

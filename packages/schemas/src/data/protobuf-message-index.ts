@@ -14,7 +14,10 @@ import { messageInfoOf, WireType } from './protobuf-fields.ts';
 
 const maxShownTypes = 10;
 
-/** Returns the full names of the types that the path can denote. The one that counts map entries as they are stored is first. */
+/**
+ * Returns the full names of the message types that an index path can denote. The type found by counting map entries in their
+ * stored positions comes first.
+ */
 export function messageNamesAt(file: ProtoFile, path: readonly number[]): readonly string[] {
   const counting = nameAt(file, path, { countsMapEntries: true });
   const names =
@@ -22,7 +25,10 @@ export function messageNamesAt(file: ProtoFile, path: readonly number[]): readon
   return [...new Set(names)].filter((name) => name !== undefined);
 }
 
-/** Returns the types that have the path in some source that Confluent's registry would print as this file. */
+/**
+ * Returns the types that the index path could denote in the original source of this file. Confluent's registry reorders nested
+ * types when it stores a file, so every source order that it would turn into this file is considered.
+ */
 function namesInAnySource(file: ProtoFile, [first = 0, ...rest]: readonly number[]): readonly string[] {
   let found = file.messageType
     .slice(first, first + 1)
@@ -43,7 +49,8 @@ function nestedInAnySource(parent: ProtoMessage, index: number): readonly ProtoM
   const declared = new Set([...entries, ...groups]);
   const mayBeReordered = nestedType.slice(0, declared.size).every((one) => declared.has(one));
   if (!mayBeReordered || declared.size === nestedType.length) return isMapEntry(atIndex) ? [] : [atIndex];
-  // In the source, any number of the maps and groups may have preceded a message.
+  // In the original source, any number of the maps and groups may have preceded a nested message and raised its index. Return
+  // every type that could have had this index.
   return [...groups, ...nestedType.slice(Math.max(index, declared.size), index + declared.size + 1)];
 }
 

@@ -10,7 +10,7 @@ type Fields = Readonly<Record<string, unknown>>;
 
 export interface WellKnownType {
   toFields(json: unknown, type: protobuf.Type): Fields;
-  /** `fields` includes defaults. */
+  /** Converts the decoded message's `fields`, which include default values, to the type's special JSON form. */
   fromFields(fields: Fields, type: protobuf.Type): unknown;
 }
 
@@ -19,7 +19,7 @@ export const anyName = 'google.protobuf.Any';
 const secondsPerDay = 86_400;
 const maxNanos = 999_999_999;
 const maxDurationSeconds = 315_576_000_000;
-/** The years 1 to 9999. */
+/** The range of a Protobuf `Timestamp`, in seconds since the epoch: the years 1 to 9999. */
 const minTimestampSeconds = -62_135_596_800;
 const maxTimestampSeconds = 253_402_300_799;
 const timestampSyntax =
@@ -110,7 +110,8 @@ const value: WellKnownType = {
     if (typeof json === 'string') return { stringValue: json };
     if (typeof json === 'boolean') return { boolValue: json };
     if (!isJsonNumber(json)) return isJsonObject(json) ? { structValue: json } : { listValue: json };
-    // A long integer is usually an id, and nothing in the schema warns its sender that it would be rounded.
+    // `google.protobuf.Value` stores numbers as doubles. Reject an integer that would be rounded: it is usually an id, and
+    // nothing in the schema warns its sender about the rounding.
     if (isInteger(json) && !isKeptByDouble(json)) {
       throw invalidValue(type, 'a double cannot hold this integer; send it as a string', json);
     }

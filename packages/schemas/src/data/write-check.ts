@@ -5,8 +5,9 @@
 import { isSameSchema, type StoredSchema } from './data-codec.ts';
 
 /**
- * A record has only its schema's id, and another context can have a different schema with that id. `found` is the result of
- * looking up the id as readers do, under the topic's subject.
+ * Returns an error message unless readers of the topic would resolve the schema's id to the same schema. A record carries only
+ * the id, and another context can have a different schema with that id. `found` is the result of looking up the id as readers do,
+ * under the topic's subject.
  */
 export function checkReadersFind(
   schema: StoredSchema,

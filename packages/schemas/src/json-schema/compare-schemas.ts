@@ -126,8 +126,8 @@ class Round {
   }
 
   /**
-   * Compares a plain schema with a combined one, where being compatible with one subschema may suffice. Undefined if that does
-   * not apply.
+   * Compares two schemas of which exactly one is an `allOf`, `anyOf` or `oneOf`. In some of these cases it is enough that the
+   * plain schema is compatible with one subschema of the combined one. Returns undefined if that rule does not apply.
    */
   #throughOneOf(original: Schema, update: Schema): readonly Difference[] | undefined {
     if ((original.kind === 'combined') === (update.kind === 'combined')) return undefined;
@@ -145,7 +145,8 @@ class Round {
   #compareAlike(original: Schema, update: Schema): readonly Difference[] {
     if (original.kind !== update.kind) {
       if (original.kind === 'none' || update.kind === 'any') return [];
-      // Kafka Connect's converter used to write decimals with a different JSON type. Both forms represent bytes.
+      // Allow a type change if both schemas have `connect.type: bytes`. Older versions of Kafka Connect's converter write
+      // decimals with a different JSON type, but both forms represent bytes.
       const areBytes = [original, update].every(({ annotations }) => annotations.connectType === 'bytes');
       return areBytes ? [] : [{ kind: 'TYPE_CHANGED', path: '' }];
     }

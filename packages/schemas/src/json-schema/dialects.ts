@@ -57,7 +57,10 @@ export function invalidity(document: Json): string | undefined {
   return `#${error?.instancePath ?? ''} ${error?.message ?? 'is not a valid schema'}`;
 }
 
-/** Converts exact numbers for ajv. One that is too small for a double keeps its sign, because `multipleOf` must be positive. */
+/**
+ * Converts exact numbers to doubles, which ajv needs. A nonzero number that would round to zero becomes the smallest double with
+ * the same sign, so that a tiny `multipleOf` still counts as positive.
+ */
 function withDoubles(value: Json): Json {
   if (isArray(value)) return value.map(withDoubles);
   if (isObject(value)) return Object.fromEntries(Object.entries(value).map(([name, inner]) => [name, withDoubles(inner)]));

@@ -143,7 +143,9 @@ const lenientKinds: ReadonlySet<DifferenceKind> = new Set([
   'PROPERTY_REMOVED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL',
 ]);
 
-/** Removes the differences that only this policy allows. */
+/**
+ * Under the LENIENT policy, removes the differences that it allows in addition to STRICT. Under STRICT, returns all differences.
+ */
 export function underPolicy(differences: readonly Difference[], policy: CompatibilityPolicy): readonly Difference[] {
   return policy === 'STRICT' ? differences : differences.filter(({ kind }) => !lenientKinds.has(kind));
 }

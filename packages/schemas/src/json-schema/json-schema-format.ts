@@ -42,7 +42,10 @@ class JsonSchema implements ParsedSchema {
     this.#schema = loadSchema(document, imports, { isStored });
   }
 
-  /** A client that parses a schema prints its decimals in its own way, such as 1e-08 for 0.00000001. */
+  /**
+   * Returns the schema's text with canonical decimals, for recognizing equal schemas. Clients that parse a schema print its
+   * decimals in their own way, such as 1e-08 for 0.00000001.
+   */
   identity(): string {
     return jsonWithCanonicalDecimals(this.text);
   }

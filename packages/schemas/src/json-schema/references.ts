@@ -54,7 +54,9 @@ type Position = 'schema' | 'schemaMap' | 'other';
 /** The registered references that one imported document declares. */
 interface OwnReferences {
   readonly byName: Map<string, Json>;
-  /** Keyed by their names resolved against the document's id, and by their own ids. */
+  /**
+   * The referenced schemas, keyed both by their reference name resolved against the declaring document's id, and by their own id.
+   */
   readonly byAddress: Map<string, Json>;
 }
 
@@ -123,7 +125,8 @@ export class References {
     const [name] = splitFragment(reference);
     const own = this.#ownReferences.get(document);
     const ownAtAddress = own?.byAddress.get(address);
-    // A document without an id is addressed by its referrer's name for it, which it may itself use for another schema.
+    // An imported document without an id gets the name under which it was imported as its address. If the document has its own
+    // reference with that same name, a `$ref` to the name means that reference, and not the document itself.
     const isShadowed = ownAtAddress !== undefined && address === this.#baseOf(document) && !hasId(document);
     const local = isShadowed ? undefined : this.#declaredIn(document, uri);
     if (local !== undefined) return local;
@@ -217,7 +220,8 @@ function scopeWithId(outer: SchemaScope, schema: JsonObject, id: string): Schema
   // Before draft 2019-09, an id that only adds a fragment to the base URI is an anchor.
   const isAnchor = name === '' || (fragment !== '' && splitFragment(base)[0] === splitFragment(outer.base)[0]);
   if (isAnchor) return { ...outer, base };
-  // A bundled resource may declare its own draft. An older one is not honored, because it is usually left over from a template.
+  // An embedded schema with its own id may declare its own draft in `$schema`. A draft before 2019-09 is ignored there, because
+  // it is usually left over from a template.
   const declared = dialectOf(schema);
   return { ...outer, base, resource: schema, dialect: declared.isModern ? declared : outer.dialect };
 }

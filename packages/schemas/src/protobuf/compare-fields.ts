@@ -66,8 +66,8 @@ const groups: Readonly<Record<string, string>> = {
 };
 
 /**
- * Compares two message-typed fields by type name, ignoring the package, and queues imported types for comparison. Types in the
- * two files themselves are compared anyway.
+ * Compares two message-typed fields by type name, ignoring the package. If either type is imported, queues the pair for a
+ * comparison of their fields. Types declared in the old and new files need no queueing, because the file comparison covers them.
  */
 function compareMessageTypes({ original, update, imported }: Comparison, pair: Pair): readonly DifferenceKind[] {
   const old = original.names.get((pair.original.typeName ?? '').slice(1));

@@ -12,7 +12,7 @@ export function compareFiles(original: NamedFile, update: NamedFile): readonly D
   const comparison: Comparison = { original, update, found: [], imported: new Map() };
   if ((original.file.package ?? '') !== (update.file.package ?? '')) comparison.found.push({ kind: 'PACKAGE_CHANGED', path: '' });
   compareTypes(comparison, '', { original: typesOf(original.file), update: typesOf(update.file) });
-  // The map grows during this loop.
+  // Comparing two messages can add more imported pairs to the map, and this loop visits those too.
   for (const pair of comparison.imported.values()) compareMessages(comparison, pair.path, pair);
   return comparison.found;
 }

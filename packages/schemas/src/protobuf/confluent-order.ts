@@ -11,7 +11,10 @@ export function inConfluentOrder(file: ProtoFile): ProtoFile {
   return { ...file, messageType: file.messageType.map(withFieldsFirst) };
 }
 
-/** Also sorts the file. Unlike {@link sortFile}, this can change an enum's default and the order of its aliases. */
+/**
+ * Reorders a file as Confluent's registry does with `normalize=true`, which also sorts it. Unlike {@link sortFile}, this can
+ * change an enum's default and the order of its aliases.
+ */
 export function inConfluentNormalOrder(file: ProtoFile): ProtoFile {
   const sorted = sortFile(file);
   return { ...sorted, messageType: sorted.messageType.map(normalMessage), enumType: sorted.enumType.map(normalEnum) };

@@ -21,7 +21,8 @@ function plainMessage(message: ProtoMessage): ProtoMessage {
   const fields = message.field.map(plainField);
   return {
     ...message,
-    // Printing a descriptor can move maps and groups behind the other fields.
+    // Put map and group fields last, sorted by number. A text printed from a descriptor can have them there, so their position
+    // must not affect the schema's identity.
     field: [...fields.filter((one) => !declaresType(one)), ...fields.filter(declaresType).sort((a, b) => a.number - b.number)],
     nestedType: nested,
     extension: message.extension.map(plainField),

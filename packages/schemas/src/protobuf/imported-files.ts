@@ -23,7 +23,7 @@ export function importedFiles(names: readonly string[], imports: Imports): reado
   const found = new Map<string, ImportedFile>();
   const pending = new Set(names);
   let hasAllReferences = false;
-  // The set grows during this loop.
+  // Imports that this loop adds to `pending` are visited too.
   for (const name of pending) {
     const text = imports.get(name);
     const file = text === undefined ? knownFile(name) : { text, file: readImport(name, text) };
@@ -49,7 +49,7 @@ export function visibilityIn(files: readonly ImportedFile[]): (file: ProtoFile) 
     const cached = known.get(file);
     if (cached !== undefined) return cached;
     const visible = new Set([file, ...file.dependency.flatMap((name) => byName.get(name) ?? [])]);
-    // The set grows during this loop.
+    // Files that this loop adds to `visible` are visited too, so public imports are followed transitively.
     for (const { dependency, publicDependency } of visible) {
       for (const one of publicDependency.flatMap((index) => byName.get(dependency[index] ?? '') ?? [])) visible.add(one);
     }

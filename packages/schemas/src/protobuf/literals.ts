@@ -42,7 +42,10 @@ function withJoinedWords(text: string): string {
   return parts.join('') + lineBreaks + text.slice(end);
 }
 
-/** `isInName` is set if the previous token itself continued a name, and is therefore not a keyword. */
+/**
+ * Whether the token `word` continues `previous` as part of one qualified name or negative number. `isInName` is set if `previous`
+ * itself continued a name, and is therefore not a keyword.
+ */
 function continuesWord(previous: string, word: string, isInName: boolean): boolean {
   if (previous === '-') return /^[\w.]/.test(word);
   if (!/^(?:[a-z_]|\.(?!\d))/i.test(previous) || (!isInName && typePrefixes.has(previous))) return false;
@@ -75,7 +78,7 @@ function withPlainStrings(text: string): string {
   return text.replace(token, (whole, strings: string | undefined, offset: number) => {
     if (strings !== undefined) return plainString(strings);
     if (!/^["']/.test(whole)) return whole;
-    // protobufjs would search for a string at every later quote, which takes quadratic time.
+    // Reject an unclosed string here. protobufjs would search for a string at every later quote, which takes quadratic time.
     const line = text.slice(0, offset).split('\n').length;
     throw new InvalidSchemaError(`the schema is not valid: a string has no closing quote (line ${line})`);
   });
@@ -89,7 +92,10 @@ function plainString(strings: string): string {
   return `"${escaped}"${strings.replace(/[^\n]/g, '')}`;
 }
 
-/** Doubles from here on are two apart, and are not exact integers. Placeholders are taken from this range. */
+/**
+ * The first of the placeholder numbers that stand in for literals that protobufjs would alter. From 2^53 on, doubles are two
+ * apart, so a real literal of this size is itself always replaced and cannot be confused with a placeholder.
+ */
 const firstPlaceholder = 2 ** 53;
 
 /** A source text in which numeric placeholders stand for the values that protobufjs would change. */
@@ -103,7 +109,8 @@ export class MaskedSource {
     this.text = plainSource(source).replace(token, (word) => {
       if (word.startsWith('/')) return word;
       if (word === '[' || word === ']') isInList = word === '[' && previous === ':';
-      // Treat each item of a list as the value of a field.
+      // In `name: [a, b]`, treat each list item as if it directly followed the colon, so that it is masked like any other field
+      // value.
       const value = fragileValue(word.trimEnd(), isInList && (previous === '[' || previous === ',') ? ':' : previous);
       previous = word;
       if (value === undefined) return word;
@@ -125,11 +132,12 @@ export class MaskedSource {
 
 /** Returns a token's value if protobufjs would change it. */
 function fragileValue(word: string, previous: string): OptionValue | undefined {
-  // protobufjs reads these enum values as booleans and numbers.
+  // `TRUE`, `FALSE`, `INF` and `NAN` are ordinary enum value names, but protobufjs would read them as booleans and numbers.
   if ((previous === '=' || previous === ':') && /^(?:TRUE|FALSE|INF|NAN)$/.test(word)) return word;
   const number = numberOf(word);
   if (number !== undefined && Math.abs(Number(number)) >= firstPlaceholder) return number;
-  // When a message value repeats a field, protobufjs drops a first value that is falsy.
+  // Also mask the falsy field values (`""`, `false`, 0) inside a message-valued option. If the field is repeated, protobufjs
+  // drops a first value that is falsy.
   if (previous !== ':') return undefined;
   if (word === '""' || word === "''") return '';
   return word === 'false' ? false : number === 0 ? number : undefined;

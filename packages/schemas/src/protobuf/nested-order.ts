@@ -38,8 +38,9 @@ export function declaredTypes(
 }
 
 /**
- * Returns the members that must be printed after the ordinary fields, in the order of the nested types. Leading maps and groups
- * are left out as long as the order of `fields` already gives them the right index.
+ * Returns the nested messages, map fields and groups that must be printed after the ordinary fields, in an order that preserves
+ * each nested type's index. Maps and groups at the start of that order are omitted if printing them among `fields` already gives
+ * them the right index.
  */
 export function lateMembers(
   fields: readonly ProtoField[],

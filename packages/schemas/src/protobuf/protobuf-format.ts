@@ -53,7 +53,10 @@ class ParsedFile implements ProtobufSchema {
   readonly text: string;
   readonly #named: NamedFile;
   readonly #optionTypes: OptionTypes;
-  /** True if the parsed form lacks a declaration, so that only the text identifies the schema. */
+  /**
+   * True if the source uses the name `__proto__`, which protobufjs drops. The parsed form is then incomplete, so only the text
+   * identifies the schema.
+   */
   readonly #isIncomplete: boolean;
 
   constructor(text: string, imports: Imports, { isStored }: { readonly isStored: boolean }) {
@@ -140,7 +143,7 @@ function textOf(descriptor: Uint8Array, imports: Imports): string {
   const imported = importedFiles(plain.dependency, imports);
   const text = printFile(nameAll(plain, imported, {}).file, builtInOptions());
   const optionTypes = optionTypesOf({ file: readText(text), text }, imported, {});
-  // Decoded options are already typed.
+  // Options decoded from a descriptor already have typed values, so `nameAll` is not given the option types.
   return printFile(nameAll(decode(optionTypes, descriptor), imported, {}).file, optionTypes);
 }
 
@@ -188,7 +191,10 @@ function builtInOptions(): OptionTypes {
   return (own ??= new OptionTypes([]));
 }
 
-/** Every name repeats its scope, so without a limit the list could be far larger than the file. */
+/**
+ * Messages with a longer full name are left out of the list of record names. Every name repeats its scope, so without a limit the
+ * list could be far larger than the file.
+ */
 const maxRecordNameLength = limitTable.schemaNameLength.value;
 
 function messageNames(scope: string, messages: readonly ProtoMessage[]): string[] {

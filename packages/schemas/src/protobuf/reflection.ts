@@ -10,7 +10,10 @@ import { plainSource } from './literals.ts';
 import { parseSource } from './parse-source.ts';
 import { findType, namesIn } from './names.ts';
 
-/** `files` are a file and all its imports. `isLoaded` selects those that the root already has. */
+/**
+ * Loads a .proto file and all its imports into `root`, with the file itself first in `files`. `isLoaded` identifies the files
+ * that `root` already has, which are not parsed again.
+ */
 export function loadFiles(
   root: protobuf.Root,
   files: readonly ImportedFile[],
@@ -32,7 +35,10 @@ export function loadFiles(
   root.resolveAll();
 }
 
-/** The parser stores the file name in every field that it reads. */
+/**
+ * Parses a .proto text into `root`. protobufjs stores `filename` in every field that it reads, which identifies the file that
+ * declared the field.
+ */
 function parseInto(root: protobuf.Root, text: string, filename: string): void {
   Object.assign(protobuf.parse, { filename });
   try {
@@ -57,7 +63,8 @@ function qualify(field: protobuf.Field, fullNameOf: (name: string) => string | u
   if (!Object.hasOwn(protobuf.types.basic, field.type)) field.type = qualified(field.type);
   const { extend, parent } = field;
   if (extend === undefined || parent === null) return;
-  // The parser has already copied the extension into a message. Adding it again replaces that copy.
+  // Remove the extension field and add it again, with the full name of the message that it extends. protobufjs has already copied
+  // the field into a message while parsing, and this replaces that copy.
   parent.remove(field);
   field.extend = qualified(extend);
   parent.add(field);

@@ -52,7 +52,8 @@ function sortRanges(ranges: readonly Range[]): readonly Range[] {
 function sortEnum(one: ProtoEnum): ProtoEnum {
   return {
     ...one,
-    // The first value is the default. Among aliases, the first is the name in JSON, so they keep their order too.
+    // Sort the enum's values by number, but keep the first in place because it is the default. Values with the same number keep
+    // their order, because the first of them is the name used in JSON.
     value: [...one.value.slice(0, 1), ...one.value.slice(1).sort((a, b) => a.number - b.number)],
     reservedRange: sortRanges(one.reservedRange),
     reservedName: [...one.reservedName].sort(),

@@ -26,7 +26,10 @@ export interface Config {
   readonly alias?: string;
   /** Whether schemas are normalized even if the request does not ask for it. */
   readonly normalize?: boolean;
-  /** Confluent's optional checks, which can only be turned off here. */
+  /**
+   * `validateFields` and `validateRules` enable optional checks in Confluent's registry. Jackdaw does not implement them, and
+   * accepts only false.
+   */
   readonly validateFields?: false;
   readonly validateRules?: false;
   /** If false, new Avro schemas are parsed as leniently as stored ones. */
@@ -89,10 +92,12 @@ export function configIn(record: JsonObject): Config {
 
 /** Applies a change to a CONFIG record's fields. Throws if the change has a misspelled, unsupported or invalid field. */
 export function changedConfig(record: JsonObject, { compatibility, ...change }: ConfigChange): JsonObject {
-  // A misspelled field matters even if it is empty, because it is then meant to clear a setting.
+  // Check all field names for typos, including fields with an empty value. An empty value is meant to clear a setting, so
+  // ignoring the field would not be harmless.
   const typo = findTypo(Object.keys(change));
   if (typo !== null) throw registryErrors.notPermitted(`Unknown setting ${typo.name}; did you mean ${typo.intended}?`);
-  // Responses call the level `compatibilityLevel`, and a client that edits a response sends both names.
+  // Requests call the compatibility level `compatibility`, and responses call it `compatibilityLevel`. Accept both, because a
+  // client that edits a response and sends it back has both names.
   const level =
     compatibility === undefined ? change['compatibilityLevel'] : (compatibility ?? change['compatibilityLevel'] ?? null);
   const changed = { ...record };

@@ -22,7 +22,7 @@ interface Counted extends SchemaContent {
 
 const contentOverheadBytes = 300;
 const referenceOverheadBytes = 200;
-/** Parsed JSON can take many times the memory of its text. */
+/** The estimated memory, in bytes, for each character of JSON that is held in parsed form, such as metadata and rules. */
 export const bytesPerJsonCharacter = 16;
 
 export class Contents {

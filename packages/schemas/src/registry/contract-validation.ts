@@ -15,7 +15,10 @@ type Check = (value: unknown, path: string) => string | null;
 const maxShownLength = 100;
 const ruleName = /^[\p{L}_][\p{L}\p{Nd}_-]{0,255}$/u;
 
-/** A number counts as its shortest spelling. A long integer has already lost digits. */
+/**
+ * Accepts a string, or another scalar that converts to one. A number beyond the safe integers is rejected, because parsing has
+ * already lost some of its digits.
+ */
 const text: Check = (value, path) =>
   textOf(value) === null || (typeof value === 'number' && Math.abs(value) > Number.MAX_SAFE_INTEGER)
     ? `${path} must be a string`

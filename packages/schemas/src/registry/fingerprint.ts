@@ -13,7 +13,10 @@ const namePatterns: ReadonlyMap<string, RegExp> = new Map([
   ['JSON', /"([^"\\]*(?:\\.[^"\\]*)*)"?/g],
 ]);
 
-/** Names that only some spellings of a .proto file have: a map entry's fields, and a default written as `0.5` or `.5`. */
+/**
+ * Names that the fingerprint ignores, because only some spellings of the same .proto file yield them: a map entry's `key` and
+ * `value`, and `default`, whose value may be written as `0.5` or `.5`.
+ */
 const optionalProtobufNames: ReadonlySet<string> = new Set(['key', 'value', 'default']);
 
 const validString = /^(?:[ !#-[\]-\uffff]|\\["\\/bfnrt]|\\u[\da-fA-F]{4})*$/;

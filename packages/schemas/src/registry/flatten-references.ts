@@ -21,7 +21,7 @@ function nearestReferences<Schema, Reference extends { readonly name: string }>(
 ): Map<string, Schema> {
   const nearest = new Map<string, Schema>();
   const referrers = [graph.root];
-  // The list grows during this loop.
+  // Referenced schemas are appended to `referrers` during the loop, which makes this a breadth-first search.
   for (const referrer of referrers) {
     for (const reference of graph.referencesOf(referrer)) {
       if (nearest.has(reference.name)) continue;
@@ -79,7 +79,7 @@ function scopedReferences<Schema extends { readonly text: string }, Reference ex
     }
   };
   addReferencesOf(graph.root, null);
-  // The list grows during this loop.
+  // `addReferencesOf` appends to `entries`, and this loop visits the new entries too.
   for (const [position, { schema }] of entries.entries()) addReferencesOf(schema, position);
   return entries.map((entry) => ({ name: encodeScopedName(entry), text: entry.schema.text }));
 }
@@ -92,7 +92,7 @@ export function competingVersions<Schema extends { readonly text: string }, Refe
   const firstTargets = new Map<string, object>();
   let isNameShared = false;
   const referrers = [graph.root];
-  // The list grows during this loop.
+  // Referenced schemas that this loop appends to `referrers` are visited too.
   for (const referrer of referrers) {
     for (const reference of graph.referencesOf(referrer)) {
       const { name, subject, version } = reference;
@@ -111,7 +111,10 @@ export function competingVersions<Schema extends { readonly text: string }, Refe
 export interface FlatReferences {
   /** All transitive references: in dependency order, or nearest first for a JSON Schema. */
   readonly references: readonly { readonly name: string; readonly text: string }[];
-  /** The result of {@link depthFirstReferences}, if it has other versions. */
+  /**
+   * The references as {@link depthFirstReferences} chooses them. Set only if it chooses different versions than those in
+   * `references`.
+   */
   readonly fallbackReferences?: FlatReferences['references'];
   /** The result of {@link competingVersions}, unless it is empty. */
   readonly competingVersions?: readonly ReferencedVersion[];

@@ -33,7 +33,8 @@ export function registeredAs(state: RegistryState, request: SchemaRequest): Sche
   const versions =
     wanted === latestVersion ? live.slice(-1) : live.filter(({ version }) => wanted === null || wanted === version);
   if (versions.length === 0) return null;
-  // A version without the config's rules does not count, so that re-registering its schema adds them.
+  // If the subject's config adds default or override metadata or rules, an existing version matches only if it has them.
+  // Registering the same schema again then creates a version with them.
   const matchesAsSent = isImporting(state, subject) || (hasText(request) && !addsToContracts(configFor(state, subject)));
   const filters = [...(matchesAsSent ? [hasContract(request)] : []), hasMergedContract(state, request)];
   const completed = withLatestSchema(state, request);
@@ -41,7 +42,10 @@ export function registeredAs(state: RegistryState, request: SchemaRequest): Sche
   return id === null || id === same?.id ? same : null;
 }
 
-/** Returns the subject's version with this schema, or null if there is none. As a last resort, omitted rules match any. */
+/**
+ * Returns the subject's version with this schema, or null if there is none. If no version matches otherwise, a request that omits
+ * rules matches a version with any rules.
+ */
 export function lookUp(
   state: RegistryState,
   request: SchemaRequest,
@@ -58,14 +62,15 @@ export function lookUp(
   const prepared = prepare(state, request, { isNew: false });
   const found = findVersion(state, request, { prepared, versions, filters });
   if (found !== null || !prepared.isNormalized) return found;
-  // The version may have been registered without normalization.
+  // Nothing matches the normalized schema. Try the text as it was sent, because the version may have been registered without
+  // normalization.
   const asSent = { ...prepared, text: prepared.schema.text, isNormalized: false };
   return findVersion(state, request, { prepared: asSent, versions, filters });
 }
 
 /**
- * Returns the content whose id a new version shares, or null if the schema is new to the context. Another spelling is shared only
- * if the caller may read it, because its text can have comments.
+ * Returns the stored schema whose id a new version should reuse, or null if the schema is new to the context. A stored schema
+ * with a different but equivalent text is reused only if the caller may read it, because that text can contain comments.
  */
 export function sharedContent(state: RegistryState, request: SchemaRequest, prepared: Prepared): SchemaContent | null {
   const { context } = parseSubject(request.subject);
@@ -82,7 +87,8 @@ export function sharedContent(state: RegistryState, request: SchemaRequest, prep
   const candidates = ids
     .flatMap((id) => state.withId(context, id).find(({ subject }) => request.mayRead(subject)) ?? [])
     .filter(({ content }) => hasSameReferences(content.references) && hasSameTypeAndContract(content, prepared));
-  // A reordered text would lose the new version's message indexes, so only an import of its id shares it.
+  // A stored text that another registry has reordered can have different Protobuf message indexes than the request's text. It is
+  // therefore reused only by an import that names its id.
   return withSameSchema(state, candidates, prepared, { mayBeReordered: request.id !== null })?.content ?? exact;
 }
 
@@ -105,7 +111,8 @@ function hasContract({ metadata, ruleSet }: DataContract): VersionFilter {
 
 function hasMergedContract(state: RegistryState, request: SchemaRequest): VersionFilter {
   const { metadata, ruleSet } = mergedContract(state, request);
-  // An inherited version property belongs to the latest version, and must not rule out the others.
+  // Metadata inherited from the latest version includes that version's `confluent:version` property. Remove it, so that earlier
+  // versions can match too.
   const isInherited = request.metadata === null && metadata !== null;
   return hasContract({ metadata: isInherited ? withVersionProperty(metadata, null) : metadata, ruleSet });
 }
@@ -142,8 +149,8 @@ function findVersion(
 }
 
 /**
- * Returns the latest candidate with the same text, or else the latest with the same parsed form, or else the latest that is the
- * schema as another registry reorders it.
+ * Returns the latest candidate with the same text as the request's schema, or else the latest with the same parsed form. With
+ * `mayBeReordered`, the last resort is a candidate that equals the schema as another registry would have reordered it.
  */
 function withSameSchema(
   state: RegistryState,
@@ -164,7 +171,10 @@ function withSameSchema(
   return reordered === null ? null : (similar.findLast((version) => schemas.identityOfVersion(version) === reordered) ?? null);
 }
 
-/** Karapace sorts the keys of the JSON schemas that it stores, and Confluent's registry reorders .proto files. */
+/**
+ * Returns the identity that the schema would have if another registry had stored it, or null for Avro. Karapace sorts the keys of
+ * JSON Schemas, and Confluent's registry reorders .proto files.
+ */
 function reorderedIdentity({ schemas }: RegistryState, prepared: Prepared): string | null {
   const { type, schema, isNormalized } = prepared;
   if (type === 'PROTOBUF') return schemas.identityOf(schema, isNormalized ? 'confluentNormalIdentity' : 'confluentIdentity');
@@ -172,8 +182,8 @@ function reorderedIdentity({ schemas }: RegistryState, prepared: Prepared): stri
 }
 
 /**
- * Returns the latest candidate that the request equals once the candidate's references are inlined, which is how Avro clients
- * send a schema. Parsing such a request with the candidate's references yields the candidate's schema.
+ * Returns the latest candidate that equals the request's schema once the candidate's references are inlined, which is how Avro
+ * clients send a schema. To test a candidate, the request's text is parsed with that candidate's references.
  */
 function withInlinedReferences(
   state: RegistryState,

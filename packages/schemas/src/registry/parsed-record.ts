@@ -54,7 +54,7 @@ export function parseRecord(record: RegistryRecord): ParsedRecord | null {
     case 'CONTEXT':
       if (typeof key['context'] !== 'string') return null;
       return { type: 'CONTEXT', key: contextKey(key['context']), context: key['context'], isThere: value !== null };
-    // Records of these two types are only overwritten and never deleted, so their keys need no canonical form.
+    // DELETE_SUBJECT and CLEAR_SUBJECT records are only overwritten and never tombstoned, so their keys need no canonical form.
     case 'DELETE_SUBJECT':
       if (!isWhole(value?.['version'])) return null;
       return { type: 'DELETE_SUBJECT', key: record.key, subject: scope ?? '', version: value['version'] };

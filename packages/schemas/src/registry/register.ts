@@ -47,7 +47,8 @@ export function* register(state: RegistryState, request: SchemaRequest): Steps<D
   if (request.id !== null) expectFreeId(state, subject, { id, known });
   const existing = state.version(subject, version);
   expectFreeVersion(existing, { id, deleted });
-  // Repeating an import must not undo a deletion that was made in between.
+  // If the imported version already exists and has been soft-deleted, leave it deleted unless the request explicitly restores it.
+  // Repeating an import must not undo a deletion.
   if (existing?.isDeleted === true && request.isDeleted !== false) return { records: [], result: existing };
   const { type: schemaType, text: schema, references, metadata, ruleSet, md5 } = known ?? prepared;
   const records = [
@@ -72,7 +73,10 @@ export function* problemsOf(
   return yield* incompatibilities(state, prepared, { versions, config: configFor(state, request.subject), isLatestOnly });
 }
 
-/** Returns a new version's metadata and rules. The version property is set if it exists or the request names a version. */
+/**
+ * Returns a new version's metadata and rules. The metadata's `confluent:version` property is set to `version` if the property is
+ * already present, or if the request names a version.
+ */
 function contractOf(state: RegistryState, request: SchemaRequest, version: number): DataContract {
   const { metadata, ruleSet } = mergedContract(state, request);
   const isNumbered = request.version !== null || propertyOf(metadata, versionProperty) !== null;

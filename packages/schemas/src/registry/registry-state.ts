@@ -30,7 +30,10 @@ interface ContextState {
   maxId: number;
   /** The highest id ever seen in the lower half of the id range. */
   maxLowId: number;
-  /** The topic's count of missing records when the highest id was issued. */
+  /**
+   * How many records were missing from the topic (lost or compacted) when this context's highest id was replayed. `nextId` skips
+   * one id for each record that is missing after that point.
+   */
   missingAtMaxId: number;
 }
 
@@ -68,7 +71,10 @@ export class RegistryState {
     return this.#contexts;
   }
 
-  /** The contexts in the order in which lookups search them. The order of their records would change with compaction. */
+  /**
+   * The contexts sorted by name, which is the order in which lookups search them. The order of their records in the topic is not
+   * used, because compaction can change it.
+   */
   get sortedContexts(): readonly string[] {
     return this.#contextNames.all;
   }
@@ -216,7 +222,8 @@ export class RegistryState {
   #put({ subject, version, id, md5, schemaType, schema, references, metadata, ruleSet, deleted }: SchemaFields): boolean {
     const context = this.#contextOf(subject);
     let sameId = context.versionsById.get(id);
-    // An id always denotes one text. A deposed leader may have assigned the id again, in which case the first schema keeps it.
+    // Ignore a record that gives an existing id a different schema text. A deposed leader may have assigned the id a second time,
+    // and the first schema keeps it.
     const probable = sameId?.[0]?.content ?? null;
     if (probable !== null && probable.text !== schema) return false;
     const content = this.contents.acquire({ type: schemaType, text: schema, references, metadata, ruleSet, md5 }, probable);
@@ -237,7 +244,9 @@ export class RegistryState {
     if (sameId === undefined) context.versionsById.set(id, [stored]);
     else sameId.push(stored);
     context.ids.set(content, id);
-    // A soft delete rewrites its version, so that record may come after the loss of a higher id.
+    // For a new highest id, remember how many records were missing so far; `nextId` skips one id for each later one. A
+    // soft-deleted version does not count: the delete rewrote its record, so a missing record before it may have issued a higher
+    // id.
     const isHighest = id > (context.maxId < maxSchemaId ? context.maxId : context.maxLowId);
     if (isHighest && !deleted) context.missingAtMaxId = this.#missingRecords;
     context.maxId = Math.max(context.maxId, id);

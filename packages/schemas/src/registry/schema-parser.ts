@@ -45,7 +45,10 @@ export class SchemaParser {
   /** The LRU cache of parsed schemas, with the most recently used last. */
   readonly #cache = new Map<SchemaVersion, ParsedSchema>();
   #cachedCharacters = 0;
-  /** The identities of the versions that have been compared. Null if a version cannot be parsed. */
+  /**
+   * Caches the digest that identifies each compared version's schema, whatever its spelling. Null if the version cannot be
+   * parsed.
+   */
   readonly #identities = new WeakMap<SchemaVersion, string | null>();
   readonly #md5: Md5;
 
@@ -107,7 +110,10 @@ export class SchemaParser {
     return this.#md5([schema[form]?.() ?? schema.text]);
   }
 
-  /** Returns null if the version cannot be parsed, as when another registry has stored an invalid schema. */
+  /**
+   * Returns a digest that is equal for all spellings of the version's schema. Returns null if the version cannot be parsed, as
+   * when another registry has stored an invalid schema.
+   */
   identityOfVersion(version: SchemaVersion): string | null {
     let identity = this.#identities.get(version);
     if (identity !== undefined) return identity;
@@ -148,7 +154,8 @@ export class SchemaParser {
     try {
       return competingVersions(this.#limitedGraph({ subject, references, text: '' }, { withDeleted: true })).length > 0;
     } catch (error) {
-      // The schema has been parsed, so only a version that lost to another can be missing or exceed the limits.
+      // The schema parsed with the versions that were chosen for its references. An error here must therefore come from a
+      // competing version that was not chosen, which means that the order matters.
       if (error instanceof RegistryError) return true;
       throw error;
     }

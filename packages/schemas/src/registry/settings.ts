@@ -98,7 +98,10 @@ export function setConfig(state: RegistryState, scope: Scope, change: ConfigChan
   return { records, result: configIn(fields) };
 }
 
-/** Each context has its own ids, so records with the subject's ids would be decoded with the other context's schemas. */
+/**
+ * Rejects an alias to a subject in another context, unless that context has all of this subject's schemas under the same ids. Ids
+ * are per context, so existing records would otherwise be decoded with the wrong schemas.
+ */
 function expectOwnIdsKept(state: RegistryState, subject: string, target: string): void {
   const { context } = parseSubject(target);
   if (context === parseSubject(subject).context) return;
@@ -110,7 +113,10 @@ function expectOwnIdsKept(state: RegistryState, subject: string, target: string)
   );
 }
 
-/** Requests for an alias use its target's config. A client may repeat the target's values, but any other would have no effect. */
+/**
+ * Rejects config settings on a subject that is an alias. Requests for an alias use its target's config, so the settings would
+ * have no effect. Values that equal the target's are accepted.
+ */
 function expectNoSettingOnAlias(
   state: RegistryState,
   subject: string,

@@ -1,5 +1,5 @@
 /**
- * The applications of a backup run, and their record of what was acknowledged.
+ * The client applications of a simulated backup run. They remember what was acknowledged, for comparison with the restored data.
  *
  * - Each transactional writer puts a transaction's number into every partition of `ledger`, and into its group's offset.
  * - `events` is tiered, and a group commits the offset of each of its records at once.
@@ -44,7 +44,10 @@ export class BackupApplications {
   readonly events = new Map<number, Entry>();
   readonly state = new Map<number, Entry>();
   readonly scheduled = new Map<number, Entry>();
-  /** The transactions as `WRITER NUMBER`. One whose end got no response is in neither set. */
+  /**
+   * The committed and the aborted transactions, each written as `WRITER NUMBER`. A transaction whose commit or abort got no
+   * response is in neither set.
+   */
   readonly committed = new Set<string>();
   readonly aborted = new Set<string>();
   readonly #stage: TierStage;
@@ -111,7 +114,10 @@ export class BackupApplications {
     await commitOffsets(this.#cluster, eventsGroup, { offsets: [{ topic: 'events', partition: 0, offset: offset + 1 }] });
   }
 
-  /** The keys come and go, so that a deleted one is not written again. */
+  /**
+   * Writes a value or a tombstone to the compacted topic. The range of keys keeps moving on, so that some deleted keys are never
+   * written again.
+   */
   async #writeState(producer: Producer): Promise<void> {
     const { prng } = this.#stage;
     const key = `key-${Math.floor(this.state.size / 10) + prng.below(4)}`;

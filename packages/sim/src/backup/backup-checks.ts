@@ -1,4 +1,4 @@
-/** Compares restore points and restored clusters with what the applications were acknowledged. */
+/** Checks restore points and restored clusters against the writes that were acknowledged to the applications. */
 import { expectDefined } from '@jackdaw/base';
 import { findBackups, openPoint, type BackupFolder, type OpenPoint } from '@jackdaw/broker';
 import { CheckFailure } from '../checks/check.ts';
@@ -8,10 +8,13 @@ import { contentOfPoint, lastDeliveryMsOf, type Content, type PartitionContent }
 
 export const encryptionKey = 'the key of all simulated backups.';
 
-/** The limit on a hold, plus the difference between the clocks. */
+/**
+ * An upper bound on how long the backup takes to record the end offsets for a restore point: the broker's `maxHoldMs`, plus an
+ * allowance for clock skew.
+ */
 const maxCutMs = 2_500;
 
-/** Checks every point that appears in the store, which it reads without faults. */
+/** Checks every restore point that appears in the object store. It reads the store directly, bypassing the injected faults. */
 export class PointWatch {
   /** The last point that has been checked. */
   newest: OpenPoint | null = null;
@@ -55,7 +58,7 @@ export class PointWatch {
     }
   }
 
-  /** Waits for a point whose cut begins after this call. */
+  /** Waits for a restore point whose end offsets were all recorded after this call. */
   async nextPoint(): Promise<OpenPoint> {
     const { world, nodes } = this.#stage;
     const afterMs = world.wallMs + maxCutMs;
@@ -66,7 +69,10 @@ export class PointWatch {
     return expectDefined(this.newest, 'the wait has ended');
   }
 
-  /** Describes what garbage collection has yet to delete: the first point, or a bundle that is older than all points. */
+  /**
+   * Describes something that the backup's garbage collection has yet to delete, or returns null. That is either the first restore
+   * point, or an unreferenced bundle that is older than all retained points.
+   */
   garbage(): string | null {
     if (this.retained[0] === 1) return 'the first point';
     const needed = new Set([...this.#needs.values()].flat());
@@ -116,10 +122,13 @@ export function expectAcknowledged(name: string, found: PartitionContent, acknow
   }
 }
 
-/** However the log was compacted, its keys must have the values that they had at its end offset (H9). */
+/**
+ * Checks a compacted partition's backup. However the log was compacted, each key must have the value that it had at the backup's
+ * end offset (H9).
+ */
 function expectSameState(name: string, found: PartitionContent, acknowledged: ReadonlyMap<number, Entry>): void {
   const history = Array.from({ length: found.endOffset }, (_, offset) => acknowledged.get(offset));
-  // The producer has not got the response for every record.
+  // Skip the check if the producer has no acknowledgement for some offset, because the expected values are then unknown.
   if (!history.every((entry) => entry !== undefined)) return;
   const stateOf = (entries: readonly Entry[]): Map<string | null, string | null> =>
     new Map(entries.map(({ key, value }) => [key, value]));
@@ -130,7 +139,10 @@ function expectSameState(name: string, found: PartitionContent, acknowledged: Re
   }
 }
 
-/** A delivered record whose round is not in the schedule's log would be delivered again after a restore. */
+/**
+ * Checks that the restore point's schedule partition has logged the delivery of every record in the target topic. Otherwise, a
+ * restored cluster would deliver the record again.
+ */
 async function expectDeliveriesLogged(point: OpenPoint, content: Content): Promise<void> {
   const loggedMs = (await lastDeliveryMsOf(point, 'later')) ?? Infinity;
   const early = (await content.partition('due', 0)).records.find(({ timestamp }) => timestamp > loggedMs);

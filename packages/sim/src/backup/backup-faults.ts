@@ -1,4 +1,4 @@
-/** What can happen to a cluster with continuous backup. Each fault ends before the next one begins. */
+/** The faults that the simulator injects into a cluster with continuous backup. Each fault ends before the next one begins. */
 import { expectDefined } from '@jackdaw/base';
 import { alterConfigs, createTopics, deleteRecords, deleteTopics, electLeaders, Producer, type Cluster } from '@jackdaw/client';
 import { CheckFailure } from '../checks/check.ts';
@@ -22,14 +22,15 @@ export const backupFaults: Readonly<Record<string, (context: BackupContext) => P
   'crash all brokers': async ({ stage }) => void (await Promise.all(stage.nodes.map((node) => crash(stage, node)))),
   'isolate a broker': ({ stage }) => isolate(stage, anyNode(stage)),
 
-  // The former leader wakes up in the middle of a round, or of a garbage collection.
+  // Pauses the broker that leads the backup until it is replaced. It then resumes in the middle of a backup round or a garbage
+  // collection.
   'pause the backup leader': async ({ stage }) => {
     const durationMs = stage.prng.between(6_000, 15_000);
     stage.node(1).pause(durationMs);
     await stage.sleep(durationMs);
   },
 
-  // The brokers get each step of a cut at different times.
+  // Delays random links, so that the brokers receive each step of taking a restore point at different times.
   'slow links': async ({ stage }) => {
     const { network } = stage.world;
     const links = stage.nodes.flatMap((from) => stage.nodes.map((to) => [from.host, to.host] as const));
@@ -43,7 +44,8 @@ export const backupFaults: Readonly<Record<string, (context: BackupContext) => P
   'store hangs': (context) =>
     whileTombstonesExpire(context, () => whileStoreHangs(context.stage, () => expectOutageIsHarmless(context))),
 
-  // Compaction runs between a cut and its upload.
+  // Slows the object store, so that compaction runs after a restore point's end offsets are recorded and before its data is
+  // uploaded.
   'store is slow': (context) =>
     whileTombstonesExpire(context, async () => {
       const { stage } = context;
@@ -74,7 +76,10 @@ function anyNode(stage: TierStage): SimNode {
   return stage.node(stage.prng.between(1, stage.nodes.length));
 }
 
-/** Tombstones are kept during the other faults, because a follower that is down for longer than that would miss some itself. */
+/**
+ * Runs a fault with a short `delete.retention.ms` on the compacted topic. The other faults keep tombstones for longer, because a
+ * follower that is down for longer than the retention would miss tombstones even without a backup.
+ */
 async function whileTombstonesExpire({ stage, cluster, watch }: BackupContext, during: () => Promise<void>): Promise<void> {
   const setRetention = (value: string): Promise<void> =>
     stage.until('Convergence', 60_000, async () => {
@@ -102,7 +107,10 @@ async function expectOutageIsHarmless({ stage, applications }: BackupContext): P
   });
 }
 
-/** After an unclean election, the next point has the new leader's records, although the backup has others at their offsets. */
+/**
+ * Forces an unclean election. Checks that the next restore point has the new leader's records, although the backup already has
+ * different records at those offsets.
+ */
 async function electStaleReplica({ stage, cluster, watch }: BackupContext): Promise<void> {
   const name = `stale-${Math.floor(stage.world.loop.nowMs)}`;
   const topicPartition = { topic: name, partition: 0 };
@@ -133,7 +141,8 @@ async function electStaleReplica({ stage, cluster, watch }: BackupContext): Prom
   stale.kill('killed', 'processOnly');
   await expectBackedUp([...shared, ...(await write('lost', stage.prng.between(1, 4)))]);
   let replaced: string[] = [];
-  // Without the store, no round sees the new leader's log while it is still shorter than the backup.
+  // Keep the object store unreachable, so that no backup round sees the new leader's log while it is still shorter than the
+  // backup.
   await whileStoreHangs(stage, async () => {
     leader.kill('killed', 'processOnly');
     stale.start();

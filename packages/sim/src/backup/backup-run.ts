@@ -35,7 +35,7 @@ export function drawBackupPlan(seed: number): TierPlan {
   return { seed, faults: prng.shuffled(Object.keys(backupFaults)).slice(0, faultsPerRun), flakiness: prng.below(4) * 0.03 };
 }
 
-/** Must be called from a callback of Node's event loop, never from a promise continuation. */
+/** Runs one backup simulation. Must be called from a callback of Node's event loop, never from a promise continuation. */
 export function runBackup(plan: TierPlan, story: ((line: string) => void) | null = null): TierRunResult {
   const trace = new Trace(story);
   const stage = new TierStage(plan.seed, trace, settings);
@@ -70,12 +70,13 @@ async function play(stage: TierStage, { faults, flakiness }: TierPlan): Promise<
 
   stage.note('all disks are lost');
   for (const node of stage.nodes) node.kill('power', 'random');
-  // The source's own deletions may still be on their way.
+  // Wait for delayed object store calls of the destroyed cluster, such as deletions, to take effect.
   await stage.sleep(maxLateMs);
   source.isAlive = false;
   const objects = world.store.keys().map((key) => [key, world.store.peek(key)] as const);
   store.weather = { ...flaky, lateCalls: 0 };
-  // The restores need points that have not expired yet.
+  // The restore points taken under load and at the end may have expired. For each, use the first retained point that is not
+  // older.
   const [earlier = 0, latest = 0] = [underLoad.header.sequence, last.header.sequence].map((wanted) =>
     watch.retained.find((sequence) => sequence >= wanted),
   );
@@ -137,7 +138,10 @@ async function restoreAndCheck({ stage, applications }: BackupContext, restore: 
   for (const node of nodes) node.kill('killed', 'processOnly');
 }
 
-/** The machine loses power during the first attempt, and the directory must then be marked unless it is still empty. */
+/**
+ * Restores a node in two attempts, and cuts its power during the first. Checks that the interrupted attempt left the data
+ * directory either empty or marked as an incomplete restore.
+ */
 async function restoreNode(stage: TierStage, node: SimNode, { backupId, sequence, ids }: Restore): Promise<void> {
   const attempt = (): Promise<boolean> =>
     node.runCommand(async (config, platform) => {

@@ -17,7 +17,7 @@ export interface PartitionContent {
 export interface Content {
   readonly name: string;
   readonly partition: (topic: string, partition: number) => Promise<PartitionContent>;
-  /** Each group has the offset of one partition. */
+  /** Each group's committed offset, by group id. Every group in this workload commits for only one partition. */
   readonly groupOffsets: ReadonlyMap<string, number>;
 }
 

@@ -32,7 +32,8 @@ export class CommittedRecords {
     const former = last?.isGone === true ? undefined : last;
     const survived = Math.min(former?.durable ?? 0, log.logEndOffset);
     const durable = Math.max(log.durableOffset, survived);
-    // A node that was down during a reassignment reopens its log, deletes it, and may be assigned the partition again later.
+    // A node that was down while the partition was reassigned away still opens its log at startup, and then deletes it. Mark the
+    // replica as gone, so that starting from an empty log later does not count as data loss.
     const isGone = !ghost.registration.replicas.includes(live.node.id);
     const holder: Holder = { durable, survived, isGone, endOffset: log.logEndOffset, mirror: new LogMirror(log) };
     ghost.holders.set(live.node.id, holder);

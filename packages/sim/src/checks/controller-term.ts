@@ -22,7 +22,8 @@ export const controllerTerm: Family = {
   onMark({ services, label }: LiveNode, name: string): void {
     if (name !== rejectedMark) return;
     const { role, term, transferringTo } = services.quorum.status;
-    // The cluster's first proposal is made as soon as there is a leader, even during a transfer.
+    // A rejected proposal is tolerated on a leader that is not transferring leadership. It is also tolerated for a new cluster's
+    // first proposal, which is made as soon as there is a leader, even during a transfer.
     if (role === 'leader' && (transferringTo === null || services.image().clusterId === null)) return;
     const state = role === 'leader' ? `it hands the quorum over to ${transferringTo}` : `it is ${role}`;
     fail('DecisionsAreTaken', `${label}: a decision of its controller was rejected in term ${term}, in which ${state}`);

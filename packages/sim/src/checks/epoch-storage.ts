@@ -55,7 +55,8 @@ export class EpochStorage implements Family {
       const before = seen.truncations.get(log) ?? 0;
       if (log.isOffline || log.truncations === before) continue;
       seen.truncations.set(log, log.truncations);
-      // A full truncation increments the count twice, and discards the old epochs.
+      // Run the check only after a deletion by retention, which increments `truncations` once. A full truncation increments it
+      // twice, and legitimately discards the old epochs.
       if (seen.hasRetained && log.truncations === before + 1) expectOutlived(live, log);
     }
     seen.hasRetained = false;
@@ -82,7 +83,8 @@ function expectFound({ node, services, label }: LiveNode, points: RecoveryPoints
     const entries = entriesOf(log, node.disk);
     for (const baseOffset of unwalked) {
       const [known, inFile] = [log.epochForOffset(baseOffset - 1), epochIn(entries, baseOffset - 1)];
-      // If a crash lowered the log start offset, the checkpoint may start too late. Recovery detects that and rewrites it.
+      // Tolerate an offset that precedes the checkpoint's first entry. That happens if a crash lowered the log start offset, and
+      // recovery then rewrites the checkpoint.
       if (inFile === null || known === inFile) continue;
       fail(
         'EpochsAreFound',
@@ -94,7 +96,8 @@ function expectFound({ node, services, label }: LiveNode, points: RecoveryPoints
 
 /** Checks the epoch of the newest segment that retention has just renamed to `.deleted`. */
 function expectOutlived({ node, label }: LiveNode, log: PartitionLog): void {
-  // The log was emptied to match the leader's log start offset, and its last epoch was then truncated.
+  // Skip a log without any epoch. A follower's log gets there when it is emptied to match the leader's log start offset, and its
+  // last epoch is then truncated.
   if (log.latestEpoch() === null) return;
   const [first = 0] = log.segmentBaseOffsets;
   const gone = node.disk
@@ -105,7 +108,8 @@ function expectOutlived({ node, label }: LiveNode, log: PartitionLog): void {
   if (gone.length === 0) return;
   const epoch = lastEpochIn(node.disk.contentOf(`${segmentPath(log.directory, Math.max(...gone))}.deleted`));
   const entries = entriesOf(log, node.disk);
-  // As above, the checkpoint may start too late if a crash lowered the log start offset.
+  // If a crash lowered the log start offset, the checkpoint's first entry may start after it. Use that entry's epoch in that
+  // case.
   if ((epochIn(entries, log.logStartOffset) ?? entries[0]?.epoch ?? -1) >= epoch) return;
   const where = `records of epoch ${epoch} before ${first} are gone, the log starts at ${log.logStartOffset}`;
   const listed = entries.map((entry) => `${entry.epoch} from ${entry.start}`).join(', ');

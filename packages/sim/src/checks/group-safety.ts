@@ -71,7 +71,8 @@ export class GroupSafety implements Family {
           `group ${group.groupId} went from ${seen.generationId} to ${group.generationId} on ${live.label}`,
         );
       }
-      // A coordinator that was deposed while isolated may briefly load stale state.
+      // Do not check the assignment of a group that was just loaded by a node that is no longer its coordinator. A coordinator
+      // that was deposed while isolated may briefly load stale state.
       const isOutdated = seen === undefined && !this.#isElected(live, group.groupId);
       if (group.state === 'Stable' && !isOutdated) this.#onAssigned(live, shard, group);
       else if (seen === undefined) this.#expectMembers(live, group);

@@ -27,7 +27,7 @@ export class IsrPace implements Family {
   }
 
   onEvent(): void {
-    // Only the periodic check is needed.
+    // This check does nothing per event. It runs periodically, in `onTime`.
   }
 
   onTime({ world }: SimCluster): void {

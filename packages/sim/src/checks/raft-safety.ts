@@ -41,7 +41,7 @@ interface SeenNode {
 
 interface CommittedEntry {
   readonly term: number;
-  /** The entry was committed in this term or an earlier one. */
+  /** An upper bound on the Raft term in which the entry was committed. */
   readonly committedBy: number;
 }
 

@@ -78,7 +78,8 @@ export class Reach {
     const isUp = !isDead && !isPaused;
     if (!isUp) {
       seen.upSinceMs = Infinity;
-      // The process may have run between two pauses, or between a pause and its death.
+      // Restart the downtime if the process may have run since the last sample: between two pauses, or between a pause and its
+      // death.
       const hasRun = (isPaused || !seen.isDead) && seen.pausedUntilMs < nowMs;
       if (seen.downSinceMs === Infinity || hasRun || seen.process !== process) seen.downSinceMs = nowMs;
     } else {

@@ -79,7 +79,8 @@ export class SessionBounds implements Family {
     if (nowMs - reach.upSinceMs(node.id) < windowMs) return;
     for (const { id, isBroker, starts, isStopping } of cluster.nodes) {
       if (id === node.id || !isBroker || starts === 0) continue;
-      // The broker has ended its session and may still be waiting for its disk.
+      // A session may legitimately end while a broker is stopping: the broker has ended its session itself, and may still be
+      // waiting for its disk.
       if (isStopping) return;
       // A broker has a session even before its registration is committed, but this check does not know when that session began.
       const sinceMs = this.#servesSince.get(id)?.sinceMs ?? nowMs;
@@ -124,7 +125,8 @@ export class SessionBounds implements Family {
   #expectIsrs(live: LiveNode, controller: LiveNode, worksSinceMs: number): void {
     const { nowMs } = live.cluster.world.loop;
     const reach = this.#reach;
-    // A deposed leader first has to receive and persist the new metadata.
+    // Allow time for this node to receive and persist the latest metadata. Until then, it may act as the leader of a partition
+    // that it no longer leads.
     const since = Math.max(worksSinceMs, reach.healthySinceMs(live.node.id, controller.node.id), reach.diskSinceMs(live.node.id));
     const hasCurrentMetadata = nowMs - since >= slackMs + straggleMs(live.cluster);
     for (const localReplica of live.services.replicas.partitions()) {

@@ -69,7 +69,7 @@ const partedCoordinators: Scenario = (prng) => ({
 
 export const assignedScenarios: readonly Scenario[] = [killedCoordinators, wrongClocks, partedCoordinators];
 
-/** The same faults and intervals, with a streams group in place of the consumer group. */
+/** The scenarios of `assignedScenarios`, with a streams group in place of the KIP-848 consumer group. */
 export const streamsScenarios: readonly Scenario[] = assignedScenarios.map((scenario) => (prng, plan) => {
   const drawn = scenario(prng, plan);
   const settings = Object.entries(drawn.settings ?? {}).map(

@@ -133,7 +133,7 @@ const duplicateScenarioChance = 0.2;
 const shareScenarioChance = 0.5;
 /** The probability that any remaining run gets a KIP-848 consumer group scenario. */
 const assignedScenarioChance = 0.8;
-/** The probability that such a scenario has a streams group instead. */
+/** The probability that a KIP-848 consumer group scenario uses a streams group instead. */
 const streamsScenarioChance = 0.3;
 
 /** Returns a fault-free plan for tests, with three nodes, one topic and a light workload. */

@@ -91,14 +91,15 @@ const retries: Scenario = (prng) =>
 export const batchByBatch: readonly string[] = ['broker: one batch in a push', 'broker: small window of a replication stream'];
 
 /**
- * In most of these runs nothing is due while the faults last. Otherwise a new leader would append a delivery round before the
- * producer retries, and the retry would never follow its orphans directly.
+ * A scenario in which a schedule partition's leader fails in the middle of an append, leaving control records without the client
+ * batch that they describe. In most runs no record is due during the faults. Otherwise the new leader would append a delivery
+ * round first, and the producer's retry would never directly follow the orphaned control records.
  */
 const cutAppends: Scenario = (prng) => {
   const faults = strikes(prng, 'fail-in-append', harmless);
   const schedulers = prng.between(1, 2);
   if (prng.chance(0.25)) return { ...changeOf(prng, { schedulers, hasRetries: true }, faults), always: batchByBatch };
-  // Overriding the faults leaves out the clock jumps.
+  // Passing `faults` again drops the clock jumps that `changeOf` adds, which could make records due early.
   return { ...changeOf(prng, { schedulers, extraScheduleDelayMs: 5_000 }, faults), faults, always: batchByBatch };
 };
 

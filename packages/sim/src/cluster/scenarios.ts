@@ -236,7 +236,8 @@ const scenarios: readonly Scenario[] = [
     settings: { ...fastFailover, ...redundant },
     topics: topicsOf(prng, 3),
     workload: busy,
-    // With a dynamic voter set, the other voters would learn the new identity before the wiped voter could lead.
+    // Keep the voter set static. With a dynamic set, the other voters would learn the wiped voter's new directory id before it
+    // could become the leader.
     always: [votersOfConfiguration],
   }),
   lostSnapshots,

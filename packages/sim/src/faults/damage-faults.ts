@@ -29,7 +29,8 @@ export function wipe(context: FaultContext): void {
   if (isSafeAtOnce) sometimes('fault: a disk is wiped while its replicas are in sync');
   damageWhenAllowed(context, {
     node,
-    // Check again, because a partition may have been added or min ISR lowered in the meantime.
+    // Check again at the time of the wipe that the cluster can lose this disk, because a partition may have been added or min ISR
+    // lowered in the meantime.
     isAllowed: () => (isSafeAtOnce && isCovered(context.cluster, node.id)) || isDispensable(context.cluster, node.id),
     damage: () => {
       if (context.cluster.plan.voters.includes(node.id)) sometimes('fault: the disk of a voter is wiped');
@@ -145,7 +146,8 @@ function flipBits({ cluster, prng }: FaultContext, node: SimNode): void {
     files.filter((file) => kindOfFile(file.path) === kind),
   );
   const flips = prng.chance(0.5) ? 1 : prng.between(2, 40);
-  // A single flipped bit is always recognized as corruption, but several can make a log's last batch look like a torn write.
+  // When flipping several bits in a segment, spare its last batch, which could then look like a torn write. A single flipped bit
+  // is always recognized as corruption.
   const endByte = kind === '.log' && flips > 1 ? (batchesIn(node.disk, path).at(-1) ?? 0) : sizeBytes;
   if (endByte === 0) return;
   if (kind === '.log') sometimes('fault: bits flip in a log');

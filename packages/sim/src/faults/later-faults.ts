@@ -87,13 +87,13 @@ export function failInRound(context: FaultContext): void {
       },
     });
   };
-  // A takeover happens only after a leader has failed, so cause a failure first.
+  // To strike while a new leader is taking over, first make the current leader fail at another step.
   strikeAt(targetStep === 'taking over' ? 'at the target' : targetStep);
 }
 
 /**
- * Cuts a leader's power when its followers have a control batch but not the records behind it, so that the producer retries
- * after orphans. The run must replicate one batch at a time.
+ * Cuts a schedule partition leader's power when its followers have a control batch but not the client records that it describes.
+ * The producer's retry is then appended after that orphaned control batch. The run must replicate one batch at a time.
  */
 export function failInAppend(context: FaultContext): void {
   const { cluster, book, action } = context;

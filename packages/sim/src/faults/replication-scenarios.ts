@@ -169,7 +169,10 @@ export function fencedRestart(context: FaultContext): void {
   });
 }
 
-/** Longer than the interval at which the leader checks its followers. */
+/**
+ * How long the leader hears nothing from the restarted follower. It is longer than the interval at which the leader checks its
+ * followers.
+ */
 const unheardMs = 500;
 
 /**
@@ -242,7 +245,10 @@ function fenceForAWhile(context: FaultContext, picked: PickedPartition, { lost, 
   });
 }
 
-/** Longer than the controller takes to fence an unreachable broker and unfence it again. */
+/**
+ * How long the leader's ISR change request is delayed. It is longer than the controller takes to fence an unreachable broker and
+ * unfence it again.
+ */
 export const lateMs = 3_000;
 
 /**

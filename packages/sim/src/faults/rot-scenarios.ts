@@ -124,7 +124,8 @@ function rotLastEpoch(context: FaultContext, node: SimNode, picked: PickedPartit
     onDue: () => {
       damageWhenAllowed(context, {
         node,
-        // There may be no quorum without this node, so nothing changes until it is back.
+        // Corrupt the disk without waiting until that is known to be safe. The quorum may lack a majority while this node is
+        // down, so the cluster's state would not change anyway.
         isAllowed: () => true,
         damage: () => flipEpoch(context, node, { directory }),
       });

@@ -185,7 +185,8 @@ export function cutAndRoll(context: FaultContext): void {
     pollMs: 2,
     isDue: () => (logOf(former, picked)?.recoveryPoint ?? 0) >= sharedEnd + cutRecords,
     onDue: () => {
-      // If the checkpoint were already on disk, the truncation would simply lower the recovery point.
+      // Give up if the checkpoint is already on disk. The truncation would then simply lower the recovery point, and the race
+      // would not occur.
       if (recoveryPointIn(former, picked, '') > sharedEnd) return undo();
       disk.holdSyncs = true;
       cluster.note(former.host, 'its syncs hang');

@@ -64,7 +64,8 @@ class Offsets {
     const attempt = { ...sent, acknowledgedAs: ++this.#acknowledgements };
     const isRacing = this.#settled.acknowledgedAs > sentAfter;
     if (isRacing && generation < this.#settled.generation) {
-      // Also a late acknowledgement, but the later generation may have been lost if it was never persisted.
+      // This commit was acknowledged late, after a commit from a newer generation. If that generation was never persisted, it may
+      // have been lost, so this commit's offset remains a possible value.
       if (this.#settled.generation > lastWritten) this.#rivals.push(attempt);
       return;
     }

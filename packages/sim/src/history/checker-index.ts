@@ -132,7 +132,7 @@ class IndexBuilder implements HistoryIndex {
     send.outcome = event.type;
     if (event.type !== 'ok') return;
     if (this.#weak.has(event.value)) {
-      // The leader had the record but may have lost it since, so treat the outcome as unknown.
+      // With acks 0 or 1, the leader may have lost the record since the send succeeded, so treat the outcome as unknown.
       send.outcome = 'info';
       return;
     }

@@ -21,7 +21,7 @@ export async function expectNoAbortedRecords(stage: Stage): Promise<void> {
   if (aborted !== undefined) throw new CheckFailure('AbortedStaysAborted', `table has an aborted record at ${aborted.offset}`);
 }
 
-/** After an orderly promotion, the target has everything that the source has. */
+/** Checks that after an orderly promotion, the target cluster has all records and group offsets that the source has. */
 export async function expectCompleteCopy(stage: Stage): Promise<void> {
   const { source, target } = stage;
   for (const partition of events) {
@@ -38,7 +38,10 @@ export async function expectCompleteCopy(stage: Stage): Promise<void> {
   }
 }
 
-/** After a forced promotion, the target has a part of the source without gaps, and no group would skip a new record. */
+/**
+ * Checks that after a forced promotion, the target has a part of the source's records without gaps. No group's offset may be
+ * beyond the end of the log, where the group would skip new records.
+ */
 export async function expectPartialCopy(stage: Stage): Promise<void> {
   const { source, target } = stage;
   for (const partition of events) {
@@ -55,7 +58,10 @@ export async function expectPartialCopy(stage: Stage): Promise<void> {
   }
 }
 
-/** The target hands out the same producer ids as the source did, so its first producers must not be taken for the source's. */
+/**
+ * Checks that new producers' records are stored after a promotion. The target cluster hands out the same producer ids as the
+ * source did, so it must not mistake these records for duplicates of the mirrored ones.
+ */
 export async function expectNewWritesStored(stage: Stage): Promise<void> {
   const expected: string[] = [];
   for (let i = 0; i < 6; i++) {

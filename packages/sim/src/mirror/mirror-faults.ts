@@ -1,6 +1,4 @@
-/**
- * What can happen to a mirror while it runs. Each fault ends before the next one begins.
- */
+/** The faults that the simulator injects while a mirror is running. Each fault ends before the next one begins. */
 import { expectDefined } from '@jackdaw/base';
 import {
   alterConfigs,
@@ -57,7 +55,8 @@ export const mirrorFaults: Readonly<Record<string, (stage: Stage) => Promise<voi
     await configureMirror(stage, { 'mirror.state': 'running' });
   },
 
-  // Raising the config brings no tombstone back, so a new leader must not resume the copy either.
+  // Pauses the mirror until the source has deleted tombstones that were not copied. Raising `delete.retention.ms` afterwards does
+  // not bring them back, so the mirror must not resume the copy, even under a new leader.
   'pause for too long and raise delete.retention.ms': async (stage) => {
     const { clusters, source } = stage;
     const setRetention = (ms: number): Promise<unknown> =>
@@ -74,7 +73,8 @@ export const mirrorFaults: Readonly<Record<string, (stage: Stage) => Promise<voi
     await Promise.all(clusters.nodes.target.map((node) => crash(stage, node)));
   },
 
-  // Kafka Streams purges its repartition topics like this.
+  // Pauses the mirror and deletes the already copied records from the source, as Kafka Streams does when it purges its
+  // repartition topics.
   'pause and delete what was copied': async (stage) => {
     const { clusters, source, target } = stage;
     await configureMirror(stage, { 'mirror.state': 'paused' });
@@ -90,7 +90,8 @@ export const mirrorFaults: Readonly<Record<string, (stage: Stage) => Promise<voi
     });
   },
 
-  // A tool that manages topics replaces all of their configs, or deletes those that it does not know.
+  // Imitates a topic management tool that replaces all configs of a mirrored topic, or deletes those that it does not know. The
+  // topic must stay mirrored.
   'replace the configs of a copy': async ({ clusters, target }) => {
     const resources = [{ resourceType: configResourceTypes.topic, resourceName: 'events', configs: [] }];
     await clusters.retrying('alter configs', async () => {

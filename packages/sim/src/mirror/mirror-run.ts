@@ -51,7 +51,7 @@ export function drawMirrorPlan(seed: number): MirrorPlan {
   return { seed, faults: prng.shuffled(Object.keys(mirrorFaults)).slice(0, faultsPerRun), isForced: prng.chance(0.35) };
 }
 
-/** Must be called from a callback of Node's event loop, never from a promise continuation. */
+/** Runs one mirror simulation. Must be called from a callback of Node's event loop, never from a promise continuation. */
 export function runMirror(plan: MirrorPlan, story: ((line: string) => void) | null = null): MirrorRunResult {
   const trace = new Trace(story);
   const clusters = new TwoClusters(plan.seed, trace);
@@ -101,14 +101,14 @@ async function migrate(clusters: TwoClusters, { faults, isForced }: MirrorPlan, 
     await expectDefined(mirrorFaults[name], `there is no fault "${name}"`)(stage);
   }
   await untilCopying(stage, enter);
-  // From here on the logs keep their start, so that they can be compared.
+  // Disable retention, so that the log start offsets stop moving and the source and its copy can be compared.
   const keepAll = [{ key: 'retention.ms', value: '-1', operation: 'set' as const }];
   await clusters.retrying('keep events', () => alterConfigs(stage.source, { type: 'topic', name: 'events' }, keepAll));
   await clusters.sleep(5_000);
 
   enter(isForced ? 'forced promotion' : 'orderly promotion');
   if (isForced) {
-    // The groups get ahead of the copy, and then the source is lost.
+    // Throttle the mirror so that the source's groups commit offsets beyond what has been copied, and then cut off the source.
     await configureMirror(stage, { 'bytes.per.second': '50' });
     await clusters.sleep(prng.between(0, 16_000));
     clusters.eachLink((from, to) => clusters.world.network.block(from, to));
@@ -142,7 +142,8 @@ async function promote(stage: Stage, isForced: boolean, enter: (what: string) =>
     if (witness === undefined) return;
     world.loop.onSettled = null;
     enter(`crash when the promotion ${step}`);
-    // The first target broker coordinates the mirror.
+    // Crash one of: the broker that reached the step, the mirror's coordinator (the first target broker), all target brokers, or
+    // the broker that reached the step and a source broker.
     const victims = [[witness], nodes.target.slice(0, 1), nodes.target, [witness, anyNode(stage, 'source')]];
     for (const node of victims[prng.below(victims.length)] ?? []) crashes.push(crash(stage, node));
   };

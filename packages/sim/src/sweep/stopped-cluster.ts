@@ -50,7 +50,8 @@ export function buildStoppedCluster(scenario: Scenario, seed: number): StoppedCl
     const created = sweep.withClient('create topics', (connection) => createTopics(connection, topicsFor(scenario.replicas)));
     for (const { error } of created) if (error !== undefined) throw error;
     for (let epoch = 0; epoch < 2; epoch++) {
-      // With even seeds, all records are in epoch 0, which a single bit flip can turn into the next leader's epoch.
+      // With odd seeds, restart broker 1 to start a second leader epoch. With even seeds, all records stay in epoch 0, which a
+      // single bit flip can turn into the next leader's epoch.
       if (epoch > 0 && seed % 2 === 1) restartVictim(sweep);
       sweep.until('broker 1 leads', () => sweep.isLedByVictim);
       sweep.withClient('write', (connection, client) => workload.writeHistory(connection, client));

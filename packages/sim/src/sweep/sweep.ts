@@ -53,7 +53,7 @@ export async function runSweep({ seed, flipsPerKind, only, onTrial }: SweepOptio
     for (const [kind, paths] of filesByKind(disk)) {
       unseen.delete(kind);
       for (let left = flipsPerKind * (kind === '.log' || kind === '.jackdaw-journal' ? 4 : 1); left > 0; left--) {
-        // The second journal file is still empty.
+        // Mostly pick the first journal file, because the second one is still empty.
         const path = kind === '.jackdaw-journal' && prng.chance(0.9) ? (paths[0] as string) : pick(prng, paths);
         const flip = { path, bit: pickBit(prng, disk, path) };
         const name = `seed ${seed}, ${scenario}: ${path} bit ${flip.bit}`;
@@ -101,7 +101,7 @@ function pickByte(prng: Prng, disk: MemoryFs, path: string): number {
     return start + prng.below(prng.chance(0.4) ? 21 : end - start);
   }
   if (path.includes('.jackdaw-journal')) {
-    // Between the header and the first frame there is only padding.
+    // Pick a byte in the journal's header or in its frames, and skip the padding between them.
     const [headerBytes, firstFrame] = [40, 4096];
     return sizeBytes <= firstFrame || prng.chance(0.15)
       ? prng.below(headerBytes)

@@ -81,7 +81,7 @@ function start(sweep: SweepCluster, { path, bit }: Flip): boolean {
     victim.disk.flipBit(path, bit);
     victim.start();
   }
-  // Long enough for retention and compaction to act on what the broker has read.
+  // Run long enough for retention and compaction to act on any corrupt values that the broker loaded at startup.
   sweep.run(1_000);
   sweep.until('broker 1 leads with all replicas in sync', () => sweep.isLedByVictim);
   sweep.run(600);

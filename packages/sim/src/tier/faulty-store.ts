@@ -28,7 +28,7 @@ export class FaultyStore {
   weather = calmStore;
   /** The hosts whose calls get no response. */
   readonly cutOff = new Set<string>();
-  /** Counts the calls that have reached the store, so that checks can tell when to look again. */
+  /** The number of calls that have reached the store. While it is unchanged, checks need not inspect the store again. */
   calls = 0;
   readonly #world: World;
   readonly #prng: Prng;

@@ -102,7 +102,8 @@ export class TierApplications {
       if (offset >= record.deletableBelow) this.#stage.fail(new CheckFailure('OffsetStaysInRange', `${name} at ${offset}`));
     };
     const consumer = new Consumer(cluster, { isolationLevel: 'read_committed', autoOffsetReset: 'earliest', onOffsetOutOfRange });
-    // A fixed offset, unlike `earliest`, makes the reader fetch while a new leader does not know the log start offset.
+    // Sometimes start at a fixed offset. Unlike `earliest`, it needs no ListOffsets request, so the consumer fetches even while a
+    // new leader does not know the log start offset yet.
     consumer.assign([{ topic, partition, start: this.#stage.prng.chance(0.5) ? 'earliest' : record.deletableBelow }]);
     try {
       while ((expected.at(-1) ?? -1) >= record.deletableBelow && !isGivenUp()) {

@@ -1,4 +1,4 @@
-/** What can happen to a cluster with tiered storage. Each fault ends before the next one begins. */
+/** The faults that the simulator injects into a cluster with tiered storage. Each fault ends before the next one begins. */
 import { Buffer } from 'node:buffer';
 import { expectDefined } from '@jackdaw/base';
 import {
@@ -26,7 +26,7 @@ export const tierFaults: Readonly<Record<string, (context: FaultContext) => Prom
   'crash a leader': async ({ stage }) => crash(stage, await leaderOf(stage, topic, stage.prng.below(2))),
   'crash all brokers': async ({ stage }) => void (await Promise.all(stage.nodes.map((node) => crash(stage, node)))),
 
-  // The old leader still reaches the store, and goes on uploading while its successor does too.
+  // The isolated leader can still reach the object store, so it keeps uploading at the same time as its successor.
   'isolate a leader': async ({ stage }) => isolate(stage, await leaderOf(stage, topic, stage.prng.below(2))),
 
   'pause a leader': async ({ stage }) => {
@@ -114,7 +114,9 @@ export async function whileStoreHangs(stage: TierStage, during: () => Promise<vo
   stage.store.cutOff.clear();
 }
 
-/** A record arrives promptly at a consumer that also waits for tiered records of another partition (H5). */
+/**
+ * Checks that a consumer promptly receives a new record, even while it is waiting for tiered records of another partition (H5).
+ */
 async function expectTailUnaffected({ stage, cluster, applications }: FaultContext): Promise<void> {
   const producer = new Producer(cluster);
   const { offset } = await producer.send({ topic, partition: 0, value: 'tail' });
@@ -137,7 +139,10 @@ function expectOutageReported(stage: TierStage): Promise<void> {
   });
 }
 
-/** After an unclean election, the log is the new leader's, although the store has later records of the old one (H3). */
+/**
+ * Forces an unclean election. Checks that the partition's log is then the new leader's, although the object store has later
+ * records from the old leader (H3).
+ */
 async function electStaleReplica({ stage, cluster }: FaultContext, { failsBack }: { failsBack: boolean }): Promise<void> {
   const name = `stale-${Math.floor(stage.world.loop.nowMs)}`;
   const topicPartition = { topic: name, partition: 0 };

@@ -35,7 +35,7 @@ export function drawTierPlan(seed: number): TierPlan {
   return { seed, faults: prng.shuffled(Object.keys(tierFaults)).slice(0, faultsPerRun), flakiness: prng.below(4) * 0.03 };
 }
 
-/** Must be called from a callback of Node's event loop, never from a promise continuation. */
+/** Runs one tiered storage simulation. Must be called from a callback of Node's event loop, never from a promise continuation. */
 export function runTier(plan: TierPlan, story: ((line: string) => void) | null = null): TierRunResult {
   const trace = new Trace(story);
   const stage = new TierStage(plan.seed, trace);

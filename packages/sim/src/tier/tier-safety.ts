@@ -1,6 +1,7 @@
 /**
- * Compares the store with the replicas after every event. Whatever any replica has removed from its disk must be in an existing
- * piece that the manifest names, unless a client has deleted it (H1). Each manifest must succeed the previous one (H2).
+ * Compares the object store with the replicas after every event. Records that any replica has removed from its disk must be in an
+ * uploaded object (a piece) that exists and is listed in the manifest, unless a client has deleted them (H1). Each manifest must
+ * be a valid successor of the previous one (H2).
  */
 import { maxOf } from '@jackdaw/base';
 import { decodeManifest, manifestKeyOf, partitionPrefixOf, pieceKeyOf, type Manifest } from '@jackdaw/tier';
@@ -23,7 +24,9 @@ export class TierSafety {
     this.#record = record;
   }
 
-  /** Throws CheckFailure. */
+  /**
+   * Checks the partition's manifest and uploaded objects against what the replicas have removed from disk. Throws CheckFailure.
+   */
   check(): void {
     const { nodes, store } = this.#stage;
     const starts = nodes.map(

@@ -10,7 +10,10 @@ import type { WorkloadContext } from './context.ts';
 import { coordinationOf } from './leaders.ts';
 import { assignedGroup } from './plan.ts';
 
-/** A set of partitions, each written as `<topicId>/<partition>`, or of a stream thread's claims. */
+/**
+ * A set of partitions, each written as `<topicId>/<partition>`. For a streams group, the keys instead name the tasks and state
+ * directories that a thread owns.
+ */
 export type PartitionKeys = ReadonlySet<string>;
 
 /** Returns the group's state on its coordinator, or undefined if there is no coordinator or no such group. */

@@ -108,7 +108,10 @@ class Application {
     });
   }
 
-  /** An active task is claimed in the group and in its process, and a standby only in its process. */
+  /**
+   * Whether the group is stable, every task is active on one thread, and every stateful task has its standby. An active task
+   * counts as two claims (one in the group and one on its process's state directory), and a standby as one.
+   */
   #isSettled(): boolean {
     const { stateless, stateful } = this.#taskCounts;
     const claims = this.#owners.all();

@@ -112,7 +112,10 @@ export class StreamsThread {
     return this.#client.prng.between(1, 100);
   }
 
-  /** Claims each active task in the group, and each task in the process's state directory. No key may be claimed twice (D18). */
+  /**
+   * Makes `tasks` the tasks that this thread owns, and reports them to the ownership check (D18). No two threads may have the
+   * same active task, and no two threads of one process may use the same task's state directory.
+   */
   #own(tasks: Tasks): void {
     this.#owned = tasks;
     this.#pending = null;

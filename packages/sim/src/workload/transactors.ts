@@ -234,7 +234,8 @@ class RecordedTransaction {
     const { producer, context } = this.#options;
     try {
       await producer.abort();
-      // Before version 2, a successful abort may have been a no-op after the commit went through.
+      // Record the abort only from transaction version 2 on. In earlier versions, an abort can report success although an earlier
+      // commit attempt went through.
       if (hasOwnEpochs(context.plan.workload)) this.#record('aborted');
       return 'aborted';
     } catch (error) {

@@ -156,7 +156,8 @@ export class ProcessFs implements Fs {
     return new Promise((resolve, reject) => {
       const inProcess = (callback: () => void): void => {
         if (process.isDead) return;
-        // Most operations already complete in one of the process's events, but a held sync does not.
+        // Switch to an event of the process if necessary. Most operations already complete in one, but a sync that a fault has
+        // held back does not.
         if (process.loop.current === process) callback();
         else process.after(0, label, callback);
       };

@@ -245,7 +245,8 @@ class StreamEnd<Out, In> implements RpcStream<Out> {
         const message = this.#codec.deserialize(bytes);
         if (this.#isLossy) this.#options.tap()?.onDelivered(this.#options.process, message as object as QuorumFrame);
         this.events?.onMessage(message);
-        // The lean transport reuses its receive buffer, so code that keeps a view of the message must fail here too.
+        // Overwrite a replication message after it has been handled. The real replication transport reuses its receive buffer, so
+        // code that keeps a view into the message must fail in the simulator too.
         if (this.#codec.path === rpcMethods.fetch.path) bytes.fill(overwrittenByte);
       },
       onTaken: () => {

@@ -14,7 +14,8 @@ export function startSimValidationWorker(scheduler: Scheduler, prng: Prng, liste
     scheduler.setTimer(prng.below(prng.chance(stallChance) ? 500 : 3), () => {
       if (isTerminated) return;
       if (prng.chance(failureChance)) return listener.onError(new Error('simulated failure'));
-      // The step stays in the queue while it runs, because it may post further jobs.
+      // Remove the step only after it has run. It may queue further jobs, and `enqueue` would start a second loop if the queue
+      // looked empty.
       steps[0]?.();
       steps.shift();
       if (steps.length > 0) runNext();

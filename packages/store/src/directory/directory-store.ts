@@ -41,7 +41,10 @@ export class DirectoryStore implements ObjectStore {
   /** True once the work directory is known to have existed. It is never created a second time. */
   #isPrepared = false;
 
-  /** The first write creates the directory. Reading needs no write access. */
+  /**
+   * The constructor does not create the store's directory; the first write does. A store that is only read therefore needs no
+   * write access.
+   */
   constructor(path: string, stallTimeoutMs = defaultStallTimeoutMs) {
     this.#root = resolve(path);
     this.#workDirectory = join(this.#root, workDirectoryName);
@@ -149,7 +152,8 @@ export class DirectoryStore implements ObjectStore {
       }
       throw lostLock(call);
     });
-    // Any of the folders may be new, even if this process did not create it.
+    // Sync every directory from the object up to the store's root. Any of them may have just been created, possibly by another
+    // process.
     for (let entry = path; entry !== this.#root; entry = dirname(entry)) await syncDirectory(dirname(entry), call);
     return { etag };
   }
@@ -169,7 +173,7 @@ export class DirectoryStore implements ObjectStore {
     await prepareWorkDirectory(this.#workDirectory, call);
     for (let entry = this.#workDirectory; entry !== dirname(entry); entry = dirname(entry)) {
       await syncDirectory(dirname(entry), call).catch((error: unknown) => {
-        // The process need not be allowed to read the directories above the store.
+        // Ignore permission errors, because the process may not be allowed to read the directories above the store.
         if (!(error instanceof StoreError) || error.kind !== 'denied') throw error;
       });
     }
@@ -192,7 +196,7 @@ export class DirectoryStore implements ObjectStore {
     throw new StoreError('notFound', `${this.url}/${key} does not exist`);
   }
 
-  /** Keeps an unmounted disk from passing for an empty store. */
+  /** Throws if the store's work directory has disappeared, so that an unmounted disk is not mistaken for an empty store. */
   async #checkStillMounted(call: StoreCall): Promise<void> {
     if (!this.#isPrepared || (await tryFileCall(call, missing, () => stat(this.#workDirectory))) !== null) return;
     throw new StoreError('unavailable', `${call.name} failed: ${this.#root} has been removed or unmounted`);

@@ -50,7 +50,10 @@ export async function tryFileCall<Result>(
 /** The error codes for a path that does not exist. */
 export const missing: readonly string[] = ['ENOENT', 'ENOTDIR'];
 
-/** Returns a call that cannot be aborted, for closing and removing files after the original one has ended. */
+/**
+ * Returns a copy of a store call that cannot be aborted. It is used to close and remove files after the original call has ended
+ * or been aborted.
+ */
 export function cleanupOf({ name, onProgress }: StoreCall): StoreCall {
   return { name, onProgress, signal: new AbortController().signal };
 }

@@ -21,7 +21,10 @@ function fileNameOf(segment: string): string {
   return segment.replaceAll(unsafeCharacters, (character) => `%${character.charCodeAt(0).toString(16).toUpperCase()}`);
 }
 
-/** Returns null for a file that the store cannot have written. */
+/**
+ * Converts a file name back to the segment of an object key that it encodes. Returns null for a name that the store cannot have
+ * written.
+ */
 function segmentOf(fileName: string): string | null {
   const segment = fileName.replaceAll(/%([2-7][\dA-F])/g, (_escape, hex: string) =>
     String.fromCharCode(Number.parseInt(hex, 16)),
@@ -29,7 +32,10 @@ function segmentOf(fileName: string): string | null {
   return fileNameOf(segment) === fileName ? segment : null;
 }
 
-/** Every write gives the file a later modification time than its predecessor's, so that time identifies the version. */
+/**
+ * Builds an object's metadata from its file's stats. The ETag consists of the modification time and size, which identify a
+ * version because every write gives the file a later time than the one it replaces.
+ */
 export function objectInfoOf(key: string, { size, mtimeNs, mtimeMs }: BigIntStats): ObjectInfo {
   return { key, sizeBytes: Number(size), etag: `"${mtimeNs.toString(16)}-${size.toString(16)}"`, modifiedMs: Number(mtimeMs) };
 }

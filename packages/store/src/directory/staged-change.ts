@@ -15,7 +15,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { StoreCall } from '../store-calls.ts';
 import { cleanupOf, fileCall, missing, tryFileCall } from './file-calls.ts';
 
-/** A holder needs the lock for a few system calls, so one that keeps it this long has probably been killed. */
+/**
+ * How long a waiter lets one process hold a key's lock before breaking it. A change needs the lock for only a few system calls,
+ * so such a holder has probably been killed.
+ */
 const staleLockMs = 3_000;
 const lockPollMs = 5;
 /** The age at which a staged change is assumed to belong to a killed process. */
@@ -23,7 +26,10 @@ const abandonedMs = 6 * 3_600_000;
 const objectName = 'object';
 /** The error codes for a directory that is not empty. */
 const notEmpty = ['ENOTEMPTY', 'EEXIST'];
-/** Windows cannot rename a directory over another one, even an empty one. */
+/**
+ * The error codes with which the rename fails if another change holds the lock. Windows reports EPERM, because it cannot rename a
+ * directory over another one, even an empty one.
+ */
 const lockIsTaken = process.platform === 'win32' ? [...notEmpty, 'EPERM'] : notEmpty;
 
 export class StagedChange {
@@ -44,7 +50,10 @@ export class StagedChange {
     return join(this.#directory, this.#token, objectName);
   }
 
-  /** Fails if the work directory is missing, so that nothing is written to the mount point of an unmounted disk. */
+  /**
+   * Creates this change's staging directories. Fails if the store's work directory is missing, so that nothing is written to the
+   * mount point of an unmounted disk.
+   */
   async begin(): Promise<void> {
     await fileCall(this.#call, () => mkdir(this.#directory));
     await fileCall(this.#call, () => mkdir(join(this.#directory, this.#token)));
@@ -93,7 +102,10 @@ export function lockPathOf(workDirectory: string, key: string): string {
   return join(workDirectory, 'locks', createHash('sha256').update(key).digest('hex').slice(0, 32));
 }
 
-/** Affects only the change with this token, even if another one has taken the lock in the meantime. */
+/**
+ * Removes the files of the staged change with this token. If another change has taken the lock directory in the meantime, that
+ * change is not affected.
+ */
 async function removeChange(directory: string, token: string, call: StoreCall): Promise<void> {
   await tryFileCall(call, missing, () => unlink(join(directory, token, objectName)));
   await removeIfEmpty(join(directory, token), call);

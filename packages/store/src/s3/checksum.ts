@@ -14,10 +14,12 @@ import type { StoreCall } from '../store-calls.ts';
 /** Every server knows MD5. CRC32 is several times faster, and is available when Node.js runs in FIPS mode. */
 export type ChecksumAlgorithm = 'md5' | 'crc32';
 
-/** MD5 takes about 2 ms for this much. */
+/** How many bytes are hashed before yielding to the event loop. MD5 takes about 2 ms for this many. */
 const maxBytesPerTurn = 2 ** 20;
 
-/** Rejects with a StoreError, or with the error that the body's source threw. */
+/**
+ * Returns the checksum header for an upload's body. Rejects with a StoreError, or with the error that the body's source threw.
+ */
 export async function checksumHeadersOf(
   body: ObjectBody,
   algorithm: ChecksumAlgorithm,

@@ -58,7 +58,8 @@ export class CredentialProvider {
     const cached = this.#cached;
     if (cached === null || cached.expiresMs - nowMs < minValidityMs) return await this.#renew(source);
     if (cached.expiresMs - nowMs < renewBeforeExpiryMs && nowMs - this.#lastRenewalMs >= renewBackoffMs) {
-      // If the failure persists, the first call after the expiry reports it.
+      // Renew in the background, and ignore a failure while the cached credentials are valid. If renewal keeps failing, the first
+      // call after they expire reports the error.
       this.#renew(source).catch(() => undefined);
     }
     return cached;
@@ -117,7 +118,10 @@ async function askInstance({ url }: InstanceSource, call: StoreCall): Promise<Te
   return parseJsonCredentials(json, call);
 }
 
-/** The file is read for every renewal, because Kubernetes rotates the token. */
+/**
+ * Reads the token that is exchanged for S3 credentials. The file is read again for every renewal, because Kubernetes rotates the
+ * token.
+ */
 async function readToken(path: string): Promise<string> {
   try {
     return (await readFile(path, 'utf8')).trim();
@@ -139,7 +143,8 @@ function parseJsonCredentials(json: string, call: StoreCall): TemporaryCredentia
     const { AccessKeyId, SecretAccessKey, Token, Expiration } = JSON.parse(json) as Record<string, unknown>;
     fields = [AccessKeyId, SecretAccessKey, Token, Expiration];
   } catch {
-    // The parser's message quotes the text, which may contain a secret. The missing fields are reported instead.
+    // Drop the JSON parser's error, because its message quotes the response, which may contain a secret. `parseCredentials`
+    // reports the missing fields instead.
   }
   return parseCredentials(fields, call);
 }

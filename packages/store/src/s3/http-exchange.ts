@@ -42,16 +42,22 @@ export class StaleConnectionError extends StoreError {}
 
 const maxErrorBodyBytes = 16 * 1024;
 /**
- * Larger bodies wait for `100 Continue`. A server that rejects an upload closes the connection, and the resulting write error
- * would hide its response.
+ * The largest request body that is sent without waiting for `100 Continue`. A server that rejects an upload closes the
+ * connection, and while a large body is being sent, the resulting write error would hide the server's response.
  */
 const maxEagerBodyBytes = 256 * 1024;
-/** Some proxies never send `100 Continue`. */
+/** How long to wait for `100 Continue` before sending the body anyway, because some proxies never send it. */
 const continueTimeoutMs = 1_000;
-/** libuv reads up to 2 MiB from a socket at once. With a few downloads, every other request would wait for all of that. */
+/**
+ * How many bytes of a response are read before yielding to the event loop. Otherwise libuv reads up to 2 MiB from a socket at
+ * once, and a few downloads would delay every other request.
+ */
 const maxBytesPerTurn = 128 * 1024;
 
-/** Rejects with a StoreError, or with the error that the body's source threw. */
+/**
+ * Sends the request and reads the whole response. Rejects with a StoreError, or with the error that the request body's source
+ * threw.
+ */
 export async function exchange(request: HttpRequest, call: StoreCall): Promise<HttpResponse> {
   call.signal.throwIfAborted();
   const outgoing = openRequest(request, call);
@@ -155,7 +161,7 @@ async function readBody(incoming: IncomingMessage, request: HttpRequest, call: S
     });
     incoming.on('end', resolve);
     incoming.on('error', (cause) => {
-      // The status is all that matters in an error response.
+      // Tolerate an incomplete body in an error response, because its status code is enough.
       if (isError) resolve();
       else
         reject(new StoreError('unavailable', `${call.name} failed: the response broke off after ${sizeBytes} bytes`, { cause }));

@@ -26,9 +26,9 @@ export interface S3Request {
   readonly into?: Buffer | undefined;
 }
 
-/** Further requests wait for a free connection. */
+/** The limit on concurrent connections to the S3 server. Further requests wait for a free connection. */
 const maxConnections = 64;
-/** Amazon S3 closes connections that have been idle for a little longer than this. */
+/** How long an idle connection is kept open. Amazon S3 closes idle connections after a little longer than this. */
 const idleConnectionMs = 5_000;
 const defaultMaxResponseBytes = 64 * 1024;
 
@@ -42,7 +42,10 @@ const credentialErrors: ReadonlySet<string | null> = new Set([
 /** Error codes that come with status 400 although a retry may succeed. */
 const retriableErrors: ReadonlySet<string | null> = new Set(['RequestTimeout', 'IncompleteBody', 'BadDigest']);
 
-/** Cloudflare R2 accepts one write per second to a key, and rejects others with status 429. */
+/**
+ * The delay before a throttled request is retried. Cloudflare R2 accepts one write per second to a key, and rejects others with
+ * status 429.
+ */
 const throttleBackoffMs = 1_100;
 const maxThrottledAttempts = 4;
 
@@ -76,7 +79,8 @@ export class S3Client {
         else if (error instanceof ThrottledError && isWrite && ++throttled < maxThrottledAttempts) {
           await sleep(throttleBackoffMs, undefined, { signal: call.signal });
         } else {
-          // The server may have executed the attempt on the stale connection after all, and that would make the condition fail.
+          // If a retry after a stale connection fails its precondition, report the connection error instead. The server may have
+          // executed the first attempt after all, which would itself make the condition fail.
           throw isPreconditionFailure(error) ? (staleError ?? error) : error;
         }
       }
@@ -152,7 +156,8 @@ function errorKindOf(request: S3Request, status: number, code: string | null): S
   if (status === 412) return 'preconditionFailed';
   if (status === 401 || status === 403 || credentialErrors.has(code)) return 'denied';
   if (status === 404) {
-    // A missing bucket or a proxy's error page must not pass for a missing object. A response to HEAD has no error code.
+    // Only the error code `NoSuchKey` means that the object is missing; a 404 can also come from a missing bucket or a proxy. A
+    // response to HEAD has no error code, so its 404 is taken at face value.
     if (code !== 'NoSuchKey' && request.method !== 'HEAD') return 'invalid';
     return request.headers?.['if-match'] === undefined ? 'notFound' : 'preconditionFailed';
   }

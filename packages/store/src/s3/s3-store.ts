@@ -25,7 +25,7 @@ import type { HttpResponse } from './http-exchange.ts';
 import { encodeKey, isPreconditionFailure, S3Client } from './s3-client.ts';
 import { describeErrorDocument, elementsOf, textOf } from './xml.ts';
 
-/** Enough for 1,000 keys of the maximum length. */
+/** The size limit for a listing response, which is enough for 1,000 keys of the maximum length. */
 const maxListResponseBytes = 8 * 1024 * 1024;
 /** The limit on consecutive empty pages in one listing. A versioned bucket returns them for long runs of deleted keys. */
 const maxEmptyPages = 1_000;
@@ -105,8 +105,8 @@ export class S3Store implements ObjectStore {
       prefix: this.#prefix + prefix,
       'max-keys': String(pageSizeOf(options)),
       ...(delimiter !== undefined && { delimiter }),
-      // MinIO rejects a start that lies outside the prefix.
-      // SeaweedFS lists nothing after a key that equals the prefix.
+      // Send `start-after` only if it lies inside the prefix and differs from it. MinIO rejects a value outside the prefix, and
+      // SeaweedFS lists nothing after a value that equals the prefix.
       ...(startAfter.startsWith(prefix) && startAfter !== prefix && { 'start-after': this.#prefix + startAfter }),
     };
     return await this.#calls.run(`LIST ${this.url}/${prefix}`, options, async (call) => {
@@ -173,8 +173,8 @@ export class S3Store implements ObjectStore {
     try {
       return await sendAs('quoted');
     } catch (error) {
-      // Some releases of Ceph compare the header with the ETag without its quotes. Another server might ignore an unquoted ETag
-      // as malformed, so that form is tried only if the server has rejected a condition that holds.
+      // Retry with an unquoted ETag, which some releases of Ceph require in If-Match. Another server might ignore an unquoted
+      // ETag as malformed, so this is tried only if the server rejected the quoted one although the object does have that ETag.
       if (!isPreconditionFailure(error) || (await this.head(key, { signal }))?.etag !== etag) throw error;
       return await sendAs('unquoted');
     }
