@@ -170,8 +170,8 @@ export function fencedRestart(context: FaultContext): void {
 }
 
 /**
- * How long the leader hears nothing from the restarted follower. It is longer than the interval at which the leader checks its
- * followers.
+ * How long the leader still hears nothing from the restarted follower after the controller has unfenced it. This is longer than
+ * the interval at which the leader checks its followers.
  */
 const unheardMs = 500;
 

@@ -124,8 +124,8 @@ function rotLastEpoch(context: FaultContext, node: SimNode, picked: PickedPartit
     onDue: () => {
       damageWhenAllowed(context, {
         node,
-        // Corrupt the disk without waiting until that is known to be safe. The quorum may lack a majority while this node is
-        // down, so the cluster's state would not change anyway.
+        // Do not wait for the cluster to reach a state that allows the corruption. There may be no quorum without this node,
+        // so the cluster's state may not change until the node is back.
         isAllowed: () => true,
         damage: () => flipEpoch(context, node, { directory }),
       });
