@@ -66,7 +66,8 @@ export function restoredImage(source: MetadataImage, layout: RestoreLayout): Met
 }
 
 function isKept(record: MetadataRecord, layout: RestoreLayout): boolean {
-  // The tiers and the backup id name the source's objects, which the new cluster would write to and delete (H11).
+  // Drop the tier and backup records. They name the backed-up cluster's objects in the store, which the new cluster would
+  // otherwise write to and delete (H11).
   if (['registerBroker', 'tier', 'tierStore', 'backup'].includes(record.type)) return false;
   if (record.type === 'mirror' || record.type === 'mirrorTopic') return layout.dropsMirrors !== true;
   return record.type !== 'config' || isConfigKept(record, layout);
@@ -97,7 +98,10 @@ function placerOf(formerIds: readonly NodeId[], brokerIds: readonly NodeId[]): P
   };
 }
 
-/** All replicas are restored with the same records, so each is eligible. A reassignment in progress is cancelled. */
+/**
+ * Builds a partition's record for the restored cluster. All replicas are restored with the same records, so each is eligible to
+ * lead. A reassignment in progress is cancelled.
+ */
 function restoredPartition(record: PartitionRecord, place: Placer, isElrEnabled: boolean): PartitionRecord {
   const replicas = place(record.originalReplicas ?? record.replicas.filter((id) => !record.addingReplicas.includes(id)));
   return {

@@ -235,7 +235,8 @@ function compareStarts(source: SourceTopic, copy: Copy, local: LocalTopic, statu
   });
   // Records missing from a promoted repartition topic are expected, because Kafka Streams deletes them after reading them.
   if (details.length === 0 || (isPromoted(copy) && copy.topic.endsWith('-repartition'))) return [];
-  // After a promotion, each cluster applies the retention on its own schedule.
+  // After a promotion, each cluster applies retention on its own schedule, so with equal retention configs this is only a
+  // warning.
   const isExpected = isPromoted(copy) && !differingConfigs(source, local).some(({ name }) => retentionConfigs.has(name));
   return [
     {

@@ -117,7 +117,8 @@ export class MetadataCopier {
       context = await this.#beginSync(problems);
       const topics = await listTopicsInPages(context.source);
       sourceTopics = topics.map(({ name }) => name);
-      // The ACLs are read after the topics and stored before them, so that a new topic is never readable without its DENY rules.
+      // List the source's topics, then copy its ACLs, and only then create the local topics, so that a new topic is never
+      // readable without its DENY rules.
       const mayCreate = await syncAcls(context);
       await syncTopics(context, topics, { mayCreate });
     } catch (error) {

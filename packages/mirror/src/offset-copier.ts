@@ -28,7 +28,10 @@ const repeatMs = 3_600_000;
 /** A round is abandoned after this many groups fail with retriable errors, since the source is probably down. */
 const maxFailures = 3;
 
-/** The history of a deleted group is kept, so that its offsets are still copied if it is recreated with lower ones. */
+/**
+ * The number of deleted source groups whose copy history is kept. With the history, a group that is recreated with lower offsets
+ * still has them copied.
+ */
 const maxDeletedGroups = 1_000;
 
 interface Round extends SyncContext {

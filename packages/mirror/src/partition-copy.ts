@@ -266,7 +266,8 @@ export class PartitionCopy {
       this.#problem = `the source no longer has offset ${endOffset - 1}, which was copied`;
       return;
     }
-    // The source's first batch may start below its log start offset, so the gap is filled only once that batch arrives.
+    // Do not fill the gap with empty batches yet. The source's first batch may start below its log start offset, so the gap's end
+    // is known only once that batch arrives.
     const from = Math.max(endOffset, this.#sourceStart);
     this.#sourceStart = sourceStart;
     this.#toCompare = null;

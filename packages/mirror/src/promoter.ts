@@ -118,7 +118,7 @@ export class Promoter {
 
   async #copyOffsets(context: SyncContext, copies: readonly TopicCopy[]): Promise<void> {
     if (context.definition.copiesOffsets) await this.#options.offsets.copy(context, copies, { isLast: true });
-    // A round that was cut short by a change of the coordinator has not copied every group.
+    // Fail if this broker has stopped coordinating the mirror, because an interrupted round has not copied every group's offsets.
     context.signal.throwIfAborted();
   }
 

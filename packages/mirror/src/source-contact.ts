@@ -8,7 +8,10 @@ interface Checkpoint {
   readonly atMs: number;
 }
 
-/** Checkpoints are at least this fraction of the lag apart, so their number grows only with its logarithm. */
+/**
+ * The minimum time between two observations of the source's end offset that are kept, as a fraction of the current lag. Their
+ * number therefore grows only logarithmically with the lag.
+ */
 const checkpointSpacing = 1 / 16;
 /** A failure is reported once the source has been out of reach for this long, so that a leader change raises no alarm. */
 const failureGraceMs = 3_000;
@@ -68,7 +71,7 @@ export class SourceContact {
     return this.#respondedMs === null ? -1 : Math.round(nowMs - this.#respondedMs);
   }
 
-  /** How long the end offset was seen not to change, or −1 before the first response. */
+  /** How long the source's end offset had been unchanged as of the last response, or −1 before the first response. */
   get idleMs(): number {
     return this.#respondedMs === null ? -1 : Math.round(this.#respondedMs - this.#changedMs);
   }

@@ -26,7 +26,7 @@ export function compareStreamsOffsets(source: SourceGroup, local: LocalGroup, st
       remedy:
         `stop it here, delete its state directories, and run \`jackdaw group delete ${groupId}\`. ` +
         'What it has written to its output topics here stays, and will be written again',
-      // The mirror may have copied newer offsets since the source was read.
+      // This finding may go away by itself, because the mirror may have copied newer offsets since the source was read.
       resolvedBy: 'mirror',
     });
   }

@@ -52,7 +52,10 @@ export function possibleOwners(topic: string, groups: GroupTypes): string[] {
   return owners;
 }
 
-/** Assigns each topic to the first of its possible owners that is a Streams application, or else to all of them. */
+/**
+ * Assigns each Kafka Streams internal topic to a group whose id is a prefix of its name. The longest id of a confirmed Streams
+ * application wins. If none is confirmed, the topic is assigned to every matching group.
+ */
 export async function internalTopicsByGroup(
   source: Cluster,
   topics: readonly string[],

@@ -29,7 +29,8 @@ export function settingsToCopy(entries: readonly ConfigEntry[], local: LocalConf
   const isCompacted = entries.some(({ name, value }) => name === 'cleanup.policy' && value?.includes('compact') === true);
   for (const entry of entries) {
     const { name, value } = entry;
-    // If the copy inherited its policy, a change of the local default could compact away records that the source keeps.
+    // Always override `cleanup.policy`. If the copy inherited it, a change of the local default could compact away records that
+    // the source keeps.
     const isRequired = name === 'cleanup.policy' || (isCompacted && compactionConfigs.has(name));
     if (value !== null && (isRequired || needsOverride(entry, local)) && isCopied(name, value, local)) settings.set(name, value);
   }

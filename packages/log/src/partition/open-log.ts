@@ -57,22 +57,36 @@ export class OpenLog {
   readonly readEnds = new ReadEnds();
   /** The checkpointed recovery point at the time this log was opened. */
   readonly recoveryPointAtOpen: Offset;
-  /** See `LoadedLog`. */
+  /**
+   * The leader epoch of the last recovered batch, if neither an earlier batch nor the epoch file confirms it. See `LoadedLog`.
+   */
   readonly unconfirmedEpoch: LoadedLog['unconfirmedEpoch'];
   readonly unconfirmedRaises: LoadedLog['unconfirmedRaises'];
   /** True while the log's directory has the marker file for a log that was recreated empty (see `files/recreated-marker.ts`). */
   isRecreated: boolean;
   /** True if recovery left salvage files in the log's directory. */
   hasSalvage: boolean;
-  /** The offsets that a salvage skipped and that have not been refetched yet, or null. */
+  /**
+   * The offset range that was skipped when records were salvaged from a damaged log, and has not been refetched yet. Null if
+   * there is none.
+   */
   gap: Gap | null;
   config: LogConfig;
   tail: TailCache;
-  /** The copy that mirrors this log during the final phase of a move, or null. */
+  /**
+   * While the log is in the final phase of moving to another log directory, the new copy that mirrors every change. Otherwise
+   * null.
+   */
   copy: LockstepCopy | null = null;
-  /** True during a move. Compaction is paused, because it could remove a tombstone that the copy has not received. */
+  /**
+   * True while the log is moving to another log directory. Compaction is paused, because it could remove a tombstone that the new
+   * copy has not received.
+   */
   isMoving = false;
-  /** True while a move is copying. Repairs wait until it has finished, or has stopped at the corrupt batch. */
+  /**
+   * True while the log is being copied to another log directory. Segment repairs wait until the copying has finished, or has
+   * stopped at the corrupt batch.
+   */
   isCopying = false;
 
   constructor(options: PartitionLogOptions, loaded: LoadedLog) {

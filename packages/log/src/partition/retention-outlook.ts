@@ -23,7 +23,7 @@ export function retentionOutlook(
   if (!isDelete || segment === undefined) return retainedForever;
   let bySize = 0;
   if (retentionBytes >= 0) {
-    // A segment is deleted once the newer segments alone fill the limit.
+    // Size-based retention deletes a segment once the newer segments alone reach `retention.bytes`.
     const countedEnd = config.hidesRecords === true ? cleanupLimit : Infinity;
     const newer = segments.all.slice(index + 1).filter(({ baseOffset }) => baseOffset < countedEnd);
     bySize = fraction(

@@ -76,7 +76,7 @@ export async function repairSegment(
 
 interface CopyResult extends RepairResult {
   readonly unusable: Uint8Array[];
-  /** For each lost range, the transactions that may have ended in it. */
+  /** For each range of lost offsets, the transactions that were open there and whose markers may have been lost with it. */
   readonly undecided: { readonly range: OffsetRange; readonly open: readonly ActiveProducer[] }[];
 }
 

@@ -13,7 +13,10 @@ import type { BatchGroup, RollingLog } from './rolling.ts';
 /** The parts of a log that an append modifies. */
 export interface GrowingLog extends RollingLog {
   readonly tail: TailCache;
-  /** The copy that mirrors this log during the final phase of a move, or null. */
+  /**
+   * While the log is in the final phase of moving to another log directory, the new copy that mirrors every change. Otherwise
+   * null.
+   */
   readonly copy: LockstepCopy | null;
   /** Throws a `noSpace` StorageError if the disk lacks room for `bytes`. */
   readonly expectRoom: (bytes: number) => void;

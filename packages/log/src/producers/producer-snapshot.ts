@@ -127,7 +127,7 @@ function readChunks(reader: ChunkReader, table: ProducerTable): boolean {
     entry.coordinatorEpoch = view.getInt32(at + 34);
     entry.currentTxnFirstOffset = getInt64(view, at + 38);
     entry.batches = last.lastOffset < 0 ? [] : oneBatch;
-    // Without the extension, only the last batch is known to be in the log.
+    // Until Jackdaw's snapshot extension supplies the older batches, only the producer's last batch is known to be in the log.
     entry.startSequence = last.lastOffset < 0 ? -1 : firstSequenceOf(last);
     table.set(entry);
   }

@@ -82,7 +82,10 @@ interface Transaction {
 }
 
 export class ProducerState {
-  /** True if the replay skipped a damaged batch. No snapshot is taken, so that the next startup meets the damage again. */
+  /**
+   * True if the log replay that built this state skipped a damaged batch. No snapshot is then taken, so that the next startup
+   * replays the log and detects the damage again.
+   */
   isIncomplete = false;
   /** The pending verifications of transactions that are about to write to this partition. */
   verifications: Verifications;

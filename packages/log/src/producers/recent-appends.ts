@@ -1,9 +1,10 @@
 /**
  * Keeps a producer from expiring early because its records have old timestamps.
  *
- * As in Kafka, a producer's last activity is the timestamp of its last batch, which is all that a snapshot stores. A backfill
- * or a mirror would then expire while it is running, and its retry would be stored twice. So a log remembers which of its offsets
- * were appended recently, and a producer with a batch among them does not expire.
+ * As in Kafka, a producer's last activity is the timestamp of its last batch, which is all that a snapshot stores. A producer
+ * that writes old timestamps, such as a backfill or a mirror, would therefore expire while it is running, and a retried batch
+ * would be stored twice. So a log remembers which of its offsets were appended recently, and a producer with a batch among them
+ * does not expire.
  */
 import type { Offset } from '@jackdaw/base';
 

@@ -98,7 +98,8 @@ function isDelivered(log: Log, header: Uint8Array): boolean {
 function fromHeader({ config }: Log, header: Uint8Array, offset: Offset): FirstRecord | null {
   const [first, largest] = [batchBaseTimestamp(header, 0), batchMaxTimestamp(header, 0)];
   if (batchTimestampType(header, 0) === 'LogAppendTime') return { kind: 'found', timestampMs: largest };
-  // Compaction may remove a batch's first record, or replace its base timestamp with the delete horizon.
+  // The base timestamp is not always the first record's: compaction may remove that record, or store the delete horizon in the
+  // field.
   const baseOffset = batchBaseOffset(header, 0);
   const isIntact = !config.isCompact || batchRecordsCount(header, 0) === batchLastOffset(header, 0) - baseOffset + 1;
   return offset <= baseOffset && isIntact && first <= largest ? { kind: 'found', timestampMs: first } : null;

@@ -21,7 +21,10 @@ export interface BatchExtent {
   readonly lastAppendMs: number;
 }
 
-/** Rejects with StorageError. */
+/**
+ * Measures the batches that a read from `query.fetchOffset` would cover, without reading their records. Rejects with
+ * StorageError.
+ */
 export function measureExtent(log: WalkedLog, query: ExtentQuery): Promise<BatchExtent> {
   return log.segments.consistently(async () => {
     const segment = log.segments.at(log.segments.indexFor(query.fetchOffset)) ?? log.segments.active;

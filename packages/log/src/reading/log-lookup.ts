@@ -174,7 +174,7 @@ async function readBatch(segment: Segment, batch: FoundBatch): Promise<Uint8Arra
   const bytes = await batchBuffer(segment.context.fs, batch.isDamaged ? 0 : batch.sizeBytes);
   const count = await readFully(segment.context.fs, segment.file(), bytes, batch.position);
   if (batch.isDamaged || count < bytes.length || !isValidCrc(bytes, 0)) {
-    // The offset in a corrupt header may be wrong.
+    // If the header is corrupt, its offset may be wrong, so report the segment's base offset instead.
     throw new CorruptBatchError(segment.path('.log'), batch.isDamaged ? segment.baseOffset : batch.baseOffset);
   }
   return bytes;

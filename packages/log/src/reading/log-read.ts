@@ -219,7 +219,8 @@ export async function readSegments(log: ReadableLog, options: ReadOptions): Prom
     const result = await readSegment(log, segment, options);
     if (result === null) continue;
     if (result.kind !== 'corrupt') return result;
-    // The offset in a corrupt header may be wrong. A repair needs one that is in this segment and not beyond the damage.
+    // The offset in a corrupt header may be wrong. Clamp it, because a repair needs an offset that is in this segment and not
+    // beyond the damage.
     return { kind: 'corrupt', baseOffset: Math.max(segment.baseOffset, Math.min(result.baseOffset, options.fetchOffset)) };
   }
 }

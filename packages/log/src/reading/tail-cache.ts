@@ -10,7 +10,10 @@ import { floorIndex, type Offset } from '@jackdaw/base';
 
 /** An append that fills at least this fraction of its buffer is cached without copying, whatever the buffer's size. */
 const minShareOfBuffer = 0.5;
-/** A smaller append is copied out of its buffer, unless the buffer is at most this fraction of the total limit. */
+/**
+ * An append that fills less than `minShareOfBuffer` of its buffer is copied before it is cached, unless the buffer is at most
+ * this fraction of the cache's total limit.
+ */
 const maxShareOfLimit = 1 / 16;
 
 /** Roughly the memory of an entry's objects. It limits the number of entries, because a batch can be far smaller than that. */

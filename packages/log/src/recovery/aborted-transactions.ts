@@ -5,7 +5,8 @@
  * checksum. So the index is rebuilt from the batches, and only reported if the result differs from the file and matches the
  * checksum. If both files are gone, `.hasaborts` shows that there was an index.
  *
- * An old copy of both files is consistent in itself, but the checksum file names a smaller segment.
+ * If both files were restored from an old copy, they match each other. That is detected from the segment size in the checksum
+ * file, which is then smaller than the actual size.
  */
 import { crc32c } from '@jackdaw/protocol';
 import { readSmallFile, readSmallRange } from '../disk/fs.ts';
@@ -18,9 +19,9 @@ const chunkBytes = 4_096 * entryBytes;
 export class AbortedTransactionLoader {
   /** The segments whose transaction index must be rebuilt from their batches. */
   readonly toRebuild = new Set<Segment>();
-  /** Checksums that do not match their index, although it was saved completely. */
+  /** The stored checksum of each segment whose transaction index was saved completely but does not match it. */
   readonly #mismatches = new Map<Segment, Uint8Array>();
-  /** The sizes in bytes of indexes that were saved before their segment grew. */
+  /** The file size of each transaction index that may be outdated, because its segment has grown since it was saved. */
   readonly #outdated = new Map<Segment, number>();
   readonly #lost = new Set<Segment>();
 

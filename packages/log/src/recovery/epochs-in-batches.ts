@@ -65,7 +65,8 @@ export async function rebuildEpochs(epochs: LeaderEpochCache, segments: readonly
       scanBatches(segment.context.fs, segment.file(), range, (bytes, position) => {
         const epoch = batchLeaderEpoch(bytes, position);
         if (raise !== null && epoch >= raise.epoch) epochs.assign(raise.epoch, raise.startOffset);
-        // A corrupt first batch must be covered by an entry too, or reads would not check its epoch.
+        // Start the first epoch entry at the first batch, even if that batch's epoch is corrupt. Reads do not check the epoch of
+        // a batch that no entry covers.
         const startOffset = (epochs.entries.length === 0 ? raise?.startOffset : null) ?? batchBaseOffset(bytes, position);
         raise = epoch > (epochs.latestEpoch() ?? -1) && segment.canHold(startOffset) ? { epoch, startOffset } : null;
         return true;

@@ -573,7 +573,8 @@ class Loader {
       segment.file(),
       { start: 0, end: segment.sizeBytes, verifyCrc: true },
       (bytes, position, filePosition) => {
-        // The chain must see an overlapping batch, because it may disprove an earlier one.
+        // Pass a batch with overlapping offsets to `chain.add` rather than stopping here, because it may show that an earlier
+        // batch is invalid.
         const overlaps = batchBaseOffset(bytes, position) < chain.nextOffset;
         if (filePosition >= limit || (!overlaps && !indexes.canAdd(bytes, position))) return false;
         if (!chain.add(bytes, position, { segment, position: filePosition })) return false;
@@ -649,7 +650,8 @@ class Loader {
     });
     if (end === log.sizeBytes) return true;
     if ((await firstDamagedOffset(log)) !== null) return false;
-    // The offsets have a gap. Kafka's log cleaner leaves those, but so does a damaged base offset, which this reader corrects.
+    // The offsets have a gap, left either by Kafka's log cleaner or by a damaged base offset. `readIntactBatches` corrects the
+    // latter.
     for await (const { kind, bytes } of readIntactBatches(log)) {
       if (kind !== 'batch') return false;
       this.#replay(collecting, bytes, 0);

@@ -98,7 +98,8 @@ async function baseOfBatches(context: SegmentContext, file: SegmentFile, evidenc
     return base === firstOffset || (recorded === null && evidence.isCompact && file.namedOffset > firstOffset);
   });
   if (candidates.length > 0) return candidates.length === 1 ? (candidates[0] ?? null) : null;
-  // After a crash, the newest segments may have no index, and their predecessors no size file.
+  // No other file names the base offset, which is possible after a crash: the newest segments may have no index, and their
+  // predecessors no size file. Decide from the first batch and the end of the previous segment.
   const mayBeCompacted = evidence.isCompact && file.namedOffset < firstOffset;
   if (mayBeCompacted || likely.has(file.namedOffset) || previous === firstOffset) return null;
   const fits = previous === undefined ? likely.has(firstOffset) : (await endOffsetOf(context, previous)) === firstOffset;

@@ -39,7 +39,8 @@ export interface SyncedRange {
  */
 export function finishDeletions({ fs, directory }: SegmentContext): Set<Offset> {
   const names = new Set(fs.list(directory.path));
-  // Compaction reuses base offsets, so a `.deleted` log paired with a `.deleted` time index may belong to an earlier segment.
+  // Count the `.deleted` logs that lack a `.deleted` time index, which shows an unfinished deletion. A complete pair may belong
+  // to an earlier segment with the same base offset, because compaction reuses base offsets.
   const unpairedLogs = new Map<Offset, number>();
   for (const name of names) {
     if (!name.endsWith(deletedSuffix)) continue;

@@ -67,7 +67,7 @@ export function placeBatch(batch: Uint8Array, around: Surroundings): Placement |
   const isPossible = stored >= minOffset && stored - minOffset <= maxRelativeOffset;
   if (isPossible && implied.includes(stored)) return confirmed(stored);
 
-  // The active segment has no gaps, but after a crash nothing shows where it ends.
+  // Whether this is the end of the active segment. That segment has no offset gaps, but after a crash its end offset is unknown.
   const isActiveEnd = isAtEnd && endOffset === undefined && syncedOffset !== undefined;
   const isLast = following[0]?.kind !== 'batch';
   const nearExpected = expected.find((offset) => differsInOneBit(storedBits, offset));

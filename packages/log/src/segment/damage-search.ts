@@ -37,7 +37,10 @@ const crcPosition = 17;
 const crcEnd = 21;
 /** A larger batch with a damaged header is not reconstructed. */
 const maxExaminedBytes = 16 << 20;
-/** A transaction marker has 78 bytes. At this size, fewer than one correction in two million is wrong. */
+/**
+ * The largest control batch in which a flipped bit is corrected from the CRC. A transaction marker has 78 bytes. Up to this size,
+ * fewer than one correction in two million is wrong.
+ */
 const maxCorrectedBytes = 256;
 const markerBytes = 78;
 /** The number of coordinator epochs to try when reconstructing a corrupt marker. */
@@ -70,8 +73,8 @@ export async function examineDamage(source: BatchFile, position: BytePosition): 
 }
 
 /**
- * The number of offsets in a damaged batch, or 0 if that is unknown. The header has the number twice, and the CRC reveals a
- * flipped bit in either field.
+ * Returns the number of offsets in a damaged batch, or 0 if that is unknown. The header stores it twice, as the last offset delta
+ * and as the record count, and the CRC can locate a single flipped bit in either field.
  */
 export function offsetCountOf(damaged: Uint8Array): number {
   const batch = Uint8Array.from(damaged);

@@ -27,7 +27,7 @@ const readBytes = 1 << 20;
 /** The number of later parts that can confirm a base offset. */
 const lookAhead = 4;
 
-/** Rejects with StorageError. */
+/** Yields the file's usable batches and its unusable byte ranges, in file order. Rejects with StorageError. */
 export async function* readIntactBatches(source: BatchFile): AsyncGenerator<FilePart, void> {
   const parts = readParts(source);
   const following: FilePart[] = [];

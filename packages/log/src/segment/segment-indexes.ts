@@ -152,7 +152,7 @@ async function indexUpTo(
 ): Promise<{ indexes: SegmentIndexes; unconfirmed: BytePosition | null }> {
   const indexes = new SegmentIndexes(log.baseOffset);
   let gap: BytePosition | null = null;
-  // A corrupt max timestamp would become part of the time index, and hide its batch from lookups.
+  // Verify CRCs, because a corrupt max timestamp would otherwise enter the time index and hide its batch from timestamp lookups.
   const range = { start: 0, end, verifyCrc: true };
   const scanned = await scanBatches(log.fs, log.file, range, (bytes, position, filePosition) => {
     if (!indexes.canAdd(bytes, position)) return false;

@@ -383,7 +383,8 @@ export class Segment {
       // An active segment stays dirty, because it may be appended to during the write.
       this.hasUnsavedIndexes = this.isActive;
       const [isSealed, truncations] = [!this.isActive, this.#truncations];
-      // A crash must not leave the indexes without the segment: recovery would report it as lost.
+      // Make the segment's directory entry durable first. If a crash left the indexes without the segment, recovery would report
+      // it as lost.
       const { fs, directory } = this.context;
       if (!this.isActive && fs.stat(this.path(timeIndexSuffix)) === null) await fs.syncDirectory(directory.path);
       const abortedBytes = this.aborted.sizeBytes;

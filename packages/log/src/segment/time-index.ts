@@ -50,7 +50,10 @@ export class TimeIndex {
     return this.#bytes.length;
   }
 
-  /** One slot stays free for the entry that sealing adds. */
+  /**
+   * Whether the index has reached its size limit. One slot stays free for the final entry that is added when the segment is
+   * sealed.
+   */
   isFull(maxIndexBytes: number): boolean {
     return this.#count >= Math.floor(maxIndexBytes / entryBytes) - 1;
   }

@@ -25,7 +25,7 @@ export function* attainableCounts(layout: WorkingLayout): Steps<Int32Array> {
     const ideal = filling.length === 0 ? null : idealCounts({ brokers, filling });
     for (const [index, broker] of brokers.entries()) counts.set(broker, ideal?.[index] ?? broker.replicaCount);
     const full = findFullGroup(brokers, counts, capacities);
-    // Balance the full rack or machine by itself, and the other brokers without it.
+    // If a rack or machine is at its capacity, balance its brokers among themselves, and the remaining brokers separately.
     if (full !== null)
       groups.push(
         full,

@@ -68,8 +68,8 @@ function* moveTowards(layout: WorkingLayout, counts: Int32Array): Steps<boolean>
   const filter: MoveFilter = {
     mayGive: (from) => layout.broker(from).replicaCount > (counts[from] ?? 0),
     mayTake: (to) => layout.broker(to).replicaCount < (counts[to] ?? 0),
-    // Attainable counts differ between machines, so a move toward them can worsen the balance. A later pass would undo
-    // that move, and planning would never end.
+    // Require each move to improve the overall balance. Target counts differ between machines, so a move toward them can worsen
+    // it. A later pass would undo that move, and planning would never end.
     isUseful: (from, to) => !layout.hasSharedMachines || countGain(layout, from, to) > leastGain,
   };
   let isChanged = false;

@@ -53,7 +53,7 @@ export class WorkingLayout {
   /** The indexes of the brokers that should receive their full share. */
   readonly filling: readonly number[];
   readonly meter = new StepMeter();
-  /** If false, every broker counts as a machine by itself, and all lanes coincide. */
+  /** True if some machines run several brokers. If false, every broker counts as a machine by itself, and all lanes coincide. */
   readonly hasSharedMachines: boolean;
   /** The brokers that accept replicas. */
   readonly #openBrokers: readonly WorkingBroker[];
@@ -201,8 +201,8 @@ export class WorkingLayout {
   }
 
   /**
-   * Whether a move would crowd a rack or a machine only because a better target is restarting. The replica of an
-   * unregistered broker is gone, so its replacement never waits.
+   * Whether to postpone a move that would put more of the partition's replicas in one rack or on one machine, when a better
+   * target broker is only restarting. A replica on an unregistered broker is already lost, so its replacement is never postponed.
    */
   shouldWaitForBroker(partition: WorkingPartition, { from, to }: ReplicaMove): boolean {
     if (!this.hasSharedMachines || from >= this.#registeredCount) return false;

@@ -101,7 +101,10 @@ const maxUncachedLength = 256;
  */
 const canonicalTexts = new WeakMap<ConfigMap, Map<string, CanonicalText>>();
 
-/** Returns a group's override without padding. It is cached, because a value may be 32 KB long and is read for each partition. */
+/**
+ * Returns a group's config override with surplus whitespace removed. Long values are cached, because a value may be 32 KB long
+ * and is read for each partition.
+ */
 export function groupOverride(name: string, overrides: ConfigMap): string | undefined {
   const text = overrides.get(name);
   if (text === undefined || text.length <= maxUncachedLength) return text?.trim();

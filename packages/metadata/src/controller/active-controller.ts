@@ -249,7 +249,7 @@ export class ActiveController {
 
   /** The monotonic time at which `tick` is next due. Excludes the balancer, which runs at least once a second. */
   nextDeadlineMs(): number {
-    // A session expires only after its deadline has passed.
+    // Add 1 ms to the session deadline below, because a session expires only after its deadline has passed.
     const session = this.#heartbeats.nextDeadlineMs();
     const periodic = Math.min(this.#nextBalanceMs, this.#nextUncleanElectionMs, this.#nextTokenCheckMs);
     return session === null ? periodic : Math.min(session + 1, periodic);

@@ -82,7 +82,7 @@ export class Balancer {
     this.#ongoing.settle(image, decision);
     if (nowMs >= this.#nextPaceMs) {
       this.#nextPaceMs = nowMs + paceIntervalMs;
-      // Without latency reports, the pace is not reduced.
+      // If reassignments have priority over produce latency, pass no latency reports, so that the pace is not reduced.
       const reports = haveReassignmentsPriority(decision.view) ? new Map() : context.reports.all;
       this.#pace.update(reports, this.#phase.name === 'moving' || this.#ongoing.count > 0);
     }

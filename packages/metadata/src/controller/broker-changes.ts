@@ -161,7 +161,8 @@ export function handleOfflineDirectories(
   const livesThere = (registration: PartitionRegistration): boolean =>
     newlyOffline.includes(directoryOf(registration, brokerId) ?? '');
   for (const [topic, partitionId] of partitionsWhere(image, livesThere)) {
-    // Use the decision's view, because it may just have unfenced the broker and made it a leader.
+    // Read the ISR from the decision, not the image, because this decision may already have unfenced the broker and made it a
+    // leader.
     const isr = decision.partition(topic.id, partitionId)?.isr ?? [];
     if (isr.includes(brokerId))
       decision.changePartition(topic, partitionId, { isr: isr.filter((id) => id !== brokerId), isAlive });

@@ -100,7 +100,8 @@ function nextState(image: MetadataImage, request: BrokerHeartbeatRequest, { cont
   const wantFence = request.wantFence || hasLostAllDirectories(request, broker);
   if (broker.fenced) {
     if (request.wantShutDown) return 'shutdown-now';
-    // A broker that began a controlled shutdown must re-register. If unfenced now, it could lead without being active.
+    // A broker that began a controlled shutdown must re-register. If it were unfenced now, it could become a leader while still
+    // marked as shutting down.
     const mayUnfence = !wantFence && !broker.inControlledShutdown;
     return mayUnfence && request.currentMetadataOffset >= broker.brokerEpoch ? 'unfenced' : 'fenced';
   }

@@ -46,7 +46,8 @@ function canReplace(other: ReplicaLog, { position: current, isEligible }: Replic
   // if the other replica's log ends before those records do.
   if (position.endOffset < current.salvageEndOffset) return false;
   if (other.isEligible) return true;
-  // A replica that was out of sync may have missed a DeleteRecords request (B14), or the release of delayed records (A28).
+  // An out-of-sync replica replaces an eligible candidate only if its start and due offsets have not fallen behind. It may have
+  // missed a DeleteRecords request (B14), or the release of delayed records (A28).
   return !isEligible || (position.startOffset >= current.startOffset && position.dueOffset >= current.dueOffset);
 }
 
