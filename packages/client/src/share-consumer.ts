@@ -46,7 +46,7 @@ export class ShareConsumer {
   readonly #sessionOptions: SessionOptions;
   readonly #sessions = new Map<number, ShareSession>();
   readonly #busyNodes = new Set<number>();
-  /** The session that acquired each record. Only that leader accepts the record's acknowledgement. */
+  /** The session that acquired each record. The record must be acknowledged through that session's leader. */
   readonly #holders = new WeakMap<SharedRecord, Holder>();
   readonly #membership: ShareMembership;
   #arrived: SharedRecord[] = [];
@@ -92,8 +92,8 @@ export class ShareConsumer {
   }
 
   /**
-   * The next records; an empty list when `timeoutMs` has passed, or {@link interrupt} was called. The first call joins.
-   * `maxRecords` replaces `maxPollRecords` in the fetches that this call sends.
+   * Returns the next records, or an empty list if `timeoutMs` passes or {@link interrupt} is called. The first call joins the
+   * group. `maxRecords` replaces `maxPollRecords` in the fetches that this call sends.
    */
   async poll(timeoutMs: number, maxRecords = this.#options.maxPollRecords ?? 500): Promise<SharedRecord[]> {
     const deadlineMs = this.#platform.clock.monotonicMs() + timeoutMs;
@@ -187,7 +187,10 @@ export class ShareConsumer {
     if (!this.#membership.leaders().isComplete) await this.#backOff();
   }
 
-  /** Runs at most one request per broker; -1 means any broker. The next `poll` retries after a retriable error. */
+  /**
+   * Runs `work` in the background, unless a request to this broker is already running. A `nodeId` of -1 stands for requests that
+   * any broker can serve. After a retriable error, the next `poll` tries again.
+   */
   #inBackground(nodeId: number, work: () => Promise<void>): void {
     if (this.#busyNodes.has(nodeId)) return;
     this.#busyNodes.add(nodeId);

@@ -32,7 +32,7 @@ const retryBackoffMs = 100;
 
 export class ShareMembership {
   readonly memberId: string;
-  /** The connection lane for heartbeats. It is unique in the process. */
+  /** The connection lane for heartbeats. Each lane has its own connections, and this one's name is unique in the process. */
   readonly lane = `share-${nextLane++}`;
   readonly #cluster: Cluster;
   readonly #options: ShareMembershipOptions;
@@ -64,8 +64,8 @@ export class ShareMembership {
   }
 
   /**
-   * Groups partitions by their cached leader: either the assigned ones, or all partitions of the assigned topics. Leaders do not
-   * enforce the assignment, which only spreads the members.
+   * Groups partitions by their cached leader. `scope` selects either the assigned partitions, or all partitions of the assigned
+   * topics. A member may fetch from any of those, because the assignment only spreads the load and leaders do not enforce it.
    */
   leaders(scope: 'assigned partitions' | 'assigned topics' = 'assigned partitions'): AssignmentByLeader {
     const assigned = this.partitions;
@@ -118,7 +118,10 @@ export class ShareMembership {
     this.#cluster.closeLane(this.lane);
   }
 
-  /** A new group's first assignment is usually ready a moment after the join, so a member without one asks again sooner. */
+  /**
+   * Returns the delay until the next heartbeat. A member without an assignment sends it sooner than the coordinator's interval,
+   * because a new group's first assignment is usually ready a moment after the join.
+   */
   #nextIntervalMs(): number {
     if (this.#assigned.length > 0) return this.#heartbeatMs;
     return Math.min(this.#heartbeatMs, retryBackoffMs * 2 ** this.#heartbeatsWithoutAssignment++);

@@ -46,7 +46,7 @@ export interface ShareFetchOptions {
 export interface ShareFetchResult {
   readonly acquired: readonly AcquiredRecord[];
   readonly acknowledgementErrors: AcknowledgementErrors;
-  /** The first partition's error that a retry will not fix. The session and the other partitions' records remain valid. */
+  /** The first non-retriable partition error in the response. The session and the other partitions' records remain valid. */
   readonly failure: Error | null;
 }
 
@@ -119,7 +119,7 @@ export class ShareSession {
   }
 
   #inTurn<T>(work: () => Promise<T>): Promise<T> {
-    // A new connection would end the session, so an expiring SASL session is renewed on the current one.
+    // Renew an expiring SASL session on the current connection first. Reconnecting instead would end the share session.
     const { lane } = this.#options;
     const hasSasl = this.#cluster.options.sasl !== undefined;
     const done = (hasSasl ? this.#turn.then(() => this.#cluster.reauthenticate(this.#nodeId, lane)) : this.#turn).then(work);

@@ -55,7 +55,10 @@ const routes: readonly Route[] = [
 ];
 
 const firstParts: ReadonlySet<string> = new Set(['topics', 'brokers', 'consumers', 'v3']);
-/** After an error, the client may still be sending its body. Closing the connection immediately could discard the response. */
+/**
+ * How long the connection stays open after an error response if the client is still sending its body. Closing it immediately
+ * could discard the response.
+ */
 const lingerMs = 1_000;
 
 export class Gateway {
@@ -133,7 +136,10 @@ export class Gateway {
     this.#parts.clients.close();
   }
 
-  /** The password may be revoked while it is being verified. */
+  /**
+   * Authenticates the request, and repeats that if any credentials changed meanwhile, because the password may have been revoked
+   * while it was being verified.
+   */
   async #authenticate(request: IncomingMessage): Promise<HttpUser> {
     for (;;) {
       const changes = this.#credentialChanges;

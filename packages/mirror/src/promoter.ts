@@ -108,7 +108,8 @@ export class Promoter {
     const problemsBefore = problems.list.length;
     await syncCopies(context, copies);
     await this.#copyOffsets(context, copies);
-    // The sync may have added partitions, and the source may have been written to meanwhile.
+    // Check again that the topics are caught up. The sync may have added partitions, and the source may have received writes
+    // meanwhile.
     const isStillDrained = this.#isDrained(copies, await target.progressOf(copies));
     if (isStillDrained && problems.list.length === problemsBefore && !signal.aborted) {
       await target.finishCopies(definition.name, copies);
@@ -117,7 +118,7 @@ export class Promoter {
 
   async #copyOffsets(context: SyncContext, copies: readonly TopicCopy[]): Promise<void> {
     if (context.definition.copiesOffsets) await this.#options.offsets.copy(context, copies, { isLast: true });
-    // A round that was cut short by a change of the coordinator has not copied every group.
+    // Fail if this broker has stopped coordinating the mirror, because an interrupted round has not copied every group's offsets.
     context.signal.throwIfAborted();
   }
 

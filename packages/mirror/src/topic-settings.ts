@@ -9,7 +9,10 @@ const clusterSpecific = /^(mirror|remote|local|leader|follower)\.|^(min\.insync\
 /** Configs that get an override if the source's brokers set them, so that a later change of the local default has no effect. */
 const pinned: ReadonlySet<string> = new Set(['max.message.bytes', 'message.timestamp.type', 'retention.bytes', 'retention.ms']);
 
-/** Configs that decide what compaction removes. A compacted copy always overrides them, for the same reason. */
+/**
+ * Configs that decide what compaction removes. A compacted copy always gets overrides for them, so that a later change of the
+ * local defaults has no effect.
+ */
 const compactionConfigs: ReadonlySet<string> = new Set(['delete.retention.ms', 'min.compaction.lag.ms']);
 
 /** The target cluster's topic configs. */
@@ -26,7 +29,8 @@ export function settingsToCopy(entries: readonly ConfigEntry[], local: LocalConf
   const isCompacted = entries.some(({ name, value }) => name === 'cleanup.policy' && value?.includes('compact') === true);
   for (const entry of entries) {
     const { name, value } = entry;
-    // If the copy inherited its policy, a change of the local default could compact away records that the source keeps.
+    // Always override `cleanup.policy`. If the copy inherited it, a change of the local default could compact away records that
+    // the source keeps.
     const isRequired = name === 'cleanup.policy' || (isCompacted && compactionConfigs.has(name));
     if (value !== null && (isRequired || needsOverride(entry, local)) && isCopied(name, value, local)) settings.set(name, value);
   }

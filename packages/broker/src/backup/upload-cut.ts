@@ -16,7 +16,7 @@ export interface UploadTarget {
   readonly broker: BackupBroker;
   readonly peers: BackupPeers;
   readonly folder: BackupFolder;
-  /** The number of the next point. */
+  /** The sequence number of the next restore point. */
   readonly sequence: number;
 }
 
@@ -39,7 +39,7 @@ export class CutUpload {
   #spareExtents: number;
   #failure: Error | null = null;
 
-  /** `spareExtents` is how many the catalog has room for. */
+  /** `spareExtents` is the number of further extents for which the backup's catalog has room. */
   constructor(target: UploadTarget, cut: Cut, spareExtents: number) {
     this.#target = target;
     this.#cut = cut;
@@ -50,7 +50,7 @@ export class CutUpload {
     return [...this.#pending.values()].reduce((sum, count) => sum + count, 0);
   }
 
-  /** Rejects with the first failure, after the requests in flight have ended. */
+  /** Uploads all entries up to the cut. Rejects with the first failure, after the requests in flight have ended. */
   async run(entries: readonly CutEntry[]): Promise<void> {
     const byLeader = grouped(entries, ({ cut }) => cut.leaderId);
     await Promise.all([...byLeader].map(([brokerId, ofBroker]) => this.#uploadFrom(brokerId, ofBroker)));
@@ -60,10 +60,10 @@ export class CutUpload {
   async #uploadFrom(brokerId: NodeId, entries: readonly CutEntry[]): Promise<void> {
     const { broker } = this.#target;
     const maxUploads = this.#cut.brokers.get(brokerId)?.maxUploads ?? 1;
-    // The logs that delete their own records soonest go first.
+    // Upload internal topics and partitions that have lost records to retention first, because their logs delete records soonest.
     const isUrgent = ({ tracked, cut }: CutEntry): boolean => tracked.isUrgent || isInternalTopic(cut.topicName);
     let queue = await this.#pendingOf([...entries.filter(isUrgent), ...entries.filter((entry) => !isUrgent(entry))]);
-    // The first wave is a single request, so that a quiet broker needs a single PUT.
+    // Start with a single request, so that a broker with few new records needs only one PUT to the object store.
     for (let requests = 1; queue.length > 0 && this.#failure === null; requests = maxUploads) {
       this.#pending.set(brokerId, queue.length);
       const startedMs = broker.clock.monotonicMs();
@@ -128,7 +128,10 @@ export class CutUpload {
   }
 }
 
-/** With a low rate limit, a request is small enough that the pause after it does not let the broker's round expire. */
+/**
+ * The size limit of one upload request. It is at most ten seconds' worth of the rate limit, so that the throttling delay after a
+ * request cannot make the uploading broker's round expire.
+ */
 function requestBytesOf({ view }: BackupBroker): number {
   return Math.min(maxBundleBytes, 10 * view.number('jackdaw.backup.max.bytes.per.second'));
 }

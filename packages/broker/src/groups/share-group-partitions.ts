@@ -16,7 +16,10 @@ export interface ShareGroupPartition {
 
 type Topics = Pick<MetadataImage, 'topicsById'>;
 
-/** Returns null if the shard is not active. The partitions of a topic are adjacent. */
+/**
+ * Returns the partitions that count toward a share group's lag, with those of a topic adjacent. Returns null if the shard is not
+ * active.
+ */
 export function shareGroupPartitions(
   groups: Pick<GroupService, 'now'>,
   shard: GroupShard,
@@ -44,7 +47,7 @@ export function* uninitializedSharePartitions(
 ): Generator<ShareGroupPartition & { readonly groupId: string }> {
   for (const shard of groups.shards()) {
     for (const { groupId, protocolType, members } of shard.groups()) {
-      // Members initialize a partition with their next heartbeat.
+      // Skip groups with members, because their next heartbeat initializes any missing partition.
       if (protocolType !== 'share' || members.size > 0) continue;
       for (const one of shareGroupPartitions(groups, shard, groupId, image) ?? []) {
         if (!one.isInitialized) yield { ...one, groupId };

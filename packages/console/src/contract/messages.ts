@@ -28,12 +28,12 @@ export interface MessagePage {
   readonly scanned: number;
   /** The cursor of the next page, or null if this is the last. */
   readonly next: string | null;
-  /** Set on the first page if partitions have no leader. This page and the following ones leave them out. */
+  /** The partitions that have no leader, reported on the first page only. That page and the following ones leave them out. */
   readonly offlinePartitions?: readonly number[];
   readonly unevaluated?: Unevaluated;
 }
 
-/** The response of `/topics/NAME/filter` if a valid query probably means something else. */
+/** The response of `/topics/NAME/filter` for a query that is valid, but probably not what the user meant. */
 export interface FilterWarnings {
   readonly warnings: readonly string[];
 }
@@ -104,7 +104,10 @@ export interface OffsetSpan {
 export interface ResendRequest {
   /** The destination topic. */
   readonly to: string;
-  /** Replaces the query's `partition` and `from`. Each partition has at most one range. */
+  /**
+   * If set, only these offset ranges are read, in place of the query's `partition` and `from`. Each partition has at most one
+   * range.
+   */
   readonly ranges?: readonly OffsetSpan[];
   /** By default, a record's key chooses its partition. */
   readonly keepPartitions?: boolean;
@@ -117,12 +120,17 @@ export interface ResendResult {
   readonly sent: number;
   /** Every match in `ranges` that was not sent. */
   readonly problems: readonly ResendProblem[];
-  /** Covers the matches that this request has handled. After a dry run, these ranges send the same records. */
+  /**
+   * The offset ranges of the matches that this request handled. After a dry run, pass them as the request's `ranges` to send
+   * exactly the previewed records.
+   */
   readonly ranges: readonly OffsetSpan[];
   /** The offsets that this request did not reach. To continue, pass them as `ranges`. */
   readonly remaining: readonly OffsetSpan[];
   readonly unevaluated?: Unevaluated;
-  /** Set if records keep timestamps for which the destination's retention deletes them. */
+  /**
+   * Set if the records keep their original timestamps, and these are so old that the destination's retention will delete them.
+   */
   readonly warning?: string;
   /** Set if the source could no longer be read after some records had been sent. */
   readonly error?: string;

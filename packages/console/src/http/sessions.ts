@@ -67,7 +67,7 @@ export class Sessions {
     if (this.#ledger.free <= 0) this.#evictOne();
     this.#ledger.add(ownerOf(user), 1);
     const ended = new AbortController();
-    // Every open request of the session adds a listener.
+    // Lift Node's limit on listeners, because every open request of the session adds one to this signal.
     setMaxListeners(0, ended.signal);
     const expiryTimer = this.#checkExpiryIn(token, idleMs);
     this.#sessions.set(token, { user: { ...user, sessionEnded: ended.signal }, beganMs: now, usedMs: now, ended, expiryTimer });
@@ -106,7 +106,10 @@ export class Sessions {
     return address === session.user.address ? session.user : { ...session.user, address };
   }
 
-  /** Ends the least recently used session of the user with the most. Rejecting the login would lock that user out for an hour. */
+  /**
+   * Makes room for a login by ending the least recently used session of the user who has the most sessions. Rejecting the login
+   * instead would lock the user out for an hour, until a session expires.
+   */
   #evictOne(): void {
     const [owner] = [...this.#ledger.usedByOwner].reduce((most, held) => (held[1] > most[1] ? held : most), ['', 0]);
     for (const [token, { user }] of this.#sessions) if (ownerOf(user) === owner) return this.#end(token);

@@ -52,7 +52,8 @@ export const messageRoutes: readonly Route[] = [
       const topic = state.name;
       const format = formatOf(query);
       const limit = wholeIn(query, 'limit', { min: 1, max: Number.MAX_SAFE_INTEGER, fallback: Number.POSITIVE_INFINITY });
-      // Authorize now. The status is sent before the first Fetch, so a later denial could only close the connection.
+      // Authorize before streaming. The HTTP status is sent before the first Fetch, so a denial by the broker could only close
+      // the connection.
       expectAuthorized(call, topic, 'READ');
       const recordQuery = await checkedQueryOf(call, topic);
       expectOnline(state, recordQuery);
@@ -92,8 +93,8 @@ export function expectAuthorized({ rights }: Call, topic: string, operation: 'RE
 }
 
 /**
- * Only checks the permission and the query, and has no body unless there are warnings. A page that starts a tail also asks here,
- * because it cannot read a stream's error.
+ * Checks the permission and the query without reading any records. The response has a body only if there are warnings. A page
+ * whose tail has failed also calls this route, because a browser cannot read an event stream's error.
  */
 async function checkFilters(call: Call): Promise<FilterWarnings | undefined> {
   const { name: topic } = topicOf(call, call.name);

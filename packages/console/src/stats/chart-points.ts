@@ -11,13 +11,13 @@ export interface ChartSources {
   readonly lag?: Iterable<readonly LagPoint[]>;
 }
 
-/** The time after a step's start by which every broker has sampled it. */
+/** How long after the start of a chart step every broker can be assumed to have sampled it. */
 const settlingMs = 35_000;
 
 /**
- * Sums traffic and sizes, and takes the highest lag. Steps without a sample are included with null values, so that they are drawn
- * as gaps. Brokers sample at different times, so a step that has just begun is omitted until all that have the previous step have
- * reported it.
+ * Merges the brokers' series: sums traffic and sizes, and takes the highest lag. Steps without a sample are included with null
+ * values, so that they are drawn as gaps. Brokers sample at different times, so a step that has just begun is omitted until every
+ * broker that reported the previous step has reported it too.
  */
 export function chartPoints({ traffic = [], lag = [] }: ChartSources, stepMs: number, nowMs: number): ChartPoint[] {
   const steps = new Map<number, Partial<Record<Field, number>>>();

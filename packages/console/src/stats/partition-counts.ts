@@ -61,7 +61,8 @@ export class PartitionCounts {
     }
     if (this.#counted !== null) this.#apply(this.#counted, change, () => true);
     const partial = this.#partial;
-    // Topics that have not been visited yet will be counted later, in their new state.
+    // Apply the change only to the topics that the count in progress has already visited. It will count the others later, in
+    // their new state.
     if (partial !== null) this.#apply(partial, change, (id) => partial.minIsrs.has(id));
   }
 
@@ -107,7 +108,9 @@ export class PartitionCounts {
     return counted;
   }
 
-  /** Gives up if `min.insync.replicas` changes or the metadata image is replaced. */
+  /**
+   * Counts all partitions in time slices. Abandons the count if `min.insync.replicas` changes or the metadata image is replaced.
+   */
   async #countInSlices(): Promise<void> {
     const slices = new Slices('partitions for a page', this.#host);
     const counted = emptyCounts();

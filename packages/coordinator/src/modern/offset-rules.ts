@@ -45,12 +45,13 @@ export function offsetRulesOf<S extends EpochSchema>({ assignmentEpochOf, isClas
   }
 
   function fetchError(group: ModernGroup<S>, memberId: string | null, epoch: number): ErrorCode {
-    // Admin and older clients send no member id.
+    // Allow a fetch without a member id or epoch, as admin clients and older consumers send it.
     if (memberId === null && epoch < 0) return ErrorCode.NONE;
     const member = memberId === null ? undefined : group.members.get(memberId);
     if (member === undefined) return ErrorCode.UNKNOWN_MEMBER_ID;
     const { memberEpoch, previousMemberEpoch } = member.progress;
-    // If the new epoch is not committed yet, the member cannot know it.
+    // Accept the previous epoch while the group has uncommitted changes, because the member may not have been sent its new epoch
+    // yet.
     const isCurrent = epoch === memberEpoch || (group.pendingChanges.length > 0 && epoch === previousMemberEpoch);
     return isCurrent ? ErrorCode.NONE : staleError(member);
   }

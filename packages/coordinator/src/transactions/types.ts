@@ -52,7 +52,8 @@ export interface TransactionValue extends ProducerIdentity {
   /** The id that replaces an exhausted `producerId` once the markers are written, or −1. */
   readonly nextProducerId: number;
   /**
-   * The previous epoch if its producer may continue with the new one, or −1 if it is fenced. As in Kafka, it is not persisted.
+   * The epoch before the last bump, if the producer that had it may continue with the new epoch. It is −1 if that producer is
+   * fenced. As in Kafka, it is not persisted.
    */
   readonly lastProducerEpoch: number;
   readonly timeoutMs: number;
@@ -126,7 +127,10 @@ export interface TransactionShardOptions {
   readonly newProducerId: NewProducerId;
   readonly sendMarkers: (order: MarkerRequest) => void;
   readonly hasPartition: (topic: string, partition: number) => boolean;
-  /** Asks the partitions for their open transactions. Called only after a loss, and the result may be incomplete. */
+  /**
+   * Asks the data partitions for their open transactions. Called only if the coordinator's log has lost records. The result may
+   * be incomplete.
+   */
   readonly findOpenPartitions: () => OpenPartitions;
   readonly onEvent: (event: TransactionEvent) => void;
 }

@@ -27,7 +27,10 @@ export async function rowsOf(call: Call, records: readonly ConsumedRecord[], for
   }
 }
 
-/** If not even the first row fits, returns its size. The row is dropped, so that it takes no memory while the request waits. */
+/**
+ * Formats as many records as fit in memory. If not even the first fits, returns the bytes that it needs instead. Its row is then
+ * discarded, so that it takes no memory while the request waits.
+ */
 async function fittingRows(call: Call, records: readonly ConsumedRecord[], format: DataFormat): Promise<Rows | number> {
   const { host, schemas, scope } = call;
   const slices = new Slices('records for an HTTP response', host, { owner: scope.owner });
@@ -39,7 +42,8 @@ async function fittingRows(call: Call, records: readonly ConsumedRecord[], forma
     try {
       row = await rowOf(record, format, { slices, schemas });
     } catch (error) {
-      // Return the records before this one. A client that skips the offset named in the error would otherwise miss them.
+      // If a later record cannot be converted, return the records before it, and leave the error to the next read. A client that
+      // skips the offset named in the error would otherwise miss them.
       if (rows.length > 0 && error instanceof RestError) break;
       throw error;
     }

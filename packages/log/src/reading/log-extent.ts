@@ -14,14 +14,17 @@ export interface ExtentQuery {
 
 /** Whole batches of one segment, starting with the one that contains the fetch offset. */
 export interface BatchExtent {
-  /** At most the fetch offset if no batch ends below the max offset. */
+  /** The offset after the last measured batch. It is at most the fetch offset if no batch ends below `maxOffset`. */
   readonly endOffset: Offset;
   readonly sizeBytes: number;
   /** The wall-clock time of the segment's last append. */
   readonly lastAppendMs: number;
 }
 
-/** Rejects with StorageError. */
+/**
+ * Measures the batches that a read from `query.fetchOffset` would cover, without reading their records. Rejects with
+ * StorageError.
+ */
 export function measureExtent(log: WalkedLog, query: ExtentQuery): Promise<BatchExtent> {
   return log.segments.consistently(async () => {
     const segment = log.segments.at(log.segments.indexFor(query.fetchOffset)) ?? log.segments.active;

@@ -219,7 +219,8 @@ export async function readSegments(log: ReadableLog, options: ReadOptions): Prom
     const result = await readSegment(log, segment, options);
     if (result === null) continue;
     if (result.kind !== 'corrupt') return result;
-    // The offset in a corrupt header may be wrong. A repair needs one that is in this segment and not beyond the damage.
+    // The offset in a corrupt header may be wrong. Clamp it, because a repair needs an offset that is in this segment and not
+    // beyond the damage.
     return { kind: 'corrupt', baseOffset: Math.max(segment.baseOffset, Math.min(result.baseOffset, options.fetchOffset)) };
   }
 }
@@ -244,7 +245,8 @@ async function readSegment(log: ReadableLog, segment: Segment, options: ReadOpti
       const bytes = takeBuffer(Math.min(limitBytes, view.endPosition - position), options);
       const count = await readFully(fs, segment.file(), bytes, position);
       const result = check(bytes.subarray(0, count), position, options.fetchOffset);
-      // Otherwise the batch is too large, follows a gap or is corrupt. The search below determines which.
+      // If this read found no data, the batch is too large, follows an offset gap or is corrupt. The search below determines
+      // which.
       if (result.kind === 'data') return result;
     }
     const start = await findBatch(view, indexes, options.fetchOffset);

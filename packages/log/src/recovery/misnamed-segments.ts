@@ -35,9 +35,12 @@ export interface NameEvidence {
 
 /** The offsets at which the other files say that a segment starts. */
 interface KnownOffsets {
-  /** From indexes, size files and the first segment's marker. */
+  /** Offsets that are certainly segment base offsets. They come from index files, size files and the first segment's marker. */
   readonly certain: ReadonlySet<Offset>;
-  /** From snapshots and the log start offset, which can also lie inside a segment. */
+  /**
+   * Offsets that are probably segment base offsets. They come from producer snapshots and the log start offset, which can also
+   * lie inside a segment.
+   */
   readonly likely: ReadonlySet<Offset>;
 }
 
@@ -95,7 +98,8 @@ async function baseOfBatches(context: SegmentContext, file: SegmentFile, evidenc
     return base === firstOffset || (recorded === null && evidence.isCompact && file.namedOffset > firstOffset);
   });
   if (candidates.length > 0) return candidates.length === 1 ? (candidates[0] ?? null) : null;
-  // After a crash, the newest segments may have no index, and their predecessors no size file.
+  // No other file names the base offset, which is possible after a crash: the newest segments may have no index, and their
+  // predecessors no size file. Decide from the first batch and the end of the previous segment.
   const mayBeCompacted = evidence.isCompact && file.namedOffset < firstOffset;
   if (mayBeCompacted || likely.has(file.namedOffset) || previous === firstOffset) return null;
   const fits = previous === undefined ? likely.has(firstOffset) : (await endOffsetOf(context, previous)) === firstOffset;

@@ -39,7 +39,8 @@ export interface SyncedRange {
  */
 export function finishDeletions({ fs, directory }: SegmentContext): Set<Offset> {
   const names = new Set(fs.list(directory.path));
-  // Compaction reuses base offsets, so a `.deleted` log paired with a `.deleted` time index may belong to an earlier segment.
+  // Count the `.deleted` logs that lack a `.deleted` time index, which shows an unfinished deletion. A complete pair may belong
+  // to an earlier segment with the same base offset, because compaction reuses base offsets.
   const unpairedLogs = new Map<Offset, number>();
   for (const name of names) {
     if (!name.endsWith(deletedSuffix)) continue;
@@ -68,7 +69,7 @@ export async function recreateMissingSegments(context: SegmentContext, logStartO
     if (known.has(base)) continue;
     const next = bases.find((other) => other > base);
     if (next === undefined || next <= logStartOffset || !hasIndexEntries(context, base)) continue;
-    // Compaction may have merged it into the previous segment.
+    // Skip the missing segment if the previous one covers its base offset, because compaction has merged the two.
     const previous = bases.findLast((other) => other < base);
     if (previous !== undefined && (await endOffsetOf(context, previous)) > base) continue;
     saveSyncedOffset(fs, directory.path, next);

@@ -15,7 +15,7 @@ const levels = ['rack', 'machine'] as const;
 /** The most replicas that one rack or machine can hold while all partitions are spread evenly. */
 type Capacities = Record<(typeof levels)[number], number>;
 
-/** Returns the counts by broker index. */
+/** Returns each broker's target replica count, indexed like `layout.brokers`. */
 export function* attainableCounts(layout: WorkingLayout): Steps<Int32Array> {
   const capacities = yield* capacitiesOf(layout);
   const counts = new Map<WorkingBroker, number>();
@@ -25,7 +25,7 @@ export function* attainableCounts(layout: WorkingLayout): Steps<Int32Array> {
     const ideal = filling.length === 0 ? null : idealCounts({ brokers, filling });
     for (const [index, broker] of brokers.entries()) counts.set(broker, ideal?.[index] ?? broker.replicaCount);
     const full = findFullGroup(brokers, counts, capacities);
-    // Balance the full rack or machine by itself, and the other brokers without it.
+    // If a rack or machine is at its capacity, balance its brokers among themselves, and the remaining brokers separately.
     if (full !== null)
       groups.push(
         full,

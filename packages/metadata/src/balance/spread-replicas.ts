@@ -21,7 +21,10 @@ const comparedTargets = 8;
 
 /** What a move must achieve to be made in one pass over the replicas. */
 interface Pass {
-  /** The least decrease in the replica's lane mismatch. */
+  /**
+   * The minimum decrease in the replica's `laneMismatch`, which measures how badly its broker fits the lanes of the partition's
+   * other replicas.
+   */
   readonly leastLaneGain: number;
   /** The least improvement in the balance of the replica's topic. */
   readonly leastTopicGain: number;
@@ -65,8 +68,8 @@ function* moveTowards(layout: WorkingLayout, counts: Int32Array): Steps<boolean>
   const filter: MoveFilter = {
     mayGive: (from) => layout.broker(from).replicaCount > (counts[from] ?? 0),
     mayTake: (to) => layout.broker(to).replicaCount < (counts[to] ?? 0),
-    // Attainable counts differ between machines, so a move toward them can worsen the balance. A later pass would undo
-    // that move, and planning would never end.
+    // Require each move to improve the overall balance. Target counts differ between machines, so a move toward them can worsen
+    // it. A later pass would undo that move, and planning would never end.
     isUseful: (from, to) => !layout.hasSharedMachines || countGain(layout, from, to) > leastGain,
   };
   let isChanged = false;
@@ -101,7 +104,8 @@ function* sweep(layout: WorkingLayout, filter: MoveFilter, pass: Pass): Steps<bo
   let isChanged = false;
   for (const { partitions } of layout.topics) {
     if (search.takers.length === 0) break;
-    // A search for the partition's lane may check all takers instead of the first few.
+    // Count more work per partition if machines are shared, because the search for a broker in the right lane may check every
+    // target broker.
     const effort = layout.hasSharedMachines ? Math.ceil(search.takers.length / comparedTargets) : 1;
     if (layout.meter.isDone(partitions.length * effort)) yield;
     inTopic.fill(0);

@@ -132,7 +132,8 @@ export function leavingIsrs(image: MetadataImage, brokerId: NodeId): ManyChanges
   const isAlive = (id: NodeId): boolean => id !== brokerId && image.isActiveBroker(id);
   // Without ELR, the last ISR member stays in the ISR so that it can lead again. Such a partition needs no further change.
   const isLastKept = !image.isElrEnabled();
-  // The other brokers of the machine are likely to stop or fail next, and the leadership would have to move again.
+  // Prefer a new leader on another machine. The other brokers on this machine are likely to stop or fail next, and the leadership
+  // would have to move again.
   const machine = image.brokers.get(brokerId)?.machine ?? null;
   const isGoodSuccessor = (id: NodeId): boolean => machine === null || image.brokers.get(id)?.machine !== machine;
   return {
@@ -160,7 +161,8 @@ export function handleOfflineDirectories(
   const livesThere = (registration: PartitionRegistration): boolean =>
     newlyOffline.includes(directoryOf(registration, brokerId) ?? '');
   for (const [topic, partitionId] of partitionsWhere(image, livesThere)) {
-    // Use the decision's view, because it may just have unfenced the broker and made it a leader.
+    // Read the ISR from the decision, not the image, because this decision may already have unfenced the broker and made it a
+    // leader.
     const isr = decision.partition(topic.id, partitionId)?.isr ?? [];
     if (isr.includes(brokerId))
       decision.changePartition(topic, partitionId, { isr: isr.filter((id) => id !== brokerId), isAlive });

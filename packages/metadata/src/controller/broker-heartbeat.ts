@@ -100,7 +100,8 @@ function nextState(image: MetadataImage, request: BrokerHeartbeatRequest, { cont
   const wantFence = request.wantFence || hasLostAllDirectories(request, broker);
   if (broker.fenced) {
     if (request.wantShutDown) return 'shutdown-now';
-    // A broker that began a controlled shutdown must re-register. If unfenced now, it could lead without being active.
+    // A broker that began a controlled shutdown must re-register. If it were unfenced now, it could become a leader while still
+    // marked as shutting down.
     const mayUnfence = !wantFence && !broker.inControlledShutdown;
     return mayUnfence && request.currentMetadataOffset >= broker.brokerEpoch ? 'unfenced' : 'fenced';
   }
@@ -158,7 +159,10 @@ function lowestActiveIndex(image: MetadataImage, context: ControllerContext): nu
   return lowest;
 }
 
-/** Completes a registration from before `jackdaw.version` 3, so that raising the level needs no restart. */
+/**
+ * Adds the machine and instance number from a heartbeat to a registration that lacks them because it predates `jackdaw.version`
+ * 3. Raising the feature level then needs no broker restart.
+ */
 function recordMissingMachine(
   decision: Decision,
   broker: BrokerRegistration,

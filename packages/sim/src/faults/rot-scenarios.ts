@@ -124,7 +124,8 @@ function rotLastEpoch(context: FaultContext, node: SimNode, picked: PickedPartit
     onDue: () => {
       damageWhenAllowed(context, {
         node,
-        // There may be no quorum without this node, so nothing changes until it is back.
+        // Do not wait for the cluster to reach a state that allows the corruption. There may be no quorum without this node,
+        // so the cluster's state may not change until the node is back.
         isAllowed: () => true,
         damage: () => flipEpoch(context, node, { directory }),
       });
