@@ -149,6 +149,7 @@ test('markers are passed over, and records of aborted and open transactions are 
   assert.match(notes.join('\n'), /^Offset 1 holds no record.*\nAborted records .*\nA transaction is open from offset 6/);
   assert.equal(await skipError('txn', 4), '409 OFFSET_MOVED');
   assert.deepEqual(await skip('txn', 2, 4), { skipped: 2, copied: 1, committed: 5 });
+  assert.equal(await skipError('txn', 6), '409 OPEN_TRANSACTION');
   assert.deepEqual(await cluster.values('txn.parked'), ['poison']);
   await producer.abort();
 });

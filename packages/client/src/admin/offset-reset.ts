@@ -38,7 +38,14 @@ export interface PlannedReset extends TopicPartition {
  */
 export class OffsetChangeError extends Error {
   override readonly name = 'OffsetChangeError';
-  readonly code: 'NON_EMPTY_GROUP' | 'NO_OFFSET' | 'OFFSET_OUT_OF_RANGE' | 'OFFSET_MOVED' | 'SHARE_GROUP' | 'TOO_MANY_RECORDS';
+  readonly code:
+    | 'NON_EMPTY_GROUP'
+    | 'NO_OFFSET'
+    | 'OFFSET_OUT_OF_RANGE'
+    | 'OFFSET_MOVED'
+    | 'OPEN_TRANSACTION'
+    | 'SHARE_GROUP'
+    | 'TOO_MANY_RECORDS';
 
   constructor(code: OffsetChangeError['code'], message: string) {
     super(message);

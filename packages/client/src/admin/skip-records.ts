@@ -98,9 +98,15 @@ export async function copyRecords(records: readonly UnreadRecord[], { topic, sen
   }
 }
 
-/** Returns the skipped records that should be copied. Aborted ones are left out, because their copies would look committed. */
-export function recordsToCopy(skipped: readonly UnreadRecord[]): UnreadRecord[] {
-  return skipped.filter(({ status }) => status !== 'aborted');
+/**
+ * Returns the records that may be copied. A copy is outside any transaction and so looks committed: aborted records are left out,
+ * and records whose transaction may still be aborted are an error.
+ */
+export function recordsToCopy(records: readonly UnreadRecord[]): UnreadRecord[] {
+  const unstable = records.find(({ status }) => status === 'unstable');
+  if (unstable === undefined) return records.filter(({ status }) => status !== 'aborted');
+  const problem = `offset ${unstable.offset} of ${unstable.topic}-${unstable.partition} is in or behind an open transaction`;
+  throw new OffsetChangeError('OPEN_TRANSACTION', `${problem}, so it cannot be copied yet`);
 }
 
 /** Copies the planned records if there is a copier, and only then commits the offset after them. */

@@ -48,6 +48,7 @@ const remedies: Readonly<Record<OffsetChangeError['code'], string>> = {
   NO_OFFSET: 'Nothing was reset. Choose other partitions, or another target.',
   OFFSET_OUT_OF_RANGE: 'No offset was changed. Preview the change again.',
   OFFSET_MOVED: 'Nothing was skipped. Check the records again.',
+  OPEN_TRANSACTION: 'Nothing was skipped. Wait for the transaction to end, or abort it.',
   SHARE_GROUP: 'See its dead letters instead.',
   TOO_MANY_RECORDS: 'Skip them in several steps, or reset the offset.',
 };

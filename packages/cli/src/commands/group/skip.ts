@@ -46,7 +46,7 @@ export const command = defineCommand({
       .option('topic', { ...text('topic', 'The partition, as topic:0'), alias: 't' })
       .option('offset', text('offset', "The offset of the group's next record, or a range that starts there, such as 17-20"))
       .option('copy-to', text('copy-to', 'Copy the records to this topic first'))
-      .option('copy-only', flag('With --copy-to: copy any records, and skip none'))
+      .option('copy-only', flag('With --copy-to: copy the records at any offsets, and skip none'))
       .option('wait', duration('wait', 'Wait this long for the group to have no members'))
       .option('execute', flag('Apply the change; needs --offset'))
       .option('dry-run', flag('Show the records without changing anything (the default)'))
@@ -71,14 +71,14 @@ export const command = defineCommand({
     const records = await selectRecords(cluster, { groupId, position, span, isCopyOnly });
     const notes = explainUnreadRecords(position, { records, hasMore: false, unreadable: null });
     if (!isCopyOnly && records.length > 0) for (const note of notes) out.warn(note);
-    const copies = copyTo === undefined ? [] : isCopyOnly ? records : recordsToCopy(records);
+    const copies = copyTo === undefined ? [] : recordsToCopy(records);
     const decoder = new SchemaDecoder(context, args['schema-registry']);
     await decoder.decode(records);
     if (execute) {
       await withSender(cluster, (send) => {
         const copier = copyTo === undefined ? null : { topic: copyTo, send };
         return isCopyOnly && copier !== null
-          ? copyRecords(records, copier)
+          ? copyRecords(copies, copier)
           : applySkip(cluster, groupId, position, records, copier);
       });
     }
