@@ -130,7 +130,7 @@ export class FoundLogs {
       this.#options.onDamage?.();
       this.#options.onDamagedFile?.({
         path: active.path(logSuffix),
-        problem: `the log ends here, but offsets ${logEndOffset}-${highWatermark - 1} were committed`,
+        problem: `the log ends here, but offsets ${logEndOffset}-${syncedOffset - 1} were committed`,
         consequence: 'they are fetched again if another replica has them',
       });
     }
