@@ -7,6 +7,7 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { loadConfig, openPoint, prepareRestore, systemPlatform, type OpenPoint } from '@jackdaw/broker';
+import { TransactionalProducer, type Cluster } from '@jackdaw/client';
 import { waitFor } from '../faults/wait.ts';
 import { BackedUpCluster, key } from './backed-up-cluster.ts';
 import { OperatedNodes, timeoutMs, variationsOf, voterIds, type Step } from './operated-nodes.ts';
@@ -21,6 +22,12 @@ const expectedRejections = new Map<string, readonly string[]>([
   ...voterIds.map((id) => [`with "start ${id}" twice`, [`${id} exists`]] as const),
 ]);
 
+async function initTransactions(client: Cluster): Promise<true> {
+  const producer = await TransactionalProducer.open(client, { transactionalId: 'billing' });
+  await producer.close();
+  return true;
+}
+
 test('mistakes during the restore of a cluster', async (t) => {
   const topics = { single: { partitions: 3, replicationFactor: 1 }, replicated: { partitions: 1, replicationFactor: 3 } };
   const source = await BackedUpCluster.start(t, { brokers: 3, topics });
@@ -29,6 +36,7 @@ test('mistakes during the restore of a cluster', async (t) => {
     [0, 1, 2].map((partition) => ({ partition, value: 'only copy' })),
   );
   await source.jackdaw.produce('replicated', ['one', 'two']);
+  await initTransactions(source.client);
   const sequences = [await source.nextPoint(), await source.nextPoint()];
   await source.jackdaw.stop();
   const loaded = loadConfig({ env: {}, sets: [`jackdaw.store.url=${join(source.directory, 'store')}`] });
@@ -38,8 +46,12 @@ test('mistakes during the restore of a cluster', async (t) => {
     openPoint(store, systemPlatform, { backupId: null, point: { sequence }, encryptionKey: key }, assert.ifError);
   const [earlierPoint, point] = [await open(sequences[0]), await open(sequences[1])];
 
-  const restore = (nodes: OperatedNodes, id: number, { from = point, brokerIds = voterIds } = {}): Promise<void> =>
-    nodes.command(id, async (config) => prepareRestore(config, systemPlatform, from, { brokerIds, keepsTier: true }).run());
+  const restore = (
+    nodes: OperatedNodes,
+    id: number,
+    { from = point, brokerIds = voterIds, platform = systemPlatform } = {},
+  ): Promise<void> =>
+    nodes.command(id, async (config) => prepareRestore(config, platform, from, { brokerIds, keepsTier: true }).run());
   const planner = await OperatedNodes.create(t);
   const setClusterId = (nodes: OperatedNodes, brokerIds = voterIds): Promise<void> => {
     const { clusterId } = prepareRestore(planner.configOf(1), systemPlatform, point, { brokerIds, keepsTier: true }).plan;
@@ -123,6 +135,33 @@ test('mistakes during the restore of a cluster', async (t) => {
     await waitFor('the warning', isLogged, timeoutMs);
     await nodes.expectCluster([1, 2], {});
     await followRemedy(nodes, [3]);
+  });
+
+  await t.test('a node that is left out of a second restore of the same point must be restored again', async (context) => {
+    const nodes = await OperatedNodes.create(context);
+    for (const id of voterIds) await restore(nodes, id);
+    await setClusterId(nodes);
+    await startAll(nodes);
+    await nodes.expectCluster(voterIds, endOffsets);
+    await nodes.stop(...voterIds);
+    const aMinuteLater = { ...systemPlatform, clock: { ...systemPlatform.clock, wallMs: () => Date.now() + 60_000 } };
+    for (const id of [1, 2]) {
+      await nodes.wipe(id);
+      await restore(nodes, id, { platform: aMinuteLater });
+    }
+    await startAll(nodes, [1, 2]);
+    await nodes.expectCluster([1, 2], {});
+    await nodes.start(3);
+    await nodes.whenRejected(notRestored(3));
+    await followRemedy(nodes, [3]);
+  });
+
+  await t.test('transactions work before the last node has started', async (context) => {
+    const nodes = await OperatedNodes.create(context);
+    for (const id of voterIds) await restore(nodes, id);
+    await setClusterId(nodes);
+    await startAll(nodes, [1, 2]);
+    await waitFor('a producer id', () => nodes.withClient(1, initTransactions), timeoutMs);
   });
 
   const withBroker = [...voterIds, 4];

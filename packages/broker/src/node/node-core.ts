@@ -5,14 +5,13 @@
 import { Prng, type NodeId } from '@jackdaw/base';
 import { makeDirectoryDurable, StorageError, type DamagedFile } from '@jackdaw/log';
 import { jackdawLevel, jackdawLevels, kraftVersionFeature } from '@jackdaw/metadata';
-import type { SoftState } from '@jackdaw/raft';
+import type { Divergence, SoftState } from '@jackdaw/raft';
 import type { BrokerConfig } from '../config/broker-config.ts';
 import { addressText, parseAddress } from '../config/endpoints.ts';
 import { pingNode } from '../quorum/ping-node.ts';
 import { ControllerDriver } from '../quorum/controller-driver.ts';
 import { ControllerService } from '../quorum/controller-service.ts';
 import { describeQuorum } from '../quorum/describe-quorum.ts';
-import { describeDivergence } from '../quorum/divergence.ts';
 import { MetadataState } from '../quorum/metadata-state.ts';
 import {
   describeWaitForMetadata,
@@ -70,6 +69,7 @@ export interface NodeCoreOptions {
   readonly onIdTaken: (address: string) => void;
   /** Called when a corrupt file is found in the quorum's database. */
   readonly onDamagedFile?: (damage: DamagedFile) => void;
+  readonly onDiverged: (divergence: Divergence) => void;
   readonly onQuorumGone: () => void;
   readonly onFatal: (error: Error) => void;
 }
@@ -223,7 +223,7 @@ export class NodeCore {
         this.#options.log.info({ voters: [...voters.keys()] }, 'quorum voters changed');
         this.members.onVoters(voters);
       },
-      onDiverged: (divergence) => this.#options.log.error(undefined, describeDivergence(divergence), divergence),
+      onDiverged: this.#options.onDiverged,
       onApplied: () => this.controllerDriver.onApplied(),
       onCommitted,
       onFatal,

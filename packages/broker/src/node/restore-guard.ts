@@ -1,5 +1,6 @@
 /** Connects the check of origins (quorum/origin-check.ts) to a node's storage, its log and its shutdown. */
 import type { LogManager } from '@jackdaw/log';
+import { describeDivergence } from '../quorum/divergence.ts';
 import { quorumDirectory } from '../quorum/missing-metadata.ts';
 import { OriginCheck } from '../quorum/origin-check.ts';
 import { markNotRestored, NotRestoredError, readRestoreOptions } from '../quorum/origin.ts';
@@ -36,6 +37,9 @@ export function guardOrigin({ config, platform, log, events }: NodeEnvironment, 
       ),
   });
   core.transport.maySend = () => check.maySend();
+  events.on('diverged', (divergence) => {
+    if (!check.stopIfRestoredWithout()) log.error(undefined, describeDivergence(divergence), divergence);
+  });
   let loggedFolder: string | null = null;
   core.metadata.subscribe((_delta, image) => {
     if (image.tierFolder === loggedFolder) return;

@@ -55,6 +55,8 @@ export class OriginCheck {
   #isAdmitted = false;
   /** When a peer first reported that this empty node is among the brokers that still have to be restored. */
   #awaitedSinceMs: number | null = null;
+  /** Whether the latest label of a restored peer listed this node among the brokers that have never started. */
+  #isListedAsAwaited = false;
   #isStopping = false;
 
   constructor(options: OriginCheckOptions) {
@@ -97,6 +99,16 @@ export class OriginCheck {
     return !this.#isStopping && !this.#isAwaited;
   }
 
+  /**
+   * Call this when Raft finds that the leader has another history. If that history has never seen this node start, the point was
+   * restored a second time without this node. Its partitions may then differ from the others' within the same leader epochs, so
+   * the node is stopped until it has been restored again. Returns whether that is the case.
+   */
+  stopIfRestoredWithout(): boolean {
+    if (this.#isListedAsAwaited) this.#stop();
+    return this.#isListedAsAwaited;
+  }
+
   get #isAwaited(): boolean {
     return this.#awaitedSinceMs !== null && this.#origin === 'empty';
   }
@@ -116,6 +128,7 @@ export class OriginCheck {
   #onRestoredPeer({ awaitedIds, restoreOptions }: Label): void {
     const { nodeId, clock } = this.#options;
     this.#optionsOfPeers = restoreOptions || (this.#optionsOfPeers ?? '');
+    if (awaitedIds !== null) this.#isListedAsAwaited = awaitedIds.includes(nodeId);
     const origin = this.#origin;
     if (origin === 'new') return this.#stop();
     if (origin !== 'empty' || awaitedIds === null) return;

@@ -43,7 +43,7 @@ export class NotRestoredError extends Error {
   readonly remedy: string;
 
   constructor({ nodeId, logDirs, metadataLogDir }: BrokerConfig, restoreOptions: string) {
-    super(`node ${nodeId} was not restored, but other nodes of its cluster were restored from a backup`);
+    super(`node ${nodeId} was not restored when the other nodes of its cluster were last restored from a backup`);
     const command = restoreOptions === '' ? '`jackdaw restore` with the same options' : `\`jackdaw restore ${restoreOptions}\``;
     this.remedy =
       `move everything out of ${[...new Set([...logDirs, metadataLogDir])].join(' and ')}, run ${command} with this node's ` +

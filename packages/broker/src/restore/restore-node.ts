@@ -37,7 +37,8 @@ export interface NodeRestore {
   run(onProgress?: (sizeBytes: number) => void): Promise<MissingRecords[]>;
 }
 
-const term = 1;
+const snapshotTerm = 1;
+const termOriginMs = Date.UTC(2026, 0);
 const ignore = (): void => undefined;
 /**
  * Discards the messages from opening the log directories. They are empty, so only a disk failure could be reported, and
@@ -118,6 +119,7 @@ async function restoreLogs({ configs, point, plan, logs, skipsDamaged, onProgres
     if (configs.of(topicName).mirrored === null) abortOpenTransactions(log, replica, point.header.timeMs);
     await log.flush();
   });
+  for (const replica of plan.emptyReplicas) await logs.getOrCreate(replica, configs.logConfigOf(replica.topicName));
   return missing.sort(compareMissingRecords);
 }
 
@@ -127,11 +129,14 @@ async function writeMetadata(
   platform: Platform,
   { image, metadataIndex: index }: RestorePlan,
 ): Promise<void> {
+  // The term counts seconds, so that a later restore of the same point continues in higher terms than an earlier one. Raft then
+  // notices a node that still has the earlier restore's log, instead of taking it for a prefix of the leader's.
+  const term = Math.max(snapshotTerm, Math.floor((platform.clock.wallMs() - termOriginMs) / 1_000));
   const database = await platform.openDatabase(quorumDirectory(config));
   try {
     const store = await RaftStore.open(database, platform.random);
     await store.persist({
-      snapshot: { metadata: { index, term, identities: new Map(), voters: null }, data: encodeSnapshot(image) },
+      snapshot: { metadata: { index, term: snapshotTerm, identities: new Map(), voters: null }, data: encodeSnapshot(image) },
       entries: [],
       hardState: { term, vote: null, commitIndex: index },
       mustSync: true,

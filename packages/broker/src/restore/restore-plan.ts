@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto';
 import { expectDefined, type NodeId } from '@jackdaw/base';
 import { configResourceTypes, isTierEnabled, restoredImage, type MetadataImage } from '@jackdaw/metadata';
-import { uuidBytes, uuidOf } from '@jackdaw/protocol';
+import { internalTopics, uuidBytes, uuidOf } from '@jackdaw/protocol';
 import { hasTier, type BrokerConfig } from '../config/broker-config.ts';
 import { BackupError } from '../restore-points/backup-error.ts';
 import { sizeOfExtents, type PartitionBackup } from '../restore-points/catalog.ts';
@@ -39,6 +39,11 @@ export interface RestorePlan {
   /** A node that is not an initial voter copies the metadata from one when it starts. */
   readonly isVoter: boolean;
   readonly replicas: readonly LocalReplica[];
+  /**
+   * This node's replicas of `__transaction_state`, which no point contains. They need empty logs, or the broker would report them
+   * as lost, and they would have no leader until all brokers have started.
+   */
+  readonly emptyReplicas: readonly Pick<LocalReplica, 'topicName' | 'topicId' | 'partition'>[];
   readonly sizeBytes: number;
   /** The topics that get fewer replicas than they had, because there are fewer brokers. */
   readonly reducedTopics: number;
@@ -77,9 +82,17 @@ export function planRestore(config: BrokerConfig, point: OpenPoint, options: Res
     image,
     isVoter: config.voters.some(({ id }) => id === config.nodeId),
     replicas,
+    emptyReplicas: transactionReplicasOf(image, config.nodeId),
     sizeBytes: replicas.reduce((sum, { extents }) => sum + sizeOfExtents(extents), 0),
     reducedTopics: reduced.size,
   };
+}
+
+function transactionReplicasOf(image: MetadataImage, nodeId: NodeId): RestorePlan['emptyReplicas'] {
+  const topic = image.topicByName(internalTopics.transactionState);
+  if (topic === null) return [];
+  const local = [...topic.partitions].filter(([, { replicas }]) => replicas.includes(nodeId));
+  return local.map(([partition]) => ({ topicName: topic.name, topicId: topic.id, partition }));
 }
 
 function defaultBrokerIds({ voters }: BrokerConfig, source: MetadataImage): NodeId[] {
@@ -104,7 +117,11 @@ function expectNodeFits(config: BrokerConfig, brokerIds: readonly NodeId[], clus
   }
   if (config.clusterId !== null && config.clusterId !== clusterId) {
     const problem = `the configuration has cluster.id=${config.clusterId}, but the restored cluster gets a new id`;
-    throw reject(problem, `set cluster.id=${clusterId}`);
+    throw reject(
+      problem,
+      `if another node was restored with that id, use its --backup, --point and --broker-ids. ` +
+        `Otherwise set cluster.id=${clusterId}`,
+    );
   }
 }
 
