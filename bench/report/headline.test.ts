@@ -23,7 +23,7 @@ test('a ratio has the range of the rounds, its goal and a verdict', () => {
   );
 });
 
-test("the README's values are rounded, and the better one is bold", () => {
+test('the published values are rounded, and the better one is bold', () => {
   const report = reportOf([125_794], [25.94]);
   assert.ok(report.includes('| produce 100-byte records | **126,000/s** | 26/s |'));
   assert.ok(report.includes('| peak memory per broker | 126,000 MB | **26 MB** |'));

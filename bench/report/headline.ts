@@ -1,6 +1,6 @@
 /**
- * Renders a headline run: the ratios of rate and CPU time against their goals, and the README's tables. A metric that an
- * interrupted run did not reach is shown as a dash.
+ * Renders a headline run: the ratios of rate and CPU time against their goals, and the tables of
+ * docs/reference/performance.md. A metric that an interrupted run did not reach is shown as a dash.
  */
 import { BenchError } from '../run/bench-error.ts';
 import type { BenchRecord, MeasuredFigure, SideInfo } from './bench-record.ts';
@@ -14,8 +14,8 @@ interface Comparison {
   readonly peer: SideInfo;
 }
 
-/** A line of the README, and the key of its metric. */
-type ReadmeRow = readonly [label: string, key: string];
+/** A row of the published tables, and the key of its metric. */
+type PublishedRow = readonly [label: string, key: string];
 
 const ratioRows: readonly (readonly [label: string, rateKey: string, cpuKey: string])[] = [
   ['produce 1 KiB', 'produce1k.mb', 'produce1k.cpu'],
@@ -29,7 +29,7 @@ const ratioRows: readonly (readonly [label: string, rateKey: string, cpuKey: str
   ['cheap client, 100 B, one replica', 'cheap.100b.rf1.rate', 'cheap.100b.rf1.cpu'],
 ];
 
-const mainRows: readonly ReadmeRow[] = [
+const mainRows: readonly PublishedRow[] = [
   ['produce 1 KiB records', 'produce1k.mb'],
   ['p99 latency at that rate', 'produce1k.p99'],
   ['broker CPU for producing', 'produce1k.cpu'],
@@ -47,7 +47,7 @@ const mainRows: readonly ReadmeRow[] = [
   ['start three brokers', 'start.3'],
 ];
 
-const failoverRows: readonly ReadmeRow[] = [
+const failoverRows: readonly PublishedRow[] = [
   ["the leader's process is killed", 'failover.kill'],
   ['the leader stops responding, like a dead machine', 'failover.pause'],
 ];
@@ -64,9 +64,9 @@ export function headlineReport(record: BenchRecord): string {
   return `${[
     `Jackdaw ÷ ${peer.title}: the ratio of the medians, and in brackets the lowest and highest ratio within a round.`,
     ratioTable(comparison),
-    'For the README:',
-    readmeTable(comparison, 'with default settings', mainRows),
-    readmeTable(comparison, 'median pause in writes', failoverRows),
+    'For docs/reference/performance.md, some of whose rows the README repeats:',
+    publishedTable(comparison, 'with default settings', mainRows),
+    publishedTable(comparison, 'median pause in writes', failoverRows),
     ...(caveats.length === 0 ? [] : [`Caveats: ${caveats.join('; ')}.`]),
   ].join('\n\n')}\n`;
 }
@@ -95,7 +95,7 @@ function ratioCells({ figures, side, peer }: Comparison, key: string): [string, 
   return [`${ratioCell(value)} ×${range}`, verdict];
 }
 
-function readmeTable({ figures, side, peer }: Comparison, heading: string, rows: readonly ReadmeRow[]): string {
+function publishedTable({ figures, side, peer }: Comparison, heading: string, rows: readonly PublishedRow[]): string {
   const lines = rows.map(([label, key]) => {
     const figure = figures.get(key);
     const cells = [side, peer].map((one) => {

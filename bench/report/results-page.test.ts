@@ -32,10 +32,8 @@ test("the page has one table in row order, and states each run's caveats", () =>
   const lines = currentResults([newer, recordOf({ figures: [rate ?? assert.fail()] })])
     .replaceAll(/ +/g, ' ')
     .split('\n');
-  assert.match(
-    lines[2] ?? '',
-    /^\| P1 \| produce 1 KiB \| MB\/s \| 100 ± 10 % \| 50.0 \| 2.00 \| .* \| yes \| 120 \| – \| 2 \|$/,
-  );
+  assert.equal(lines[0], '| row | metric | unit | Jackdaw | Kafka | ratio | Jackdaw, page cache | run |');
+  assert.equal(lines[2], '| P1 | produce 1 KiB | MB/s | 100 ± 10 % | 50.0 | 2.00 | 120 | 2 |');
   assert.match(lines[3] ?? '', /^\| P11 \| memory .* \| 1 \|$/);
   assert.match(lines.find((line) => line.startsWith('| 1 |')) ?? '', /Kafka 4.3.1 .*background load of up to 1.2 cores/);
 });
@@ -55,5 +53,20 @@ test('the page shows the newest value of each metric, preferring runs that inclu
       ['2026-12-02', [rate?.key]],
       ['2026-12-01', [loop?.key]],
     ],
+  );
+});
+
+test('the page shows no dates, commits or goals', () => {
+  assert.doesNotMatch(currentResults([recordOf()]), /2026-|abc1234|goal|≥/);
+});
+
+test("a headline run's failover time hides the same measurement of an older run", () => {
+  const template = recordOf().figures[0] ?? assert.fail();
+  const runOf = (startedAt: string, keys: readonly string[]) =>
+    recordOf({ startedAt, figures: keys.map((key) => ({ ...template, key })) });
+  const records = [runOf('2026-12-02', ['failover.kill']), runOf('2026-12-01', ['gap.leader.p50', 'gap.controller.p50'])];
+  assert.deepEqual(
+    newestOf(records).flatMap(({ figures }) => figures.map(({ key }) => key)),
+    ['failover.kill', 'gap.controller.p50'],
   );
 });

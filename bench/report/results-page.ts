@@ -7,22 +7,35 @@ import { fileURLToPath } from 'node:url';
 import { readRecords, type BenchRecord, type MeasuredFigure } from './bench-record.ts';
 import { loadCharts } from './load-charts.ts';
 import { pairedSection } from './paired-ratios.ts';
-import { cell, figureTable, goalText, isReached, markdown, microTable, ratio, ratioCell, rowNumber } from './table.ts';
+import { cell, figureTable, markdown, microTable, ratio, ratioCell, rowNumber } from './table.ts';
 
 const benchDirectory = fileURLToPath(new URL('../../../bench/', import.meta.url));
 export const resultsDirectory = join(benchDirectory, 'results');
 
 const preamble = `# Benchmark results
 
-The current result of every metric. \`npm run bench -- report\` generates this page from the files in [results](results), and
-[Performance](../docs/reference/performance.md) describes the rows and the method.
+The current result of every metric. [Performance](../docs/reference/performance.md) has the main figures and the method, and
+[Benchmarks](../docs/internals/benchmarks.md#rows) describes each row. \`npm run bench -- report\` generates this page from the files in
+[results](results), which also record the build that each run measured. Not every run measured the latest build.
 
-- **Jackdaw** and **Kafka** use their default settings: Jackdaw fsyncs before it acknowledges, and Kafka does not. The other
-  two columns give each system the other's durability.
+- **Jackdaw** and **Kafka** use their default settings: Jackdaw fsyncs before it acknowledges, and Kafka does not. A further
+  column gives one system the other's durability.
 - A value is the median of the rounds, ± half their range.
 - The **ratio** is Jackdaw's median divided by Kafka's. Above 1 is better for rates; below 1 is better for time, CPU and memory.
-- **Met** applies to the default settings. Compare values only within a line, because the [runs](#runs) used different machines.
+- Compare values only within a line, because the [runs](#runs) used different machines.
 `;
+
+/** The sides that are measured only in some runs. Each gets a column if the page has a value for it. */
+const optionalSides = [
+  { id: 'page-cache', heading: 'Jackdaw, page cache' },
+  { id: 'kafka-fsync', heading: 'Kafka, fsync' },
+] as const;
+
+/** Maps a metric of `headline` to the metrics that measure the same thing under another key. Their older values are hidden. */
+const supersededKeys: ReadonlyMap<string, readonly string[]> = new Map([
+  ['failover.kill', ['gap.leader.p50', 'gap.leader.p99']],
+  ['start.3', ['start.3.format']],
+]);
 
 /** A run is flagged as noisy if other processes used more cores than this. */
 const quietCores = 0.15;
@@ -47,7 +60,7 @@ export function newestOf(records: readonly BenchRecord[]): BenchRecord[] {
   const kept = [...records.filter(isCompared), ...records.filter((record) => !isCompared(record))].flatMap((record) => {
     const measured = record.figures.filter(({ values }) => Object.values(values).some((one) => one.length > 0));
     const figures = measured.filter(({ key }) => !seen.has(key));
-    for (const { key } of figures) seen.add(key);
+    for (const key of figures.flatMap((figure) => [figure.key, ...(supersededKeys.get(figure.key) ?? [])])) seen.add(key);
     const micro = hasMicro ? [] : record.micro;
     hasMicro ||= record.micro.length > 0;
     return figures.length + micro.length === 0 ? [] : [{ ...record, figures, micro }];
@@ -58,32 +71,31 @@ export function newestOf(records: readonly BenchRecord[]): BenchRecord[] {
 /** One table of all metrics in row order, followed by the conditions of the runs that they come from. */
 export function currentResults(records: readonly BenchRecord[]): string {
   const runs = records.filter(({ figures }) => figures.length > 0);
-  const values = ['Jackdaw', 'Kafka', 'ratio', 'goal', 'met', 'Jackdaw, page cache', 'Kafka, fsync'];
-  const lines = runs
+  const shown = runs
     .flatMap((record, index) => record.figures.map((figure) => ({ record, figure, run: String(index + 1) })))
-    .toSorted((a, b) => rowNumber(a.figure) - rowNumber(b.figure))
-    .map(({ record, figure, run }) => [figure.row, figure.label, figure.unit, ...resultCells(record, figure), run]);
+    .toSorted((a, b) => rowNumber(a.figure) - rowNumber(b.figure));
+  const extraSides = optionalSides.filter(({ id }) => shown.some(({ figure }) => (figure.values[id] ?? []).length > 0));
+  const header = ['row', 'metric', 'unit', 'Jackdaw', 'Kafka', 'ratio', ...extraSides.map(({ heading }) => heading), 'run'];
+  const lines = shown.map(({ record, figure, run }) => {
+    const extraCells = extraSides.map(({ id }) => cell(figure.values[id] ?? []));
+    return [figure.row, figure.label, figure.unit, ...resultCells(record, figure), ...extraCells, run];
+  });
   const conditions = runs.map((record, index) => [String(index + 1), ...runCells(record)]);
   const micro = records.flatMap((record) => (record.micro.length === 0 ? [] : ['## Micro-benchmarks', microTable(record.micro)]));
   return `${[
-    markdown([['row', 'metric', 'unit', ...values, 'run'], ...lines]),
+    markdown([header, ...lines]),
     '## Runs',
-    markdown([['run', 'date', 'commit', 'machine', 'peer', 'command', 'caveats'], ...conditions]),
+    markdown([['run', 'machine', 'peer', 'command', 'caveats'], ...conditions]),
     ...micro,
   ].join('\n\n')}\n`;
 }
 
 function resultCells({ sides }: BenchRecord, figure: MeasuredFigure): string[] {
   const [jackdaw, kafka] = ['jackdaw', 'kafka'].map((id) => sides.find((side) => side.id === id));
-  const isMet = jackdaw === undefined ? undefined : isReached(figure, jackdaw, kafka);
   return [
     cell(figure.values.jackdaw ?? []),
     cell(figure.values.kafka ?? []),
     ratioCell(jackdaw === undefined || kafka === undefined ? undefined : ratio(figure, jackdaw, kafka)),
-    goalText(figure),
-    isMet === undefined ? '' : isMet ? 'yes' : 'no',
-    cell(figure.values['page-cache'] ?? []),
-    cell(figure.values['kafka-fsync'] ?? []),
   ];
 }
 
@@ -101,8 +113,6 @@ export function caveatsOf(record: BenchRecord): string[] {
 function runCells(record: BenchRecord): string[] {
   const { machine, sides } = record;
   return [
-    record.startedAt.slice(0, 10),
-    record.isDirty ? `${record.commit} with changes` : record.commit,
     `${machine.cpu}, ${machine.cores} cores, ${machine.memoryGib} GiB, Node.js ${machine.node}`,
     sides.find(({ isPeer }) => isPeer)?.title ?? '',
     `\`${record.command}\``,

@@ -1,6 +1,6 @@
 /**
  * Benchmarks the web console with 10,000 topics and 1,000 groups: initial load time, page navigation time, download size, and
- * the CPU usage of an idle tab. The goals are in docs/reference/performance.md.
+ * the CPU usage of an idle tab.
  */
 import { commitOffsets } from '@jackdaw/client';
 import { openPage } from '../../test/console/browser.ts';

@@ -1,5 +1,5 @@
 /**
- * The workloads of `npm run bench -- headline`: the parts of the rows that the README shows, sized so that three rounds against
+ * The workloads of `npm run bench -- headline`: the parts of the rows that the manual shows, sized so that three rounds against
  * Kafka take about 35 minutes on two cores.
  */
 import { shippedSides, type MetricSpec, type Workload } from '../run/workload.ts';

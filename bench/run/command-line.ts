@@ -16,7 +16,7 @@ import { isMeasuredOn, type Workload } from './workload.ts';
 export const usage = `Jackdaw beside Apache Kafka, on this machine, by the same clients.
 
   npm run bench -- P1 P2 --peer kafka --rounds 3
-  npm run bench -- headline              the README's tables, from one run beside Kafka; about 35 minutes
+  npm run bench -- headline              the tables of docs/reference/performance.md, beside Kafka; about 35 minutes
   npm run bench -- headline --from FILE  the same tables from the JSON of an earlier run, even an interrupted one
   npm run bench -- micro                 hot functions, each against its limit
   npm run bench -- --quick               micro and P1 short, beside the last record of this class of machine; for CI
