@@ -1,10 +1,10 @@
-/** The README's figures must match bench/results.md, apart from rounding. */
+/** The comparisons with Kafka in the performance page and the README must match bench/results.md, apart from rounding. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { root } from './manual.ts';
 
-/** Maps each README row to its metric in bench/results.md. */
+/** Maps the label of each published row to its metric in bench/results.md. */
 const figures: ReadonlyMap<string, string> = new Map([
   ['produce 1 KiB records', 'produce 1 KiB'],
   ['p99 latency at that rate', 'produce 1 KiB: latency p99 at full load'],
@@ -27,29 +27,63 @@ const figures: ReadonlyMap<string, string> = new Map([
 
 const roundingTolerance = 0.05;
 
-function rowsOf(path: string): string[][] {
-  const lines = readFileSync(root + path, 'utf8').split('\n');
-  return lines.filter((line) => line.startsWith('|')).map((line) => line.split('|').map((cell) => cell.trim()));
+type Row = readonly string[];
+
+/** Returns the page's tables. Each begins with its header, and lacks the rule below it. */
+function tablesOf(path: string): Row[][] {
+  const tables = readFileSync(root + path, 'utf8').match(/(?:^\|.*\n)+/gm) ?? [];
+  return tables.map((table) => table.trimEnd().split('\n').toSpliced(1, 1).map(cellsOf));
+}
+
+function cellsOf(line: string): Row {
+  const cells = line.split('|').slice(1, -1);
+  return cells.map((cell) => cell.trim());
+}
+
+/** Returns the rows of the tables whose value columns are Jackdaw and a release of Kafka. */
+function comparisonsOf(path: string): Row[] {
+  const isComparison = ([, ours, theirs = '']: Row): boolean => ours === 'Jackdaw' && /Kafka \d/.test(theirs);
+  return tablesOf(path).flatMap(([heading = [], ...rows]) => (isComparison(heading) ? rows : []));
+}
+
+const [header = [], ...results] = tablesOf('bench/results.md')[0] ?? [];
+
+function resultOf(label: string, column: string): string | undefined {
+  const metric = figures.get(label) ?? assert.fail(`"${label}" is not the label of a headline row`);
+  const result = results.find((cells) => cells[header.indexOf('metric')] === metric) ?? assert.fail(`no result for "${metric}"`);
+  return result[header.indexOf(column)];
 }
 
 const numberOf = (text = ''): number => Number.parseFloat(text.replaceAll(/[,*]/g, ''));
 
 function expectClose(label: string, shown: string | undefined, measured: string | undefined): void {
   const isClose = Math.abs(numberOf(shown) - numberOf(measured)) <= roundingTolerance * numberOf(measured);
-  assert.ok(isClose, `${label}: the README says ${shown}, but the result is ${measured}`);
+  assert.ok(isClose, `${label}: the page says ${shown}, but the result is ${measured}`);
 }
 
-const readme = rowsOf('README.md').filter(([, , ours]) => ours !== 'Jackdaw');
-const readmeRow = (label: string): string[] => readme.find((cells) => cells[1] === label) ?? assert.fail(label);
-
-test("the README's benchmark figures are the current results, all from one run", () => {
-  const [header = [], ...results] = rowsOf('bench/results.md');
-  const runs = new Set<string | undefined>();
-  for (const [label, metric] of figures) {
-    const result = results.find((cells) => cells[2] === metric) ?? assert.fail(metric);
-    expectClose(label, readmeRow(label)[2], result[header.indexOf('Jackdaw')]);
-    expectClose(label, readmeRow(label)[3], result[header.indexOf('Kafka')]);
-    runs.add(result[header.indexOf('run')]);
+function expectCurrent(rows: readonly Row[]): void {
+  for (const [label = '', jackdaw, kafka] of rows) {
+    expectClose(label, jackdaw, resultOf(label, 'Jackdaw'));
+    expectClose(label, kafka, resultOf(label, 'Kafka'));
   }
+}
+
+test('the performance page shows the current result of every headline row', () => {
+  const rows = comparisonsOf('docs/reference/performance.md');
+  assert.deepEqual(
+    rows.map(([label]) => label),
+    [...figures.keys()],
+  );
+  expectCurrent(rows);
+});
+
+test("every row of the README's benchmark table is a current result", () => {
+  const rows = comparisonsOf('README.md');
+  assert.ok(rows.length > 0, 'the README has no table with the columns "Jackdaw" and "Kafka VERSION"');
+  expectCurrent(rows);
+});
+
+test('all headline rows come from one run', () => {
+  const runs = new Set([...figures.keys()].map((label) => resultOf(label, 'run') ?? assert.fail('no column "run"')));
   assert.equal(runs.size, 1);
 });
