@@ -11,8 +11,8 @@ import { MissingProgramError } from '../../peer/missing-program.ts';
 import { isFailure, type Feature, type Outcome, type Row } from './client.ts';
 import { quickFeatures } from './features.ts';
 import { readOptions, usage, type ProgramOptions } from './options.ts';
-import { pageOf } from './page.ts';
-import { merge, pageFile, readResults, writeResults } from './results.ts';
+import { pagesOf } from './page.ts';
+import { merge, readResults, root, writeResults } from './results.ts';
 import { canAuthenticate, startOpen, startSecured, type ClusterToTry } from './secured.ts';
 import { choose, clients, type Chosen } from './table.ts';
 import { tryClient } from './try-client.ts';
@@ -53,7 +53,7 @@ async function main(args: readonly string[]): Promise<number> {
 function save(news: readonly Row[]): void {
   const results = merge(readResults(), news);
   writeResults(results);
-  writeFileSync(pageFile, pageOf(results));
+  for (const [path, text] of pagesOf(results)) writeFileSync(root + path, text);
 }
 
 async function tryAll(

@@ -20,7 +20,7 @@ export interface ProgramOptions {
 
 export const usage = `npm run clients -- [options]
   --list               clients and versions, and nothing else
-  --page               writes docs/start/clients.md from the results that are there
+  --page               writes docs/start/clients.md and docs/internals/client-matrix.md from the stored results
   --only NAME,…        these clients
   --versions 3.7.2,…   these versions
   --features NAME,…    these features; on the page the others stay as they are

@@ -1,12 +1,12 @@
-/** Tests that docs/start/clients.md matches the stored results, and that the results match the client table. */
+/** Tests that the generated pages match the stored results, and that the results match the client table. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { pageOf } from './page.ts';
-import { merge, pageFile, readResults } from './results.ts';
+import { pagesOf } from './page.ts';
+import { merge, readResults, root } from './results.ts';
 
-test('docs/start/clients.md is up to date; regenerate it with `npm run clients -- --page`', () => {
-  assert.equal(readFileSync(pageFile, 'utf8'), pageOf(readResults()));
+test('the pages about clients are up to date; regenerate them with `npm run clients -- --page`', () => {
+  for (const [path, text] of pagesOf(readResults())) assert.equal(readFileSync(root + path, 'utf8'), text, path);
 });
 
 test('results are kept in table order, and a new result replaces the old one', () => {

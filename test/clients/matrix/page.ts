@@ -1,42 +1,77 @@
-/** Generates docs/start/clients.md from the stored results and the client table. */
+/**
+ * Generates two pages from the stored results and the client table: docs/start/clients.md, which summarizes each client, and
+ * docs/internals/client-matrix.md, which has every version.
+ */
 import type { Client, Outcome, Row, Version } from './client.ts';
 import { assignedGroups, plainFeatures } from './features.ts';
 import { clients } from './table.ts';
 
-/** A line of the page, which groups consecutive versions with identical outcomes. */
+/** A line of the matrix, which groups consecutive versions with identical outcomes. */
 interface Line {
   readonly versions: Version[];
   readonly rows: Row[];
 }
 
-export function pageOf(results: readonly Row[]): string {
-  const plain = clients.filter(({ features }) => plainFeatures.every((feature) => features.includes(feature)));
-  const programs = clients.filter((client) => !plain.includes(client));
+const libraries = clients.filter(({ features }) => plainFeatures.every((feature) => features.includes(feature)));
+const programs = clients.filter((client) => !libraries.includes(client));
+
+/** Returns the text of each page, keyed by its path in the repository. */
+export function pagesOf(results: readonly Row[]): ReadonlyMap<string, string> {
+  return new Map([
+    ['docs/start/clients.md', summaryPageOf(results)],
+    ['docs/internals/client-matrix.md', matrixPageOf(results)],
+  ]);
+}
+
+function summaryPageOf(results: readonly Row[]): string {
   return [
     introduction,
-    ...tableOf('client', plain, results),
+    ...summaryTableOf('client', libraries, results),
     '',
     wrappers,
     '## Applications',
     '',
-    ...tableOf('program', programs, results),
+    ...summaryTableOf('application', programs, results),
     '',
     settings,
+  ].join('\n');
+}
+
+function matrixPageOf(results: readonly Row[]): string {
+  return [
+    matrixIntroduction,
+    '## Clients',
+    '',
+    ...matrixTableOf('client', libraries, results),
+    '',
+    '## Applications',
+    '',
+    ...matrixTableOf('application', programs, results),
+    '',
     '## What is tested',
     '',
-    '| | |',
+    '| feature | test |',
     '|---|---|',
     ...[...plainFeatures, assignedGroups].map(({ title, meaning }) => `| ${title} | ${meaning} |`),
     ...programs.flatMap(({ title, features }) => features.map((one) => `| ${title}: ${one.title} | ${one.meaning} |`)),
     '',
-    howToRun,
   ].join('\n');
 }
 
-function tableOf(what: string, chosen: readonly Client[], results: readonly Row[]): string[] {
+/** One row per client, with all of its tested versions and the outcome of the newest. */
+function summaryTableOf(what: string, chosen: readonly Client[], results: readonly Row[]): string[] {
+  const rows = chosen.flatMap((client) => {
+    const lines = linesOf(client, results);
+    const tested = lines.flatMap(({ versions }) => versions);
+    return lines.slice(-1).map(({ rows: newest }) => markdownOf(client, { versions: tested, rows: newest }));
+  });
+  return [`| ${what} | tested versions | works in the newest |`, '|---|---|---|', ...rows];
+}
+
+function matrixTableOf(what: string, chosen: readonly Client[], results: readonly Row[]): string[] {
   return [
-    `| ${what} | versions | works | last run |`,
-    '|---|---|---|---|',
+    `| ${what} | versions | works |`,
+    '|---|---|---|',
     ...chosen.flatMap((client) => linesOf(client, results).map((line) => markdownOf(client, line))),
   ];
 }
@@ -65,7 +100,7 @@ function markdownOf(client: Client, { versions, rows }: Line): string {
   const [first] = rows;
   if (first === undefined) return '';
   const outcomes = client.features.map(({ name, title }) => ({ title, outcome: first.features[name] ?? notTested }));
-  const cells = [client.title, versionsOf(versions), worksOf(outcomes), daysOf(rows)];
+  const cells = [client.title, versionsOf(versions), worksOf(outcomes)];
   return `| ${cells.join(' | ')} |`;
 }
 
@@ -99,31 +134,26 @@ function reasonsOf(outcomes: readonly Titled[]): string {
   return texts.join('; ').replaceAll('|', '\\|').replaceAll('\n', ' ');
 }
 
-/** Returns the oldest run date among the rows. */
-function daysOf(rows: readonly Row[]): string {
-  return rows.map(({ ranOn }) => ranOn).toSorted()[0] ?? '';
-}
-
 const introduction = `# Clients
 
-Kafka clients from 2018 to today work with Jackdaw unchanged. Every version in this table was
-tested against a cluster of three brokers, with [all features listed below](#what-is-tested) unless the table says otherwise.
+Kafka clients from 2018 to today work with Jackdaw unchanged, and most need only the bootstrap servers.
+[Getting started](getting-started.md) has programs in Node.js, Python and Java.
+
+Each version below was tested against three brokers. The tests cover producing and consuming with every compression codec, headers,
+idempotence, transactions, consumer groups, offset lookups and the admin API. The [client matrix](../internals/client-matrix.md) has the
+results of the older versions, and shows how to repeat the tests.
 `;
 
-const wrappers = `Many clients are built on librdkafka. See the row of confluent-kafka with the same version of librdkafka:
-
-| client | version of librdkafka |
-|---|---|
-| .NET: Confluent.Kafka | the same minor version as the package, from 1.0 on |
-| Node.js: @confluentinc/kafka-javascript, node-rdkafka; Rust: rdkafka | bundled with the package; see its release notes |
-| PHP: php-rdkafka; C and C++ | the one installed on the system |
+const wrappers = `Clients that wrap librdkafka, such as Confluent.Kafka for .NET and php-rdkafka, should behave like the confluent-kafka release that has the
+same version of librdkafka. From 1.0 on, Confluent.Kafka has the same minor version as its librdkafka. PHP, C and C++ programs use the
+one that is installed on the system.
 `;
 
-const settings = `## What to configure
+const settings = `## Settings to change
 
-Most clients need only the bootstrap servers. For librdkafka's idempotence and transactions, see below.
-kafka-python 1.4 and 2.0 do not retry by default. Set \`retries=5\`,
-as with Apache Kafka, so that they survive a leader change.
+- With kafka-python 1.4 and 2.0, set \`retries=5\`. These versions do not retry by default, so a leader change would fail their writes.
+- With sarama, set \`Config.Version\` to \`V0_11_0_0\` or later.
+- With librdkafka, set \`metadata.recovery.strategy=none\` on transactional producers, for the reason [below](#transactions-with-librdkafka).
 
 ## Idempotence with librdkafka
 
@@ -132,7 +162,7 @@ unacknowledged records. No broker can recognize those that it already has, so th
 ([librdkafka#4953](https://github.com/confluentinc/librdkafka/issues/4953)).
 
 Jackdaw avoids the usual trigger: if it rejects a batch with a retriable error, the batches behind it get that error
-too. It remembers this for 256 partitions per connection. To rule out the rest, use transactions, or set
+too. It remembers this for 256 partitions per connection. To rule out the other triggers, use transactions, or set
 \`max.in.flight=1\` and \`message.timeout.ms=0\`.
 
 ## Transactions with librdkafka
@@ -150,15 +180,19 @@ real state.
 bootstraps again when it believes that all are down, which can expose the same bug. During a rolling restart it can come to
 believe that while only one is.
 
-The hang is still possible if the broker stays down for longer and the producer sends no offsets in the meantime. Raise
-the setting before long maintenance. A client that overrides both \`client.software.name\` and \`client.software.version\`
-must keep \`rdkafka\` in one of them.
+The hang is still possible if the broker stays down for longer and the producer sends no offsets in the meantime, so raise
+\`jackdaw.fenced.broker.listing.ms\` before long maintenance. A client that overrides both \`client.software.name\` and
+\`client.software.version\` must keep \`rdkafka\` in one of them, or the broker does not recognize it.
 `;
 
-const howToRun = `## Run it yourself
+const matrixIntroduction = `# The client matrix
 
-\`npm run clients\` tests all clients and writes this page. It installs them into \`~/.cache/jackdaw/clients\` with the package
-managers of their languages. Clients that this machine cannot run are skipped, and keep their last result.
+This page has the result of every tested client version, against a cluster of three brokers. [Clients](../start/clients.md) summarizes it
+for users.
+
+\`npm run clients\` tests all clients and writes both pages. It installs them into \`~/.cache/jackdaw/clients\` with the package
+managers of their languages. Clients that the machine cannot run are skipped, and keep their last result, which
+\`test/clients/matrix/results.json\` stores with its date.
 
 \`\`\`sh
 npm run clients -- --only java --versions 3.7.2 --quick

@@ -4,9 +4,8 @@ import { fileURLToPath } from 'node:url';
 import type { Row } from './client.ts';
 import { clients } from './table.ts';
 
-const root = fileURLToPath(new URL('../../../../', import.meta.url));
+export const root = fileURLToPath(new URL('../../../../', import.meta.url));
 const file = `${root}test/clients/matrix/results.json`;
-export const pageFile = `${root}docs/start/clients.md`;
 
 export function readResults(): Row[] {
   return JSON.parse(readFileSync(file, 'utf8')) as Row[];
