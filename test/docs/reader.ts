@@ -109,10 +109,10 @@ function replacements(port: number): readonly (readonly [string, string])[] {
   ];
 }
 
-/** Returns the files that commands refer to. The broker config is from docs/operate/operations.md, with local addresses. */
+/** Returns the files that commands refer to. The broker configs are the manual's, with local addresses. */
 function files(port: number): readonly (readonly [string, string])[] {
-  const operations = pages.filter(({ path }) => path === 'docs/operate/operations.md');
-  const shown = operations.flatMap(blocksOf).find(({ text }) => text.startsWith('# server.properties'))?.text ?? '';
+  const shown = shownFile('docs/operate/install.md', 'server.properties');
+  const joining = shownFile('docs/operate/scaling.md', 'broker-4.properties');
   const voter = `1@localhost:${port + 9}`;
   const configuration = (id: number): string =>
     shown
@@ -120,16 +120,25 @@ function files(port: number): readonly (readonly [string, string])[] {
       .replace('1@host-1:9192,2@host-2:9192,3@host-3:9192', voter)
       .replace('PLAINTEXT://:9092,CONTROLLER://:9192', `PLAINTEXT://:${port + 10 + id},CONTROLLER://:${port + 8 + id}`)
       .replace('host-1:9092', `localhost:${port + 10 + id}`)
-      .replace('/var/lib/jackdaw', `./broker-${id}`);
+      .replace('/var/lib/jackdaw/data', `./broker-${id}`);
   return [
     ['server.properties', configuration(1)],
     ['broker-1.properties', configuration(1)],
     ['broker-2.properties', configuration(2)],
+    ['broker-4.properties', joining.replace('host-4:9092', `localhost:${port + 13}`)],
     ['admin.txt', 'a password of a test\n'],
     ['alice.txt', 'a password of a test\n'],
     ['order.avsc', '{"type":"record","name":"Order","fields":[{"name":"id","type":"string"}]}\n'],
     ['data.txt', 'id-9 => {"amount":200}\n'],
   ];
+}
+
+/** Returns the page's code block whose first line is a comment with the file's name. */
+function shownFile(page: string, name: string): string {
+  const blocks = pages.filter(({ path }) => path === page).flatMap(blocksOf);
+  const block = blocks.find(({ text }) => text.startsWith(`# ${name}\n`));
+  if (block === undefined) throw new Error(`${page} does not show ${name}`);
+  return block.text;
 }
 
 function expectDone(text: string, { code, output }: Finished): void {
