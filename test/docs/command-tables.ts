@@ -59,6 +59,12 @@ export const elsewhere: readonly Elsewhere[] = [
     words: 'npm install --silent',
   },
   {
+    command: /^npm install \.\.\/jackdaw\/jackdaw-/,
+    step: 'installation of the queue library',
+    file: 'test/install/queue.sh',
+    words: 'npm install --silent',
+  },
+  {
     command: /^kafka-[a-z-]+\.sh /,
     step: "Kafka's Java tools",
     file: 'test/clients/java/manual.sh',
