@@ -34,7 +34,7 @@ function handlerOf(name: string): string | undefined {
 
 function handlerLink(name: string): string {
   const path = handlerOf(name) ?? '';
-  return `[${path.slice(path.lastIndexOf('/') + 1)}](../${path})`;
+  return `[${path.slice(path.lastIndexOf('/') + 1)}](../../${path})`;
 }
 
 test('the table of supported APIs matches what the broker advertises', () => {
