@@ -1,6 +1,6 @@
 /**
- * Faults at the source during mirroring, each followed by the recovery steps from docs/operate/migration.md ("When something
- * goes wrong"). Each throws if the mirror does not behave as documented.
+ * Faults at the source during mirroring, each followed by the recovery steps from docs/operate/migration.md ("Failures").
+ * Each throws if the mirror does not behave as documented.
  */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
