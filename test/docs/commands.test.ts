@@ -12,7 +12,7 @@ import { blocksOf, commandsOf, pages, root, type Command } from './manual.ts';
 import { Reader } from './reader.ts';
 
 /** Pages that start their own cluster. Other pages that need one are given a cluster with an `orders` topic. */
-const fromNothing: readonly string[] = ['README.md', 'docs/reference/cli.md'];
+const fromNothing: readonly string[] = ['README.md', 'docs/start/getting-started.md', 'docs/reference/cli.md'];
 
 /** Pages that are tested without an authorizer, because it would make the console and the registry require a login. */
 const withoutUsers: readonly string[] = [
@@ -22,7 +22,11 @@ const withoutUsers: readonly string[] = [
 ];
 
 /** Pages that a test of the same name follows, because their commands run on several machines. */
-const withOwnTest: readonly string[] = ['docs/operate/disaster-recovery.md', 'docs/operate/backup.md'];
+const withOwnTest: readonly string[] = [
+  'docs/operate/disaster-recovery.md',
+  'docs/operate/backup.md',
+  'docs/operate/security.md',
+];
 
 const all = pages.map((page) => ({ path: page.path, commands: blocksOf(page).flatMap(commandsOf) }));
 
@@ -83,7 +87,8 @@ for (const { path, commands } of all) {
     const reader = await Reader.create();
     context.after(() => reader.close());
     const needsCluster = !fromNothing.includes(path) && own.some(({ text }) => /^(jackdaw|curl) /.test(text));
-    if (needsCluster) await reader.startCluster({ hasUsers: !withoutUsers.includes(path) });
+    const isTiered = path === 'docs/operate/tiered-storage.md';
+    if (needsCluster) await reader.startCluster({ hasUsers: !withoutUsers.includes(path), isTiered });
     for (const command of own) {
       await reader.follow(command).catch((error: unknown) => {
         throw new Error(`${command.location}: ${error instanceof Error ? error.message : String(error)}`, { cause: error });
