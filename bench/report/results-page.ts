@@ -15,8 +15,8 @@ export const resultsDirectory = join(benchDirectory, 'results');
 const preamble = `# Benchmark results
 
 The current result of every metric. [Performance](../docs/reference/performance.md) has the main figures and the method, and
-[Benchmarks](../docs/internals/benchmarks.md#rows) describes each row. \`npm run bench -- report\` generates this page from the files in
-[results](results), which also record the build that each run measured. Not every run measured the latest build.
+[Benchmarks](../docs/internals/benchmarks.md#rows) describes each row. \`npm run bench -- report\` generates this page from
+the files in [results](results), which also record the build that each run measured. Not every run measured the latest build.
 
 - **Jackdaw** and **Kafka** use their default settings: Jackdaw fsyncs before it acknowledges, and Kafka does not. A further
   column gives one system the other's durability.

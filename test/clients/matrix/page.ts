@@ -139,21 +139,23 @@ const introduction = `# Clients
 Kafka clients from 2018 to today work with Jackdaw unchanged, and most need only the bootstrap servers.
 [Getting started](getting-started.md) has programs in Node.js, Python and Java.
 
-Each version below was tested against three brokers. The tests cover producing and consuming with every compression codec, headers,
-idempotence, transactions, consumer groups, offset lookups and the admin API. The [client matrix](../internals/client-matrix.md) has the
-results of the older versions, and shows how to repeat the tests.
+Each version below was tested against three brokers. The tests cover producing and consuming with every compression codec,
+headers, idempotence, transactions, consumer groups, offset lookups and the admin API. The
+[client matrix](../internals/client-matrix.md) has the results of the older versions, and shows how to repeat the tests.
 `;
 
-const wrappers = `Clients that wrap librdkafka, such as Confluent.Kafka for .NET and php-rdkafka, should behave like the confluent-kafka release that has the
-same version of librdkafka. From 1.0 on, Confluent.Kafka has the same minor version as its librdkafka. PHP, C and C++ programs use the
-one that is installed on the system.
+const wrappers = `Clients that wrap librdkafka, such as Confluent.Kafka for .NET and php-rdkafka, should behave like the
+confluent-kafka release that has the same version of librdkafka. From 1.0 on, Confluent.Kafka has the same minor version as
+its librdkafka. PHP, C and C++ programs use the one that is installed on the system.
 `;
 
 const settings = `## Settings to change
 
-- With kafka-python 1.4 and 2.0, set \`retries=5\`. These versions do not retry by default, so a leader change would fail their writes.
+- With kafka-python 1.4 and 2.0, set \`retries=5\`. These versions do not retry by default, so a leader change would fail
+  their writes.
 - With sarama, set \`Config.Version\` to \`V0_11_0_0\` or later.
-- With librdkafka, set \`metadata.recovery.strategy=none\` on transactional producers, for the reason [below](#transactions-with-librdkafka).
+- With librdkafka, set \`metadata.recovery.strategy=none\` on transactional producers, for the reason
+  [below](#transactions-with-librdkafka).
 
 ## Idempotence with librdkafka
 
@@ -187,8 +189,8 @@ The hang is still possible if the broker stays down for longer and the producer 
 
 const matrixIntroduction = `# The client matrix
 
-This page has the result of every tested client version, against a cluster of three brokers. [Clients](../start/clients.md) summarizes it
-for users.
+This page has the result of every tested client version, against a cluster of three brokers. [Clients](../start/clients.md)
+summarizes it for users.
 
 \`npm run clients\` tests all clients and writes both pages. It installs them into \`~/.cache/jackdaw/clients\` with the package
 managers of their languages. Clients that the machine cannot run are skipped, and keep their last result, which
