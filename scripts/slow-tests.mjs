@@ -60,6 +60,7 @@ export const slowTests = [
   'dist/test/schedule/waiting.',
   'dist/test/docs/commands',
   'dist/test/docs/disaster-recovery',
+  'dist/test/docs/security',
   'packages/broker/dist/test/quorum/recovery.',
   'packages/broker/dist/test/quorum/lost-sync-mark',
   'packages/store/dist/test/directory-processes',

@@ -41,8 +41,8 @@ export class Reader {
   }
 
   /** Starts the cluster and creates the topic that the page expects. */
-  async startCluster({ hasUsers }: { readonly hasUsers: boolean }): Promise<void> {
-    await this.type(hasUsers ? 'jackdaw dev up --detach' : withoutUsers);
+  async startCluster({ hasUsers, isTiered }: { readonly hasUsers: boolean; readonly isTiered: boolean }): Promise<void> {
+    await this.type((hasUsers ? 'jackdaw dev up --detach' : withoutUsers) + (isTiered ? ' --tiered' : ''));
     await this.type('jackdaw topic create orders --partitions 3 --replication-factor 3');
     await this.type('seq 20 | jackdaw produce orders');
   }
@@ -146,7 +146,7 @@ function expectDone(text: string, { code, output }: Finished): void {
 }
 
 /** Checks that the words of the documented output appear in the actual output, in order. Numbers and ids may differ. */
-function expectShown(text: string, shown: string, { output }: Finished): void {
+export function expectShown(text: string, shown: string, { output }: Finished): void {
   let position = 0;
   for (const [word] of shown.matchAll(/[A-Za-z_]{3,}/g)) {
     const found = output.indexOf(word, position);
