@@ -1,7 +1,7 @@
 /**
  * Measures the gain from running two brokers on one machine, given that each broker handles records on a single core. Topics
  * have replication factor 1, so the second broker adds a core but no replication work. The loads are P1's large batches and
- * single-record requests. The client competes for the same cores. See docs/operate/operations.md for the conclusions.
+ * single-record requests. The client competes for the same cores. See docs/operate/production.md for the conclusions.
  */
 import type { BenchCluster } from '../cluster/bench-cluster.ts';
 import { produce } from '../tools/kafka-tools.ts';

@@ -24,7 +24,7 @@ for major in ${*:-20 22 24}; do
   (
     with_node "$major"
     node queue-example.mjs "$root/docs/build/queues.md"
-    echo "ok    Node $(node -p process.versions.node): the examples run, the worker exits on SIGTERM, and both import and require work"
+    echo "ok    Node $(node -p process.versions.node): the examples run, SIGTERM stops the worker, and import and require work"
   )
 done
 
