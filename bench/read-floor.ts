@@ -12,7 +12,7 @@ import { connect, createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { installNodeRsCrc32c } from '@jackdaw/broker/codecs';
+import { installNodeRsCrc32c } from '@jackdaw/codecs';
 import { crc32c } from '@jackdaw/protocol';
 
 const responseBytes = 1 << 20;

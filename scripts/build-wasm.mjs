@@ -5,8 +5,8 @@ import { parseArgs } from 'node:util';
 import loadWabt from 'wabt';
 import { root } from './project-files.mjs';
 
-const sourcePath = 'packages/broker/src/codecs/block-decoders.wat';
-const modulePath = 'packages/broker/src/codecs/block-decoders-binary.ts';
+const sourcePath = 'packages/codecs/src/block-decoders.wat';
+const modulePath = 'packages/codecs/src/block-decoders-binary.ts';
 
 const { values: options } = parseArgs({ options: { check: { type: 'boolean' } } });
 const text = moduleText(await assemble());

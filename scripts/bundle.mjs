@@ -26,7 +26,7 @@ const threads = new Map([
   ['packages/broker/dist/scan-thread.cjs', 'packages/broker/dist/src/console/scan-thread-main.js'],
   ['packages/broker/dist/schema-thread.cjs', 'packages/broker/dist/src/registry/schema-thread-main.js'],
   ['packages/broker/dist/data-thread.cjs', 'packages/broker/dist/src/web/data-thread-main.js'],
-  ['packages/broker/dist/validation-thread.cjs', 'packages/broker/dist/src/codecs/validation-thread-main.js'],
+  ['packages/broker/dist/validation-thread.cjs', 'packages/broker/dist/src/platform/validation-thread-main.js'],
   ['packages/broker/dist/telemetry-thread.cjs', 'packages/broker/dist/src/telemetry/telemetry-thread-main.js'],
   ['packages/broker/dist/task-process.cjs', 'packages/cli/dist/src/task-process-main.js'],
 ]);

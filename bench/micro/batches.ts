@@ -2,7 +2,7 @@
  * Micro-benchmarks of record batches: checksums, header iteration and the leader's validation.
  */
 import { createRequire } from 'node:module';
-import { installNodeRsCrc32c, nodeCodecs } from '@jackdaw/broker/codecs';
+import { installNodeRsCrc32c, nodeCodecs } from '@jackdaw/codecs';
 import { batchLastOffset, codecIdOf, crc32c, eachBatch, encodeBatch, validateBatches } from '@jackdaw/protocol';
 import type { CodecName, ValidateOptions } from '@jackdaw/protocol';
 import { BenchError } from '../run/bench-error.ts';

@@ -7,8 +7,8 @@
  */
 import { randomBytes } from 'node:crypto';
 import { grouped } from '@jackdaw/base';
-import { installNodeRsCrc32c } from '@jackdaw/broker/codecs';
 import { KafkaError, listOffsets, type Cluster, type Connection, type TopicMetadata } from '@jackdaw/client';
+import { installNodeRsCrc32c } from '@jackdaw/codecs';
 import { apis, batchHeaderBytes, encodeBatch, ErrorCode, errorName, patchCrc } from '@jackdaw/protocol';
 import { BenchError } from '../run/bench-error.ts';
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { nodeCodecs } from '@jackdaw/broker/codecs';
+import { nodeCodecs } from '@jackdaw/codecs';
 import {
   apis,
   codecNone,

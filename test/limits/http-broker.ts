@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { connect, type Socket } from 'node:net';
 import type { TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { nodeCodecs } from '@jackdaw/broker/codecs';
+import { nodeCodecs } from '@jackdaw/codecs';
 import { apis, encodeBatch } from '@jackdaw/protocol';
 import { freePorts } from '@jackdaw/testing';
 import { HttpClient, jsonRecords, plainJson, type Reply } from '../gateway/http-client.ts';

@@ -31,6 +31,7 @@ export const packageEdges: ReadonlyMap<string, readonly string[]> = new Map([
   ['tier', ['protocol', 'base']],
   ['schemas', ['base']],
   ['coordinator', ['protocol', 'base']],
+  ['codecs', ['protocol', 'base']],
   ['log', ['protocol', 'base']],
   ['store', ['base']],
   ['pki', []],
@@ -43,6 +44,7 @@ export const packageEdges: ReadonlyMap<string, readonly string[]> = new Map([
   [
     'broker',
     [
+      'codecs',
       'coordinator',
       'share',
       'replication',
@@ -64,10 +66,10 @@ export const packageEdges: ReadonlyMap<string, readonly string[]> = new Map([
       'store',
     ],
   ],
-  ['queue', ['broker', 'client', 'protocol', 'base']],
+  ['queue', ['client', 'codecs', 'protocol', 'base']],
   ['testing', ['broker', 'client', 'log', 'protocol', 'base']],
   ['sim', ['broker', 'client', 'log', 'metadata', 'raft', 'replication', 'schedule', 'store', 'tier', 'protocol', 'base']],
-  ['cli', ['broker', 'client', 'log', 'metadata', 'mirror', 'pki', 'protocol', 'schemas', 'base', 'testing']],
+  ['cli', ['broker', 'client', 'codecs', 'log', 'metadata', 'mirror', 'pki', 'protocol', 'schemas', 'base', 'testing']],
 ]);
 
 /**
@@ -78,7 +80,6 @@ export const partEdges: ReadonlyMap<string, ReadonlyMap<string, readonly string[
   [
     'broker',
     layers([
-      'codecs',
       'time',
       'metrics',
       'config',
@@ -185,7 +186,6 @@ export const partExceptions: ReadonlyMap<string, string> = new Map();
 
 /** The subpath exports that may be imported, each with the reason. */
 export const subpathExports: ReadonlyMap<string, string> = new Map([
-  ['@jackdaw/broker/codecs', 'the queue library and commands that read records need the codecs without the whole broker'],
   ['@jackdaw/client/csv', 'only exports of records need the CSV library'],
   ['@jackdaw/client/drain', 'only the planner of drains needs the metadata package'],
   ['@jackdaw/client/expression', 'the CEL library is slow to load, and only searches with an expression need it'],
@@ -209,9 +209,9 @@ export const thirdPartyEdges: ReadonlyMap<string, readonly string[]> = new Map([
   ['pino', ['broker']],
   ['pino-pretty', ['broker']],
   ['prom-client', ['broker']],
-  ['@bokuweb/zstd-wasm', ['broker']],
-  ['zstddec', ['broker']],
-  ['@node-rs/crc32', ['broker']],
+  ['@bokuweb/zstd-wasm', ['codecs']],
+  ['zstddec', ['codecs']],
+  ['@node-rs/crc32', ['codecs']],
   ['@marcbachmann/cel-js', ['client']],
   ['csv-stringify', ['client']],
   ['preact', ['console']],

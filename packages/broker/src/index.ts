@@ -4,7 +4,14 @@
 export { startBroker, type Broker, type StartOptions } from './node/broker.ts';
 export { startStandbyAdminServer } from './node/standby-admin.ts';
 export type { Supervision } from './node/started-broker.ts';
-export * from './codecs/exports.ts';
+export {
+  installNodeRsCrc32c,
+  missingDependencies,
+  nodeCodecs,
+  runValidationJob,
+  type ValidationWorker,
+  type ValidationWorkerListener,
+} from '@jackdaw/codecs';
 export * from './config/exports.ts';
 export { effectiveSettings, loadConfig, type EffectiveSetting, type LoadedConfig, type LoadOptions } from './load-config.ts';
 export * from './observability/exports.ts';

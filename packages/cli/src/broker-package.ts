@@ -15,5 +15,5 @@ export async function fromBroker<Name extends keyof BrokerPackage>(name: Name): 
 
 /** Loads only the compression codecs, without the rest of the broker. */
 export async function loadCodecs(): Promise<Codecs> {
-  return (await import('@jackdaw/broker/codecs')).nodeCodecs;
+  return (await import('@jackdaw/codecs')).nodeCodecs;
 }

@@ -3,7 +3,7 @@
  *
  * The default is pure JavaScript, using slicing-by-16 with one flat table (about 1 GB/s). A native implementation can be
  * installed at startup, and is used for inputs long enough to outweigh the call overhead. The broker installs one in
- * `codecs/native-crc32c.ts`; the simulator and clients do not.
+ * `@jackdaw/codecs`; the simulator and clients do not.
  */
 
 /** A native CRC-32C function. It continues from `seed`, and may return a signed or an unsigned 32-bit integer. */

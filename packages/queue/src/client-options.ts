@@ -1,6 +1,6 @@
 /** Validates the connection options that queues and workers share, and converts them to the Kafka client's. */
-import { installNodeRsCrc32c, nodeCodecs } from '@jackdaw/broker/codecs';
 import { parseBootstrap, type ClientOptions, type SaslOptions as ClientSaslOptions } from '@jackdaw/client';
+import { installNodeRsCrc32c, nodeCodecs } from '@jackdaw/codecs';
 import type { QueueOptions, SaslOptions } from './api.ts';
 import { checkFunction, checkOptionNames, shown } from './check-arguments.ts';
 

@@ -10,7 +10,7 @@ const root = fileURLToPath(new URL('../../../../', import.meta.url));
 test('the bundle contains the client and the codecs, and no other part of the broker', () => {
   const bundle = readFileSync(new URL('../queue.cjs', import.meta.url), 'utf8');
   const folders = Array.from(bundle.matchAll(/^\/\/ (broker\/dist\/src\/\w+|\S+?(?=\/))\S*\.js$/gm), ([, folder]) => folder);
-  assert.deepEqual(new Set(folders), new Set(['base', 'protocol', 'client', 'queue', 'broker/dist/src/codecs']));
+  assert.deepEqual(new Set(folders), new Set(['base', 'protocol', 'client', 'queue', 'codecs']));
 });
 
 test('import and require give the same classes, and load a single file', () => {

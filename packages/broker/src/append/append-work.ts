@@ -5,6 +5,7 @@
  * batches continues in later turns, and later requests on its connection queue behind it.
  */
 import { Slices } from '@jackdaw/base';
+import { compressionEffort } from '@jackdaw/codecs';
 import {
   batchHeaderBytes,
   codecGzip,
@@ -13,7 +14,6 @@ import {
   type CodecId,
   type Codecs,
 } from '@jackdaw/protocol';
-import { compressionEffort } from '../codecs/compression-effort.ts';
 import type { Platform } from '../platform/platform.ts';
 import { FairTaskQueue, TaskQueue } from '../time/task-queue.ts';
 

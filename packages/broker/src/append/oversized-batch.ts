@@ -4,10 +4,10 @@
  * As in Kafka, `max.decompressed.message.bytes` then limits each record. A topic that needs the whole batch in memory, to check,
  * recompress or compact it, rejects the batch instead.
  */
+import { streamRecords } from '@jackdaw/codecs';
 import type { TopicConfig } from '@jackdaw/metadata';
 import { batchCodec, BatchCheck, codecIdOf, readBatchHeader, rejectionOf } from '@jackdaw/protocol';
 import type { CheckedRecords, RejectedBatches } from '@jackdaw/protocol';
-import { streamRecords } from '../codecs/record-stream.ts';
 import type { AppendRequest, PartitionBatch } from './append-request.ts';
 
 /** Interrupts an append until {@link checkOversizedBatch} has run. */

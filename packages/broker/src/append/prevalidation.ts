@@ -3,9 +3,9 @@
  * may still be waiting for theirs. The results apply only if the topic's config is unchanged when the batch is appended.
  */
 import { buggify } from '@jackdaw/base';
+import { maxJobBytes, type BatchToValidate } from '@jackdaw/codecs';
 import type { TopicConfig } from '@jackdaw/metadata';
 import { batchCodec, batchHeaderBytes, codecNone, isError, type ProduceRequest } from '@jackdaw/protocol';
-import { maxJobBytes, type BatchToValidate } from '../codecs/validation-job.ts';
 import { findLeaderPartition } from '../replica/topic-lookup.ts';
 import type { AppendRequest, PartitionBatch } from './append-request.ts';
 import { needsOnlyValidation } from './oversized-batch.ts';

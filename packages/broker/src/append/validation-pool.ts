@@ -6,7 +6,7 @@
  * event loop validates their batches.
  */
 import { errorMessageOf, RoundRobinQueue, sometimes, type Clock, type Timer, type Timers } from '@jackdaw/base';
-import { maxJobsPerWorker, type ValidationJob, type ValidationResults, type ValidationWorker } from '../codecs/validation-job.ts';
+import { maxJobsPerWorker, type ValidationJob, type ValidationResults, type ValidationWorker } from '@jackdaw/codecs';
 import type { Platform } from '../platform/platform.ts';
 
 export interface ValidationPoolOptions {

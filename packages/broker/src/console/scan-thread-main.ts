@@ -6,11 +6,10 @@ import { MessageChannel, parentPort } from 'node:worker_threads';
 import { errorMessageOf } from '@jackdaw/base';
 import { withIdPrefix, type SchemaFrame } from '@jackdaw/client';
 import { compileExpression, ExpressionError } from '@jackdaw/client/expression';
+import { installNodeRsCrc32c, nodeCodecs } from '@jackdaw/codecs';
 import { DecompressedTooLargeError } from '@jackdaw/protocol';
 import { Scanner, type ScannedPart, type ScanRequest } from '@jackdaw/console';
 import { DataConverter, type ConversionTask } from '@jackdaw/gateway';
-import { nodeCodecs } from '../codecs/codecs.ts';
-import { installNodeRsCrc32c } from '../codecs/native-crc32c.ts';
 
 export interface ScanResult {
   readonly parts: ScannedPart[];

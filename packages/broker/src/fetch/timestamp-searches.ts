@@ -6,9 +6,9 @@
  * queue for large batches, and holds neither the batch nor its segment while it waits there. It then reads the batch in slices.
  */
 import { FairSemaphore, Slices, type EventLoop } from '@jackdaw/base';
+import { streamRecords } from '@jackdaw/codecs';
 import { firstMatchIn, type TimestampOffset } from '@jackdaw/log';
 import { CorruptCompressedError, CorruptRecordError, DecompressedTooLargeError, ErrorCode, isError } from '@jackdaw/protocol';
-import { streamRecords } from '../codecs/record-stream.ts';
 import { maxQuickSearchBytes } from '../replica/partition-reader.ts';
 import { withPermit } from '../time/permits.ts';
 import type { FairTaskQueue } from '../time/task-queue.ts';

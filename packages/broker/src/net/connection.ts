@@ -11,8 +11,8 @@
 import { sometimes } from '@jackdaw/base';
 import type { Buffer } from 'node:buffer';
 import type { Clock, TurnScheduler } from '@jackdaw/base';
+import { isOutOfMemory } from '@jackdaw/codecs';
 import type { ReadBuffers } from '@jackdaw/log';
-import { isOutOfMemory } from '../codecs/out-of-memory.ts';
 import type { BackpressurePool, Reservation } from './backpressure-pool.ts';
 import { FrameQueue } from './frame-queue.ts';
 import { FrameLengthError, FrameReader } from './frame-reader.ts';

@@ -4,8 +4,7 @@
  * Startup: log directories (recovery) → quorum database → ports → Raft → registration → catch up and get unfenced → serve
  * clients. Shutdown (F12): transfer leaderships → stop serving → checkpoint the logs and mark them clean → stop the quorum.
  */
-import { missingDependencies } from '../codecs/missing-dependencies.ts';
-import { installNodeRsCrc32c } from '../codecs/native-crc32c.ts';
+import { installNodeRsCrc32c, missingDependencies } from '@jackdaw/codecs';
 import type { BrokerConfig } from '../config/broker-config.ts';
 import { recurringWarnings } from '../config/recurring-warnings.ts';
 import type { HealthReport } from '../observability/admin-server.ts';

@@ -2,10 +2,10 @@
  * Creates the broker's optional features, and gives each the few parts of the broker that it declares. To add a feature, add an
  * entry to `createFeatures`.
  */
+import { nodeCodecs } from '@jackdaw/codecs';
 import { clientHost, largestConfigBytes, replicasPerBroker } from '@jackdaw/metadata';
 import type { BrokerFeatures, BrokerServices } from '../api/broker-services.ts';
 import { BackupService } from '../backup/backup-service.ts';
-import { nodeCodecs } from '../codecs/codecs.ts';
 import { hasTier } from '../config/broker-config.ts';
 import type { BrokerFeature } from '../features/broker-feature.ts';
 import { maxShareSessions, shareGroupConfigOf } from '../groups/share-groups.ts';

@@ -4,6 +4,7 @@
  * They refer to each other through `BrokerServices`, `MetadataState`, the node's events, and closures that read this object
  * lazily, after construction is complete.
  */
+import { nodeCodecs } from '@jackdaw/codecs';
 import type { LogManager } from '@jackdaw/log';
 import type { MetadataImage } from '@jackdaw/metadata';
 import { Dispatcher } from '../api/dispatcher.ts';
@@ -20,7 +21,6 @@ import { Appender } from '../append/appender.ts';
 import { TopicChecks } from '../append/topic-checks.ts';
 import { TimestampSearches } from '../fetch/timestamp-searches.ts';
 import { FeatureHost } from '../features/feature-host.ts';
-import { nodeCodecs } from '../codecs/codecs.ts';
 import { ConsoleCore } from '../console/console-core.ts';
 import { ReadAhead } from '../replica/read-ahead.ts';
 import { clientLimits, producerAdmissionOf } from './client-limits.ts';

@@ -7,11 +7,11 @@
  */
 import type { Clock, Randomness, Scheduler } from '@jackdaw/base';
 import type { ClientPlatform } from '@jackdaw/client';
+import type { ValidationWorker, ValidationWorkerListener } from '@jackdaw/codecs';
 import type { DamagedFile, Fs, Processes } from '@jackdaw/log';
 import type { DecompressionCost } from '@jackdaw/protocol';
 import type { ObjectStore, StoreSettings } from '@jackdaw/store';
 import type { ClientSocket, SocketNetwork } from './socket-network.ts';
-import type { ValidationWorker, ValidationWorkerListener } from '../codecs/validation-job.ts';
 import type { Database } from '../database/database.ts';
 import type { RpcNetwork } from '../rpc/rpc-network.ts';
 import type { BatchMemory } from './batch-memory.ts';

@@ -13,8 +13,8 @@ import {
   type ValidationResults,
   type ValidationWorker,
   type ValidationWorkerListener,
-} from '../codecs/validation-job.ts';
-import type { JobMessage } from '../codecs/validation-thread-main.ts';
+} from '@jackdaw/codecs';
+import type { JobMessage } from './validation-thread-main.ts';
 
 const program = new URL('../../validation-thread.cjs', import.meta.url);
 /**

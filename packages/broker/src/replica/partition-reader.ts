@@ -6,6 +6,7 @@
  * Every corrupt batch is reported too, which starts its repair (B3). Callers only need to retry.
  */
 import { sometimes, type LeaderEpoch, type Offset } from '@jackdaw/base';
+import { isOutOfMemory } from '@jackdaw/codecs';
 import {
   CorruptBatchError,
   StorageError,
@@ -23,7 +24,6 @@ import {
 import { batchBaseOffset, batchMaxTimestamp, batchRecordsCount, ErrorCode, isError } from '@jackdaw/protocol';
 import type { EpochEndOffset, PartitionFollower, PartitionLeader } from '@jackdaw/replication';
 import { endOfEpoch, epochAt, joinEpochs, type EpochStart } from '@jackdaw/tier';
-import { isOutOfMemory } from '../codecs/out-of-memory.ts';
 import type { ReadAhead } from './read-ahead.ts';
 import type { RemoteLog } from './remote-log.ts';
 

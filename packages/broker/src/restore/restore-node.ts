@@ -3,10 +3,10 @@
  * cluster had been shut down cleanly at the restore point. The store is only read.
  */
 import { pushAll } from '@jackdaw/base';
+import { installNodeRsCrc32c } from '@jackdaw/codecs';
 import { makeDirectoryDurable, type LogManager } from '@jackdaw/log';
 import { encodeSnapshot } from '@jackdaw/metadata';
 import { isInternalTopic } from '@jackdaw/protocol';
-import { installNodeRsCrc32c } from '../codecs/native-crc32c.ts';
 import type { BrokerConfig } from '../config/broker-config.ts';
 import type { Notices } from '../logging/notices.ts';
 import { limitsOf } from '../platform/broker-limits.ts';

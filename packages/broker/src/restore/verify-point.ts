@@ -1,5 +1,5 @@
 /** Checks that a restore point can be restored, by reading every record batch that it refers to. */
-import { installNodeRsCrc32c } from '../codecs/native-crc32c.ts';
+import { installNodeRsCrc32c } from '@jackdaw/codecs';
 import type { OpenPoint } from './find-point.ts';
 import { compareMissingRecords, missingRecordsOf, type MissingRecords } from './missing-records.ts';
 import { forEachPartition, readExtents } from './read-extents.ts';

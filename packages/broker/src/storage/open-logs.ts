@@ -2,6 +2,7 @@
  * Opens a broker's log directories, and reports any problems in user-facing messages.
  */
 import { relative, sep } from 'node:path';
+import { nodeCodecs } from '@jackdaw/codecs';
 import {
   defaultOpenSegmentsLimits,
   LogManager,
@@ -18,7 +19,6 @@ import {
 import { buggify, type Ledger } from '@jackdaw/base';
 import { effectiveTopicConfig } from '@jackdaw/metadata';
 import { uuidBytes, uuidOf } from '@jackdaw/protocol';
-import { nodeCodecs } from '../codecs/codecs.ts';
 import type { BrokerConfig } from '../config/broker-config.ts';
 import { cordonedPaths } from '../config/cordoned-log-dirs.ts';
 import { clusterIdOfConfig } from '../quorum/voters.ts';

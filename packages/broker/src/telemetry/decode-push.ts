@@ -3,8 +3,8 @@
  * size whatever the payload contains.
  */
 import { errorMessageOf, utf8Encode } from '@jackdaw/base';
+import { nodeCodecs } from '@jackdaw/codecs';
 import { DecompressedTooLargeError, ErrorCode, summaryMetrics, type CodecId } from '@jackdaw/protocol';
-import { nodeCodecs } from '../codecs/codecs.ts';
 import { readMetricsData, type DataPoint } from './otlp-reader.ts';
 import type { Series } from './retained-series.ts';
 

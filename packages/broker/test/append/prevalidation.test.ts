@@ -4,6 +4,7 @@ import { test, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Prng } from '@jackdaw/base';
 import { alterConfigs, Cluster, createTopics, listOffsets } from '@jackdaw/client';
+import { nodeCodecs, type ValidationResults, type ValidationWorkerListener } from '@jackdaw/codecs';
 import {
   apis,
   codecGzip,
@@ -16,8 +17,6 @@ import {
   type CodecId,
   type Codecs,
 } from '@jackdaw/protocol';
-import { nodeCodecs } from '../../src/codecs/codecs.ts';
-import type { ValidationResults, ValidationWorkerListener } from '../../src/codecs/validation-job.ts';
 import { systemPlatform } from '../../src/platform/system-platform.ts';
 import { startValidationThread } from '../../src/platform/validation-thread.ts';
 import { startSecured } from '../security/secured-brokers.ts';

@@ -1,8 +1,8 @@
 /** Tests how the validation pool starts, shares and replaces its threads. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { BatchRules, ValidationWorkerListener } from '@jackdaw/codecs';
 import { ValidationPool } from '../../src/append/validation-pool.ts';
-import type { BatchRules, ValidationWorkerListener } from '../../src/codecs/validation-job.ts';
 import { ManualTimers } from '../time/manual-timers.ts';
 
 const valid = [{ maxTimestamp: 1, offsetOfMaxTimestamp: 0 }];

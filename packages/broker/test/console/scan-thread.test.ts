@@ -4,9 +4,9 @@
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
 import type { Timers } from '@jackdaw/base';
+import { nodeCodecs } from '@jackdaw/codecs';
 import type { ScanRequest } from '@jackdaw/console';
 import { codecGzip, encodeBatch } from '@jackdaw/protocol';
-import { nodeCodecs } from '../../src/codecs/codecs.ts';
 import { ScanThread } from '../../src/console/scan-thread.ts';
 import { systemPlatform } from '../../src/platform/system-platform.ts';
 

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ManualClock, Prng } from '@jackdaw/base';
+import { nodeCodecs } from '@jackdaw/codecs';
 import {
   defaultConsumerGroupConfig,
   defaultGroupConfig,
@@ -12,7 +13,6 @@ import {
 import { defaultLogConfig, MemoryFs, type LogManager, type PartitionLog } from '@jackdaw/log';
 import { encodeBatch, ErrorCode, uuidOf } from '@jackdaw/protocol';
 import { PartitionLeader, type PartitionState } from '@jackdaw/replication';
-import { nodeCodecs } from '../../src/codecs/exports.ts';
 import { GroupService, offsetsTopic } from '../../src/groups/group-service.ts';
 import { Partition } from '../../src/replica/partition.ts';
 import { imageOfTopics } from '../test-images.ts';

@@ -5,8 +5,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Limits } from '@jackdaw/base';
+import { nodeCodecs } from '@jackdaw/codecs';
 import { encodeBatch, ErrorCode } from '@jackdaw/protocol';
-import { nodeCodecs } from '../../src/codecs/codecs.ts';
 import { PeerError } from '../../src/peers/peer-client.ts';
 import { systemPlatform } from '../../src/platform/system-platform.ts';
 import { newRegistry, type BrokerRegistryOptions } from '../../src/registry/registry-host.ts';

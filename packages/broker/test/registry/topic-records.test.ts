@@ -1,8 +1,8 @@
 /** Tests how the registry decodes the batches of `_schemas`. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { nodeCodecs } from '@jackdaw/codecs';
 import { encodeBatch } from '@jackdaw/protocol';
-import { nodeCodecs } from '../../src/codecs/codecs.ts';
 import { recordsIn } from '../../src/registry/topic-records.ts';
 
 function batchAt(offset: number, ...pairs: readonly (readonly [key: string | null, value: string | null])[]): Buffer {

@@ -1,5 +1,6 @@
 /** A fake leader of the dead-letter topic, which stores the records that it receives or returns scripted errors. */
 import assert from 'node:assert/strict';
+import { nodeCodecs } from '@jackdaw/codecs';
 import { ConfigView } from '@jackdaw/metadata';
 import {
   ApiKey,
@@ -10,7 +11,6 @@ import {
   type ProduceRequestDraft,
   type ShareAcknowledgeRequest,
 } from '@jackdaw/protocol';
-import { nodeCodecs } from '../../src/codecs/codecs.ts';
 import type { DeadLetterContext } from '../../src/share/dead-letter-writer.ts';
 import { FairTaskQueue } from '../../src/time/task-queue.ts';
 import { RecordCopier } from '../../src/share/record-copier.ts';

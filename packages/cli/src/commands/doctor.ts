@@ -6,7 +6,6 @@
  */
 import { lookup } from 'node:dns/promises';
 import { pushAll } from '@jackdaw/base';
-import { missingDependencies } from '@jackdaw/broker/codecs';
 import {
   apis,
   apiNameOf,
@@ -19,6 +18,7 @@ import {
   type Address,
   type BrokerMetadata,
 } from '@jackdaw/client';
+import { missingDependencies } from '@jackdaw/codecs';
 import { unreadyBrokers } from '../broker-health.ts';
 import { defineCommand, type Context } from '../command.ts';
 import { exitCodes } from '../failure.ts';

@@ -24,7 +24,7 @@ const fetchBytes = 64 * 1024;
 const concurrentPartitions = 8;
 
 export async function fetchedLagOf(cluster: Cluster, { group, rows, coverage }: GroupView): Promise<GroupLag> {
-  const { nodeCodecs } = await import('@jackdaw/broker/codecs');
+  const { nodeCodecs } = await import('@jackdaw/codecs');
   const ages = new Map<GroupRow, number | null>();
   const waiting = rows.values();
   const work = async (): Promise<void> => {

@@ -1,6 +1,6 @@
 /**
  * The compression interface, implemented by the broker, the CLI and tests. This package contains no codecs; the Node
- * implementation is in `broker/src/codecs`.
+ * implementation is in `codecs/src`.
  *
  * The interface is synchronous, because a batch is validated and appended in a single step of its partition's queue.
  */

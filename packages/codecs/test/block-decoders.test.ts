@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { expectDefined, Prng } from '@jackdaw/base';
-import { BlockFailure, maxBlockBytes, windowBytes, type BlockDecoders } from '../../src/codecs/block-decoders.ts';
-import { createPlainDecoders } from '../../src/codecs/plain-decoders.ts';
-import { createWasmDecoders } from '../../src/codecs/wasm-decoders.ts';
+import { BlockFailure, maxBlockBytes, windowBytes, type BlockDecoders } from '../src/block-decoders.ts';
+import { createPlainDecoders } from '../src/plain-decoders.ts';
+import { createWasmDecoders } from '../src/wasm-decoders.ts';
 import { generateLz4, generateSnappy, pick, type GeneratedBlock } from './generated-blocks.ts';
 
 type Format = 'lz4' | 'snappy';

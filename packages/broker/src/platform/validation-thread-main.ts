@@ -1,7 +1,6 @@
 /** The thread that validates compressed batches. `npm run build` bundles it into one file. */
 import { parentPort, workerData } from 'node:worker_threads';
-import { reuseOutputBuffer } from './bounded-output.ts';
-import { runValidationJob, type BatchRules } from './validation-job.ts';
+import { reuseOutputBuffer, runValidationJob, type BatchRules } from '@jackdaw/codecs';
 
 /** A job whose batches are in the shared buffer, which is the thread's `workerData`. */
 export type JobMessage = readonly { readonly start: number; readonly end: number; readonly rules: BatchRules }[];

@@ -5,6 +5,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { constants, deflateRawSync, gunzipSync, gzipSync } from 'node:zlib';
 
+import { decompressGzipAsync, nodeCodecs } from '@jackdaw/codecs';
 import {
   codecGzip,
   codecLz4,
@@ -18,8 +19,6 @@ import {
 import fc from 'fast-check';
 
 import { AppendQueues, AppendWork } from '../../src/append/append-work.ts';
-import { nodeCodecs } from '../../src/codecs/codecs.ts';
-import { decompressGzipAsync } from '../../src/codecs/gzip.ts';
 import { systemPlatform } from '../../src/platform/system-platform.ts';
 
 const mebibyte = 1024 * 1024;

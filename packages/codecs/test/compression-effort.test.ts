@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { codecGzip, codecZstd } from '@jackdaw/protocol';
-import { nodeCodecs } from '../../src/codecs/codecs.ts';
-import { compressionEffort } from '../../src/codecs/compression-effort.ts';
+import { nodeCodecs } from '../src/codecs.ts';
+import { compressionEffort } from '../src/compression-effort.ts';
 
 const mebibyte = 1024 * 1024;
 const sizes = [16 * 1024, 256 * 1024, mebibyte, 4 * mebibyte, 100 * mebibyte];

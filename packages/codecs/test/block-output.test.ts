@@ -4,9 +4,9 @@ import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
 import { Prng } from '@jackdaw/base';
 import { codecLz4, codecSnappy, type CodecId } from '@jackdaw/protocol';
-import { maxBlockBytes, windowBytes } from '../../src/codecs/block-decoders.ts';
-import { nodeCodecs } from '../../src/codecs/codecs.ts';
-import { xxHash32 } from '../../src/codecs/xxhash32.ts';
+import { maxBlockBytes, windowBytes } from '../src/block-decoders.ts';
+import { nodeCodecs } from '../src/codecs.ts';
+import { xxHash32 } from '../src/xxhash32.ts';
 import { generateLz4, generateSnappy, lz4LengthBytes } from './generated-blocks.ts';
 import { large, small } from './vectors.ts';
 
@@ -106,7 +106,7 @@ test('a result is not overwritten by a later decompression', () => {
 });
 
 const roundTrips = `
-  import { nodeCodecs } from ${JSON.stringify(new URL('../../src/codecs/codecs.js', import.meta.url).href)};
+  import { nodeCodecs } from ${JSON.stringify(new URL('../src/codecs.js', import.meta.url).href)};
   const text = Buffer.alloc(200_000, 'the quick jackdaw');
   for (const codec of [2, 3]) console.log(text.equals(nodeCodecs.decompress(codec, nodeCodecs.compress(codec, text), 1e6)));`;
 

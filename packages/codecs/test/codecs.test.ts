@@ -16,9 +16,9 @@ import {
 } from '@jackdaw/protocol';
 import fc from 'fast-check';
 
-import { nodeCodecs } from '../../src/codecs/codecs.ts';
-import { compressZstdByWasm, decompressZstdByWasm } from '../../src/codecs/zstd-wasm.ts';
-import { scanZstd } from '../../src/codecs/zstd.ts';
+import { nodeCodecs } from '../src/codecs.ts';
+import { compressZstdByWasm, decompressZstdByWasm } from '../src/zstd-wasm.ts';
+import { scanZstd } from '../src/zstd.ts';
 import { large, small, vectors } from './vectors.ts';
 
 type Packing = Exclude<CodecName, 'none'>;

@@ -5,10 +5,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Prng } from '@jackdaw/base';
+import { nodeCodecs, windowBytes, type BatchRules, type ValidationResults } from '@jackdaw/codecs';
 import { codecNames, encodeBatch } from '@jackdaw/protocol';
-import { windowBytes } from '../../src/codecs/block-decoders.ts';
-import { nodeCodecs } from '../../src/codecs/codecs.ts';
-import type { BatchRules, ValidationResults } from '../../src/codecs/validation-job.ts';
 import { startValidationThread } from '../../src/platform/validation-thread.ts';
 
 const rules: BatchRules = {

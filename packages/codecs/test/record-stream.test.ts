@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Prng } from '@jackdaw/base';
 import { batchHeaderBytes, codecNames, encodeBatch, RecordCursor, type CodecId } from '@jackdaw/protocol';
-import { nodeCodecs } from '../../src/codecs/codecs.ts';
-import { streamRecords } from '../../src/codecs/record-stream.ts';
+import { nodeCodecs } from '../src/codecs.ts';
+import { streamRecords } from '../src/record-stream.ts';
 
 const random = new Prng(1);
 const sizes = [0, 700_000, 3, 70_000, ...Array.from({ length: 3_000 }, () => Math.floor(random.float() * 600))];

@@ -21,10 +21,10 @@ import {
   type ValidateOptions,
 } from '@jackdaw/protocol';
 
-import { nodeCodecs } from '../../src/codecs/codecs.ts';
-import { hasDependentBlocks } from '../../src/codecs/lz4-frame.ts';
-import { installNodeRsCrc32c } from '../../src/codecs/native-crc32c.ts';
-import { xxHash32 } from '../../src/codecs/xxhash32.ts';
+import { nodeCodecs } from '../src/codecs.ts';
+import { hasDependentBlocks } from '../src/lz4-frame.ts';
+import { installNodeRsCrc32c } from '../src/native-crc32c.ts';
+import { xxHash32 } from '../src/xxhash32.ts';
 import { javaBatches } from './vectors.ts';
 
 const nowMs = 1_700_000_000_000;
