@@ -23,11 +23,11 @@ const entry = `export { main } from './packages/cli/dist/src/main.js';
 export const testing = () => require('./packages/testing/dist/src/installed.js');`;
 /** The broker's worker threads, as a map from each output file to its entry point. */
 const threads = new Map([
-  ['packages/broker/dist/scan-thread.cjs', 'packages/broker/dist/src/console/scan-thread-main.js'],
-  ['packages/broker/dist/schema-thread.cjs', 'packages/broker/dist/src/registry/schema-thread-main.js'],
-  ['packages/broker/dist/data-thread.cjs', 'packages/broker/dist/src/web/data-thread-main.js'],
-  ['packages/broker/dist/validation-thread.cjs', 'packages/broker/dist/src/platform/validation-thread-main.js'],
-  ['packages/broker/dist/telemetry-thread.cjs', 'packages/broker/dist/src/telemetry/telemetry-thread-main.js'],
+  ['packages/broker/dist/scan-thread.cjs', 'packages/broker/dist/src/web/console/scan-thread-main.js'],
+  ['packages/broker/dist/schema-thread.cjs', 'packages/broker/dist/src/features/registry/schema-thread-main.js'],
+  ['packages/broker/dist/data-thread.cjs', 'packages/broker/dist/src/web/api-port/data-thread-main.js'],
+  ['packages/broker/dist/validation-thread.cjs', 'packages/broker/dist/src/runtime/platform/validation-thread-main.js'],
+  ['packages/broker/dist/telemetry-thread.cjs', 'packages/broker/dist/src/features/telemetry/telemetry-thread-main.js'],
   ['packages/broker/dist/task-process.cjs', 'packages/cli/dist/src/task-process-main.js'],
 ]);
 const licenses = fileURLToPath(new URL('../packages/cli/dist/licenses.txt', import.meta.url));

@@ -16,8 +16,8 @@ import { API } from 'typescript/unstable/sync';
 const constructedPatterns = new Map([
   ['base/src/duration.ts', 'the text has at most 100 characters'],
   ['base/src/timestamp.ts', 'the text has at most 150 characters'],
-  ['broker/src/security/principal-mapping.ts', "the patterns are from the operator's config file"],
-  ['broker/src/security/scram-exchange.ts', 'the patterns are anchored, and no field can contain its separator'],
+  ['broker/src/core/security/principal-mapping.ts', "the patterns are from the operator's config file"],
+  ['broker/src/core/security/scram-exchange.ts', 'the patterns are anchored, and no field can contain its separator'],
   ['cli/src/input/quantities.ts', "the pattern is from the user's command line"],
   ['cli/src/input/record-reader.ts', "the pattern is from the user's command line"],
   ['cli/src/output/table.ts', 'the pattern has no quantifier'],

@@ -11,7 +11,7 @@ import {
   zeroUuid,
   type FetchResponseDraft,
 } from '@jackdaw/protocol';
-import type * as FrameReaderModule from '../../packages/broker/src/net/frame-reader.ts';
+import type * as FrameReaderModule from '../../packages/broker/src/core/net/frame-reader.ts';
 import { internal } from './internals.ts';
 import type { Micro } from './micro-bench.ts';
 

@@ -10,7 +10,7 @@ import { root, sourceFiles } from '../tidy/source-tree.ts';
 const document = readFileSync(`${root}docs/reference/api-support.md`, 'utf8');
 
 /** Only the `handlers` list counts. Handlers for APIs that are not enabled yet are in other lists. */
-const handlersText = sourceFiles.find(({ path }) => path === 'packages/broker/src/api/handlers.ts')?.text ?? '';
+const handlersText = sourceFiles.find(({ path }) => path === 'packages/broker/src/api/dispatch/handlers.ts')?.text ?? '';
 const servedHandlers = /export const handlers\b[^]*?\n\];/.exec(handlersText)?.[0] ?? '';
 
 /** Returns the expected table row for each supported API: key, name, versions and handler file. */
@@ -28,7 +28,7 @@ function handlerOf(name: string): string | undefined {
   if (!servedHandlers.includes(` ${lowerCase}Handler`)) return undefined;
   const declaration = `defineHandler({ api: apis.${lowerCase},`;
   return sourceFiles.find(({ path, text }) => {
-    return path.startsWith('packages/broker/src/api/') && text.replaceAll(/\s+/g, ' ').includes(declaration);
+    return /^packages\/broker\/src\/(features\/\w+\/)?api\//.test(path) && text.replaceAll(/\s+/g, ' ').includes(declaration);
   })?.path;
 }
 

@@ -8,7 +8,7 @@ import { root, sourceFiles } from '../tidy/source-tree.ts';
 
 const rows = Object.entries<Limit>(limitTable);
 
-test('the page is up to date; node packages/broker/dist/src/config/docs-main.js regenerates it', () => {
+test('the page is up to date; node packages/broker/dist/src/runtime/config/docs-main.js regenerates it', () => {
   const page = readFileSync(`${root}docs/reference/limits.md`, 'utf8');
   assert.equal(page, limitsMarkdown(page));
 });

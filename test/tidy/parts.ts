@@ -1,6 +1,6 @@
 /**
  * Checks imports between the parts of a package against `partEdges`. Dependencies go one way, so that a part can be read,
- * tested and changed independently of its users. A part is a folder or a top-level file in `src`.
+ * tested and changed independently of its users. A part is a folder in `src`, or a top-level file.
  */
 import { posix } from 'node:path';
 import type { Violation } from './source-tree.ts';
@@ -32,7 +32,9 @@ export function forbiddenPartEdges(files: readonly ParsedFile[], { edges, except
 export function partTableFaults(files: readonly ParsedFile[], { edges, exceptions }: PartRules): string[] {
   const faults: string[] = [];
   for (const [name, parts] of edges) {
-    const present = new Set(files.filter((file) => file.package === name && file.part === 'src').map(partOf));
+    const present = new Set(
+      files.filter((file) => file.package === name && file.part === 'src').map((file) => partOf(file, parts)),
+    );
     for (const part of present) if (part !== index && !parts.has(part)) faults.push(`${name}: ${part} is not in the table`);
     const above = new Set<string>();
     for (const [part, allowed] of parts) {
@@ -57,12 +59,13 @@ function keyOf({ file, to }: PartImport): string {
 function importsBetweenParts(files: readonly ParsedFile[], edges: PartRules['edges']): PartImport[] {
   return files
     .filter((file) => file.part === 'src' && edges.has(file.package))
-    .flatMap((file) =>
-      file.imports
+    .flatMap((file) => {
+      const parts = edges.get(file.package) ?? new Map<string, unknown>();
+      return file.imports
         .filter(({ specifier }) => specifier.startsWith('.'))
-        .map(({ specifier, line }) => ({ file, line, from: partOf(file), to: partOf(targetOf(file, specifier)) }))
-        .filter(({ from, to }) => from !== to),
-    );
+        .map(({ specifier, line }) => ({ file, line, from: partOf(file, parts), to: partOf(targetOf(file, specifier), parts) }))
+        .filter(({ from, to }) => from !== to);
+    });
 }
 
 function targetOf(file: ParsedFile, specifier: string): Pick<ParsedFile, 'path'> {
@@ -70,9 +73,12 @@ function targetOf(file: ParsedFile, specifier: string): Pick<ParsedFile, 'path'>
 }
 
 /**
- * Returns a file's component: `segment` for `packages/log/src/segment/segment.ts`, or `log-config` for
- * `packages/log/src/log-config.ts`.
+ * Returns the deepest folder in the table that contains the file, such as `core/replica`, or else its top-level folder or file.
+ * A feature's `api` folder has its request handlers, which belong to the part `api`.
  */
-function partOf({ path }: Pick<ParsedFile, 'path'>): string {
-  return (path.split('/')[3] ?? '').replace(/\.ts$/, '');
+function partOf({ path }: Pick<ParsedFile, 'path'>, parts: ReadonlyMap<string, unknown>): string {
+  const names = path.replace(/\.ts$/, '').split('/').slice(3);
+  if (names[0] === 'features' && names[2] === 'api') return 'api';
+  const folders = names.slice(0, -1).map((_name, i) => names.slice(0, i + 1).join('/'));
+  return folders.findLast((folder) => parts.has(folder)) ?? names[0] ?? '';
 }

@@ -12,28 +12,28 @@ export {
   type ValidationWorker,
   type ValidationWorkerListener,
 } from '@jackdaw/codecs';
-export * from './config/exports.ts';
+export * from './runtime/config/exports.ts';
 export { effectiveSettings, loadConfig, type EffectiveSetting, type LoadedConfig, type LoadOptions } from './load-config.ts';
-export * from './observability/exports.ts';
-export type { BoundServer, ClientSocket, ListenOptions, SocketNetwork } from './platform/socket-network.ts';
-export type { Platform } from './platform/platform.ts';
-export { allowHeapGrowth, machineMemoryBytes } from './platform/memory-limit.ts';
-export { platformForOneOf, systemPlatform, whileBusy } from './platform/system-platform.ts';
-export type { Database, DatabaseOperation } from './database/database.ts';
-export type { BrokerServices } from './api/broker-services.ts';
-export type { CredentialStore, ScramCredential, ScramMechanism, TokenCredential } from './security/credentials.ts';
-export { firstUsers, firstUsersFile } from './security/first-users.ts';
+export * from './web/observability/exports.ts';
+export type { BoundServer, ClientSocket, ListenOptions, SocketNetwork } from './runtime/platform/socket-network.ts';
+export type { Platform } from './runtime/platform/platform.ts';
+export { allowHeapGrowth, machineMemoryBytes } from './runtime/platform/memory-limit.ts';
+export { platformForOneOf, systemPlatform, whileBusy } from './runtime/platform/system-platform.ts';
+export type { Database, DatabaseOperation } from './runtime/database/database.ts';
+export type { BrokerServices } from './api/dispatch/broker-services.ts';
+export type { CredentialStore, ScramCredential, ScramMechanism, TokenCredential } from './core/security/credentials.ts';
+export { firstUsers, firstUsersFile } from './core/security/first-users.ts';
 export {
   passwordResetFiles,
   type PasswordResetRequest,
   type PasswordResetResult,
   type RequestedCredential,
-} from './security/password-reset-files.ts';
-export { quorumDirectory } from './quorum/missing-metadata.ts';
-export { recoverQuorum, type RecoveryPlan } from './recovery/recover-quorum.ts';
-export { RecoveryError } from './recovery/recovery-error.ts';
-export { rejoinQuorum } from './recovery/rejoin-quorum.ts';
-export type { Partition } from './replica/partition.ts';
+} from './core/security/password-reset-files.ts';
+export { quorumDirectory } from './core/quorum/missing-metadata.ts';
+export { recoverQuorum, type RecoveryPlan } from './node/recovery/recover-quorum.ts';
+export { RecoveryError } from './node/recovery/recovery-error.ts';
+export { rejoinQuorum } from './node/recovery/rejoin-quorum.ts';
+export type { Partition } from './core/replica/partition.ts';
 export type {
   ChannelKind,
   RpcChannel,
@@ -47,9 +47,9 @@ export type {
   RpcStream,
   RpcStreamEvents,
   RpcStreamHandler,
-} from './rpc/rpc-network.ts';
-export { initialVotersFile, initialVotersText } from './quorum/initial-voters.ts';
-export { clusterIdOf, clusterIdOfConfig } from './quorum/voters.ts';
-export { rpcMethods } from './rpc/services.ts';
-export { collectGarbage } from './platform/collect-garbage.ts';
-export * from './restore/exports.ts';
+} from './runtime/rpc/rpc-network.ts';
+export { initialVotersFile, initialVotersText } from './core/quorum/initial-voters.ts';
+export { clusterIdOf, clusterIdOfConfig } from './core/quorum/voters.ts';
+export { rpcMethods } from './runtime/rpc/services.ts';
+export { collectGarbage } from './runtime/platform/collect-garbage.ts';
+export * from './features/backup/restore/exports.ts';

@@ -7,8 +7,8 @@
 import { hostname as systemHostname } from 'node:os';
 import { resolve } from 'node:path';
 import { brokerConfigKeys, ConfigView } from '@jackdaw/metadata';
-import { backupSettingsOf } from './config/backup-config.ts';
-import { brokerConfigOf, type BrokerConfig } from './config/broker-config.ts';
+import { backupSettingsOf } from './runtime/config/backup-config.ts';
+import { brokerConfigOf, type BrokerConfig } from './runtime/config/broker-config.ts';
 import {
   ConfigDiagnostics,
   formatErrors,
@@ -16,13 +16,13 @@ import {
   shownValue,
   type SettingOrigin,
   type SettingSource,
-} from './config/diagnostics.ts';
-import { cordonedKey, validateCordon } from './config/cordoned-log-dirs.ts';
-import { checkValues, warnAboutRiskySettings } from './config/cross-checks.ts';
-import { givenSettings, type GivenOptions } from './config/given-settings.ts';
-import { networkConfig } from './config/network-config.ts';
-import { applyStoreAliases, storeSettingsOf } from './config/store-config.ts';
-import { checkSecurity } from './security/security-checks.ts';
+} from './runtime/config/diagnostics.ts';
+import { cordonedKey, validateCordon } from './runtime/config/cordoned-log-dirs.ts';
+import { checkValues, warnAboutRiskySettings } from './runtime/config/cross-checks.ts';
+import { givenSettings, type GivenOptions } from './runtime/config/given-settings.ts';
+import { networkConfig } from './runtime/config/network-config.ts';
+import { applyStoreAliases, storeSettingsOf } from './runtime/config/store-config.ts';
+import { checkSecurity } from './core/security/security-checks.ts';
 
 export interface LoadOptions extends GivenOptions {
   /** Overrides the machine's host name, for tests. */

@@ -13,7 +13,7 @@ import type { Field } from '../engine/fields.ts';
 import { expect, type Outcome, type Target } from '../engine/target.ts';
 import { internal } from '../internals.ts';
 import { heartbeatBody, newController, registrationBody, sampleImage, topicNames } from './cluster-image.ts';
-import type * as QuorumControllerApisModule from '../../../packages/broker/src/quorum/controller-apis.ts';
+import type * as QuorumControllerApisModule from '../../../packages/broker/src/core/quorum/controller-apis.ts';
 
 const { controllerApis } = await internal<typeof QuorumControllerApisModule>('broker/quorum/controller-apis');
 

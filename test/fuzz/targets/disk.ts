@@ -13,7 +13,7 @@ import { expect, type Outcome, type Target } from '../engine/target.ts';
 import { internal } from '../internals.ts';
 import { batchFields, nowMs, repairBatch, sampleBatch, splitBatches } from './batches.ts';
 import { diskOf, makeFixture, managerOptions, partitionDirectory, put, root, topic, type Fixture } from './disk-fixture.ts';
-import type * as RuntimeLastRegistrationModule from '../../../packages/broker/src/quorum/last-registration.ts';
+import type * as RuntimeLastRegistrationModule from '../../../packages/broker/src/core/quorum/last-registration.ts';
 
 const { previousRun } = await internal<typeof RuntimeLastRegistrationModule>('broker/quorum/last-registration');
 

@@ -2,10 +2,10 @@
  * Fuzzes the lean transport of the replication stream: its frame parser alone, and both ends of a connection (F14).
  */
 import { Duplex } from 'node:stream';
-import type * as FrameParserModule from '../../../packages/broker/src/rpc/lean/frame-parser.ts';
-import type * as FramesModule from '../../../packages/broker/src/rpc/lean/frames.ts';
-import type * as HeaderBlockModule from '../../../packages/broker/src/rpc/lean/header-block.ts';
-import type * as LeanCallsModule from '../../../packages/broker/src/rpc/lean/lean-calls.ts';
+import type * as FrameParserModule from '../../../packages/broker/src/runtime/rpc/lean/frame-parser.ts';
+import type * as FramesModule from '../../../packages/broker/src/runtime/rpc/lean/frames.ts';
+import type * as HeaderBlockModule from '../../../packages/broker/src/runtime/rpc/lean/header-block.ts';
+import type * as LeanCallsModule from '../../../packages/broker/src/runtime/rpc/lean/lean-calls.ts';
 import { expect, type Outcome, type Target } from '../engine/target.ts';
 import { internal } from '../internals.ts';
 

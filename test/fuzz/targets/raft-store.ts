@@ -20,9 +20,9 @@ import { lengthPrefixed, partsMutator } from '../engine/parts.ts';
 import { expect, type Outcome, type Target } from '../engine/target.ts';
 import { internal } from '../internals.ts';
 import { sampleChanges, sampleImage } from './cluster-image.ts';
-import type * as QuorumRaftStoreModule from '../../../packages/broker/src/quorum/raft-store.ts';
-import type * as QuorumDatabaseModule from '../../../packages/broker/src/database/database.ts';
-import type * as SealedDatabaseModule from '../../../packages/broker/src/database/sealed-database.ts';
+import type * as QuorumRaftStoreModule from '../../../packages/broker/src/core/quorum/raft-store.ts';
+import type * as QuorumDatabaseModule from '../../../packages/broker/src/runtime/database/database.ts';
+import type * as SealedDatabaseModule from '../../../packages/broker/src/runtime/database/sealed-database.ts';
 
 type Store = QuorumRaftStoreModule.RaftStore;
 type Database = QuorumDatabaseModule.Database;

@@ -13,8 +13,8 @@ import { mutateProtobuf } from '../engine/protobuf.ts';
 import { expect, type Outcome, type Target } from '../engine/target.ts';
 import { internal } from '../internals.ts';
 import { sampleImage } from './cluster-image.ts';
-import type * as RpcServicesModule from '../../../packages/broker/src/rpc/services.ts';
-import type * as QuorumRaftCodecModule from '../../../packages/broker/src/rpc/raft-codec.ts';
+import type * as RpcServicesModule from '../../../packages/broker/src/runtime/rpc/services.ts';
+import type * as QuorumRaftCodecModule from '../../../packages/broker/src/runtime/rpc/raft-codec.ts';
 
 const { rpcMethods } = await internal<typeof RpcServicesModule>('broker/rpc/services');
 const codec = await internal<typeof QuorumRaftCodecModule>('broker/rpc/raft-codec');

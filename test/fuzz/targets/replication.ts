@@ -33,12 +33,12 @@ import { mutateProtobuf } from '../engine/protobuf.ts';
 import { expect, type Outcome, type Target } from '../engine/target.ts';
 import { internal } from '../internals.ts';
 import { batchFields, nowMs, repairBatch, sampleRecords } from './batches.ts';
-import type * as RpcMessagesModule from '../../../packages/broker/src/rpc/messages.ts';
-import type * as RpcServicesModule from '../../../packages/broker/src/rpc/services.ts';
-import type * as ReplicaPushCodecModule from '../../../packages/broker/src/rpc/push-codec.ts';
-import type * as ReplicaFollowerStreamModule from '../../../packages/broker/src/replica/follower-stream.ts';
-import type * as ReplicaLeaderLinkModule from '../../../packages/broker/src/replica/leader-link.ts';
-import type * as ReplicaHostedPartitionModule from '../../../packages/broker/src/replica/partition.ts';
+import type * as RpcMessagesModule from '../../../packages/broker/src/runtime/rpc/messages.ts';
+import type * as RpcServicesModule from '../../../packages/broker/src/runtime/rpc/services.ts';
+import type * as ReplicaPushCodecModule from '../../../packages/broker/src/runtime/rpc/push-codec.ts';
+import type * as ReplicaFollowerStreamModule from '../../../packages/broker/src/core/replica/follower-stream.ts';
+import type * as ReplicaLeaderLinkModule from '../../../packages/broker/src/core/replica/leader-link.ts';
+import type * as ReplicaHostedPartitionModule from '../../../packages/broker/src/core/replica/partition.ts';
 
 type FollowerMessage = RpcMessagesModule.FollowerMessage;
 type PartitionPush = ReplicaPushCodecModule.PartitionPush;

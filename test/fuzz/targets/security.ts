@@ -7,10 +7,10 @@ import type { Prng } from '@jackdaw/base';
 import type { CredentialStore } from '@jackdaw/broker';
 import { parseJaasFile, parseJaasLine } from '@jackdaw/client/security';
 import { issueCertificate, readKeyStore, subjectOf } from '@jackdaw/pki';
-import type * as JsonWebToken from '../../../packages/broker/src/security/json-web-token.ts';
-import type * as PlainExchange from '../../../packages/broker/src/security/plain-exchange.ts';
-import type * as SaslExchange from '../../../packages/broker/src/security/sasl-exchange.ts';
-import type * as ScramExchange from '../../../packages/broker/src/security/scram-exchange.ts';
+import type * as JsonWebToken from '../../../packages/broker/src/core/security/json-web-token.ts';
+import type * as PlainExchange from '../../../packages/broker/src/core/security/plain-exchange.ts';
+import type * as SaslExchange from '../../../packages/broker/src/core/security/sasl-exchange.ts';
+import type * as ScramExchange from '../../../packages/broker/src/core/security/scram-exchange.ts';
 import { expect, type Outcome, type Target } from '../engine/target.ts';
 import { internal } from '../internals.ts';
 

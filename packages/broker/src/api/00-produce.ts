@@ -6,15 +6,15 @@
  */
 import type { MetadataImage } from '@jackdaw/metadata';
 import { apis, ErrorCode, type ProduceRequest, type ProduceResponseDraft } from '@jackdaw/protocol';
-import { acksAll } from '../append/append-request.ts';
-import { hasError, type PartitionResult, type TopicResult } from '../append/append-result.ts';
-import { endpointsOf, leaderHint, topicNameOf } from '../replica/topic-lookup.ts';
-import { to } from '../security/access-guard.ts';
-import { naming } from './access-rules.ts';
-import type { BrokerServices } from './broker-services.ts';
-import { closeConnection, defineHandler, noResponse, type HandlerResponse } from './handler.ts';
-import { whenLeaderReady } from './pending-leadership.ts';
-import { producesInTransaction } from './transaction-access.ts';
+import { acksAll } from '../core/append/append-request.ts';
+import { hasError, type PartitionResult, type TopicResult } from '../core/append/append-result.ts';
+import { endpointsOf, leaderHint, topicNameOf } from '../core/replica/topic-lookup.ts';
+import { to } from '../core/security/access-guard.ts';
+import { naming } from './dispatch/access-rules.ts';
+import type { BrokerServices } from './dispatch/broker-services.ts';
+import { closeConnection, defineHandler, noResponse, type HandlerResponse } from './dispatch/handler.ts';
+import { whenLeaderReady } from './shared/pending-leadership.ts';
+import { producesInTransaction } from './shared/transaction-access.ts';
 
 type PartitionResponse = ProduceResponseDraft['responses'][number]['partitionResponses'][number];
 

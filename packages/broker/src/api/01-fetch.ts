@@ -10,18 +10,18 @@
  */
 import { buggify, Slices, sometimes } from '@jackdaw/base';
 import { apis, bodySize, ErrorCode, type FetchRequest, type FetchResponseDraft } from '@jackdaw/protocol';
-import type { BrokerServices } from './broker-services.ts';
-import { seeDelayed } from '../fetch/delayed-records.ts';
-import { partitionKey, type FetchPartition, type FetchPlan } from '../fetch/fetch-sessions.ts';
-import { firstBatchLimitOf } from '../fetch/first-batch-limit.ts';
-import { failed, readPartition, type PartitionRead } from '../fetch/read-partition.ts';
-import { withinMemory, type ReadGrant } from '../fetch/within-memory.ts';
-import type { Connection } from '../net/connection.ts';
-import { mayMissRecords } from '../replica/isolated-leader.ts';
-import type { PartitionListener } from '../replica/partition.ts';
-import { to } from '../security/access-guard.ts';
-import { closeConnection, defineHandler, type HandlerResponse, type RequestContext } from './handler.ts';
-import { endpointsOf, leaderHint, topicNameOf } from '../replica/topic-lookup.ts';
+import type { BrokerServices } from './dispatch/broker-services.ts';
+import { seeDelayed } from '../core/fetch/delayed-records.ts';
+import { partitionKey, type FetchPartition, type FetchPlan } from '../core/fetch/fetch-sessions.ts';
+import { firstBatchLimitOf } from '../core/fetch/first-batch-limit.ts';
+import { failed, readPartition, type PartitionRead } from '../core/fetch/read-partition.ts';
+import { withinMemory, type ReadGrant } from '../core/fetch/within-memory.ts';
+import type { Connection } from '../core/net/connection.ts';
+import { mayMissRecords } from '../core/replica/isolated-leader.ts';
+import type { PartitionListener } from '../core/replica/partition.ts';
+import { to } from '../core/security/access-guard.ts';
+import { closeConnection, defineHandler, type HandlerResponse, type RequestContext } from './dispatch/handler.ts';
+import { endpointsOf, leaderHint, topicNameOf } from '../core/replica/topic-lookup.ts';
 
 /** Older clients do not know KAFKA_STORAGE_ERROR. They get NOT_LEADER_OR_FOLLOWER, which makes them look up the leader again. */
 const firstVersionWithStorageError = 6;

@@ -15,18 +15,18 @@ import { Slices, sometimes } from '@jackdaw/base';
 import { apis, ErrorCode, isError } from '@jackdaw/protocol';
 import type { ListOffsetsRequest, ListOffsetsResponseDraft } from '@jackdaw/protocol';
 import { tierEndOf } from '@jackdaw/tier';
-import type { BrokerServices } from './broker-services.ts';
-import { searchBothTiers, searchMaxOfBothTiers, type TierSearch } from '../fetch/both-tiers.ts';
-import { authorizeDelayedRead, type DelayedReader } from '../fetch/delayed-records.ts';
-import { maxSearchesPerUser, type SearchClient, type SearchResult } from '../fetch/timestamp-searches.ts';
-import { findLeaderPartitionInEpoch } from '../replica/epoch-lookup.ts';
-import { naming } from './access-rules.ts';
-import { to } from '../security/access-guard.ts';
-import { closeConnection, defineHandler } from './handler.ts';
+import type { BrokerServices } from './dispatch/broker-services.ts';
+import { searchBothTiers, searchMaxOfBothTiers, type TierSearch } from '../core/fetch/both-tiers.ts';
+import { authorizeDelayedRead, type DelayedReader } from '../core/fetch/delayed-records.ts';
+import { maxSearchesPerUser, type SearchClient, type SearchResult } from '../core/fetch/timestamp-searches.ts';
+import { findLeaderPartitionInEpoch } from '../core/replica/epoch-lookup.ts';
+import { naming } from './dispatch/access-rules.ts';
+import { to } from '../core/security/access-guard.ts';
+import { closeConnection, defineHandler } from './dispatch/handler.ts';
 import { readCommitted } from './01-fetch.ts';
-import type { ReadIsolation } from '../replica/partition-bounds.ts';
-import { segmentOffsets } from '../replica/segment-offsets.ts';
-import { findTopic } from '../replica/topic-lookup.ts';
+import type { ReadIsolation } from '../core/replica/partition-bounds.ts';
+import { segmentOffsets } from '../core/replica/segment-offsets.ts';
+import { findTopic } from '../core/replica/topic-lookup.ts';
 
 const timestamps = {
   latest: -1,

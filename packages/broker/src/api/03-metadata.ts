@@ -20,12 +20,12 @@ import {
   type MetadataResponseDraft,
   zeroUuid,
 } from '@jackdaw/protocol';
-import type { BrokerServices } from './broker-services.ts';
-import { clusterOperations, describeCluster, noOperations, topicOperations } from './authorized-operations.ts';
-import { to, type AccessGuard } from '../security/access-guard.ts';
-import { defineHandler, type RequestContext } from './handler.ts';
-import { endpointOf, endpointsOf } from '../replica/topic-lookup.ts';
-import { mapInSlices } from '../time/map-in-slices.ts';
+import type { BrokerServices } from './dispatch/broker-services.ts';
+import { clusterOperations, describeCluster, noOperations, topicOperations } from './shared/authorized-operations.ts';
+import { to, type AccessGuard } from '../core/security/access-guard.ts';
+import { defineHandler, type RequestContext } from './dispatch/handler.ts';
+import { endpointOf, endpointsOf } from '../core/replica/topic-lookup.ts';
+import { mapInSlices } from '../runtime/time/map-in-slices.ts';
 
 const describeTopic = to('DESCRIBE', 'TOPIC');
 const createTopic = to('CREATE', 'TOPIC');

@@ -8,13 +8,13 @@
 import { apis, isError, type ErrorCode } from '@jackdaw/protocol';
 import type { OffsetCommitRequest, OffsetCommitResponseDraft } from '@jackdaw/protocol';
 import type { RequestContext } from '@jackdaw/coordinator';
-import { to } from '../security/access-guard.ts';
-import type { BrokerServices } from './broker-services.ts';
-import { naming } from './access-rules.ts';
-import { coordinatorContext } from './group-requests.ts';
-import { defineHandler } from './handler.ts';
-import { topicNameOf } from '../replica/topic-lookup.ts';
-import { checkGroupGrowth } from './state-growth.ts';
+import { to } from '../core/security/access-guard.ts';
+import type { BrokerServices } from './dispatch/broker-services.ts';
+import { naming } from './dispatch/access-rules.ts';
+import { coordinatorContext } from './shared/group-requests.ts';
+import { defineHandler } from './dispatch/handler.ts';
+import { topicNameOf } from '../core/replica/topic-lookup.ts';
+import { checkGroupGrowth } from './shared/state-growth.ts';
 
 export const offsetCommitHandler = defineHandler({
   api: apis.offsetCommit,

@@ -7,11 +7,11 @@
 import { pushAll, Slices } from '@jackdaw/base';
 import { offsetFetchGroupsOf, offsetFetchResponseOf, type OffsetFetchOfGroup } from '@jackdaw/coordinator';
 import { apis, ErrorCode, isError, type OffsetFetchRequest, type OffsetFetchResponse } from '@jackdaw/protocol';
-import type { BrokerServices } from './broker-services.ts';
-import { coordinatorContext, type Requester } from './group-requests.ts';
-import { to } from '../security/access-guard.ts';
-import { defineHandler, type RequestContext } from './handler.ts';
-import { topicNameOf } from '../replica/topic-lookup.ts';
+import type { BrokerServices } from './dispatch/broker-services.ts';
+import { coordinatorContext, type Requester } from './shared/group-requests.ts';
+import { to } from '../core/security/access-guard.ts';
+import { defineHandler, type RequestContext } from './dispatch/handler.ts';
+import { topicNameOf } from '../core/replica/topic-lookup.ts';
 
 type GroupResponse = OffsetFetchResponse['groups'][number];
 

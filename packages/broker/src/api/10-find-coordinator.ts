@@ -14,12 +14,12 @@ import { aliveBrokers, allCoordinatorTopics, coordinatorTopics } from '@jackdaw/
 import type { BrokerAddress, CoordinatorTopic } from '@jackdaw/metadata';
 import { AclResource, apis, clusterResourceName, ErrorCode, errorName } from '@jackdaw/protocol';
 import type { FindCoordinatorRequest, FindCoordinatorResponseDraft } from '@jackdaw/protocol';
-import type { BrokerServices } from './broker-services.ts';
-import { naming, requires, requiresOfEach } from './access-rules.ts';
-import { to } from '../security/access-guard.ts';
-import { defineHandler, type AccessRule } from './handler.ts';
-import { hasShareGroups } from '../groups/share-groups.ts';
-import { checkTransactionsEnabled } from '../transactions/transactions-enabled.ts';
+import type { BrokerServices } from './dispatch/broker-services.ts';
+import { naming, requires, requiresOfEach } from './dispatch/access-rules.ts';
+import { to } from '../core/security/access-guard.ts';
+import { defineHandler, type AccessRule } from './dispatch/handler.ts';
+import { hasShareGroups } from '../core/groups/share-groups.ts';
+import { checkTransactionsEnabled } from '../core/transactions/transactions-enabled.ts';
 
 const firstBatchedVersion = 4;
 const firstShareVersion = 6;

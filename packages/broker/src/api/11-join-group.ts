@@ -5,10 +5,10 @@
  * group's partition returns NOT_COORDINATOR.
  */
 import { apis, isError, type ErrorCode, type JoinGroupResponseDraft } from '@jackdaw/protocol';
-import { awaitGroupResponse, managedShardOf } from './group-requests.ts';
-import { to } from '../security/access-guard.ts';
-import { defineHandler } from './handler.ts';
-import { checkGroupGrowth, growingContext } from './state-growth.ts';
+import { awaitGroupResponse, managedShardOf } from './shared/group-requests.ts';
+import { to } from '../core/security/access-guard.ts';
+import { defineHandler } from './dispatch/handler.ts';
+import { checkGroupGrowth, growingContext } from './shared/state-growth.ts';
 
 /** From this version on, a missing protocol name is encoded as null instead of ''. */
 const nullProtocolVersion = 7;

@@ -5,9 +5,9 @@
  * This handler only routes the request to the coordinator shard (`@jackdaw/coordinator`).
  */
 import { apis, isError, type LeaveGroupResponseDraft } from '@jackdaw/protocol';
-import { coordinatorContext, managedShardOf } from './group-requests.ts';
-import { to } from '../security/access-guard.ts';
-import { defineHandler } from './handler.ts';
+import { coordinatorContext, managedShardOf } from './shared/group-requests.ts';
+import { to } from '../core/security/access-guard.ts';
+import { defineHandler } from './dispatch/handler.ts';
 
 export const leaveGroupHandler = defineHandler({
   api: apis.leaveGroup,

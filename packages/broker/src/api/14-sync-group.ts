@@ -5,10 +5,10 @@
  * check if it does not. The coordinator shard does the rest (`@jackdaw/coordinator`).
  */
 import { apis, ErrorCode, isError, type SyncGroupResponseDraft } from '@jackdaw/protocol';
-import { awaitGroupResponse, coordinatorContext, managedShardOf } from './group-requests.ts';
-import { to } from '../security/access-guard.ts';
-import { defineHandler } from './handler.ts';
-import { checkGroupGrowth } from './state-growth.ts';
+import { awaitGroupResponse, coordinatorContext, managedShardOf } from './shared/group-requests.ts';
+import { to } from '../core/security/access-guard.ts';
+import { defineHandler } from './dispatch/handler.ts';
+import { checkGroupGrowth } from './shared/state-growth.ts';
 
 const protocolVersion = 5;
 

@@ -6,12 +6,12 @@
  */
 import type { RequestContext as CoordinatorContext } from '@jackdaw/coordinator';
 import { apis, isError, type DescribeGroupsRequest, type DescribeGroupsResponseDraft, ErrorCode } from '@jackdaw/protocol';
-import { groupOperations } from './authorized-operations.ts';
-import type { BrokerServices } from './broker-services.ts';
-import { coordinatorContext, groupsByShard } from './group-requests.ts';
-import { naming } from './access-rules.ts';
-import { to } from '../security/access-guard.ts';
-import { defineHandler } from './handler.ts';
+import { groupOperations } from './shared/authorized-operations.ts';
+import type { BrokerServices } from './dispatch/broker-services.ts';
+import { coordinatorContext, groupsByShard } from './shared/group-requests.ts';
+import { naming } from './dispatch/access-rules.ts';
+import { to } from '../core/security/access-guard.ts';
+import { defineHandler } from './dispatch/handler.ts';
 
 type Group = DescribeGroupsResponseDraft['groups'][number];
 

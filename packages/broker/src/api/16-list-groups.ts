@@ -6,11 +6,11 @@
  */
 import { Slices } from '@jackdaw/base';
 import { apis, clusterResourceName, ErrorCode, type ListGroupsRequest, type ListGroupsResponseDraft } from '@jackdaw/protocol';
-import { coordinatorContext } from './group-requests.ts';
-import { to } from '../security/access-guard.ts';
-import { describeCluster } from './authorized-operations.ts';
-import type { BrokerServices } from './broker-services.ts';
-import { defineHandler, type RequestContext } from './handler.ts';
+import { coordinatorContext } from './shared/group-requests.ts';
+import { to } from '../core/security/access-guard.ts';
+import { describeCluster } from './shared/authorized-operations.ts';
+import type { BrokerServices } from './dispatch/broker-services.ts';
+import { defineHandler, type RequestContext } from './dispatch/handler.ts';
 
 const describeGroup = to('DESCRIBE', 'GROUP');
 /** The valid group states and types, in lower case. */

@@ -12,8 +12,8 @@
 import { apiDefinitions, ApiKey, apis, ErrorCode } from '@jackdaw/protocol';
 import type { ApiVersionsRequest, ApiVersionsResponseDraft } from '@jackdaw/protocol';
 import { finalizedFeatures, supportedFeatures } from '@jackdaw/metadata';
-import type { BrokerServices } from './broker-services.ts';
-import { defineHandler, type ApiHandler } from './handler.ts';
+import type { BrokerServices } from './dispatch/broker-services.ts';
+import { defineHandler, type ApiHandler } from './dispatch/handler.ts';
 
 /** KIP-511: letters and digits, with dots and dashes inside. */
 const softwarePattern = /^[a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?$/;

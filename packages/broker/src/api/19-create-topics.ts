@@ -7,16 +7,16 @@
  */
 import { creationInParts, type MetadataImage } from '@jackdaw/metadata';
 import { apis, type CreateTopicsRequest, type CreateTopicsResponse, ErrorCode, errorName, zeroUuid } from '@jackdaw/protocol';
-import type { BrokerServices } from './broker-services.ts';
-import { controllerApis } from '../quorum/controller-apis.ts';
-import { naming } from './access-rules.ts';
-import { to, type AccessGuard } from '../security/access-guard.ts';
-import { checkConfigCount } from './config-alterations.ts';
-import { forwardInParts } from './forward-in-parts.ts';
-import { defineHandler } from './handler.ts';
-import { boundedTimeoutMs, waitForImageWhileConnected } from './image-waits.ts';
-import { alterClusterConfigs, checkMirroredTopicKeys } from './mirror-access.ts';
-import { refundMutationQuota, quotaExceeded, chargeMutationQuota } from './mutation-quota.ts';
+import type { BrokerServices } from './dispatch/broker-services.ts';
+import { controllerApis } from '../core/quorum/controller-apis.ts';
+import { naming } from './dispatch/access-rules.ts';
+import { to, type AccessGuard } from '../core/security/access-guard.ts';
+import { checkConfigCount } from './shared/config-alterations.ts';
+import { forwardInParts } from './shared/forward-in-parts.ts';
+import { defineHandler } from './dispatch/handler.ts';
+import { boundedTimeoutMs, waitForImageWhileConnected } from './shared/image-waits.ts';
+import { alterClusterConfigs, checkMirroredTopicKeys } from '../features/mirror/api/mirror-access.ts';
+import { refundMutationQuota, quotaExceeded, chargeMutationQuota } from './shared/mutation-quota.ts';
 
 type CreatedTopic = CreateTopicsResponse['topics'][number];
 

@@ -15,14 +15,14 @@ import {
   authorizationErrorFor,
   zeroUuid,
 } from '@jackdaw/protocol';
-import type { BrokerServices } from './broker-services.ts';
-import { controllerApis } from '../quorum/controller-apis.ts';
-import { to, type AccessGuard } from '../security/access-guard.ts';
-import { forwardInParts } from './forward-in-parts.ts';
-import { defineHandler } from './handler.ts';
-import { boundedTimeoutMs, waitForImageWhileConnected } from './image-waits.ts';
-import { quotaExceeded, chargeMutationQuota } from './mutation-quota.ts';
-import { findTopic, topicNameOf } from '../replica/topic-lookup.ts';
+import type { BrokerServices } from './dispatch/broker-services.ts';
+import { controllerApis } from '../core/quorum/controller-apis.ts';
+import { to, type AccessGuard } from '../core/security/access-guard.ts';
+import { forwardInParts } from './shared/forward-in-parts.ts';
+import { defineHandler } from './dispatch/handler.ts';
+import { boundedTimeoutMs, waitForImageWhileConnected } from './shared/image-waits.ts';
+import { quotaExceeded, chargeMutationQuota } from './shared/mutation-quota.ts';
+import { findTopic, topicNameOf } from '../core/replica/topic-lookup.ts';
 
 const deleteTopic = to('DELETE', 'TOPIC');
 const deleteInCluster = to('DELETE', 'CLUSTER');

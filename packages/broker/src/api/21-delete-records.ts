@@ -14,12 +14,12 @@ import { Slices } from '@jackdaw/base';
 import { isInternalTopic } from '@jackdaw/metadata';
 import { apis, ErrorCode, isError } from '@jackdaw/protocol';
 import type { DeleteRecordsRequest, DeleteRecordsResponseDraft } from '@jackdaw/protocol';
-import type { BrokerServices } from './broker-services.ts';
-import { naming } from './access-rules.ts';
-import { to } from '../security/access-guard.ts';
-import { defineHandler, type RequestContext } from './handler.ts';
-import { boundedTimeoutMs } from './image-waits.ts';
-import { findLeaderPartition, findTopic, type LeaderPartition } from '../replica/topic-lookup.ts';
+import type { BrokerServices } from './dispatch/broker-services.ts';
+import { naming } from './dispatch/access-rules.ts';
+import { to } from '../core/security/access-guard.ts';
+import { defineHandler, type RequestContext } from './dispatch/handler.ts';
+import { boundedTimeoutMs } from './shared/image-waits.ts';
+import { findLeaderPartition, findTopic, type LeaderPartition } from '../core/replica/topic-lookup.ts';
 
 type RequestedPartition = DeleteRecordsRequest['topics'][number]['partitions'][number];
 type Result = DeleteRecordsResponseDraft['topics'][number]['partitions'][number];

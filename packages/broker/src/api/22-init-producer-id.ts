@@ -7,11 +7,11 @@
  */
 import { apis, ErrorCode, isError } from '@jackdaw/protocol';
 import type { InitProducerIdRequest, InitProducerIdResponseDraft } from '@jackdaw/protocol';
-import type { BrokerServices } from './broker-services.ts';
-import { defineHandler, type RequestContext } from './handler.ts';
-import { initialisesProducer } from './transaction-access.ts';
-import { checkTransactionsEnabled } from '../transactions/transactions-enabled.ts';
-import { fencedFor } from './transaction-requests.ts';
+import type { BrokerServices } from './dispatch/broker-services.ts';
+import { defineHandler, type RequestContext } from './dispatch/handler.ts';
+import { initialisesProducer } from './shared/transaction-access.ts';
+import { checkTransactionsEnabled } from '../core/transactions/transactions-enabled.ts';
+import { fencedFor } from './shared/transaction-requests.ts';
 
 const firstVersionWithFenced = 4;
 

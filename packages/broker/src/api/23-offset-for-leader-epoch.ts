@@ -6,12 +6,12 @@
  */
 import { apis, ErrorCode, isError } from '@jackdaw/protocol';
 import type { OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponseDraft } from '@jackdaw/protocol';
-import type { BrokerServices } from './broker-services.ts';
-import { findLeaderPartitionInEpoch } from '../replica/epoch-lookup.ts';
-import { naming } from './access-rules.ts';
-import { to } from '../security/access-guard.ts';
-import { closeConnection, defineHandler } from './handler.ts';
-import { findTopic } from '../replica/topic-lookup.ts';
+import type { BrokerServices } from './dispatch/broker-services.ts';
+import { findLeaderPartitionInEpoch } from '../core/replica/epoch-lookup.ts';
+import { naming } from './dispatch/access-rules.ts';
+import { to } from '../core/security/access-guard.ts';
+import { closeConnection, defineHandler } from './dispatch/handler.ts';
+import { findTopic } from '../core/replica/topic-lookup.ts';
 
 type RequestedPartition = OffsetForLeaderEpochRequest['topics'][number]['partitions'][number];
 type Result = OffsetForLeaderEpochResponseDraft['topics'][number]['partitions'][number];

@@ -10,10 +10,10 @@ import {
   type AddPartitionsToTxnResponseDraft,
   apis,
 } from '@jackdaw/protocol';
-import type { BrokerServices } from './broker-services.ts';
-import { defineHandler } from './handler.ts';
-import { addsPartitionsToTransaction } from './transaction-access.ts';
-import { fencedFor } from './transaction-requests.ts';
+import type { BrokerServices } from './dispatch/broker-services.ts';
+import { defineHandler } from './dispatch/handler.ts';
+import { addsPartitionsToTransaction } from './shared/transaction-access.ts';
+import { fencedFor } from './shared/transaction-requests.ts';
 
 const firstBatchedVersion = 4;
 const firstVersionWithFenced = 2;

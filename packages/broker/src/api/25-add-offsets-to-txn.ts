@@ -3,10 +3,10 @@
  */
 import { apis, ErrorCode, isError } from '@jackdaw/protocol';
 import type { AddOffsetsToTxnResponseDraft } from '@jackdaw/protocol';
-import { offsetsTopic } from '../groups/group-service.ts';
-import { to } from '../security/access-guard.ts';
-import { defineHandler } from './handler.ts';
-import { fencedFor } from './transaction-requests.ts';
+import { offsetsTopic } from '../core/groups/group-service.ts';
+import { to } from '../core/security/access-guard.ts';
+import { defineHandler } from './dispatch/handler.ts';
+import { fencedFor } from './shared/transaction-requests.ts';
 
 const firstVersionWithFenced = 2;
 

@@ -3,9 +3,9 @@
  */
 import { apis, isError, type ErrorCode } from '@jackdaw/protocol';
 import type { EndTxnResponseDraft } from '@jackdaw/protocol';
-import { to } from '../security/access-guard.ts';
-import { defineHandler } from './handler.ts';
-import { fencedFor } from './transaction-requests.ts';
+import { to } from '../core/security/access-guard.ts';
+import { defineHandler } from './dispatch/handler.ts';
+import { fencedFor } from './shared/transaction-requests.ts';
 
 const firstVersionWithFenced = 2;
 /** From this version on, the producer epoch is bumped after every transaction. */

@@ -3,9 +3,9 @@
  * send their markers over the inter-broker channel instead.
  */
 import { apis } from '@jackdaw/protocol';
-import { writeMarkers } from '../transactions/write-markers.ts';
-import { defineHandler } from './handler.ts';
-import { writesMarkers } from './transaction-access.ts';
+import { writeMarkers } from '../core/transactions/write-markers.ts';
+import { defineHandler } from './dispatch/handler.ts';
+import { writesMarkers } from './shared/transaction-access.ts';
 
 export const writeTxnMarkersHandler = defineHandler({
   api: apis.writeTxnMarkers,

@@ -6,15 +6,15 @@
  */
 import { apis, ErrorCode, isError, toErrorCode } from '@jackdaw/protocol';
 import type { TxnOffsetCommitRequest, TxnOffsetCommitResponseDraft } from '@jackdaw/protocol';
-import type { BrokerServices } from './broker-services.ts';
-import { offsetsTopic } from '../groups/group-service.ts';
-import { to } from '../security/access-guard.ts';
-import { verifyTransaction } from '../transactions/verify-transaction.ts';
-import { naming } from './access-rules.ts';
-import { coordinatorContext } from './group-requests.ts';
-import { defineHandler } from './handler.ts';
-import { topicNameOf } from '../replica/topic-lookup.ts';
-import { checkGroupGrowth } from './state-growth.ts';
+import type { BrokerServices } from './dispatch/broker-services.ts';
+import { offsetsTopic } from '../core/groups/group-service.ts';
+import { to } from '../core/security/access-guard.ts';
+import { verifyTransaction } from '../core/transactions/verify-transaction.ts';
+import { naming } from './dispatch/access-rules.ts';
+import { coordinatorContext } from './shared/group-requests.ts';
+import { defineHandler } from './dispatch/handler.ts';
+import { topicNameOf } from '../core/replica/topic-lookup.ts';
+import { checkGroupGrowth } from './shared/state-growth.ts';
 
 const firstVersionWithAbortable = 4;
 const firstVersionThatAdds = 5;

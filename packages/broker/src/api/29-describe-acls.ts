@@ -7,8 +7,8 @@
 import { apiError, invalidAclFilter, matchesFilter, type AclEntry } from '@jackdaw/metadata';
 import { apis, ErrorCode } from '@jackdaw/protocol';
 import type { DescribeAclsResponseDraft } from '@jackdaw/protocol';
-import { to } from '../security/access-guard.ts';
-import { defineHandler } from './handler.ts';
+import { to } from '../core/security/access-guard.ts';
+import { defineHandler } from './dispatch/handler.ts';
 
 export const describeAclsHandler = defineHandler({
   api: apis.describeAcls,

@@ -6,11 +6,11 @@
 import { AclResource, apis, clusterResourceName, ErrorCode } from '@jackdaw/protocol';
 import type { CreateAclsRequest } from '@jackdaw/protocol';
 import { apiError, type ApiError, type MetadataImage } from '@jackdaw/metadata';
-import { controllerApis } from '../quorum/controller-apis.ts';
-import { to } from '../security/access-guard.ts';
-import { imageWaitMs, checkAclChange } from './acl-changes.ts';
-import { defineHandler } from './handler.ts';
-import { controllerTimeoutMs, whenImageShows } from './image-waits.ts';
+import { controllerApis } from '../core/quorum/controller-apis.ts';
+import { to } from '../core/security/access-guard.ts';
+import { imageWaitMs, checkAclChange } from './shared/acl-changes.ts';
+import { defineHandler } from './dispatch/handler.ts';
+import { controllerTimeoutMs, whenImageShows } from './shared/image-waits.ts';
 
 type Creation = CreateAclsRequest['creations'][number];
 

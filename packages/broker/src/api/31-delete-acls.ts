@@ -4,11 +4,11 @@
  * The response waits until this broker no longer enforces them.
  */
 import { apis } from '@jackdaw/protocol';
-import { controllerApis } from '../quorum/controller-apis.ts';
-import { to } from '../security/access-guard.ts';
-import { imageWaitMs, checkAclChange } from './acl-changes.ts';
-import { defineHandler } from './handler.ts';
-import { controllerTimeoutMs, whenImageShows } from './image-waits.ts';
+import { controllerApis } from '../core/quorum/controller-apis.ts';
+import { to } from '../core/security/access-guard.ts';
+import { imageWaitMs, checkAclChange } from './shared/acl-changes.ts';
+import { defineHandler } from './dispatch/handler.ts';
+import { controllerTimeoutMs, whenImageShows } from './shared/image-waits.ts';
 
 export const deleteAclsHandler = defineHandler({
   api: apis.deleteAcls,

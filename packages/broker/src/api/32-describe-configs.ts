@@ -17,14 +17,14 @@ import {
 import type { DescribedResource } from '@jackdaw/metadata';
 import { apis, ErrorCode } from '@jackdaw/protocol';
 import type { DescribeConfigsRequest, DescribeConfigsResponseDraft } from '@jackdaw/protocol';
-import type { ElementRule } from './access-rules.ts';
-import type { BrokerServices } from './broker-services.ts';
-import { withAppliedValue } from './applied-limits.ts';
-import { describeLoggers } from './broker-loggers.ts';
-import { intOf } from './config-alterations.ts';
-import { configAccess } from './config-alterations.ts';
-import { defineHandler } from './handler.ts';
-import { mapInSlices } from '../time/map-in-slices.ts';
+import type { ElementRule } from './dispatch/access-rules.ts';
+import type { BrokerServices } from './dispatch/broker-services.ts';
+import { withAppliedValue } from './shared/applied-limits.ts';
+import { describeLoggers } from './shared/broker-loggers.ts';
+import { intOf } from './shared/config-alterations.ts';
+import { configAccess } from './shared/config-alterations.ts';
+import { defineHandler } from './dispatch/handler.ts';
+import { mapInSlices } from '../runtime/time/map-in-slices.ts';
 
 type Resource = DescribeConfigsRequest['resources'][number];
 type Result = DescribeConfigsResponseDraft['results'][number];

@@ -5,16 +5,16 @@
  * `ConfigAdminManager`).
  */
 import { apis } from '@jackdaw/protocol';
-import { controllerApis } from '../quorum/controller-apis.ts';
-import { alterResources, checkResource, rejectAlterations } from './config-alterations.ts';
-import { configAccess } from './config-alterations.ts';
-import { checkDeadLetterChange, writeTopic } from './dead-letter-access.ts';
-import { forwardAlterations } from './forward-in-parts.ts';
-import { defineHandler } from './handler.ts';
-import { checkListenerChanges } from './listener-changes.ts';
-import { alterCluster, checkMirrorChange } from './mirror-access.ts';
-import { forwardUnlessRecordsPending } from './schedule-disabling.ts';
-import { checkSubscriptionChanges } from './subscription-changes.ts';
+import { controllerApis } from '../core/quorum/controller-apis.ts';
+import { alterResources, checkResource, rejectAlterations } from './shared/config-alterations.ts';
+import { configAccess } from './shared/config-alterations.ts';
+import { checkDeadLetterChange, writeTopic } from '../features/share/api/dead-letter-access.ts';
+import { forwardAlterations } from './shared/forward-in-parts.ts';
+import { defineHandler } from './dispatch/handler.ts';
+import { checkListenerChanges } from './shared/listener-changes.ts';
+import { alterCluster, checkMirrorChange } from '../features/mirror/api/mirror-access.ts';
+import { forwardUnlessRecordsPending } from '../features/schedule/api/schedule-disabling.ts';
+import { checkSubscriptionChanges } from '../features/telemetry/api/subscription-changes.ts';
 
 export const alterConfigsHandler = defineHandler({
   api: apis.alterConfigs,

@@ -8,10 +8,10 @@
 import { resolve } from 'node:path';
 import { hasRoomForFuture, StorageError, type LogDirectory } from '@jackdaw/log';
 import { apis, ErrorCode, isError } from '@jackdaw/protocol';
-import type { BrokerServices } from './broker-services.ts';
-import { cordonedPaths } from '../config/cordoned-log-dirs.ts';
-import { to } from '../security/access-guard.ts';
-import { defineHandler } from './handler.ts';
+import type { BrokerServices } from './dispatch/broker-services.ts';
+import { cordonedPaths } from '../runtime/config/cordoned-log-dirs.ts';
+import { to } from '../core/security/access-guard.ts';
+import { defineHandler } from './dispatch/handler.ts';
 
 export const alterReplicaLogDirsHandler = defineHandler({
   api: apis.alterReplicaLogDirs,

@@ -8,10 +8,10 @@ import { Slices } from '@jackdaw/base';
 import { apis, ErrorCode } from '@jackdaw/protocol';
 import type { DescribeLogDirsRequest, DescribeLogDirsResponseDraft } from '@jackdaw/protocol';
 import { StorageError, type LogManager } from '@jackdaw/log';
-import type { BrokerServices } from './broker-services.ts';
-import type { Partition } from '../replica/partition.ts';
-import { to } from '../security/access-guard.ts';
-import { defineHandler } from './handler.ts';
+import type { BrokerServices } from './dispatch/broker-services.ts';
+import type { Partition } from '../core/replica/partition.ts';
+import { to } from '../core/security/access-guard.ts';
+import { defineHandler } from './dispatch/handler.ts';
 
 type Directory = LogManager['directories'][number];
 type Result = DescribeLogDirsResponseDraft['results'][number];

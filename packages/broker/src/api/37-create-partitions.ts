@@ -8,14 +8,14 @@
  */
 import { apis, ErrorCode, type CreatePartitionsRequest, type CreatePartitionsResponse } from '@jackdaw/protocol';
 import { extensionInParts, type MetadataImage } from '@jackdaw/metadata';
-import { controllerApis } from '../quorum/controller-apis.ts';
-import { naming } from './access-rules.ts';
-import { to } from '../security/access-guard.ts';
-import type { BrokerServices } from './broker-services.ts';
-import { forwardInParts } from './forward-in-parts.ts';
-import { defineHandler, type RequestError } from './handler.ts';
-import { boundedTimeoutMs, waitForImageWhileConnected } from './image-waits.ts';
-import { refundMutationQuota, quotaExceeded, chargeMutationQuota } from './mutation-quota.ts';
+import { controllerApis } from '../core/quorum/controller-apis.ts';
+import { naming } from './dispatch/access-rules.ts';
+import { to } from '../core/security/access-guard.ts';
+import type { BrokerServices } from './dispatch/broker-services.ts';
+import { forwardInParts } from './shared/forward-in-parts.ts';
+import { defineHandler, type RequestError } from './dispatch/handler.ts';
+import { boundedTimeoutMs, waitForImageWhileConnected } from './shared/image-waits.ts';
+import { refundMutationQuota, quotaExceeded, chargeMutationQuota } from './shared/mutation-quota.ts';
 
 type RequestedTopic = CreatePartitionsRequest['topics'][number];
 

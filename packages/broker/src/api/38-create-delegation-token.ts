@@ -4,13 +4,13 @@
  * v3 can create a token for another user, which requires CREATE_TOKENS on that user (KIP-373).
  */
 import { apis, type CreateDelegationTokenRequest, type CreateDelegationTokenResponseDraft, ErrorCode } from '@jackdaw/protocol';
-import { controllerApis } from '../quorum/controller-apis.ts';
-import { to } from '../security/access-guard.ts';
-import { principalText } from '../security/principal.ts';
-import { defineHandler, type RequestContext } from './handler.ts';
-import { imageWaitMs } from './acl-changes.ts';
-import { whenImageShows } from './image-waits.ts';
-import { forwardAsClient, noTimestamp, partsOf, checkTokenRequest } from './token-requests.ts';
+import { controllerApis } from '../core/quorum/controller-apis.ts';
+import { to } from '../core/security/access-guard.ts';
+import { principalText } from '../core/security/principal.ts';
+import { defineHandler, type RequestContext } from './dispatch/handler.ts';
+import { imageWaitMs } from './shared/acl-changes.ts';
+import { whenImageShows } from './shared/image-waits.ts';
+import { forwardAsClient, noTimestamp, partsOf, checkTokenRequest } from './shared/token-requests.ts';
 
 const createTokens = to('CREATE_TOKENS', 'USER');
 

@@ -2,9 +2,9 @@
  * RenewDelegationToken v1–2: lets a token's owner or one of its renewers extend its lifetime (KIP-48).
  */
 import { apis, ErrorCode } from '@jackdaw/protocol';
-import { controllerApis } from '../quorum/controller-apis.ts';
-import { defineHandler } from './handler.ts';
-import { forwardAsClient, noTimestamp, checkTokenRequest } from './token-requests.ts';
+import { controllerApis } from '../core/quorum/controller-apis.ts';
+import { defineHandler } from './dispatch/handler.ts';
+import { forwardAsClient, noTimestamp, checkTokenRequest } from './shared/token-requests.ts';
 
 export const renewDelegationTokenHandler = defineHandler({
   api: apis.renewDelegationToken,

@@ -3,9 +3,9 @@
  * (KIP-48).
  */
 import { apis, ErrorCode } from '@jackdaw/protocol';
-import { controllerApis } from '../quorum/controller-apis.ts';
-import { defineHandler } from './handler.ts';
-import { forwardAsClient, noTimestamp, checkTokenRequest } from './token-requests.ts';
+import { controllerApis } from '../core/quorum/controller-apis.ts';
+import { defineHandler } from './dispatch/handler.ts';
+import { forwardAsClient, noTimestamp, checkTokenRequest } from './shared/token-requests.ts';
 
 export const expireDelegationTokenHandler = defineHandler({
   api: apis.expireDelegationToken,

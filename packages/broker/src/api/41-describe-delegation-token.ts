@@ -11,11 +11,11 @@ import {
   type DescribeDelegationTokenResponseDraft,
   ErrorCode,
 } from '@jackdaw/protocol';
-import type { BrokerServices } from './broker-services.ts';
-import { to } from '../security/access-guard.ts';
-import { principalText } from '../security/principal.ts';
-import { defineHandler, type RequestContext } from './handler.ts';
-import { partsOf, checkTokenRequest } from './token-requests.ts';
+import type { BrokerServices } from './dispatch/broker-services.ts';
+import { to } from '../core/security/access-guard.ts';
+import { principalText } from '../core/security/principal.ts';
+import { defineHandler, type RequestContext } from './dispatch/handler.ts';
+import { partsOf, checkTokenRequest } from './shared/token-requests.ts';
 
 type Described = DescribeDelegationTokenResponseDraft['tokens'][number];
 

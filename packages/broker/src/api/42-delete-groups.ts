@@ -4,10 +4,10 @@
  */
 import type { GroupShard } from '@jackdaw/coordinator';
 import { apis, isError, type DeleteGroupsResponseDraft, type ErrorCode } from '@jackdaw/protocol';
-import { coordinatorContext, groupsByShard } from './group-requests.ts';
-import { naming } from './access-rules.ts';
-import { to } from '../security/access-guard.ts';
-import { defineHandler } from './handler.ts';
+import { coordinatorContext, groupsByShard } from './shared/group-requests.ts';
+import { naming } from './dispatch/access-rules.ts';
+import { to } from '../core/security/access-guard.ts';
+import { defineHandler } from './dispatch/handler.ts';
 
 type Result = DeleteGroupsResponseDraft['results'][number];
 

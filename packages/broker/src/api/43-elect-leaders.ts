@@ -7,11 +7,11 @@ import { Slices } from '@jackdaw/base';
 import { electionInParts, isElectionNeeded } from '@jackdaw/metadata';
 import { apis, ErrorCode } from '@jackdaw/protocol';
 import type { ElectLeadersRequest, ElectLeadersResponseDraft } from '@jackdaw/protocol';
-import type { BrokerServices } from './broker-services.ts';
-import { controllerApis } from '../quorum/controller-apis.ts';
-import { to } from '../security/access-guard.ts';
-import { defineHandler, type RequestError } from './handler.ts';
-import { boundedTimeoutMs } from './image-waits.ts';
+import type { BrokerServices } from './dispatch/broker-services.ts';
+import { controllerApis } from '../core/quorum/controller-apis.ts';
+import { to } from '../core/security/access-guard.ts';
+import { defineHandler, type RequestError } from './dispatch/handler.ts';
+import { boundedTimeoutMs } from './shared/image-waits.ts';
 
 /** The election types are 0 (preferred) and 1 (unclean). */
 const lastElectionType = 1;

@@ -7,9 +7,9 @@
 import { configResourceTypes, type ApiError } from '@jackdaw/metadata';
 import { apis } from '@jackdaw/protocol';
 import type { IncrementalAlterConfigsRequest } from '@jackdaw/protocol';
-import type { BrokerServices } from './broker-services.ts';
-import { controllerApis } from '../quorum/controller-apis.ts';
-import { alterLoggers } from './broker-loggers.ts';
+import type { BrokerServices } from './dispatch/broker-services.ts';
+import { controllerApis } from '../core/quorum/controller-apis.ts';
+import { alterLoggers } from './shared/broker-loggers.ts';
 import {
   alterResources,
   checkCordon,
@@ -17,14 +17,14 @@ import {
   checkResource,
   configAccess,
   rejectAlterations,
-} from './config-alterations.ts';
-import { checkDeadLetterChange, writeTopic } from './dead-letter-access.ts';
-import { forwardAlterations } from './forward-in-parts.ts';
-import { defineHandler } from './handler.ts';
-import { checkListenerChanges } from './listener-changes.ts';
-import { alterCluster, checkMirrorChange } from './mirror-access.ts';
-import { forwardUnlessRecordsPending } from './schedule-disabling.ts';
-import { checkSubscriptionChanges } from './subscription-changes.ts';
+} from './shared/config-alterations.ts';
+import { checkDeadLetterChange, writeTopic } from '../features/share/api/dead-letter-access.ts';
+import { forwardAlterations } from './shared/forward-in-parts.ts';
+import { defineHandler } from './dispatch/handler.ts';
+import { checkListenerChanges } from './shared/listener-changes.ts';
+import { alterCluster, checkMirrorChange } from '../features/mirror/api/mirror-access.ts';
+import { forwardUnlessRecordsPending } from '../features/schedule/api/schedule-disabling.ts';
+import { checkSubscriptionChanges } from '../features/telemetry/api/subscription-changes.ts';
 
 const operations = { set: 0, delete: 1 } as const;
 

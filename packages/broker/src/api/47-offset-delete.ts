@@ -7,9 +7,9 @@
 import { apis, ErrorCode, isError } from '@jackdaw/protocol';
 import type { OffsetDeleteRequest, OffsetDeleteResponse, OffsetDeleteResponseDraft } from '@jackdaw/protocol';
 import type { MetadataImage } from '@jackdaw/metadata';
-import { coordinatorContext, managedShardOf } from './group-requests.ts';
-import { to, type AccessGuard } from '../security/access-guard.ts';
-import { defineHandler } from './handler.ts';
+import { coordinatorContext, managedShardOf } from './shared/group-requests.ts';
+import { to, type AccessGuard } from '../core/security/access-guard.ts';
+import { defineHandler } from './dispatch/handler.ts';
 
 const readTopic = to('READ', 'TOPIC');
 

@@ -4,8 +4,8 @@
 import type { ValidationError } from '@jackdaw/base';
 import { apiError, quotaEntityTypes, type ApiError, type EntityQuotas } from '@jackdaw/metadata';
 import { apis, type DescribeClientQuotasRequest, ErrorCode } from '@jackdaw/protocol';
-import { to } from '../security/access-guard.ts';
-import { defineHandler } from './handler.ts';
+import { to } from '../core/security/access-guard.ts';
+import { defineHandler } from './dispatch/handler.ts';
 
 const matchTypes = { exact: 0, default: 1, specified: 2 } as const;
 

@@ -4,11 +4,11 @@
 import { jackdawLevels } from '@jackdaw/metadata';
 import { apis } from '@jackdaw/protocol';
 import type { AlterClientQuotasRequest, AlterClientQuotasResponseDraft } from '@jackdaw/protocol';
-import { controllerApis } from '../quorum/controller-apis.ts';
-import { to } from '../security/access-guard.ts';
-import { checkFeatureLevel } from '../quorum/feature-level.ts';
-import { defineHandler, type RequestError } from './handler.ts';
-import { controllerTimeoutMs } from './image-waits.ts';
+import { controllerApis } from '../core/quorum/controller-apis.ts';
+import { to } from '../core/security/access-guard.ts';
+import { checkFeatureLevel } from '../core/quorum/feature-level.ts';
+import { defineHandler, type RequestError } from './dispatch/handler.ts';
+import { controllerTimeoutMs } from './shared/image-waits.ts';
 
 export const alterClientQuotasHandler = defineHandler({
   api: apis.alterClientQuotas,

@@ -3,9 +3,9 @@
  */
 import { apiError, noError } from '@jackdaw/metadata';
 import { apis, type DescribeUserScramCredentialsResponseDraft, ErrorCode } from '@jackdaw/protocol';
-import type { BrokerServices } from './broker-services.ts';
-import { to } from '../security/access-guard.ts';
-import { defineHandler } from './handler.ts';
+import type { BrokerServices } from './dispatch/broker-services.ts';
+import { to } from '../core/security/access-guard.ts';
+import { defineHandler } from './dispatch/handler.ts';
 
 type Result = DescribeUserScramCredentialsResponseDraft['results'][number];
 

@@ -10,12 +10,12 @@ import {
   apis,
   ErrorCode,
 } from '@jackdaw/protocol';
-import { controllerApis } from '../quorum/controller-apis.ts';
-import { to } from '../security/access-guard.ts';
-import { imageWaitMs } from './acl-changes.ts';
-import { checkFeatureLevel } from '../quorum/feature-level.ts';
-import { defineHandler, type RequestError } from './handler.ts';
-import { controllerTimeoutMs, whenImageShows } from './image-waits.ts';
+import { controllerApis } from '../core/quorum/controller-apis.ts';
+import { to } from '../core/security/access-guard.ts';
+import { imageWaitMs } from './shared/acl-changes.ts';
+import { checkFeatureLevel } from '../core/quorum/feature-level.ts';
+import { defineHandler, type RequestError } from './dispatch/handler.ts';
+import { controllerTimeoutMs, whenImageShows } from './shared/image-waits.ts';
 
 type Request = AlterUserScramCredentialsRequest;
 

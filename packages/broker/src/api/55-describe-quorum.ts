@@ -5,10 +5,10 @@
  * `__cluster_metadata`-0 can be described.
  */
 import { apis, errorName } from '@jackdaw/protocol';
-import { controllerApis } from '../quorum/controller-apis.ts';
-import { to } from '../security/access-guard.ts';
-import { defineHandler } from './handler.ts';
-import { controllerTimeoutMs } from './image-waits.ts';
+import { controllerApis } from '../core/quorum/controller-apis.ts';
+import { to } from '../core/security/access-guard.ts';
+import { defineHandler } from './dispatch/handler.ts';
+import { controllerTimeoutMs } from './shared/image-waits.ts';
 
 export const describeQuorumHandler = defineHandler({
   api: apis.describeQuorum,

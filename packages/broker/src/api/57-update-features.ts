@@ -6,10 +6,10 @@
  */
 import { failedUpdateFeatures, invalidUpdate, jackdawVersionFeature, type MetadataImage } from '@jackdaw/metadata';
 import { apis, type UpdateFeaturesRequest } from '@jackdaw/protocol';
-import { controllerApis } from '../quorum/controller-apis.ts';
-import { to } from '../security/access-guard.ts';
-import { defineHandler } from './handler.ts';
-import { boundedTimeoutMs, whenImageShows } from './image-waits.ts';
+import { controllerApis } from '../core/quorum/controller-apis.ts';
+import { to } from '../core/security/access-guard.ts';
+import { defineHandler } from './dispatch/handler.ts';
+import { boundedTimeoutMs, whenImageShows } from './shared/image-waits.ts';
 
 const [upgrade, safeDowngrade] = [1, 2];
 /** How long to wait for recent metadata changes to reach this broker. */

@@ -8,10 +8,10 @@
 import { addressOf, type MetadataImage } from '@jackdaw/metadata';
 import { apis, clusterResourceName, ErrorCode } from '@jackdaw/protocol';
 import type { DescribeClusterResponseDraft } from '@jackdaw/protocol';
-import { to, type AccessGuard } from '../security/access-guard.ts';
+import { to, type AccessGuard } from '../core/security/access-guard.ts';
 import { controllerFor } from './03-metadata.ts';
-import { clusterOperations, describeCluster, noOperations } from './authorized-operations.ts';
-import { defineHandler } from './handler.ts';
+import { clusterOperations, describeCluster, noOperations } from './shared/authorized-operations.ts';
+import { defineHandler } from './dispatch/handler.ts';
 
 const describeTopic = to('DESCRIBE', 'TOPIC');
 const endpointTypes = { broker: 1, controller: 2 } as const;

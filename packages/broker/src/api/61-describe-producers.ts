@@ -6,10 +6,10 @@ import type { ActiveProducer } from '@jackdaw/log';
 import { apis, ErrorCode } from '@jackdaw/protocol';
 import type { DescribeProducersResponseDraft } from '@jackdaw/protocol';
 import type { TopicImage } from '@jackdaw/metadata';
-import type { BrokerServices } from './broker-services.ts';
-import { naming } from './access-rules.ts';
-import { to } from '../security/access-guard.ts';
-import { defineHandler } from './handler.ts';
+import type { BrokerServices } from './dispatch/broker-services.ts';
+import { naming } from './dispatch/access-rules.ts';
+import { to } from '../core/security/access-guard.ts';
+import { defineHandler } from './dispatch/handler.ts';
 
 type Result = DescribeProducersResponseDraft['topics'][number]['partitions'][number];
 

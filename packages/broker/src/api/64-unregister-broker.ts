@@ -2,10 +2,10 @@
  * UnregisterBroker v0: removes the registration of a decommissioned broker. Forwarded to the controller.
  */
 import { apis } from '@jackdaw/protocol';
-import { controllerApis } from '../quorum/controller-apis.ts';
-import { to } from '../security/access-guard.ts';
-import { defineHandler } from './handler.ts';
-import { controllerTimeoutMs } from './image-waits.ts';
+import { controllerApis } from '../core/quorum/controller-apis.ts';
+import { to } from '../core/security/access-guard.ts';
+import { defineHandler } from './dispatch/handler.ts';
+import { controllerTimeoutMs } from './shared/image-waits.ts';
 
 export const unregisterBrokerHandler = defineHandler({
   api: apis.unregisterBroker,

@@ -3,9 +3,9 @@
  */
 import { transactionError } from '@jackdaw/coordinator';
 import { apis, ErrorCode, isError } from '@jackdaw/protocol';
-import { to } from '../security/access-guard.ts';
-import { naming } from './access-rules.ts';
-import { defineHandler } from './handler.ts';
+import { to } from '../core/security/access-guard.ts';
+import { naming } from './dispatch/access-rules.ts';
+import { defineHandler } from './dispatch/handler.ts';
 
 const describeTopic = to('DESCRIBE', 'TOPIC');
 

@@ -6,10 +6,10 @@ import { NumberSet, pushAll, Slices } from '@jackdaw/base';
 import { transactionStatuses, type ListedTransaction } from '@jackdaw/coordinator';
 import { apis, ErrorCode } from '@jackdaw/protocol';
 import type { ListTransactionsRequest, ListTransactionsResponseDraft } from '@jackdaw/protocol';
-import { to } from '../security/access-guard.ts';
-import { filterByIdPattern } from '../transactions/id-pattern.ts';
-import type { BrokerServices } from './broker-services.ts';
-import { defineHandler, type RequestContext } from './handler.ts';
+import { to } from '../core/security/access-guard.ts';
+import { filterByIdPattern } from '../core/transactions/id-pattern.ts';
+import type { BrokerServices } from './dispatch/broker-services.ts';
+import { defineHandler, type RequestContext } from './dispatch/handler.ts';
 
 /** The valid state filters. They include two of Kafka's states that never occur here. */
 const states: ReadonlySet<string> = new Set([...transactionStatuses, 'Dead', 'PrepareEpochFence']);

@@ -15,12 +15,12 @@ import {
   type ConsumerGroupHeartbeatRequest,
   type ConsumerGroupHeartbeatResponseDraft,
 } from '@jackdaw/protocol';
-import { hasConsumerGroups } from '../groups/consumer-groups.ts';
-import { to } from '../security/access-guard.ts';
-import { tooManyPatternsMessage } from '../time/pattern-scheduler.ts';
-import type { BrokerServices } from './broker-services.ts';
-import { defineHandler, type RequestContext } from './handler.ts';
-import { checkGroupGrowth, growingContext } from './state-growth.ts';
+import { hasConsumerGroups } from '../core/groups/consumer-groups.ts';
+import { to } from '../core/security/access-guard.ts';
+import { tooManyPatternsMessage } from '../runtime/time/pattern-scheduler.ts';
+import type { BrokerServices } from './dispatch/broker-services.ts';
+import { defineHandler, type RequestContext } from './dispatch/handler.ts';
+import { checkGroupGrowth, growingContext } from './shared/state-growth.ts';
 
 const readGroup = to('READ', 'GROUP');
 const describeTopic = to('DESCRIBE', 'TOPIC');

@@ -2,11 +2,11 @@
  * ConsumerGroupDescribe v0–1: returns the state, members and assignments of KIP-848 consumer groups.
  */
 import { apis, type ConsumerGroupDescribeResponseDraft, type ErrorCode } from '@jackdaw/protocol';
-import { hasConsumerGroups } from '../groups/consumer-groups.ts';
-import { to } from '../security/access-guard.ts';
-import { naming } from './access-rules.ts';
-import { describeGroupsOf, describeTopic } from './described-groups.ts';
-import { defineHandler } from './handler.ts';
+import { hasConsumerGroups } from '../core/groups/consumer-groups.ts';
+import { to } from '../core/security/access-guard.ts';
+import { naming } from './dispatch/access-rules.ts';
+import { describeGroupsOf, describeTopic } from './shared/described-groups.ts';
+import { defineHandler } from './dispatch/handler.ts';
 
 type Group = ConsumerGroupDescribeResponseDraft['groups'][number];
 

@@ -2,7 +2,7 @@
  * GetTelemetrySubscriptions v0: returns the metrics that a client should push, and assigns its instance id (KIP-714).
  */
 import { apis, isError, zeroUuid, type ErrorCode, type GetTelemetrySubscriptionsResponse } from '@jackdaw/protocol';
-import { defineHandler } from './handler.ts';
+import { defineHandler } from './dispatch/handler.ts';
 
 export const getTelemetrySubscriptionsHandler = defineHandler({
   api: apis.getTelemetrySubscriptions,

@@ -2,7 +2,7 @@
  * PushTelemetry v0: receives a client's metrics (KIP-714).
  */
 import { apis } from '@jackdaw/protocol';
-import { defineHandler } from './handler.ts';
+import { defineHandler } from './dispatch/handler.ts';
 
 export const pushTelemetryHandler = defineHandler({
   api: apis.pushTelemetry,

@@ -5,8 +5,8 @@
  */
 import { addressOf, configResourceTypes, type MetadataImage } from '@jackdaw/metadata';
 import { apis, ErrorCode } from '@jackdaw/protocol';
-import { to } from '../security/access-guard.ts';
-import { defineHandler } from './handler.ts';
+import { to } from '../core/security/access-guard.ts';
+import { defineHandler } from './dispatch/handler.ts';
 
 const { topic, broker: brokerType, brokerLogger, clientMetrics, group, mirror } = configResourceTypes;
 

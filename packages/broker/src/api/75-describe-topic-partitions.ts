@@ -8,10 +8,10 @@ import { Slices } from '@jackdaw/base';
 import { invalidTopicName, isInternalTopic, partitionStatus, type MetadataImage, type TopicImage } from '@jackdaw/metadata';
 import { apis, ErrorCode, zeroUuid } from '@jackdaw/protocol';
 import type { DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponseDraft } from '@jackdaw/protocol';
-import { topicOperations } from './authorized-operations.ts';
-import { to, type AccessGuard } from '../security/access-guard.ts';
-import type { BrokerServices } from './broker-services.ts';
-import { defineHandler } from './handler.ts';
+import { topicOperations } from './shared/authorized-operations.ts';
+import { to, type AccessGuard } from '../core/security/access-guard.ts';
+import type { BrokerServices } from './dispatch/broker-services.ts';
+import { defineHandler } from './dispatch/handler.ts';
 
 type Topic = DescribeTopicPartitionsResponseDraft['topics'][number];
 const seeTopic = to('DESCRIBE', 'TOPIC');

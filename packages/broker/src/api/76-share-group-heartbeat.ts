@@ -4,11 +4,11 @@
  * The client needs DESCRIBE on every subscribed topic, or the whole request is rejected.
  */
 import { apis, ErrorCode, authorizationErrorFor, isError, type ShareGroupHeartbeatResponseDraft } from '@jackdaw/protocol';
-import { hasShareGroups } from '../groups/share-groups.ts';
-import { to } from '../security/access-guard.ts';
-import { describeTopic } from './described-groups.ts';
-import { defineHandler } from './handler.ts';
-import { checkGroupGrowth, growingContext } from './state-growth.ts';
+import { hasShareGroups } from '../core/groups/share-groups.ts';
+import { to } from '../core/security/access-guard.ts';
+import { describeTopic } from './shared/described-groups.ts';
+import { defineHandler } from './dispatch/handler.ts';
+import { checkGroupGrowth, growingContext } from './shared/state-growth.ts';
 
 const unsupported = { errorCode: ErrorCode.UNSUPPORTED_VERSION };
 

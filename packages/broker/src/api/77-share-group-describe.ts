@@ -2,11 +2,11 @@
  * ShareGroupDescribe v1: state, members and assignments of share groups.
  */
 import { apis, type ErrorCode, type ShareGroupDescribeResponseDraft } from '@jackdaw/protocol';
-import { hasShareGroups } from '../groups/share-groups.ts';
-import { to } from '../security/access-guard.ts';
-import { naming } from './access-rules.ts';
-import { describeGroupsOf, describeTopic } from './described-groups.ts';
-import { defineHandler } from './handler.ts';
+import { hasShareGroups } from '../core/groups/share-groups.ts';
+import { to } from '../core/security/access-guard.ts';
+import { naming } from './dispatch/access-rules.ts';
+import { describeGroupsOf, describeTopic } from './shared/described-groups.ts';
+import { defineHandler } from './dispatch/handler.ts';
 
 type Group = ShareGroupDescribeResponseDraft['groups'][number];
 

@@ -6,14 +6,14 @@
  */
 import { maxMemberIdLength } from '@jackdaw/coordinator';
 import { apis, ErrorCode, isError, type ShareFetchRequest, type ShareFetchResponseDraft } from '@jackdaw/protocol';
-import { hasShareGroups } from '../groups/share-groups.ts';
-import { acknowledgeAll, type AcknowledgeResult } from '../share/acknowledge.ts';
-import { fetchRecords, type SharePartitionResult, type ShareFetchResult } from '../share/fetch-records.ts';
-import { holdRecords } from '../share/hold-records.ts';
-import { finalEpoch, moveToEnd, type ShareSession } from '../share/share-sessions.ts';
-import type { BrokerServices } from './broker-services.ts';
-import { defineHandler, type RequestContext } from './handler.ts';
-import { byTopic, partitionsOf, readableTopics, readGroup, readTopic } from './share-requests.ts';
+import { hasShareGroups } from '../core/groups/share-groups.ts';
+import { acknowledgeAll, type AcknowledgeResult } from '../features/share/acknowledge.ts';
+import { fetchRecords, type SharePartitionResult, type ShareFetchResult } from '../features/share/fetch-records.ts';
+import { holdRecords } from '../features/share/hold-records.ts';
+import { finalEpoch, moveToEnd, type ShareSession } from '../features/share/share-sessions.ts';
+import type { BrokerServices } from './dispatch/broker-services.ts';
+import { defineHandler, type RequestContext } from './dispatch/handler.ts';
+import { byTopic, partitionsOf, readableTopics, readGroup, readTopic } from '../features/share/api/share-requests.ts';
 
 /** The `record_limit` acquire mode. The only other mode, `batch_optimized`, is 0. */
 const recordLimitMode = 1;

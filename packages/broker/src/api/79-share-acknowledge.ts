@@ -5,11 +5,11 @@
  * the member's remaining records.
  */
 import { apis, ErrorCode, isError, type ShareAcknowledgeResponseDraft } from '@jackdaw/protocol';
-import { hasShareGroups } from '../groups/share-groups.ts';
-import { acknowledgeAll } from '../share/acknowledge.ts';
-import { finalEpoch } from '../share/share-sessions.ts';
-import { defineHandler } from './handler.ts';
-import { byTopic, partitionsOf, readableTopics, readGroup, readTopic } from './share-requests.ts';
+import { hasShareGroups } from '../core/groups/share-groups.ts';
+import { acknowledgeAll } from '../features/share/acknowledge.ts';
+import { finalEpoch } from '../features/share/share-sessions.ts';
+import { defineHandler } from './dispatch/handler.ts';
+import { byTopic, partitionsOf, readableTopics, readGroup, readTopic } from '../features/share/api/share-requests.ts';
 
 export const shareAcknowledgeHandler = defineHandler({
   api: apis.shareAcknowledge,

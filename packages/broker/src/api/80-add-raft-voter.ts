@@ -4,12 +4,12 @@
  * A 0.1.0 leader does not implement this API, so the request is rejected locally below `jackdaw.version` 1.
  */
 import { apis } from '@jackdaw/protocol';
-import { controllerApis } from '../quorum/controller-apis.ts';
-import { to } from '../security/access-guard.ts';
-import { defineHandler } from './handler.ts';
-import { checkVoterChangeSupported } from '../quorum/feature-level.ts';
-import { boundedTimeoutMs } from './image-waits.ts';
-import { changeVoter } from './voter-changes.ts';
+import { controllerApis } from '../core/quorum/controller-apis.ts';
+import { to } from '../core/security/access-guard.ts';
+import { defineHandler } from './dispatch/handler.ts';
+import { checkVoterChangeSupported } from '../core/quorum/feature-level.ts';
+import { boundedTimeoutMs } from './shared/image-waits.ts';
+import { changeVoter } from './shared/voter-changes.ts';
 
 /** Added to the request's timeout when it is forwarded, so that the quorum leader times out first and can return the reason. */
 const graceMs = 1_000;

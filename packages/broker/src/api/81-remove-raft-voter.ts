@@ -2,11 +2,11 @@
  * RemoveRaftVoter v0: removes a voter from the metadata quorum (KIP-853). Forwarded to the quorum leader.
  */
 import { apis } from '@jackdaw/protocol';
-import { controllerApis } from '../quorum/controller-apis.ts';
-import { to } from '../security/access-guard.ts';
-import { defineHandler } from './handler.ts';
-import { checkVoterChangeSupported } from '../quorum/feature-level.ts';
-import { changeVoter } from './voter-changes.ts';
+import { controllerApis } from '../core/quorum/controller-apis.ts';
+import { to } from '../core/security/access-guard.ts';
+import { defineHandler } from './dispatch/handler.ts';
+import { checkVoterChangeSupported } from '../core/quorum/feature-level.ts';
+import { changeVoter } from './shared/voter-changes.ts';
 
 /** Slightly longer than the leader's own timeout for the change. */
 const timeoutMs = 16_000;

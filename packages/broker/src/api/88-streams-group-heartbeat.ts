@@ -8,12 +8,12 @@ import { topicsOfSubtopologies } from '@jackdaw/coordinator';
 import { invalidTopicName } from '@jackdaw/metadata';
 import { apis, authorizationErrorFor, ErrorCode, isError, isInternalTopic } from '@jackdaw/protocol';
 import type { StreamsGroupHeartbeatResponseDraft } from '@jackdaw/protocol';
-import { reasonStreamsGroupsDisabled } from '../groups/streams-groups.ts';
-import { type AccessGuard, to } from '../security/access-guard.ts';
-import { describeTopic } from './described-groups.ts';
-import { defineHandler, type RequestError } from './handler.ts';
-import { checkGroupGrowth, growingContext } from './state-growth.ts';
-import { createInCluster, createTopic, internalTopicCreator } from './streams-internal-topics.ts';
+import { reasonStreamsGroupsDisabled } from '../core/groups/streams-groups.ts';
+import { type AccessGuard, to } from '../core/security/access-guard.ts';
+import { describeTopic } from './shared/described-groups.ts';
+import { defineHandler, type RequestError } from './dispatch/handler.ts';
+import { checkGroupGrowth, growingContext } from './shared/state-growth.ts';
+import { createInCluster, createTopic, internalTopicCreator } from './shared/streams-internal-topics.ts';
 
 export const streamsGroupHeartbeatHandler = defineHandler({
   api: apis.streamsGroupHeartbeat,

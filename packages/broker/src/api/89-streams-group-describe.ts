@@ -3,11 +3,11 @@
  */
 import { topicsOfSubtopologies } from '@jackdaw/coordinator';
 import { apis, type ErrorCode, type StreamsGroupDescribeResponseDraft } from '@jackdaw/protocol';
-import { reasonStreamsGroupsDisabled } from '../groups/streams-groups.ts';
-import { to } from '../security/access-guard.ts';
-import { naming } from './access-rules.ts';
-import { describeGroupsOf, describeTopic } from './described-groups.ts';
-import { defineHandler } from './handler.ts';
+import { reasonStreamsGroupsDisabled } from '../core/groups/streams-groups.ts';
+import { to } from '../core/security/access-guard.ts';
+import { naming } from './dispatch/access-rules.ts';
+import { describeGroupsOf, describeTopic } from './shared/described-groups.ts';
+import { defineHandler } from './dispatch/handler.ts';
 
 type Group = StreamsGroupDescribeResponseDraft['groups'][number];
 

@@ -6,14 +6,14 @@
 import { pushAll, Slices } from '@jackdaw/base';
 import { apis, ErrorCode, errorName, authorizationErrorFor, isError, zeroUuid } from '@jackdaw/protocol';
 import type { DescribeShareGroupOffsetsRequest, DescribeShareGroupOffsetsResponseDraft } from '@jackdaw/protocol';
-import { hasShareGroups } from '../groups/share-groups.ts';
-import { to } from '../security/access-guard.ts';
-import { naming } from './access-rules.ts';
-import type { BrokerServices } from './broker-services.ts';
-import { describeTopic } from './described-groups.ts';
-import { endOffsetsOf, endOffsetKey } from './end-offsets.ts';
-import { coordinatorContext, withoutRepeatedListings } from './group-requests.ts';
-import { defineHandler, type RequestContext } from './handler.ts';
+import { hasShareGroups } from '../core/groups/share-groups.ts';
+import { to } from '../core/security/access-guard.ts';
+import { naming } from './dispatch/access-rules.ts';
+import type { BrokerServices } from './dispatch/broker-services.ts';
+import { describeTopic } from './shared/described-groups.ts';
+import { endOffsetsOf, endOffsetKey } from './shared/end-offsets.ts';
+import { coordinatorContext, withoutRepeatedListings } from './shared/group-requests.ts';
+import { defineHandler, type RequestContext } from './dispatch/handler.ts';
 
 type RequestedGroup = DescribeShareGroupOffsetsRequest['groups'][number];
 type Group = DescribeShareGroupOffsetsResponseDraft['groups'][number];

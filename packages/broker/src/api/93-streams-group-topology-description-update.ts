@@ -2,10 +2,10 @@
  * StreamsGroupTopologyDescriptionUpdate v0: a member of a streams group sends the application's processing graph (KIP-1331).
  */
 import { apis, ErrorCode, isError } from '@jackdaw/protocol';
-import { reasonStreamsGroupsDisabled } from '../groups/streams-groups.ts';
-import { to } from '../security/access-guard.ts';
-import { defineHandler } from './handler.ts';
-import { growingContext } from './state-growth.ts';
+import { reasonStreamsGroupsDisabled } from '../core/groups/streams-groups.ts';
+import { to } from '../core/security/access-guard.ts';
+import { defineHandler } from './dispatch/handler.ts';
+import { growingContext } from './shared/state-growth.ts';
 
 export const streamsGroupTopologyDescriptionUpdateHandler = defineHandler({
   api: apis.streamsGroupTopologyDescriptionUpdate,

@@ -7,10 +7,10 @@
  */
 import { internalTopics } from '@jackdaw/metadata';
 import { apis, toErrorCode, type DescribeQuorumResponse, ErrorCode, errorName } from '@jackdaw/protocol';
-import { controllerApis } from '../quorum/controller-apis.ts';
-import { to } from '../security/access-guard.ts';
-import { defineHandler } from './handler.ts';
-import { controllerTimeoutMs } from './image-waits.ts';
+import { controllerApis } from '../core/quorum/controller-apis.ts';
+import { to } from '../core/security/access-guard.ts';
+import { defineHandler } from './dispatch/handler.ts';
+import { controllerTimeoutMs } from './shared/image-waits.ts';
 
 const metadataQuorum = { topics: [{ topicName: internalTopics.clusterMetadata, partitions: [{ partitionIndex: 0 }] }] };
 

@@ -1,8 +1,8 @@
 /** DescribeLimits v0, which is Jackdaw-specific: the usage of this broker's pools and ceilings. */
 import { limitTable } from '@jackdaw/base';
 import { apis, ErrorCode } from '@jackdaw/protocol';
-import { to } from '../security/access-guard.ts';
-import { defineHandler } from './handler.ts';
+import { to } from '../core/security/access-guard.ts';
+import { defineHandler } from './dispatch/handler.ts';
 
 export const describeLimitsHandler = defineHandler({
   api: apis.describeLimits,

@@ -5,12 +5,12 @@
  */
 import { hasImportedUser, jackdawLevels } from '@jackdaw/metadata';
 import { apis, userImportOutcomes } from '@jackdaw/protocol';
-import { controllerApis } from '../quorum/controller-apis.ts';
-import { checkFeatureLevel } from '../quorum/feature-level.ts';
-import { to } from '../security/access-guard.ts';
-import { imageWaitMs } from './acl-changes.ts';
-import { defineHandler } from './handler.ts';
-import { controllerTimeoutMs, whenImageShows } from './image-waits.ts';
+import { controllerApis } from '../core/quorum/controller-apis.ts';
+import { checkFeatureLevel } from '../core/quorum/feature-level.ts';
+import { to } from '../core/security/access-guard.ts';
+import { imageWaitMs } from './shared/acl-changes.ts';
+import { defineHandler } from './dispatch/handler.ts';
+import { controllerTimeoutMs, whenImageShows } from './shared/image-waits.ts';
 
 const changes: ReadonlySet<number | undefined> = new Set([userImportOutcomes.created, userImportOutcomes.replaced]);
 

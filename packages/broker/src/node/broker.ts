@@ -5,18 +5,18 @@
  * clients. Shutdown (F12): transfer leaderships → stop serving → checkpoint the logs and mark them clean → stop the quorum.
  */
 import { installNodeRsCrc32c, missingDependencies } from '@jackdaw/codecs';
-import type { BrokerConfig } from '../config/broker-config.ts';
-import { recurringWarnings } from '../config/recurring-warnings.ts';
-import type { HealthReport } from '../observability/admin-server.ts';
-import { describeDivergence } from '../quorum/divergence.ts';
-import { ForeignQuorumCheck } from '../quorum/foreign-quorum.ts';
-import { generationOf } from '../quorum/generation.ts';
-import { lostMajorityProblem } from '../quorum/missing-metadata.ts';
-import { withCheckedPeers } from '../rpc/checked-peers.ts';
-import { highWatermark } from '../storage/maintenance.ts';
+import type { BrokerConfig } from '../runtime/config/broker-config.ts';
+import { recurringWarnings } from '../runtime/config/recurring-warnings.ts';
+import type { HealthReport } from '../web/observability/admin-server.ts';
+import { describeDivergence } from '../core/quorum/divergence.ts';
+import { ForeignQuorumCheck } from '../core/quorum/foreign-quorum.ts';
+import { generationOf } from '../core/quorum/generation.ts';
+import { lostMajorityProblem } from '../core/quorum/missing-metadata.ts';
+import { withCheckedPeers } from '../runtime/rpc/checked-peers.ts';
+import { highWatermark } from '../core/storage/maintenance.ts';
 import { NodeEnvironment } from './environment.ts';
 import { ReadinessDelay } from './readiness-delay.ts';
-import { memoryWarningOf } from '../platform/broker-limits.ts';
+import { memoryWarningOf } from '../runtime/platform/broker-limits.ts';
 import { NodeParts } from './parts.ts';
 import type { PortsOptions } from './ports.ts';
 import { settledNode } from './settled-node.ts';

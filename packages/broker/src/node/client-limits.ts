@@ -2,13 +2,13 @@
  * Creates the components that limit how much memory clients can make a broker use, sized from its configuration and memory.
  */
 import type { LogManager } from '@jackdaw/log';
-import type { BrokerServices } from '../api/broker-services.ts';
-import { RequestAdmission } from '../api/request-admission.ts';
-import { FetchSessions } from '../fetch/fetch-sessions.ts';
-import { PatternScheduler } from '../time/pattern-scheduler.ts';
-import { DiskReads } from '../fetch/disk-reads.ts';
-import { ResponseMemory } from '../net/response-memory.ts';
-import { ProducerAdmission } from '../transactions/producer-admission.ts';
+import type { BrokerServices } from '../api/dispatch/broker-services.ts';
+import { RequestAdmission } from '../api/dispatch/request-admission.ts';
+import { FetchSessions } from '../core/fetch/fetch-sessions.ts';
+import { PatternScheduler } from '../runtime/time/pattern-scheduler.ts';
+import { DiskReads } from '../core/fetch/disk-reads.ts';
+import { ResponseMemory } from '../core/net/response-memory.ts';
+import { ProducerAdmission } from '../core/transactions/producer-admission.ts';
 import type { NodeEnvironment } from './environment.ts';
 
 export function clientLimits(

@@ -4,9 +4,9 @@
  */
 import type { LogManager } from '@jackdaw/log';
 import { brokerRecoveryFlags, type BrokerRegistrationRequestDraft } from '@jackdaw/protocol';
-import type { BoundListener } from '../config/bound-listener.ts';
-import { previousRun, saveLastRegistration, type PreviousRun } from '../quorum/last-registration.ts';
-import { registrationOf } from '../quorum/registration.ts';
+import type { BoundListener } from '../runtime/config/bound-listener.ts';
+import { previousRun, saveLastRegistration, type PreviousRun } from '../core/quorum/last-registration.ts';
+import { registrationOf } from '../core/quorum/registration.ts';
 import type { NodeEnvironment } from './environment.ts';
 
 /**

@@ -4,22 +4,22 @@
  */
 import { supportsMachines } from '@jackdaw/metadata';
 import type { BrokerRegistrationRequestDraft } from '@jackdaw/protocol';
-import type { BrokerConfig } from '../config/broker-config.ts';
-import { addressText } from '../config/endpoints.ts';
-import { rpcAddressOf } from '../quorum/rpc-address.ts';
+import type { BrokerConfig } from '../runtime/config/broker-config.ts';
+import { addressText } from '../runtime/config/endpoints.ts';
+import { rpcAddressOf } from '../core/quorum/rpc-address.ts';
 import type { NodeCore } from './node-core.ts';
-import type { BrokerLog } from '../observability/broker-log.ts';
-import type { Health } from '../observability/health.ts';
-import type { Platform } from '../platform/platform.ts';
+import type { BrokerLog } from '../web/observability/broker-log.ts';
+import type { Health } from '../web/observability/health.ts';
+import type { Platform } from '../runtime/platform/platform.ts';
 import {
   BrokerLifecycle,
   type BrokerLifecycleOptions,
   type DirectoryStates,
   type LoadReport,
-} from '../quorum/broker-lifecycle.ts';
-import type { ControllerClient } from '../quorum/controller-client.ts';
-import { NodeIdGuard } from '../quorum/node-id-guard.ts';
-import { maxProbeMs, PeerProbe } from '../quorum/peer-probe.ts';
+} from '../core/quorum/broker-lifecycle.ts';
+import type { ControllerClient } from '../core/quorum/controller-client.ts';
+import { NodeIdGuard } from '../core/quorum/node-id-guard.ts';
+import { maxProbeMs, PeerProbe } from '../core/quorum/peer-probe.ts';
 
 export interface MembershipOptions extends Pick<BrokerLifecycleOptions, 'recovery' | 'logPosition'> {
   readonly config: BrokerConfig;

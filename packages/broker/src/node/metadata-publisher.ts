@@ -18,11 +18,11 @@ import {
   type PartitionChange,
   type PartitionRegistration,
 } from '@jackdaw/metadata';
-import type { BrokerServices } from '../api/broker-services.ts';
-import { unusedListenerKeys } from '../config/unused-listener-keys.ts';
-import type { DesiredPartition } from '../replica/partition.ts';
-import { PartitionSweep } from '../replica/partition-sweep.ts';
-import type { IsrUpdater } from '../replica/isr-updater.ts';
+import type { BrokerServices } from '../api/dispatch/broker-services.ts';
+import { unusedListenerKeys } from '../runtime/config/unused-listener-keys.ts';
+import type { DesiredPartition } from '../core/replica/partition.ts';
+import { PartitionSweep } from '../core/replica/partition-sweep.ts';
+import type { IsrUpdater } from '../core/replica/isr-updater.ts';
 
 export interface PublisherOptions {
   readonly broker: BrokerServices;

@@ -4,13 +4,13 @@
 import { transactionStatuses } from '@jackdaw/coordinator';
 import { isReassigning, type MetadataImage } from '@jackdaw/metadata';
 import type { RaftRole } from '@jackdaw/raft';
-import type { BrokerServices } from '../api/broker-services.ts';
-import type { Dispatcher } from '../api/dispatcher.ts';
-import { limitFamilies } from '../observability/limit-families.ts';
-import type { FeatureHost } from '../features/feature-host.ts';
-import { groupPositions } from '../groups/group-positions.ts';
-import type { Listener } from '../net/listener.ts';
-import type { CertificateStats } from '../security/broker-security.ts';
+import type { BrokerServices } from '../api/dispatch/broker-services.ts';
+import type { Dispatcher } from '../api/dispatch/dispatcher.ts';
+import { limitFamilies } from '../web/observability/limit-families.ts';
+import type { FeatureHost } from '../features/host/feature-host.ts';
+import { groupPositions } from '../core/groups/group-positions.ts';
+import type { Listener } from '../core/net/listener.ts';
+import type { CertificateStats } from '../core/security/broker-security.ts';
 import type { NodeCore } from './node-core.ts';
 import {
   brokerStates,
@@ -23,10 +23,10 @@ import {
   type ReplicaStats,
   type GroupStats,
   type TransactionStats,
-} from '../observability/metric-sources.ts';
+} from '../web/observability/metric-sources.ts';
 import type { ReplicaCore } from './replica-core.ts';
-import type { Partition } from '../replica/partition.ts';
-import type { Health } from '../observability/health.ts';
+import type { Partition } from '../core/replica/partition.ts';
+import type { Health } from '../web/observability/health.ts';
 
 export interface MetricParts {
   readonly services: BrokerServices;

@@ -6,13 +6,13 @@ import { Prng, type NodeId } from '@jackdaw/base';
 import { makeDirectoryDurable, StorageError, type DamagedFile } from '@jackdaw/log';
 import { jackdawLevel, jackdawLevels, kraftVersionFeature } from '@jackdaw/metadata';
 import type { Divergence, SoftState } from '@jackdaw/raft';
-import type { BrokerConfig } from '../config/broker-config.ts';
-import { addressText, parseAddress } from '../config/endpoints.ts';
-import { pingNode } from '../quorum/ping-node.ts';
-import { ControllerDriver } from '../quorum/controller-driver.ts';
-import { ControllerService } from '../quorum/controller-service.ts';
-import { describeQuorum } from '../quorum/describe-quorum.ts';
-import { MetadataState } from '../quorum/metadata-state.ts';
+import type { BrokerConfig } from '../runtime/config/broker-config.ts';
+import { addressText, parseAddress } from '../runtime/config/endpoints.ts';
+import { pingNode } from '../core/quorum/ping-node.ts';
+import { ControllerDriver } from '../core/quorum/controller-driver.ts';
+import { ControllerService } from '../core/quorum/controller-service.ts';
+import { describeQuorum } from '../core/quorum/describe-quorum.ts';
+import { MetadataState } from '../core/quorum/metadata-state.ts';
 import {
   describeWaitForMetadata,
   describeWaitToJoin,
@@ -22,27 +22,27 @@ import {
   hasRejoined,
   markJoiner,
   quorumDirectory,
-} from '../quorum/missing-metadata.ts';
-import { QuorumDriver } from '../quorum/quorum-driver.ts';
-import { QuorumMembers } from '../quorum/quorum-members.ts';
-import { loadProducerIdFloor } from '../quorum/producer-id-floor.ts';
-import { RaftStore } from '../quorum/raft-store.ts';
-import { latestStoredVoters } from '../quorum/stored-image.ts';
-import { RaftTransport } from '../quorum/raft-transport.ts';
-import { boundListener } from '../config/bound-listener.ts';
-import { UnreachedVoters } from '../quorum/unreached-voters.ts';
-import { decodeEndpoints, type VoterEndpoint } from '../rpc/voter-codec.ts';
-import { VoterRequests } from '../quorum/voter-requests.ts';
-import type { PingResponseMessage, QuorumView } from '../rpc/messages.ts';
-import type { RpcFailure } from '../rpc/rpc-network.ts';
-import { describeUnverifiedLog, LogVerification } from '../quorum/log-verification.ts';
-import { rpcAddressOf } from '../quorum/rpc-address.ts';
-import { limitsOf } from '../platform/broker-limits.ts';
-import type { Platform } from '../platform/platform.ts';
-import type { BrokerLog } from '../observability/broker-log.ts';
-import { readFirstUsers } from '../security/first-users.ts';
-import { scramKeys } from '../security/scram-keys.ts';
-import { TokenSecrets } from '../security/token-secrets.ts';
+} from '../core/quorum/missing-metadata.ts';
+import { QuorumDriver } from '../core/quorum/quorum-driver.ts';
+import { QuorumMembers } from '../core/quorum/quorum-members.ts';
+import { loadProducerIdFloor } from '../core/quorum/producer-id-floor.ts';
+import { RaftStore } from '../core/quorum/raft-store.ts';
+import { latestStoredVoters } from '../core/quorum/stored-image.ts';
+import { RaftTransport } from '../core/quorum/raft-transport.ts';
+import { boundListener } from '../runtime/config/bound-listener.ts';
+import { UnreachedVoters } from '../core/quorum/unreached-voters.ts';
+import { decodeEndpoints, type VoterEndpoint } from '../runtime/rpc/voter-codec.ts';
+import { VoterRequests } from '../core/quorum/voter-requests.ts';
+import type { PingResponseMessage, QuorumView } from '../runtime/rpc/messages.ts';
+import type { RpcFailure } from '../runtime/rpc/rpc-network.ts';
+import { describeUnverifiedLog, LogVerification } from '../core/quorum/log-verification.ts';
+import { rpcAddressOf } from '../core/quorum/rpc-address.ts';
+import { limitsOf } from '../runtime/platform/broker-limits.ts';
+import type { Platform } from '../runtime/platform/platform.ts';
+import type { BrokerLog } from '../web/observability/broker-log.ts';
+import { readFirstUsers } from '../core/security/first-users.ts';
+import { scramKeys } from '../core/security/scram-keys.ts';
+import { TokenSecrets } from '../core/security/token-secrets.ts';
 
 export interface NodeCoreOptions {
   readonly config: BrokerConfig;

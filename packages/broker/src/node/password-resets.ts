@@ -9,13 +9,13 @@ import { maxOf, setRepeating, type Timer } from '@jackdaw/base';
 import { readSmallFile, replaceFile } from '@jackdaw/log';
 import { jackdawLevels, scramMechanisms } from '@jackdaw/metadata';
 import { ErrorCode, errorName } from '@jackdaw/protocol';
-import { imageWaitMs } from '../api/acl-changes.ts';
-import type { BrokerServices } from '../api/broker-services.ts';
-import { whenImageShows } from '../api/image-waits.ts';
-import { controllerApis } from '../quorum/controller-apis.ts';
-import { checkFeatureLevel } from '../quorum/feature-level.ts';
-import { quorumDirectory } from '../quorum/missing-metadata.ts';
-import { isHttpLoginRequired } from '../security/http-login.ts';
+import { imageWaitMs } from '../api/shared/acl-changes.ts';
+import type { BrokerServices } from '../api/dispatch/broker-services.ts';
+import { whenImageShows } from '../api/shared/image-waits.ts';
+import { controllerApis } from '../core/quorum/controller-apis.ts';
+import { checkFeatureLevel } from '../core/quorum/feature-level.ts';
+import { quorumDirectory } from '../core/quorum/missing-metadata.ts';
+import { isHttpLoginRequired } from '../core/security/http-login.ts';
 import {
   parsePasswordReset,
   passwordResetFiles,
@@ -23,7 +23,7 @@ import {
   type PasswordResetFiles,
   type PasswordResetRequest,
   type PasswordResetResult,
-} from '../security/password-reset-files.ts';
+} from '../core/security/password-reset-files.ts';
 import type { NodeEnvironment } from './environment.ts';
 
 const pollMs = 1_000;

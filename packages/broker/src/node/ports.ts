@@ -1,13 +1,13 @@
 /**
  * A node's inter-node, client and admin ports. All are bound before the node joins the cluster.
  */
-import type { BoundListener } from '../config/bound-listener.ts';
-import { boundListener } from '../config/bound-listener.ts';
-import { ClientListeners, type ClientListenersOptions } from '../net/client-listeners.ts';
-import { startAdminServerNearby } from '../observability/admin-port.ts';
-import { startAdminServer, type AdminServer, type AdminServerOptions } from '../observability/admin-server.ts';
-import { endpointsOf, startSharedAdminServer } from '../observability/shared-admin-server.ts';
-import type { RpcHandlers, RpcServer } from '../rpc/rpc-network.ts';
+import type { BoundListener } from '../runtime/config/bound-listener.ts';
+import { boundListener } from '../runtime/config/bound-listener.ts';
+import { ClientListeners, type ClientListenersOptions } from '../core/net/client-listeners.ts';
+import { startAdminServerNearby } from '../web/observability/admin-port.ts';
+import { startAdminServer, type AdminServer, type AdminServerOptions } from '../web/observability/admin-server.ts';
+import { endpointsOf, startSharedAdminServer } from '../web/observability/shared-admin-server.ts';
+import type { RpcHandlers, RpcServer } from '../runtime/rpc/rpc-network.ts';
 import type { NodeEnvironment } from './environment.ts';
 
 export interface PortsOptions {

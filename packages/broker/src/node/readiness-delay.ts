@@ -6,7 +6,7 @@
  * permanently missing broker must not keep this one from serving.
  */
 import type { Clock } from '@jackdaw/base';
-import type { HealthReport } from '../observability/admin-server.ts';
+import type { HealthReport } from '../web/observability/admin-server.ts';
 
 export class ReadinessDelay {
   readonly #clock: Clock;

@@ -1,9 +1,9 @@
 /** Connects the check of origins (quorum/origin-check.ts) to a node's storage, its log and its shutdown. */
 import type { LogManager } from '@jackdaw/log';
-import { describeDivergence } from '../quorum/divergence.ts';
-import { quorumDirectory } from '../quorum/missing-metadata.ts';
-import { OriginCheck } from '../quorum/origin-check.ts';
-import { markNotRestored, NotRestoredError, readRestoreOptions } from '../quorum/origin.ts';
+import { describeDivergence } from '../core/quorum/divergence.ts';
+import { quorumDirectory } from '../core/quorum/missing-metadata.ts';
+import { OriginCheck } from '../core/quorum/origin-check.ts';
+import { markNotRestored, NotRestoredError, readRestoreOptions } from '../core/quorum/origin.ts';
 import type { NodeEnvironment } from './environment.ts';
 import type { NodeCore } from './node-core.ts';
 

@@ -2,15 +2,15 @@
  * The first step of `startBroker`: determines the node's identity (quorum/join-cluster.ts), and logs a warning if that takes
  * long.
  */
-import type { BrokerConfig } from '../config/broker-config.ts';
-import { BrokerLog } from '../observability/broker-log.ts';
-import { createLogger } from '../logging/logger.ts';
-import { Loggers } from '../logging/loggers.ts';
-import { systemPlatform } from '../platform/system-platform.ts';
-import { GenerationFence } from '../quorum/generation-fence.ts';
-import { settleNode, type SettledNode } from '../quorum/join-cluster.ts';
-import type { RpcNetwork } from '../rpc/rpc-network.ts';
-import { BrokerSecurity } from '../security/broker-security.ts';
+import type { BrokerConfig } from '../runtime/config/broker-config.ts';
+import { BrokerLog } from '../web/observability/broker-log.ts';
+import { createLogger } from '../runtime/logging/logger.ts';
+import { Loggers } from '../runtime/logging/loggers.ts';
+import { systemPlatform } from '../runtime/platform/system-platform.ts';
+import { GenerationFence } from '../core/quorum/generation-fence.ts';
+import { settleNode, type SettledNode } from '../core/quorum/join-cluster.ts';
+import type { RpcNetwork } from '../runtime/rpc/rpc-network.ts';
+import { BrokerSecurity } from '../core/security/broker-security.ts';
 import type { StartOptions } from './started-broker.ts';
 
 /** The interval between warnings while the node is looking for a quorum to join. */

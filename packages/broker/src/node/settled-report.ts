@@ -14,7 +14,7 @@ import {
   votersThatSpareOne,
   type MetadataImage,
 } from '@jackdaw/metadata';
-import type { HealthReport } from '../observability/admin-server.ts';
+import type { HealthReport } from '../web/observability/admin-server.ts';
 
 export interface SettledInput {
   readonly nodeId: NodeId;

@@ -1,14 +1,14 @@
 /**
  * The admin server of a supervisor (`server start --brokers`). It answers while none of the brokers can, with their TLS settings.
  */
-import type { BrokerConfig } from '../config/broker-config.ts';
-import type { Logger } from '../logging/logger.ts';
-import { Loggers } from '../logging/loggers.ts';
-import type { HttpApplication } from '../observability/admin-server.ts';
-import { BrokerLog } from '../observability/broker-log.ts';
-import { startSharedAdminServer, type AdminEndpoints, type SharedAdminServer } from '../observability/shared-admin-server.ts';
-import { systemPlatform } from '../platform/system-platform.ts';
-import { BrokerSecurity } from '../security/broker-security.ts';
+import type { BrokerConfig } from '../runtime/config/broker-config.ts';
+import type { Logger } from '../runtime/logging/logger.ts';
+import { Loggers } from '../runtime/logging/loggers.ts';
+import type { HttpApplication } from '../web/observability/admin-server.ts';
+import { BrokerLog } from '../web/observability/broker-log.ts';
+import { startSharedAdminServer, type AdminEndpoints, type SharedAdminServer } from '../web/observability/shared-admin-server.ts';
+import { systemPlatform } from '../runtime/platform/system-platform.ts';
+import { BrokerSecurity } from '../core/security/broker-security.ts';
 
 /** Throws if the certificates cannot be read. */
 export function startStandbyAdminServer(config: BrokerConfig, logger: Logger, unit: AdminEndpoints): SharedAdminServer {

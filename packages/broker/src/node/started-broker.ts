@@ -1,10 +1,10 @@
 /**
  * The options for starting a node, and the handle to a running one.
  */
-import type { BrokerServices } from '../api/broker-services.ts';
-import type { Logger } from '../logging/logger.ts';
-import type { AdminEndpoints, SharedAdminServer } from '../observability/shared-admin-server.ts';
-import type { Platform } from '../platform/platform.ts';
+import type { BrokerServices } from '../api/dispatch/broker-services.ts';
+import type { Logger } from '../runtime/logging/logger.ts';
+import type { AdminEndpoints, SharedAdminServer } from '../web/observability/shared-admin-server.ts';
+import type { Platform } from '../runtime/platform/platform.ts';
 
 export interface StartOptions {
   /** Defaults to a pino logger on standard output, with the configured level and format. */

@@ -2,19 +2,19 @@
  * Opens a node's persistent state: the partition logs, the quorum's database and its last registration, in that order.
  */
 import type { LogDirectory, LogManager } from '@jackdaw/log';
-import { markSuperseded, SupersededError } from '../quorum/generation.ts';
-import { forgetLastRegistration } from '../quorum/last-registration.ts';
+import { markSuperseded, SupersededError } from '../core/quorum/generation.ts';
+import { forgetLastRegistration } from '../core/quorum/last-registration.ts';
 import {
   checkQuorumDirectory,
   expectNoMissedRestore,
   expectNotSuperseded,
   hasRejoined,
   quorumDirectory,
-} from '../quorum/missing-metadata.ts';
-import { expectNoUnfinishedRestore } from '../restore/restore-marker.ts';
-import { isIndispensable } from '../storage/directory-failures.ts';
-import { removeImpossibleEpochs } from '../storage/impossible-epochs.ts';
-import { openLogs } from '../storage/open-logs.ts';
+} from '../core/quorum/missing-metadata.ts';
+import { expectNoUnfinishedRestore } from '../features/backup/restore/restore-marker.ts';
+import { isIndispensable } from '../core/storage/directory-failures.ts';
+import { removeImpossibleEpochs } from '../core/storage/impossible-epochs.ts';
+import { openLogs } from '../core/storage/open-logs.ts';
 import type { NodeEnvironment } from './environment.ts';
 import { NodeCore } from './node-core.ts';
 import { LocalRegistration } from './local-registration.ts';

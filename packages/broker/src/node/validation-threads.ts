@@ -1,6 +1,6 @@
 /** Sizes and creates the pool of threads that validate compressed batches. */
-import { ValidationPool } from '../append/validation-pool.ts';
-import { memoryLimitOf } from '../platform/platform.ts';
+import { ValidationPool } from '../core/append/validation-pool.ts';
+import { memoryLimitOf } from '../runtime/platform/platform.ts';
 import type { NodeEnvironment } from './environment.ts';
 
 /** Four threads can decompress more than one event loop can append. */

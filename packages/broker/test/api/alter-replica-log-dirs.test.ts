@@ -6,11 +6,11 @@ import { defaultLogConfig, MemoryFs } from '@jackdaw/log';
 import { ConfigView } from '@jackdaw/metadata';
 import { errorName, type AlterReplicaLogDirsResponse } from '@jackdaw/protocol';
 import { alterReplicaLogDirsHandler } from '../../src/api/34-alter-replica-log-dirs.ts';
-import type { BrokerServices } from '../../src/api/broker-services.ts';
-import { DirectoryMoves, type DirectoryMoveEvents } from '../../src/replica/directory-moves.ts';
+import type { BrokerServices } from '../../src/api/dispatch/broker-services.ts';
+import { DirectoryMoves, type DirectoryMoveEvents } from '../../src/core/replica/directory-moves.ts';
 import { imageOfTopics } from '../test-images.ts';
 import { openTestLogs } from '../test-logs.ts';
-import { ManualTimers } from '../time/manual-timers.ts';
+import { ManualTimers } from '../runtime/time/manual-timers.ts';
 import { contextOf } from './test-context.ts';
 
 const topicId = 'AAAAAAAAAAAAAAAAAAAAZA';

@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { supportedFeatures } from '@jackdaw/metadata';
 import { apiVersionsResponse, decodeWhole, encodeBody, ErrorCode } from '@jackdaw/protocol';
-import type { BrokerServices } from '../../src/api/broker-services.ts';
+import type { BrokerServices } from '../../src/api/dispatch/broker-services.ts';
 import { apiVersionsHandler } from '../../src/api/18-api-versions.ts';
-import type { RequestContext } from '../../src/api/handler.ts';
+import type { RequestContext } from '../../src/api/dispatch/handler.ts';
 
 const recorded = new Map([
   ['eligible.leader.replicas.version', 1],

@@ -3,10 +3,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { apiError, configResourceTypes, noError } from '@jackdaw/metadata';
 import { ErrorCode } from '@jackdaw/protocol';
-import { alterLoggers, describeLoggers } from '../../src/api/broker-loggers.ts';
-import { alterResources, checkResource, type AlteredResource } from '../../src/api/config-alterations.ts';
-import { createLogger } from '../../src/logging/logger.ts';
-import { Loggers } from '../../src/logging/loggers.ts';
+import { alterLoggers, describeLoggers } from '../../src/api/shared/broker-loggers.ts';
+import { alterResources, checkResource, type AlteredResource } from '../../src/api/shared/config-alterations.ts';
+import { createLogger } from '../../src/runtime/logging/logger.ts';
+import { Loggers } from '../../src/runtime/logging/loggers.ts';
 
 const topic = (resourceName: string): AlteredResource => ({ resourceType: configResourceTypes.topic, resourceName, configs: [] });
 

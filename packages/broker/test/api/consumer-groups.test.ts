@@ -11,9 +11,9 @@ import {
 import { joinGroupHandler } from '../../src/api/11-join-group.ts';
 import { consumerGroupHeartbeatHandler } from '../../src/api/68-consumer-group-heartbeat.ts';
 import { consumerGroupDescribeHandler } from '../../src/api/69-consumer-group-describe.ts';
-import type { BrokerServices } from '../../src/api/broker-services.ts';
-import { knownAssignors, unknownAssignors } from '../../src/config/assignor-names.ts';
-import { openGuard, type AccessGuard } from '../../src/security/access-guard.ts';
+import type { BrokerServices } from '../../src/api/dispatch/broker-services.ts';
+import { knownAssignors, unknownAssignors } from '../../src/runtime/config/assignor-names.ts';
+import { openGuard, type AccessGuard } from '../../src/core/security/access-guard.ts';
 import { contextOf } from './test-context.ts';
 
 /** Creates a broker whose coordinator accepts every request and echoes the readable topics as the member id. */

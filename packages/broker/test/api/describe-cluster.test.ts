@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { DescribeClusterResponseDraft } from '@jackdaw/protocol';
 import { describeClusterHandler } from '../../src/api/60-describe-cluster.ts';
-import type { BrokerServices } from '../../src/api/broker-services.ts';
+import type { BrokerServices } from '../../src/api/dispatch/broker-services.ts';
 import { imageOfTopics } from '../test-images.ts';
 import { contextOf } from './test-context.ts';
 

@@ -5,8 +5,8 @@ import { Limits, ManualClock } from '@jackdaw/base';
 import { configResourceTypes, ConfigView, MetadataImage } from '@jackdaw/metadata';
 import { ErrorCode, type DescribeConfigsResponseDraft } from '@jackdaw/protocol';
 import { describeConfigsHandler } from '../../src/api/32-describe-configs.ts';
-import type { RequestContext } from '../../src/api/handler.ts';
-import type { BrokerServices } from '../../src/api/broker-services.ts';
+import type { RequestContext } from '../../src/api/dispatch/handler.ts';
+import type { BrokerServices } from '../../src/api/dispatch/broker-services.ts';
 
 function brokerWith(image: unknown): BrokerServices {
   const config = { view: new ConfigView(new Map()) };

@@ -5,7 +5,7 @@ import { ManualClock } from '@jackdaw/base';
 import type { MetadataImage } from '@jackdaw/metadata';
 import { ErrorCode, type DescribeTopicPartitionsRequest, type DescribeTopicPartitionsResponseDraft } from '@jackdaw/protocol';
 import { describeTopicPartitionsHandler } from '../../src/api/75-describe-topic-partitions.ts';
-import type { BrokerServices } from '../../src/api/broker-services.ts';
+import type { BrokerServices } from '../../src/api/dispatch/broker-services.ts';
 import { imageOfTopics, type TestTopic } from '../test-images.ts';
 import { contextOf } from './test-context.ts';
 

@@ -16,12 +16,12 @@ import {
   type FindCoordinatorResponseDraft,
   apis,
 } from '@jackdaw/protocol';
-import type { BrokerServices } from '../../src/api/broker-services.ts';
-import { Dispatcher } from '../../src/api/dispatcher.ts';
-import { defineHandler } from '../../src/api/handler.ts';
-import { openGuard } from '../../src/security/access-guard.ts';
-import { anonymous } from '../../src/security/principal.ts';
-import type { Connection } from '../../src/net/connection.ts';
+import type { BrokerServices } from '../../src/api/dispatch/broker-services.ts';
+import { Dispatcher } from '../../src/api/dispatch/dispatcher.ts';
+import { defineHandler } from '../../src/api/dispatch/handler.ts';
+import { openGuard } from '../../src/core/security/access-guard.ts';
+import { anonymous } from '../../src/core/security/principal.ts';
+import type { Connection } from '../../src/core/net/connection.ts';
 
 type Response = FindCoordinatorResponseDraft;
 

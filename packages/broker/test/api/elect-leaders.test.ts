@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { ManualClock } from '@jackdaw/base';
 import { ErrorCode, type ElectLeadersRequest, type ElectLeadersResponseDraft } from '@jackdaw/protocol';
 import { electLeadersHandler } from '../../src/api/43-elect-leaders.ts';
-import type { BrokerServices } from '../../src/api/broker-services.ts';
+import type { BrokerServices } from '../../src/api/dispatch/broker-services.ts';
 import { imageOfTopics } from '../test-images.ts';
 import { contextOf } from './test-context.ts';
 

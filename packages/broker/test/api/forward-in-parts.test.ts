@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ErrorCode } from '@jackdaw/protocol';
-import { forwardInParts } from '../../src/api/forward-in-parts.ts';
-import { ControllerError } from '../../src/quorum/controller-driver.ts';
+import { forwardInParts } from '../../src/api/shared/forward-in-parts.ts';
+import { ControllerError } from '../../src/core/quorum/controller-driver.ts';
 import { contextOf } from './test-context.ts';
 
 function forwardFailing(failingPart: string): Promise<unknown> {

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { apiDefinitions, apis, ApiKey, decodeWhole, encodeBody, ErrorCode } from '@jackdaw/protocol';
-import { handlers } from '../../src/api/handlers.ts';
-import { closeConnection, defineHandler } from '../../src/api/handler.ts';
+import { handlers } from '../../src/api/dispatch/handlers.ts';
+import { closeConnection, defineHandler } from '../../src/api/dispatch/handler.ts';
 import { sampleRequest } from './sample-request.ts';
 import { contextOf } from './test-context.ts';
 

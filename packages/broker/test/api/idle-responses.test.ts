@@ -19,8 +19,8 @@ import {
   type ImportUsersResponse,
   type InitProducerIdResponse,
 } from '@jackdaw/protocol';
-import type { BrokerServices } from '../../src/api/broker-services.ts';
-import { handlers } from '../../src/api/handlers.ts';
+import type { BrokerServices } from '../../src/api/dispatch/broker-services.ts';
+import { handlers } from '../../src/api/dispatch/handlers.ts';
 import { imageOfTopics } from '../test-images.ts';
 import { contextOf } from './test-context.ts';
 

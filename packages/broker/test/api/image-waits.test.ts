@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ManualClock } from '@jackdaw/base';
-import { waitForImageWhileConnected, type ImageWatcher } from '../../src/api/image-waits.ts';
+import { waitForImageWhileConnected, type ImageWatcher } from '../../src/api/shared/image-waits.ts';
 import { imageOfTopics } from '../test-images.ts';
 
 /** Starts a client's wait for a topic on a broker whose metadata never changes. */

@@ -1,7 +1,7 @@
 /** Tests Produce requests for partitions that the broker is about to lead. They wait only if necessary, and keep their order. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { whenLeaderReady } from '../../src/api/pending-leadership.ts';
+import { whenLeaderReady } from '../../src/api/shared/pending-leadership.ts';
 
 const topicId = 'aaaaaaaaaaaaaaaaaaaaaa';
 

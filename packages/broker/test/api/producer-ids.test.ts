@@ -2,9 +2,9 @@
 import { ErrorCode } from '@jackdaw/protocol';
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ProducerIds } from '../../src/api/producer-ids.ts';
-import type { BrokerServices } from '../../src/api/broker-services.ts';
-import { ControllerError } from '../../src/quorum/controller-driver.ts';
+import { ProducerIds } from '../../src/api/shared/producer-ids.ts';
+import type { BrokerServices } from '../../src/api/dispatch/broker-services.ts';
+import { ControllerError } from '../../src/core/quorum/controller-driver.ts';
 
 type Response = { errorCode: number; producerIdStart: number; producerIdLen: number };
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { MetadataDelta } from '@jackdaw/metadata';
-import { RecentlyFencedBrokers } from '../../src/api/recently-fenced-brokers.ts';
+import { RecentlyFencedBrokers } from '../../src/api/shared/recently-fenced-brokers.ts';
 
 const librdkafka = 'librdkafka 2.16.0';
 const states = { live: { fenced: false }, fenced: { fenced: true }, unregistered: null };

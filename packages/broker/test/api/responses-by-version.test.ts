@@ -5,7 +5,7 @@ import { ManualClock } from '@jackdaw/base';
 import { ErrorCode, type FetchResponseDraft, type MetadataResponseDraft } from '@jackdaw/protocol';
 import { fetchHandler } from '../../src/api/01-fetch.ts';
 import { metadataHandler } from '../../src/api/03-metadata.ts';
-import type { BrokerServices } from '../../src/api/broker-services.ts';
+import type { BrokerServices } from '../../src/api/dispatch/broker-services.ts';
 import { imageOfTopics } from '../test-images.ts';
 import { contextOf } from './test-context.ts';
 

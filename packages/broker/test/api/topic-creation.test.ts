@@ -4,9 +4,9 @@ import { test } from 'node:test';
 import { MetadataImage } from '@jackdaw/metadata';
 import { ErrorCode, errorName, type MetadataRequest, type MetadataResponseDraft } from '@jackdaw/protocol';
 import { metadataHandler } from '../../src/api/03-metadata.ts';
-import { TopicCreation } from '../../src/api/topic-creation.ts';
-import type { BrokerServices } from '../../src/api/broker-services.ts';
-import type { ClientQuota } from '../../src/security/client-quotas.ts';
+import { TopicCreation } from '../../src/api/shared/topic-creation.ts';
+import type { BrokerServices } from '../../src/api/dispatch/broker-services.ts';
+import type { ClientQuota } from '../../src/core/security/client-quotas.ts';
 import { imageOfTopics } from '../test-images.ts';
 import { contextOf } from './test-context.ts';
 

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ErrorCode, errorName, zeroUuid, type TxnOffsetCommitResponseDraft } from '@jackdaw/protocol';
 import { txnOffsetCommitHandler } from '../../src/api/28-txn-offset-commit.ts';
-import type { BrokerServices } from '../../src/api/broker-services.ts';
-import { PeerError } from '../../src/peers/peer-client.ts';
+import type { BrokerServices } from '../../src/api/dispatch/broker-services.ts';
+import { PeerError } from '../../src/core/peers/peer-client.ts';
 import { imageOfTopics } from '../test-images.ts';
 import { contextOf } from './test-context.ts';
 

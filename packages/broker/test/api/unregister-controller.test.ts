@@ -4,9 +4,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ErrorCode, type UnregisterControllerResponseDraft } from '@jackdaw/protocol';
-import type { BrokerServices } from '../../src/api/broker-services.ts';
+import type { BrokerServices } from '../../src/api/dispatch/broker-services.ts';
 import { unregisterControllerHandler } from '../../src/api/94-unregister-controller.ts';
-import type { RequestContext } from '../../src/api/request-context.ts';
+import type { RequestContext } from '../../src/api/dispatch/request-context.ts';
 
 const replicas = (...ids: number[]) => ids.map((replicaId) => ({ replicaId }));
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ErrorCode } from '@jackdaw/protocol';
 import type { Voter, Voters } from '@jackdaw/raft';
-import { changeVoter } from '../../src/api/voter-changes.ts';
+import { changeVoter } from '../../src/api/shared/voter-changes.ts';
 
 const voter: Voter = { directoryId: 'd', isVacant: false, data: new Uint8Array(0) };
 const timers = { setTimer: (_ms: number, call: () => void) => (setImmediate(call), { cancel: () => undefined }) };

@@ -1,7 +1,7 @@
 /**
  * The names of all broker configs, by value type, so that the compiler rejects a misspelled key or the wrong accessor.
  *
- * Generated from the key tables by `node packages/broker/dist/src/config/docs-main.js`. Do not edit.
+ * Generated from the key tables by `node packages/broker/dist/src/runtime/config/docs-main.js`. Do not edit.
  */
 
 export type BrokerKey = NumberKey | BooleanKey | StringKey | ListKey;

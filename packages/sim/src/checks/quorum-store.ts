@@ -22,7 +22,7 @@ export class QuorumStore implements Family {
   }
 }
 
-/** Must match the key format in broker/src/quorum/raft-store.ts. */
+/** Must match the key format in broker/src/core/quorum/raft-store.ts. */
 function keyOf(index: number): string {
   return `e${index.toString(16).padStart(16, '0')}`;
 }

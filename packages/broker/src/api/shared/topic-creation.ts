@@ -1,0 +1,210 @@
+/**
+ * Automatic topic creation, for topics that clients request by name and for the internal offsets and transaction topics.
+ *
+ * The request goes to the controller, once per topic however many clients are waiting. Kafka returns UNKNOWN_TOPIC_OR_PARTITION
+ * and expects a retry, which kafkajs consumers do not perform. Here clients wait briefly instead, until the partition leaders
+ * have had time to learn of the topic. Responding earlier would send clients to a broker that does not know it.
+ */
+import { errorMessageOf, Quota } from '@jackdaw/base';
+import { configResourceTypes, coordinatorTopicNamed, minCoordinatorSegmentBytes, invalidTopicName } from '@jackdaw/metadata';
+import type { CoordinatorTopic, MetadataImage } from '@jackdaw/metadata';
+import { ErrorCode, errorName, type CreateTopicsRequestDraft } from '@jackdaw/protocol';
+import type { BrokerConfig } from '../../runtime/config/broker-config.ts';
+import { sleep } from '../../runtime/time/sleep.ts';
+import { controllerApis } from '../../core/quorum/controller-apis.ts';
+import type { ControllerClient } from '../../core/quorum/controller-client.ts';
+import type { ClientQuota } from '../../core/security/client-quotas.ts';
+import { whenImageShows, type ImageWatcher } from './image-waits.ts';
+
+/** The parts of the broker that are needed to create topics. */
+interface TopicCreator extends ImageWatcher {
+  readonly config: BrokerConfig;
+  readonly controller: ControllerClient;
+}
+
+type NewTopic = CreateTopicsRequestDraft['topics'][number];
+
+/** The maximum time that a request waits for the topics that it auto-creates. */
+const waitMs = 1_000;
+/** A generous estimate of how long after this broker all other brokers learn of a new topic. */
+const propagationDelayMs = 100;
+const controllerTimeoutMs = 5_000;
+/** The maximum number of concurrent creations. Further ones are skipped until some complete, and their clients ask again. */
+const maxPending = 10_000;
+/**
+ * Topics are batched into one controller request up to this many partitions in total, which the controller creates in one step.
+ */
+const maxPartitionsPerCall = 50;
+
+export interface CreationOptions {
+  /** The user whose request needs the topics. Absent for topics that the broker needs itself. */
+  readonly user?: string;
+  /** That user's mutation quota. Topics beyond it are skipped, and the client retries as it does in Kafka. */
+  readonly quota?: Pick<ClientQuota, 'tryChargeMutations' | 'chargeMutations'> | null;
+  readonly configs?: NewTopic['configs'];
+}
+
+export class TopicCreation {
+  readonly #broker: () => TopicCreator;
+  readonly #onRejected: (internalTopic: string, reason: string) => void;
+  readonly #pending = new Map<string, Promise<void>>();
+  readonly #slots = new Quota(maxPending);
+
+  /** The callback reports why an internal topic could not be created. Clients only see COORDINATOR_NOT_AVAILABLE. */
+  constructor(broker: () => TopicCreator, onRejected: (internalTopic: string, reason: string) => void = () => undefined) {
+    this.#broker = broker;
+    this.#onRejected = onRejected;
+  }
+
+  isPending(name: string): boolean {
+    return this.#pending.has(name);
+  }
+
+  /**
+   * Creates the missing topics, and resolves when they are usable or after a short timeout. A failure may be temporary, such as
+   * too few brokers, so the next client request tries again.
+   */
+  async create(names: readonly string[], options: CreationOptions = {}): Promise<void> {
+    const missing = [...new Set(names)].filter((name) => !this.#pending.has(name) && invalidTopicName(name) === null);
+    const isInternal = (name: string): boolean => coordinatorTopicNamed(name) !== undefined;
+    // All users depend on the coordinators' internal topics, so the broker creates them for itself, not on behalf of the user
+    // whose request happens to need them first.
+    for (const name of missing.filter(isInternal)) this.#start([newTopic(this.#broker(), name)], {});
+    this.#startUserTopics(
+      missing.filter((name) => !isInternal(name)),
+      options,
+    );
+    const creations = new Set(names.flatMap((name) => this.#pending.get(name) ?? []));
+    await new Promise<void>((resolve) => {
+      const timer = this.#broker().timers.setTimer(waitMs, resolve);
+      void Promise.all(creations).finally(() => {
+        timer.cancel();
+        resolve();
+      });
+    });
+  }
+
+  /**
+   * Creates a topic with explicit settings for the broker's own use. Resolves to null once it has leaders, or to the failure
+   * reason.
+   */
+  async createAs(topic: NewTopic): Promise<string | null> {
+    const broker = this.#broker();
+    try {
+      const request = { topics: [topic], timeoutMs: controllerTimeoutMs, validateOnly: false };
+      const { topics } = await broker.controller.call(controllerApis.createTopics, request, controllerTimeoutMs);
+      const { errorCode = ErrorCode.UNKNOWN_SERVER_ERROR, errorMessage = null } = topics[0] ?? {};
+      if (errorCode !== ErrorCode.NONE && errorCode !== ErrorCode.TOPIC_ALREADY_EXISTS)
+        return errorMessage ?? errorName(errorCode);
+      const hasLeader = await whenImageShows(
+        broker,
+        (image) => hasLeaders(image, topic.name),
+        broker.clock.monotonicMs() + controllerTimeoutMs,
+      );
+      return hasLeader ? null : 'it has no leader yet';
+    } catch (error) {
+      return errorMessageOf(error);
+    }
+  }
+
+  /** Skips the topics for which the user has no room or no quota. */
+  #startUserTopics(names: readonly string[], options: CreationOptions): void {
+    const { user = '', quota, configs = [] } = options;
+    let topics: NewTopic[] = [];
+    for (const name of names.slice(0, this.#slots.roomFor(user))) {
+      const topic = { ...newTopic(this.#broker(), name), configs };
+      if (quota?.tryChargeMutations(topic.numPartitions) === false) break;
+      if ((topics.push(topic) + 1) * topic.numPartitions <= maxPartitionsPerCall) continue;
+      this.#start(topics, options);
+      topics = [];
+    }
+    if (topics.length > 0) this.#start(topics, options);
+  }
+
+  #start(topics: NewTopic[], options: CreationOptions): void {
+    const { user = '' } = options;
+    const creation = this.#requestCreation(topics, options).finally(() => {
+      for (const { name } of topics) this.#pending.delete(name);
+      this.#slots.ledger.add(user, -topics.length);
+    });
+    for (const { name } of topics) this.#pending.set(name, creation);
+    this.#slots.ledger.add(user, topics.length);
+  }
+
+  /** Refunds the quota for the topics that the controller did not create for this request. */
+  async #requestCreation(topics: NewTopic[], { user = '', quota }: CreationOptions): Promise<void> {
+    const broker = this.#broker();
+    try {
+      const api = { ...controllerApis.createTopics, principal: user };
+      const request = { topics, timeoutMs: controllerTimeoutMs, validateOnly: false };
+      const response = await broker.controller.call(api, request, controllerTimeoutMs);
+      const existing: string[] = [];
+      for (const { name, numPartitions } of topics) {
+        const result = response.topics.find((one) => one.name === name);
+        const { errorCode = ErrorCode.UNKNOWN_SERVER_ERROR, errorMessage = null } = result ?? {};
+        if (errorCode !== ErrorCode.NONE) quota?.chargeMutations(-numPartitions);
+        if (errorCode === ErrorCode.NONE || errorCode === ErrorCode.TOPIC_ALREADY_EXISTS) existing.push(name);
+        else if (coordinatorTopicNamed(name) !== undefined) this.#onRejected(name, errorMessage ?? errorName(errorCode));
+      }
+      if (existing.length === 0) return;
+      const areUsable = (image: MetadataImage): boolean => existing.every((name) => hasLeaders(image, name));
+      await whenImageShows(broker, areUsable, broker.clock.monotonicMs() + waitMs);
+      // Give the other brokers time to learn of the new topics. Internal topics need no such delay, because clients retry
+      // FindCoordinator.
+      if (existing.some((name) => coordinatorTopicNamed(name) === undefined)) await sleep(broker.timers, propagationDelayMs);
+    } catch {
+      // The controller is unreachable. The next request for the topics retries.
+    }
+  }
+}
+
+function hasLeaders(image: MetadataImage, name: string): boolean {
+  const topic = image.topicByName(name);
+  if (topic === null) return false;
+  for (const { leader } of topic.partitions.values()) if (leader < 0) return false;
+  return true;
+}
+
+function newTopic(broker: TopicCreator, name: string): NewTopic {
+  const { view, voters } = broker.config;
+  const coordinator = coordinatorTopicNamed(name);
+  if (coordinator === undefined) {
+    // Use this broker's defaults, not the controller's.
+    const numPartitions = view.number('num.partitions');
+    return { name, numPartitions, replicationFactor: view.number('default.replication.factor'), assignments: [], configs: [] };
+  }
+  const { settings, compressionType, cleanup } = coordinator;
+  const overrides = broker.image().overridesOf(configResourceTypes.broker, '');
+  const configuredFactor = Number(overrides.get(settings.replicationFactor) ?? view.number(settings.replicationFactor));
+  // Cap the replication factor at the cluster size, or a small cluster could never create the topic.
+  const replicationFactor = Math.min(configuredFactor, Math.max(voters.length, broker.image().brokers.size));
+  return {
+    name,
+    numPartitions: view.number(settings.numPartitions),
+    replicationFactor,
+    assignments: [],
+    configs: [
+      ...Object.entries(cleanup).map(([key, value]) => ({ name: key, value })),
+      { name: 'compression.type', value: compressionType },
+      { name: 'segment.bytes', value: String(Math.max(minCoordinatorSegmentBytes, view.number(settings.segmentBytes))) },
+      ...minIsrOf(settings, { replicationFactor, configuredFactor, view }),
+    ],
+  };
+}
+
+/**
+ * Returns `min.insync.replicas` for a coordinator's topic, capped at its replication factor. If that factor was reduced to fit a
+ * small cluster, the cap is one lower (but at least 1), so that one replica may be offline.
+ */
+function minIsrOf(
+  { minIsr }: CoordinatorTopic['settings'],
+  {
+    replicationFactor,
+    configuredFactor,
+    view,
+  }: { replicationFactor: number; configuredFactor: number; view: BrokerConfig['view'] },
+): { name: string; value: string }[] {
+  if (minIsr === undefined) return [];
+  const maxFactor = replicationFactor < configuredFactor ? Math.max(1, replicationFactor - 1) : replicationFactor;
+  return [{ name: 'min.insync.replicas', value: String(Math.min(view.number(minIsr), maxFactor)) }];
+}

@@ -1,0 +1,212 @@
+/**
+ * A Kafka listener. It accepts connections, and closes those that are idle or do not authenticate in time.
+ */
+import {
+  Ledger,
+  setRepeating,
+  sometimes,
+  TurnScheduler,
+  type Clock,
+  type Limits,
+  type Scheduler,
+  type Timer,
+} from '@jackdaw/base';
+import { Connection, type ByteCounts, type ConnectionHandler, type ConnectionLimits } from './connection.ts';
+import { anonymous } from '../security/principal.ts';
+import type { ListenerGuard, SecuredSocket } from '../security/listener-guard.ts';
+import type { BoundServer, ClientSocket, SocketNetwork } from '../../runtime/platform/socket-network.ts';
+
+export interface ListenerOptions {
+  readonly name: string;
+  readonly host: string;
+  /** 0 picks a free port. */
+  readonly port: number;
+  readonly limits: ConnectionLimits;
+  /** Handles TLS and SASL for this listener. Null for PLAINTEXT. */
+  readonly guard: ListenerGuard | null;
+  readonly brokerLimits: Pick<Limits, 'admits' | 'valueOf'>;
+  /** `connections.max.idle.ms`. A negative value disables the timeout. */
+  readonly maxIdleMs: number;
+  /** `socket.listen.backlog.size` */
+  readonly backlog: number;
+  readonly network: SocketNetwork;
+  readonly clock: Clock;
+  readonly scheduler: Scheduler;
+  readonly handler: ConnectionHandler;
+  /** Called with the reason when a connection is rejected. */
+  readonly onRejected: (remoteAddress: string, reason: string) => void;
+}
+
+/** How often to check for idle connections. */
+const idleCheckMs = 5_000;
+/** How often to check for connections that have not authenticated in time. */
+const loginCheckMs = 1_000;
+
+export class Listener {
+  readonly #options: ListenerOptions;
+  /** Null until the port is bound. */
+  #server: BoundServer | null = null;
+  readonly #connections = new Set<Connection>();
+  /** Unauthenticated clients and when their current phase began. Keyed by socket during the TLS handshake, then by connection. */
+  readonly #unauthenticated = new Map<object, { readonly ip: string; readonly sinceMs: number }>();
+  readonly #unauthenticatedPerIp = new Ledger(Number.POSITIVE_INFINITY);
+  #loginTimer: Timer | undefined;
+  #nextId = 0;
+  /** The bytes transferred since startup. */
+  readonly bytes: ByteCounts = { incoming: 0, outgoing: 0 };
+  #idleTimer: Timer | undefined;
+  #isOpen = false;
+  #isClosed = false;
+
+  constructor(options: ListenerOptions) {
+    this.#options = options;
+  }
+
+  /** The number of connections accepted since startup. */
+  get connectionsCreated(): number {
+    return this.#nextId;
+  }
+
+  get guard(): ListenerGuard | null {
+    return this.#options.guard;
+  }
+
+  get connections(): ReadonlySet<Connection> {
+    return this.#connections;
+  }
+
+  get connectionCount(): number {
+    return this.#connections.size;
+  }
+
+  /** The bound port, which differs from the configured one if that was 0. */
+  get port(): number {
+    return this.#server?.port ?? this.#options.port;
+  }
+
+  /** Starts serving connections. Until then, the port is bound but every connection is rejected. */
+  open(): void {
+    this.#isOpen = true;
+  }
+
+  /** Binds the port. Rejects with the system's error (EADDRINUSE, EACCES, …). */
+  async listen(): Promise<void> {
+    const { network, host, port, backlog, scheduler, onRejected } = this.#options;
+    const server = await network.listen({
+      host,
+      port,
+      backlog,
+      onSocket: (socket) => this.#onSocket(socket),
+      onAcceptError: (error) => onRejected('-', `accept failed: ${error.message}`),
+    });
+    this.#server = server;
+    // Release the port if the node was stopped during the bind.
+    if (this.#isClosed) await server.close();
+    else {
+      this.#idleTimer = setRepeating(scheduler, idleCheckMs, () => this.#reapIdle());
+      if (this.#options.guard !== null)
+        this.#loginTimer = setRepeating(scheduler, loginCheckMs, () => this.#reapUnauthenticated());
+    }
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    this.#idleTimer?.cancel();
+    this.#loginTimer?.cancel();
+    const closed = this.#server?.close();
+    for (const client of this.#unauthenticated.keys()) if (!(client instanceof Connection)) (client as ClientSocket).destroy();
+    for (const connection of this.#connections) connection.close('the broker is shutting down');
+    await closed;
+  }
+
+  #onSocket(socket: ClientSocket): void {
+    TurnScheduler.of(this.#options).onAccepted();
+    const ip = socket.remoteAddress;
+    const reason = ip === undefined ? 'the client has already disconnected' : this.#rejectionReason(ip);
+    if (ip === undefined || reason !== null) {
+      socket.destroy();
+      this.#options.onRejected(ip ?? '-', reason ?? '');
+      return;
+    }
+    const { guard } = this.#options;
+    if (guard === null) return this.#serve({ socket, principal: anonymous }, ip);
+    this.#addUnauthenticated(socket, ip);
+    guard.secure(socket, (secured) => {
+      this.#removeUnauthenticated(socket);
+      if (secured !== null && !this.#isClosed) return this.#serve(secured, ip);
+      secured?.socket.destroy();
+    });
+  }
+
+  #serve({ socket, principal }: SecuredSocket, ip: string): void {
+    const { guard } = this.#options;
+    const beforeLogin = guard?.hasSasl === true ? { maxFrameBytes: guard.maxLoginFrameBytes } : null;
+    const connection: Connection = new Connection(socket, {
+      id: `${socket.localAddress}:${socket.localPort}-${ip}:${socket.remotePort}-${this.#nextId++}`,
+      principal,
+      ...(beforeLogin !== null && {
+        beforeLogin: { ...beforeLogin, onAuthenticated: () => this.#removeUnauthenticated(connection) },
+      }),
+      listenerName: this.#options.name,
+      limits: this.#options.limits,
+      clock: this.#options.clock,
+      bytes: this.bytes,
+      handler: {
+        isLarge: (frame) => this.#options.handler.isLarge(frame),
+        mayOverlap: (frame) => this.#options.handler.mayOverlap(frame),
+        onRequest: (source, frame, slot) => this.#options.handler.onRequest(source, frame, slot),
+        onClosed: (source, reason) => {
+          this.#connections.delete(source);
+          this.#removeUnauthenticated(source);
+          this.#options.handler.onClosed(source, reason);
+        },
+      },
+    });
+    connection.login = guard?.loginOf(connection) ?? null;
+    if (beforeLogin !== null) this.#addUnauthenticated(connection, ip);
+    this.#connections.add(connection);
+  }
+
+  #addUnauthenticated(client: object, ip: string): void {
+    this.#unauthenticated.set(client, { ip, sinceMs: this.#options.clock.monotonicMs() });
+    this.#unauthenticatedPerIp.add(ip, 1);
+  }
+
+  #removeUnauthenticated(client: object): void {
+    const found = this.#unauthenticated.get(client);
+    if (found === undefined) return;
+    this.#unauthenticated.delete(client);
+    this.#unauthenticatedPerIp.add(found.ip, -1);
+  }
+
+  /** Closes connections that have not authenticated in time. TLS handshakes enforce the same timeout themselves. */
+  #reapUnauthenticated(): void {
+    const { clock, guard } = this.#options;
+    if (guard === null) return;
+    const now = clock.monotonicMs();
+    for (const [client, { sinceMs }] of this.#unauthenticated) {
+      if (!(client instanceof Connection) || now - sinceMs <= guard.loginTimeoutMs) continue;
+      guard.onLoginTimeout(client);
+      client.close(`not authenticated within jackdaw.login.timeout.ms=${guard.loginTimeoutMs}`);
+    }
+  }
+
+  #rejectionReason(ip: string): string | null {
+    const { guard, brokerLimits } = this.#options;
+    if (!this.#isOpen) return 'the broker is starting';
+    if (guard === null || brokerLimits.admits('loginsPerAddress', this.#unauthenticatedPerIp.usedBy(ip) + 1)) return null;
+    return `jackdaw.max.logins.per.ip=${brokerLimits.valueOf('loginsPerAddress')} reached`;
+  }
+
+  #reapIdle(): void {
+    const { clock, maxIdleMs } = this.#options;
+    if (maxIdleMs < 0) return;
+    const now = clock.monotonicMs();
+    for (const connection of this.#connections) {
+      if (connection.openRequests === 0 && now - connection.lastActivityMs > maxIdleMs) {
+        sometimes('broker: idle connection closed');
+        connection.close(`idle for more than connections.max.idle.ms=${maxIdleMs}`);
+      }
+    }
+  }
+}

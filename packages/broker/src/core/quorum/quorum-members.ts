@@ -1,0 +1,199 @@
+/**
+ * Tracks the quorum's known members and their addresses, from the configuration until the log records a voter set.
+ *
+ * Voters can change, so a node that was offline for long may know none of the current ones. After some time without a leader,
+ * it therefore asks every node that it knows for the current voters. With a purely static voter set that is unnecessary.
+ */
+import { sometimes, type NodeId, type Timer, type Timers } from '@jackdaw/base';
+import { votingIds, type Voters } from '@jackdaw/raft';
+import { addressText, type VoterConfig } from '../../runtime/config/endpoints.ts';
+import type { QuorumView } from '../../runtime/rpc/messages.ts';
+import type { RpcNetwork } from '../../runtime/rpc/rpc-network.ts';
+import { pingNode } from './ping-node.ts';
+import type { QuorumDriver } from './quorum-driver.ts';
+import type { RaftTransport } from './raft-transport.ts';
+import { decodeEndpoints, encodeEndpoints } from '../../runtime/rpc/voter-codec.ts';
+
+export interface QuorumMembersOptions {
+  readonly nodeId: NodeId;
+  readonly rpc: RpcNetwork;
+  readonly timers: Timers;
+  readonly clusterId: () => string;
+  readonly configured: readonly VoterConfig[];
+  /** The name of the listener on which the configured voters are reached. */
+  readonly listenerName: string;
+  /** Additional `host:port` addresses to query, besides the known voters. */
+  readonly bootstrapServers: readonly string[];
+  /** How long to wait for an election before querying other nodes. */
+  readonly searchDelayMs: number;
+  /** Called when a node is no longer tracked. */
+  readonly onForgotten: (id: NodeId) => void;
+}
+
+const searchIntervalMs = 1_000;
+const pingTimeoutMs = 500;
+
+export class QuorumMembers {
+  readonly #options: QuorumMembersOptions;
+  readonly #addresses = new Map<NodeId, string>();
+  /** Each node's candidate addresses, the most likely first. */
+  #candidateAddresses: ReadonlyMap<NodeId, readonly string[]> = new Map();
+  /** The address at which each node was last reached. */
+  readonly #reached = new Map<NodeId, string>();
+  /** The voters that another node has reported. */
+  #found: ReadonlyMap<NodeId, string> = new Map();
+  /** The nodes that have identified themselves in a ping response, with the address that was pinged. */
+  readonly #met = new Map<NodeId, string>();
+  #voters: Voters | null = null;
+  #transport: RaftTransport | null = null;
+  #quorum: QuorumDriver | null = null;
+  #timer: Timer | null = null;
+  #isSearching = false;
+  /** Whether a search has run since the last leader was known. */
+  #hasSearched = false;
+  #isClosed = false;
+
+  constructor(options: QuorumMembersOptions) {
+    this.#options = options;
+    this.#updateAddresses();
+  }
+
+  /** The addresses of the voters, and of other nodes that may know them. The map is updated in place. */
+  get addresses(): ReadonlyMap<NodeId, string> {
+    return this.#addresses;
+  }
+
+  get voterIds(): readonly NodeId[] {
+    return this.#voters === null ? this.#options.configured.map(({ id }) => id) : votingIds(this.#voters);
+  }
+
+  /** Whether the log records the voter set. */
+  get areInLog(): boolean {
+    return this.#voters !== null;
+  }
+
+  /** Starts connecting. `view` is the quorum as reported to this node when it joined. */
+  start(parts: { quorum: QuorumDriver; transport: RaftTransport; view: QuorumView | null }): void {
+    this.#quorum = parts.quorum;
+    this.#transport = parts.transport;
+    if (parts.view !== null) this.#onFound(parts.view);
+    this.#updateAddresses();
+    this.onLeader(false);
+  }
+
+  onVoters(voters: Voters): void {
+    this.#voters = voters;
+    this.#updateAddresses();
+  }
+
+  /** Records the address at which a voter accepted a stream, so that later lookups use it. */
+  onReached(id: NodeId, address: string): void {
+    this.#reached.set(id, address);
+    if (this.#addresses.has(id)) this.#addresses.set(id, address);
+  }
+
+  /** Returns a node's candidate addresses, the most likely first. */
+  addressesOf(id: NodeId): readonly string[] {
+    return this.#candidateAddresses.get(id) ?? [];
+  }
+
+  /** Starts a search right away when a majority of the voters refuse connections, because they may all have moved. */
+  onQuorumGone(): void {
+    if (this.#timer === null || this.#isSearching || this.#hasSearched) return;
+    this.#timer.cancel();
+    this.#searchAfter(0);
+  }
+
+  /** Called when this node learns or loses the quorum leader. */
+  onLeader(hasLeader: boolean): void {
+    this.#timer?.cancel();
+    this.#timer = null;
+    this.#hasSearched = false;
+    if (!hasLeader && !this.#isClosed) this.#searchAfter(this.#options.searchDelayMs);
+  }
+
+  /** Returns the configured voters' endpoints, encoded for the log. */
+  endpointsOfConfigured(): ReadonlyMap<NodeId, Uint8Array> {
+    const { configured, listenerName: name } = this.#options;
+    return new Map(configured.map(({ id, host, port }) => [id, encodeEndpoints([{ name, host, port }])]));
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#timer?.cancel();
+  }
+
+  #updateAddresses(): void {
+    const { nodeId, onForgotten } = this.#options;
+    const candidates = this.#collectAddresses();
+    for (const id of this.#addresses.keys()) if (!candidates.has(id)) onForgotten(id);
+    this.#candidateAddresses = candidates;
+    this.#addresses.clear();
+    for (const [id, addresses] of candidates) {
+      const reached = this.#reached.get(id) ?? '';
+      this.#addresses.set(id, addresses.includes(reached) ? reached : (addresses[0] ?? ''));
+    }
+    this.#transport?.connectTo(new Map([...candidates].filter(([id]) => id !== nodeId)));
+  }
+
+  /**
+   * Orders each node's candidate addresses. The log's comes first, but it may be stale if all voters moved while no leader
+   * could record that, so the configured address follows as a fallback.
+   */
+  #collectAddresses(): Map<NodeId, readonly string[]> {
+    const configured = new Map(this.#options.configured.map((voter) => [voter.id, addressText(voter)]));
+    const ofLog = new Map([...(this.#voters ?? [])].map(([id, { data }]) => [id, decodeEndpoints(data)[0]]));
+    const ids = new Set([...this.#found.keys(), ...(this.#voters === null ? configured : ofLog).keys()]);
+    const candidates = new Map<NodeId, readonly string[]>();
+    for (const id of ids) {
+      const endpoint = ofLog.get(id);
+      const sources = [endpoint && addressText(endpoint), configured.get(id), this.#found.get(id), this.#met.get(id)];
+      const addresses = [...new Set(sources.filter((address) => address !== undefined))];
+      if (addresses.length > 0) candidates.set(id, addresses);
+    }
+    return candidates;
+  }
+
+  #searchAfter(delayMs: number): void {
+    this.#timer = this.#options.timers.setTimer(delayMs, () => {
+      this.#isSearching = true;
+      void this.#search().then(() => {
+        this.#isSearching = false;
+        this.#hasSearched = true;
+        if (this.#timer !== null && !this.#isClosed) this.#searchAfter(searchIntervalMs);
+      });
+    });
+  }
+
+  async #search(): Promise<void> {
+    const { bootstrapServers, configured } = this.#options;
+    if (this.#voters === null && configured.length > 0 && bootstrapServers.length === 0) return;
+    const addresses = new Set([...[...this.#candidateAddresses.values()].flat(), ...bootstrapServers]);
+    const views = await Promise.all([...addresses].map((address) => this.#query(address)));
+    if (this.#isClosed) return;
+    const ownCommitIndex = this.#quorum?.status.commitIndex ?? 0;
+    let newest: QuorumView | null = null;
+    for (const view of views) {
+      if (view !== null && view.commitIndex > (newest?.commitIndex ?? ownCommitIndex)) newest = view;
+    }
+    if (newest !== null) {
+      sometimes('broker: a node without a leader learns the voters');
+      this.#onFound(newest);
+    }
+    this.#updateAddresses();
+  }
+
+  /** Pings an address for its view of the quorum, and records which node responded there. */
+  async #query(address: string): Promise<QuorumView | null> {
+    const { rpc, clusterId } = this.#options;
+    const response = await pingNode(rpc, address, { clusterId: clusterId(), timeoutMs: pingTimeoutMs });
+    if (response === 'refused' || response === 'failed' || response.clusterId !== clusterId()) return null;
+    this.#met.set(response.nodeId, address);
+    return response.quorum ?? null;
+  }
+
+  #onFound({ voters }: QuorumView): void {
+    this.#found = new Map(voters.map(({ nodeId, address }) => [nodeId, address]));
+    this.#quorum?.addBootstrapNodes([...this.#found.keys()]);
+  }
+}

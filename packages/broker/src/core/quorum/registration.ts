@@ -1,0 +1,44 @@
+/**
+ * Builds the BrokerRegistration request.
+ */
+import { backupCapability, supportedFeatures, tierCapability } from '@jackdaw/metadata';
+import type { BrokerRegistrationRequestDraft } from '@jackdaw/protocol';
+import { hasTier, type BrokerConfig } from '../../runtime/config/broker-config.ts';
+import type { BoundListener } from '../../runtime/config/bound-listener.ts';
+import type { PreviousRun } from './last-registration.ts';
+
+export interface RegistrationInfo {
+  readonly clusterId: string;
+  readonly incarnationId: string;
+  /** The Kafka listeners plus the gRPC listener, which followers look up by name. */
+  readonly listeners: readonly BoundListener[];
+  readonly logDirs: readonly string[];
+  readonly previous: PreviousRun;
+}
+
+/** The ids of Kafka's `SecurityProtocol` enum. */
+const protocolIds = { PLAINTEXT: 0, SSL: 1, SASL_PLAINTEXT: 2, SASL_SSL: 3 } as const;
+
+export function registrationOf(config: BrokerConfig, info: RegistrationInfo): BrokerRegistrationRequestDraft {
+  return {
+    brokerId: config.nodeId,
+    clusterId: info.clusterId,
+    incarnationId: info.incarnationId,
+    listeners: info.listeners.flatMap(({ name, advertised, protocol }) =>
+      advertised === null
+        ? []
+        : [{ name, host: advertised.host, port: advertised.port, securityProtocol: protocolIds[protocol] }],
+    ),
+    features: [
+      ...supportedFeatures,
+      ...(hasTier(config) ? [tierCapability] : []),
+      ...(config.backup === null ? [] : [backupCapability]),
+    ],
+    rack: config.rack,
+    machine: config.machine,
+    instance: config.instance,
+    logDirs: [...info.logDirs],
+    previousBrokerEpoch: info.previous.brokerEpoch,
+    wholeSinceIncarnationIds: [...info.previous.incarnationIds],
+  };
+}

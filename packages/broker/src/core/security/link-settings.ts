@@ -1,0 +1,99 @@
+/**
+ * Chooses the protection of inter-broker links. docs/operate/security.md has a table for each protocol.
+ *
+ * Brokers use gRPC on the controller listener for both metadata and replication, so the stronger of the controller listener's
+ * protocol and the inter-broker protocol applies. SSL and SASL_SSL use mutual TLS. SASL_PLAINTEXT has no certificates, so it
+ * uses TLS with a pre-shared key derived from the brokers' SASL login.
+ */
+import type { X509Certificate } from 'node:crypto';
+import type { TLSSocket } from 'node:tls';
+import type { BrokerConfig } from '../../runtime/config/broker-config.ts';
+import { previousPasswordOf } from '../../runtime/config/permissive-settings.ts';
+import type { Notices } from '../../runtime/logging/notices.ts';
+import { linkProtocols, type LinkSecurity } from '../../runtime/rpc/link-security.ts';
+import { clientAuth, allowsKeyUsage, chainsToTrustStore, serverAuth } from './certificate-rules.ts';
+import { ListenerSettings } from './listener-settings.ts';
+import { brokerLoginOf, SaslSettingError, type BrokerLogin } from './sasl-settings.ts';
+import { sharedSecret } from './shared-secret.ts';
+import { TlsAcceptor } from './tls-acceptor.ts';
+import type { TlsContexts } from './tls-contexts.ts';
+import { TlsSettingError, type TlsIdentity } from './tls-identity.ts';
+
+const handshakeTimeoutMs = 5_000;
+
+/** Returns null if inter-broker links are unprotected. `open` loads the controller listener's certificates. */
+export function linkSecurityOf(config: BrokerConfig, open: () => TlsContexts, log: Notices): LinkSecurity | null {
+  if (config.linkProtection === 'none') return null;
+  const settings = new ListenerSettings(config.view, config.controllerListener.name);
+  const common = {
+    isOptional: config.view.boolean('jackdaw.plaintext.brokers.allowed'),
+    onRejected: (client: string, reason: string) =>
+      log.warnRateLimited({ client, reason }, `rejected an inter-broker link from ${client}: ${reason}`),
+  };
+  if (config.linkProtection === 'login') {
+    const { server, client, fallbacks } = sharedSecret(expectBrokerLogin(settings), previousPasswordOf(config.view));
+    const acceptor = new TlsAcceptor({ contexts: null, clientAuth: 'none', handshakeTimeoutMs, others: server });
+    return { ...common, acceptor, client: () => client, fallbacks, areNamesChecked: false };
+  }
+  const contexts = open();
+  contexts.addValidator((identity, before) => {
+    expectUsable(identity, settings);
+    if (before !== null && chainsToTrustStore(before)) expectTrustedHere(identity, settings);
+  });
+  const others = { ALPNProtocols: [...linkProtocols] };
+  const acceptor = new TlsAcceptor({ contexts, clientAuth: 'required', handshakeTimeoutMs, others, checkCertificate });
+  const areNamesChecked = settings.string('ssl.endpoint.identification.algorithm') !== '';
+  const beginHandshake = (): ((socket: TLSSocket) => void) => contexts.connections.beginHandshake();
+  return { ...common, acceptor, client: () => contexts.options, beginHandshake, areNamesChecked };
+}
+
+/**
+ * Returns the reason to reject an inter-broker peer whose certificate is only for clients, or null. The check is needed because
+ * the brokers' CA may also sign client certificates.
+ */
+function checkCertificate(certificate: X509Certificate): string | null {
+  if (allowsKeyUsage(certificate, serverAuth)) return null;
+  return "the certificate is a client's, not a broker's (extendedKeyUsage lacks serverAuth)";
+}
+
+/** A broker is both a TLS server and a TLS client, so its certificate must allow both uses and it needs a trust store. */
+export function expectUsable({ entries, trusted }: TlsIdentity, settings: ListenerSettings): void {
+  if (trusted === null) {
+    const problem = 'brokers authenticate each other with certificates, so a trust store with the CA that signs them is required';
+    throw new TlsSettingError(settings.nameOf('ssl.truststore.location'), problem);
+  }
+  const leaf = entries[0]?.chain[0];
+  if (leaf === undefined || allowsKeyUsage(leaf, clientAuth)) return;
+  const problem =
+    'brokers also use this certificate as clients, but it is valid only for servers (extendedKeyUsage lacks ' +
+    `clientAuth); configure one that allows both under listener.name.${settings.listener.toLowerCase()}.`;
+  throw new TlsSettingError(settings.nameOf('ssl.keystore.location'), problem);
+}
+
+export const notTrustedHere =
+  'the trust store of this listener lacks the CA of its own certificate: brokers with the same trust store will reject ' + 'it';
+
+/**
+ * Throws unless the certificate chains to this listener's own trust store. That is Kafka's rule for replacing inter-broker
+ * certificates (`SslFactory.SslEngineValidator`).
+ */
+function expectTrustedHere(identity: TlsIdentity, settings: ListenerSettings): void {
+  if (!chainsToTrustStore(identity)) throw new TlsSettingError(settings.nameOf('ssl.keystore.location'), notTrustedHere);
+}
+
+/** Returns the SASL login with which brokers authenticate each other. Throws SaslSettingError if there is none. */
+export function expectBrokerLogin(settings: ListenerSettings): BrokerLogin {
+  const mechanism = settings.string('sasl.mechanism.inter.broker.protocol')?.toUpperCase() ?? '';
+  const interBroker = new ListenerSettings(settings.view, settings.string('inter.broker.listener.name') ?? 'SASL_PLAINTEXT');
+  const names = mechanism === 'GSSAPI' ? ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512'] : [mechanism];
+  for (const one of [interBroker, settings]) {
+    for (const name of names) {
+      const login = brokerLoginOf(one, name);
+      if (login !== null) return login;
+    }
+  }
+  const problem =
+    'SASL_PLAINTEXT between brokers requires a shared username and password; set them in the JAAS config of the ' +
+    'inter-broker listener, or use SASL_SSL with certificates';
+  throw new SaslSettingError('security.inter.broker.protocol', problem);
+}

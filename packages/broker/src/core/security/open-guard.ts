@@ -1,0 +1,109 @@
+/**
+ * Creates a listener's guard from its settings: loads certificates, derives the keys of configured users and fetches the
+ * identity provider's keys.
+ */
+import type { Clock, Timers } from '@jackdaw/base';
+import type { ListenerConfig } from '../../runtime/config/network-config.ts';
+import type { ConfiguredUsers } from './configured-users.ts';
+import type { CredentialStore, ScramMechanism } from './credentials.ts';
+import { KeySet } from './key-set.ts';
+import { ListenerGuard, type SecurityLog } from './listener-guard.ts';
+import type { ListenerSettings } from './listener-settings.ts';
+import { oauthExchange } from './oauth-exchange.ts';
+import { plainExchange } from './plain-exchange.ts';
+import { principalMapping } from './principal-mapping.ts';
+import type { SaslMechanism } from './sasl-login.ts';
+import { saslSettings, type MechanismSettings, type ProviderSettings } from './sasl-settings.ts';
+import { scramExchange } from './scram-exchange.ts';
+import { TlsAcceptor, type ClientAuth } from './tls-acceptor.ts';
+import type { TlsContexts } from './tls-contexts.ts';
+
+export interface GuardServices {
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly users: Pick<ConfiguredUsers, 'credentialsFor'>;
+  readonly log: SecurityLog;
+}
+
+/** The maximum frame size before authentication, unless `sasl.server.max.receive.size` is set. Tokens are a few kilobytes. */
+const defaultLoginFrameBytes = 64 * 1024;
+
+/** `contexts` holds the listener's certificates if its protocol uses TLS. */
+export async function openGuard(
+  { name, protocol }: Pick<ListenerConfig, 'name' | 'protocol'>,
+  settings: ListenerSettings,
+  { contexts, services }: { readonly contexts: TlsContexts | null; readonly services: GuardServices },
+): Promise<ListenerGuard | null> {
+  if (protocol === 'PLAINTEXT') return null;
+  const hasSasl = protocol.startsWith('SASL');
+  const clientAuth = clientAuthOf(settings, hasSasl);
+  const loginTimeoutMs = settings.number('jackdaw.login.timeout.ms');
+  const maxFrameKey = 'sasl.server.max.receive.size';
+  return new ListenerGuard({
+    listener: name,
+    acceptor: contexts === null ? null : new TlsAcceptor({ contexts, clientAuth, handshakeTimeoutMs: loginTimeoutMs }),
+    mapping:
+      hasSasl || clientAuth === 'none' ? null : principalMapping(settings.string('ssl.principal.mapping.rules') ?? 'DEFAULT'),
+    mechanisms: hasSasl ? await openMechanisms(settings, contexts, services) : null,
+    maxLoginFrameBytes: settings.isSet(maxFrameKey) ? settings.number(maxFrameKey) : defaultLoginFrameBytes,
+    loginTimeoutMs,
+    failureDelayMs: settings.number('connection.failed.authentication.delay.ms'),
+    clock: services.clock,
+    timers: services.timers,
+    log: services.log,
+  });
+}
+
+/** A SASL listener requests client certificates only if `ssl.client.auth` is set with the listener's prefix (KIP-684). */
+export function clientAuthOf(settings: ListenerSettings, hasSasl: boolean): ClientAuth {
+  const key = 'ssl.client.auth';
+  if (hasSasl && settings.prefixedText(key) === null) return 'none';
+  return (settings.string(key) ?? 'none') as ClientAuth;
+}
+
+async function openMechanisms(
+  settings: ListenerSettings,
+  contexts: TlsContexts | null,
+  services: GuardServices,
+): Promise<ReadonlyMap<string, SaslMechanism>> {
+  const all = saslSettings(settings);
+  const configured = new Map(
+    all.flatMap((one): [ScramMechanism, ReadonlyMap<string, string>][] =>
+      one.name === 'PLAIN' || one.name === 'OAUTHBEARER' ? [] : [[one.name, one.passwords]],
+    ),
+  );
+  const credentials = await services.users.credentialsFor(configured);
+  const mechanisms = new Map<string, SaslMechanism>();
+  for (const one of all) mechanisms.set(one.name, openMechanism(one, { settings, contexts, credentials, services }));
+  return mechanisms;
+}
+
+interface MechanismParts {
+  readonly settings: ListenerSettings;
+  readonly contexts: TlsContexts | null;
+  readonly credentials: CredentialStore;
+  readonly services: GuardServices;
+}
+
+function openMechanism(one: MechanismSettings, parts: MechanismParts): SaslMechanism {
+  const { maxReauthMs } = one;
+  if (one.name === 'PLAIN') return { maxReauthMs, begin: () => plainExchange(one.passwords) };
+  if (one.name !== 'OAUTHBEARER') {
+    return { maxReauthMs, begin: () => scramExchange({ mechanism: one.name, credentials: parts.credentials }) };
+  }
+  const keys = openKeySet(one.provider, parts);
+  const { rules } = one.provider;
+  return { maxReauthMs, begin: () => oauthExchange({ keys, rules, wallMs: () => parts.services.clock.wallMs() }) };
+}
+
+/**
+ * Starts fetching the identity provider's keys without waiting for them. If the provider is not up yet, the first login fetches
+ * them again.
+ */
+function openKeySet({ url, refreshMs }: ProviderSettings, { settings, contexts, services }: MechanismParts): KeySet {
+  const { clock, log } = services;
+  const ca = contexts?.identity.trusted?.map((certificate) => certificate.toString());
+  const keys = new KeySet({ url, refreshMs, ca, clock, onFailure: (error) => log.onKeySetFailure(settings.listener, error) });
+  void keys.refresh();
+  return keys;
+}

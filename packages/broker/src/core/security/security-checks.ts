@@ -1,0 +1,190 @@
+/**
+ * Validates the TLS and SASL configuration before startup. It loads the certificates, checks the mechanisms and reports a
+ * cluster that is only partly secured. A config that asks for security must never start a broker without it.
+ */
+import type { ConfigView } from '@jackdaw/metadata';
+import { certificateWarnings, chainsToTrustStore } from './certificate-rules.ts';
+import {
+  acceptsCertificates,
+  isHttpLoginRequired,
+  passwordSourcesKey,
+  passwordSourcesOf,
+  scramMechanisms,
+  type HttpPortName,
+} from './http-login.ts';
+import { expectBrokerLogin, expectUsable, notTrustedHere } from './link-settings.ts';
+import { ListenerSettings } from './listener-settings.ts';
+import { principalMapping } from './principal-mapping.ts';
+import { SaslSettingError, saslSettings } from './sasl-settings.ts';
+import { TlsContexts } from './tls-contexts.ts';
+import { TlsSettingError, type TlsIdentity } from './tls-identity.ts';
+import type { ConfigDiagnostics } from '../../runtime/config/diagnostics.ts';
+import { apiHostOf } from '../../runtime/config/broker-config.ts';
+import { isLoopbackHost } from '../../runtime/config/endpoints.ts';
+import type { NetworkConfig } from '../../runtime/config/network-config.ts';
+
+export function checkSecurity(view: ConfigView, network: NetworkConfig, diagnostics: ConfigDiagnostics): void {
+  const certificates = new CertificateChecks(diagnostics);
+  for (const { name, protocol, advertised } of network.listeners) {
+    const settings = new ListenerSettings(view, name);
+    if (protocol.endsWith('SSL')) reportingErrors(diagnostics, () => void certificates.check(settings, advertised?.host ?? null));
+    if (protocol.startsWith('SASL')) reportingErrors(diagnostics, () => checkSasl(settings, protocol, diagnostics));
+    if (protocol === 'SSL') checkMapping(settings, diagnostics);
+  }
+  const { controllerListener, linkProtection } = network;
+  const links = new ListenerSettings(view, controllerListener.name);
+  if (linkProtection === 'certificates') {
+    reportingErrors(diagnostics, () => {
+      const identity = certificates.check(links, controllerListener.advertised?.host ?? null);
+      expectUsable(identity, links);
+      if (!chainsToTrustStore(identity)) certificates.add(links.listener, notTrustedHere);
+    });
+  }
+  if (linkProtection === 'login') reportingErrors(diagnostics, () => void expectBrokerLogin(links));
+  if (view.number('admin.port') >= 0 && view.string('admin.security.protocol') === 'SSL') {
+    reportingErrors(diagnostics, () => void certificates.check(new ListenerSettings(view, 'admin'), null));
+  }
+  if (view.number('schema.registry.port') >= 0 && view.string('schema.registry.security.protocol') === 'SSL') {
+    reportingErrors(diagnostics, () => void certificates.check(new ListenerSettings(view, 'schema.registry'), null));
+  }
+  certificates.report();
+  checkPasswordSources(view, network, diagnostics);
+  // This check reads the SASL settings, which is possible only if they have no errors.
+  if (diagnostics.errors.length === 0) checkHttpLogins(view, network, diagnostics);
+  checkHalfSecured(view, network, diagnostics);
+}
+
+/** Collects certificate warnings, so that a problem in a certificate shared by several listeners is reported once. */
+class CertificateChecks {
+  readonly #diagnostics: ConfigDiagnostics;
+  readonly #listeners = new Map<string, string[]>();
+
+  constructor(diagnostics: ConfigDiagnostics) {
+    this.#diagnostics = diagnostics;
+  }
+
+  /** `host` is the listener's advertised host. Throws TlsSettingError if the certificates cannot be loaded. */
+  check(settings: ListenerSettings, host: string | null): TlsIdentity {
+    const { identity } = new TlsContexts(settings);
+    const areNamesChecked = settings.string('ssl.endpoint.identification.algorithm') !== '';
+    const found = certificateWarnings(identity, { host: areNamesChecked ? host : null, nowMs: Date.now() });
+    for (const warning of found) this.add(settings.listener, warning);
+    return identity;
+  }
+
+  add(listener: string, warning: string): void {
+    this.#listeners.set(warning, [...(this.#listeners.get(warning) ?? []), listener]);
+  }
+
+  report(): void {
+    for (const [warning, names] of this.#listeners)
+      this.#diagnostics.warn(`${names.length > 1 ? 'listeners' : 'listener'} ${names.join(', ')}: ${warning}`);
+  }
+}
+
+function reportingErrors(diagnostics: ConfigDiagnostics, check: () => void): void {
+  try {
+    check();
+  } catch (error) {
+    if (!(error instanceof TlsSettingError) && !(error instanceof SaslSettingError)) throw error;
+    diagnostics.error(error.key, error.message);
+  }
+}
+
+function checkSasl(settings: ListenerSettings, protocol: string, diagnostics: ConfigDiagnostics): void {
+  const mechanisms = saslSettings(settings).map(({ name }) => name);
+  if (protocol !== 'SASL_PLAINTEXT' || !mechanisms.some((name) => name === 'PLAIN' || name === 'OAUTHBEARER')) return;
+  diagnostics.warn(
+    `listener ${settings.listener} uses SASL_PLAINTEXT with ${mechanisms.join(', ')}: anyone who can intercept network ` +
+      'traffic can read passwords and tokens; use SASL_SSL, or SCRAM on a private network',
+  );
+}
+
+function checkMapping(settings: ListenerSettings, diagnostics: ConfigDiagnostics): void {
+  const key = 'ssl.principal.mapping.rules';
+  try {
+    principalMapping(settings.string(key) ?? 'DEFAULT');
+  } catch (error) {
+    if (!(error instanceof RangeError)) throw error;
+    diagnostics.error(settings.nameOf(key), error.message);
+  }
+}
+
+function checkPasswordSources(view: ConfigView, { listeners }: NetworkConfig, diagnostics: ConfigDiagnostics): void {
+  // Skip the check on a controller-only node. It has no client listeners, but may share its config file with the brokers.
+  if (listeners.length === 0) return;
+  const known = [...listeners.filter(({ protocol }) => protocol.startsWith('SASL')).map(({ name }) => name), ...scramMechanisms];
+  for (const source of view.list(passwordSourcesKey)) {
+    if (known.includes(source.toUpperCase())) continue;
+    diagnostics.error(
+      passwordSourcesKey,
+      `${source} is neither a SASL listener nor a SCRAM mechanism; use one or more of ${known.join(', ')}`,
+    );
+  }
+}
+
+/** Warns about an HTTP port that accepts no logins, or on which passwords cross the network without TLS. */
+function checkHttpLogins(view: ConfigView, { listeners }: NetworkConfig, diagnostics: ConfigDiagnostics): void {
+  if (listeners.length === 0 || !isHttpLoginRequired(view, listeners)) return;
+  const isExposed = (port: HttpPortName, host: string): boolean =>
+    view.string(`${port}.security.protocol`) !== 'SSL' && !isLoopbackHost(host);
+  if (view.number('admin.port') >= 0 && view.string('jackdaw.console') !== 'off') {
+    const host = view.string('admin.host') ?? '';
+    if (!hasLogins(view, listeners, 'admin')) diagnostics.warn(noLoginsWarning('the console', 'admin'));
+    else if (isExposed('admin', host)) {
+      diagnostics.warn(
+        `admin.host=${host} serves the console to other machines without TLS: anyone who can intercept network traffic ` +
+          "can read its users' passwords; set admin.security.protocol=SSL, admin.host=127.0.0.1 or jackdaw.console=off",
+      );
+    }
+  }
+  if (view.number('schema.registry.port') < 0) return;
+  if (!hasLogins(view, listeners, 'schema.registry'))
+    diagnostics.warn(noLoginsWarning('schema.registry.port', 'schema.registry'));
+  else if (isExposed('schema.registry', apiHostOf(view, listeners))) {
+    diagnostics.warn(
+      'schema.registry.port is served to other machines without TLS: anyone who can intercept network traffic can read ' +
+        "its users' passwords; set schema.registry.security.protocol=SSL or schema.registry.host=127.0.0.1",
+    );
+  }
+}
+
+function hasLogins(view: ConfigView, listeners: NetworkConfig['listeners'], port: HttpPortName): boolean {
+  const sources = passwordSourcesOf(view, listeners, port);
+  const mechanisms = sources.listeners.flatMap((name) => saslSettings(new ListenerSettings(view, name)));
+  const hasPasswords = sources.storedMechanisms.length > 0 || mechanisms.some(({ name }) => name !== 'OAUTHBEARER');
+  return hasPasswords || acceptsCertificates(view, port);
+}
+
+function noLoginsWarning(subject: string, port: HttpPortName): string {
+  return (
+    `${subject} requires a login, but accepts none: it does not ask for certificates, and no client listener accepts a ` +
+    `password alone; set ${port}.security.protocol=SSL and listener.name.${port}.ssl.client.auth=required, or name a SASL ` +
+    `listener or a SCRAM mechanism in ${passwordSourcesKey}`
+  );
+}
+
+/** Detects a config in which clients must authenticate but anyone can impersonate a broker on the controller listener. */
+function checkHalfSecured(view: ConfigView, network: NetworkConfig, diagnostics: ConfigDiagnostics): void {
+  const { listeners, controllerListener, linkProtection } = network;
+  const secured = listeners.find(({ protocol }) => protocol !== 'PLAINTEXT');
+  if (secured === undefined || linkProtection !== 'none' || isLoopbackHost(controllerListener.host)) return;
+  const { name, port } = controllerListener;
+  const open = `inter-broker traffic on ${name}, port ${port}, is unauthenticated and unencrypted`;
+  const isExplicit =
+    view.isSet('security.inter.broker.protocol') ||
+    view.isSet('inter.broker.listener.name') ||
+    (view.isSet('listener.security.protocol.map') &&
+      (view.string('listener.security.protocol.map') ?? '').toUpperCase().includes(`${name}:`));
+  if (isExplicit) {
+    diagnostics.warn(
+      `listener ${secured.name} is secured, but ${open}: anyone who can reach that port can read and modify all data`,
+    );
+    return;
+  }
+  diagnostics.error(
+    'security.inter.broker.protocol',
+    `listener ${secured.name} is secured, but ${open}; set this to SSL (with certificates), or to PLAINTEXT if only ` +
+      'brokers can reach that port',
+  );
+}

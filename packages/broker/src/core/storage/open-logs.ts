@@ -1,0 +1,184 @@
+/**
+ * Opens a broker's log directories, and reports any problems in user-facing messages.
+ */
+import { relative, sep } from 'node:path';
+import { nodeCodecs } from '@jackdaw/codecs';
+import {
+  defaultOpenSegmentsLimits,
+  LogManager,
+  makeDirectoryDurable,
+  parsePartitionDirectory,
+  ProducerMemory,
+  readMetaProperties,
+  StorageError,
+  type Fs,
+  type LogConfig,
+  type LogDirectory,
+  type PartitionLog,
+} from '@jackdaw/log';
+import { buggify, type Ledger } from '@jackdaw/base';
+import { effectiveTopicConfig } from '@jackdaw/metadata';
+import { uuidBytes, uuidOf } from '@jackdaw/protocol';
+import type { BrokerConfig } from '../../runtime/config/broker-config.ts';
+import { cordonedPaths } from '../../runtime/config/cordoned-log-dirs.ts';
+import { clusterIdOfConfig } from '../quorum/voters.ts';
+import { offsetsTopic } from '../groups/group-service.ts';
+import { logConfigOf } from '../replica/topic-configs.ts';
+import { activeSegmentLimits, idleSegmentLimit } from '../../runtime/platform/descriptors.ts';
+import { memoryLimitOf, type Platform } from '../../runtime/platform/platform.ts';
+import type { Notices } from '../../runtime/logging/notices.ts';
+import { forgetLastRegistration, wasRegisteredHere } from '../quorum/last-registration.ts';
+
+export interface OpenLogsOptions {
+  readonly platform: Platform;
+  readonly log: Notices;
+  /** The pool that counts the state of producers. A restore has none. */
+  readonly producerState?: Ledger;
+  readonly onDurable: (log: PartitionLog) => void;
+  readonly onCorrupt: (log: PartitionLog) => void;
+  /** Called with the duration of each group commit. */
+  readonly onSynced: (durationMs: number) => void;
+  readonly onOffline: (directory: LogDirectory, error: Error) => void;
+}
+
+/**
+ * The limits of the in-memory cache of recent batches, which serves followers and tailing consumers. With twice the limit per
+ * log, buffers survive two young-generation collections under load, so V8 promotes them and frees them late. In benchmark P1 that
+ * raised memory use from 124 to 132 MB with no gain in speed.
+ */
+const tailCache = { maxTotalBytes: 16 * 1024 * 1024, maxBytesPerLog: 512 * 1024 };
+
+export async function openLogs(config: BrokerConfig, options: OpenLogsOptions): Promise<LogManager> {
+  for (const directory of config.logDirs) tryMakeDirectory(options.platform.fs, directory);
+  const manager = await openDirectories(config, options);
+  for (const { path, error } of manager.failed)
+    options.log.error(
+      error,
+      'a log directory cannot be used: its replicas stay offline until it is repaired and the broker restarts',
+      {
+        directory: path,
+      },
+    );
+  for (const { directory, error } of manager.unreadable)
+    options.log.error(error, 'a partition could not be opened', { directory });
+  for (const directory of manager.missing)
+    options.log.warn({ directory }, 'a partition is missing from the disk: this broker must catch up before it can lead');
+  for (const log of manager.logs()) reportRecovery(options.log, log);
+  // A whole partition is missing, which a later startup might not notice. Forget the last registration, so that the controller
+  // cannot take this broker's logs for complete.
+  if (manager.missing.length > 0) forgetLastRegistration(options.platform.fs, config.logDirs);
+  return manager;
+}
+
+/** Creates the directory, ignoring storage errors. The log manager decides whether the node can run without it. */
+function tryMakeDirectory(fs: Fs, directory: string): void {
+  try {
+    makeDirectoryDurable(fs, directory);
+  } catch (error) {
+    if (!(error instanceof StorageError)) throw error;
+  }
+}
+
+async function openDirectories(config: BrokerConfig, options: OpenLogsOptions): Promise<LogManager> {
+  const { fs, clock, processes, random, scheduler } = options.platform;
+  const opening = LogManager.open({
+    fs,
+    clock,
+    directories: config.logDirs,
+    clusterId: clusterIdFor(config, fs),
+    nodeId: config.nodeId,
+    configOf: configsAtStart(config, !wasRegisteredHere(fs, config.logDirs)),
+    maxProducerIdExpirationMs: () => config.view.number('producer.id.expiration.ms'),
+    producerMemory: new ProducerMemory(options.producerState),
+    openSegments: {
+      ...defaultOpenSegmentsLimits,
+      ...activeSegmentLimits(options.platform.maxDescriptors),
+      maxOpenSegments: idleSegmentLimit(options.platform.maxDescriptors),
+      maxActiveIndexBytes: memoryLimitOf(options.platform) / 8,
+    },
+    tailCache: buggify('broker: no tail cache') ? { maxTotalBytes: 0, maxBytesPerLog: 0 } : tailCache,
+    codecs: nodeCodecs,
+    processes,
+    newUuid: () => uuidOf(random.bytes(uuidBytes)),
+    onDamage: () => forgetLastRegistration(fs, config.logDirs),
+    onDamagedFile: ({ path, problem, consequence }) =>
+      options.log.warn({ ...partitionOf(path, config), file: path }, `a file on disk is corrupt: ${problem}; ${consequence}`),
+    onConflictingLogs: ({ kept, stray }) =>
+      options.log.warn(
+        { ...partitionOf(kept.directory, config), kept, stray },
+        'two log directories hold different records of one partition, as after a start without one of the disks: the more ' +
+          'recent log is used, and the records in the -stray directory are not served',
+      ),
+    minFreeBytes: () => config.view.number('jackdaw.log.min.free.bytes'),
+    defer: (callback) => scheduler.defer(callback),
+    loop: { clock, scheduler },
+    onDurable: options.onDurable,
+    onCorrupt: options.onCorrupt,
+    onSynced: options.onSynced,
+    onDirectoryHeld: (directory) =>
+      options.log.warn(
+        { directory },
+        'a directory cannot be moved while another program has one of its files open: waiting for the file to be closed',
+      ),
+    onDirectoryOffline: options.onOffline,
+    indispensable: config.metadataLogDir,
+    isCordoned: (path) => cordonedPaths(config.view, config.logDirs).includes(path),
+  });
+  return opening.catch((error: unknown) => {
+    // An error on an open file has no path, so add the log directories to show the user where to look.
+    if (!(error instanceof StorageError) || error.path !== '') throw error;
+    const where = config.logDirs.join(',');
+    throw new StorageError(error.kind, where, `${error.message}: log.dirs=${where}`, error);
+  });
+}
+
+/** Returns the log fields that name the partition to which a path belongs, if any. */
+function partitionOf(path: string, { logDirs }: BrokerConfig): { topic?: string; partition?: number } {
+  for (const directory of logDirs) {
+    const parsed = parsePartitionDirectory(relative(directory, path).split(sep)[0] ?? '');
+    if (parsed !== null) return { topic: parsed.topicName, partition: parsed.partition };
+  }
+  return {};
+}
+
+/** Returns the cluster id from the config, the directories or the voter list, in that order. Null means generate one. */
+function clusterIdFor(config: BrokerConfig, fs: Fs): string | null {
+  if (config.clusterId !== null) return config.clusterId;
+  for (const directory of config.logDirs) {
+    const found = clusterIdIn(fs, directory);
+    if (found !== undefined) return found;
+  }
+  return clusterIdOfConfig(config);
+}
+
+function clusterIdIn(fs: Fs, directory: string): string | undefined {
+  try {
+    return readMetaProperties(fs, directory)?.clusterId;
+  } catch (error) {
+    // A directory on a failed disk is handled when it is opened: it is skipped, or it prevents startup.
+    if (!(error instanceof StorageError) || error.kind !== 'io') throw error;
+    return undefined;
+  }
+}
+
+/**
+ * Returns the log configs to use until the metadata is loaded, which are the broker's defaults.
+ *
+ * The offsets topic is treated as compacted, which permits offset gaps, only if Kafka may have written it. Jackdaw never leaves
+ * gaps in that topic, so otherwise a gap means that the end of a segment was lost in a crash (B2).
+ */
+function configsAtStart(config: BrokerConfig, mayBeOfKafka: boolean): (topicName: string) => LogConfig {
+  // Compute these once, because there may be thousands of partitions.
+  const topic = effectiveTopicConfig(new Map(), config.view);
+  const ordinary = logConfigOf(topic, config.durability);
+  const offsets = logConfigOf({ ...topic, isDeleting: false, isCompacting: mayBeOfKafka }, config.durability);
+  return (topicName) => (topicName === offsetsTopic ? offsets : ordinary);
+}
+
+function reportRecovery(log: Notices, { name, directory, recovery }: PartitionLog): void {
+  const { truncatedBytes, deletedSegments, lostDurableRecords, wasCutInTheMiddle } = recovery;
+  if (truncatedBytes === 0 && deletedSegments === 0 && !lostDurableRecords) return;
+  const isDamaged = lostDurableRecords || wasCutInTheMiddle;
+  const what = isDamaged ? 'log was corrupt on disk: truncated before the corruption' : 'log recovered after an unclean shutdown';
+  log.warn({ partition: name, directory, truncatedBytes, deletedSegments, lostDurableRecords, wasCutInTheMiddle }, what);
+}

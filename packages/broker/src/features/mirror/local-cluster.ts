@@ -1,0 +1,199 @@
+/**
+ * Applies a mirror's changes to the local (target) cluster, through the controller and the group coordinators.
+ */
+import type { Acl, EntityQuotas, MirrorTopicStatus, TopicPartition } from '@jackdaw/client';
+import {
+  configResourceTypes,
+  effectiveTopicConfigText,
+  hasMirrorRecords,
+  maxConfigValueLength,
+  mirrorTopicConfigs,
+  mirrorTopicKeys,
+  supportsTopicConfig,
+  validateTopicConfig,
+} from '@jackdaw/metadata';
+import type {
+  FinishedCopy,
+  GroupKey,
+  LocalConfigs,
+  LocalOffset,
+  NewMirroredTopic,
+  TargetCluster,
+  TargetTopic,
+  TopicCopy,
+} from '@jackdaw/mirror';
+import { AclOperation, AclPattern, AclPermission, AclResource, ErrorCode, errorName, mirrorActions } from '@jackdaw/protocol';
+import { authorizerSettingsOf } from '../../runtime/config/access-config.ts';
+import { controllerApis } from '../../core/quorum/controller-apis.ts';
+import { LocalGroups } from './local-groups.ts';
+import { collectProgress } from './local-progress.ts';
+import type { MirroringBroker } from './mirroring-broker.ts';
+
+const timeoutMs = 30_000;
+/** The operation codes of IncrementalAlterConfigs. */
+const operations = { set: 0, delete: 1, append: 2 } as const;
+
+export class LocalCluster implements TargetCluster {
+  readonly configs: LocalConfigs;
+  readonly #broker: MirroringBroker;
+  readonly #groups: LocalGroups;
+
+  constructor(broker: MirroringBroker) {
+    this.#broker = broker;
+    this.#groups = new LocalGroups(broker);
+    this.configs = {
+      accepts: (name, value) => supportsTopicConfig(broker.image(), name) && validateTopicConfig(name, value) === null,
+      defaultOf: (name) => effectiveTopicConfigText(name, new Map(), broker.config.view),
+    };
+  }
+
+  get hasAuthorizer(): boolean {
+    return authorizerSettingsOf(this.#broker.config.view) !== null;
+  }
+
+  topic(name: string): TargetTopic | null {
+    const image = this.#broker.image();
+    const topic = image.topicByName(name);
+    if (topic === null) return null;
+    const settings = image.overridesOf(configResourceTypes.topic, name);
+    return { partitions: topic.partitions.size, settings, copy: image.mirrors.topics.get(name) ?? null };
+  }
+
+  copiesOf(mirror: string): TopicCopy[] {
+    return this.#broker
+      .image()
+      .mirrors.topicsOf(mirror)
+      .filter(({ state }) => state !== 'promoted');
+  }
+
+  async createTopics(topics: readonly NewMirroredTopic[]): Promise<ReadonlyMap<string, string>> {
+    const { controller, config, image } = this.#broker;
+    const usual = config.view.number('default.replication.factor');
+    const brokers = image().brokers.size;
+    const request = {
+      topics: topics.map(({ name, partitions: numPartitions, replicas, settings, ...source }) => ({
+        name,
+        numPartitions,
+        assignments: [],
+        replicationFactor: Math.min(Math.max(usual, replicas), brokers),
+        configs: [...settings, ...mirrorTopicConfigs({ ...source, state: 'mirroring' })].map(([key, value]) => ({
+          name: key,
+          value,
+        })),
+      })),
+      timeoutMs,
+      validateOnly: false,
+    };
+    const { topics: results } = await controller.call(controllerApis.createTopics, request, timeoutMs);
+    // TOPIC_ALREADY_EXISTS is no failure, because another broker may have created the topic for this mirror. If it is an
+    // unrelated topic, the mirror's next sync reports the conflict.
+    const failed = results.filter(({ errorCode }) => errorCode !== 0 && errorCode !== ErrorCode.TOPIC_ALREADY_EXISTS);
+    return new Map(failed.map(({ name, errorCode, errorMessage }) => [name, errorMessage ?? errorName(errorCode)]));
+  }
+
+  async addPartitions(name: string, count: number): Promise<void> {
+    const request = { topics: [{ name, count, assignments: null }], timeoutMs, validateOnly: false };
+    const { results } = await this.#broker.controller.call(controllerApis.createPartitions, request, timeoutMs);
+    const [result] = results;
+    // INVALID_PARTITIONS is no failure, because another broker may already have added the partitions.
+    if (result !== undefined && result.errorCode !== 0 && result.errorCode !== ErrorCode.INVALID_PARTITIONS) {
+      throw failure(`failed to increase topic ${name} to ${count} partitions`, result);
+    }
+  }
+
+  changeTopic(name: string, changes: ReadonlyMap<string, string | null>): Promise<void> {
+    const configs = Array.from(changes, ([key, value]) => ({
+      name: key,
+      value,
+      configOperation: value === null ? operations.delete : operations.set,
+    }));
+    return this.#alter({ resourceType: configResourceTypes.topic, resourceName: name, configs });
+  }
+
+  async exclude(mirror: string, topics: readonly string[]): Promise<boolean> {
+    const key = 'topics.exclude';
+    const before = this.#broker.image().mirrors.configs.get(mirror)?.get(key) ?? '';
+    const excluded = new Set(before.split(','));
+    const value = topics.filter((topic) => !excluded.has(topic)).join(',');
+    if (value === '') return true;
+    if (before.length + 1 + value.length > maxConfigValueLength) return false;
+    const configs = [{ name: key, value, configOperation: operations.append }];
+    await this.#alter({ resourceType: configResourceTypes.mirror, resourceName: mirror, configs });
+    return true;
+  }
+
+  finishCopies(mirror: string, copies: readonly TopicCopy[]): Promise<void> {
+    return this.#alterCopies(
+      mirror,
+      'finish',
+      copies.map((copy) => ({ ...copy, copiedEndOffsets: [] })),
+    );
+  }
+
+  async completeCopies(mirror: string, copies: readonly FinishedCopy[]): Promise<void> {
+    if (hasMirrorRecords(this.#broker.image())) return this.#alterCopies(mirror, 'complete', copies);
+    for (const { name } of copies) await this.changeTopic(name, new Map(mirrorTopicKeys.map((key) => [key, null])));
+  }
+
+  async #alterCopies(mirror: string, action: 'finish' | 'complete', copies: readonly FinishedCopy[]): Promise<void> {
+    const topics = copies.map(({ name, promotionId, copiedEndOffsets }) => ({ name, promotionId, copiedEndOffsets }));
+    const request = { mirror, action: mirrorActions[action], topics };
+    const { results } = await this.#broker.controller.call(controllerApis.alterMirrorTopics, request, timeoutMs);
+    const failed = results.find(({ errorCode }) => errorCode !== 0);
+    if (failed !== undefined) throw failure(`failed to ${action} the promotion of topic ${failed.name}`, failed);
+  }
+
+  progressOf(copies: readonly TopicCopy[]): Promise<ReadonlyMap<string, MirrorTopicStatus>> {
+    return collectProgress(this.#broker, copies);
+  }
+
+  groupOffsets(group: GroupKey, partitions: readonly TopicPartition[]): Promise<LocalOffset[] | null> {
+    return this.#groups.offsetsOf(group, partitions);
+  }
+
+  commitOffsets(group: GroupKey, offsets: readonly LocalOffset[]): Promise<boolean> {
+    return this.#groups.commit(group, offsets);
+  }
+
+  async addAcls(acls: readonly Acl[]): Promise<void> {
+    if (acls.length === 0) return;
+    const creations = acls.map(({ resourceType, patternType, operation, permission, ...acl }) => ({
+      ...acl,
+      resourceType: AclResource[resourceType],
+      resourcePatternType: AclPattern[patternType],
+      operation: AclOperation[operation],
+      permissionType: AclPermission[permission],
+    }));
+    const { results } = await this.#broker.controller.call(controllerApis.createAcls, { creations }, timeoutMs);
+    const failed = results.find(({ errorCode }) => errorCode !== 0);
+    if (failed !== undefined) throw failure('this cluster rejected one', failed);
+  }
+
+  async setQuotas(quotas: readonly EntityQuotas[]): Promise<void> {
+    if (quotas.length === 0) return;
+    const entries = quotas.map(({ entity, values }) => ({
+      entity: Object.entries(entity).map(([entityType, entityName]) => ({ entityType, entityName })),
+      ops: Object.entries(values).map(([key, value]) => ({ key, value, remove: false })),
+    }));
+    const request = { entries, validateOnly: false };
+    const response = await this.#broker.controller.call(controllerApis.alterClientQuotas, request, timeoutMs);
+    const failed = response.entries.find(({ errorCode }) => errorCode !== 0);
+    if (failed !== undefined) throw failure('this cluster rejected one', failed);
+  }
+
+  async #alter(resource: {
+    readonly resourceType: number;
+    readonly resourceName: string;
+    readonly configs: { name: string; value: string | null; configOperation: number }[];
+  }): Promise<void> {
+    const request = { resources: [resource], validateOnly: false };
+    const { responses } = await this.#broker.controller.call(controllerApis.incrementalAlterConfigs, request, timeoutMs);
+    const [response] = responses;
+    if (response !== undefined && response.errorCode !== 0)
+      throw failure(`failed to alter the configs of ${resource.resourceName}`, response);
+  }
+}
+
+function failure(what: string, { errorCode, errorMessage }: { errorCode: number; errorMessage: string | null }): Error {
+  return new Error(`${what}: ${errorMessage ?? errorName(errorCode)}`);
+}

@@ -1,0 +1,27 @@
+/** The parts of the broker that mirrors need. */
+import type { NodeId } from '@jackdaw/base';
+import type { MetadataImage } from '@jackdaw/metadata';
+import type { MirrorHost } from '@jackdaw/mirror';
+import type { BrokerConfig } from '../../runtime/config/broker-config.ts';
+import type { PeerClient } from '../../core/peers/peer-client.ts';
+import type { Platform } from '../../runtime/platform/platform.ts';
+import type { ControllerClient } from '../../core/quorum/controller-client.ts';
+import type { ReplicaManager } from '../../core/replica/replica-manager.ts';
+import type { TopicConfigs } from '../../core/replica/topic-configs.ts';
+import type { ShareStateClient } from '../../core/share-state/share-state-client.ts';
+
+export interface MirroringBroker {
+  readonly nodeId: NodeId;
+  readonly config: BrokerConfig;
+  readonly platform: Pick<Platform, 'clock' | 'scheduler' | 'random' | 'connect'>;
+  /** Returns the latest committed metadata image. Call it again after every await. */
+  readonly image: () => MetadataImage;
+  readonly controller: ControllerClient;
+  readonly replicas: ReplicaManager;
+  readonly topicConfigs: TopicConfigs;
+  readonly peers: PeerClient;
+  readonly shareStateClient: Pick<ShareStateClient, 'summarize'>;
+  /** Creates an internal topic. */
+  readonly createTopic: (name: string) => Promise<void>;
+  readonly onProblem: MirrorHost['onProblem'];
+}

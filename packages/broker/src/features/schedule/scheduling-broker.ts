@@ -1,0 +1,38 @@
+/** The parts of the broker that scheduled delivery needs. */
+import type { Clock, EventLoop, Limits, Timers } from '@jackdaw/base';
+import type { ConfigView, MetadataImage } from '@jackdaw/metadata';
+import type { Codecs } from '@jackdaw/protocol';
+import type { Writer } from '@jackdaw/schedule';
+import type { Leadership } from '../host/leader-tasks.ts';
+import type { PeerClient } from '../../core/peers/peer-client.ts';
+import type { TopicConfigs } from '../../core/replica/topic-configs.ts';
+import type { RecordCopier } from '../delivery/record-copier.ts';
+import type { RecordCache } from './record-cache.ts';
+
+export interface SchedulingBroker extends EventLoop {
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly view: ConfigView;
+  readonly limits: Limits;
+  readonly codecs: Codecs;
+  readonly copier: RecordCopier;
+  readonly recordCache: RecordCache;
+  readonly peers: PeerClient;
+  readonly topicConfigs: TopicConfigs;
+  /** Returns the latest committed metadata image. Call it again after every await. */
+  readonly image: () => MetadataImage;
+  readonly nextProducerId: () => Promise<number>;
+  /** Creates a dead-letter topic. Resolves when it is usable, or after a short timeout. */
+  readonly createTopic: (name: string) => Promise<void>;
+  readonly mayWrite: (writer: Writer, topic: string) => boolean;
+  /** Called with the reason when delivery of the topic's due records is blocked. */
+  readonly onBlocked: (topic: string, reason: string) => void;
+  /** Called with a warning about records that are in the log but will not be delivered. */
+  readonly onUndeliverable: (topic: string, message: string) => void;
+  readonly onError: (topic: string, error: unknown) => void;
+}
+
+/** A schedule partition in one leader epoch. */
+export interface ScheduleLeaderOptions extends Leadership {
+  readonly broker: SchedulingBroker;
+}

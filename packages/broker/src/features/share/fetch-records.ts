@@ -1,0 +1,296 @@
+/**
+ * Serves a ShareFetch request: reads the session's partitions, acquires available records for the member, and waits if there
+ * are none.
+ *
+ * Records are acquired last, in the same turn in which the response is built, so a member that has disconnected or exceeded its
+ * quota acquires none. Reads return whole log batches, and batches without an acquired record are omitted from the response.
+ */
+import { Slices, type EventLoop, type Timers } from '@jackdaw/base';
+import { ErrorCode, isError } from '@jackdaw/protocol';
+import { isDeliveredAlone, logBatches, type AcquiredRecords, type LogBatch } from '@jackdaw/share';
+import { readPartition, type PartitionRead } from '../../core/fetch/read-partition.ts';
+import type { ReadingBroker } from '../../core/fetch/reading-broker.ts';
+import { withinMemory, type ReadGrant } from '../../core/fetch/within-memory.ts';
+import type { SharePartitionLeader } from './share-partition-leader.ts';
+import type { SharePartitions, TopicPartitionId } from './share-partitions.ts';
+import type { SessionConnection, ShareSession } from './share-sessions.ts';
+
+export interface FetchingBroker extends ReadingBroker, EventLoop {
+  readonly timers: Timers;
+}
+
+export interface ShareFetchParams {
+  readonly session: ShareSession;
+  readonly connection: SessionConnection;
+  readonly maxWaitMs: number;
+  readonly minBytes: number;
+  readonly maxBytes: number;
+  readonly maxRecords: number;
+  readonly batchSize: number;
+  readonly isRecordLimit: boolean;
+  readonly mayRead: (topicId: string) => boolean;
+  /** Charges the bytes to the member's quota and returns 0, or returns the throttle time if they may not be sent. */
+  readonly chargeQuota: (bytes: number) => number;
+  /** Refunds charged bytes that were not sent, because the member did not acquire those records. */
+  readonly refundQuota: (bytes: number) => void;
+}
+
+export interface ShareFetchResult {
+  readonly throttleTimeMs: number;
+  readonly partitions: readonly SharePartitionResult[];
+}
+
+/** The result for a partition that has records or an error. */
+export interface SharePartitionResult extends TopicPartitionId {
+  readonly errorCode: ErrorCode;
+  readonly records: readonly Uint8Array[];
+  readonly acquired: readonly AcquiredRecords[];
+}
+
+interface Read {
+  readonly topicPartition: TopicPartitionId;
+  readonly errorCode: ErrorCode;
+  /** Null after an error, and while the partition waits to be loaded. */
+  readonly source: SharePartitionLeader | null;
+  /** The value of `source.changes` before the read, used to detect a change that happened during it. */
+  readonly changes: number;
+  readonly fromOffset: number;
+  /**
+   * Builds the list of batches anew on each call. It is not kept, because a list of tiny batches takes several times the memory
+   * that was granted for their data.
+   */
+  readonly batches: () => readonly LogBatch[];
+  /** The number of deliverable records. */
+  readonly recordCount: number;
+  readonly sizeBytes: number;
+  readonly download?: PartitionRead['download'];
+}
+
+/** What a waiting fetch keeps of a read. It must not refer to the data, whose memory grant has been released. */
+type Watch = Pick<Read, 'source' | 'changes' | 'errorCode' | 'download'>;
+
+const noData = { fromOffset: -1, batches: (): LogBatch[] => [], recordCount: 0, sizeBytes: 0 } as const;
+
+/**
+ * The most that is read from one partition. Share consumers send no per-partition limit and need few records at a time, so this
+ * is the ordinary consumer's default.
+ */
+const maxReadBytes = 1 << 20;
+const minReadBytes = 16 << 10;
+/** How soon a fetch tries again to load partitions, if its user had too many loads in progress. */
+const loadRetryMs = 100;
+
+export async function fetchRecords(
+  broker: FetchingBroker,
+  partitions: SharePartitions,
+  params: ShareFetchParams,
+): Promise<ShareFetchResult> {
+  const deadlineMs = broker.clock.monotonicMs() + Math.max(0, params.maxWaitMs);
+  for (;;) {
+    const outcome = await tryFetch(broker, partitions, params, deadlineMs);
+    if (outcome === null) continue;
+    if ('partitions' in outcome) return outcome;
+    await waitForChange(broker.timers, { reads: outcome.watches, leftMs: deadlineMs - broker.clock.monotonicMs(), params });
+  }
+}
+
+/** Resolves to the response, to what the fetch must wait for, or to null if it should read again at once. */
+async function tryFetch(
+  broker: FetchingBroker,
+  partitions: SharePartitions,
+  params: ShareFetchParams,
+  deadlineMs: number,
+): Promise<ShareFetchResult | { readonly watches: readonly Watch[] } | null> {
+  const reads = await readWithinMemory(broker, partitions, params);
+  const isDue = broker.clock.monotonicMs() >= deadlineMs;
+  // Return nothing if the session or this connection has closed. Check both, because the session may belong to another connection
+  // of the same member.
+  if (!params.session.isOpen || params.connection.isClosed) return { throttleTimeMs: 0, partitions: [] };
+  if (isDue || isEnough(reads, params)) {
+    const throttleTimeMs = params.chargeQuota(sizeOf(reads));
+    if (throttleTimeMs > 0) return { throttleTimeMs, partitions: [] };
+    const results = acquireRecords(reads, params, partitions.configOf(params.session.groupId).deliveryCountLimit);
+    params.refundQuota(sizeOf(reads) - sentBytes(results));
+    if (results.length > 0 || isDue) return { throttleTimeMs: 0, partitions: results };
+    // Other members acquired the records first, or none were deliverable. Read again from the next available offset.
+    if (hasMoved(reads, params.connection.owner)) return null;
+  }
+  return { watches: reads.map(({ source, changes, errorCode, download }) => ({ source, changes, errorCode, download })) };
+}
+
+function sizeOf(reads: readonly Read[]): number {
+  return reads.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+}
+
+function sentBytes(results: readonly SharePartitionResult[]): number {
+  let bytes = 0;
+  for (const { records } of results) for (const { length } of records) bytes += length;
+  return bytes;
+}
+
+function isEnough(reads: readonly Read[], { minBytes }: ShareFetchParams): boolean {
+  return (
+    reads.length === 0 || reads.some(({ errorCode }) => errorCode !== ErrorCode.NONE) || sizeOf(reads) >= Math.max(1, minBytes)
+  );
+}
+
+function hasMoved(reads: readonly Read[], owner: string): boolean {
+  return reads.some(({ source, fromOffset, sizeBytes }) => {
+    const next = source?.nextOffset(owner) ?? null;
+    return sizeBytes > 0 && next !== null && next !== fromOffset;
+  });
+}
+
+function readWithinMemory(broker: FetchingBroker, partitions: SharePartitions, params: ShareFetchParams): Promise<Read[]> {
+  const { session, connection } = params;
+  const maxResponseBytes = Math.min(params.maxBytes, broker.config.view.number('fetch.max.bytes'));
+  const requestedBytes = Math.min(maxResponseBytes, maxReadBytes * session.partitions.size);
+  const planned = { connection, requestedBytes, partitions: session.partitions.values() };
+  return withinMemory(broker, planned, (grant) => readAll(broker, partitions, params, grant));
+}
+
+async function readAll(
+  broker: FetchingBroker,
+  partitions: SharePartitions,
+  params: ShareFetchParams,
+  grant: ReadGrant,
+): Promise<Read[]> {
+  const { session, mayRead } = params;
+  const isCommittedOnly = partitions.configOf(session.groupId).isolationLevel.toLowerCase() === 'read_committed';
+  let leftBytes = grant.bytes;
+  let leftRecords = params.maxRecords;
+  const reads: Read[] = [];
+  const slices = session.partitions.size < 100 ? null : new Slices('ShareFetch', broker, { owner: params.connection.owner });
+  for (const topicPartition of session.partitions.values()) {
+    if (slices?.isOver === true) await new Promise<void>(slices.next);
+    if (leftRecords <= 0 || !session.isOpen) break;
+    if (leftBytes < grant.bytes && grant.isOverdue()) break;
+    const source = mayRead(topicPartition.topicId)
+      ? partitions.open(session.groupId, topicPartition, params.connection.owner)
+      : ErrorCode.TOPIC_AUTHORIZATION_FAILED;
+    if (source === null || isError(source)) {
+      const errorCode = source ?? ErrorCode.NONE;
+      reads.push({ topicPartition, errorCode, source: null, changes: 0, ...noData });
+    } else {
+      const options = {
+        leftBytes,
+        leftRecords,
+        isCommittedOnly,
+        isFirst: leftBytes === grant.bytes,
+        owner: params.connection.owner,
+      };
+      const read = await readOne(broker, topicPartition, source, options);
+      leftBytes -= read.sizeBytes;
+      leftRecords -= read.recordCount;
+      reads.push(read);
+    }
+  }
+  return reads;
+}
+
+interface ReadLimits {
+  readonly leftBytes: number;
+  readonly leftRecords: number;
+  readonly isCommittedOnly: boolean;
+  readonly isFirst: boolean;
+  readonly owner: string;
+}
+
+async function readOne(
+  broker: FetchingBroker,
+  topicPartition: TopicPartitionId,
+  source: SharePartitionLeader,
+  { leftBytes, leftRecords, isCommittedOnly, isFirst, owner }: ReadLimits,
+): Promise<Read> {
+  const { changes, errorCode } = source;
+  const fromOffset = source.nextOffset(owner);
+  const none = (code: ErrorCode): Read => ({ topicPartition, errorCode: code, source, changes, ...noData });
+  if (errorCode !== ErrorCode.NONE || fromOffset === null) return none(errorCode);
+  const requestedBytes = Math.max(minReadBytes, Math.min(maxReadBytes, leftRecords * source.recordBytes));
+  const read = await readPartition(
+    broker,
+    {
+      topic: '',
+      topicId: topicPartition.topicId,
+      partition: topicPartition.partition,
+      fetchOffset: fromOffset,
+      maxBytes: requestedBytes,
+      currentLeaderEpoch: source.leaderPartition.leader.leaderEpoch,
+      lastFetchedEpoch: -1,
+      sentHighWatermark: -1,
+      sentLogStartOffset: -1,
+    },
+    { owner, maxBytes: leftBytes, minOneBatch: isFirst, isCommittedOnly },
+  );
+  // Either retention deleted the offset, or it is beyond this leader's log end, in which case the fetch waits for more data.
+  if (read.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) {
+    if (source.leaderPartition.replica.bounds.logStartOffset > fromOffset) source.onLogStart();
+    return none(ErrorCode.NONE);
+  }
+  if (read.errorCode !== ErrorCode.NONE) return none(read.errorCode);
+  if (read.download !== undefined) return { ...none(ErrorCode.NONE), download: read.download };
+  const batches = (): LogBatch[] => logBatches(read.records, read.abortedTransactions);
+  const recordCount = countOf(batches());
+  if (recordCount > 0) source.recordBytes = Math.ceil(read.sizeBytes / recordCount);
+  return { topicPartition, errorCode, source, changes, fromOffset, batches, recordCount, sizeBytes: read.sizeBytes };
+}
+
+function countOf(batches: readonly LogBatch[]): number {
+  return batches.reduce((sum, { isHidden, firstOffset, lastOffset }) => sum + (isHidden ? 0 : lastOffset - firstOffset + 1), 0);
+}
+
+/** Acquires the records for the member and builds the partition results. */
+function acquireRecords(reads: readonly Read[], params: ShareFetchParams, deliveryCountLimit: number): SharePartitionResult[] {
+  const { session, connection, maxRecords, batchSize, isRecordLimit } = params;
+  let left = maxRecords;
+  const results: SharePartitionResult[] = [];
+  for (const { topicPartition, source, errorCode, fromOffset, sizeBytes, batches: listBatches } of reads) {
+    if (errorCode !== ErrorCode.NONE) {
+      results.push({ ...topicPartition, errorCode, records: [], acquired: [] });
+      continue;
+    }
+    if (source === null || sizeBytes === 0 || left <= 0) continue;
+    const batches = listBatches();
+    const { memberId } = session;
+    const acquired = source.acquire(
+      { memberId, fromOffset, batches, maxRecords: left, batchSize, isRecordLimit, hasOtherRecords: left < maxRecords },
+      connection.owner,
+    );
+    for (const { firstOffset, lastOffset } of acquired) left -= lastOffset - firstOffset + 1;
+    if (acquired.some(({ deliveryCount }) => isDeliveredAlone(deliveryCount, deliveryCountLimit))) left = 0;
+    if (acquired.length > 0) results.push({ ...topicPartition, errorCode, records: recordsOf(batches, acquired), acquired });
+  }
+  return results;
+}
+
+/** Returns the batches that contain acquired records. Both lists must be in ascending offset order. */
+function recordsOf(batches: readonly LogBatch[], acquired: readonly AcquiredRecords[]): Uint8Array[] {
+  let next = 0;
+  return batches.flatMap(({ firstOffset, lastOffset, isHidden, bytes }) => {
+    while ((acquired[next]?.lastOffset ?? Infinity) < firstOffset) next++;
+    return !isHidden && (acquired[next]?.firstOffset ?? Infinity) <= lastOffset ? [bytes] : [];
+  });
+}
+
+/** Resolves when more records may be available, the wait times out or the connection closes. */
+function waitForChange(
+  timers: Timers,
+  { reads, leftMs, params }: { readonly reads: readonly Watch[]; readonly leftMs: number; readonly params: ShareFetchParams },
+): Promise<void> {
+  const { connection } = params;
+  return new Promise((resolve) => {
+    const finish = (): void => {
+      timer.cancel();
+      connection.removeCloseListener(finish);
+      for (const { source } of reads) source?.unlisten(finish);
+      resolve();
+    };
+    const isLoadPending = reads.some(({ source, errorCode }) => source === null && errorCode === ErrorCode.NONE);
+    const timer = timers.setTimer(isLoadPending ? Math.min(leftMs, loadRetryMs) : leftMs, finish);
+    for (const { source } of reads) source?.listen(finish);
+    for (const { download } of reads) void download?.whenReady?.then(finish);
+    connection.addCloseListener(finish);
+    // If a partition changed after the read but before the listeners were registered, no listener will fire, so finish at once.
+    if (reads.some(({ source, changes }) => source !== null && source.changes !== changes)) finish();
+  });
+}

@@ -1,0 +1,359 @@
+/**
+ * One share group's view of a partition that this broker leads. Connects the share partition state machine to the clock, the
+ * persister and waiting fetches.
+ *
+ * It lives no longer than the leadership, and the next leader loads the same state from the persister. Acknowledgements are
+ * persisted before they are confirmed to members, and writes from an older leader epoch are rejected.
+ */
+import type { Clock, Offset, Timer, Timers } from '@jackdaw/base';
+import type { MetadataImage } from '@jackdaw/metadata';
+import { ErrorCode, isError } from '@jackdaw/protocol';
+import {
+  SharePartition,
+  type Acknowledgement,
+  type AcquiredRecords,
+  type AcquireRequest,
+  type DeadLetters,
+  type SharePartitionKey,
+  type SharePersister,
+  type ShareSettings,
+  type ShareWrite,
+} from '@jackdaw/share';
+import { runWhileLeader, type LeaderTask } from '../host/leader-tasks.ts';
+import type { TimestampSearches } from '../../core/fetch/timestamp-searches.ts';
+import type { LeaderPartition } from '../../core/replica/topic-lookup.ts';
+import { type DeadLetterContext, DeadLetterWriter } from './dead-letter-writer.ts';
+import type { ShareGroupConfig } from './share-group-config.ts';
+import type { CountStoredRanges, ShareStateCharges } from './share-state-charges.ts';
+import { sleep } from '../../runtime/time/sleep.ts';
+import { startOffsetOf } from './start-offset.ts';
+import { WriteQueue } from './write-queue.ts';
+
+export interface SharePartitionLeaderOptions {
+  readonly key: SharePartitionKey;
+  readonly leaderPartition: LeaderPartition;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly image: () => MetadataImage;
+  readonly persister: SharePersister;
+  readonly charges: ShareStateCharges;
+  readonly searches: Pick<TimestampSearches, 'run'>;
+  readonly deadLetters: DeadLetterContext;
+  readonly config: () => ShareGroupConfig;
+  /** True if any member of the group has a session on this broker. */
+  readonly hasMembers: () => boolean;
+  /** Called when this instance stops serving. The next fetch creates a new one. */
+  readonly onEnded: () => void;
+}
+
+/** The errors that the persister returns when another leader has taken over. */
+const fencedErrors: ReadonlySet<number> = new Set([ErrorCode.FENCED_LEADER_EPOCH, ErrorCode.FENCED_STATE_EPOCH]);
+/** Transient errors, for example while the share coordinator moves. Members get no error and simply fetch again. */
+const retriableErrors: ReadonlySet<number> = new Set([
+  ErrorCode.NOT_COORDINATOR,
+  ErrorCode.COORDINATOR_NOT_AVAILABLE,
+  ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
+  // The group has just been created or deleted.
+  ErrorCode.GROUP_ID_NOT_FOUND,
+  ErrorCode.OFFSET_NOT_AVAILABLE,
+  ErrorCode.NETWORK_EXCEPTION,
+  ErrorCode.REQUEST_TIMED_OUT,
+]);
+
+/** The backoff after a failure. */
+const retryBackoffMs = 500;
+/**
+ * The delay before progress is written as a checkpoint. While members are busy, their next acknowledgement persists the same
+ * progress and makes the checkpoint unnecessary.
+ */
+const checkpointDelayMs = 1_000;
+
+export class SharePartitionLeader implements LeaderTask {
+  readonly leaderPartition: LeaderPartition;
+  /** Resolves when loading has succeeded or failed. */
+  readonly loaded: Promise<void>;
+  readonly #options: SharePartitionLeaderOptions;
+  readonly #chargeId: string;
+  readonly #writes: WriteQueue;
+  readonly #deadLetters: DeadLetterWriter;
+  readonly #detach: () => void;
+  readonly #waiting = new Set<() => void>();
+  /** Null until the state has been loaded. */
+  #state: SharePartition | null = null;
+  /** The error code with which this instance stopped, or NONE while it is active. */
+  #endedWith: ErrorCode = ErrorCode.NONE;
+  #timer: Timer | null = null;
+  #timerDueMs = Infinity;
+  #checkpointTimer: Timer | null = null;
+  /** Records waiting to be dead-lettered, in arrival order. */
+  readonly #unwritten: DeadLetters[] = [];
+  #isWritingDeadLetters = false;
+  /** The average record size in the last read, used to size the next read. */
+  recordBytes = 1_000;
+  /** Incremented whenever waiting fetches are woken. */
+  changes = 0;
+  timedOutRecords = 0;
+
+  constructor(options: SharePartitionLeaderOptions) {
+    const { key, leaderPartition, persister } = options;
+    this.leaderPartition = leaderPartition;
+    this.#options = options;
+    this.#chargeId = `${key.topicId}:${key.partition}:${key.groupId}`;
+    this.#writes = new WriteQueue(persister, { key, leaderEpoch: leaderPartition.leader.leaderEpoch });
+    const isActive = (): boolean => this.#endedWith === ErrorCode.NONE;
+    this.#deadLetters = new DeadLetterWriter({ ...options, ...options.deadLetters, isActive });
+    this.#detach = runWhileLeader(leaderPartition, this);
+    this.loaded = this.#load();
+  }
+
+  /** The error code to return to members. NONE while the partition is active or loading, or after a transient error. */
+  get errorCode(): ErrorCode {
+    return retriableErrors.has(this.#endedWith) ? ErrorCode.NONE : this.#endedWith;
+  }
+
+  /** Null until the state has been loaded, and after this instance has stopped. */
+  get state(): SharePartition | null {
+    return this.#endedWith === ErrorCode.NONE ? this.#state : null;
+  }
+
+  /** The number of dead-letter records written by this instance, and the number still pending. */
+  get deadLetters(): { readonly written: number; readonly waiting: number } {
+    const waiting = this.#unwritten.reduce((sum, { firstOffset, lastOffset }) => sum + lastOffset - firstOffset + 1, 0);
+    return { written: this.#deadLetters.written, waiting };
+  }
+
+  /** Unloads the partition if the group has no members here and reloading it from the persister would lose nothing. */
+  maybeEnd(): void {
+    const isDone = this.#writes.isIdle && !this.#isWritingDeadLetters;
+    const isIdle = isDone && this.state !== null && this.state.nextDueMs === null;
+    if (!isIdle || this.#options.hasMembers()) return;
+    // Persist the remaining progress before unloading. `maybeEnd` runs again once the checkpoint has been written.
+    if (this.state?.needsCheckpoint === true) this.#checkpoint();
+    else this.end(ErrorCode.COORDINATOR_NOT_AVAILABLE);
+  }
+
+  async #load(): Promise<void> {
+    const { key, leaderPartition, persister, clock, config, searches } = this.#options;
+    const found = await persister.read(key, leaderPartition.leader.leaderEpoch).catch(() => ErrorCode.UNKNOWN_SERVER_ERROR);
+    if (isError(found)) return this.#fail(found);
+    const isNew = found.startOffset < 0;
+    const startOffset = isNew
+      ? await startOffsetOf(leaderPartition, config().autoOffsetReset, clock, searches)
+      : found.startOffset;
+    if (typeof startOffset !== 'number') return this.#fail(startOffset.errorCode);
+    if (isNew) {
+      // Persist the start offset now. Otherwise the next leader would start at its own log end and skip records.
+      const write = { ...found, startOffset, deliveryCompleteCount: 0 };
+      const errorCode = await this.#writes.write(write);
+      if (errorCode !== ErrorCode.NONE) return this.#fail(errorCode);
+    }
+    if (this.#endedWith !== ErrorCode.NONE) return undefined;
+    const settings = (): ShareSettings => {
+      const current = config();
+      return { ...current, hasDeadLetters: current.deadLetterTopic !== null };
+    };
+    this.#state = new SharePartition({ state: { ...found, startOffset }, settings });
+    // Queue the pending dead-letter records before applying the log start offset, so that those whose originals retention has
+    // deleted are still dead-lettered.
+    this.#sendDeadLetters();
+    this.onLogStart();
+    return undefined;
+  }
+
+  /** Returns the offset to read from for a member owned by this user, or null if the member can acquire nothing. */
+  nextOffset(owner: string): Offset | null {
+    const { clock, charges } = this.#options;
+    const offset = this.state?.nextOffset(clock.monotonicMs()) ?? null;
+    return offset === null || offset === this.state?.startOffset || charges.roomFor(owner) > 0 ? offset : null;
+  }
+
+  acquire(request: Omit<AcquireRequest, 'nowMs' | 'room'>, owner: string): AcquiredRecords[] {
+    const { clock, charges } = this.#options;
+    const acquired = this.state?.acquire({ ...request, nowMs: clock.monotonicMs(), room: charges.roomFor(owner) }) ?? [];
+    this.#charge(acquired.length > 0 ? owner : undefined);
+    this.#setTimer();
+    this.#scheduleCheckpoint();
+    return acquired;
+  }
+
+  /** Resolves to an error code once the acknowledgements have been persisted. */
+  async acknowledge(memberId: string, ranges: readonly Acknowledgement[]): Promise<ErrorCode> {
+    const { state } = this;
+    if (state === null)
+      return this.#endedWith === ErrorCode.NONE ? ErrorCode.INVALID_RECORD_STATE : this.#codeFor(this.#endedWith);
+    const write = state.acknowledge(memberId, ranges, this.#options.clock.monotonicMs());
+    if (isError(write)) return write;
+    this.#setTimer();
+    return write === null ? ErrorCode.NONE : this.#write(write);
+  }
+
+  /** Releases the records of a member that has left, so that other members can acquire them immediately. */
+  async release(memberId: string): Promise<void> {
+    const write = this.state?.release(memberId, this.#options.clock.monotonicMs()) ?? null;
+    if (write === null) return;
+    this.#wake();
+    await this.#write(write);
+  }
+
+  onHighWatermark(): void {
+    this.#wake();
+  }
+
+  abort(): void {
+    this.end(ErrorCode.NOT_LEADER_OR_FOLLOWER);
+  }
+
+  onLogStart(): void {
+    this.#state?.onLogStart(this.leaderPartition.replica.bounds.logStartOffset);
+    this.#changed();
+  }
+
+  async #write(write: ShareWrite): Promise<ErrorCode> {
+    const errorCode = await this.#writes.write(write);
+    this.#state?.onWritten(write, errorCode === ErrorCode.NONE);
+    if (fencedErrors.has(errorCode)) this.#fail(errorCode);
+    this.#changed();
+    return this.#codeFor(errorCode);
+  }
+
+  #scheduleCheckpoint(): void {
+    if (this.#checkpointTimer !== null || this.state?.needsCheckpoint !== true) return;
+    this.#checkpointTimer = this.#options.timers.setTimer(checkpointDelayMs, () => {
+      this.#checkpointTimer = null;
+      // A write in flight schedules another checkpoint when it completes.
+      if (this.#writes.isIdle) this.#checkpoint();
+    });
+  }
+
+  #checkpoint(): void {
+    const write = this.state?.checkpoint() ?? null;
+    if (write !== null) void this.#write(write);
+  }
+
+  /** Maps a persister error to the error for members, like Kafka's `SharePartition.fetchPersisterError`. */
+  #codeFor(errorCode: ErrorCode): ErrorCode {
+    if (fencedErrors.has(errorCode)) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
+    return retriableErrors.has(errorCode) ? ErrorCode.COORDINATOR_NOT_AVAILABLE : errorCode;
+  }
+
+  // Dead letters ----------------------------------------------------------------------------------------------------
+
+  #sendDeadLetters(): void {
+    for (const range of this.state?.takeDeadLetters() ?? []) this.#unwritten.push(range);
+    if (this.#unwritten.length > 0 && !this.#isWritingDeadLetters) void this.#writeDeadLetters();
+  }
+
+  /** Writes the pending dead-letter records, and then archives the originals. */
+  async #writeDeadLetters(): Promise<void> {
+    this.#isWritingDeadLetters = true;
+    while (this.#unwritten.length > 0 && this.state !== null) {
+      // Ranges are written together, because each round reads the log and rewrites the share state.
+      const next = ascendingPrefix(this.#unwritten);
+      await this.#deadLetters.write(next, (part) => this.#archive(part));
+      // Archive any remaining records, which no longer need to be dead-lettered.
+      await this.#archive(next);
+      this.#unwritten.splice(0, next.length);
+    }
+    this.#isWritingDeadLetters = false;
+    this.maybeEnd();
+  }
+
+  async #archive(deadLetters: readonly DeadLetters[]): Promise<void> {
+    for (let write = this.state?.archive(deadLetters) ?? null; write !== null; write = this.state?.archive(deadLetters) ?? null) {
+      if ((await this.#write(write)) === ErrorCode.NONE) return;
+      await sleep(this.#options.timers, retryBackoffMs);
+    }
+  }
+
+  // Waiting fetches -------------------------------------------------------------------------------------------------
+
+  /** Registers a listener that is called whenever more records may be available. */
+  listen(listener: () => void): void {
+    this.#waiting.add(listener);
+  }
+
+  unlisten(listener: () => void): void {
+    this.#waiting.delete(listener);
+  }
+
+  /** Stops serving and unloads the partition. */
+  end(errorCode: ErrorCode): void {
+    this.#stop(errorCode);
+    this.#options.onEnded();
+    this.#wake();
+  }
+
+  /** Stops serving, but stays registered during the backoff, so that fetches see the error instead of triggering another load. */
+  #fail(errorCode: ErrorCode): void {
+    if (this.#endedWith !== ErrorCode.NONE) return;
+    this.#stop(fencedErrors.has(errorCode) ? ErrorCode.NOT_LEADER_OR_FOLLOWER : errorCode);
+    this.#timer = this.#options.timers.setTimer(retryBackoffMs, () => this.end(errorCode));
+    this.#wake();
+  }
+
+  #stop(errorCode: ErrorCode): void {
+    this.#timer?.cancel();
+    this.#checkpointTimer?.cancel();
+    if (this.#endedWith !== ErrorCode.NONE) return;
+    this.#endedWith = errorCode;
+    this.#detach();
+    if (this.#state === null) return;
+    const { charges } = this.#options;
+    charges.charge(this.#chargeId, errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER ? 0 : this.#state.runs.length);
+    charges.unload(this.#chargeId, storedRangeCounter(this.#options));
+  }
+
+  #charge(owner?: string): void {
+    if (this.state !== null) this.#options.charges.charge(this.#chargeId, this.state.maxRuns, owner);
+  }
+
+  #changed(): void {
+    this.#charge();
+    this.#sendDeadLetters();
+    this.#setTimer();
+    this.#scheduleCheckpoint();
+    this.#wake();
+    this.maybeEnd();
+  }
+
+  #wake(): void {
+    this.changes++;
+    for (const listener of [...this.#waiting]) listener();
+  }
+
+  /** Schedules a timer for the next lock expiry or delayed redelivery. */
+  #setTimer(): void {
+    if (this.#endedWith !== ErrorCode.NONE) return;
+    const dueMs = this.state?.nextDueMs ?? Infinity;
+    if (dueMs >= this.#timerDueMs) return;
+    this.#timer?.cancel();
+    this.#timerDueMs = dueMs;
+    this.#timer = this.#options.timers.setTimer(Math.max(0, dueMs - this.#options.clock.monotonicMs()), () => this.#tick());
+  }
+
+  #tick(): void {
+    this.#timerDueMs = Infinity;
+    const write = this.state?.tick(this.#options.clock.monotonicMs()) ?? null;
+    for (const { firstOffset, lastOffset } of write?.batches ?? []) this.timedOutRecords += lastOffset - firstOffset + 1;
+    if (write !== null) void this.#write(write);
+    this.#changed();
+  }
+}
+
+/**
+ * Returns a function that asks the share coordinator how many ranges it stores for this partition. It is not a method, because
+ * the returned closure must not keep the unloaded partition in memory.
+ */
+function storedRangeCounter({ key, leaderPartition: { leader }, persister }: SharePartitionLeaderOptions): CountStoredRanges {
+  const { leaderEpoch } = leader;
+  return async () => {
+    const found = await persister.read(key, leaderEpoch);
+    if (!isError(found)) return found.batches.length;
+    return retriableErrors.has(found) ? Infinity : 0;
+  };
+}
+
+function ascendingPrefix(ranges: readonly DeadLetters[]): DeadLetters[] {
+  const end = ranges.findIndex(({ firstOffset }, i) => i > 0 && firstOffset <= (ranges[i - 1] as DeadLetters).lastOffset);
+  return ranges.slice(0, end === -1 ? ranges.length : end);
+}

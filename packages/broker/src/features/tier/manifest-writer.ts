@@ -1,0 +1,200 @@
+/**
+ * Writes a partition's manifest (its list of tiered objects) on behalf of one leader epoch, one change at a time.
+ *
+ * Every write is conditional on the version that it replaces. The first write stores this leader's epoch, which makes the writes
+ * of earlier leaders fail, and a leader that finds a later epoch writes nothing (H2). After any failed write the manifest is read
+ * again, because the write may have succeeded. If that write reaches the store even later, either it or the next write fails its
+ * condition.
+ *
+ * The manifest can also have a later epoch because the cluster's disks were restored from an older copy. The leader takes such a
+ * manifest over if, after reading it, the quorum confirms that the leader's own epoch is still current. A successor then cannot
+ * have written that version, and if one writes afterwards, this leader's conditional write fails.
+ */
+import { crc32c } from '@jackdaw/protocol';
+import {
+  claimManifest,
+  decodeManifest,
+  encodeManifest,
+  manifestKeyOf,
+  parsePieceKey,
+  type LeaderLog,
+  type Manifest,
+} from '@jackdaw/tier';
+import { describeLaterGeneration } from '../../core/quorum/generation.ts';
+import { TaskQueue } from '../../runtime/time/task-queue.ts';
+import { findDivergence, type ComparedTiers } from './find-divergence.ts';
+import { asBuffer, isStoreError } from './tier-store.ts';
+
+/** The signal is aborted when the leader epoch ends. */
+export interface ManifestWriterOptions extends ComparedTiers {
+  /** Runs a manifest change under the broker-wide limit on concurrent changes. */
+  readonly inTurn: (change: () => Promise<void>) => Promise<void>;
+  readonly leaderLog: () => LeaderLog;
+  /** Asks the quorum whether the leader epoch is still the partition's latest. */
+  readonly isStillLeader: () => Promise<boolean>;
+  readonly onChanged: (manifest: Manifest) => void;
+  /** Called before a write that gives up the tiered records in [startOffset, endOffset). */
+  readonly onDiverged: (startOffset: number, endOffset: number) => void;
+}
+
+export type ManifestChange = (manifest: Manifest, log: LeaderLog) => Manifest;
+
+interface Version {
+  readonly manifest: Manifest;
+  readonly etag: string;
+  readonly crc: number;
+}
+
+const maxManifestBytes = 16 * 1024 * 1024;
+/**
+ * How often a manifest write is attempted if its condition fails. Such a conflict comes from an earlier leader's write, or from
+ * one of this leader's own that arrived late.
+ */
+const maxAttempts = 3;
+/** The number of failed writes that a leader still recognizes as its own if they arrive late. */
+const maxUnconfirmedWrites = 1_000;
+
+export class ManifestWriter {
+  readonly #options: ManifestWriterOptions;
+  readonly #queue = new TaskQueue();
+  #current: Manifest | null = null;
+  /** The version that the store is believed to have. Null after a failed write. */
+  #stored: Version | null = null;
+  /**
+   * The CRC of the last manifest from this leader that the store is known to have had. `#unconfirmedCrcs` has the CRCs of the
+   * writes since, whose outcome is unknown.
+   */
+  #confirmedCrc: number | null = null;
+  #unconfirmedCrcs: readonly number[] = [];
+  #isLost = false;
+
+  constructor(options: ManifestWriterOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * The last manifest that the store is known to have had in this leader epoch. Records may be deleted only on the basis of this
+   * version (H1).
+   */
+  get current(): Manifest | null {
+    return this.#current;
+  }
+
+  /** Whether the last completed read found the manifest missing or corrupt. */
+  get isLost(): boolean {
+    return this.#isLost;
+  }
+
+  /** Applies an idempotent change, and first claims the manifest if necessary. If this rejects, the change may still happen. */
+  update(change: ManifestChange): Promise<void> {
+    return this.#queue.run(() => this.#options.inTurn(() => this.#updateWithRetries(change)));
+  }
+
+  /** Asks the store whether it still has this version, so that neither a later leader nor a late write has replaced it. */
+  async isLatest(manifest: Manifest): Promise<boolean> {
+    return (await this.#read())?.manifest.revision === manifest.revision;
+  }
+
+  async #updateWithRetries(change: ManifestChange): Promise<void> {
+    for (let attempt = 1; ; attempt++) {
+      try {
+        return await this.#update(change);
+      } catch (error) {
+        if (!isStoreError(error, 'preconditionFailed') || attempt === maxAttempts) throw error;
+      }
+    }
+  }
+
+  async #update(change: ManifestChange): Promise<void> {
+    const { store, prefix, signal, leaderLog, onChanged } = this.#options;
+    signal.throwIfAborted();
+    let version = this.#stored ?? (await this.#read());
+    // Check again after the read. If the leader epoch has ended meanwhile, the local log may already hold another leader's
+    // records.
+    signal.throwIfAborted();
+    const claimed =
+      version !== null && this.#recognize(version) ? version.manifest : await this.#claim(version?.manifest ?? null);
+    signal.throwIfAborted();
+    const changed = change(claimed, leaderLog());
+    if (version === null || changed !== version.manifest) {
+      const manifest = { ...changed, revision: changed.revision + 1 };
+      const bytes = asBuffer(encodeManifest(manifest));
+      const crc = crc32c(bytes);
+      const condition = version === null ? { ifAbsent: true } : { ifMatch: version.etag };
+      this.#stored = null;
+      this.#unconfirmedCrcs = [...this.#unconfirmedCrcs, crc].slice(-maxUnconfirmedWrites);
+      const { etag } = await store.objects.put(manifestKeyOf(prefix), bytes, { ...condition, signal });
+      signal.throwIfAborted();
+      version = { manifest, etag, crc };
+      this.#recognize(version);
+    }
+    this.#stored = version;
+    if (this.#current === version.manifest) return;
+    this.#current = version.manifest;
+    onChanged(version.manifest);
+  }
+
+  /**
+   * Returns whether a manifest version read from the store was written by this leader. If it was an unconfirmed write, the other
+   * unconfirmed writes are forgotten, because their conditions can no longer be met.
+   */
+  #recognize({ crc }: Version): boolean {
+    if (crc === this.#confirmedCrc) return true;
+    if (!this.#unconfirmedCrcs.includes(crc)) return false;
+    this.#confirmedCrc = crc;
+    this.#unconfirmedCrcs = [];
+    return true;
+  }
+
+  async #claim(found: Manifest | null): Promise<Manifest> {
+    const { leaderLog, onDiverged } = this.#options;
+    const log = leaderLog();
+    if (found === null) return claimManifest(null, log, null);
+    await this.#expectClaimable(found, log);
+    const divergence = await findDivergence(this.#options, found, log);
+    const lostEndOffset = found.pieces.at(-1)?.endOffset ?? 0;
+    if (divergence !== null && divergence < lostEndOffset) onDiverged(divergence, lostEndOffset);
+    return claimManifest(found, log, divergence);
+  }
+
+  async #expectClaimable(found: Manifest, { quorumGeneration, leaderEpoch }: LeaderLog): Promise<void> {
+    if (found.quorumGeneration > quorumGeneration) {
+      throw new Error(describeLaterGeneration('the manifest', found.quorumGeneration, quorumGeneration));
+    }
+    if (found.leaderEpoch > leaderEpoch && !(await this.#options.isStillLeader())) {
+      throw new Error(`the manifest belongs to leader epoch ${found.leaderEpoch}, but this broker leads in ${leaderEpoch}`);
+    }
+    // Claim the manifest only once per epoch. If it was replaced after this leader's claim, a second copy of the cluster is using
+    // the store. Two copies that kept reclaiming it would each delete the other's records.
+    if (this.#confirmedCrc === null) return;
+    throw new Error('another copy of this cluster has changed the manifest; stop that copy, and then restart this broker');
+  }
+
+  /** Resolves to null only if the partition has never had a manifest. A lost one must not be replaced by an empty one (H4). */
+  async #read(): Promise<Version | null> {
+    const { store, prefix, signal } = this.#options;
+    const key = manifestKeyOf(prefix);
+    const found = await store.find(key, { maxBytes: maxManifestBytes, signal });
+    if (found !== null) {
+      const manifest = this.#decode(found.body);
+      if (manifest.revision < (this.#current?.revision ?? 0)) throw new Error(`${key} was replaced by an older version`);
+      return { manifest, etag: found.etag, crc: crc32c(found.body) };
+    }
+    const { objects } = await store.objects.list(prefix, { maxKeys: 10, signal });
+    const hasPieces = objects.some((object) => parsePieceKey(prefix, object.key) !== null);
+    this.#isLost = this.#current !== null || hasPieces;
+    if (this.#isLost) throw new Error(`${key} is missing, although the partition has tiered records`);
+    return null;
+  }
+
+  #decode(bytes: Buffer): Manifest {
+    try {
+      const manifest = decodeManifest(bytes);
+      this.#isLost = false;
+      return manifest;
+    } catch (error) {
+      this.#isLost = true;
+      throw error;
+    }
+  }
+}

@@ -1,0 +1,136 @@
+/**
+ * Tiered storage (KIP-405): runs a `TierLeader` for each tiered partition that this broker leads, and drives their periodic work.
+ * Each round begins with a check of the store, so a store that is down gets one request at a time, and nothing is deleted from
+ * disk.
+ */
+import { Slices, type Timer } from '@jackdaw/base';
+import type { MetadataDelta } from '@jackdaw/metadata';
+import type { ObjectStore } from '@jackdaw/store';
+import { partitionPrefixOf } from '@jackdaw/tier';
+import type { BrokerFeature } from '../host/broker-feature.ts';
+import { LeaderTasks } from '../host/leader-tasks.ts';
+import { gauge, type FeatureMetrics } from '../../runtime/metrics/family.ts';
+import { TierLeader } from './tier-leader.ts';
+import { tierFamilies } from './tier-metrics.ts';
+import { TierPurger } from './tier-purger.ts';
+import { TierResources } from './tier-resources.ts';
+import type { TieringBroker } from './tiering-broker.ts';
+
+/** The backoff before retrying a failed check of the store, a new leader's claim of its manifest, or a deletion. */
+const retryMs = 1_000;
+const maxReportedPartitions = 3;
+
+export class TierService implements BrokerFeature {
+  readonly leaderTasks: LeaderTasks<number, TierLeader>;
+  readonly #broker: TieringBroker;
+  readonly #resources: TierResources;
+  readonly #purger: TierPurger;
+  /** Null during a round, and while the cluster has no tiered topics. */
+  #timer: Timer | null = null;
+  #isInRound = false;
+  #maintainAtMs = 0;
+  #isClosed = false;
+
+  /** The service closes the store. */
+  constructor(broker: TieringBroker, store: ObjectStore) {
+    const resources = new TierResources(broker, store);
+    this.#broker = broker;
+    this.#resources = resources;
+    this.#purger = new TierPurger(broker, resources.store);
+    this.leaderTasks = new LeaderTasks({
+      keyOf: (topicName) => broker.image().tiers.active.get(broker.image().topicIdsByName.get(topicName) ?? '') ?? null,
+      start: (leadership, generation) => {
+        const { topicId, partition } = leadership.replica;
+        return new TierLeader(leadership, partitionPrefixOf(broker.folder(), { topicId, generation }, partition), resources);
+      },
+    });
+  }
+
+  onMetadata(delta: MetadataDelta): void {
+    const { store, counters } = this.#resources;
+    for (const { name } of delta.deletedTopics.values()) counters.byTopic.delete(name);
+    if (!delta.tiersChanged) return;
+    store.onMetadata();
+    this.#schedule(0);
+  }
+
+  warnings(): string[] {
+    const { store, downloads } = this.#resources;
+    if (store.problem !== null) {
+      return [`the object store is unavailable, so tiered records cannot be read and local logs grow: ${store.problem}`];
+    }
+    const ofPartitions = this.#partitionProblems();
+    const more = ofPartitions.length - maxReportedPartitions;
+    return [
+      ...ofPartitions.slice(0, maxReportedPartitions),
+      more > 0 ? `has problems with ${more} more partition(s)` : null,
+      downloads.problem,
+      this.#purger.problem,
+    ].flatMap((problem) => (problem === null ? [] : `tiered storage ${problem}`));
+  }
+
+  metrics(): FeatureMetrics {
+    const { store, downloads, counters } = this.#resources;
+    const partitions = Array.from(this.leaderTasks.entries(), ([{ topicName }, { stats }]) => [topicName, stats] as const);
+    return {
+      bounded: [
+        gauge('jackdaw_tier_store_failing', 'Whether the object store fails its check', () => Number(store.problem !== null)),
+        gauge(
+          'jackdaw_tier_failing_partitions',
+          'Led partitions whose tier has a problem',
+          () => this.#partitionProblems().length,
+        ),
+        gauge('jackdaw_tier_cache_bytes', 'Memory that downloads from the object store use', () => downloads.cachedBytes),
+      ],
+      streamed: tierFamilies(counters, partitions),
+    };
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#timer?.cancel();
+    this.#resources.store.objects.close();
+  }
+
+  #partitionProblems(): string[] {
+    return [...this.leaderTasks.entries()].flatMap(([, { problem }]) => problem ?? []);
+  }
+
+  #schedule(delayMs: number): void {
+    if (this.#isClosed || this.#isInRound) return;
+    this.#timer?.cancel();
+    this.#timer = this.#broker.timers.setTimer(delayMs, () => void this.#runRound());
+  }
+
+  async #runRound(): Promise<void> {
+    const { view, image } = this.#broker;
+    const { downloads } = this.#resources;
+    const intervalMs = view.number('remote.log.manager.task.interval.ms');
+    this.#timer = null;
+    this.#isInRound = true;
+    downloads.expire();
+    if (!image().tiers.isEmpty) await this.#work(intervalMs);
+    this.#isInRound = false;
+    if (!image().tiers.isEmpty || downloads.cachedBytes > 0) this.#schedule(Math.min(retryMs, intervalMs));
+  }
+
+  async #work(intervalMs: number): Promise<void> {
+    const { clock } = this.#broker;
+    const { store } = this.#resources;
+    const isDue = clock.monotonicMs() >= this.#maintainAtMs;
+    const needsCheck = isDue || !store.isVerified || store.problem !== null;
+    if (needsCheck && !(await store.check())) return;
+    const slices = new Slices('tiered storage', this.#broker);
+    for (const client of this.#resources.takeRetries()) {
+      if (slices.isOver) await new Promise<void>(slices.next);
+      client.retry();
+    }
+    if (!isDue || this.#isClosed) return;
+    this.#maintainAtMs = clock.monotonicMs() + intervalMs;
+    this.#purger.maybeStart();
+    for (const [, task] of [...this.leaderTasks.entries()]) {
+      if (slices.isOver) await new Promise<void>(slices.next);
+      task.maintain();
+    }
+  }
+}

@@ -1,0 +1,28 @@
+/** The parts of the broker that tiered storage needs. */
+import type { EventLoop, Limits, NodeId, RaftIndex, Randomness, Timers } from '@jackdaw/base';
+import type { ConfigView, MetadataImage } from '@jackdaw/metadata';
+import type { Codecs } from '@jackdaw/protocol';
+import type { ResponseMemory } from '../../core/net/response-memory.ts';
+import type { ControllerClient } from '../../core/quorum/controller-client.ts';
+import type { TopicConfigs } from '../../core/replica/topic-configs.ts';
+
+export interface TieringBroker extends EventLoop {
+  readonly nodeId: NodeId;
+  /** Returns the name of the cluster's folder in the store. It does not change while the cluster has a tier. */
+  readonly folder: () => string;
+  readonly view: ConfigView;
+  readonly limits: Limits;
+  readonly timers: Timers;
+  readonly random: Randomness;
+  readonly codecs: Codecs;
+  /** Returns the latest committed metadata image. Call it again after every await. */
+  readonly image: () => MetadataImage;
+  readonly whenApplied: (index: RaftIndex) => Promise<void>;
+  /** The wall clock, without the sudden jumps that would make retention delete records (B19). */
+  readonly retentionNowMs: () => number;
+  readonly topicConfigs: Pick<TopicConfigs, 'of' | 'tierSettingsOf'>;
+  readonly controller: Pick<ControllerClient, 'call'>;
+  readonly responseMemory: () => Pick<ResponseMemory, 'overdraw' | 'release' | 'buffers'>;
+  /** Logs a rate-limited warning. */
+  readonly warn: (fields: object, message: string) => void;
+}

@@ -1,0 +1,64 @@
+/**
+ * Tracks whether this node is serving and, if not, why. It backs /health/ready and /health/started.
+ */
+import type { FailedDirectory } from '@jackdaw/log';
+import type { HealthReport } from './admin-server.ts';
+import type { UnreachedVoter } from '../../core/quorum/unreached-voters.ts';
+
+export class Health {
+  /** Resolves when the node first starts serving. Rejects if it stops before that. */
+  readonly whenReady: Promise<void>;
+  #resolveReady: () => void = () => undefined;
+  #rejectReady: (error: Error) => void = () => undefined;
+  #hasStarted = false;
+  #reasons: string[] = ['the broker is joining the cluster'];
+  /** The error message while another process has this node's id, and otherwise null. */
+  #idTaken: string | null = null;
+
+  constructor() {
+    this.whenReady = new Promise((resolve, reject) => {
+      this.#resolveReady = resolve;
+      this.#rejectReady = reject;
+    });
+  }
+
+  onServing(): void {
+    this.#hasStarted = true;
+    this.#reasons = [];
+    this.#resolveReady();
+  }
+
+  /** Marks the broker as not ready because it was fenced or lost its registration. */
+  onOut(reason: string): void {
+    this.#reasons = [reason];
+  }
+
+  onIdTaken(message: string | null): void {
+    this.#idTaken = message;
+  }
+
+  onStopping(error: Error): void {
+    this.#reasons = ['the broker is stopping'];
+    this.#rejectReady(error);
+  }
+
+  /**
+   * Reports readiness. Unreachable voters are listed among the reasons, because no broker becomes ready without a majority. A
+   * failed log directory is only a warning, because the broker keeps serving without it. So are the features' problems.
+   */
+  ready(
+    unreached: readonly UnreachedVoter[] = [],
+    failed: readonly FailedDirectory[] = [],
+    ofFeatures: readonly string[] = [],
+  ): HealthReport {
+    const warnings = [...failed.map(({ path, error }) => `log directory ${path} failed: ${error.message}`), ...ofFeatures];
+    if (this.#idTaken !== null) return { isOk: false, reasons: [this.#idTaken], warnings };
+    if (this.#reasons.length === 0) return { isOk: true, reasons: [], warnings };
+    const voters = unreached.map(({ peer, address, list }) => `voter ${peer} of ${list} is not reached at ${address}`);
+    return { isOk: false, reasons: [...this.#reasons, ...voters], warnings };
+  }
+
+  started(): HealthReport {
+    return { isOk: this.#hasStarted, reasons: this.#hasStarted ? [] : this.#reasons };
+  }
+}

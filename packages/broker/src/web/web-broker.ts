@@ -1,9 +1,0 @@
-/** The parts of the broker that the HTTP gateway and the schema registry API need. */
-import type { BrokerFeatures, BrokerServices } from '../api/broker-services.ts';
-
-export interface WebBroker extends Pick<
-  BrokerServices,
-  'nodeId' | 'config' | 'image' | 'controllerId' | 'clusterId' | 'codecs' | 'credentials' | 'access' | 'patterns' | 'limits'
-> {
-  readonly features: Pick<BrokerFeatures, 'registry'>;
-}

@@ -1,0 +1,188 @@
+/** Tests the broker lifecycle: shutdown without a controller, duplicate node ids and process pauses. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { ManualClock, type Timer } from '@jackdaw/base';
+import { ErrorCode } from '@jackdaw/protocol';
+import { BrokerLifecycle, type BrokerLifecycleOptions } from '../../../src/core/quorum/broker-lifecycle.ts';
+import { controllerApis } from '../../../src/core/quorum/controller-apis.ts';
+
+test('F12: a shutdown without a quorum ends immediately, and its pending calls are not logged as failures', async () => {
+  const asked: ((error: Error) => void)[] = [];
+  const failures: string[] = [];
+  const controller = {
+    call: (api: unknown) =>
+      api === controllerApis.brokerRegistration
+        ? Promise.resolve({ errorCode: ErrorCode.NONE, brokerEpoch: 3 })
+        : new Promise((_, reject) => asked.push(reject)),
+  };
+  const lifecycle = new BrokerLifecycle({
+    nodeId: 1,
+    clock: new ManualClock(),
+    timers: {
+      setTimer(delayMs, callback) {
+        const immediate = delayMs === 0 ? setImmediate(callback) : null;
+        return { cancel: () => immediate !== null && clearImmediate(immediate) };
+      },
+    },
+    controller: controller as never,
+    metadata: { image: { appliedIndex: 0 } } as never,
+    registration: () => ({}) as never,
+    load: () => ({}),
+    unregisteredMachine: () => null,
+    directories: () => ({ offline: [], cordoned: [] }),
+    recovery: { flags: () => 0, hasJustRestarted: () => false },
+    unreachedBrokers: () => [],
+    logPosition: () => null,
+    heartbeatIntervalMs: 2_000,
+    sessionTimeoutMs: 9_000,
+    onRegistered: () => undefined,
+    onUnfenced: () => undefined,
+    onFenced: () => undefined,
+    onRegistrationLost: () => undefined,
+    onDuplicate: () => undefined,
+    onFailure: (what) => failures.push(what),
+    onRejected: (error) => assert.fail(error),
+  });
+  const nextTurn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
+  lifecycle.start();
+  while (asked.length === 0) await nextTurn();
+  lifecycle.onQuorumGone();
+  assert.equal(lifecycle.phase, 'registered', 'a broker that is not being stopped stays');
+  const stopped = lifecycle.shutDown(10_000);
+  lifecycle.onQuorumGone();
+  assert.equal(await stopped, 'noQuorum');
+  for (const reject of asked) reject(new Error('no controller is known'));
+  await nextTurn();
+  assert.deepEqual(failures, []);
+});
+
+/** A broker lifecycle with scripted controller responses and a manual clock. */
+class LifecycleFixture {
+  readonly clock = new ManualClock();
+  readonly events: string[] = [];
+  registration: { errorCode: number; brokerEpoch: number } = { errorCode: ErrorCode.NONE, brokerEpoch: 3 };
+  /** The heartbeat response, or null if no controller responds. */
+  heartbeat: { errorCode: number; isFenced: boolean } | null = { errorCode: ErrorCode.NONE, isFenced: false };
+  #timers: { dueMs: number; callback: () => void }[] = [];
+  readonly lifecycle = new BrokerLifecycle({
+    nodeId: 4,
+    clock: this.clock,
+    timers: {
+      setTimer: (delayMs, callback): Timer => {
+        const timer = { dueMs: this.clock.monotonicMs() + delayMs, callback };
+        this.#timers.push(timer);
+        return { cancel: () => void (this.#timers = this.#timers.filter((one) => one !== timer)) };
+      },
+    },
+    controller: {
+      call: (api: unknown) => {
+        if (api === controllerApis.brokerRegistration) return Promise.resolve(this.registration);
+        if (this.heartbeat === null) return Promise.reject(new Error('no controller'));
+        return Promise.resolve({ ...this.heartbeat, wantsLogPositions: [] });
+      },
+    } as never,
+    metadata: { image: { appliedIndex: 9 } } as never,
+    registration: () => ({}) as never,
+    load: () => ({}),
+    unregisteredMachine: () => null,
+    directories: () => ({ offline: [], cordoned: [] }),
+    recovery: { flags: () => 0, hasJustRestarted: () => false },
+    unreachedBrokers: () => [],
+    logPosition: () => null,
+    heartbeatIntervalMs: 2_000,
+    sessionTimeoutMs: 9_000,
+    ...this.#callbacks(),
+  });
+
+  #callbacks(): Pick<BrokerLifecycleOptions, `on${string}` & keyof BrokerLifecycleOptions> {
+    const note = (event: string) => () => void this.events.push(event);
+    return {
+      onRegistered: note('registered'),
+      onUnfenced: note('unfenced'),
+      onFenced: note('fenced'),
+      onRegistrationLost: note('forgotten'),
+      onDuplicate: note('duplicate'),
+      onFailure: () => undefined,
+      onRejected: ({ name }) => void this.events.push(name),
+    };
+  }
+
+  async pass(ms: number): Promise<void> {
+    for (let left = ms; left >= 0; left -= 50) {
+      await this.turn();
+      this.clock.advance(50);
+    }
+  }
+
+  /** Fires all timers that are due, however late. */
+  async turn(): Promise<void> {
+    for (const timer of this.#timers.filter(({ dueMs }) => dueMs <= this.clock.monotonicMs())) {
+      this.#timers = this.#timers.filter((one) => one !== timer);
+      timer.callback();
+    }
+    await new Promise((resolve) => setImmediate(resolve));
+  }
+}
+
+const duplicate = { errorCode: ErrorCode.DUPLICATE_BROKER_REGISTRATION, brokerEpoch: -1 };
+const stale = { errorCode: ErrorCode.STALE_BROKER_EPOCH, isFenced: true };
+const well = { errorCode: ErrorCode.NONE, isFenced: false };
+
+test('E13: a replaced broker rejects writes, keeps retrying registration, and rejoins', async () => {
+  const fixture = new LifecycleFixture();
+  fixture.lifecycle.start();
+  await fixture.pass(500);
+  assert.deepEqual([fixture.events.splice(0), fixture.lifecycle.writeRejectionReason], [['registered', 'unfenced'], null]);
+  fixture.heartbeat = stale;
+  fixture.registration = duplicate;
+  await fixture.pass(60_000);
+  assert.equal(fixture.lifecycle.writeRejectionReason, 'the controller has fenced or unregistered this broker');
+  assert.deepEqual([...new Set(fixture.events)], ['forgotten', 'duplicate']);
+  assert.ok(fixture.events.length < 100, 'it does not ask continuously');
+  fixture.heartbeat = well;
+  fixture.registration = { errorCode: ErrorCode.NONE, brokerEpoch: 7 };
+  await fixture.pass(1_500);
+  assert.deepEqual([fixture.events.slice(-2), fixture.lifecycle.writeRejectionReason], [['registered', 'unfenced'], null]);
+  fixture.lifecycle.stop();
+});
+
+test('E13: a new process exits if another one holds its id for two session timeouts', async () => {
+  const fixture = new LifecycleFixture();
+  fixture.registration = duplicate;
+  fixture.lifecycle.start();
+  await fixture.pass(17_000);
+  assert.ok(!fixture.events.includes('NodeIdTakenError'));
+  await fixture.pass(3_000);
+  assert.equal(fixture.events.at(-1), 'NodeIdTakenError');
+});
+
+test('A26: after a process pause, writes are rejected until a heartbeat succeeds or a session passes', async () => {
+  const fixture = new LifecycleFixture();
+  fixture.lifecycle.start();
+  await fixture.pass(500);
+  fixture.clock.advance(5_000);
+  assert.match(fixture.lifecycle.writeRejectionReason ?? '', /was paused/, 'at once, whatever comes first then');
+  fixture.heartbeat = null;
+  await fixture.pass(1_000);
+  assert.match(fixture.lifecycle.writeRejectionReason ?? '', /was paused/);
+  fixture.heartbeat = well;
+  await fixture.pass(200);
+  assert.equal(fixture.lifecycle.writeRejectionReason, null);
+  fixture.clock.advance(5_000);
+  fixture.heartbeat = null;
+  await fixture.pass(9_100);
+  assert.equal(fixture.lifecycle.writeRejectionReason, null, 'who can be served is served');
+  fixture.lifecycle.stop();
+});
+
+test('A26: an unavailable controller does not make a broker reject writes', async () => {
+  const fixture = new LifecycleFixture();
+  fixture.lifecycle.start();
+  await fixture.pass(500);
+  fixture.heartbeat = null;
+  for (let second = 0; second < 20; second++) {
+    await fixture.pass(1_000);
+    assert.equal(fixture.lifecycle.writeRejectionReason, null);
+  }
+  fixture.lifecycle.stop();
+});

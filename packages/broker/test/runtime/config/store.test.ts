@@ -1,0 +1,71 @@
+/** Tests the object store's config keys and their aliases. Nothing is contacted. */
+import assert from 'node:assert/strict';
+import { resolve } from 'node:path';
+import { test } from 'node:test';
+import { effectiveSettings, loadConfig, type LoadedConfig } from '../../../src/load-config.ts';
+
+const aivenSettings = [
+  'rsm.config.storage.s3.bucket.name=events',
+  'rsm.config.key.prefix=kafka/prod/',
+  'rsm.config.storage.s3.region=eu-north-1',
+  'rsm.config.storage.s3.endpoint.url=http://127.0.0.1:9000',
+  'rsm.config.storage.s3.path.style.access.enabled=true',
+  'rsm.config.storage.aws.access.key.id=the-id',
+  'rsm.config.storage.aws.secret.access.key=the-secret',
+  'rsm.config.storage.aws.session.token=the-token',
+  'rsm.config.upload.rate.limit.bytes.per.second=1048576',
+];
+
+function load(sets: readonly string[], env: Record<string, string> = {}): Extract<LoadedConfig, { ok: true }> {
+  const loaded = loadConfig({ env, sets });
+  assert.ok(loaded.ok, JSON.stringify(loaded));
+  return loaded;
+}
+
+test('there is no store by default, whatever the AWS variables say', () => {
+  assert.equal(load([], { AWS_ACCESS_KEY_ID: 'incomplete', AWS_ENDPOINT_URL: 'malformed' }).config.store, null);
+});
+
+test('a path is a directory store, and S3 settings beside it cause a warning', () => {
+  const { config, warnings } = load(['jackdaw.store.region=eu-north-1'], { JACKDAW_STORE_URL: 'objects' });
+  assert.deepEqual(config.store, { kind: 'directory', path: resolve('objects') });
+  assert.match(warnings.join('\n'), /is a directory: jackdaw.store.region/);
+});
+
+test("Aiven's keys configure the store when tiered storage is enabled, and their secrets stay hidden", () => {
+  const { config, sources } = load([...aivenSettings, 'remote.log.storage.system.enable=true']);
+  assert.deepEqual(config.store, {
+    kind: 's3',
+    bucket: 'events',
+    prefix: 'kafka/prod',
+    region: 'eu-north-1',
+    endpoint: 'http://127.0.0.1:9000',
+    isAmazon: false,
+    isPathStyle: true,
+    credentials: { kind: 'static', accessKeyId: 'the-id', secretAccessKey: 'the-secret', sessionToken: 'the-token' },
+  });
+  assert.equal(config.view.number('remote.log.manager.copy.max.bytes.per.second'), 1_048_576);
+  assert.doesNotMatch(JSON.stringify(effectiveSettings(config.view, sources)), /the-(id|secret|token)/);
+});
+
+test("Aiven's keys alone configure no store, and cause a warning", () => {
+  const { config, warnings } = load(aivenSettings);
+  assert.equal(config.store, null);
+  assert.match(warnings.join('\n'), /ignored without remote.log.storage.system.enable=true: rsm.config.storage.s3.bucket.name/);
+});
+
+test('a jackdaw.store key overrides its alias, with a warning', () => {
+  const { config, warnings } = load([...aivenSettings, 'jackdaw.store.url=s3://other']);
+  assert.equal(config.store?.kind === 's3' && config.store.bucket, 'other');
+  assert.match(warnings.join('\n'), /bucket.name is ignored, because jackdaw.store.url is also set/);
+});
+
+test('an error names the key, and the alias that set it', () => {
+  const sets = [...aivenSettings, 'remote.log.storage.system.enable=true', 'rsm.config.storage.s3.endpoint.url=localhost:9000'];
+  const loaded = loadConfig({ env: {}, sets });
+  assert.ok(!loaded.ok);
+  assert.match(
+    loaded.errors.join(),
+    /^jackdaw.store.endpoint=localhost:9000 \(from rsm.config.storage.s3.endpoint.url .*must be a URL/,
+  );
+});
