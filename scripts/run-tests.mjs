@@ -1,6 +1,6 @@
 // `npm test`: runs the compiled tests with node:test. Node 20 has no glob patterns for --test, so this script finds the files.
 //
-//   npm test                  every test file except those listed in slow-tests.mjs
+//   npm test                  every test file except the slow ones, which are named *.slow.test.ts
 //   npm test -- --slow        only the slow ones
 //   npm test -- raft tidy     the files, slow or not, whose compiled path contains one of the words
 //
@@ -12,11 +12,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { linkPackages } from './link-packages.mjs';
 import { projectFiles, root } from './project-files.mjs';
-import { isSlow, limitTests, slowTests } from './slow-tests.mjs';
 import { writeBatches } from './test-batches.mjs';
 
 /** Tests that start brokers slow each other down, so assume only two cores. */
 const concurrency = 2;
+/** The memory-cap tests have a CI suite of their own, and run only when selected by name. */
+const limitTests = 'dist/test/limits/';
 /** Bootstrap servers of the cluster that the client and the CLI are tested against. */
 const bootstrapVariable = 'JACKDAW_TEST_BOOTSTRAP';
 
@@ -31,7 +32,6 @@ const allFiles = projectFiles()
 const files = allFiles.filter(isSelected);
 const problems = [
   ...words.filter(matchesNothing).map((word) => `no test file has "${word}" in its path`),
-  ...slowTests.filter(matchesNothing).map((word) => `scripts/slow-tests.mjs lists "${word}", which matches no test file`),
   ...files.filter((path) => !existsSync(root + path)).map((path) => `${path} is missing: run npm run build`),
 ];
 
@@ -69,7 +69,7 @@ function matchesNothing(word) {
 /** @param {string} path */
 function isSelected(path) {
   if (words.length > 0) return words.some((word) => path.includes(word));
-  return isSlow(path) === wantsSlow && !path.includes(limitTests);
+  return path.endsWith('.slow.test.js') === wantsSlow && !path.includes(limitTests);
 }
 
 /** The `against-*` tests run against any cluster. Starts one for them unless the environment names one. */

@@ -1,6 +1,6 @@
 /**
  * Stores the inputs that once triggered a bug, as `regressions/<target>-<hash>.json`. The fuzzer writes a file for each
- * finding, and `regressions.test.ts` checks that the bug stays fixed.
+ * finding, and `regressions.slow.test.ts` checks that the bug stays fixed.
  */
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';

@@ -1,4 +1,4 @@
-/** Tests the directory store in one process. directory-processes.test.ts covers several. */
+/** Tests the directory store in one process. directory-processes.slow.test.ts covers several. */
 import assert from 'node:assert/strict';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

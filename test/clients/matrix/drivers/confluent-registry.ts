@@ -1,4 +1,6 @@
-/** Writes and reads orders with Confluent's serializers for Node.js. The commands are described in schema-clients.test.ts. */
+/**
+ * Writes and reads orders with Confluent's serializers for Node.js. The commands are described in schema-clients.slow.test.ts.
+ */
 import { evolvingSchemas, readWithNewSchema } from '../../evolving-schemas.ts';
 import { requireClient } from './driver-support.ts';
 

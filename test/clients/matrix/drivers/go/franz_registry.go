@@ -1,4 +1,4 @@
-// Writes and reads orders with franz-go's registry client; schema-clients.test.ts describes the commands.
+// Writes and reads orders with franz-go's registry client; schema-clients.slow.test.ts describes the commands.
 //
 // The client handles framing and registry requests. Common Go libraries encode the data.
 package main

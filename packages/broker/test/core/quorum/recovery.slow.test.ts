@@ -1,6 +1,6 @@
 /**
- * Tests the recovery of a lost quorum from a voter that lacks the latest metadata. test/docs/disaster-recovery.test.ts follows
- * the manual with real processes.
+ * Tests the recovery of a lost quorum from a voter that lacks the latest metadata. test/docs/disaster-recovery.slow.test.ts
+ * follows the manual with real processes.
  */
 import assert from 'node:assert/strict';
 import { cpSync, readdirSync, rmSync } from 'node:fs';
