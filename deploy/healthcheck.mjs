@@ -9,7 +9,7 @@ import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { get } from 'node:http';
 import { get as getSecurely } from 'node:https';
 import { resolve } from 'node:path';
-import { adminAddress } from '../packages/broker/dist/src/config/admin-address.js';
+import { adminAddress } from '../packages/broker/dist/src/runtime/config/admin-address.js';
 
 const broker = brokerProcess(process.argv[2]);
 const address = adminAddress(broker.words, {

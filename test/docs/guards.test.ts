@@ -31,10 +31,13 @@ function hasTest(text: string, name: string): boolean {
   return [...text.matchAll(/^ *test\(\s*(['"`])(.*)\1,/gm)].some(([, , found = '']) => found.includes(name));
 }
 
+/** A citation has the end of the file's path, without `.test.ts` or `.slow.test.ts`. */
+const isCited = (path: string, file: string): boolean => path.replace('.slow.', '.').endsWith(`/${file}.test.ts`);
+
 test('every guard has its test', () => {
   const missing = rows.flatMap(({ guard, tests }) =>
     tests
-      .filter(({ file, name }) => !sourceFiles.some(({ path, text }) => path.endsWith(`/${file}.test.ts`) && hasTest(text, name)))
+      .filter(({ file, name }) => !sourceFiles.some(({ path, text }) => isCited(path, file) && hasTest(text, name)))
       .map(({ file, name }) => `${guard}: no test "${name}" in ${file}`),
   );
   assert.deepEqual(missing, []);

@@ -102,9 +102,12 @@ export function looseNames(file: TextFile): Violation[] {
   });
 }
 
-/** Keeps a partition's log inside the broker's `replica` and `storage` folders. `node` only passes it between them. */
+/**
+ * Keeps a partition's log inside the broker's `replica` and `storage` folders. `node` only passes it between them, and a restore
+ * writes logs while no broker runs.
+ */
 export function logAccess(file: TextFile): Violation[] {
-  if (!/^packages\/broker\/src\/(?!replica\/|storage\/|node\/)/.test(file.path)) return [];
+  if (!/^packages\/broker\/src\/(?!core\/replica\/|core\/storage\/|node\/|.*\/restore-log\.ts)/.test(file.path)) return [];
   const access = /\bPartitionLog\b|([rR]eplica|[pP]artition)\??\.log\b|\blog\b[^=(]*\} (=|of) [\w.#]*([rR]eplica|[pP]artition)/;
   return eachLine(file, (line) => (access.test(line) ? "use the partition's bounds, reader or producers" : null));
 }

@@ -249,7 +249,7 @@ export const programs: readonly RegExp[] = [
   /^packages\/testing\/src\/installed\.ts$/,
   /^packages\/sim\/src\/(main|batch\/worker-main|(sweep|mirror|tier)\/main)\.ts$/,
   /^packages\/sim\/test\/batch\/fake-worker\.ts$/,
-  /^packages\/broker\/src\/config\/docs-main\.ts$/,
+  /^packages\/broker\/src\/runtime\/config\/docs-main\.ts$/,
   // The bundler resolves the console's imports, and test/console/bundle.test.ts checks for unused files.
   /^packages\/console\/pages\/.+\.tsx?$/,
   /^test\/install\/(queue-)?types\.ts$/,

@@ -10,7 +10,7 @@ import { brokerKeyNamesSource } from '../../../src/runtime/config/key-names-sour
 /** Relative to packages/broker/dist/test/runtime/config. */
 const docs = new URL('../../../../../../docs/', import.meta.url);
 
-test('docs/reference/configuration.md and its schema are up to date (node packages/broker/dist/src/runtime/config/docs-main.js)', () => {
+test('the config reference and its schema are up to date (node packages/broker/dist/src/runtime/config/docs-main.js)', () => {
   assert.ok(existsSync(new URL('reference/configuration.md', docs)), 'docs/reference/configuration.md is missing');
   assert.equal(readFileSync(new URL('reference/configuration.md', docs), 'utf8'), configurationMarkdown());
   assert.equal(readFileSync(new URL('configuration.schema.json', docs), 'utf8'), configurationJsonSchema());

@@ -15,7 +15,7 @@ const packages = new URL('../../../../../', import.meta.url);
 /** Key tables and files that only validate or document values. A key that appears only in these has no effect. */
 const notReaders = [
   /^metadata\/src\/config\/(broker-key|topic-keys|group-keys|mirror-keys|key-table|describe-configs|validate|guard-keys)/,
-  /^broker\/src\/config\/(cross-checks|docs|environment)/,
+  /^broker\/src\/runtime\/config\/(cross-checks|docs|environment)/,
 ];
 
 const sources = new Map(
