@@ -137,7 +137,7 @@ test('mistakes during the restore of a cluster', async (t) => {
     await followRemedy(nodes, [3]);
   });
 
-  await t.test('a node that is left out of a second restore of the same point must be restored again', async (context) => {
+  await t.test('a node that a second restore of the same point left out must be restored again', async (context) => {
     const nodes = await OperatedNodes.create(context);
     for (const id of voterIds) await restore(nodes, id);
     await setClusterId(nodes);

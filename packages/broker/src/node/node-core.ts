@@ -5,11 +5,12 @@
 import { Prng, type NodeId } from '@jackdaw/base';
 import { makeDirectoryDurable, StorageError, type DamagedFile } from '@jackdaw/log';
 import { jackdawLevel, jackdawLevels, kraftVersionFeature } from '@jackdaw/metadata';
-import type { Divergence, SoftState } from '@jackdaw/raft';
+import type { SoftState } from '@jackdaw/raft';
 import type { BrokerConfig } from '../runtime/config/broker-config.ts';
 import { addressText, parseAddress } from '../runtime/config/endpoints.ts';
 import { pingNode } from '../core/quorum/ping-node.ts';
 import { ControllerDriver } from '../core/quorum/controller-driver.ts';
+import { describeDivergence } from '../core/quorum/divergence.ts';
 import { ControllerService } from '../core/quorum/controller-service.ts';
 import { describeQuorum } from '../core/quorum/describe-quorum.ts';
 import { MetadataState } from '../core/quorum/metadata-state.ts';
@@ -69,7 +70,6 @@ export interface NodeCoreOptions {
   readonly onIdTaken: (address: string) => void;
   /** Called when a corrupt file is found in the quorum's database. */
   readonly onDamagedFile?: (damage: DamagedFile) => void;
-  readonly onDiverged: (divergence: Divergence) => void;
   readonly onQuorumGone: () => void;
   readonly onFatal: (error: Error) => void;
 }
@@ -223,7 +223,7 @@ export class NodeCore {
         this.#options.log.info({ voters: [...voters.keys()] }, 'quorum voters changed');
         this.members.onVoters(voters);
       },
-      onDiverged: this.#options.onDiverged,
+      onDiverged: (divergence) => this.#options.log.error(undefined, describeDivergence(divergence), divergence),
       onApplied: () => this.controllerDriver.onApplied(),
       onCommitted,
       onFatal,

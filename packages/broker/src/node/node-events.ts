@@ -3,7 +3,7 @@
  */
 import type { EventEmitter } from 'node:events';
 import type { LogDirectory, PartitionLog } from '@jackdaw/log';
-import type { Divergence, SoftState } from '@jackdaw/raft';
+import type { SoftState } from '@jackdaw/raft';
 
 export type NodeEvents = EventEmitter<{
   /** A log's records are now durable up to `log.durableOffset`. */
@@ -20,8 +20,6 @@ export type NodeEvents = EventEmitter<{
   partitionFailover: [durationMs: number];
   /** This node learned of a new quorum leader, `durationMs` after it lost the last one. */
   controllerFailover: [durationMs: number];
-  /** This node has left the quorum, because the leader lacks metadata that this node has committed. */
-  diverged: [divergence: Divergence];
   /** A majority of the voters refuse connections. Emitted repeatedly. */
   quorumGone: [];
   /** A voter reports that another process, at `address`, has this node's id. Emitted repeatedly. */

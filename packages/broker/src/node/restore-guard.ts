@@ -1,9 +1,10 @@
 /** Connects the check of origins (quorum/origin-check.ts) to a node's storage, its log and its shutdown. */
 import type { LogManager } from '@jackdaw/log';
-import { describeDivergence } from '../core/quorum/divergence.ts';
+import { brokersAwaitingRestore } from '@jackdaw/metadata';
 import { quorumDirectory } from '../core/quorum/missing-metadata.ts';
 import { OriginCheck } from '../core/quorum/origin-check.ts';
 import { markNotRestored, NotRestoredError, readRestoreOptions } from '../core/quorum/origin.ts';
+import { committedStoredImage } from '../core/quorum/stored-image.ts';
 import type { NodeEnvironment } from './environment.ts';
 import type { NodeCore } from './node-core.ts';
 
@@ -11,6 +12,8 @@ import type { NodeCore } from './node-core.ts';
 export function guardOrigin({ config, platform, log, events }: NodeEnvironment, core: NodeCore, logs: LogManager): OriginCheck {
   const { clusterId } = logs;
   const directory = quorumDirectory(config);
+  // Peers can connect before the quorum has replayed the entries after its snapshot, which may show that brokers have started.
+  const stored = brokersAwaitingRestore(core.metadata.image).length > 0 ? committedStoredImage(core.quorum.storage) : null;
   const check = new OriginCheck({
     nodeId: config.nodeId,
     clusterId,
@@ -18,7 +21,7 @@ export function guardOrigin({ config, platform, log, events }: NodeEnvironment, 
     hasLogs: [...logs.logs()].length > 0,
     restoreOptions: readRestoreOptions(platform.fs, directory),
     log: () => core.quorum.status,
-    image: () => core.metadata.image,
+    image: () => (stored !== null && stored.appliedIndex > core.metadata.image.appliedIndex ? stored : core.metadata.image),
     onNotRestored: (restoreOptions) => {
       try {
         markNotRestored(platform.fs, directory, restoreOptions);
@@ -37,9 +40,6 @@ export function guardOrigin({ config, platform, log, events }: NodeEnvironment, 
       ),
   });
   core.transport.maySend = () => check.maySend();
-  events.on('diverged', (divergence) => {
-    if (!check.stopIfRestoredWithout()) log.error(undefined, describeDivergence(divergence), divergence);
-  });
   let loggedFolder: string | null = null;
   core.metadata.subscribe((_delta, image) => {
     if (image.tierFolder === loggedFolder) return;

@@ -111,7 +111,6 @@ function openCore(
     ignoresCase: logs.ignoresCase,
     seed: Math.floor(platform.random.float() * 2 ** 32),
     onSoftState: (state) => void events.emit('softState', state),
-    onDiverged: (divergence) => void events.emit('diverged', divergence),
     onCommitted: (durationMs) => void events.emit('committed', durationMs),
     onPartitionFailover: (durationMs) => void events.emit('partitionFailover', durationMs),
     onControllerFailover: (durationMs) => void events.emit('controllerFailover', durationMs),

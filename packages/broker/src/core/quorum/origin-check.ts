@@ -5,6 +5,9 @@
  * the other node learns about the restore. That node stops if it has helped to form a new quorum, or if it is *awaited*: one of
  * the restore's brokers that has never started. Any other empty node is a new member or has a replaced disk. It
  * counts as restored from then on, and copies the data from its peers as usual.
+ *
+ * A node that was left out when the same point was restored a second time is rejected and stops too. Its partitions may differ
+ * from its peers' within the same leader epochs, which replication would not notice.
  */
 import type { Clock, NodeId } from '@jackdaw/base';
 import { brokersAwaitingRestore, type MetadataImage } from '@jackdaw/metadata';
@@ -19,6 +22,7 @@ export interface OriginCheckOptions {
   /** The command-line options of the `jackdaw restore` that restored this node, or null if it was not restored. */
   readonly restoreOptions: string | null;
   readonly log: () => OriginEvidence['log'];
+  /** Returns the latest metadata that this node knows to be committed, even before the quorum has replayed it. */
   readonly image: () => MetadataImage;
   /** Called once, when this node learns that its cluster was restored from a backup without it. The node must stop. */
   readonly onNotRestored: (restoreOptions: string) => void;
@@ -26,11 +30,16 @@ export interface OriginCheckOptions {
   readonly onOtherRestore: (clusterId: string, restoreOptions: string) => void;
 }
 
-interface Label {
+interface History {
+  /** The brokers that have not started since the restore. Null if the node has no metadata yet. */
+  readonly awaitedIds: readonly NodeId[] | null;
+  /** The Raft term of the metadata that `awaitedIds` is from. */
+  readonly term: number;
+}
+
+interface Label extends History {
   readonly origin: string;
   readonly clusterId: string;
-  /** The brokers that have not started since the restore. Null if the peer has no metadata yet. */
-  readonly awaitedIds: readonly NodeId[] | null;
   readonly restoreOptions: string;
 }
 
@@ -55,8 +64,6 @@ export class OriginCheck {
   #isAdmitted = false;
   /** When a peer first reported that this empty node is among the brokers that still have to be restored. */
   #awaitedSinceMs: number | null = null;
-  /** Whether the latest label of a restored peer listed this node among the brokers that have never started. */
-  #isListedAsAwaited = false;
   #isStopping = false;
 
   constructor(options: OriginCheckOptions) {
@@ -78,7 +85,7 @@ export class OriginCheck {
     }
     if (theirs.origin === 'restored') this.#onRestoredPeer(theirs);
     if (this.#isStopping || (this.#isAwaited && theirs.origin === 'restored')) return 'the peer was not restored';
-    const isSuspect = theirs.origin === 'new' || theirs.origin === 'empty';
+    const isSuspect = theirs.origin === 'new' || theirs.origin === 'empty' || isRestoredAgain(theirs, this.#history);
     return isSuspect && this.#origin === 'restored' ? `${rejectionText}${this.#label()}` : null;
   }
 
@@ -99,16 +106,6 @@ export class OriginCheck {
     return !this.#isStopping && !this.#isAwaited;
   }
 
-  /**
-   * Call this when Raft finds that the leader has another history. If that history has never seen this node start, the point was
-   * restored a second time without this node. Its partitions may then differ from the others' within the same leader epochs, so
-   * the node is stopped until it has been restored again. Returns whether that is the case.
-   */
-  stopIfRestoredWithout(): boolean {
-    if (this.#isListedAsAwaited) this.#stop();
-    return this.#isListedAsAwaited;
-  }
-
   get #isAwaited(): boolean {
     return this.#awaitedSinceMs !== null && this.#origin === 'empty';
   }
@@ -118,19 +115,25 @@ export class OriginCheck {
     return originOf({ log: log(), image: image(), hasLogs, isMarkedRestored: restoreOptions !== null || this.#isAdmitted });
   }
 
-  #label(): string {
-    const { clusterId, image, restoreOptions } = this.#options;
-    const options = restoreOptions ?? this.#optionsOfPeers ?? '';
-    const awaited = image().clusterId === null ? {} : { awaited: brokersAwaitingRestore(image()).join(',') };
-    return new URLSearchParams({ origin: this.#origin, cluster: clusterId, options, ...awaited }).toString();
+  get #history(): History {
+    const image = this.#options.image();
+    return { awaitedIds: image.clusterId === null ? null : brokersAwaitingRestore(image), term: image.appliedTerm };
   }
 
-  #onRestoredPeer({ awaitedIds, restoreOptions }: Label): void {
+  #label(): string {
+    const { clusterId, restoreOptions } = this.#options;
+    const options = restoreOptions ?? this.#optionsOfPeers ?? '';
+    const { awaitedIds, term } = this.#history;
+    const history = awaitedIds === null ? {} : { awaited: awaitedIds.join(','), term: String(term) };
+    return new URLSearchParams({ origin: this.#origin, cluster: clusterId, options, ...history }).toString();
+  }
+
+  #onRestoredPeer(theirs: Label): void {
+    const { awaitedIds, restoreOptions } = theirs;
     const { nodeId, clock } = this.#options;
     this.#optionsOfPeers = restoreOptions || (this.#optionsOfPeers ?? '');
-    if (awaitedIds !== null) this.#isListedAsAwaited = awaitedIds.includes(nodeId);
     const origin = this.#origin;
-    if (origin === 'new') return this.#stop();
+    if (origin === 'new' || isRestoredAgain(this.#history, theirs)) return this.#stop();
     if (origin !== 'empty' || awaitedIds === null) return;
     this.#isAdmitted = !awaitedIds.includes(nodeId);
     if (this.#isAdmitted) return;
@@ -146,12 +149,22 @@ export class OriginCheck {
   }
 }
 
+/**
+ * Whether `later` comes from a repeated restore, and not from the same history as `earlier`. Within one history, metadata of a
+ * higher term includes all of a lower one, so a broker that has started is never awaited again. A later restore always has higher
+ * terms (restore-node.ts).
+ */
+function isRestoredAgain({ awaitedIds, term }: History, later: History): boolean {
+  return awaitedIds !== null && later.term > term && later.awaitedIds?.some((id) => !awaitedIds.includes(id)) === true;
+}
+
 function parseLabel(text: string): Label {
   const fields = new URLSearchParams(text);
   return {
     origin: fields.get('origin') ?? 'unknown',
     clusterId: fields.get('cluster') ?? '',
     awaitedIds: fields.get('awaited')?.split(',').filter(Boolean).map(Number) ?? null,
+    term: Number(fields.get('term')),
     restoreOptions: safeRestoreOptions(fields.get('options') ?? ''),
   };
 }

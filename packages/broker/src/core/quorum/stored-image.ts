@@ -7,11 +7,20 @@ import type { Entry, RaftStorage, Voters } from '@jackdaw/raft';
  * what the node had applied.
  */
 export function latestStoredImage(storage: RaftStorage): MetadataImage {
+  return storedImageUpTo(storage, Infinity);
+}
+
+export function committedStoredImage(storage: RaftStorage): MetadataImage {
+  return storedImageUpTo(storage, storage.initialState().commitIndex);
+}
+
+function storedImageUpTo(storage: RaftStorage, lastIndex: number): MetadataImage {
   const snapshot = storage.snapshot();
   const image =
     snapshot === null ? new MetadataImage() : MetadataImage.fromRecords(decodeRecordBatch(snapshot.data), snapshot.metadata);
   for (const entry of entriesAfterSnapshot(storage)) {
     const { index, term } = entry;
+    if (index > lastIndex) break;
     image.applyEntry({ index, term, records: entry.kind === 'normal' ? decodeRecordBatch(entry.data) : [] });
   }
   return image;

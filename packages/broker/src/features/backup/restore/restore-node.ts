@@ -129,8 +129,8 @@ async function writeMetadata(
   platform: Platform,
   { image, metadataIndex: index }: RestorePlan,
 ): Promise<void> {
-  // The term counts seconds, so that a later restore of the same point continues in higher terms than an earlier one. Raft then
-  // notices a node that still has the earlier restore's log, instead of taking it for a prefix of the leader's.
+  // The term counts seconds, so that a later restore of the same point continues in higher terms than an earlier one. That lets
+  // the nodes recognize a peer that still has the earlier restore's data (origin-check.ts).
   const term = Math.max(snapshotTerm, Math.floor((platform.clock.wallMs() - termOriginMs) / 1_000));
   const database = await platform.openDatabase(quorumDirectory(config));
   try {
