@@ -133,7 +133,7 @@ const offsetChangeHints: ReadonlyMap<string, string> = new Map([
   ['NON_EMPTY_GROUP', stopMembersHint],
   ['NO_OFFSET', 'use --to-earliest or --to-latest'],
   ['SHARE_GROUP', 'see `jackdaw queue --help` for its dead letters'],
-  ['OPEN_TRANSACTION', 'wait for the transaction to end, or see `jackdaw transaction --help`'],
+  ['OPEN_TRANSACTION', 'wait for it to end, or abort it; `jackdaw transaction list --state Ongoing` shows it'],
   ['TOO_MANY_RECORDS', 'skip them in several steps, or see `jackdaw group reset-offsets --help`'],
 ]);
 

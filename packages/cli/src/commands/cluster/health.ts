@@ -323,7 +323,7 @@ function toSheet(health: Health): Sheet {
             health.controllerId < 0 ? 'bad' : 'plain',
           ],
           ['Brokers up', health.brokers.join(', ')],
-          ['Brokers fenced', list(health.fencedBrokers), health.fencedBrokers.length > 0 ? 'bad' : 'plain'],
+          ['Brokers fenced', health.fencedBrokers.join(', ') || 'none', health.fencedBrokers.length > 0 ? 'bad' : 'plain'],
           ['Failed disks', list(health.failedDisks), health.failedDisks.length > 0 ? 'bad' : 'plain'],
           ['Without leader', list(health.leaderless), health.leaderless.length > 0 ? 'bad' : 'plain'],
           ['Under-replicated', list(health.underReplicated), health.underReplicated.length > 0 ? 'warn' : 'plain'],
