@@ -4,6 +4,7 @@
  */
 export { maxOf, minOf, pushAll } from './arrays.ts';
 export { assert, expectDefined, InvariantError, unreachable } from './assert.ts';
+export { Backoff, exponentialBackoffMs } from './backoff.ts';
 export { ManualClock, setRepeating, type Clock, type Scheduler, type Timer, type Timers } from './clock.ts';
 export { canonicalDecimal, parseDecimal, type Decimal } from './decimal.ts';
 export { durationMs, parseDuration } from './duration.ts';
@@ -22,10 +23,12 @@ export { endOfJsonScalar, endOfJsonToken, isJsonSpace, JsonByte, jsonSyntaxBytes
 export { formatAmount, type Limit, type LimitUnit } from './limits/limit.ts';
 export { Limits, type LimitsOptions, type LimitUsage } from './limits/limits.ts';
 export { adjustableNames, limitSections, limitTable, type AdjustableName, type PoolName } from './limits/table.ts';
+export { LruMap } from './lru-map.ts';
 export { editDistance, misspellings, nearestName, typoFinder } from './nearest-name.ts';
 export { NumberMap, NumberSet, smallNumberBound } from './number-map.ts';
 export { Prng, type Randomness } from './prng.ts';
 export { buggify, setProbes, sometimes, type Probes } from './probes.ts';
+export { RatePacer } from './rate-pacer.ts';
 export { FairBudget, type Lease } from './resources/fair-budget.ts';
 export { FairSemaphore, type Denial, type Permit, type PermitRequest } from './resources/fair-semaphore.ts';
 export { Ledger, noOwner } from './resources/ledger.ts';

@@ -5,6 +5,7 @@
  * broker and lane. A broker handles a connection's requests in order, so long polls and group joins use separate lanes to avoid
  * blocking other requests.
  */
+import { exponentialBackoffMs } from '@jackdaw/base';
 import { apis, ErrorCode } from '@jackdaw/protocol';
 import { isQuery, type CallGate } from './call-gate.ts';
 import { ClusterState } from './cluster-state.ts';
@@ -311,8 +312,9 @@ export class Cluster {
 
   /** Returns the backoff after this many failures, with up to 20% jitter. */
   backoffMs(failures: number): number {
-    const factor = Math.min(2 ** failures, backoffLimitFactor);
-    return this.options.retryBackoffMs * factor * (1 + this.options.platform.random.float() * 0.2);
+    const { retryBackoffMs, platform } = this.options;
+    const delayMs = exponentialBackoffMs(retryBackoffMs, retryBackoffMs * backoffLimitFactor, failures);
+    return delayMs * (1 + platform.random.float() * 0.2);
   }
 
   async close(): Promise<void> {

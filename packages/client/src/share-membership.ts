@@ -1,5 +1,5 @@
 /** Membership in a share group (KIP-932): sends heartbeats to the coordinator, and tracks the assigned partitions. */
-import type { Timer } from '@jackdaw/base';
+import { exponentialBackoffMs, type Timer } from '@jackdaw/base';
 import { apis, ErrorCode, uuidBytes, uuidOf } from '@jackdaw/protocol';
 import type { Cluster } from './cluster.ts';
 import { KafkaError } from './errors.ts';
@@ -124,7 +124,7 @@ export class ShareMembership {
    */
   #nextIntervalMs(): number {
     if (this.#assigned.length > 0) return this.#heartbeatMs;
-    return Math.min(this.#heartbeatMs, retryBackoffMs * 2 ** this.#heartbeatsWithoutAssignment++);
+    return exponentialBackoffMs(retryBackoffMs, this.#heartbeatMs, this.#heartbeatsWithoutAssignment++);
   }
 
   async #heartbeat(memberEpoch: number): Promise<void> {

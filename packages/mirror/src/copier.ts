@@ -6,14 +6,13 @@
  * without a local delay fetches only visible records. One with a delay fetches all of them, and follows the source's visible
  * end. The two kinds need separate fetches, so up to two are in flight per source broker.
  */
-import { assert, errorMessageOf, Slices, type Timer } from '@jackdaw/base';
+import { assert, errorMessageOf, RatePacer, Slices, type Timer } from '@jackdaw/base';
 import { apis, isRetriable, KafkaError, listOffsets, sleepUnlessAborted, type Cluster } from '@jackdaw/client';
 import { CorruptRecordError, ErrorCode, errorName, zeroUuid, type FetchResponse } from '@jackdaw/protocol';
 import { DeletedTopics } from './deleted-topics.ts';
 import { UnfitBatchError } from './fit-batches.ts';
 import type { Connect, CopiedPartition, MirrorHost } from './host.ts';
 import { PartitionCopy, type CopyProgress } from './partition-copy.ts';
-import { ReadLimit } from './read-limit.ts';
 import { latestOffsetQuery, partitionKey, permanentErrorOf, requestOf, type FindCopy } from './source-requests.ts';
 
 export interface CopierOptions {
@@ -58,7 +57,7 @@ export class Copier {
   readonly #deleted = new DeletedTopics();
   readonly #closing = new AbortController();
   #cluster: Cluster | null = null;
-  readonly #limit: ReadLimit;
+  readonly #pacer: RatePacer;
   #isRunning = false;
   /** Wakes up the main loop while it is idle. */
   #wake: (() => void) | null = null;
@@ -70,7 +69,7 @@ export class Copier {
 
   constructor(options: CopierOptions) {
     this.#options = options;
-    this.#limit = new ReadLimit(options.host.platform.clock, options.bytesPerSecond);
+    this.#pacer = new RatePacer(options.host.platform.clock, options.bytesPerSecond);
   }
 
   add(partition: CopiedPartition): void {
@@ -183,7 +182,7 @@ export class Copier {
 
   /** Starts a fetch from each idle source broker that leads a fetchable partition. Returns the delay until the next check. */
   async #fetchFromAll(cluster: Cluster): Promise<number> {
-    const limitMs = this.#limit.delayMs;
+    const limitMs = this.#pacer.delayMs;
     if (limitMs > 0) return Math.min(limitMs, retryMs);
     await this.#deleted.retryRecreated(cluster, this.#copies.values(), this.#nowMs());
     const nowMs = this.#nowMs();
@@ -366,7 +365,7 @@ export class Copier {
         // source, but would be visible here at once.
         if (withDelayed && !copy.partition.isDelayed) continue;
         const bytes = part.records?.length ?? 0;
-        this.#limit.onRead(bytes);
+        this.#pacer.record(bytes);
         try {
           const taken = copy.take(part, sentMs);
           if (taken.kind === 'failed') failed.set(copy, taken.errorCode);

@@ -3,7 +3,6 @@ import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { test } from 'node:test';
 import { ErrorCode } from '@jackdaw/protocol';
-import { ReadLimit } from '../src/read-limit.ts';
 import { batchOf, copyFrom, FakePartition, type FakeSource } from './fake-source.ts';
 
 async function until(what: string, isTrue: () => boolean): Promise<void> {
@@ -152,18 +151,4 @@ test('an unauthorized source topic is reported', async (context) => {
   const source = { respond: () => ({}), topicError: ErrorCode.TOPIC_AUTHORIZATION_FAILED };
   const { copier } = copyFrom(context, { source, partitions: [partition] });
   await until('the problem', () => /is not authorized to describe/.test(copier.progressOf(partition)?.problem ?? ''));
-});
-
-test('a higher throttle rate applies immediately, including to bytes already read', () => {
-  let nowMs = 0;
-  let limit: number | null = 1_000;
-  const reads = new ReadLimit({ monotonicMs: () => nowMs, wallMs: () => 0 }, () => limit);
-  reads.onRead(2_000_000);
-  assert.equal(reads.delayMs, 2_000_000);
-  nowMs += 1_000;
-  assert.equal(reads.delayMs, 1_999_000);
-  limit = 100_000_000;
-  assert.equal(reads.delayMs, 20);
-  limit = null;
-  assert.equal(reads.delayMs, 0);
 });

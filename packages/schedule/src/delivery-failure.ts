@@ -2,6 +2,7 @@
  * A record that its target has rejected. It goes to the dead-letter topic, or, if there is none or it cannot be written, to its
  * target again after a backoff. The notes in the log are the same in both cases, so the decision follows the current config.
  */
+import { exponentialBackoffMs } from '@jackdaw/base';
 import type { Writer } from './notes.ts';
 
 export interface DeliveryFailure {
@@ -25,5 +26,5 @@ const longestBackoffMs = 3_600_000;
 
 /** Returns the delay before the record is sent to its target again, after `count` rejections. */
 export function redeliveryBackoffMs(count: number): number {
-  return Math.min(firstBackoffMs * 2 ** (count - 1), longestBackoffMs);
+  return exponentialBackoffMs(firstBackoffMs, longestBackoffMs, count - 1);
 }

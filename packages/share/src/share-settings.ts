@@ -1,4 +1,5 @@
 /** The group configs that apply to a share partition. They are read on each use, because they can change. */
+import { exponentialBackoffMs } from '@jackdaw/base';
 
 export interface ShareSettings {
   readonly recordLockDurationMs: number;
@@ -22,6 +23,6 @@ export interface ShareSettings {
 export function releaseDelayMs(settings: ShareSettings, deliveryCount: number): number {
   const { releaseBackoffMode: mode, releaseBackoffMs, releaseBackoffMaxMs } = settings;
   if (mode === 'off') return 0;
-  const factor = mode === 'fixed' ? 1 : 2 ** Math.max(0, deliveryCount - 1);
-  return Math.min(releaseBackoffMs * factor, Math.max(releaseBackoffMs, releaseBackoffMaxMs));
+  const retries = mode === 'fixed' ? 0 : Math.max(0, deliveryCount - 1);
+  return exponentialBackoffMs(releaseBackoffMs, Math.max(releaseBackoffMs, releaseBackoffMaxMs), retries);
 }

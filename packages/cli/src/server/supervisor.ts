@@ -4,7 +4,7 @@
  * An error that a broker reports before it has ever served fails the unit, because the cause is probably in the config. After
  * that, no broker's failure stops another: it is restarted with backoff.
  */
-import type { Timer, Timers } from '@jackdaw/base';
+import { Backoff, type Timer, type Timers } from '@jackdaw/base';
 import type { Logger } from '@jackdaw/broker';
 import { CommandError, type Failure } from '../failure.ts';
 import type { BrokerChild, ChildEvents, ChildExit } from './broker-child.ts';
@@ -40,7 +40,7 @@ export interface Member {
   /** Why the last process ended, or null if none has. */
   lastExit: string | null;
   startedMs: number;
-  backoffMs: number;
+  readonly backoff: Backoff;
   restartTimer: Timer | null;
 }
 
@@ -82,7 +82,7 @@ export class Supervisor {
       restarts: 0,
       lastExit: null,
       startedMs: 0,
-      backoffMs: minBackoffMs,
+      backoff: new Backoff(minBackoffMs, maxBackoffMs),
       restartTimer: null,
     }));
     // If any broker is new, delay serving until all have joined, because a topic created earlier would get no replicas on the new
@@ -254,13 +254,13 @@ export class Supervisor {
       this.#failure = failureOf(member, failure);
       return this.stop();
     }
-    if (nowMs() - member.startedMs >= stableMs) member.backoffMs = minBackoffMs;
-    log.error({ ...fields, backoffMs: member.backoffMs }, 'broker process ended, will restart');
-    member.restartTimer = timers.setTimer(member.backoffMs, () => {
+    if (nowMs() - member.startedMs >= stableMs) member.backoff.reset();
+    const backoffMs = member.backoff.nextMs();
+    log.error({ ...fields, backoffMs }, 'broker process ended, will restart');
+    member.restartTimer = timers.setTimer(backoffMs, () => {
       member.restarts++;
       this.#spawn(member);
     });
-    member.backoffMs = Math.min(2 * member.backoffMs, maxBackoffMs);
   }
 }
 

@@ -6,7 +6,7 @@
  * may use a schema that was registered in between, so the lookup is repeated for that record.
  */
 import { createHash } from 'node:crypto';
-import { expectDefined } from '@jackdaw/base';
+import { expectDefined, LruMap } from '@jackdaw/base';
 import type { RecordPart } from '@jackdaw/client';
 import { ApiError, ownerOf, unavailable, type HttpUser } from '@jackdaw/http';
 import {
@@ -42,8 +42,8 @@ interface CacheEntry {
 /** The state that all requests share. */
 interface Shared {
   readonly converter: DataConverter;
-  /** The cached lookups by user and query, oldest first. */
-  readonly cache: Map<string, CacheEntry>;
+  /** The cached lookups by user and query. */
+  readonly cache: LruMap<string, CacheEntry>;
 }
 
 const maxCacheEntries = 500;
@@ -64,14 +64,14 @@ export class SchemaCodecs {
   readonly #userKey: string;
   readonly #shared: Shared;
   /** The lookups that were denied for this request. Caching them avoids a registry query for every record of a stream. */
-  readonly #denied = new Map<string, CacheEntry>();
+  readonly #denied = new LruMap<string, CacheEntry>(maxCacheEntries);
   /** The monotonic time by which the records that are being converted had been received. */
   #asOfMs = 0;
 
   constructor(
     host: Host,
     user: HttpUser | null = null,
-    shared: Shared = { converter: new DataConverter('quick'), cache: new Map() },
+    shared: Shared = { converter: new DataConverter('quick'), cache: new LruMap(maxCacheEntries) },
   ) {
     this.#host = host;
     this.#user = user;
@@ -194,11 +194,11 @@ export class SchemaCodecs {
       if (error instanceof RegistryError && error.code === errorCodes.notPermitted) throw invalidSchema(error.message);
       if (error instanceof RegistryError && error.code >= errorCodes.store) throw unavailable(error.message);
       if (!(error instanceof ApiError) || error.status !== 403) throw error;
-      put(this.#denied, key, { ...entry, expiresMs: nowMs + deniedRecheckMs });
+      this.#denied.set(key, { ...entry, expiresMs: nowMs + deniedRecheckMs });
       throw new RestError(restCodes.forbidden, error.message);
     });
     const entry: CacheEntry = { schema, asOfMs: this.#asOfMs, expiresMs: nowMs + recheckMs, aclVersion };
-    put(cache, key, entry);
+    cache.set(key, entry);
     return entry;
   }
 }
@@ -215,13 +215,6 @@ function invalidSchema(problem: string): RestError {
 /** Hashes a long text, because clients control the length of schema texts and subjects. */
 function keyOf(text: string): string {
   return text.length <= maxUnhashedLength ? JSON.stringify(text) : createHash('sha256').update(text).digest('base64');
-}
-
-function put(cache: Map<string, CacheEntry>, key: string, entry: CacheEntry): void {
-  cache.delete(key);
-  cache.set(key, entry);
-  const oldest = cache.keys().next().value;
-  if (cache.size > maxCacheEntries && oldest !== undefined) cache.delete(oldest);
 }
 
 export function unknownSchema(id: number | null): never {

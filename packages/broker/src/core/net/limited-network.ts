@@ -6,7 +6,7 @@
  * that the client does not reconnect at once. Above `max.connection.creation.rate`, connections are delayed instead (KIP-402,
  * KIP-612).
  */
-import { Ledger, type Clock, type Timers } from '@jackdaw/base';
+import { Ledger, LruMap, type Clock, type Timers } from '@jackdaw/base';
 import { clientHost, RateMeter, type MeterWindows } from '@jackdaw/metadata';
 import type { ClientSocket, SocketNetwork } from '../../runtime/platform/socket-network.ts';
 
@@ -94,7 +94,7 @@ class ConnectionLimiter {
   /** The number of connections from each address, including those on listeners that are exempt from `max.connections`. */
   readonly #perAddress = new Ledger(Number.POSITIVE_INFINITY);
   readonly #all: RateMeter;
-  readonly #meters = new Map<string, RateMeter>();
+  readonly #meters = new LruMap<string, RateMeter>(maxMeters);
 
   constructor(options: LimitedNetworkOptions) {
     this.#options = options;
@@ -155,9 +155,7 @@ class ConnectionLimiter {
     const limit = this.#options.quotas.perSecondOf(address);
     if (limit === null) return 0;
     const meter = this.#meters.get(address) ?? new RateMeter(this.#options.quotas.windows);
-    this.#meters.delete(address);
     this.#meters.set(address, meter);
-    if (this.#meters.size > maxMeters) this.#meters.delete(this.#meters.keys().next().value ?? '');
     meter.record(1, nowMs);
     const throttleMs = this.#capAtWindow(meter.throttleTimeMs(limit, nowMs));
     if (throttleMs > 0) meter.record(-1, nowMs);

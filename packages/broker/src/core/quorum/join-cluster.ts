@@ -5,7 +5,7 @@
  * has no `node.id`, a free id from the active controller. Both ids are then stored in its directories. The node waits until the
  * quorum responds, and never forms a cluster by itself.
  */
-import { sometimes, type Clock, type NodeId, type Timers } from '@jackdaw/base';
+import { Backoff, sometimes, type Clock, type NodeId, type Timers } from '@jackdaw/base';
 import { readMetaProperties, type Fs, type MetaProperties } from '@jackdaw/log';
 import { ConfigView } from '@jackdaw/metadata';
 import { ErrorCode, errorName, type AllocateNodeIdResponse } from '@jackdaw/protocol';
@@ -138,7 +138,8 @@ interface NoQuorum {
 /** Waits while the addresses lead to different clusters, unless one of them is the configured cluster. */
 async function findQuorum({ bootstrapServers, clusterId }: BrokerConfig, options: JoinOptions): Promise<FoundQuorum> {
   const { signal, timers, onWaiting } = options;
-  for (let backoffMs = initialBackoffMs; ; backoffMs = Math.min(2 * backoffMs, maxBackoffMs)) {
+  const backoff = new Backoff(initialBackoffMs, maxBackoffMs);
+  for (;;) {
     const results = await Promise.all(bootstrapServers.map((address) => queryQuorum(address, options)));
     signal?.throwIfAborted();
     const all = results.filter((result) => result.view !== null);
@@ -150,7 +151,7 @@ async function findQuorum({ bootstrapServers, clusterId }: BrokerConfig, options
       result.view === null ? result.reason : `it belongs to cluster ${result.clusterId}, but another address does not`,
     ]);
     onWaiting(Object.fromEntries(reasons));
-    await sleep(timers, backoffMs);
+    await sleep(timers, backoff.nextMs());
     signal?.throwIfAborted();
   }
 }

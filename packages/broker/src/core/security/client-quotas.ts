@@ -5,7 +5,7 @@
  * connection is muted for that long (KIP-219). Only controller mutations are rejected, and only for clients that support the
  * error (KIP-599).
  */
-import type { Clock } from '@jackdaw/base';
+import { LruMap, type Clock } from '@jackdaw/base';
 import {
   connectionRates,
   limitsOf,
@@ -59,9 +59,9 @@ const maxCacheEntries = 20_000;
 
 export class ClientQuotaManager {
   readonly #options: ClientQuotaManagerOptions;
-  readonly #limits = new Map<string, ClientLimits>();
-  readonly #meters = new Map<string, RateMeter>();
-  readonly #buckets = new Map<string, TokenBucket>();
+  readonly #limits = new LruMap<string, ClientLimits>(maxCacheEntries);
+  readonly #meters = new LruMap<string, RateMeter>(maxCacheEntries);
+  readonly #buckets = new LruMap<string, TokenBucket>(maxCacheEntries);
   #connectionRates: ((address: string) => number | null) | null = null;
   /** The number and total duration of throttled responses since startup, by quota type. */
   readonly pauses: Record<UserQuotaKind, { count: number; ms: number }> = {
@@ -173,14 +173,11 @@ export class ClientQuotaManager {
   }
 }
 
-function getOrCreateCached<T>(all: Map<string, T>, key: string, make: () => T): T {
+function getOrCreateCached<T>(all: LruMap<string, T>, key: string, make: () => T): T {
   const known = all.get(key);
   if (known !== undefined && all.size < maxCacheEntries / 2) return known;
-  // Once the cache is half full, keep it in LRU order, so that the first entry is the one to evict.
+  // A hit counts as a use only once the cache is half full, because reordering it costs time on every request.
   const value = known ?? make();
-  all.delete(key);
   all.set(key, value);
-  const [oldest] = all.size > maxCacheEntries ? all.keys() : [];
-  if (oldest !== undefined) all.delete(oldest);
   return value;
 }

@@ -5,7 +5,7 @@
  * Partitions with the same coordinator broker are sent in one request. Retriable errors are retried, such as a coordinator that
  * is moving or loading, an unreachable broker or stale metadata.
  */
-import type { Clock, NodeId, Timers } from '@jackdaw/base';
+import { Backoff, type Clock, type NodeId, type Timers } from '@jackdaw/base';
 import { partitionFor, type ShareStateKey, shareStateKeyText, type StateBatch } from '@jackdaw/coordinator';
 import { coordinatorTopics, type MetadataImage } from '@jackdaw/metadata';
 import { ErrorCode, toErrorCode, type ReadShareGroupStateSummaryResponse } from '@jackdaw/protocol';
@@ -142,7 +142,8 @@ export class ShareStateClient {
     const responses = new Map<string, PartitionResponse | ErrorCode>();
     let waiting = call.partitions;
     let isUnavailable = false;
-    for (let backoffMs = initialBackoffMs; ; backoffMs = Math.min(2 * backoffMs, maxBackoffMs)) {
+    const backoff = new Backoff(initialBackoffMs, maxBackoffMs);
+    for (;;) {
       // If every partition failed in the last attempt, the coordinators are probably unavailable. Retry only a small sample, a
       // different one each time, until one succeeds.
       const requests: typeof waiting = isUnavailable ? waiting.slice(0, maxSmallRequestPartitions) : waiting;
@@ -150,6 +151,7 @@ export class ShareStateClient {
       const failed: typeof waiting = requests.filter((one) => this.#isRetriable(one, errorOf(responses.get(nameOf(one)))));
       isUnavailable = failed.length === requests.length;
       waiting = [...waiting.slice(requests.length), ...failed];
+      const backoffMs = backoff.nextMs();
       if (waiting.length === 0 || this.#isClosed || clock.monotonicMs() + backoffMs >= untilMs) break;
       await sleep(timers, backoffMs);
       if (call.shouldRetry?.() === false) break;

@@ -5,7 +5,7 @@
  * up to the cut, and writes the restore point. A round that fails is retried with a new cut. The time until the next round is
  * used to repack, and garbage is collected in the background.
  */
-import { errorMessageOf, expectDefined, InvariantError, noOwner, type Timer } from '@jackdaw/base';
+import { errorMessageOf, expectDefined, exponentialBackoffMs, InvariantError, noOwner, type Timer } from '@jackdaw/base';
 import { jackdawLevels, type MetadataDelta } from '@jackdaw/metadata';
 import { checkFeatureLevel } from '../../core/quorum/feature-level.ts';
 import { BackupFolder, type FolderAccess } from './points/backup-folder.ts';
@@ -99,7 +99,7 @@ export class BackupLeader {
   #schedule(): void {
     const { clock, timers } = this.#broker;
     if (this.#isClosed) return;
-    const backoffMs = Math.min(firstRetryMs * 2 ** (this.#failures - 1), maxRetryMs, this.#intervalMs);
+    const backoffMs = exponentialBackoffMs(firstRetryMs, Math.min(maxRetryMs, this.#intervalMs), this.#failures - 1);
     const delayMs = this.#failures > 0 ? backoffMs : Math.max(0, this.#startedMs + this.#intervalMs - clock.monotonicMs());
     this.#timer?.cancel();
     this.#timer = timers.setTimer(delayMs, () => void this.#runRound());

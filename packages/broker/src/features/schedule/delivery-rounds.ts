@@ -5,7 +5,7 @@
  * sent and retried until each target partition's leader responds. The sequence numbers deduplicate retries, even those by the
  * next leader.
  */
-import { maxOf, type Offset } from '@jackdaw/base';
+import { LruMap, maxOf, type Offset } from '@jackdaw/base';
 import { partitionForKey } from '@jackdaw/client';
 import { DecompressedTooLargeError, ErrorCode, errorName } from '@jackdaw/protocol';
 import {
@@ -23,7 +23,7 @@ import {
 import { peerApis } from '../../core/peers/peer-apis.ts';
 import { PeerError } from '../../core/peers/peer-client.ts';
 import { ControllerError } from '../../core/quorum/controller-driver.ts';
-import { retriableProduceErrors } from '../share/dead-letter-writer.ts';
+import { retriableProduceErrors } from '../delivery/produce-errors.ts';
 import type { CopyTask } from '../delivery/record-copier.ts';
 import { findTarget, type Target } from './delivery-targets.ts';
 import { userOf } from './schedule-memory.ts';
@@ -37,7 +37,7 @@ interface Producer {
 }
 
 /** A delivery step failed and will be retried. */
-export interface Backoff {
+export interface RouteBackoff {
   readonly delayMs: number;
   /** The reason to show to operators, or null if the problem is probably about to pass. */
   readonly stuckReason: string | null;
@@ -76,8 +76,8 @@ const sequenceErrors: ReadonlySet<number> = new Set([
 export class DeliveryRounds {
   readonly #options: ScheduleLeaderOptions;
   readonly #records: PendingRecords;
-  /** The producer for each route and target topic, least recently used first. */
-  readonly #producers = new Map<string, Producer>();
+  /** The producer for each route and target topic. */
+  readonly #producers = new LruMap<string, Producer>(maxProducers);
   /** The outcome of each shipment (one batch for one target partition) whose delivery round has not finished. */
   readonly #outcomes = new Map<string, SendOutcome>();
   /** The monotonic time since which each route has had only retriable errors. */
@@ -93,7 +93,7 @@ export class DeliveryRounds {
    * Runs the next delivery step of a route: begins a round, or sends one. Resolves to null if the step appended its control
    * record, whose replay triggers the following step. Otherwise resolves to the backoff before a retry.
    */
-  async advance(work: Work): Promise<Backoff | null> {
+  async advance(work: Work): Promise<RouteBackoff | null> {
     const step = work.kind === 'begin' ? this.#begin(work) : this.#send(work.route, work.round);
     const backoff = await step.catch(backOffIfTooLarge);
     if (backoff === null) this.#failingSinceMs.delete(work.route);
@@ -104,7 +104,7 @@ export class DeliveryRounds {
     return nowMs - sinceMs < stuckAfterMs ? { ...backoff, stuckReason: null } : backoff;
   }
 
-  async #begin(work: Work & { readonly kind: 'begin' }): Promise<Backoff | null> {
+  async #begin(work: Work & { readonly kind: 'begin' }): Promise<RouteBackoff | null> {
     const { route, offsets } = work;
     const { replica, broker } = this.#options;
     // Check that the control record can be appended before getting a producer id, or each failed attempt would use one up.
@@ -132,7 +132,7 @@ export class DeliveryRounds {
     key: string,
     producer: Producer,
     atMs: number,
-  ): Promise<Backoff | null> {
+  ): Promise<RouteBackoff | null> {
     const { records, missing } = await this.#records.read(offsets, { maxMessageBytes: found.maxMessageBytes });
     if (missing.length > 0) return this.#appendControlRecord({ kind: 'dropped', route: route.name, offsets: missing });
     const tooLarge = route.name.target === '' ? null : firstTooLarge(records, found.topic);
@@ -185,7 +185,7 @@ export class DeliveryRounds {
     });
   }
 
-  async #send({ name }: Route, round: RoundNote): Promise<Backoff | null> {
+  async #send({ name }: Route, round: RoundNote): Promise<RouteBackoff | null> {
     const { replica, broker } = this.#options;
     const keys = round.shipments.map(({ partition, baseSequence }) => `${round.producerId}/${partition}/${baseSequence}`);
     let retryReason = '';
@@ -285,10 +285,6 @@ export class DeliveryRounds {
     try {
       const producer = isUsable ? known : { id: await this.#options.broker.nextProducerId(), nextSequences: new Map() };
       this.#producers.set(key, producer);
-      for (const oldest of this.#producers.keys()) {
-        if (this.#producers.size <= maxProducers) break;
-        this.#producers.delete(oldest);
-      }
       return producer;
     } catch (error) {
       if (error instanceof ControllerError) return null;
@@ -302,14 +298,14 @@ export class DeliveryRounds {
   }
 
   /** Appends a control record. Returns null on success, and otherwise the retry backoff. */
-  #appendControlRecord(note: ScheduleNote): Backoff | null {
+  #appendControlRecord(note: ScheduleNote): RouteBackoff | null {
     const { replica, leader, broker } = this.#options;
     if (!this.#canAppend) return this.#appendBackoff();
     const result = replica.append(leader, encodeNotes([note], broker.clock.wallMs()));
     return result.kind === 'appended' ? null : this.#appendBackoff(result.kind === 'error' ? result.error : undefined);
   }
 
-  #appendBackoff(errorCode = this.#options.leader.checkAppend(-1)): Backoff {
+  #appendBackoff(errorCode = this.#options.leader.checkAppend(-1)): RouteBackoff {
     return retrySoon(`${this.#options.replica.name} is not accepting writes: ${errorName(errorCode)}`);
   }
 }
@@ -318,13 +314,13 @@ export class DeliveryRounds {
  * Turns a stored batch that exceeds the broker's decompression limit into a long backoff, and rethrows other errors. The batch's
  * records stay pending until an operator raises the limit.
  */
-function backOffIfTooLarge(error: unknown): Backoff {
+function backOffIfTooLarge(error: unknown): RouteBackoff {
   if (!(error instanceof DecompressedTooLargeError) || error.reason === 'memory') throw error;
   const stuckReason = `a stored batch is too large to read: its ${error.message}. Raise jackdaw.max.batch.bytes`;
   return { delayMs: tooLargeRetryMs, stuckReason };
 }
 
-function retrySoon(stuckReason: string): Backoff {
+function retrySoon(stuckReason: string): RouteBackoff {
   return { delayMs: retryBackoffMs, stuckReason };
 }
 

@@ -2,7 +2,7 @@
  * Runs one schedule partition for as long as this broker leads it in one epoch. It replays the log up to the high watermark,
  * and starts the deliveries that are due.
  */
-import { Slices, type Offset, type Timer } from '@jackdaw/base';
+import { Backoff, Slices, type Offset, type Timer } from '@jackdaw/base';
 import { ErrorCode, isError } from '@jackdaw/protocol';
 import { SchedulePartition, type Work, type Writer } from '@jackdaw/schedule';
 import type { AppendProgress } from '../../core/append/append-result.ts';
@@ -11,7 +11,7 @@ import type { DeletionLimit, RequestedDeletion } from '../host/broker-feature.ts
 import type { LeaderTask } from '../host/leader-tasks.ts';
 import { sleep } from '../../runtime/time/sleep.ts';
 import { BinaryIds } from './binary-ids.ts';
-import { DeliveryRounds, type Backoff } from './delivery-rounds.ts';
+import { DeliveryRounds, type RouteBackoff } from './delivery-rounds.ts';
 import { alignLogStart } from './log-start.ts';
 import type { LoadingPartition, ScheduleMemory } from './schedule-memory.ts';
 import type { ScheduleLeaderOptions } from './scheduling-broker.ts';
@@ -52,7 +52,7 @@ export class ScheduleLeader implements LeaderTask {
   /** False until the log has been replayed up to the high watermark. Nothing is delivered before that. */
   #isLoaded = false;
   #loading: LoadingPartition = { bytes: 0, writer: null };
-  #loadBackoffMs = maxWaitMs;
+  readonly #loadBackoff = new Backoff(maxWaitMs, maxLoadBackoffMs);
   #unloadedReason: string | null = null;
   /** The error that keeps the leader from replaying the log, or null. */
   #replayError: string | null = null;
@@ -254,12 +254,12 @@ export class ScheduleLeader implements LeaderTask {
     this.#loading = { bytes: 0, writer: null };
     this.#position = replica.bounds.logStartOffset;
     this.#unloadedReason = `${replica.name} is not loaded: ${reason}`;
+    const backoffMs = this.#loadBackoff.nextMs();
     for (let waitedMs = 0; !this.#isOver; waitedMs += maxWaitMs) {
-      if (waitedMs >= this.#loadBackoffMs && this.#memory.hasRoomFor(needed)) break;
+      if (waitedMs >= backoffMs && this.#memory.hasRoomFor(needed)) break;
       if (waitedMs % maxLoadBackoffMs === 0) broker.onBlocked(replica.topicName, this.#unloadedReason);
       await sleep(broker.timers, maxWaitMs);
     }
-    this.#loadBackoffMs = Math.min(2 * this.#loadBackoffMs, maxLoadBackoffMs);
   }
 
   #replay(chunks: readonly Uint8Array[], fetchOffset: Offset, exactIds: ReadonlyMap<Offset, string>): void {
@@ -284,7 +284,7 @@ export class ScheduleLeader implements LeaderTask {
 
   async #complete(work: Work): Promise<void> {
     const { replica, broker } = this.#options;
-    let backoff: Backoff | null;
+    let backoff: RouteBackoff | null;
     try {
       backoff = await this.#rounds.advance(work);
     } catch (error) {

@@ -5,7 +5,7 @@
  * group no longer has a dead-letter topic. A batch whose response was lost is resent with the same sequence numbers, so it is
  * written once. A duplicate is possible only if the leader fails after producing a record but before persisting that it did.
  */
-import type { Clock, Offset, Timers } from '@jackdaw/base';
+import { Backoff, type Clock, type Offset, type Timers } from '@jackdaw/base';
 import type { ConfigView, MetadataImage } from '@jackdaw/metadata';
 import {
   batchHeaderBytes,
@@ -30,6 +30,7 @@ import type { LeaderPartition } from '../../core/replica/topic-lookup.ts';
 import { sleep } from '../../runtime/time/sleep.ts';
 import { copyOriginal, deadLetterContentOf, maxCopiedHeaders, sizeOf, type Original } from './dead-letter-content.ts';
 import { resolveDeadLetterPartition, type DeadLetterPartition } from '../delivery/dead-letter-target.ts';
+import { retriableProduceErrors } from '../delivery/produce-errors.ts';
 import { maxDecompressedBytesPerTask, type RecordCopier } from '../delivery/record-copier.ts';
 import type { ShareGroupConfig } from './share-group-config.ts';
 
@@ -76,23 +77,6 @@ const maxReadBytes = 1 << 20;
  */
 const targetBatchBytes = 1024 * 1024;
 
-/**
- * After these errors the batch may have been written or may succeed later, so it is resent unchanged. After other errors, a new
- * batch is built with a new producer id.
- */
-export const retriableProduceErrors: ReadonlySet<number> = new Set([
-  ErrorCode.NETWORK_EXCEPTION,
-  ErrorCode.REQUEST_TIMED_OUT,
-  ErrorCode.NOT_LEADER_OR_FOLLOWER,
-  ErrorCode.NOT_ENOUGH_REPLICAS,
-  ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND,
-  ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
-  ErrorCode.UNKNOWN_TOPIC_ID,
-  ErrorCode.KAFKA_STORAGE_ERROR,
-  ErrorCode.THROTTLING_QUOTA_EXCEEDED,
-  ErrorCode.UNKNOWN_SERVER_ERROR,
-]);
-
 export class DeadLetterWriter {
   readonly #options: DeadLetterWriterOptions;
   #producer: Producer | null = null;
@@ -116,7 +100,7 @@ export class DeadLetterWriter {
   async write(ranges: readonly DeadLetters[], onWritten: (part: readonly DeadLetters[]) => Promise<void>): Promise<void> {
     const { key, leaderPartition, timers, config, isActive, onBlocked } = this.#options;
     let remaining = ranges;
-    let backoffMs = initialBackoffMs;
+    const backoff = new Backoff(initialBackoffMs, maxBackoffMs);
     while (remaining.length > 0 && isActive()) {
       const { deadLetterTopic } = config();
       if (deadLetterTopic === null) break;
@@ -127,11 +111,10 @@ export class DeadLetterWriter {
         const { head, tail } = splitAfter(remaining, outcome.count);
         await onWritten(head);
         remaining = tail;
-        backoffMs = initialBackoffMs;
+        backoff.reset();
       } else {
-        if (backoffMs > initialBackoffMs) onBlocked(key.groupId, deadLetterTopic, outcome.reason);
-        await sleep(timers, backoffMs);
-        backoffMs = Math.min(2 * backoffMs, maxBackoffMs);
+        if (backoff.retries > 0) onBlocked(key.groupId, deadLetterTopic, outcome.reason);
+        await sleep(timers, backoff.nextMs());
       }
     }
     this.#openCount = null;

@@ -6,11 +6,10 @@
  * compete. Part of the cache is reserved for users who have no unread downloads in it, and read-ahead never evicts an entry that
  * is in use.
  */
-import type { Clock, Timers } from '@jackdaw/base';
+import type { Clock, RatePacer, Timers } from '@jackdaw/base';
 import { TierFormatError } from '@jackdaw/tier';
 import type { ResponseMemory } from '../../core/net/response-memory.ts';
 import { unavailable, type RemoteDelay } from '../../core/replica/remote-log.ts';
-import type { RatePacer } from './rate-pacer.ts';
 import { isStoreError } from './tier-store.ts';
 import { WakeUp } from './wake-up.ts';
 

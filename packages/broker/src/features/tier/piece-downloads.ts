@@ -6,7 +6,7 @@
  * The buffers of large downloads are reused. They stay cached long enough to reach V8's old generation, so replacing them would
  * cause several full collections a second.
  */
-import { errorMessageOf } from '@jackdaw/base';
+import { errorMessageOf, RatePacer } from '@jackdaw/base';
 import {
   expectIntactBlock,
   footerOf,
@@ -20,7 +20,6 @@ import {
 } from '@jackdaw/tier';
 import { unavailable, type RemoteDelay } from '../../core/replica/remote-log.ts';
 import { DownloadCache, type Cached, type Download } from './download-cache.ts';
-import { RatePacer } from './rate-pacer.ts';
 import type { TierCounters } from './tier-metrics.ts';
 import type { TierStore } from './tier-store.ts';
 import type { TieringBroker } from './tiering-broker.ts';

@@ -1,10 +1,9 @@
 /** What the tiered partitions of a broker share: the store, the cache, and the limits on their work and their manifests. */
-import { FairSemaphore, noOwner, type Ledger } from '@jackdaw/base';
+import { FairSemaphore, noOwner, RatePacer, type Ledger } from '@jackdaw/base';
 import type { ObjectStore } from '@jackdaw/store';
 import type { Partition } from '../../core/replica/partition.ts';
 import { withPermit } from '../../runtime/time/permits.ts';
 import { PieceDownloads } from './piece-downloads.ts';
-import { RatePacer } from './rate-pacer.ts';
 import { TierCounters } from './tier-metrics.ts';
 import { TierStore } from './tier-store.ts';
 import type { TieringBroker } from './tiering-broker.ts';

@@ -4,7 +4,7 @@
  *
  * The caller does the sending. Together with `callUntil`, this is the client side of every inter-broker request.
  */
-import type { Clock, Timers } from '@jackdaw/base';
+import { Backoff, type Clock, type Timers } from '@jackdaw/base';
 import { sleep } from '../time/sleep.ts';
 
 interface Call<Response> {
@@ -117,10 +117,11 @@ export async function callUntil<T>(
   attempt: (leftMs: number) => Promise<T>,
   late: (last: unknown) => Error,
 ): Promise<T> {
-  const { clock, timers, timeoutMs, maxBackoffMs, isRetriable, shouldContinue } = retries;
+  const { clock, timers, timeoutMs, isRetriable, shouldContinue } = retries;
   const deadlineMs = clock.monotonicMs() + timeoutMs;
   let last: unknown = null;
-  for (let backoffMs = retries.initialBackoffMs; shouldContinue(); backoffMs = Math.min(2 * backoffMs, maxBackoffMs)) {
+  const backoff = new Backoff(retries.initialBackoffMs, retries.maxBackoffMs);
+  while (shouldContinue()) {
     const leftMs = deadlineMs - clock.monotonicMs();
     if (leftMs <= 0) break;
     try {
@@ -129,7 +130,7 @@ export async function callUntil<T>(
       if (!isRetriable(error)) throw error;
       last = error;
     }
-    await sleep(timers, Math.min(backoffMs, Math.max(0, deadlineMs - clock.monotonicMs())));
+    await sleep(timers, Math.min(backoff.nextMs(), Math.max(0, deadlineMs - clock.monotonicMs())));
   }
   throw late(last);
 }

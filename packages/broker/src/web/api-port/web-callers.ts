@@ -8,7 +8,7 @@
 import { createHmac, randomBytes } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { TLSSocket } from 'node:tls';
-import { expectDefined, type Clock, type Timers } from '@jackdaw/base';
+import { expectDefined, LruMap, type Clock, type Timers } from '@jackdaw/base';
 import type { ConsoleUser } from '@jackdaw/console';
 import { ApiError, expectOwnHost, expectOwnPage, isPrivateName, onClosed, type HttpUser } from '@jackdaw/http';
 import type { ConsoleLogins } from '../console/console-logins.ts';
@@ -60,8 +60,8 @@ const named = { name: 'the schema registry', remedy: 'add it to schema.registry.
 export class WebCallers {
   readonly #options: WebCallersOptions;
   readonly #secret = randomBytes(32);
-  /** The cached logins, keyed by a hash of the credentials, oldest first. */
-  readonly #known = new Map<string, CachedLogin>();
+  /** The cached logins, keyed by a hash of the credentials. */
+  readonly #known = new LruMap<string, CachedLogin>(maxCachedLogins);
   /** The checks in progress, keyed by the same hash. */
   readonly #checks = new Map<string, Promise<Login | null>>();
   readonly #runCheck: LoginCheckRunner;
@@ -177,9 +177,6 @@ export class WebCallers {
   }
 
   #remember(key: string, login: Login): void {
-    this.#known.delete(key);
-    const oldest = this.#known.keys().next().value;
-    if (this.#known.size >= maxCachedLogins && oldest !== undefined) this.#known.delete(oldest);
     this.#known.set(key, { ...login, untilMs: Math.min(login.expiresMs, this.#options.clock.monotonicMs() + loginCacheMs) });
   }
 }

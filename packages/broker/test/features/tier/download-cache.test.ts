@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
+import { RatePacer } from '@jackdaw/base';
 import { DownloadCache } from '../../../src/features/tier/download-cache.ts';
-import { RatePacer } from '../../../src/features/tier/rate-pacer.ts';
 import { ManualTimers } from '../../runtime/time/manual-timers.ts';
 
 /** A cache with room for eight entries, whose downloads end when the test says so. */

@@ -7,7 +7,7 @@
  * The key of a restore point contains no time, so that two leaders that write the same sequence number collide. A search by time
  * is therefore a binary search that reads the points' headers. Calls that fail because the store is unavailable are retried.
  */
-import type { Clock, Scheduler } from '@jackdaw/base';
+import { exponentialBackoffMs, type Clock, type Scheduler } from '@jackdaw/base';
 import { crc32c } from '@jackdaw/protocol';
 import { StoreError, type ObjectInfo, type ObjectStore, type StoreErrorKind } from '@jackdaw/store';
 import { sleep } from '../../../runtime/time/sleep.ts';
@@ -171,7 +171,7 @@ async function retrying<T>({ store, scheduler, attempts }: FolderAccess, call: (
     } catch (error) {
       if (attempt >= attempts || store.closeSignal.aborted || !isStoreError(error, 'unavailable')) throw error;
     }
-    await sleep(scheduler, firstBackoffMs * 2 ** (attempt - 1), store.closeSignal);
+    await sleep(scheduler, exponentialBackoffMs(firstBackoffMs, Infinity, attempt - 1), store.closeSignal);
   }
 }
 
