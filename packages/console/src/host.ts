@@ -11,7 +11,7 @@ import type { RestorePoints } from './contract.ts';
 import type { BrokerChart, BrokerStats, HistoryStats, SharePartitionStats } from './stats/stats.ts';
 import type { SeenEvents } from './timeline/cluster-event.ts';
 import type { RegisteredSchema, SchemaName } from './messages/scan-schemas.ts';
-import type { ScannedPart, ScanRequest } from './messages/scan.ts';
+import type { ScannedPart, ScanRequest } from './messages/scan-request.ts';
 
 /** An ACL binding, with Kafka's numeric codes. */
 export interface AclState {

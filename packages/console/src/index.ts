@@ -19,7 +19,8 @@ export type {
 export { HistoryRing, historyStepMs, type Counters } from './stats/history.ts';
 export type * from './host.ts';
 export type { ClusterEvent, SeenEvents } from './timeline/cluster-event.ts';
-export { Scanner, type ScannedPart, type ScanRequest } from './messages/scan.ts';
+export { Scanner } from './messages/scan.ts';
+export type { ScannedPart, ScanRequest } from './messages/scan-request.ts';
 export type {
   AclRow,
   Attention,

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Cluster } from '@jackdaw/client';
 import type { LargeBatches } from '@jackdaw/http';
-import type { ScanRequest } from '../src/messages/scan.ts';
+import type { ScanRequest } from '../src/messages/scan-request.ts';
 import { LogReader, type Step } from '../src/messages/log-reader.ts';
 
 /** A stub cluster whose only partition always returns a batch. */

@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { codecGzip, encodeBatch, type Codecs } from '@jackdaw/protocol';
 import { storedRecordOf } from '../src/messages/record-forms.ts';
-import { Scanner, type ScanRequest } from '../src/messages/scan.ts';
+import { Scanner } from '../src/messages/scan.ts';
+import type { ScanRequest } from '../src/messages/scan-request.ts';
 
 /** A pass-through codec that turns each tilde into a byte that is invalid in UTF-8, which `encodeBatch` cannot write in a key. */
 const codecs: Codecs = {

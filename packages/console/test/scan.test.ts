@@ -5,7 +5,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { codecGzip, encodeBatch, encodeEndTxnMarker, type Codecs } from '@jackdaw/protocol';
 import type { Message } from '../src/contract.ts';
-import { Scanner, type ScanPart, type ScanRequest } from '../src/messages/scan.ts';
+import { Scanner } from '../src/messages/scan.ts';
+import type { ScanPart, ScanRequest } from '../src/messages/scan-request.ts';
 
 /** A pass-through codec that counts decompressions. */
 class CountingCodecs implements Codecs {

@@ -9,9 +9,6 @@ import {
   ApiError,
   badRequest,
   expectListLength,
-  methodNotAllowed,
-  notFound,
-  parametersIn,
   problemOf,
   expectNoDryRun,
   readJson,
@@ -34,14 +31,13 @@ import {
 import { resolveAlias, withAliasResolved } from './aliases.ts';
 import { expectAuthorized, ForbiddenError } from './authorization.ts';
 import { DeferredSchemas, WorkNeededError } from './deferred-schemas.ts';
-import { PlainText, subjectOf, type Call, type ReadRoute, type Route, type WriteRoute } from './call.ts';
+import { subjectOf, type Call, type ReadRoute, type Route, type WriteRoute } from './call.ts';
 import type { Caller, RegistryResponse, RegistryHost, RegistryRequest } from './host.ts';
+import { errorResponse, expectJson, lengthOf, successResponse, writeResponse } from './http-messages.ts';
 import { parsePath } from './paths.ts';
 import { checkedQuery, expectTargetInPath } from './query.ts';
 import { schemaStatusOf, type SchemaStatus, type TopicSubjects } from './record-validation.ts';
-import { schemaRoutes } from './routes/schemas.ts';
-import { settingRoutes } from './routes/settings.ts';
-import { subjectRoutes } from './routes/subjects.ts';
+import { findRoute } from './routes/routes.ts';
 import { NotLeaderError, SchemaLog } from './schema-log.ts';
 import { expectInTime, withinSizeLimit } from './size-limit.ts';
 import { StateRefresher } from './state-refresher.ts';
@@ -62,22 +58,6 @@ export interface RegistryStats {
   readonly subjects: number;
   readonly schemas: number;
 }
-
-const routes: readonly Route[] = [
-  { method: 'GET', path: '/', read: () => ({}) },
-  { method: 'POST', path: '/', read: () => ({}) },
-  ...subjectRoutes,
-  ...schemaRoutes,
-  ...settingRoutes,
-];
-
-const patterns = routes.map((route) => ({ route, pattern: route.path.slice(1).split('/') }));
-
-const registryJson = 'application/vnd.schemaregistry.v1+json';
-/**
- * The accepted request content types. Others are rejected, because a cross-site page could send them without a CORS preflight.
- */
-const jsonTypes = /^(application\/(vnd\.schemaregistry(\.v1)?\+json|json|octet-stream))?\s*(;|$)/i;
 
 export class SchemaRegistry {
   readonly #host: RegistryHost;
@@ -359,61 +339,9 @@ async function audited<Result>(caller: Caller, work: () => Promise<Result>): Pro
   }
 }
 
-function findRoute(method: string, parts: readonly string[]): { readonly route: Route; readonly parameters: Call['parameters'] } {
-  const found = patterns.flatMap(({ route, pattern }) => {
-    const parameters = parametersIn(pattern, parts);
-    return parameters === null ? [] : [{ route, parameters }];
-  });
-  // Newer clients first query topic-subject associations. This 404 makes them fall back to the topic's name.
-  if (found.length === 0) throw notFound('HTTP 404 Not Found');
-  const served = found.find(({ route }) => route.method === method);
-  if (served !== undefined) return served;
-  const methods = found.map(({ route }) => route.method);
-  throw methodNotAllowed('HTTP 405 Method Not Allowed', methods);
-}
-
 /** The label under which event-loop stalls caused by this route are logged. */
 function workOf({ method, path }: Route): string {
   return `${method} ${path} of the schema registry`;
-}
-
-function expectJson({ headers }: IncomingMessage): void {
-  const type = headers['content-type'] ?? '';
-  if (jsonTypes.test(type)) return;
-  throw new ApiError(
-    415,
-    'BAD_REQUEST',
-    `Unsupported content type ${type.slice(0, 100)}; use ${registryJson} or application/json`,
-  );
-}
-
-/** Chooses plain JSON only if the client does not accept the registry's media type. */
-function responseContentType({ headers }: IncomingMessage): string {
-  const accepted = headers.accept ?? '';
-  return accepted.includes('application/json') && !accepted.includes('schemaregistry') ? 'application/json' : registryJson;
-}
-
-function writeResponse(request: IncomingMessage, response: ServerResponse, { status, text }: RegistryResponse): void {
-  // Close the connection instead of waiting for the rest of the body.
-  if (!request.complete) response.shouldKeepAlive = false;
-  const bytes = Buffer.from(text);
-  response.writeHead(status, { 'content-type': responseContentType(request), 'content-length': bytes.length });
-  response.end(request.method === 'HEAD' ? undefined : bytes);
-}
-
-/** Returns a lower bound for the value's length as JSON, without serializing it. */
-function lengthOf(value: unknown): number {
-  if (typeof value === 'string') return value.length + 2;
-  if (typeof value !== 'object' || value === null) return 1;
-  return (Array.isArray(value) ? value : Object.values(value)).reduce((sum: number, item) => sum + lengthOf(item), 2);
-}
-
-function successResponse(body: unknown): RegistryResponse {
-  return { status: 200, text: body instanceof PlainText ? body.text : JSON.stringify(body) };
-}
-
-function errorResponse(status: number, code: number, message: string): RegistryResponse {
-  return { status, text: JSON.stringify({ error_code: code, message }) };
 }
 
 function isSteps(body: unknown): body is Steps<unknown> {

@@ -10,7 +10,7 @@ import { unreadFirst, type LogReader, type SchemaLookup } from './log-reader.ts'
 import type { Positions, OffsetRange } from './positions.ts';
 import type { RecordQuery } from './query.ts';
 import { maxCsvRecordBytes } from './record-forms.ts';
-import type { FoundRecord } from './scan.ts';
+import type { FoundRecord } from './scan-request.ts';
 import { addUnevaluated } from './unevaluated.ts';
 
 export type DownloadFormat = 'ndjson' | 'csv';

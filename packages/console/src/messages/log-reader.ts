@@ -9,7 +9,7 @@ import { ApiError, isBatchPrefix } from '@jackdaw/http';
 import type { ConsoleHost } from '../host.ts';
 import type { OffsetRange } from './positions.ts';
 import type { RegisteredSchema, SchemaName } from './scan-schemas.ts';
-import type { ScannedPart, ScanRequest } from './scan.ts';
+import type { ScannedPart, ScanRequest } from './scan-request.ts';
 
 /** An offset range and the offset to fetch from in this step. For a tail, the range ends at Infinity. */
 export interface RequestedRange extends Readonly<OffsetRange> {

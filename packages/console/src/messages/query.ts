@@ -4,7 +4,7 @@
 import { parseDuration, parseTimestamp } from '@jackdaw/base';
 import { recordSearch } from '@jackdaw/client';
 import { badRequest, wholeIn } from '@jackdaw/http';
-import type { Filters } from './scan.ts';
+import type { Filters } from './scan-request.ts';
 
 /** A start position in the form that `Consumer` accepts. */
 export type StartPosition = number | 'earliest' | 'latest' | { readonly timestamp: number };

@@ -10,7 +10,7 @@ import type { RequestScope } from '@jackdaw/http';
 import type { Unevaluated } from '../contract.ts';
 import { foundLengthOf, type LogReader, type RequestedRange, type SchemaLookup } from './log-reader.ts';
 import { cursorOf, type Positions, type OffsetRange } from './positions.ts';
-import type { Filters, FoundRecord, ScannedPart } from './scan.ts';
+import type { Filters, FoundRecord, ScannedPart } from './scan-request.ts';
 import { addUnevaluated, type UnevaluatedOffsets } from './unevaluated.ts';
 
 export interface PageRequest {

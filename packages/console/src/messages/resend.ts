@@ -12,7 +12,7 @@ import { foundLengthOf, unreadFirst, type LogReader, type SchemaLookup, type Ste
 import type { OffsetRange } from './positions.ts';
 import type { RecordQuery } from './query.ts';
 import { storedRecordOf } from './record-forms.ts';
-import type { FoundRecord } from './scan.ts';
+import type { FoundRecord } from './scan-request.ts';
 import { addUnevaluated } from './unevaluated.ts';
 
 export interface ResendOptions {
