@@ -7,7 +7,10 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { during, FairBudget, settleWork } from '@jackdaw/base';
 import {
+  decodedPart,
   expectNoDryRun,
+  methodNotAllowed,
+  parametersIn,
   setErrorHeaders,
   unavailable,
   UserClients,
@@ -22,7 +25,6 @@ import { eventRoutes } from './events/follow.ts';
 import type { GatewayHost } from './host.ts';
 import { responseSent, type RouteResponse, type Call, type Parts, type Route } from './http/call.ts';
 import { responseContentType, plainJson } from './http/media-types.ts';
-import { findRoute } from './http/paths.ts';
 import { restProblemOf, restCodes, RestError, statusOf } from './http/rest-error.ts';
 import { produceRoutes } from './produce/produce-records.ts';
 import { isEndlessPath, streamRoutes } from './produce/produce-stream.ts';
@@ -225,4 +227,23 @@ export class Gateway {
 
 function pathOf(url: string): string {
   return url.split('?', 1)[0] ?? '';
+}
+
+interface FoundRoute {
+  readonly route: Route;
+  readonly parameters: Readonly<Record<string, string>>;
+}
+
+/** Matches a path to a route, ignoring a trailing slash. Throws 404 for an unknown path, or 405 with the allowed methods. */
+function findRoute(routes: readonly Route[], method: string, pathname: string): FoundRoute {
+  const parts = pathname.replace(/\/$/, '').split('/').map(decodedPart);
+  const found = routes.flatMap((route) => {
+    const parameters = parametersIn(route.path.split('/'), parts);
+    return parameters === null ? [] : [{ route, parameters }];
+  });
+  const served = found.find(({ route }) => route.method === (method === 'HEAD' ? 'GET' : method));
+  if (served !== undefined) return served;
+  if (found.length === 0) throw new RestError(404, `path ${pathname.slice(0, 200)} not found`);
+  const methods = [...new Set(found.map(({ route }) => route.method))];
+  throw methodNotAllowed(`method ${method} is not allowed; use ${methods.join(', ')}`, methods);
 }

@@ -1,11 +1,10 @@
 /** The producing side of a queue. */
 import { randomUUID } from 'node:crypto';
-import { parseDuration } from '@jackdaw/base';
-import { Cluster, KafkaError, Producer, queueNames } from '@jackdaw/client';
+import { parseDuration, type Clock } from '@jackdaw/base';
+import { Cluster, KafkaError, Producer, queueNames, type TopicMetadata } from '@jackdaw/client';
 import { ErrorCode } from '@jackdaw/protocol';
 import type { AddOptions, CloseOptions, QueueOptions } from './api.ts';
 import { checkOptionNames, checkQueueName, checkSignal, shown } from './check-arguments.ts';
-import { CheckedTopic } from './checked-topic.ts';
 import { connectionOptionNames, toClientOptions } from './client-options.ts';
 import { findJobTopic, findScheduleTopic } from './find-topic.ts';
 import { encodeData, encodeHeaders, type JobHeader } from './job-record.ts';
@@ -21,6 +20,8 @@ const addOptionNames: readonly string[] = ['delay', 'headers', 'signal'];
 /** A larger job would not fit in the dead-letter topic that `jackdaw queue create` sets up. The topic's own limit applies too. */
 const maxRequestSizeBytes = 8_000_000;
 const deliveryTimeoutMs = 60_000;
+
+const topicRecheckIntervalMs = 10_000;
 
 /** Adds jobs to a queue. It connects on the first `add`, and keeps the process alive until `close`. */
 export class Queue<Data = unknown> {
@@ -117,4 +118,30 @@ function toDelayMs(delay: unknown): number {
   const parsed = typeof delay === 'string' ? parseDuration(delay) : "use 0 or more milliseconds, or a duration such as '10m'";
   if (typeof parsed === 'string') throw new RangeError(`The delay ${shown(delay)} is not valid: ${parsed}.`);
   return parsed;
+}
+
+/** A topic to which jobs are added. It is checked before its first use, and again now and then in case it has been replaced. */
+class CheckedTopic {
+  readonly #clock: Clock;
+  readonly #find: () => Promise<TopicMetadata>;
+  #found: Promise<TopicMetadata> | undefined;
+  #recheckAtMs = 0;
+
+  /** `find` looks the topic up, and throws if it is not usable. */
+  constructor(clock: Clock, find: () => Promise<TopicMetadata>) {
+    this.#clock = clock;
+    this.#find = find;
+  }
+
+  /** Concurrent callers share one lookup. A failure is not cached. */
+  get(): Promise<TopicMetadata> {
+    if (this.#found !== undefined && this.#clock.monotonicMs() < this.#recheckAtMs) return this.#found;
+    this.#recheckAtMs = Infinity;
+    this.#found = this.#find();
+    this.#found.then(
+      () => (this.#recheckAtMs = this.#clock.monotonicMs() + topicRecheckIntervalMs),
+      () => (this.#recheckAtMs = 0),
+    );
+    return this.#found;
+  }
 }

@@ -1,14 +1,15 @@
 /** The consuming side of a queue: validates the options, connects, and manages the worker's lifetime. */
 import { errorMessageOf } from '@jackdaw/base';
-import { Cluster, sleepUnlessAborted, systemClientPlatform } from '@jackdaw/client';
+import { Cluster, describeConfigs, queueNames, sleepUnlessAborted, systemClientPlatform } from '@jackdaw/client';
 import type { CloseOptions, Job, JobHandler, WorkerOptions } from './api.ts';
 import { checkFunction, checkOptionNames, checkQueueName, checkSignal, shown } from './check-arguments.ts';
 import { connectionOptionNames, toClientOptions } from './client-options.ts';
 import { findJobTopic } from './find-topic.ts';
-import { defaultMaxAttempts, readGroupSettings, type GroupSettings } from './group-settings.ts';
+import type { HeldJob, JobOutcome } from './held-job.ts';
 import { JobDispatcher } from './job-dispatcher.ts';
+import { decodeJob, type DecodedJob } from './job-record.ts';
 import { ProblemReporter } from './problem-reporter.ts';
-import { runHandler } from './run-handler.ts';
+import { RejectJobError } from './reject-job-error.ts';
 import { unlessAborted } from './unless-aborted.ts';
 
 const optionNames: readonly string[] = [...connectionOptionNames, 'concurrency', 'onError', 'signal'];
@@ -17,6 +18,9 @@ const connectBackoffMs = 1_000;
 const checkIntervalMs = 10_000;
 /** How long `close` waits for the brokers to confirm that the worker has left. */
 const leaveTimeoutMs = 2_000;
+
+/** Kafka's default `share.delivery.count.limit`. */
+const defaultMaxAttempts = 5;
 
 /** Runs a queue's jobs. It starts at once, retries after any failure, and keeps the process alive until it is closed. */
 export class Worker<Data = unknown> {
@@ -129,4 +133,73 @@ function warn(queue: string, error: Error, job?: Job): void {
   const message = job === undefined ? error.message : `Attempt ${job.attempt} of job ${shown(job.id)} failed`;
   const detail = job === undefined ? {} : { detail: error.stack ?? error.message };
   process.emitWarning(`${queue}: ${message}`, { type: 'JackdawQueueWarning', ...detail });
+}
+
+/** Runs the application's handler for one job, and turns the result into an outcome. */
+async function runHandler<Data>(
+  held: HeldJob,
+  handler: JobHandler<Data>,
+  onError: (error: Error, job?: Job<Data>) => void,
+): Promise<JobOutcome> {
+  const { record } = held.acquired;
+  let decoded: DecodedJob;
+  try {
+    decoded = decodeJob(held.acquired);
+  } catch (error) {
+    const position = `offset ${record.offset} of ${record.topic}-${record.partition}`;
+    onError(new Error(`Rejected the job at ${position}, because it is not JSON: ${errorMessageOf(error)}`, { cause: error }));
+    return 'reject';
+  }
+  const job: Job<Data> = {
+    id: decoded.id,
+    data: decoded.data as Data,
+    attempt: record.deliveryCount,
+    headers: decoded.headers,
+    get signal() {
+      return held.signal;
+    },
+  };
+  try {
+    await handler(job);
+    return 'accept';
+  } catch (thrown) {
+    const error = toError(thrown);
+    onError(error, job);
+    return error instanceof RejectJobError ? 'reject' : 'release';
+  }
+}
+
+/** A handler can throw anything, including a revoked proxy, on which even `instanceof` throws. */
+function toError(thrown: unknown): Error {
+  try {
+    return thrown instanceof Error ? thrown : new Error(`The handler threw ${shown(thrown)}`, { cause: thrown });
+  } catch {
+    return new Error('The handler threw a value that cannot be inspected');
+  }
+}
+
+interface GroupSettings {
+  /** False if the user is not authorized to read the group's config. A worker can run without that permission. */
+  readonly isKnown: boolean;
+  readonly maxAttempts: number;
+  /** Why the group can lose jobs, with the remedy. Null if it cannot. */
+  readonly risk: string | null;
+}
+
+/** Reads the settings of the queue's share group, and finds those with which jobs would be lost. */
+async function readGroupSettings(cluster: Cluster, queue: string): Promise<GroupSettings> {
+  const [described] = await describeConfigs(cluster, [{ type: 'group', name: queueNames(queue).groupId }]);
+  if (described === undefined || described.error !== undefined)
+    return { isKnown: false, maxAttempts: defaultMaxAttempts, risk: null };
+  const valueOf = (key: string): string => described.entries.find(({ name }) => name === key)?.value ?? '';
+  const risks = [
+    ...(valueOf('share.auto.offset.reset') === 'latest' ? ['skips jobs that were added before its first worker started'] : []),
+    ...(valueOf('errors.deadletterqueue.topic.name') === '' ? ['drops failed jobs, because it has no dead-letter topic'] : []),
+    ...(valueOf('share.renew.acknowledge.enable') === 'false' ? ['cannot renew the locks of long jobs'] : []),
+  ];
+  return {
+    isKnown: true,
+    maxAttempts: Number(valueOf('share.delivery.count.limit')) || defaultMaxAttempts,
+    risk: risks.length === 0 ? null : `The queue ${queue} ${risks.join(', and ')}. Run: jackdaw queue create ${queue}`,
+  };
 }

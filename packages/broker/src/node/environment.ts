@@ -4,7 +4,9 @@
  */
 import { EventEmitter } from 'node:events';
 import type { Limits } from '@jackdaw/base';
+import type { LogDirectory, PartitionLog } from '@jackdaw/log';
 import { uuidBytes, uuidOf } from '@jackdaw/protocol';
+import type { Divergence, SoftState } from '@jackdaw/raft';
 import type { BrokerConfig } from '../runtime/config/broker-config.ts';
 import { createLogger } from '../runtime/logging/logger.ts';
 import { Loggers } from '../runtime/logging/loggers.ts';
@@ -19,8 +21,33 @@ import type { SettledNode } from '../core/quorum/join-cluster.ts';
 import { TrafficCounters } from '../core/replica/traffic-counters.ts';
 import { BrokerSecurity } from '../core/security/broker-security.ts';
 import { TimerWheel } from '../runtime/time/timer-wheel.ts';
-import type { NodeEvents } from './node-events.ts';
 import type { StartOptions } from './started-broker.ts';
+
+/** Events from a node's logs and quorum. Those are opened first, so the components that are built on them subscribe later. */
+type NodeEvents = EventEmitter<{
+  /** A log's records are now durable up to `log.durableOffset`. */
+  durable: [log: PartitionLog];
+  /** A log has met a corrupt batch, at `log.damagedFrom`, while it rebuilt an index or its producer state. */
+  corrupt: [log: PartitionLog];
+  /** A group commit of the logs completed. */
+  synced: [durationMs: number];
+  directoryFailed: [directory: LogDirectory, cause: Error];
+  softState: [state: SoftState];
+  /** One of this node's quorum proposals committed. */
+  committed: [durationMs: number];
+  /** The local active controller elected a new partition leader, `durationMs` after the old one was lost. */
+  partitionFailover: [durationMs: number];
+  /** This node learned of a new quorum leader, `durationMs` after it lost the last one. */
+  controllerFailover: [durationMs: number];
+  /** This node has left the quorum, because the leader lacks metadata that this node has committed. */
+  diverged: [divergence: Divergence];
+  /** A majority of the voters refuse connections. Emitted repeatedly. */
+  quorumGone: [];
+  /** A voter reports that another process, at `address`, has this node's id. Emitted repeatedly. */
+  idTaken: [address: string];
+  /** The node hit an unrecoverable error and must stop. */
+  fatal: [error: Error];
+}>;
 
 export class NodeEnvironment {
   readonly config: BrokerConfig;

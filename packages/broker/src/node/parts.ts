@@ -16,11 +16,12 @@ import { RecentlyFencedBrokers } from '../api/shared/recently-fenced-brokers.ts'
 import { TopicCreation } from '../api/shared/topic-creation.ts';
 import type { BrokerServices } from '../api/dispatch/broker-services.ts';
 import { AppendQueues } from '../core/append/append-work.ts';
-import type { ValidationPool } from '../core/append/validation-pool.ts';
+import { ValidationPool } from '../core/append/validation-pool.ts';
 import { Appender } from '../core/append/appender.ts';
 import { TopicChecks } from '../core/append/topic-checks.ts';
 import { TimestampSearches } from '../core/fetch/timestamp-searches.ts';
 import { FeatureHost } from '../features/host/feature-host.ts';
+import { memoryLimitOf } from '../runtime/platform/platform.ts';
 import { ConsoleCore } from '../web/console/console-core.ts';
 import { ReadAhead } from '../core/replica/read-ahead.ts';
 import { clientLimits, producerAdmissionOf } from './client-limits.ts';
@@ -38,7 +39,6 @@ import { Maintenance } from '../core/storage/maintenance.ts';
 import { FirstBatches } from '../core/transactions/first-batches.ts';
 import { metricSources } from './metric-readers.ts';
 import type { NodeEnvironment } from './environment.ts';
-import { newValidationPool } from './validation-threads.ts';
 import { createFeatures } from './features.ts';
 import { Membership } from './membership.ts';
 import { MetadataPublisher } from './metadata-publisher.ts';
@@ -49,6 +49,10 @@ import { Ports } from './ports.ts';
 import { ReplicaCore } from './replica-core.ts';
 import type { NodeStorage } from './storage.ts';
 import { WebCore } from '../web/api-port/web-core.ts';
+
+/** Four threads can decompress more than one event loop can append. */
+const maxDefaultThreads = 4;
+const memoryLimitPerThreadBytes = 512 * 1024 * 1024;
 
 export class NodeParts {
   readonly environment: NodeEnvironment;
@@ -471,4 +475,17 @@ export class NodeParts {
     this.passwordResets.start();
     this.environment.log.info({ brokerEpoch: lifecycle.brokerEpoch }, 'unfenced: clients are served');
   }
+}
+
+/** Sizes and creates the pool of threads that validate compressed batches. */
+function newValidationPool({ config, platform, timers, log }: NodeEnvironment): ValidationPool {
+  const configured = config.view.number('jackdaw.validation.threads');
+  const affordable = Math.floor(memoryLimitOf(platform) / memoryLimitPerThreadBytes);
+  return new ValidationPool({
+    clock: platform.clock,
+    timers,
+    maxThreads: configured >= 0 ? configured : Math.min(maxDefaultThreads, (platform.cores ?? 1) - 1, affordable),
+    startWorker: platform.startValidationWorker,
+    onFailure: (reason) => log.warn({}, `a validation thread failed, so compressed batches may be slower for a while: ${reason}`),
+  });
 }

@@ -17,7 +17,6 @@ import { renderFacts } from '../output/table.ts';
 import { pointDataOf, pointFactsOf, withPoint, type PointArgs } from './backup-source.ts';
 import { byteProgress } from './byte-progress.ts';
 import { warnOfMissing } from './missing-records.ts';
-import { restoredConfigsOf, type RestoredConfigs } from './restored-configs.ts';
 import { openRetentionCheck } from './retention-check.ts';
 
 export interface TopicRestoreArgs extends PointArgs {
@@ -32,6 +31,29 @@ const producerOptions = { batchSizeBytes: 512 * 1024, lingerMs: 5, maxRequestSiz
 /** After sending this many bytes to a partition, the restore waits for their acknowledgements. */
 const windowBytes = 4 * 1024 * 1024;
 const recordOverheadBytes = 256;
+
+/**
+ * The config keys that a restored copy of a topic does not inherit. With the scheduling configs, it would deliver its records
+ * again. The delay and throttle configs refer to the original's offsets and replicas.
+ */
+const droppedKeys = /^jackdaw\.(?:schedule|retry|delivery|restore)\.|\.throttled\.replicas$/;
+/**
+ * The config keys that are set only after the records have been restored. They could reject old records or change their
+ * timestamps, or they depend on the final retention.
+ */
+const deferredKeys = /^confluent\.|^message\.timestamp\.|^remote\.log\.copy\.disable$/;
+const never = '9223372036854775807';
+
+const whileRestoring: ReadonlyMap<string, string> = new Map([
+  [restoreIncompleteKey, 'true'],
+  ['cleanup.policy', 'delete'],
+  ['retention.ms', '-1'],
+  ['retention.bytes', '-1'],
+  ['max.message.bytes', '2147483647'],
+  ['message.timestamp.type', 'CreateTime'],
+  ['message.timestamp.before.max.ms', never],
+  ['message.timestamp.after.max.ms', never],
+]);
 
 export function restoreTopic(topicName: string, args: TopicRestoreArgs, context: Context): Promise<void> {
   const { out } = context;
@@ -175,4 +197,19 @@ async function copyRecords(cluster: Cluster, point: OpenPoint, copy: Copy): Prom
     for (const producer of producers) producer.abandon();
   }
   return count;
+}
+
+/** The configs of the restored topic while it is filled, and afterwards. */
+interface RestoredConfigs {
+  readonly during: ReadonlyMap<string, string>;
+  readonly after: ReadonlyMap<string, string>;
+  /** The keys of the original that the copy does not get. */
+  readonly dropped: readonly string[];
+}
+
+function restoredConfigsOf(original: ReadonlyMap<string, string>, given: ReadonlyMap<string, string>): RestoredConfigs {
+  const dropped = [...original.keys()].filter((key) => droppedKeys.test(key) && !given.has(key));
+  const after = new Map([...original, ...given].filter(([key]) => !dropped.includes(key)));
+  const kept = [...after].filter(([key]) => !deferredKeys.test(key) && !droppedKeys.test(key));
+  return { during: new Map([...kept, ...whileRestoring]), after, dropped };
 }

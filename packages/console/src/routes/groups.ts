@@ -9,6 +9,7 @@ import {
   describeProcessors,
   expectInactive,
   fetchOffsets,
+  lagOfTask,
   maxAssignmentElements,
   partitionKey,
   type Cluster,
@@ -29,13 +30,12 @@ import {
   type ClusterState,
   type Fields,
 } from '@jackdaw/http';
-import type { GroupDetail, GroupRow, OffsetChange, Processors, ShareDetail } from '../contract.ts';
+import type { GroupDetail, GroupRow, OffsetChange, Processors, ShareDetail, StreamsDetail } from '../contract.ts';
 import type { ClusterStats, KnownGroup } from '../stats/cluster-stats.ts';
 import type { Call, Route } from '../http/call.ts';
 import { lagsOf, progressOf, withProgress, type BasicDetail } from '../groups/group-progress.ts';
 import { planExactReset, planReset, withRemedy } from '../groups/offset-reset.ts';
 import { locksOf, membersOf, shareGroupOf, sumOf } from '../groups/share-groups.ts';
-import { streamsDetailOf } from '../groups/streams-groups.ts';
 import { VisibleLag } from '../groups/visible-lag.ts';
 import { expectAllApplied } from '../partial-failure.ts';
 import { expectOffsetsAlone, offsetsByPartition } from './previewed-offsets.ts';
@@ -275,4 +275,21 @@ function offsetsOf({ topics, groups }: ClusterStats, { group, committed, cluster
       memberId: owners.get(key)?.memberId ?? null,
     };
   }).sort((a, b) => (a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1));
+}
+
+/** Describes a streams group's tasks, with the lag of their input partitions. Returns null for a group of another type. */
+function streamsDetailOf({ streams }: GroupDescription, offsets: BasicDetail['offsets']): StreamsDetail | null {
+  if (streams === undefined) return null;
+  const lags = new Map(offsets.map(({ topic, partition, lag }) => [partitionKey(topic, partition), lag]));
+  return {
+    notReadyReason: streams.notReadyReason,
+    subtopologies: streams.subtopologies,
+    tasks: streams.tasks.map((task) => ({
+      id: task.id,
+      subtopologyId: task.subtopologyId,
+      lag: lagOfTask(task, ({ topic, partition }) => lags.get(partitionKey(topic, partition)) ?? null),
+      activeMemberId: task.activeMemberId,
+      standbyMemberIds: task.standbyMemberIds,
+    })),
+  };
 }

@@ -2,10 +2,11 @@
  * Routes that list schema registry subjects and versions, check compatibility and register new versions.
  */
 import { pushAll } from '@jackdaw/base';
-import { fieldsOf, optionalText, pageOf, textOf } from '@jackdaw/http';
+import { ResponseDiscardedError } from '@jackdaw/client';
+import { ApiError, fieldsOf, notFound, optionalText, pageOf, textOf, type RequestScope } from '@jackdaw/http';
 import type { Page, SchemaCheck, SubjectDetail, SubjectRow } from '../contract.ts';
+import type { ConsoleHost, ConsoleUser } from '../host.ts';
 import type { Call, Route } from '../http/call.ts';
-import { callRegistry } from '../schemas/registry.ts';
 
 /** A schema version as the registry's REST API returns it. */
 interface Version {
@@ -99,4 +100,34 @@ function newSchemaOf({ body }: Call): object {
   const fields = fieldsOf(body);
   const { references = [] } = fields;
   return { schema: textOf(fields, 'text'), schemaType: optionalText(fields, 'type') ?? 'AVRO', references };
+}
+
+interface RegistryCall {
+  readonly method?: 'GET' | 'POST' | 'PUT' | 'DELETE';
+  readonly url: string;
+  readonly body?: unknown;
+}
+
+/**
+ * Calls this broker's schema registry in-process through its REST API, as the console's user. Returns the response body, or
+ * throws an `ApiError` with the registry's message.
+ */
+async function callRegistry<Result>(
+  { host: { schemas }, user, scope }: { readonly host: ConsoleHost; readonly user: ConsoleUser; readonly scope: RequestScope },
+  { method = 'GET', url, body }: RegistryCall,
+): Promise<Result> {
+  if (schemas === null) throw notFound('this broker has no schema registry: schema.registry.port is not set');
+  const { status, text } = await scope.receive(async (admit) => {
+    const result = await schemas.ask({ method, url, body }, user, scope);
+    // If there is no memory for the response, discard it, so that the request is repeated later. That is safe only for a GET.
+    if (method === 'GET' && !admit(result.text.length)) throw new ResponseDiscardedError(`no memory for ${url}`);
+    return result;
+  });
+  const response = JSON.parse(text) as Result & { readonly message?: string; readonly error_code?: number };
+  if (status === 200) return response;
+  throw new ApiError(
+    status,
+    `SCHEMA_REGISTRY_${response.error_code ?? status}`,
+    response.message ?? 'the schema registry rejected the request',
+  );
 }

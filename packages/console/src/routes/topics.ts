@@ -16,7 +16,6 @@ import { VisibleLag } from '../groups/visible-lag.ts';
 import type { TopicSettings } from '../host.ts';
 import type { Call, Route } from '../http/call.ts';
 import { configsOf } from './config-units.ts';
-import { retentionText } from './retention.ts';
 import { visibleTopics } from './partitions.ts';
 
 const partitionCounts = { min: 1, max: 100_000 };
@@ -39,6 +38,13 @@ const pendingRecordFields = [
   'sizeInBytes',
   'stuckReason',
 ];
+
+const durationUnits = [
+  { name: 'day', ms: 86_400_000 },
+  { name: 'hour', ms: 3_600_000 },
+  { name: 'minute', ms: 60_000 },
+  { name: 'second', ms: 1_000 },
+] as const;
 
 export const topicRoutes: readonly Route[] = [
   {
@@ -235,4 +241,28 @@ async function detailOf(call: Call): Promise<TopicDetail> {
     isSchedule: showsKind && host.topicSettings(name).isSchedule,
     isDeadLetterTopic: showsKind && host.topicSettings(name).isDeadLetterTopic,
   };
+}
+
+function retentionText({ retentionMs, retentionBytes, isCompacting }: TopicSettings): string {
+  const parts = [
+    ...(isCompacting ? ['compacted'] : []),
+    ...(retentionMs >= 0 ? [durationText(retentionMs)] : []),
+    ...(retentionBytes >= 0 ? [sizeText(retentionBytes)] : []),
+  ];
+  // Do not change the spelling `for ever`: API clients compare the field with this exact text.
+  return parts.length === 0 ? 'for ever' : parts.join(', ');
+}
+
+function durationText(ms: number): string {
+  const unit = durationUnits.find((one) => ms >= one.ms && ms % one.ms === 0);
+  if (unit === undefined) return `${ms} ms`;
+  const count = ms / unit.ms;
+  return `${count} ${unit.name}${count === 1 ? '' : 's'}`;
+}
+
+/** Formats `retention.bytes`, which applies per partition. */
+function sizeText(bytes: number): string {
+  const names = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];
+  const power = Math.min(names.length - 1, Math.floor(Math.log2(Math.max(1, bytes)) / 10));
+  return `${Number((bytes / 1024 ** power).toFixed(1))} ${names[power]} per partition`;
 }

@@ -4,7 +4,6 @@
  */
 import { limitTable } from '@jackdaw/base';
 import { RE2JS, RE2JSSyntaxException } from 're2js';
-import { toRe2Syntax } from '../json-schema/re2-syntax.ts';
 import { NotQuickError, type Effort } from './data-limits.ts';
 import { PatternMatcher } from './pattern-matcher.ts';
 import { parsePattern, UnsupportedPatternError } from './pattern-syntax.ts';
@@ -35,6 +34,9 @@ interface Compiled {
 
 const cache = new Map<string, Compiled>();
 let cachedStates = 0;
+
+/** Matches an escape. The last alternative consumes all others, so that an escaped backslash does not start one. */
+const escape = /\\u(d[89ab][\da-f]{2})\\u(d[c-f][\da-f]{2})|\\u([\da-f]{4})|\\u\{([\da-f]{1,6})\}|\\./gis;
 
 /** Throws an {@link UnsupportedPatternError} if the pattern cannot be checked. `spend` is called with validation steps. */
 export function matchesPattern(pattern: string, text: string, spend: Spend, effort: Effort = 'full'): boolean {
@@ -90,4 +92,20 @@ function compileWithRe2(pattern: string): Compiled {
     if (!(error instanceof RE2JSSyntaxException)) throw error;
     throw new UnsupportedPatternError('is not valid in the syntax of ECMAScript or RE2');
   }
+}
+
+/**
+ * Translates a pattern from ECMAScript's syntax to RE2's, where they differ only in spelling: `\u0041`, `\u{41}` and surrogate
+ * pairs become `\x{41}`.
+ */
+function toRe2Syntax(pattern: string): string {
+  return pattern.replaceAll(escape, (whole, high?: string, low?: string, unit?: string, codePoint?: string) => {
+    if (!whole.startsWith('\\u')) return whole;
+    const hex = high !== undefined && low !== undefined ? codePointOfPair(high, low) : (unit ?? codePoint);
+    return hex === undefined ? whole : `\\x{${hex}}`;
+  });
+}
+
+function codePointOfPair(high: string, low: string): string {
+  return (0x10000 + (parseInt(high, 16) - 0xd800) * 0x400 + (parseInt(low, 16) - 0xdc00)).toString(16);
 }

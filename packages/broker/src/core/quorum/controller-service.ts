@@ -8,7 +8,13 @@
  */
 import { errorMessageOf, sometimes } from '@jackdaw/base';
 import type { NodeId, Timers } from '@jackdaw/base';
-import { supportedFeatures, type BrokerFeature } from '@jackdaw/metadata';
+import {
+  failedUpdateFeatures,
+  invalidUpdate,
+  reasonNotSupported,
+  supportedFeatures,
+  type BrokerFeature,
+} from '@jackdaw/metadata';
 import { allocateNodeIdKey, ApiKey, decodeBody, encodeBody, ErrorCode } from '@jackdaw/protocol';
 import type {
   AddRaftVoterRequest,
@@ -17,6 +23,7 @@ import type {
   DescribeQuorumResponseDraft,
   RemoveRaftVoterRequest,
   UpdateFeaturesRequest,
+  UpdateFeaturesResponseDraft,
   UpdateRaftVoterRequest,
 } from '@jackdaw/protocol';
 import type { RpcNetwork, RpcStream, RpcStreamEvents } from '../../runtime/rpc/rpc-network.ts';
@@ -31,7 +38,6 @@ import { pingNode, type PingResult } from './ping-node.ts';
 import { controllerSchemas } from './controller-apis.ts';
 import type { ControllerCall } from './controller-client.ts';
 import { ControllerError, type ControllerDriver } from './controller-driver.ts';
-import { checkControllerFeatures } from './controller-features.ts';
 import type { VoterRequests } from './voter-requests.ts';
 
 export interface ControllerServiceOptions {
@@ -280,4 +286,30 @@ export class ControllerService {
     if (isAnother) sometimes('broker: another process listens where a broker was');
     return isAnother ? 'gone' : 'there';
   }
+}
+
+interface ControllerFeatures {
+  readonly id: NodeId;
+  /** Null if the controller did not respond. */
+  readonly features: readonly BrokerFeature[] | null;
+}
+
+/**
+ * Returns an error response if a controller does not support the update, and otherwise null. Controller-only nodes do not
+ * register, so UpdateFeatures has to query their features.
+ */
+function checkControllerFeatures(
+  request: UpdateFeaturesRequest,
+  controllers: readonly ControllerFeatures[],
+): UpdateFeaturesResponseDraft | null {
+  for (const { feature: name, maxVersionLevel: level } of request.featureUpdates) {
+    for (const { id, features } of controllers) {
+      const reason =
+        features === null
+          ? `Controller ${id} did not respond, and may not support this feature.`
+          : reasonNotSupported(`Controller ${id}`, features, { name, level });
+      if (reason !== null) return failedUpdateFeatures(invalidUpdate(name, level, reason), request);
+    }
+  }
+  return null;
 }

@@ -5,7 +5,9 @@
  * writes. It is deleted when a write runs out of space, and recreated once space is available.
  */
 import type { Buffer } from 'node:buffer';
+import { chmodSync, statSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { errorMessageOf } from '@jackdaw/base';
 import { StorageError, type DamagedFile } from '@jackdaw/log';
 import { Level } from 'level';
 import { systemClock } from '../time/system-clock.ts';
@@ -13,11 +15,12 @@ import type { Database, DatabaseOperation } from './database.ts';
 import { DiskReserve } from './disk-reserve.ts';
 import { checkLevelLogs } from './level-logs.ts';
 import { verifyTables } from './level-tables.ts';
-import { makeDirectoryPrivate } from './private-directory.ts';
 import { readSyncMark, SyncMarkWriter } from './sync-mark.ts';
 
 const lockWaitMs = 3_000;
 const lockRetryMs = 50;
+
+const groupAndOthers = 0o077;
 
 /** Opens or creates the database in an existing directory. Rejects with StorageError if it is locked or corrupt. */
 export async function openLevelDatabase(directory: string, onDamagedFile?: (damage: DamagedFile) => void): Promise<Database> {
@@ -118,4 +121,20 @@ function failed(directory: string, error: unknown): StorageError {
 function reasonOf(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   return error.cause instanceof Error ? error.cause.message : error.message;
+}
+
+/**
+ * Removes group and other permissions, even from an existing directory. Warns if that fails, as on a volume owned by another
+ * user. The metadata log holds SCRAM credentials, dynamic key passwords and mirror credentials. LevelDB creates its files with
+ * the process's umask, so the directory has to protect them.
+ */
+function makeDirectoryPrivate(directory: string): void {
+  if (process.platform === 'win32') return;
+  try {
+    const { mode } = statSync(directory);
+    if ((mode & groupAndOthers) !== 0) chmodSync(directory, mode & 0o7700);
+  } catch (error) {
+    const reason = errorMessageOf(error);
+    process.emitWarning(`${directory} holds secrets, and other users may be able to read it (${reason}); run chmod 700 on it`);
+  }
 }

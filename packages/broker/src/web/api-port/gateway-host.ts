@@ -1,17 +1,18 @@
 /**
  * Implements the HTTP gateway's host interface. It is loaded only if the API port is enabled.
  */
-import { Gateway, type DecodedPart, type GatewayHost, type LargeBatch, type MayDo } from '@jackdaw/gateway';
-import { ownerOf, type LargeBatches, type RequestScopes } from '@jackdaw/http';
+import { compilePattern, maxStepsPerCall, PatternMatcher } from '@jackdaw/coordinator';
+import { Gateway, type DecodedPart, type GatewayHost, type LargeBatch, type MayDo, type TopicPattern } from '@jackdaw/gateway';
+import { ownerOf, unavailable, type LargeBatches, type RequestScopes } from '@jackdaw/http';
 import { brokerOfLink, isInternalTopic } from '@jackdaw/metadata';
 import { controllerFor } from '../../api/03-metadata.ts';
+import { tooManyPatternsMessage, type PatternScheduler } from '../../runtime/time/pattern-scheduler.ts';
 import type { ClientLinks } from '../console/client-links.ts';
 import type { ConversionThread } from '../console/conversion-thread.ts';
 import type { ScanThread } from '../console/scan-thread.ts';
 import { schemaSourceOf } from '../console/schema-source.ts';
 import type { Platform } from '../../runtime/platform/platform.ts';
 import { to } from '../../core/security/access-guard.ts';
-import { compileTopicPattern } from './topic-patterns.ts';
 import type { WebBroker } from './web-broker.ts';
 import type { WebCallers } from './web-callers.ts';
 
@@ -83,4 +84,38 @@ async function decodeLarge(scans: ScanThread, batch: LargeBatch): Promise<Decode
   const whole = { terms: { contains: '', where: '' }, isBackward: false, form: 'line' } as const;
   const [scanned] = await scans.scan({ topic, parts, ...whole, limit, maxText, maxRecordText }, batch.owner);
   return { records: scanned?.found ?? [], next: scanned?.from ?? to };
+}
+
+interface TopicPatternContext {
+  readonly patterns: PatternScheduler;
+  readonly owner: string;
+  readonly topicNames: () => string[];
+}
+
+/** Compiles and matches the `topic_pattern` of a consumer in the broker's pattern scheduler. */
+async function compileTopicPattern(
+  text: string,
+  { patterns, owner, topicNames }: TopicPatternContext,
+): Promise<TopicPattern | { readonly error: string }> {
+  const compiled = await patterns.run({ next: () => ({ done: true, value: compilePattern(text) }) }, { owner });
+  if (compiled.kind !== 'done') throw unavailable(tooManyPatternsMessage);
+  if ('error' in compiled.value) return compiled.value;
+  // The matcher keeps its results, so a later scan matches only new topics, and a cancelled one loses no work.
+  const matcher = new PatternMatcher(text, compiled.value);
+  function* scan(isAllowed: (topic: string) => boolean): Generator<void, string[]> {
+    matcher.requestScan(isAllowed);
+    for (;;) {
+      const budget = { steps: maxStepsPerCall };
+      matcher.advance({ topicNames }, budget);
+      if (budget.steps > 0) return matcher.takeResult() ?? [];
+      yield;
+    }
+  }
+  return {
+    async matchingTopics(isAllowed, isCancelled) {
+      const outcome = await patterns.run(scan(isAllowed), { owner, isCancelled });
+      if (outcome.kind === 'rejected') throw unavailable(tooManyPatternsMessage);
+      return outcome.kind === 'done' ? outcome.value : null;
+    },
+  };
 }

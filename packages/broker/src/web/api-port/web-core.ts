@@ -2,8 +2,10 @@
  * Assembles the API port: authentication, the schema registry and the HTTP gateway. It is disabled unless
  * `schema.registry.port` is set.
  */
+import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Gateway } from '@jackdaw/gateway';
 import { ownerOf, RequestScopes } from '@jackdaw/http';
+import type { RegistryService } from '../../features/registry/registry-service.ts';
 import type { ConsoleCore } from '../console/console-core.ts';
 import { hostNamesOf } from '../console/console-host.ts';
 import { ConsoleLogins } from '../console/console-logins.ts';
@@ -18,11 +20,9 @@ import { isHttpLoginRequired, passwordSourcesOf } from '../../core/security/http
 import { ListenerSettings } from '../../core/security/listener-settings.ts';
 import { principalMapping } from '../../core/security/principal-mapping.ts';
 import { Cors } from './cors.ts';
-import { gatewayApplication } from './gateway-application.ts';
-import { registryApplication } from './registry-application.ts';
 import type { WebBroker } from './web-broker.ts';
 import { WebCallers } from './web-callers.ts';
-import { startWebServer, type WebServer } from './web-server.ts';
+import { startWebServer, type WebApplication, type WebServer } from './web-server.ts';
 
 export interface WebCoreOptions {
   readonly services: WebBroker;
@@ -33,6 +33,18 @@ export interface WebCoreOptions {
   readonly tls: HttpTls | null;
   readonly log: BrokerLog;
 }
+
+/** The first path segments that belong to the registry. '' matches `/`. */
+const registryPathRoots: ReadonlySet<string> = new Set([
+  '',
+  'subjects',
+  'schemas',
+  'config',
+  'mode',
+  'compatibility',
+  'contexts',
+  'associations',
+]);
 
 export class WebCore {
   readonly #options: WebCoreOptions;
@@ -154,4 +166,29 @@ export class WebCore {
       timers: platform.scheduler,
     });
   }
+}
+
+function gatewayApplication(gateway: Gateway): WebApplication {
+  return {
+    name: 'gateway',
+    takes: (path) => gateway.takes(path),
+    handle: (request, response) => gateway.handle(request, response),
+    isEndless: (request) => gateway.isEndless(request),
+    close: () => gateway.close(),
+  };
+}
+
+function registryApplication(service: RegistryService, callers: WebCallers, scopes: RequestScopes): WebApplication {
+  return {
+    name: 'registry',
+    takes: (path) => registryPathRoots.has(path.split('/', 2)[1] ?? ''),
+    handle: async (request: IncomingMessage, response: ServerResponse) => {
+      const registry = await service.get();
+      await registry.handle(request, response, async (serve) => {
+        const user = await callers.userOf(request);
+        await scopes.run({ request, response }, user, (scope) => serve(service.callerOf(user), scope));
+      });
+    },
+    close: () => undefined,
+  };
 }

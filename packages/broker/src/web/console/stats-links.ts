@@ -2,13 +2,21 @@
  * Exchanges statistics between brokers. It serves other brokers' consoles and fetches statistics for the local one.
  */
 import { Slices, type NodeId, type Timers } from '@jackdaw/base';
-import type { BrokerChart, BrokerStats, StatsSource, SeenEvents, SharePartitionStats } from '@jackdaw/console';
+import type {
+  BrokerChart,
+  BrokerStats,
+  ClusterEvent,
+  EventStats,
+  SeenEvents,
+  SeenStats,
+  SharePartitionStats,
+  StatsSource,
+} from '@jackdaw/console';
 import { jackdawLevel, jackdawLevels, type MetadataImage } from '@jackdaw/metadata';
 import type { StatsRequestMessage } from '../../runtime/rpc/messages.ts';
 import type { RpcNetwork, RpcStream, RpcStreamEvents } from '../../runtime/rpc/rpc-network.ts';
 import { rpcMethods } from '../../runtime/rpc/services.ts';
 import { StatsReporter, type StatsSources } from './own-stats.ts';
-import { fromStats, toStats } from './seen-events.ts';
 import { JoinedStats, portionsOf } from './stats-portions.ts';
 
 export interface StatsLinksOptions {
@@ -50,7 +58,8 @@ export class StatsLinks {
     return {
       onMessage: ({ clusterId, historyOfTopic, withoutLists, seenEvents, inPortions, shareGroup = '', chart = null }) => {
         if (clusterId !== this.#options.clusterId()) stream.cancel(new Error('this broker belongs to another cluster'));
-        else if (seenEvents === true) respond(() => ({ ...noStats, seen: toStats(this.#options.sources.seenEvents()) }));
+        else if (seenEvents === true)
+          respond(() => ({ ...noStats, seen: statsOfSeenEvents(this.#options.sources.seenEvents()) }));
         else if (chart !== null) respond(() => statsOfChart(reporter.chartOf(chart.topic, chart.isLong)));
         else if (shareGroup !== '') respond(() => ({ ...noStats, sharePartitions: reporter.sharePartitionsOf(shareGroup) }));
         else if (historyOfTopic === '') respond(() => reporter.next(!withoutLists), inPortions);
@@ -115,7 +124,7 @@ class RemoteStats implements StatsSource {
       throw new Error(`broker ${this.#brokerId} may not support this request`);
     }
     const { seen } = await this.#request({ historyOfTopic: '', withoutLists: true, seenEvents: true });
-    return fromStats(seen ?? { appliedIndex: 0, events: [] });
+    return seenEventsOf(seen ?? { appliedIndex: 0, events: [] });
   }
 
   async sharePartitionsOf(groupId: string): Promise<readonly SharePartitionStats[]> {
@@ -201,3 +210,27 @@ const noStats: BrokerStats = {
   history: [],
   consoleUrl: '',
 };
+
+/** Converts timeline events to their form in peers.proto, which has no null values. */
+function statsOfSeenEvents({ appliedIndex, happenings }: SeenEvents): SeenStats {
+  return { appliedIndex, events: happenings.map(eventStats) };
+}
+
+function eventStats({ firstSignAt, brokerId, count, ...same }: ClusterEvent): EventStats {
+  return { ...same, firstSignAt: firstSignAt ?? 0, brokerId: brokerId ?? -1, count: count ?? -1 };
+}
+
+function seenEventsOf({ appliedIndex, events }: SeenStats): SeenEvents {
+  return { appliedIndex, happenings: events.map(happeningOf) };
+}
+
+function happeningOf({ kind, firstSignAt, brokerId, count, ...same }: EventStats): ClusterEvent {
+  return {
+    ...same,
+    // A newer release may send unknown kinds, which pages display like any other event.
+    kind: kind as ClusterEvent['kind'],
+    firstSignAt: firstSignAt === 0 ? null : firstSignAt,
+    brokerId: brokerId < 0 ? null : brokerId,
+    count: count < 0 ? null : count,
+  };
+}

@@ -1,19 +1,20 @@
 /**
  * `jackdaw dev down`: stops every broker. With --clean, also deletes their data.
  */
+import { lstatSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { retryIfDenied, removeFile, removeTree } from '@jackdaw/log/system-files';
 import { defineCommand, type Context } from '../../command.ts';
 import { stopBroker } from '../../dev/broker-process.ts';
-import { contentsOf } from '../../dev/contents.ts';
 import { clusterDirectory } from '../../dev/find-cluster.ts';
 import { stateOf } from '../../dev/process-identity.ts';
 import { removeSecurity } from '../../dev/security.ts';
-import type { DevState } from '../../dev/state-format.ts';
+import type { DevBroker, DevState } from '../../dev/state-format.ts';
 import { devDirectory, expectState, originalOf, readState, updateBroker } from '../../dev/state.ts';
 import { CommandError } from '../../failure.ts';
 import { confirm } from '../../input/confirm.ts';
 import { flag, text } from '../../input/options.ts';
+import { formatBytes } from '../../input/quantities.ts';
 import { withProgress } from '../../output/progress.ts';
 
 export const command = defineCommand({
@@ -66,4 +67,42 @@ async function confirmRemoval(context: Context, directory: string, { brokers }: 
   const warning = `the data of ${brokers.length} broker(s) in ${directory} will be permanently deleted: ${text}`;
   if (topics.length === 0) return context.out.note(warning);
   await confirm(context, { warning, answer: 'yes', withoutTerminal: 'goOn' });
+}
+
+interface Contents {
+  /** The topic names, excluding internal topics. */
+  readonly topics: readonly string[];
+  /** A summary of the topic count and disk usage. */
+  readonly text: string;
+}
+
+/** Summarizes the cluster's data, for the warning shown before it is deleted. */
+function contentsOf(brokers: readonly DevBroker[]): Contents {
+  const topics = new Set<string>();
+  let bytes = 0;
+  for (const { dataDir } of brokers) {
+    for (const name of namesIn(dataDir)) {
+      const topic = /^(?!__)([A-Za-z0-9._-]+)-\d+$/.exec(name)?.[1];
+      if (topic !== undefined) topics.add(topic);
+    }
+    bytes += diskSpaceOf(dataDir);
+  }
+  const sorted = [...topics].toSorted();
+  return { topics: sorted, text: `${sorted.length} topic(s), ${formatBytes(bytes)}` };
+}
+
+function namesIn(directory: string): string[] {
+  try {
+    return readdirSync(directory);
+  } catch {
+    return [];
+  }
+}
+
+/** Returns disk usage from allocated blocks, because index files are sparse. Files deleted during the scan count as zero. */
+function diskSpaceOf(path: string): number {
+  const stat = lstatSync(path, { throwIfNoEntry: false });
+  if (stat === undefined) return 0;
+  const own = stat.blocks === undefined ? stat.size : stat.blocks * 512;
+  return stat.isDirectory() ? namesIn(path).reduce((sum, name) => sum + diskSpaceOf(join(path, name)), own) : own;
 }

@@ -17,13 +17,13 @@ import { markRestored } from '../../../core/quorum/origin.ts';
 import { RaftStore } from '../../../core/quorum/raft-store.ts';
 import { TopicConfigs } from '../../../core/replica/topic-configs.ts';
 import { openLogs } from '../../../core/storage/open-logs.ts';
+import type { PartitionBackup } from '../points/catalog.ts';
 import { abortOpenTransactions, LogRestorer } from './restore-log.ts';
 import type { OpenPoint } from './find-point.ts';
-import { compareMissingRecords, type MissingRecords } from './missing-records.ts';
-import { forEachPartition } from './read-extents.ts';
+import { compareMissingRecords, missingRecordsOf, type MissingRecords } from './missing-records.ts';
+import { forEachPartition, readExtents } from './read-extents.ts';
 import { beginRestore, expectRoom } from './restore-directories.ts';
 import { dataDirectoriesOf, unmark } from './restore-marker.ts';
-import { restorePartition } from './restore-partition.ts';
 import { planRestore, type RestoreOptions, type RestorePlan } from './restore-plan.ts';
 
 export interface NodeRestore {
@@ -149,4 +149,37 @@ async function writeMetadata(
 /** Throws if a log directory has failed. A running broker carries on without a failed disk, but a restore must not. */
 function expectHealthy({ failed: [first] }: LogManager): void {
   if (first !== undefined) throw first.error;
+}
+
+interface PartitionRestore {
+  readonly skipsDamaged: boolean;
+  readonly onProgress: (sizeBytes: number) => void;
+  /** If it returns true, the log is left incomplete. */
+  readonly hasFailed: () => boolean;
+}
+
+/**
+ * Downloads one partition into its log. With `skipsDamaged`, it continues past extents that are corrupt or missing, and resolves
+ * to the records that were skipped. Rejects with BackupError, StoreError or StorageError.
+ */
+async function restorePartition(
+  log: LogRestorer,
+  point: OpenPoint,
+  backup: PartitionBackup,
+  { skipsDamaged, onProgress, hasFailed }: PartitionRestore,
+): Promise<MissingRecords[]> {
+  const missing: MissingRecords[] = [];
+  for await (const read of readExtents(point.folder, backup.extents, { skipsDamaged })) {
+    if (hasFailed()) return missing;
+    const { extent, batches } = read;
+    if (batches === null) missing.push(missingRecordsOf(point, backup, read, log.skip(extent)));
+    const endOffset = batches && log.append(batches);
+    if (endOffset !== null) {
+      const displaced = { extent: { ...extent, endOffset }, problem: 'abort markers have displaced records' };
+      missing.push(missingRecordsOf(point, backup, displaced));
+    }
+    onProgress(extent.sizeBytes);
+  }
+  log.finish(backup);
+  return missing;
 }
