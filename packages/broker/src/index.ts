@@ -1,5 +1,12 @@
 /**
- * A Jackdaw node: networking, request handlers, replication, the quorum driver, configuration and observability.
+ * A Jackdaw node. It connects the pure packages to sockets, disks and timers. Its folders, from the lowest layer up:
+ *
+ * - `runtime`: the interface to the machine, timers, configuration, logging, metric types, gRPC and LevelDB
+ * - `core`: connections and security, the quorum, replicas, the coordinators, and the append and fetch paths
+ * - `features`: one folder for each optional feature, with its request handlers in `api`
+ * - `api`: the other request handlers, and their dispatch
+ * - `web`: the HTTP ports
+ * - `node`: assembly, startup and shutdown; begin reading at `node/broker.ts`
  */
 export { startBroker, type Broker, type StartOptions } from './node/broker.ts';
 export { startStandbyAdminServer } from './node/standby-admin.ts';

@@ -1,6 +1,8 @@
 /**
  * Mirrors topics from another cluster, preserving offsets. `Copier` copies records into the partitions that this broker leads
  * (see `host.ts`). `MetadataCopier` copies everything else and runs on one broker per mirror (see `target.ts`).
+ *
+ * The broker's half, which implements both interfaces, is `packages/broker/src/features/mirror`.
  */
 export { abridged } from './abridged.ts';
 export { enableAuthorizer, unenforcedAcls } from './acl-sync.ts';

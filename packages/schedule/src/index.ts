@@ -1,6 +1,8 @@
 /**
  * Scheduled delivery: the state machine for one partition of a schedule or retry topic. The partition leader feeds it the log
  * and performs the deliveries that it requests.
+ *
+ * The broker's half is `packages/broker/src/features/schedule`.
  */
 export { compose, sizeOf, type DeadLetterOrigin } from './compose.ts';
 export {

@@ -1,6 +1,8 @@
 /**
  * The share partition state machine (KIP-932). The partition leader drives it with log reads, member requests and the results
  * of state writes.
+ *
+ * The broker's half is `packages/broker/src/features/share`. Group membership and the stored state are in `coordinator`.
  */
 export { parseAcknowledgements, type Acknowledgement, type AcknowledgementBatch } from './acknowledgements.ts';
 export { logBatches, type LogBatch } from './log-batches.ts';

@@ -1,5 +1,7 @@
 /**
- * The formats and rules of tiered storage: pieces, manifests, their keys, and what to upload and delete. The broker does the I/O.
+ * The formats and rules of tiered storage: pieces, manifests, their keys, and what to upload and delete.
+ *
+ * The broker's half, which does the I/O, is `packages/broker/src/features/tier`.
  */
 export { TierFormatError } from './envelope.ts';
 export { endOfEpoch, epochAt, epochsBetween, joinEpochs, type EpochStart } from './epoch-history.ts';
