@@ -4,12 +4,11 @@
  * `kill` stops a broker without a controlled shutdown, which is as close to SIGKILL as one process can get. Tests that need the
  * real signal must start separate processes. `stop` waits for all work to end and leaves nothing behind.
  */
-import { mkdtemp, rm, stat } from 'node:fs/promises';
+import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { nodeCodecs } from '@jackdaw/broker';
 import { Cluster, createTopics, type ConsumedRecord, Producer } from '@jackdaw/client';
-import { retryIfDenied, removeTree } from '@jackdaw/log/system-files';
 import type { ClusterLogin, NewRecord, ReadOptions, TestCluster as AnyTestCluster } from './api.ts';
 import {
   expectOptions,
@@ -20,6 +19,7 @@ import {
   type TopicOptions,
 } from './cluster-options.ts';
 import { claimPorts, type ClaimedPorts } from './free-ports.ts';
+import { removeDirectory } from './remove-directory.ts';
 import { LogTail, readable } from './log-tail.ts';
 import { Member, type Image } from './member.ts';
 import { newRecordsOf } from './new-records.ts';
@@ -30,9 +30,6 @@ import { endOffsets, hasCaughtUp, readTopic } from './topic-reads.ts';
 /** The default timeout of the `waitFor…` methods. */
 const defaultTimeoutMs = 20_000;
 const pollMs = 20;
-
-const maxRemovalTries = 20;
-const maxRemovalBlockedMs = 50;
 
 export class TestCluster implements AnyTestCluster {
   readonly directory: string;
@@ -286,20 +283,4 @@ function membersOf(
     };
     return new Member({ id, address: `127.0.0.1:${portOf(id)}`, settings, clock, log: new LogTail(options.log ?? 'silent') });
   });
-}
-
-/** Removes the directory of a cluster whose brokers were just killed and may still be closing files. */
-async function removeDirectory(directory: string): Promise<void> {
-  if (process.platform !== 'win32') return rm(directory, { recursive: true, force: true, maxRetries: 10 });
-  // On Windows, use `removeTree`, because `rm` fails in some Node versions. Retry, because files cannot be removed while they are
-  // still open.
-  for (let tries = 1; ; tries++) {
-    try {
-      return retryIfDenied(() => removeTree(directory), maxRemovalBlockedMs);
-    } catch (error) {
-      if (tries === maxRemovalTries) throw error;
-    }
-    // Yield to the event loop with I/O rather than a timer, because tests may use fake timers.
-    await stat(directory);
-  }
 }
