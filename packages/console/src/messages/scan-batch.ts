@@ -11,10 +11,10 @@ import {
 } from '@jackdaw/client';
 import type { RecordExpression, Verdict } from '@jackdaw/client/expression';
 import { readVarint, type RecordCursor } from '@jackdaw/protocol';
-import { FilterTime } from './filter-time.ts';
+import type { FilterTime } from './filter-time.ts';
 import { wholeTextOf } from './record-forms.ts';
 import type { FoundRecord, ScanPart, ScanRequest } from './scan-request.ts';
-import { ScanSchemas } from './scan-schemas.ts';
+import type { ScanSchemas } from './scan-schemas.ts';
 import { shownMessage } from './shown-message.ts';
 
 /**
