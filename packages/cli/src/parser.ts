@@ -1,7 +1,7 @@
 /**
  * Builds the yargs parser from the command manifest.
  *
- * A command's module is loaded by its asynchronous builder once yargs has selected the command. Handlers only record the
+ * A command's module is loaded by its asynchronous builder once yargs has selected the command. Handlers only report the
  * selection. The command runs after parsing, so that its failures are not mistaken for usage errors.
  */
 import yargs, { type Argv } from 'yargs';
@@ -29,12 +29,24 @@ export class ParseFailure extends UsageError {
   }
 }
 
+/**
+ * Thrown by a handler to end the parse. After a handler that returns, yargs renders the command's help in case it is needed
+ * later, which slows down every start.
+ */
+class CommandSelected extends Error {
+  readonly selection: Selection;
+
+  constructor(selection: Selection) {
+    super('a command was selected');
+    this.selection = selection;
+  }
+}
+
 /** Returns the selected command, or undefined if help was printed instead. Throws UsageError. */
 export async function parseCommandLine(argv: readonly string[]): Promise<Selection | undefined> {
-  let selection: Selection | undefined;
-  const select = (found: Selection): void => {
+  const select = (found: Selection): never => {
     expectBooleanValues(argv, parser);
-    selection = found;
+    throw new CommandSelected(found);
   };
   const parser = baseParser(withOperands(withRelativeTimes(argv)));
   for (const group of groups) {
@@ -48,8 +60,13 @@ export async function parseCommandLine(argv: readonly string[]): Promise<Selecti
   }
   for (const entry of singles) addCommand(parser, { entry, path: namesOf(entry)[0] as string }, select);
   parser.demandCommand(1, 'a command is required');
-  await parser.parseAsync();
-  return selection;
+  try {
+    await parser.parseAsync();
+    return undefined;
+  } catch (error) {
+    if (error instanceof CommandSelected) return error.selection;
+    throw error;
+  }
 }
 
 /**
@@ -168,17 +185,7 @@ export function baseParser(argv: readonly string[]): Argv<GlobalArgs> {
       const text = (message ?? 'invalid usage').replaceAll(operandMark, '');
       throw new ParseFailure(text, unknownNames(text));
     });
-  return withoutCachedHelp(parser) as unknown as Argv<GlobalArgs>;
-}
-
-/**
- * Stops yargs from rendering the help text before every handler in case it fails, which costs 20 ms of CPU. Failures show no
- * help in this CLI, and `--help` does not use that cache.
- */
-function withoutCachedHelp<Parser>(parser: Parser): Parser {
-  const { getInternalMethods } = parser as { getInternalMethods?: () => { getUsageInstance(): { cacheHelpMessage(): void } } };
-  if (getInternalMethods !== undefined) getInternalMethods.call(parser).getUsageInstance().cacheHelpMessage = () => undefined;
-  return parser;
+  return parser as unknown as Argv<GlobalArgs>;
 }
 
 function unknownNames(message: string): string[] {
