@@ -5,7 +5,7 @@
  * minus all broker stalls (a long event-loop turn, a paused process). A stall thus postpones every deadline, because no
  * heartbeats could be received during it (D7).
  */
-import { sometimes } from '@jackdaw/base';
+import { assert, sometimes } from '@jackdaw/base';
 import { maxTickIntervalMs, stallThresholdMs } from './limits.ts';
 
 /** A timer that can be armed, rescheduled and canceled. `Deadlines.runDue` disarms it and then runs `callback`. */
@@ -84,6 +84,7 @@ export class Deadlines {
       this.#popFirst();
       const deadline = first.deadline;
       if (deadline === null) continue;
+      assert(deadline.node === first, 'a timer has one live heap node');
       deadline.node = null;
       if (deadline.atMs <= this.nowMs) {
         deadline.atMs = Number.POSITIVE_INFINITY;

@@ -47,6 +47,7 @@ export function change(state: TransactionsState, entry: TransactionEntry, { valu
   state.appends.submit({
     records: [record],
     onCommitted: () => {
+      assert(entry.pending === value, 'the committed change is the pending one', transactionalId);
       const before = entry.value;
       entry.value = value;
       entry.pending = null;
@@ -56,6 +57,7 @@ export function change(state: TransactionsState, entry: TransactionEntry, { valu
     },
     onFailed: () => {
       sometimes('transactions: state rejected by the log');
+      assert(entry.pending === value, 'the failed change is the pending one (C14)', transactionalId);
       entry.pending = null;
       if (entry.value === null) state.entries.delete(transactionalId);
       else if (isEnding(entry.value) || entry.isStale) entry.timer.arm(retryAppendMs);

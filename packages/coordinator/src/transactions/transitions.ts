@@ -5,6 +5,7 @@
  * In protocol version 2, ending a transaction bumps the epoch, so its delayed requests cannot be mistaken for part of the next
  * one (KIP-890, C6).
  */
+import { assert } from '@jackdaw/base';
 import type { PartitionSet, ProducerIdentity, TopicPartition, TransactionValue } from './types.ts';
 
 /** The highest epoch is reserved for fencing and is never given to a client. */
@@ -54,6 +55,11 @@ export function initialized(
   identity: ProducerIdentity & { readonly lastProducerEpoch: number },
   { timeoutMs, nowMs }: Initialization,
 ): TransactionValue {
+  assert(
+    value.status !== 'Ongoing' && !isEnding(value),
+    'a producer is initialized only between transactions (C11)',
+    value.status,
+  );
   return {
     ...value,
     ...identity,
@@ -91,6 +97,7 @@ export interface Ending {
 
 /** Returns the Prepare state. Once it is committed, the outcome can never change (C10, C13). */
 export function ending(value: TransactionValue, { isCommit, version, nextProducerId, nowMs }: Ending): TransactionValue {
+  assert(!isEnding(value), 'a transaction is decided once (C13)', value.status);
   const raised = hasOwnEpochs(version)
     ? { producerEpoch: Math.min(value.producerEpoch + 1, maxProducerEpoch), lastProducerEpoch: value.producerEpoch }
     : {};
@@ -144,6 +151,7 @@ export function identityAfter(value: TransactionValue): ProducerIdentity {
 }
 
 export function completed(value: TransactionValue, nowMs: number): TransactionValue {
+  assert(isEnding(value), 'only a decided transaction completes (C10)', value.status);
   return {
     ...value,
     ...identityAfter(value),

@@ -4,7 +4,7 @@
  * Only data beyond the durable end needs to be journaled. That requires the end's position in the active segment to be known,
  * and the segment's directory entry to be durable. Syncing the log's files establishes both, and a truncation invalidates them.
  */
-import type { BytePosition, Offset } from '@jackdaw/base';
+import { assert, type BytePosition, type Offset } from '@jackdaw/base';
 import { StorageError } from '../disk/fs.ts';
 import { logSuffix } from '../files/file-names.ts';
 import { maxTailBytes, type JournalTail } from '../journal/sync-journal.ts';
@@ -113,6 +113,7 @@ export class DurableEnd {
   /** Advances the durable end to a snapshot that is now on disk. Returns false if a truncation invalidated the snapshot. */
   #raise({ offset, segment, position, changes }: LogEnd): boolean {
     if (changes !== this.#changes) return false;
+    assert(offset <= this.#segments.endOffset, 'the durable offset never passes the log end (B1)', offset);
     if (offset < this.#safeOffset) return true;
     this.#safeOffset = offset;
     this.#filePosition = { segment, position };

@@ -3,7 +3,7 @@
  *
  * A log's syncs run one at a time. A failed sync is never retried; the log goes offline instead (B9).
  */
-import type { Clock, Offset } from '@jackdaw/base';
+import { assert, type Clock, type Offset } from '@jackdaw/base';
 import { StorageError } from '../disk/fs.ts';
 import type { LogConfig } from '../log-config.ts';
 import type { DurableEnd } from './durable-end.ts';
@@ -86,6 +86,7 @@ export class GroupCommit {
   }
 
   async #sync(): Promise<boolean> {
+    assert(this.#syncing === null && this.#hold === null, 'a log has one sync at a time, and none while it is paused');
     const { clock, segments, durable, status } = this.#log;
     const { truncations } = segments;
     const end = durable.beginSync();

@@ -50,6 +50,7 @@ export function writeGroup(log: GrowingLog, bytes: Uint8Array, write: GroupWrite
   const { active } = segments;
   if (lastOffset >= maxSafeOffset) throw new RangeError(`offset ${lastOffset} exceeds the maximum supported offset`);
   assert(baseOffset >= segments.endOffset, 'an append never overlaps the log', baseOffset);
+  assert(lastOffset + 1 >= baseOffset, 'an append never lowers the log end offset (A21)', lastOffset);
   assert(sizeBytes === bytes.length, 'a group describes the bytes that are written', sizeBytes);
   const filePosition = active.append(bytes, write.nowMs);
   if (config.flushMode === 'durable') log.durable.onAppended(bytes, filePosition, !write.isForReaders);

@@ -6,7 +6,7 @@
  * buffer alive. The oldest entry is evicted first, so a log's cached entries are always a contiguous tail.
  */
 
-import { floorIndex, type Offset } from '@jackdaw/base';
+import { assert, floorIndex, type Offset } from '@jackdaw/base';
 
 /** An append that fills at least this fraction of its buffer is cached without copying, whatever the buffer's size. */
 const minShareOfBuffer = 0.5;
@@ -75,12 +75,13 @@ export class TailCacheBudget {
 
   /** @internal Called by TailCache. */
   unlink(node: Node): void {
+    assert(node.hold !== null, 'a cache entry is evicted once');
     this.#entries--;
     if (node.older === null) this.#oldest = node.newer;
     else node.older.newer = node.newer;
     if (node.newer === null) this.#newest = node.older;
     else node.newer.older = node.older;
-    if (node.hold !== null && --node.hold.entries === 0) this.#totalBytes -= node.hold.buffer.byteLength;
+    if (--node.hold.entries === 0) this.#totalBytes -= node.hold.buffer.byteLength;
     // The owning cache may keep this node for a while, so clear its references to the buffer and to other nodes.
     node.hold = null;
     node.older = null;
@@ -112,6 +113,8 @@ export class TailCache {
   }
 
   append(entry: TailEntry): void {
+    const cachedEndOffset = this.#nodes.at(-1)?.nextOffset ?? 0;
+    assert(entry.baseOffset >= cachedEndOffset, 'truncated records do not stay in the cache (A21)', entry.baseOffset);
     const { bytes } = entry;
     // A small view would keep the whole buffer that it lies in alive.
     const bufferBytes = bytes.buffer.byteLength;

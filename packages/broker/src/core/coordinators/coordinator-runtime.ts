@@ -192,6 +192,7 @@ export class CoordinatorRuntime<Shard extends CoordinatorShard> {
   }
 
   #becomeLeader(replica: Partition, leader: PartitionLeader, isLossUnmarked: boolean): void {
+    assert(!this.#shards.has(replica.partition), 'a partition has one shard at a time', replica.partition);
     const active: ActiveShard<Shard> = {
       shard: this.#options.createShard(
         replica.partition,
@@ -248,6 +249,7 @@ export class CoordinatorRuntime<Shard extends CoordinatorShard> {
     await whenCommitted(replica, leader);
     if (!this.#isCurrent(loading)) sometimes('broker: groups given up while they were loaded');
     if (!this.#isCurrent(loading)) return;
+    assert(leader.isHighWatermarkReady, 'a shard serves only once the log of earlier epochs is committed (A10, D2)');
     loading.isLoaded = true;
     shard.onLoaded(this.now());
     onLoaded(replica.partition, records, clock.monotonicMs() - startedMs);

@@ -10,7 +10,7 @@
  * whole window, the leader's disk and the follower's fsyncs. They are therefore served last, share a smaller window, and are
  * throttled by an operator's limit or when they affect producers (`paced-throttle.ts`).
  */
-import { buggify, Slices, sometimes } from '@jackdaw/base';
+import { assert, buggify, Slices, sometimes } from '@jackdaw/base';
 import { ErrorCode, isError } from '@jackdaw/protocol';
 import type { Clock, NodeId, Offset, Scheduler, Timer } from '@jackdaw/base';
 import { maxOrdinaryBatchBytes, StorageError, type ReadResult } from '@jackdaw/log';
@@ -302,6 +302,7 @@ export class FollowerStream {
 
   #closeFetch(fetch: Fetch | undefined): void {
     if (fetch === undefined || fetch.isClosed) return;
+    assert(this.#fetches.get(fetch.handle) === fetch, 'a handle has one open fetch', fetch.handle);
     fetch.isClosed = true;
     fetch.partition.unlisten(fetch.listener);
     this.#fetches.delete(fetch.handle);
@@ -318,8 +319,14 @@ export class FollowerStream {
   /** Releases a push's bytes from the window. */
   #settle(sent: Fetch['inFlight'][number] | undefined): void {
     if (sent === undefined) return;
-    this.#unacknowledgedBytes -= sent.bytes;
-    if (sent.isCatchUp) this.#catchUpBytes -= sent.bytes;
+    this.#release(sent.bytes, sent.isCatchUp ? sent.bytes : 0);
+  }
+
+  #release(windowBytes: number, catchUpBytes: number): void {
+    this.#unacknowledgedBytes -= windowBytes;
+    this.#catchUpBytes -= catchUpBytes;
+    assert(this.#unacknowledgedBytes >= 0, 'bytes leave the window once', this.#unacknowledgedBytes);
+    assert(this.#catchUpBytes >= 0, 'bytes leave the catch-up window once', this.#catchUpBytes);
   }
 
   #markDirty(fetch: Fetch): void {
@@ -422,10 +429,10 @@ export class FollowerStream {
   #read(fetch: Fetch, { maxBytes, isCatchUp }: { maxBytes: number; isCatchUp: boolean }): void {
     const log = fetch.partition.log;
     if (fetch.isReading || fetch.isClosed || log === null || fetch.nextOffset >= log.logEndOffset) return;
-    const { largeBatchBytes } = fetch;
+    const { largeBatchBytes, nextOffset: fetchOffset } = fetch;
     fetch.largeBatchBytes = 0;
     const result = fetch.partition.reader.read(fetch.leader, {
-      fetchOffset: fetch.nextOffset,
+      fetchOffset,
       maxOffset: log.logEndOffset,
       maxBytes: buggify('broker: one batch in a push') ? 1 : maxBytes,
       minOneBatch: true,
@@ -442,9 +449,10 @@ export class FollowerStream {
     this.#catchUpBytes += reservedBytes;
     this.#unacknowledgedBytes += largeBatchBytes;
     const onDone = (): void => {
+      assert(fetch.isReading, 'a fetch has one read at a time');
+      assert(fetch.nextOffset === fetchOffset, 'a read continues where the previous push ended (A21)', fetchOffset);
       fetch.isReading = false;
-      this.#catchUpBytes -= reservedBytes;
-      this.#unacknowledgedBytes -= largeBatchBytes;
+      this.#release(largeBatchBytes, reservedBytes);
       // This freed window space that other fetches may be waiting for.
       if (this.#behind.size > 0 || largeBatchBytes > 0) this.#scheduleFlush();
     };
@@ -482,6 +490,8 @@ export class FollowerStream {
       return this.#markDirty(fetch);
     }
     if (result.sizeBytes === 0) return;
+    assert(fetch.partition.leader === fetch.leader, 'records are pushed only in the leader epoch of their fetch (A7)');
+    assert(!fetch.isClosed, 'a closed fetch takes no bytes of the window, which nothing would release');
     fetch.nextOffset = result.nextOffset;
     fetch.inFlight.push({ endOffset: result.nextOffset, bytes: result.sizeBytes, isCatchUp });
     this.#unacknowledgedBytes += result.sizeBytes;

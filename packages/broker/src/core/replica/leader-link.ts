@@ -6,7 +6,7 @@
  * Positions are sent back as records become durable, batched per event-loop turn, and the leader computes the high watermark
  * from them (B1). The stream reconnects automatically while any partition is followed.
  */
-import { sometimes } from '@jackdaw/base';
+import { assert, sometimes } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
 import type { NodeId, Scheduler, Timer } from '@jackdaw/base';
 import type { PartitionFollower, Truncation } from '@jackdaw/replication';
@@ -244,6 +244,7 @@ export class LeaderLink {
       sometimes('broker: push for a fetch that has ended');
       return;
     }
+    assert(this.#byPartition.get(fetch.partition) === fetch, 'only the current fetch of a partition changes its log (A7)');
     const isOver = push.error !== ErrorCode.NONE || push.diverging !== null;
     if (isOver) this.#byHandle.delete(push.handle);
     const isStartWrong = this.#checkStart(fetch.partition, push);
@@ -382,6 +383,7 @@ export class LeaderLink {
         this.#scheduleFlush();
         break;
       }
+      assert(!this.#isOpen(fetch), 'a fetch is open under one handle at a time (A2)', fetch.handle);
       this.#opens.delete(fetch);
       this.#moved.delete(fetch);
       fetch.isPaused = false;
