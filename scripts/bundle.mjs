@@ -58,69 +58,88 @@ const ownPlace = (outfile) => ({
 });
 
 /**
+ * An esbuild plugin that replaces modules of a dependency (docs/decisions/0032-private-interfaces.md). `replace` works like
+ * esbuild's `onLoad`, but the build fails if it matches no module, as after an upgrade that has moved the file.
+ * @param {string} name
+ * @param {(builder: import('esbuild').PluginBuild, replace: import('esbuild').PluginBuild['onLoad']) => void} setup
+ * @returns {import('esbuild').Plugin}
+ */
+const patch = (name, setup) => ({
+  name,
+  setup(builder) {
+    setup(builder, (options, load) => {
+      let isApplied = false;
+      builder.onLoad(options, (module) => {
+        isApplied = true;
+        return load(module);
+      });
+      builder.onEnd(({ errors }) => {
+        if (!isApplied && errors.length === 0) throw new Error(`the patch "${name}" no longer matches any module`);
+      });
+    });
+  },
+});
+
+/**
+ * Reads a dependency's file, and fails the build unless it has the text that a patch relies on.
+ * @param {string} path
+ * @param {string} text
+ */
+function sourceWith(path, text) {
+  const source = readFileSync(path, 'utf8');
+  if (!source.includes(text)) throw new Error(`the patch no longer applies: ${path} does not contain ${text}`);
+  return source;
+}
+
+/**
  * Loads string-width lazily. Only help texts need it, its regular expressions take 20 ms of CPU to compile, and the bundle has
  * two versions of it.
- * @type {import('esbuild').Plugin}
  */
-const lateStringWidth = {
-  name: 'string-width when it is asked',
-  setup(builder) {
-    builder.onResolve({ filter: /^string-width$/ }, async ({ path, importer, resolveDir, kind, pluginData }) => {
-      if (pluginData === 'real') return undefined;
-      const real = await builder.resolve(path, { importer, resolveDir, kind, pluginData: 'real' });
-      return real.errors.length > 0 ? real : { path: real.path, namespace: 'late' };
-    });
-    builder.onLoad({ filter: /.*/, namespace: 'late' }, ({ path }) => ({
-      contents: `let real;
+const lateStringWidth = patch('string-width when it is asked', (builder, replace) => {
+  builder.onResolve({ filter: /^string-width$/ }, async ({ path, importer, resolveDir, kind, pluginData }) => {
+    if (pluginData === 'real') return undefined;
+    const real = await builder.resolve(path, { importer, resolveDir, kind, pluginData: 'real' });
+    return real.errors.length > 0 ? real : { path: real.path, namespace: 'late' };
+  });
+  replace({ filter: /.*/, namespace: 'late' }, ({ path }) => ({
+    contents: `let real;
 export default (text, options) => (real ??= require(${JSON.stringify(path)}).default)(text, options);`,
-      resolveDir: dirname(path),
-    }));
-  },
-};
+    resolveDir: dirname(path),
+  }));
+});
 
 /**
  * Stubs out the descriptors that proto-loader builds for gRPC reflection. Brokers do not offer reflection, and building them
  * takes 40 ms of CPU at startup.
- * @type {import('esbuild').Plugin}
  */
-const noReflection = {
-  name: 'no reflection',
-  setup(builder) {
-    builder.onLoad({ filter: /protobufjs[/\\]ext[/\\]descriptor([/\\]index)?\.js$/, namespace: 'file' }, ({ path }) => ({
-      contents: `const { Root, Type, Enum } = require('protobufjs');
+const noReflection = patch('no reflection', (builder, replace) => {
+  replace({ filter: /protobufjs[/\\]ext[/\\]descriptor([/\\]index)?\.js$/, namespace: 'file' }, ({ path }) => ({
+    contents: `const { Root, Type, Enum } = require('protobufjs');
 const none = { $type: { toObject: () => ({}) }, file: [] };
 for (const kind of [Root, Type, Enum]) kind.prototype.toDescriptor = () => none;`,
-      resolveDir: dirname(path),
-    }));
-  },
-};
+    resolveDir: dirname(path),
+  }));
+});
 
-/**
- * Escapes the micro sign in one of cel-js's regular expressions. The bundle must be ASCII, and esbuild does not escape these.
- * @type {import('esbuild').Plugin}
- */
-const asciiCel = {
-  name: 'cel-js in ASCII',
-  setup(builder) {
-    builder.onLoad({ filter: /cel-js[/\\]lib[/\\]functions\.js$/, namespace: 'file' }, ({ path }) => ({
-      contents: readFileSync(path, 'utf8').replaceAll('\u00b5', String.raw`\u00b5`),
-    }));
-  },
-};
+/** Escapes the micro sign in one of cel-js's regular expressions. The bundle must be ASCII, and esbuild does not escape these. */
+const asciiCel = patch('cel-js in ASCII', (builder, replace) => {
+  replace({ filter: /cel-js[/\\]lib[/\\]functions\.js$/, namespace: 'file' }, ({ path }) => ({
+    contents: sourceWith(path, '\u00b5').replaceAll('\u00b5', String.raw`\u00b5`),
+  }));
+});
 
 /**
  * Makes classic-level load its native binary from next to the bundle, so that an installed command needs neither that package
  * nor its install script. On a platform without a prebuilt binary, a clone falls back to the one that was compiled locally.
- * @type {import('esbuild').Plugin}
  */
-const nativeLevel = {
-  name: 'native part of classic-level',
-  setup(builder) {
-    builder.onResolve({ filter: /^\.\/binding$/ }, ({ importer }) =>
-      /[/\\]classic-level[/\\][^/\\]+$/.test(importer) ? { path: importer, namespace: 'binding' } : undefined,
-    );
-    builder.onResolve({ filter: /^classic-level\/binding\.js$/ }, ({ path }) => ({ path, external: true }));
-    builder.onLoad({ filter: /.*/, namespace: 'binding' }, ({ path }) => ({
+const nativeLevel = patch('native part of classic-level', (builder, replace) => {
+  builder.onResolve({ filter: /^\.\/binding$/ }, ({ importer }) =>
+    /[/\\]classic-level[/\\][^/\\]+$/.test(importer) ? { path: importer, namespace: 'binding' } : undefined,
+  );
+  builder.onResolve({ filter: /^classic-level\/binding\.js$/ }, ({ path }) => ({ path, external: true }));
+  replace({ filter: /.*/, namespace: 'binding' }, ({ path }) => {
+    sourceWith(join(dirname(path), 'binding.js'), "module.exports = require('node-gyp-build')(__dirname)");
+    return {
       contents: `let binding;
 try {
   binding = require('node-gyp-build')(__directoryOf('jackdaw.cjs'));
@@ -133,9 +152,9 @@ try {
 }
 module.exports = binding;`,
       resolveDir: dirname(path),
-    }));
-  },
-};
+    };
+  });
+});
 
 /**
  * Helpers at the top of the bundle that compute each module's original location. `__oneFile` is the bundle's path; it has that

@@ -9,31 +9,16 @@ set -euo pipefail
 root=$(cd "$(dirname "$0")/../.." && pwd)
 # shellcheck source=test/install/node-versions.sh
 source "$root/test/install/node-versions.sh"
-jackdaw=
-
-finish() {
-  [ -z "$jackdaw" ] || [ ! -d "$work/data" ] || "$jackdaw" dev down --data-dir "$work/data" > /dev/null 2>&1 || true
-  rm -rf "$work"
-}
-trap finish EXIT
+# shellcheck source=test/install/dev-cluster.sh
+source "$root/test/install/dev-cluster.sh"
 
 # use WHAT: starts three brokers with the installed $jackdaw, and produces and consumes a record.
 use() {
-  local port got try
-  cd "$work"
-  rm -rf data
-  for try in 1 2 3 4 5; do
-    port=$((20000 + RANDOM % 500 * 20))
-    "$jackdaw" dev up --detach --brokers 3 --data-dir data --port $port --grpc-port $((port + 3)) --admin-port $((port + 6)) \
-      --registry-port $((port + 9)) > up.log 2>&1 && break
-    [ "$try" -lt 5 ] || { cat up.log && return 1; }
-  done
-  "$jackdaw" topic create orders --partitions 3 --replication-factor 3 -b "127.0.0.1:$port" > /dev/null
-  echo 'hello from here' | "$jackdaw" produce orders -b "127.0.0.1:$port" 2> /dev/null
-  got=$("$jackdaw" consume orders --from-beginning -n 1 -b "127.0.0.1:$port" 2> /dev/null)
+  local port
+  start_brokers
+  expect_round_trip
   use_lazy_parts "$port"
-  "$jackdaw" dev down --data-dir data > /dev/null 2>&1
-  [ "$got" = 'hello from here' ] || { echo "consumed '$got'" && return 1; }
+  stop_brokers
   echo "ok    $1, Node $(node -p process.versions.node): three brokers serve records, and all lazy modules load"
 }
 
