@@ -56,8 +56,8 @@ export function change(state: TransactionsState, entry: TransactionEntry, { valu
       wake(state, entry);
     },
     onFailed: () => {
-      sometimes('transactions: state rejected by the log');
       assert(entry.pending === value, 'the failed change is the pending one (C14)', transactionalId);
+      sometimes('transactions: state rejected by the log');
       entry.pending = null;
       if (entry.value === null) state.entries.delete(transactionalId);
       else if (isEnding(entry.value) || entry.isStale) entry.timer.arm(retryAppendMs);

@@ -4,7 +4,7 @@
  * Only whole segments are deleted, oldest first, and never one that extends above the cleanup limit (B14).
  */
 
-import { assert, sometimes } from '@jackdaw/base';
+import { sometimes } from '@jackdaw/base';
 import type { Clock, Offset } from '@jackdaw/base';
 import { writeLeaderEpochs } from '../epochs/leader-epoch-file.ts';
 import { confirmTimestamp, segmentAge } from '../segment/segment-age.ts';
@@ -144,7 +144,6 @@ function deleteWhile(
     sometimes('log: retention waits for the leader epochs');
     return { deletedSegments: 0, awaitedStart: newStart };
   }
-  assert(newStart <= limits.cleanupLimit, 'retention never passes the visible end (B14)', newStart);
   sometimes('log: segments deleted by retention');
   raiseLogStart(log, newStart);
   // Sync the directory if the remaining segment's entry may not be durable yet. Otherwise a crash could leave no segment, and

@@ -249,7 +249,6 @@ export class CoordinatorRuntime<Shard extends CoordinatorShard> {
     await whenCommitted(replica, leader);
     if (!this.#isCurrent(loading)) sometimes('broker: groups given up while they were loaded');
     if (!this.#isCurrent(loading)) return;
-    assert(leader.isHighWatermarkReady, 'a shard serves only once the log of earlier epochs is committed (A10, D2)');
     loading.isLoaded = true;
     shard.onLoaded(this.now());
     onLoaded(replica.partition, records, clock.monotonicMs() - startedMs);

@@ -130,8 +130,8 @@ export class MarkerSender {
   }
 
   #settle(delivery: Delivery, count: number): void {
+    assert(count <= delivery.missing, 'the marker of each partition is counted once (C10)', delivery.order.transactionalId);
     delivery.missing -= count;
-    assert(delivery.missing >= 0, 'the marker of each partition is counted once (C10)', delivery.order.transactionalId);
     if (delivery.missing === 0) this.#end(delivery, true);
   }
 
