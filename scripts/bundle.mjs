@@ -112,7 +112,7 @@ export default (text, options) => (real ??= require(${JSON.stringify(path)}).def
  * Stubs out the descriptors that proto-loader builds for gRPC reflection. Brokers do not offer reflection, and building them
  * takes 40 ms of CPU at startup.
  */
-const noReflection = patch('no reflection', (builder, replace) => {
+const noReflection = patch('no reflection', (_builder, replace) => {
   replace({ filter: /protobufjs[/\\]ext[/\\]descriptor([/\\]index)?\.js$/, namespace: 'file' }, ({ path }) => ({
     contents: `const { Root, Type, Enum } = require('protobufjs');
 const none = { $type: { toObject: () => ({}) }, file: [] };
@@ -122,7 +122,7 @@ for (const kind of [Root, Type, Enum]) kind.prototype.toDescriptor = () => none;
 });
 
 /** Escapes the micro sign in one of cel-js's regular expressions. The bundle must be ASCII, and esbuild does not escape these. */
-const asciiCel = patch('cel-js in ASCII', (builder, replace) => {
+const asciiCel = patch('cel-js in ASCII', (_builder, replace) => {
   replace({ filter: /cel-js[/\\]lib[/\\]functions\.js$/, namespace: 'file' }, ({ path }) => ({
     contents: sourceWith(path, '\u00b5').replaceAll('\u00b5', String.raw`\u00b5`),
   }));
