@@ -47,6 +47,7 @@ export function change(state: TransactionsState, entry: TransactionEntry, { valu
   state.appends.submit({
     records: [record],
     onCommitted: () => {
+      assert(entry.pending === value, 'the committed change is the pending one', transactionalId);
       const before = entry.value;
       entry.value = value;
       entry.pending = null;
@@ -55,6 +56,7 @@ export function change(state: TransactionsState, entry: TransactionEntry, { valu
       wake(state, entry);
     },
     onFailed: () => {
+      assert(entry.pending === value, 'the failed change is the pending one (C14)', transactionalId);
       sometimes('transactions: state rejected by the log');
       entry.pending = null;
       if (entry.value === null) state.entries.delete(transactionalId);

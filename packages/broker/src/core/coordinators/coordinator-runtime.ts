@@ -192,6 +192,7 @@ export class CoordinatorRuntime<Shard extends CoordinatorShard> {
   }
 
   #becomeLeader(replica: Partition, leader: PartitionLeader, isLossUnmarked: boolean): void {
+    assert(!this.#shards.has(replica.partition), 'a partition has one shard at a time', replica.partition);
     const active: ActiveShard<Shard> = {
       shard: this.#options.createShard(
         replica.partition,

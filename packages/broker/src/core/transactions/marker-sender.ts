@@ -130,6 +130,7 @@ export class MarkerSender {
   }
 
   #settle(delivery: Delivery, count: number): void {
+    assert(count <= delivery.missing, 'the marker of each partition is counted once (C10)', delivery.order.transactionalId);
     delivery.missing -= count;
     if (delivery.missing === 0) this.#end(delivery, true);
   }
