@@ -59,6 +59,7 @@ const expectedBatchBytes = 2 * 1024 * 1024;
 export const fetchHandler = defineHandler({
   api: apis.fetch,
   access: ({ checkedByHandler }) => checkedByHandler(readTopic, seeDelayed),
+  cost: { pool: 'fetches', impliedElements: ({ fetchSessions }, { sessionId }) => fetchSessions.partitionCountOf(sessionId) },
   handle: (broker, request, context) => handleFetch(broker, request, context),
   errorResponse: (request, { errorCode }, context) => ({
     throttleTimeMs: 0,

@@ -40,6 +40,7 @@ type TopicResponse = Topics[number];
 export const metadataHandler = defineHandler({
   api: apis.metadata,
   access: ({ checkedByHandler }) => checkedByHandler(describeTopic, createInCluster, createTopic, describeCluster),
+  cost: { impliedElements: describedElements },
   handle: handleMetadata,
   errorResponse: (request, { errorCode }) => rejectAll(request, errorCode),
 });
@@ -198,4 +199,16 @@ function isReachableOn(image: MetadataImage, brokerId: number, listenerName: str
 export function controllerFor(broker: Pick<BrokerServices, 'controllerId'>, aliveIds: readonly number[]): number {
   const controllerId = broker.controllerId();
   return aliveIds.includes(controllerId) ? controllerId : (aliveIds[0] ?? -1);
+}
+
+/** Counts the topics and partitions that the response will describe. */
+function describedElements(broker: BrokerServices, { topics }: MetadataRequest, version: number): number {
+  // In version 0, an empty list means all topics.
+  if (topics === null || (version === 0 && topics.length === 0)) return broker.admission.clusterElements();
+  const image = broker.image();
+  let elements = 0;
+  for (const { name, topicId } of topics) {
+    elements += 1 + ((image.topicsById.get(topicId) ?? image.topicByName(name ?? ''))?.partitions.size ?? 0);
+  }
+  return elements;
 }

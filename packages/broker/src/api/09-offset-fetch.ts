@@ -32,6 +32,7 @@ const minOffsetsPerResponse = 250_000;
 export const offsetFetchHandler = defineHandler({
   api: apis.offsetFetch,
   access: ({ checkedByHandler }) => checkedByHandler(describeGroup, describeTopic),
+  cost: { pool: (request) => (wantsAllOffsets(request) ? 'listings' : 'others') },
   handle: async (broker, request, context) => {
     const groups = offsetFetchGroupsOf(request, context.version);
     const fetchAll = (): Promise<GroupResponse[]> => fetchGroups(broker, groups, request.requireStable, context);
@@ -145,4 +146,8 @@ function unauthorizedTopics(
     topicId,
     partitions: partitionIndexes.map((partitionIndex) => ({ partitionIndex, ...failed })),
   }));
+}
+
+function wantsAllOffsets({ topics, groups }: OffsetFetchRequest): boolean {
+  return groups.length === 0 ? topics === null : groups.some((group) => group.topics === null);
 }

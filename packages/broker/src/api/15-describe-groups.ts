@@ -23,6 +23,7 @@ export const describeGroupsHandler = defineHandler({
       'groups',
       naming(to('DESCRIBE', 'GROUP'), (groupId) => groupId),
     ),
+  cost: { pool: 'listings' },
   handle: (broker, request, context) => {
     const groups = describe(broker, request, coordinatorContext(broker, context));
     if (!request.includeAuthorizedOperations) return { groups };

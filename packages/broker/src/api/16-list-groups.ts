@@ -32,6 +32,7 @@ const validFilters: ReadonlySet<string> = new Set([
 export const listGroupsHandler = defineHandler({
   api: apis.listGroups,
   access: ({ checkedByHandler }) => checkedByHandler(describeCluster, describeGroup),
+  cost: { pool: 'listings' },
   handle: (broker, request, context) => {
     let count = 0;
     for (const shard of broker.groups.shards()) count += shard.groupCount;

@@ -13,6 +13,7 @@ import { defineHandler } from './dispatch/handler.ts';
 export const describeAclsHandler = defineHandler({
   api: apis.describeAcls,
   access: ({ requires }) => requires(to('DESCRIBE', 'CLUSTER')),
+  cost: { pool: 'listings' },
   handle: (broker, filter) => {
     if (!broker.access.isEnabled && !filter.withoutAuthorizer) {
       const error = apiError('SECURITY_DISABLED', 'No Authorizer is configured on the broker');

@@ -5,9 +5,11 @@
  * Each entry has its source and, on request, its synonyms. Asking for another broker's configs returns INVALID_REQUEST; clients
  * must ask that broker.
  */
+import { adjustableNames, limitTable, type AdjustableName } from '@jackdaw/base';
 import {
   apiError,
   configResourceTypes,
+  configSources,
   describeConfigs,
   describedOverrides,
   invalidTopicName,
@@ -19,7 +21,6 @@ import { apis, ErrorCode } from '@jackdaw/protocol';
 import type { DescribeConfigsRequest, DescribeConfigsResponseDraft } from '@jackdaw/protocol';
 import type { ElementRule } from './dispatch/access-rules.ts';
 import type { BrokerServices } from './dispatch/broker-services.ts';
-import { withAppliedValue } from './shared/applied-limits.ts';
 import { describeLoggers } from './shared/broker-loggers.ts';
 import { intOf } from './shared/config-alterations.ts';
 import { configAccess } from './shared/config-alterations.ts';
@@ -35,9 +36,13 @@ const knownTypes: ReadonlySet<number> = new Set(Object.values(configResourceType
 /** The broker configs with which a client finds the schema registry. Like the brokers' addresses, any client may read them. */
 const registryAddressKeys: ReadonlySet<string> = new Set(['schema.registry.port', 'schema.registry.security.protocol']);
 
+/** An estimate of the configs that the response lists for one resource. */
+const configsPerResource = 40;
+
 export const describeConfigsHandler = defineHandler({
   api: apis.describeConfigs,
   access: ({ requiresOfEach }) => requiresOfEach('resources', 'results', describeAccess()),
+  cost: { impliedElements: (_broker, { resources }) => resources.length * configsPerResource },
   handle: async (broker, request, { connection }) => {
     const unsupported = request.resources.find(({ resourceType }) => !knownTypes.has(resourceType));
     if (unsupported !== undefined) {
@@ -154,4 +159,26 @@ function checkOwnLogger(nodeId: number, name: string): ApiError | null {
 
 function failed({ resourceType, resourceName }: Resource, { errorCode, errorMessage }: ResultError): Result {
   return { errorCode, errorMessage: errorMessage ?? '', resourceType, resourceName, configs: [] };
+}
+
+const limitByKey = new Map<string, AdjustableName>(adjustableNames.map((name) => [limitTable[name].key, name]));
+const batchSizeKeys: ReadonlySet<string> = new Set(['max.message.bytes', 'message.max.bytes', 'max.decompressed.message.bytes']);
+
+/** Reports the effective value of a limit's config, which can differ from the configured one. The synonyms still show that. */
+function withAppliedValue(
+  { limits, config }: Pick<BrokerServices, 'limits' | 'config'>,
+  type: DescribedResource['type'],
+  entry: ConfigEntry,
+): ConfigEntry {
+  if (type !== 'broker' && type !== 'topic') return entry;
+  const limit = limitByKey.get(entry.name);
+  // A dynamic config is reported as it was set, because tools such as Terraform expect to read back what they wrote.
+  if (limit !== undefined && entry.configSource !== configSources.dynamicBroker)
+    return { ...entry, value: String(limits.valueOf(limit)) };
+  if (!batchSizeKeys.has(entry.name)) return entry;
+  // Report the `batchBytes` ceiling if it is what really limits a batch. If `socket.request.max.bytes` is the lower limit, report
+  // the configured value, as Kafka does.
+  const ceilingBytes = limits.valueOf('batchBytes');
+  const isCapped = ceilingBytes < Math.min(Number(entry.value), config.view.number('socket.request.max.bytes'));
+  return isCapped ? { ...entry, value: String(ceilingBytes) } : entry;
 }

@@ -26,6 +26,7 @@ interface Described {
 export const describeLogDirsHandler = defineHandler({
   api: apis.describeLogDirs,
   access: ({ requires }) => requires(to('DESCRIBE', 'CLUSTER')),
+  cost: { pool: 'listings' },
   handle: (broker, request) => describeLogDirs(broker, request),
   errorResponse: (_request, { errorCode }) => ({ throttleTimeMs: 0, errorCode, results: [] }),
 });

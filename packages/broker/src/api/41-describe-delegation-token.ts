@@ -25,6 +25,7 @@ const describeTokensOf = to('DESCRIBE_TOKENS', 'USER');
 export const describeDelegationTokenHandler = defineHandler({
   api: apis.describeDelegationToken,
   access: ({ checkedByHandler }) => checkedByHandler(describeToken, describeTokensOf),
+  cost: { pool: 'listings' },
   handle: (broker, request, context) => {
     const error = checkTokenRequest(broker, context);
     if (error !== ErrorCode.NONE) return { errorCode: error, tokens: [], throttleTimeMs: 0 };

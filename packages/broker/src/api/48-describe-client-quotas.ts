@@ -14,6 +14,7 @@ type Component = DescribeClientQuotasRequest['components'][number];
 export const describeClientQuotasHandler = defineHandler({
   api: apis.describeClientQuotas,
   access: ({ requires }) => requires(to('DESCRIBE_CONFIGS', 'CLUSTER')),
+  cost: { pool: 'listings' },
   handle: (broker, request) => {
     const error = filterError(request.components);
     if (error !== null) return { throttleTimeMs: 0, ...error, entries: null };

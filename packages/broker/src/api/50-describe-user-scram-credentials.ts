@@ -12,6 +12,7 @@ type Result = DescribeUserScramCredentialsResponseDraft['results'][number];
 export const describeUserScramCredentialsHandler = defineHandler({
   api: apis.describeUserScramCredentials,
   access: ({ requires }) => requires(to('DESCRIBE', 'CLUSTER')),
+  cost: { pool: 'listings' },
   handle: (broker, { users }) => {
     const counts = new Map<string, number>();
     for (const { name } of users ?? []) counts.set(name, (counts.get(name) ?? 0) + 1);

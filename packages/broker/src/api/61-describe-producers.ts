@@ -15,6 +15,12 @@ type Result = DescribeProducersResponseDraft['topics'][number]['partitions'][num
 
 const producersPerClockCheck = 1_024;
 
+/**
+ * Above this much producer state, describing all of it needs so much heap that a DescribeProducers request reserves the whole
+ * listings pool and runs alone.
+ */
+const manyProducersBytes = 32 * 1024 * 1024;
+
 export const describeProducersHandler = defineHandler({
   api: apis.describeProducers,
   access: ({ requiresOfEach }) =>
@@ -23,6 +29,11 @@ export const describeProducersHandler = defineHandler({
       'topics',
       naming(to('READ', 'TOPIC'), ({ name }) => name),
     ),
+  cost: {
+    pool: 'listings',
+    impliedElements: ({ limits, admission }) =>
+      limits.ledgerOf('producerState').used > manyProducersBytes ? admission.maxElements : 0,
+  },
   handle: async (broker, request, { connection }) => {
     // Deduplicate the partitions, because each may have thousands of producers.
     const requested = new Map<string, Set<number>>();

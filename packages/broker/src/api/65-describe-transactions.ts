@@ -17,6 +17,7 @@ export const describeTransactionsHandler = defineHandler({
       'transactionStates',
       naming(to('DESCRIBE', 'TRANSACTIONAL_ID'), (id) => id),
     ),
+  cost: { pool: 'listings' },
   handle: (broker, { transactionalIds }, { access }) => ({
     throttleTimeMs: 0,
     // Deduplicate the ids, because a transaction's partition list can be a thousand times larger than its id.

@@ -19,6 +19,7 @@ const describeTransaction = to('DESCRIBE', 'TRANSACTIONAL_ID');
 export const listTransactionsHandler = defineHandler({
   api: apis.listTransactions,
   access: ({ checkedByHandler }) => checkedByHandler(describeTransaction),
+  cost: { pool: 'listings' },
   handle: (broker, request, context) => {
     let ids = 0;
     for (const shard of broker.transactions.shards()) ids += shard.idCount;

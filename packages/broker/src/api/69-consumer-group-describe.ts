@@ -21,6 +21,7 @@ export const consumerGroupDescribeHandler = defineHandler({
       ),
       checkedByHandler(describeTopic),
     ),
+  cost: { pool: 'listings' },
   handle: (broker, request, context) =>
     describeGroupsOf<Group>({ broker, context }, request, {
       isServed: hasConsumerGroups(broker.image(), broker.config.view),

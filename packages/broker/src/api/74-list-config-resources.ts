@@ -18,6 +18,7 @@ const customTypes = [mirror];
 export const listConfigResourcesHandler = defineHandler({
   api: apis.listConfigResources,
   access: ({ requires }) => requires(to('DESCRIBE_CONFIGS', 'CLUSTER')),
+  cost: { pool: 'listings' },
   handle: (broker, request, { version, connection }) => {
     const supported: readonly number[] = version === 0 ? [clientMetrics] : allTypes;
     const requested = request.resourceTypes.length === 0 ? supported : request.resourceTypes;

@@ -21,6 +21,7 @@ type Cursor = NonNullable<DescribeTopicPartitionsRequest['cursor']>;
 export const describeTopicPartitionsHandler = defineHandler({
   api: apis.describeTopicPartitions,
   access: ({ checkedByHandler }) => checkedByHandler(seeTopic),
+  cost: { pool: 'listings' },
   handle: async (broker, request, { connection, access }) => {
     const names = namesFrom(broker.image(), request);
     const isCursorValid = request.cursor === null || request.cursor.partitionIndex >= 0;

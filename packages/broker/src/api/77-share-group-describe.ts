@@ -21,6 +21,7 @@ export const shareGroupDescribeHandler = defineHandler({
       ),
       checkedByHandler(describeTopic),
     ),
+  cost: { pool: 'listings' },
   handle: (broker, request, context) =>
     describeGroupsOf<Group>({ broker, context }, request, {
       isServed: hasShareGroups(broker.image()),

@@ -25,6 +25,7 @@ export const shareFetchHandler = defineHandler({
       requires(readGroup, ({ groupId }) => groupId ?? ''),
       checkedByHandler(readTopic),
     ),
+  cost: { pool: 'fetches', impliedElements: ({ features }, request) => features.shares.sessions.partitionCountOf(request) },
   handle: async (broker, request, context) => {
     if (!hasShareGroups(broker.image())) return failed({ errorCode: ErrorCode.UNSUPPORTED_VERSION });
     const session = sessionOf(broker, request, context);

@@ -22,6 +22,7 @@ export const streamsGroupDescribeHandler = defineHandler({
       ),
       checkedByHandler(describeTopic),
     ),
+  cost: { pool: 'listings' },
   handle: (broker, request, context) =>
     describeGroupsOf<Group>({ broker, context }, request, {
       isServed: reasonStreamsGroupsDisabled(broker.image(), broker.config.view) === null,

@@ -34,6 +34,7 @@ export const describeShareGroupOffsetsHandler = defineHandler({
       ),
       checkedByHandler(describeTopic),
     ),
+  cost: { pool: 'listings' },
   handle: async (broker, request, context) => {
     const requested = withoutRepeatedListings(request.groups);
     const slices = new Slices('DescribeShareGroupOffsets', broker, { owner: context.connection.owner });

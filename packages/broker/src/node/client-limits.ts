@@ -13,25 +13,16 @@ import type { NodeEnvironment } from './environment.ts';
 
 export function clientLimits(
   { platform, limits }: NodeEnvironment,
-  { image, features }: Pick<BrokerServices, 'image' | 'features'>,
+  image: BrokerServices['image'],
 ): Pick<BrokerServices, 'fetchSessions' | 'responseMemory' | 'diskReads' | 'patterns' | 'admission'> {
   const { clock, scheduler, random } = platform;
-  const fetchSessions = new FetchSessions({ clock, random, slots: limits.ledgerOf('fetchSessions') });
   const responseMemory = new ResponseMemory(platform, limits.ledgerOf('responseMemory'), () => limits.valueOf('batchBytes'));
   return {
-    fetchSessions,
+    fetchSessions: new FetchSessions({ clock, random, slots: limits.ledgerOf('fetchSessions') }),
     responseMemory,
     diskReads: new DiskReads(),
     patterns: new PatternScheduler(platform, limits.ledgerOf('connections')),
-    admission: new RequestAdmission({
-      limits,
-      clock,
-      scheduler,
-      image,
-      fetchSessions,
-      shareSessions: features.shares.sessions,
-      responseMemory,
-    }),
+    admission: new RequestAdmission({ limits, clock, scheduler, image, responseMemory }),
   };
 }
 

@@ -323,7 +323,7 @@ export class NodeParts {
         limitDeletion: (deletion) => this.features.limitDeletion(deletion),
         checkNewPartitions: (topicName) => this.features.checkNewPartitions(topicName),
       },
-      ...clientLimits(environment, { image, features }),
+      ...clientLimits(environment, image),
       readAhead: new ReadAhead(timers),
       timestampSearches: new TimestampSearches({
         loop: platform,

@@ -51,3 +51,13 @@ function holds(value: unknown, expected: number): boolean {
   if (value === expected) return true;
   return typeof value === 'object' && value !== null && Object.values(value).some((one) => holds(one, expected));
 }
+
+test('a request reserves from the pool that its handler declares, which may depend on the request', () => {
+  const poolOf = (apiKey: number, body: unknown = {}): string | undefined =>
+    handlers.find((handler) => handler.apiKey === apiKey)?.poolOf(body);
+  assert.equal(poolOf(ApiKey.Produce), 'others');
+  assert.equal(poolOf(ApiKey.Fetch), 'fetches');
+  assert.equal(poolOf(ApiKey.ListGroups), 'listings');
+  assert.equal(poolOf(ApiKey.OffsetFetch, { topics: [], groups: [{ topics: [] }] }), 'others');
+  assert.equal(poolOf(ApiKey.OffsetFetch, { topics: [], groups: [{ topics: null }] }), 'listings');
+});

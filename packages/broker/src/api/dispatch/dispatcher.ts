@@ -213,7 +213,7 @@ export class Dispatcher implements ConnectionHandler {
         expectShortNames(body);
         reader.addElements(repeatedNameElements(body));
       }
-      const admitted = request.isAdmitted ? slot : this.#admit(connection, request, body);
+      const admitted = request.isAdmitted ? slot : this.#admit(connection, request, handler, body);
       if (admitted === null) return;
       const call = (): void => this.#call(handler, body, { context, slot: admitted, frameBytes: frame.length });
       // Handle a long request in a later event-loop turn, except for Produce, which must start before the connection's next
@@ -229,8 +229,10 @@ export class Dispatcher implements ConnectionHandler {
    * Reserves memory for the request. Returns its response slot, or null if it must wait; a waiting request retains only its
    * frame.
    */
-  #admit(connection: Connection, { header, reader, slot, frame }: ReceivedRequest, body: unknown): ResponseSlot | null {
-    const cost = this.#broker.admission.costOf(header, body, reader.elements);
+  #admit(connection: Connection, request: ReceivedRequest, handler: ApiHandler, body: unknown): ResponseSlot | null {
+    const { header, reader, slot, frame } = request;
+    const impliedElements = handler.impliedElements(this.#broker, body, header.apiVersion);
+    const cost = this.#broker.admission.costOf(handler.poolOf(body), reader.elements, impliedElements);
     if (cost === null) return slot;
     const admission = this.#broker.admission.admit(connection, cost);
     const releasing = releasingSlot(slot, admission);

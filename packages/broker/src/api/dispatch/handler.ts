@@ -1,5 +1,5 @@
 /**
- * Defines the handler of a Kafka API: its schemas, its authorization rule, its logic and its error response.
+ * Defines the handler of a Kafka API: its schemas, its authorization rule, its cost, its logic and its error response.
  *
  * Handlers are called synchronously in the order of a connection's requests, so everything before the first await happens in
  * that order; Produce appends there. An exception from a handler becomes an error response and a log line, and never ends the
@@ -10,6 +10,7 @@ import type { Api, MessageSchema } from '@jackdaw/protocol';
 import type { BrokerServices } from './broker-services.ts';
 import type { AclAction } from '../../core/security/access-guard.ts';
 import { accessRules, type AccessRules } from './access-rules.ts';
+import type { RequestPool } from './request-admission.ts';
 import type { AccessRule, AccessCheck, closeConnection, Outcome, RequestContext } from './request-context.ts';
 import type { RequestError } from '../../core/quorum/feature-level.ts';
 
@@ -28,6 +29,8 @@ export interface ApiHandler {
   readonly request: MessageSchema;
   readonly response: MessageSchema;
   readonly needs: readonly AclAction[];
+  readonly poolOf: (body: unknown) => RequestPool;
+  readonly impliedElements: (broker: BrokerServices, body: unknown, version: number) => number;
   /** Enforces the access rule, then calls the handler. */
   readonly authorizeAndHandle: (broker: BrokerServices, body: unknown, context: RequestContext) => Outcome<unknown>;
   readonly handle: (broker: BrokerServices, body: unknown, context: RequestContext) => Outcome<unknown>;
@@ -40,10 +43,20 @@ export interface PendingRequest<B, RD> {
   readonly proceed: () => Outcome<RD>;
 }
 
+/** What a request reserves until it completes (request-admission.ts). It is computed before the request is authorized. */
+export interface CostRule<B> {
+  /** Defaults to `others`. */
+  readonly pool?: RequestPool | ((body: B) => RequestPool);
+  /** Counts the elements that the request refers to without listing them. */
+  readonly impliedElements?: (broker: BrokerServices, body: B, version: number) => number;
+}
+
 export interface HandlerDefinition<B, RD> {
   readonly api: Api<string, number, B, unknown, unknown, RD>;
   /** The API's authorization rule. The broker fails to start if it is missing. */
   readonly access: (rules: AccessRules<B, RD>) => AccessRule<B, RD>;
+  /** Needed if the response can be much larger than the request. By default a request reserves its own element count. */
+  readonly cost?: CostRule<B>;
   /** Can delay authorization and `handle`. By default the request proceeds immediately. */
   readonly begin?: (broker: BrokerServices, attempt: PendingRequest<B, RD>) => Outcome<RD>;
   readonly handle: (broker: BrokerServices, body: B, context: RequestContext) => Outcome<RD>;
@@ -63,11 +76,14 @@ export function defineHandler<B, RD>(definition: HandlerDefinition<B, RD>): ApiH
   const { key: apiKey, request, response } = api;
   assert(typeof definition.access === 'function', `the handler of api key ${apiKey} does not declare what access it requires`);
   const access = definition.access(accessRules);
+  const { pool = 'others', impliedElements = () => 0 } = definition.cost ?? {};
   return {
     apiKey,
     request,
     response,
     needs: access.needs,
+    poolOf: (body) => (typeof pool === 'string' ? pool : pool(body as B)),
+    impliedElements: (broker, body, version) => impliedElements(broker, body as B, version),
     authorizeAndHandle: (broker, given, context) => {
       const body = given as B;
       const attempt: AccessCheck<B, RD> = {

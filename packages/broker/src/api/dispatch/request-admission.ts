@@ -3,39 +3,31 @@
  *
  * The unit is the element: one array entry, such as a partition. A request may have up to `jackdaw.max.request.elements`. Until
  * it completes, it reserves its element count, or an estimate of its response's, from a pool that all connections share.
+ * Each handler declares its pool and its estimate as its `cost`.
  */
 import { Ledger, type Clock, type Limits, type Scheduler } from '@jackdaw/base';
 import type { MetadataImage } from '@jackdaw/metadata';
-import { ApiKey, type RequestHeader } from '@jackdaw/protocol';
-import type {
-  DescribeConfigsRequest,
-  FetchRequest,
-  MetadataRequest,
-  OffsetFetchRequest,
-  ShareFetchRequest,
-} from '@jackdaw/protocol';
-import type { FetchSessions } from '../../core/fetch/fetch-sessions.ts';
 import { BackpressurePool } from '../../core/net/backpressure-pool.ts';
 import type { Connection } from '../../core/net/connection.ts';
 import type { ResponseMemory } from '../../core/net/response-memory.ts';
-import type { ShareSessions } from '../../features/share/share-sessions.ts';
 
 export interface RequestAdmissionOptions {
   readonly limits: Limits;
   readonly clock: Clock;
   readonly scheduler: Scheduler;
   readonly image: () => MetadataImage;
-  readonly fetchSessions: FetchSessions;
-  readonly shareSessions: ShareSessions;
   readonly responseMemory: ResponseMemory;
 }
 
-/** Listings and fetches have their own pools, so that neither administrative tools nor idle consumers can delay producers. */
-type PoolName = 'listings' | 'fetches' | 'others';
+/**
+ * Listings and fetches have their own pools, so that neither administrative tools nor idle consumers can delay producers. A
+ * listing is a request whose response size depends on the broker's state, not on the request.
+ */
+export type RequestPool = 'listings' | 'fetches' | 'others';
 
 export interface RequestCost {
   readonly elements: number;
-  readonly pool: PoolName;
+  readonly pool: RequestPool;
 }
 
 export interface Admission {
@@ -56,37 +48,10 @@ const requestsPerPool = 1.5;
 /** The maximum fetch wait while the fetch pool is busy. It equals the default `fetch.max.wait.ms`. */
 const busyFetchWaitMs = 500;
 const maxConcurrentListings = 8;
-/**
- * Above this much producer state, describing all of it needs so much heap that a DescribeProducers request reserves the whole
- * listings pool and runs alone.
- */
-const manyProducersBytes = 32 * 1024 * 1024;
-const configsPerResource = 40;
-
-/** The response size of these APIs depends on the broker's state, not on the request. */
-const listingApis: ReadonlySet<number> = new Set([
-  ApiKey.ConsumerGroupDescribe,
-  ApiKey.DescribeAcls,
-  ApiKey.DescribeClientQuotas,
-  ApiKey.DescribeClients,
-  ApiKey.DescribeDelegationToken,
-  ApiKey.DescribeGroups,
-  ApiKey.DescribeLogDirs,
-  ApiKey.DescribeProducers,
-  ApiKey.DescribeShareGroupOffsets,
-  ApiKey.DescribeTopicPartitions,
-  ApiKey.DescribeTransactions,
-  ApiKey.DescribeUserScramCredentials,
-  ApiKey.ListConfigResources,
-  ApiKey.ListGroups,
-  ApiKey.ListTransactions,
-  ApiKey.ShareGroupDescribe,
-  ApiKey.StreamsGroupDescribe,
-]);
 
 export class RequestAdmission {
   readonly #options: RequestAdmissionOptions;
-  readonly #pools: Readonly<Record<PoolName, BackpressurePool>>;
+  readonly #pools: Readonly<Record<RequestPool, BackpressurePool>>;
   #clusterSize = { appliedIndex: -1, elements: 0 };
 
   constructor(options: RequestAdmissionOptions) {
@@ -118,15 +83,12 @@ export class RequestAdmission {
   }
 
   /** Returns what the request must reserve, or null if it is too small to count. */
-  costOf(header: RequestHeader, body: unknown, decodedElements: number): RequestCost | null {
-    const { apiKey } = header;
-    const isListing = listingApis.has(apiKey) || (apiKey === ApiKey.OffsetFetch && wantsAllOffsets(body as OffsetFetchRequest));
-    const implied = isListing ? this.#listingElements(apiKey) : this.#impliedElements(header, body);
-    const elements = Math.min(this.maxElements, Math.max(decodedElements, implied));
+  costOf(pool: RequestPool, decodedElements: number, impliedElements: number): RequestCost | null {
+    const minElements = pool === 'listings' ? Math.floor(this.maxElements / maxConcurrentListings) : 0;
+    const elements = Math.min(this.maxElements, Math.max(minElements, decodedElements, impliedElements));
     if (elements <= unreservedElements) return null;
     this.#options.limits.admits('requestElements', decodedElements);
-    const isFetch = apiKey === ApiKey.Fetch || apiKey === ApiKey.ShareFetch;
-    return { elements, pool: isListing ? 'listings' : isFetch ? 'fetches' : 'others' };
+    return { elements, pool };
   }
 
   admit(connection: Connection, { elements, pool }: RequestCost): Admission {
@@ -149,45 +111,14 @@ export class RequestAdmission {
     return { whenAdmitted, release: () => reservation.release() };
   }
 
-  #listingElements(apiKey: number): number {
-    const producerBytes = apiKey === ApiKey.DescribeProducers ? this.#options.limits.ledgerOf('producerState').used : 0;
-    return producerBytes > manyProducersBytes ? this.maxElements : Math.floor(this.maxElements / maxConcurrentListings);
-  }
-
-  /** Elements that a request refers to without listing them. */
-  #impliedElements({ apiKey, apiVersion }: RequestHeader, body: unknown): number {
-    switch (apiKey) {
-      case ApiKey.Fetch:
-        return this.#options.fetchSessions.partitionCountOf((body as FetchRequest).sessionId);
-      case ApiKey.ShareFetch:
-        return this.#options.shareSessions.partitionCountOf(body as ShareFetchRequest);
-      case ApiKey.Metadata:
-        return this.#metadataElements(body as MetadataRequest, apiVersion);
-      case ApiKey.DescribeConfigs:
-        return (body as DescribeConfigsRequest).resources.length * configsPerResource;
-      default:
-        return 0;
-    }
-  }
-
-  #metadataElements({ topics }: MetadataRequest, version: number): number {
+  /** Returns the number of topics and partitions in the cluster, which is counted once per metadata image. */
+  clusterElements(): number {
     const image = this.#options.image();
-    let elements = 0;
-    // In version 0, an empty list means all topics.
-    if (topics !== null && (version > 0 || topics.length > 0)) {
-      for (const { name, topicId } of topics) {
-        elements += 1 + ((image.topicsById.get(topicId) ?? image.topicByName(name ?? ''))?.partitions.size ?? 0);
-      }
-      return elements;
-    }
     if (this.#clusterSize.appliedIndex !== image.appliedIndex) {
+      let elements = 0;
       for (const { partitions } of image.topicsById.values()) elements += 1 + partitions.size;
       this.#clusterSize = { appliedIndex: image.appliedIndex, elements };
     }
     return this.#clusterSize.elements;
   }
-}
-
-function wantsAllOffsets({ topics, groups }: OffsetFetchRequest): boolean {
-  return groups.length === 0 ? topics === null : groups.some((group) => group.topics === null);
 }

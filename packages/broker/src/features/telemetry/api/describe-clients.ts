@@ -13,6 +13,7 @@ const describeCluster = to('DESCRIBE', 'CLUSTER');
 export const describeClientsHandler = defineHandler({
   api: apis.describeClients,
   access: ({ checkedByHandler }) => checkedByHandler(describeCluster),
+  cost: { pool: 'listings' },
   handle: async (broker, request, { access, connection: { owner } }) => {
     const { telemetry } = broker.features;
     const isOwnOnly = !access.wouldAllow(describeCluster, clusterResourceName);
