@@ -2,7 +2,7 @@
  * Describes each coordinator's internal topic, FindCoordinator key type and broker configs. A coordinator stores each key's
  * state in the partition that the key maps to.
  */
-import type { NumberKey } from './config/broker-key-names.ts';
+import type { NumberKey } from './config/broker-keys.ts';
 import { internalTopics } from './topic-name.ts';
 
 export interface CoordinatorTopic {

@@ -61,8 +61,17 @@ export interface FixedLimit extends Row {
 
 export type Limit = PoolLimit | CeilingLimit | KafkaLimit | FixedLimit;
 
-export const pool = (row: Omit<PoolLimit, 'kind'>): PoolLimit => ({ kind: 'pool', ...row });
-export const ceiling = (row: Omit<CeilingLimit, 'kind'>): CeilingLimit => ({ kind: 'ceiling', ...row });
+/** The type of an adjustable row keeps its key, which becomes one of the names that `ConfigView.number` accepts. */
+type Keyed<Key extends string> = { readonly key: Key };
+
+export const pool = <Key extends string>(row: Omit<PoolLimit, 'kind'> & Keyed<Key>): PoolLimit & Keyed<Key> => ({
+  kind: 'pool',
+  ...row,
+});
+export const ceiling = <Key extends string>(row: Omit<CeilingLimit, 'kind'> & Keyed<Key>): CeilingLimit & Keyed<Key> => ({
+  kind: 'ceiling',
+  ...row,
+});
 export const kafka = (row: Omit<KafkaLimit, 'kind'>): KafkaLimit => ({ kind: 'kafka', ...row });
 export const fixed = (row: Omit<FixedLimit, 'kind'>): FixedLimit => ({ kind: 'fixed', ...row });
 

@@ -4,7 +4,7 @@
  * The active controller applies them to its image and the CLI to the brokers' responses, so both produce the same plan.
  */
 
-import type { NumberKey } from '../config/broker-key-names.ts';
+import type { NumberKey } from '../config/broker-keys.ts';
 import type { NodeId } from '@jackdaw/base';
 import type { balanceModes } from '../config/broker-keys-balance.ts';
 import type { PartitionRegistration } from '../partition-registration.ts';

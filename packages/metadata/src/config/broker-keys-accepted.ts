@@ -4,7 +4,6 @@
  * that Kafka has removed are in `foreign-keys.ts`.
  */
 
-import type { ConfigKey } from './config-key.ts';
 import { readKeyTable } from './key-table.ts';
 
 /** Java plug-in configs. The broker starts only if their values enforce no policy (`guard-keys.ts`). */
@@ -119,7 +118,7 @@ remote.log.reader.threads int 10 >=1 cluster medium
 remote.log.storage.manager.class.name string null - ro medium
 remote.log.storage.manager.class.path string null - ro medium
 remote.log.storage.manager.impl.prefix string rsm.config. - ro medium
-`;
+` as const;
 
 const quotas = `
 alter.log.dirs.replication.quota.window.num int 11 >=1 ro low
@@ -194,7 +193,7 @@ socket.send.buffer.bytes int 102400 - ro high
 `;
 
 /** Each table of configs, with the reason why they are ignored. */
-const sections: readonly (readonly [table: string, reason: string])[] = [
+const sections = [
   [tls, 'TLS does not use Java classes, and the keystore type is detected from the file.'],
   [sasl, 'it applies only to client-side logins, Kerberos or Java classes.'],
   [groups, 'the group coordinator has no thread pools or write buffers to tune.'],
@@ -209,10 +208,12 @@ const sections: readonly (readonly [table: string, reason: string])[] = [
   [logs, 'there are no cleaner or recovery threads and no preallocation, and the metadata log has no segments.'],
   [metrics, 'metrics are served at /metrics instead of through reporters.'],
   [other, 'it tunes Kafka internals that Jackdaw implements differently, such as threads, purgatories and socket buffers.'],
-];
+] as const;
 
 const guardDoc = 'Java plug-ins are not supported. Setting this prevents startup unless jackdaw.ignored.guards lists it.';
 
-export const acceptedBrokerKeys: readonly ConfigKey[] = sections
-  .flatMap(([text, reason]) => readKeyTable(text, { status: 'accepted', doc: `Accepted but ignored: ${reason}` }))
-  .concat(readKeyTable(single, { status: 'accepted' }), readKeyTable(guards, { status: 'accepted', doc: guardDoc }));
+export const acceptedBrokerKeys = [
+  ...sections.flatMap(([text, reason]) => readKeyTable(text, { status: 'accepted', doc: `Accepted but ignored: ${reason}` })),
+  ...readKeyTable(single, { status: 'accepted' }),
+  ...readKeyTable(guards, { status: 'accepted', doc: guardDoc }),
+];

@@ -3,7 +3,6 @@
  * description says otherwise.
  */
 
-import type { ConfigKey } from './config-key.ts';
 import { guardKeys } from './guard-keys.ts';
 import { readKeyTable } from './key-table.ts';
 
@@ -36,7 +35,7 @@ const custom = `
 jackdaw.ignored.guards list '' [${[...guardKeys.keys()].join(',')}] ro medium
   Java plug-in configs to ignore. Jackdaw cannot run plug-ins, so a config that enforces a policy prevents startup unless it is
   listed here. The policy is then not enforced, and the broker logs a warning every day.
-`;
+` as const;
 
 /** Broker configs for mirrors and the schema registry. DescribeConfigs lists them only if they are set. */
 const featureKeys = `
@@ -59,6 +58,7 @@ quota.window.size.seconds int 1 >=1 ro low
   Length of each sample window for client quotas.
 `;
 
-export const accessBrokerKeys: readonly ConfigKey[] = [access, custom, quotas]
-  .flatMap((text) => readKeyTable(text, { status: 'honoured' }))
-  .concat(readKeyTable(authorizer + featureKeys, { status: 'honoured', isDynamicOnly: true }));
+export const accessBrokerKeys = [
+  ...readKeyTable([access, custom, quotas], { status: 'honoured' }),
+  ...readKeyTable([authorizer, featureKeys], { status: 'honoured', isDynamicOnly: true }),
+];

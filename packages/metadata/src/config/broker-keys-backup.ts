@@ -1,6 +1,5 @@
 /** The broker configs of continuous backup (docs/operate/backup.md). The store itself is configured with `jackdaw.store.*`. */
 
-import type { ConfigKey } from './config-key.ts';
 import { readKeyTable } from './key-table.ts';
 
 const table = `
@@ -18,4 +17,4 @@ jackdaw.backup.max.bytes.per.second long 9223372036854775807 >=1024 cluster low
 `;
 
 /** The backup configs. Kafka does not have them, so DescribeConfigs lists them only if they are set. */
-export const backupBrokerKeys: readonly ConfigKey[] = readKeyTable(table, { status: 'honoured', isDynamicOnly: true });
+export const backupBrokerKeys = readKeyTable(table, { status: 'honoured', isDynamicOnly: true });

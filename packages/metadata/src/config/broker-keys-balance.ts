@@ -3,7 +3,7 @@
  * being filled or drained. All of them are dynamic.
  */
 
-import type { ConfigKey, ConfigValue } from './config-key.ts';
+import type { ConfigValue } from './config-key.ts';
 import { readKeyTable, type CustomRule } from './key-table.ts';
 
 export const balanceModes = { off: 'off', brokers: 'brokers', continuous: 'continuous' } as const;
@@ -36,7 +36,7 @@ const rules: ReadonlyMap<string, CustomRule> = new Map([
   ],
 ]);
 
-export const balanceBrokerKeys: readonly ConfigKey[] = readKeyTable(table, { status: 'honoured', rules });
+export const balanceBrokerKeys = readKeyTable(table, { status: 'honoured', rules });
 
 function areIds(value: ConfigValue): boolean {
   return Array.isArray(value) && value.every((item) => /^\d{1,10}$/.test(String(item)));

@@ -3,7 +3,7 @@
  * control log maintenance.
  */
 
-import type { ConfigKey, ConfigSynonym } from './config-key.ts';
+import type { ConfigSynonym } from './config-key.ts';
 import { readKeyTable } from './key-table.ts';
 
 /** Configs that express one value in different units. Kafka lists them all as synonyms of each (`brokerConfigSynonyms`). */
@@ -117,7 +117,7 @@ replica.alter.log.dirs.io.max.bytes.per.second long null >=0 cluster medium
   Throttle for moving replicas between a broker's log directories, in bytes per second. Unlimited if unset.
 `;
 
-export const logBrokerKeys: readonly ConfigKey[] = [
+export const logBrokerKeys = [
   ...readKeyTable(table, { status: 'honoured', synonyms }),
   ...readKeyTable(throttle, { status: 'honoured', isDynamicOnly: true }),
 ];

@@ -2,7 +2,6 @@
  * Broker configs for replication throttling and for fetching from followers.
  */
 
-import type { ConfigKey } from './config-key.ts';
 import { readKeyTable } from './key-table.ts';
 
 /** In Kafka, these configs can only be set dynamically. */
@@ -24,7 +23,7 @@ jackdaw.fenced.broker.listing.ms long 60000 >=0 cluster low
   transactional producer when a broker restarts (docs/start/clients.md). Other clients see only live brokers. 0 turns it off.
 `;
 
-export const replicaBrokerKeys: readonly ConfigKey[] = [
+export const replicaBrokerKeys = [
   ...readKeyTable(throttles, { status: 'honoured', isDynamicOnly: true }),
   ...readKeyTable(reading, { status: 'honoured' }),
 ];

@@ -3,7 +3,6 @@
  * Registry's where it has an equivalent.
  */
 
-import type { ConfigKey } from './config-key.ts';
 import { readKeyTable } from './key-table.ts';
 
 const port = `
@@ -28,7 +27,7 @@ schema.registry.security.protocol string PLAINTEXT {PLAINTEXT,SSL} ro medium
   Set to SSL to serve the schema registry over HTTPS, using the certificates in listener.name.schema.registry.ssl.* or ssl.*.
 `;
 
-export const schemaBrokerKeys: readonly ConfigKey[] = readKeyTable(port, {
+export const schemaBrokerKeys = readKeyTable(port, {
   status: 'honoured',
   isDynamicOnly: true,
 });

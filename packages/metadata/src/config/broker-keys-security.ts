@@ -3,7 +3,6 @@
  * (listener-keys.ts). Types and defaults match Kafka's.
  */
 
-import type { ConfigKey } from './config-key.ts';
 import { readKeyTable } from './key-table.ts';
 
 const tls = `
@@ -111,6 +110,4 @@ jackdaw.plaintext.brokers.allowed boolean false - ro medium
   running cluster to TLS.
 `;
 
-export const securityBrokerKeys: readonly ConfigKey[] = [tls, sasl, custom].flatMap((text) =>
-  readKeyTable(text, { status: 'honoured' }),
-);
+export const securityBrokerKeys = readKeyTable([tls, sasl, custom], { status: 'honoured' });

@@ -4,7 +4,6 @@
  * requires (`node.id`, `process.roles`) have defaults here, so that a broker starts without configuration.
  */
 
-import type { ConfigKey } from './config-key.ts';
 import { readKeyTable, type CustomRule } from './key-table.ts';
 
 const identity = `
@@ -301,14 +300,7 @@ const rules: ReadonlyMap<string, CustomRule> = new Map([
   ['machine', machine],
 ]);
 
-export const serverBrokerKeys: readonly ConfigKey[] = [
-  identity,
-  quorum,
-  replication,
-  topics,
-  network,
-  transactions,
-  groups,
-  consumerGroups,
-  custom,
-].flatMap((text) => readKeyTable(text, { status: 'honoured', rules }));
+export const serverBrokerKeys = readKeyTable(
+  [identity, quorum, replication, topics, network, transactions, groups, consumerGroups, custom],
+  { status: 'honoured', rules },
+);

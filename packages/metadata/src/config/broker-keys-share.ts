@@ -3,7 +3,6 @@
  * except for `group.share.max.release.backoff.ms`, which is Jackdaw-specific.
  */
 
-import type { ConfigKey } from './config-key.ts';
 import { readKeyTable } from './key-table.ts';
 
 const keys = `
@@ -69,4 +68,4 @@ share.coordinator.write.timeout.ms int 5000 >=1 ro high
   How long a write of share group state waits to be replicated.
 `;
 
-export const shareBrokerKeys: readonly ConfigKey[] = readKeyTable(keys, { status: 'honoured' });
+export const shareBrokerKeys = readKeyTable(keys, { status: 'honoured' });

@@ -1,6 +1,5 @@
 /** Broker configs for the object store that holds tiered data and backups (docs/operate/object-storage.md). */
 
-import type { ConfigKey } from './config-key.ts';
 import { readKeyTable } from './key-table.ts';
 
 const store = `
@@ -46,4 +45,4 @@ rsm.config.upload.rate.limit.bytes.per.second long null >=1 ro low
 `;
 
 /** The object store configs. Kafka does not have them, so DescribeConfigs lists them only if they are set. */
-export const storeBrokerKeys: readonly ConfigKey[] = readKeyTable(store + aliases, { status: 'honoured', isDynamicOnly: true });
+export const storeBrokerKeys = readKeyTable([store, aliases], { status: 'honoured', isDynamicOnly: true });

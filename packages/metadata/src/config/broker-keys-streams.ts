@@ -2,7 +2,6 @@
  * Broker configs for streams groups (KIP-1071). Names, types, defaults and ranges match Kafka 4.4.0.
  */
 
-import type { ConfigKey } from './config-key.ts';
 import { readKeyTable } from './key-table.ts';
 
 const keys = `
@@ -37,4 +36,4 @@ group.streams.session.timeout.ms int 45000 >=1 ro medium
   Time without a heartbeat after which a member is removed from a streams group. Can be overridden per group.
 `;
 
-export const streamsBrokerKeys: readonly ConfigKey[] = readKeyTable(keys, { status: 'honoured' });
+export const streamsBrokerKeys = readKeyTable(keys, { status: 'honoured' });

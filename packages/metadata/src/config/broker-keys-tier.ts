@@ -1,6 +1,5 @@
 /** The broker configs of tiered storage. The store itself is configured with `jackdaw.store.*`. */
 
-import type { ConfigKey } from './config-key.ts';
 import { readKeyTable } from './key-table.ts';
 
 const table = `
@@ -27,4 +26,4 @@ remote.log.storage.system.enable boolean false - ro medium
   Whether this broker supports tiered topics. It also needs jackdaw.store.url. Nodes that are only controllers need neither.
 `;
 
-export const tierBrokerKeys: readonly ConfigKey[] = readKeyTable(table, { status: 'honoured' });
+export const tierBrokerKeys = readKeyTable(table, { status: 'honoured' });

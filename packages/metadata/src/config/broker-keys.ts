@@ -1,10 +1,13 @@
-/** All broker configs by name, both supported and ignored. */
+/**
+ * All broker configs by name, both supported and ignored. The types of their names are inferred from the tables, so that the
+ * compiler rejects a misspelled key or the wrong accessor.
+ */
 
+import { adjustableNames, limitTable, type AdjustableName } from '@jackdaw/base';
 import { accessBrokerKeys } from './broker-keys-access.ts';
 import { acceptedBrokerKeys } from './broker-keys-accepted.ts';
 import { backupBrokerKeys } from './broker-keys-backup.ts';
 import { balanceBrokerKeys } from './broker-keys-balance.ts';
-import { withLimitKeys } from './broker-keys-limits.ts';
 import { logBrokerKeys } from './broker-keys-log.ts';
 import { replicaBrokerKeys } from './broker-keys-replicas.ts';
 import { schemaBrokerKeys } from './broker-keys-schemas.ts';
@@ -14,10 +17,10 @@ import { shareBrokerKeys } from './broker-keys-share.ts';
 import { storeBrokerKeys } from './broker-keys-store.ts';
 import { streamsBrokerKeys } from './broker-keys-streams.ts';
 import { tierBrokerKeys } from './broker-keys-tier.ts';
-import type { ConfigTable } from './config-key.ts';
-import { tableOf } from './key-table.ts';
+import type { ConfigKey, ConfigTable, ConfigType } from './config-key.ts';
+import { readKeyTable, tableOf } from './key-table.ts';
 
-const declaredKeys = [
+const tables = [
   serverBrokerKeys,
   replicaBrokerKeys,
   accessBrokerKeys,
@@ -31,6 +34,34 @@ const declaredKeys = [
   tierBrokerKeys,
   backupBrokerKeys,
   acceptedBrokerKeys,
-].flat();
+] as const;
 
-export const brokerConfigKeys: ConfigTable = tableOf(withLimitKeys(declaredKeys));
+export const brokerConfigKeys: ConfigTable = tableOf(withLimitKeys(tables.flat()));
+
+type NamesOf<Type extends ConfigType> = Extract<(typeof tables)[number][number], { type: Type }>['name'];
+
+export type NumberKey = NamesOf<'int' | 'short' | 'long' | 'double'> | (typeof limitTable)[AdjustableName]['key'];
+export type BooleanKey = NamesOf<'boolean'>;
+export type StringKey = NamesOf<'string' | 'password' | 'class'>;
+export type ListKey = NamesOf<'list'>;
+export type BrokerKey = NumberKey | BooleanKey | StringKey | ListKey;
+
+/**
+ * Adds a config key for each adjustable limit in `limitTable` that `declared` lacks, and makes DescribeConfigs list
+ * every limit even if it is unset.
+ */
+function withLimitKeys(declared: readonly ConfigKey[]): ConfigKey[] {
+  const limits = adjustableNames.map((name) => limitTable[name]);
+  const limitKeys = new Set<string>(limits.map(({ key }) => key));
+  const declaredKeys = new Set(declared.map(({ name }) => name));
+  const rows = limits
+    .filter(({ key }) => !declaredKeys.has(key))
+    .map(({ key, value, what, isCommon }) => {
+      const automatic = typeof value === 'number' ? `${value}` : "a value that follows from the broker's memory";
+      return `${key} long -1 >=-1 cluster ${isCommon ? 'medium' : 'low'}\n  Limit on the ${what}. -1 means ${automatic}.`;
+    });
+  return [
+    ...declared.map((key) => (limitKeys.has(key.name) ? { ...key, isDynamicOnly: false } : key)),
+    ...readKeyTable(rows.join('\n'), { status: 'honoured' }),
+  ];
+}

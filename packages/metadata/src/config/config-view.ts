@@ -7,8 +7,14 @@
  */
 
 import { assert, expectDefined } from '@jackdaw/base';
-import type { BooleanKey, BrokerKey, ListKey, NumberKey, StringKey } from './broker-key-names.ts';
-import { brokerConfigKeys } from './broker-keys.ts';
+import {
+  brokerConfigKeys,
+  type BooleanKey,
+  type BrokerKey,
+  type ListKey,
+  type NumberKey,
+  type StringKey,
+} from './broker-keys.ts';
 import { guardProblem, missingGuard } from './guard-keys.ts';
 import { brokerKeyNamed } from './listener-keys.ts';
 import type { ConfigKey, ConfigValue } from './config-key.ts';

@@ -12,9 +12,15 @@ export type {
   ConfigUpdateMode,
   ConfigValue,
 } from './config-key.ts';
-export type { BooleanKey, BrokerKey, ListKey, NumberKey, StringKey } from './broker-key-names.ts';
 export { balanceModes } from './broker-keys-balance.ts';
-export { brokerConfigKeys } from './broker-keys.ts';
+export {
+  brokerConfigKeys,
+  type BooleanKey,
+  type BrokerKey,
+  type ListKey,
+  type NumberKey,
+  type StringKey,
+} from './broker-keys.ts';
 export {
   defaultPushIntervalMs,
   illegalClientPattern,

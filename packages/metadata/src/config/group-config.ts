@@ -4,7 +4,7 @@
  * Most have a broker config that supplies the default, and two more that set the minimum and maximum. The bounds are those of
  * the local broker and may change after the group config was set, so out-of-range values are clamped when they are read.
  */
-import type { NumberKey } from './broker-key-names.ts';
+import type { NumberKey } from './broker-keys.ts';
 import type { ValidationError } from '@jackdaw/base';
 import type { ConfigMap, ConfigView } from './config-view.ts';
 import { groupConfigKeys } from './group-keys.ts';

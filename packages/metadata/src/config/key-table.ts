@@ -8,6 +8,9 @@
  *   any list without duplicates; or `@name` for a custom validator.
  * - mode: `ro` (read-only), `broker` (per-broker) or `cluster` (cluster-wide).
  *
+ * The compiler reads the first two columns as well (`KeysIn`), so separate them by single spaces. A table with a `${…}` needs
+ * `as const`.
+ *
  * A malformed row is a bug and fails an assertion.
  */
 
@@ -40,6 +43,24 @@ export interface CustomRule {
   readonly check: (value: ConfigValue) => ValidationError | null;
 }
 
+/** A config whose name and type the compiler knows. */
+export interface TypedKey<Name extends string, Type extends ConfigType> extends ConfigKey {
+  readonly name: Name;
+  readonly type: Type;
+}
+
+/** The union of the configs that a table's text declares. The compiler's recursion limit allows about 1,000 lines per text. */
+type KeysIn<Text extends string, Found = never> = string extends Text
+  ? ConfigKey
+  : Text extends `${infer Line}\n${infer Rest}`
+    ? KeysIn<Rest, Found | KeyIn<Line>>
+    : Found | KeyIn<Text>;
+
+/** A line of documentation starts with two spaces, so it has no type in its second column and declares nothing. */
+type KeyIn<Line extends string> = Line extends `${infer Name} ${infer Type extends ConfigType} ${string}`
+  ? TypedKey<Name, Type>
+  : never;
+
 const types: ReadonlySet<string> = new Set(['boolean', 'string', 'int', 'short', 'long', 'double', 'list', 'password', 'class']);
 const modes: ReadonlyMap<string, ConfigUpdateMode> = new Map([
   ['ro', 'read-only'],
@@ -57,7 +78,8 @@ const unitBySuffix: readonly (readonly [RegExp, ConfigUnit])[] = [
 ];
 const countedNotMeasured = /(replication\.factor|pool\.size|group\..*max\.size|backlog\.size|max\.partition.*size)$/;
 
-export function readKeyTable(text: string, options: KeyTableOptions): ConfigKey[] {
+/** Reads one table, or several with the same options. */
+export function readKeyTable<Text extends string>(tables: Text | readonly Text[], options: KeyTableOptions): KeysIn<Text>[] {
   const keys: ConfigKey[] = [];
   let row: string | null = null;
   let docLines: string[] = [];
@@ -65,7 +87,7 @@ export function readKeyTable(text: string, options: KeyTableOptions): ConfigKey[
     if (row !== null) keys.push(readRow(row, docLines.join(' '), options));
     docLines = [];
   };
-  for (const line of text.split('\n')) {
+  for (const line of [tables].flat().join('\n').split('\n')) {
     if (line.trim() === '') continue;
     if (line.startsWith(' ')) {
       docLines.push(line.trim());
@@ -75,7 +97,7 @@ export function readKeyTable(text: string, options: KeyTableOptions): ConfigKey[
     row = line;
   }
   flush();
-  return keys;
+  return keys as KeysIn<Text>[];
 }
 
 /** Merges lists of configs into one sorted table. Asserts that no name is declared twice. */

@@ -82,7 +82,7 @@ export class MetadataLimits {
     );
   }
 
-  #valueOf({ key, value }: typeof limitTable.replicas, memoryFactor = 1): number {
+  #valueOf({ key, value }: (typeof limitTable)['replicas' | 'configMemory'], memoryFactor = 1): number {
     return (
       this.#view.limitSetting(key) ?? Math.floor(typeof value === 'number' ? value : value(this.#memoryBytes * memoryFactor))
     );

@@ -21,8 +21,11 @@ import {
   validateGroupConfig,
   validateTopicConfig,
   validateTopicConfigs,
+  type BrokerKey,
   type ConfigKey,
   type ConfigMap,
+  type ListKey,
+  type NumberKey,
 } from '../../src/config/exports.ts';
 import { readKeyTable } from '../../src/config/key-table.ts';
 
@@ -348,4 +351,22 @@ test('the compiler rejects a misspelled config key and an accessor of the wrong 
   const accepted: [Accepts<'num.partitions'>, Accepts<'num.partition'>, Accepts<'log.dirs'>] = [true, false, false];
   const isNumeric = ['num.partitions', 'num.partition', 'log.dirs'].map((name) => brokerConfigKeys.get(name)?.type === 'int');
   assert.deepEqual(accepted, isNumeric);
+});
+
+test('the compiler infers the names of the broker configs, by type, from the tables', () => {
+  type Has<Names, Name> = [Name] extends [Names] ? true : false;
+  // A table whose text the compiler cannot read would lose its names, or turn a union into `string`.
+  const inferred: [
+    Has<NumberKey, 'log.retention.ms' | 'jackdaw.console.max.bytes'>,
+    Has<ListKey, 'jackdaw.ignored.guards'>,
+    Has<NumberKey, 'log.dirs'>,
+    Has<BrokerKey, 'log.retention.msec'>,
+  ] = [true, true, false, false];
+  const typeOf = (name: string): string | undefined => brokerConfigKeys.get(name)?.type;
+  assert.deepEqual(inferred, [
+    typeOf('log.retention.ms') === 'long' && typeOf('jackdaw.console.max.bytes') === 'long',
+    typeOf('jackdaw.ignored.guards') === 'list',
+    typeOf('log.dirs') === 'long',
+    typeOf('log.retention.msec') !== undefined,
+  ]);
 });

@@ -5,7 +5,6 @@ import { existsSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { brokerConfigKeys, topicConfigKeys } from '@jackdaw/metadata';
 import { configurationJsonSchema, configurationMarkdown } from '../../../src/runtime/config/docs.ts';
-import { brokerKeyNamesSource } from '../../../src/runtime/config/key-names-source.ts';
 
 /** Relative to packages/broker/dist/test/runtime/config. */
 const docs = new URL('../../../../../../docs/', import.meta.url);
@@ -14,11 +13,6 @@ test('the config reference and its schema are up to date (node packages/broker/d
   assert.ok(existsSync(new URL('reference/configuration.md', docs)), 'docs/reference/configuration.md is missing');
   assert.equal(readFileSync(new URL('reference/configuration.md', docs), 'utf8'), configurationMarkdown());
   assert.equal(readFileSync(new URL('configuration.schema.json', docs), 'utf8'), configurationJsonSchema());
-});
-
-test('the types of the broker config names are up to date (node packages/broker/dist/src/runtime/config/docs-main.js)', () => {
-  const source = readFileSync(new URL('../packages/metadata/src/config/broker-key-names.ts', docs), 'utf8');
-  assert.equal(source, brokerKeyNamesSource());
 });
 
 test('every config key is documented with a complete sentence', () => {
