@@ -36,7 +36,7 @@ import { DirectoryFailures, directoryStates } from '../core/storage/directory-fa
 import { loadReport } from '../core/storage/load-report.ts';
 import { Maintenance } from '../core/storage/maintenance.ts';
 import { FirstBatches } from '../core/transactions/first-batches.ts';
-import { metricSources } from './metric-readers.ts';
+import { metricSources } from './metrics/metric-sources.ts';
 import type { NodeEnvironment } from './environment.ts';
 import { newValidationPool } from './validation-threads.ts';
 import { createFeatures } from './features.ts';
@@ -373,7 +373,6 @@ export class NodeParts {
         certificates: () => security.certificates(),
         web: () => this.web?.stats() ?? null,
       }),
-      perPartition: config.metricsPerPartition,
       includeProcess: options.includeProcessMetrics ?? true,
       platform,
     });

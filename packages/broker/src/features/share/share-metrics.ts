@@ -66,17 +66,16 @@ function totalFamilies(shares: ShareStats): Family[] {
   return [
     gauge(`${sessions}sharesessionscount`, 'Open share sessions', () => shares.sessionCount),
     gauge(`${sessions}sharepartitionscount`, 'Partitions in all share sessions', () => shares.sessionPartitionCount),
-    ...meter({
-      stem: `${sessions}sharesessionevictions`,
-      help: 'Share sessions evicted because their connection closed',
-      samples: () => [{ labels: {}, value: shares.sessionEvictions }],
-    }),
-    ...meter({
-      stem: 'kafka_server_sharegroupmetrics_recordacknowledgements',
-      help: 'Records acknowledged by share group members, by type',
-      samples: () =>
-        acknowledgeTypes.map((ackType, i) => ({ labels: { ackType }, value: shares.acknowledgedRecords[i + 1] ?? 0 })),
-    }),
+    ...meter(
+      `${sessions}sharesessionevictions`,
+      'Share sessions evicted because their connection closed',
+      () => shares.sessionEvictions,
+    ),
+    ...meter(
+      'kafka_server_sharegroupmetrics_recordacknowledgements',
+      'Records acknowledged by share group members, by type',
+      () => acknowledgeTypes.map((ackType, i) => ({ labels: { ackType }, value: shares.acknowledgedRecords[i + 1] ?? 0 })),
+    ),
   ];
 }
 
@@ -88,16 +87,12 @@ function partitionFamilies(shares: ShareStats): Family[] {
     samples: () => shares.partitions.map((stats) => ({ labels: labelsOf(stats), value: read(stats) })),
   });
   return [
-    ...meter({
-      stem: `${partitions}acquisitionlocktimeout`,
-      help: 'Records whose acquisition lock timed out',
-      samples: () => shares.partitions.map((stats) => ({ labels: labelsOf(stats), value: stats.timedOutRecords })),
-    }),
-    ...meter({
-      stem: 'kafka_server_sharegroupmetrics_deadletterqueuerecordcount',
-      help: 'Records written to dead-letter topics',
-      samples: () => shares.partitions.map((stats) => ({ labels: labelsOf(stats), value: stats.deadLetters.written })),
-    }),
+    ...meter(`${partitions}acquisitionlocktimeout`, 'Records whose acquisition lock timed out', () =>
+      shares.partitions.map((stats) => ({ labels: labelsOf(stats), value: stats.timedOutRecords })),
+    ),
+    ...meter('kafka_server_sharegroupmetrics_deadletterqueuerecordcount', 'Records written to dead-letter topics', () =>
+      shares.partitions.map((stats) => ({ labels: labelsOf(stats), value: stats.deadLetters.written })),
+    ),
     {
       name: 'jackdaw_share_dead_letters_waiting',
       help: 'Records waiting to be written to a dead-letter topic',

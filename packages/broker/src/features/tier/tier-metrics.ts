@@ -69,14 +69,10 @@ export function tierFamilies(counters: TierCounters, partitions: Iterable<readon
     all.includes(null) ? [] : [{ labels, value: all.reduce((sum, stats) => sum + (stats?.[field] ?? 0), 0) }];
   return [
     ...meters.flatMap(([operation, field, help]) =>
-      meter({
-        stem: `${stem}${operation}${field}`,
-        help,
-        samples: (): Sample[] => [
-          { labels: {}, value: counters.total[operation][field] },
-          ...Array.from(counters.byTopic, ([topic, counts]) => ({ labels: { topic }, value: counts[operation][field] })),
-        ],
-      }),
+      meter(`${stem}${operation}${field}`, help, (): Sample[] => [
+        { labels: {}, value: counters.total[operation][field] },
+        ...Array.from(counters.byTopic, ([topic, counts]) => ({ labels: { topic }, value: counts[operation][field] })),
+      ]),
     ),
     ...gauges.map(([name, field, help]): Family => ({
       name: `${stem}${name}`,

@@ -32,17 +32,34 @@ export interface HistogramFamily {
   readonly series: readonly { readonly labels: Labels; readonly histogram: LatencyHistogram }[];
 }
 
-export function gauge(name: string, help: string, read: () => number): Family {
-  return { name, help, type: 'gauge', samples: () => [{ labels: {}, value: read() }] };
+/** What a family's reader returns: its samples, the value of its only series, or null if that value is unknown. */
+type Reading<SampleLabels> = Iterable<Sample<SampleLabels>> | number | null;
+
+export function gauge<SampleLabels = Labels>(
+  name: string,
+  help: string,
+  read: () => Reading<SampleLabels>,
+): Family<SampleLabels | Labels> {
+  return { name, help, type: 'gauge', samples: () => samplesOf(read()) };
 }
 
-interface Meter<SampleLabels> {
-  readonly stem: string;
-  readonly help: string;
-  readonly samples: () => Iterable<Sample<SampleLabels>>;
+export function counter<SampleLabels = Labels>(
+  name: string,
+  help: string,
+  read: () => Reading<SampleLabels>,
+): Family<SampleLabels | Labels> {
+  return { name, help, type: 'counter', samples: () => samplesOf(read()) };
 }
 
 /** A meter is exported as both `…_total` and Kafka's `…persec`, because dashboards use either. */
-export function meter<SampleLabels = Labels>({ stem, help, samples }: Meter<SampleLabels>): Family<SampleLabels>[] {
-  return [`${stem}_total`, `${stem}persec`].map((name) => ({ name, help, type: 'counter', samples }));
+export function meter<SampleLabels = Labels>(
+  stem: string,
+  help: string,
+  read: () => Reading<SampleLabels>,
+): Family<SampleLabels | Labels>[] {
+  return [counter(`${stem}_total`, help, read), counter(`${stem}persec`, help, read)];
+}
+
+function samplesOf<SampleLabels>(reading: Reading<SampleLabels>): Iterable<Sample<SampleLabels | Labels>> {
+  return typeof reading === 'number' ? [{ labels: {}, value: reading }] : (reading ?? []);
 }

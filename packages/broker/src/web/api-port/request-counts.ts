@@ -3,7 +3,14 @@
  * cannot add series.
  */
 import type { ServerResponse } from 'node:http';
-import type { HttpRequestStats } from '../observability/metric-sources.ts';
+
+/** The number of completed requests on the API port, for one application and status. */
+export interface HttpRequestStats {
+  /** A fixed name, never client-supplied text. */
+  readonly application: string;
+  readonly status: number;
+  readonly count: number;
+}
 
 /** The status recorded if the connection closes before the response starts. Proxies log the same code. */
 const clientClosedStatus = 499;

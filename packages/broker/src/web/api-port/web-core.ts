@@ -10,7 +10,6 @@ import { ConsoleLogins } from '../console/console-logins.ts';
 import { HttpConnections } from '../../core/net/http-connections.ts';
 import type { ClientListeners } from '../../core/net/client-listeners.ts';
 import type { BrokerLog } from '../observability/broker-log.ts';
-import type { WebStats } from '../observability/metric-sources.ts';
 import type { Platform } from '../../runtime/platform/platform.ts';
 import type { MetadataState } from '../../core/quorum/metadata-state.ts';
 import { apiName, type HttpTls } from '../../core/security/broker-security.ts';
@@ -20,9 +19,16 @@ import { principalMapping } from '../../core/security/principal-mapping.ts';
 import { Cors } from './cors.ts';
 import { gatewayApplication } from './gateway-application.ts';
 import { registryApplication } from './registry-application.ts';
+import type { HttpRequestStats } from './request-counts.ts';
 import type { WebBroker } from './web-broker.ts';
 import { WebCallers } from './web-callers.ts';
 import { startWebServer, type WebServer } from './web-server.ts';
+
+export interface WebStats {
+  readonly requests: readonly HttpRequestStats[];
+  readonly eventStreams: number;
+  readonly consumers: number;
+}
 
 export interface WebCoreOptions {
   readonly services: WebBroker;

@@ -9,9 +9,8 @@ import { bodyTimeoutMs, writeJson } from '@jackdaw/http';
 import type { HttpConnections } from '../../core/net/http-connections.ts';
 import { closed, listening, newHttpServer } from '../../core/net/http-port.ts';
 import type { HttpTls } from '../../core/security/broker-security.ts';
-import type { HttpRequestStats } from '../observability/metric-sources.ts';
 import type { Cors } from './cors.ts';
-import { RequestCounts } from './request-counts.ts';
+import { RequestCounts, type HttpRequestStats } from './request-counts.ts';
 import type { WebCallers } from './web-callers.ts';
 
 export interface WebApplication {

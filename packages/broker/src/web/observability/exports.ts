@@ -5,18 +5,5 @@ export { bindNearby } from './admin-port.ts';
 export type { AdminEndpoints, HealthCheck, SharedAdminServer } from './shared-admin-server.ts';
 export { latencyBucketsSeconds, LatencyHistogram } from '../../runtime/metrics/latency-histogram.ts';
 export { clientText, createLogger, maxLoggedLength, type Logger, type LoggerOptions } from '../../runtime/logging/logger.ts';
-export {
-  brokerStates,
-  type ControllerStats,
-  type GroupOffsetStats,
-  type GroupStats,
-  type ListenerStats,
-  type MetricSources,
-  type PartitionStats,
-  type RaftState,
-  type RaftStats,
-  type ReplicaStats,
-  type TopicCounters,
-} from './metric-sources.ts';
-export { BrokerMetrics, type FailoverKind, type MetricsOptions } from './metrics.ts';
+export { BrokerMetrics, type FailoverKind, type MetricsOptions, type MetricSources } from './metrics.ts';
 export { RequestMetrics, type ApiMetrics, type RequestObservation } from './request-metrics.ts';

@@ -1,5 +1,8 @@
 /**
  * One broker's metrics. Components keep plain counters, which are read when /metrics is scraped.
+ *
+ * The page is generated in small parts that each take a fraction of a millisecond (`page-stream.ts`). Other work runs between
+ * the parts, so counters may grow meanwhile, and a topic that is deleted meanwhile is still reported.
  */
 
 import { prometheusContentType } from 'prom-client';
@@ -9,11 +12,11 @@ import { gauge, type Family, type HistogramFamily } from '../../runtime/metrics/
 import { LatencyHistogram } from '../../runtime/metrics/latency-histogram.ts';
 import { LoopStats } from './loop-stats.ts';
 import { MetricRegistry } from './metric-registry.ts';
-import type { MetricSources } from './metric-sources.ts';
-import { pageParts } from './metrics-page.ts';
 import { pageStream, type PagePart, type PagePiece } from './page-stream.ts';
 import { ProcessMetrics } from './process-metrics.ts';
+import { requestFamilies } from './request-families.ts';
 import { RequestMetrics } from './request-metrics.ts';
+import { familyParts, type StreamedFamily } from './text-format.ts';
 
 /**
  * A scrape within this time gets the same text, so many scrapers cost no more than one. After a denied request the page is built
@@ -21,10 +24,22 @@ import { RequestMetrics } from './request-metrics.ts';
  */
 const defaultCacheMs = 1_000;
 
+export interface MetricGroup {
+  readonly bounded?: readonly Family[];
+  /** The families with a series for each topic, partition or group. */
+  readonly streamed?: readonly StreamedFamily[];
+}
+
+export interface MetricSources {
+  /** Yields the broker's families for one page. At a `pause`, other work may run. */
+  collect(): Iterable<MetricGroup | 'pause'>;
+  /** The number of authorization denials. */
+  denials(): number;
+}
+
 export interface MetricsOptions {
   readonly sources: MetricSources;
   readonly platform: Pick<Platform, 'clock' | 'scheduler' | 'loop'>;
-  readonly perPartition: 'auto' | 'on' | 'off';
   /** Whether to export `process_*` and `nodejs_*`. Disable this when several brokers share a process. */
   readonly includeProcess: boolean;
   /** How long a page is cached. Defaults to 1,000 ms. */
@@ -38,7 +53,7 @@ interface CachedPage {
   readonly page: Promise<PagePiece>;
   readonly untilMs: number;
   readonly timer: Timer;
-  readonly denials: number | null;
+  readonly denials: number;
   /** True if this page replaced one that had not expired yet. */
   readonly isEarly: boolean;
 }
@@ -95,18 +110,23 @@ export class BrokerMetrics {
   }
 
   async #newPage(): Promise<PagePiece> {
-    const { sources, perPartition, platform } = this.#options;
     const processFamilies = (await this.#process?.families()) ?? [];
     const processText = (await this.#process?.text()) ?? '';
-    const parts = pageParts({
-      sources,
-      registry: this.#registry,
-      perPartition,
-      apis: [...this.requests.apis()],
-      families: [...processFamilies, ...this.#ownFamilies()],
-      histograms: this.#histograms(),
-    });
-    return await pageStream(after(processText, parts), 'GET /metrics', platform);
+    const families = [...processFamilies, ...this.#ownFamilies(), ...requestFamilies([...this.requests.apis()])];
+    return await pageStream(this.#parts(processText, families), 'GET /metrics', this.#options.platform);
+  }
+
+  *#parts(processText: string, families: readonly Family[]): Generator<PagePart> {
+    yield processText;
+    for (const family of families) yield this.#registry.render(family);
+    for (const histogram of this.#histograms()) yield this.#registry.renderHistogram(histogram);
+    for (const group of this.#options.sources.collect()) {
+      // Building a group takes time too, even if it renders nothing.
+      yield '';
+      if (group === 'pause') continue;
+      for (const family of group.bounded ?? []) yield this.#registry.render(family);
+      for (const family of group.streamed ?? []) yield* familyParts(family);
+    }
   }
 
   #ownFamilies(): Family[] {
@@ -147,9 +167,4 @@ export class BrokerMetrics {
       },
     ];
   }
-}
-
-function* after(first: string, parts: Iterable<PagePart>): Generator<PagePart> {
-  if (first !== '') yield first;
-  yield* parts;
 }

@@ -5,213 +5,18 @@ import { test } from 'node:test';
 import { register } from 'prom-client';
 import { ManualClock } from '@jackdaw/base';
 import { gauge, type Sample } from '../../../src/runtime/metrics/family.ts';
-import { mirrorFamilies } from '../../../src/features/mirror/mirror-metrics.ts';
-import { scheduleFamilies } from '../../../src/features/schedule/schedule-metrics.ts';
-import { shareMetrics } from '../../../src/features/share/share-metrics.ts';
 import { MetricRegistry } from '../../../src/web/observability/metric-registry.ts';
 import { LatencyHistogram } from '../../../src/runtime/metrics/latency-histogram.ts';
-import type { Counting, MetricSources, PartitionStats, TopicCounters } from '../../../src/web/observability/metric-sources.ts';
 import type { LoopFollower, LoopWatch } from '../../../src/runtime/platform/loop-watch.ts';
-import { maxAutoPartitions } from '../../../src/web/observability/metrics-page.ts';
+import { maxAutoPartitions } from '../../../src/node/metrics/partition-families.ts';
 import { BrokerMetrics, type MetricsOptions } from '../../../src/web/observability/metrics.ts';
 import { RequestMetrics } from '../../../src/web/observability/request-metrics.ts';
 import { bytesOf } from '../../../src/web/observability/page-stream.ts';
 import { familyParts } from '../../../src/web/observability/text-format.ts';
 import { systemPlatform } from '../../../src/runtime/platform/system-platform.ts';
+import { replicaOf, sourcesOf, trafficOf } from './measured-broker.ts';
 
-function partitionStats(partition: number, isLeader: boolean): PartitionStats {
-  return {
-    topic: 'orders',
-    partition,
-    isLeader,
-    sizeBytes: 1000,
-    logStartOffset: 5,
-    logEndOffset: 25,
-    segmentCount: 2,
-    lagRecords: isLeader ? -1 : 4,
-    replicaCount: 3,
-    inSyncCount: 2,
-    minInsyncReplicas: 2,
-    leaderId: 1,
-    isPreferredLeader: true,
-    topicPartitionCount: 2,
-    lastStableLagRecords: 0,
-  };
-}
-
-/** Wraps statistics in a generator that yields once before returning them. */
-function* counted<Stats>(stats: Stats): Counting<Stats> {
-  yield;
-  return stats;
-}
-
-const sources: MetricSources = {
-  brokerState: () => 3,
-  topics: () => [
-    {
-      topic: 'orders',
-      messagesIn: 10,
-      bytesIn: 100,
-      bytesOut: 50,
-      bytesRejected: 1,
-      produceRequests: 2,
-      fetchRequests: 3,
-      failedProduceRequests: 0,
-      failedFetchRequests: 0,
-    },
-    {
-      topic: 'bills',
-      messagesIn: 5,
-      bytesIn: 20,
-      bytesOut: 0,
-      bytesRejected: 0,
-      produceRequests: 1,
-      fetchRequests: 0,
-      failedProduceRequests: 1,
-      failedFetchRequests: 0,
-    },
-  ],
-  traffic: () => ({
-    messagesIn: 15,
-    bytesIn: 120,
-    bytesOut: 50,
-    bytesRejected: 1,
-    produceRequests: 3,
-    fetchRequests: 3,
-    failedProduceRequests: 1,
-    failedFetchRequests: 0,
-  }),
-  logDirectories: () => [
-    { path: '/data/1', isOffline: false },
-    { path: '/data/2', isOffline: true },
-  ],
-  replicas: () =>
-    counted({
-      leaderCount: 1,
-      partitionCount: 2,
-      offlineReplicaCount: 0,
-      underReplicatedCount: 1,
-      underMinIsrCount: 0,
-      atMinIsrCount: 1,
-      isrShrinks: 4,
-      corruptBatches: 2,
-      damagedFiles: 1,
-      isrExpands: 3,
-      failedIsrUpdates: 0,
-      replicationBytesIn: 7,
-      replicationBytesOut: 8,
-      reassignmentBytesIn: 6,
-      reassignmentBytesOut: 5,
-      reassigningCount: 1,
-      leaderThrottledBytesPerSecond: 2_000,
-      followerThrottledBytesPerSecond: 1_000,
-      maxLagRecords: 4,
-      offlineLogDirCount: 0,
-    }),
-  partitions: () => [partitionStats(0, true), partitionStats(1, false)],
-  controller: () =>
-    counted({
-      isActive: false,
-      activeBrokerCount: 3,
-      fencedBrokerCount: 0,
-      topicCount: 2,
-      partitionCount: 3,
-      offlinePartitionCount: 0,
-      preferredReplicaImbalanceCount: 0,
-      newActiveControllers: 1,
-      timedOutHeartbeats: 0,
-      metadataErrors: 0,
-      uncleanLeaderElections: 0,
-      lastAppliedOffset: 99,
-    }),
-  raft: () => ({
-    state: 'follower',
-    leaderId: 2,
-    term: 6,
-    votedFor: -1,
-    highWatermark: 99,
-    logEndOffset: 100,
-    appendedPerSecond: 0,
-    fetchedPerSecond: 1.5,
-    messagesOut: 7,
-    messagesIn: 8,
-  }),
-  groups: () => ({
-    byState: new Map([['Stable', 4]]),
-    consumerByState: new Map([['Stable', 1]]),
-    streamsByState: new Map([['Stable', 2]]),
-    streamsRebalances: { count: 3, perSecond: 0.25 },
-    rebalances: { count: 7, perSecond: 0.5 },
-    loading: null,
-  }),
-  transactions: () => ({
-    idsByState: new Map([['Ongoing', 3]]),
-    markersWithoutLeader: 2,
-    appendRetries: 1,
-    committed: 8,
-    aborted: 5,
-    timedOut: 4,
-    loading: { longestMs: 30, meanMs: 20 },
-  }),
-  features: () => [
-    shareMetrics({
-      lags: [{ group: 'workers', topic: 'jobs', partition: 0, position: 7, lag: null }],
-      sessionCount: 2,
-      sessionPartitionCount: 6,
-      sessionEvictions: 1,
-      acknowledgedRecords: [0, 40, 3, 2, 1],
-      partitions: [
-        {
-          group: 'workers',
-          topic: 'jobs',
-          partition: 0,
-          inFlightRecords: 12,
-          inFlightRanges: 3,
-          timedOutRecords: 4,
-          deadLetters: { written: 2, waiting: 1 },
-        },
-      ],
-    }),
-    {
-      streamed: mirrorFamilies([
-        {
-          mirror: 'old',
-          copiedBytes: 70,
-          sync: { lastSyncAgeMs: 2_000, problems: [] },
-          topics: new Map([
-            [
-              'jobs',
-              [
-                {
-                  partition: 0,
-                  logEndOffset: 4,
-                  copiedEndOffset: 4,
-                  sourceEndOffset: 7,
-                  timestamp: 0,
-                  lastContactAgeMs: 500,
-                  lagMs: 1_500,
-                  sourceIdleMs: 0,
-                  isFinished: false,
-                  problem: 'stopped',
-                },
-              ],
-            ],
-          ]),
-        },
-      ]),
-    },
-    { streamed: scheduleFamilies([{ topic: 'later', partition: 0, waitingRecords: 5, lateMs: 1_500 }]) },
-  ],
-  web: () => null,
-  groupOffsets: () => [{ group: 'g"1', topic: 'orders', partition: 0, committedOffset: 20, lagRecords: 5 }],
-  listeners: () => [
-    { listener: 'PLAINTEXT', connectionCount: 3, connectionsCreated: 30, bytes: { incoming: 4, outgoing: 5 }, logins: null },
-  ],
-  certificates: () => [],
-  denials: () => null,
-  requestQueueSize: () => 1,
-  waitingRequests: () => [{ request: 'JoinGroup', count: 2, ageMs: 1_500 }],
-};
+const sources = sourcesOf();
 
 const { clock, scheduler } = systemPlatform;
 const platform = { clock, scheduler };
@@ -223,7 +28,7 @@ async function textOf(metrics: BrokerMetrics): Promise<string> {
 }
 
 async function pageOf(options: Partial<MetricsOptions> = {}, feed: (metrics: BrokerMetrics) => void = () => {}): Promise<string> {
-  const metrics = new BrokerMetrics({ sources, platform, perPartition: 'auto', includeProcess: false, ...options });
+  const metrics = new BrokerMetrics({ sources, platform, includeProcess: false, ...options });
   try {
     feed(metrics);
     return await textOf(metrics);
@@ -305,25 +110,23 @@ test('every line of the page is a comment or a sample, and no family comes twice
 });
 
 test('repeated scrapes do not double-count, and a quick second scrape gets the cached page', async () => {
-  let messagesIn = 10;
-  const growing: MetricSources = {
-    ...sources,
-    topics: () => [...sources.topics()].map((topic) => ({ ...topic, messagesIn })),
-  };
+  const traffic = trafficOf({ orders: { messagesIn: 10 } });
+  const growing = sourcesOf({ traffic });
   const messages = async (metrics: BrokerMetrics): Promise<string | undefined> =>
     /messagesin_total\{topic="orders"\} (\d+)/.exec(await textOf(metrics))?.[1];
-  const uncached = new BrokerMetrics({ sources: growing, platform, perPartition: 'off', includeProcess: false, cacheMs: 0 });
-  const cached = new BrokerMetrics({ sources: growing, platform, perPartition: 'off', includeProcess: false, cacheMs: 60_000 });
+  const uncached = new BrokerMetrics({ sources: growing, platform, includeProcess: false, cacheMs: 0 });
+  const cached = new BrokerMetrics({ sources: growing, platform, includeProcess: false, cacheMs: 60_000 });
   assert.deepEqual([await messages(uncached), await messages(cached)], ['10', '10']);
-  messagesIn = 12;
+  traffic.of('orders').messagesIn = 12;
   assert.deepEqual([await messages(uncached), await messages(cached)], ['12', '10']);
   uncached.close();
   cached.close();
 });
 
 test('unknown values are omitted instead of reported as 0', async () => {
-  const page = await pageOf({ sources: { ...sources, raft: () => null } });
-  assert.ok(!/^kafka_server_raftmetrics_current_leader /m.test(page));
+  const page = await pageOf();
+  assert.match(page, /^kafka_server_transaction_coordinator_metrics_partition_load_time_max /m);
+  assert.doesNotMatch(page, /group_coordinator_metrics_partition_load_time|jackdaw_gateway_|_authentication_total/);
 });
 
 test('requests are counted by version and error, with their quantiles in milliseconds', async () => {
@@ -376,7 +179,6 @@ test('the page attributes event-loop stalls, including those of the previous scr
   const loop = { follow: (follower: LoopFollower) => void followers.push(follower) } as unknown as LoopWatch;
   const metrics = new BrokerMetrics({
     sources,
-    perPartition: 'auto',
     includeProcess: false,
     cacheMs: 0,
     platform: { ...platform, loop },
@@ -402,8 +204,7 @@ test('the page attributes event-loop stalls, including those of the previous scr
 });
 
 test('a page with ten thousand topics is generated in short time slices', async () => {
-  const [counts] = [...sources.topics()];
-  const many = Array.from({ length: 10_000 }, (_none, i) => ({ ...(counts as TopicCounters), topic: `topic-${i}` }));
+  const traffic = trafficOf(Object.fromEntries(Array.from({ length: 10_000 }, (_none, i) => [`topic-${i}`, { bytesIn: 1 }])));
   // Each clock read advances the time by 0.1 ms.
   let nowMs = 0;
   const slow = { ...platform, clock: { monotonicMs: () => (nowMs += 0.1), wallMs: () => 0 } };
@@ -416,7 +217,7 @@ test('a page with ten thousand topics is generated in short time slices', async 
     if (!isDone) setImmediate(others);
   };
   others();
-  const page = await pageOf({ sources: { ...sources, topics: () => many }, platform: slow });
+  const page = await pageOf({ sources: sourcesOf({ traffic }), platform: slow });
   isDone = true;
   assert.equal(page.match(/^kafka_server_brokertopicmetrics_bytesinpersec\{/gm)?.length, 10_000);
   assert.ok(nowMs > 100, 'the page was made in a few steps');
@@ -424,10 +225,11 @@ test('a page with ten thousand topics is generated in short time slices', async 
 });
 
 test('perPartition=auto omits partition metrics above its limit, and on does not', async () => {
-  const many = Array.from({ length: maxAutoPartitions + 1 }, (_, partition) => partitionStats(partition, true));
-  const crowded = { ...sources, partitions: () => many };
-  assert.ok(!(await pageOf({ sources: crowded })).includes('kafka_log_log_size{'));
-  assert.ok((await pageOf({ sources: crowded, perPartition: 'on' })).includes('kafka_log_log_size{'));
+  const replicas = Array.from({ length: maxAutoPartitions + 1 }, (_, partition) => replicaOf(partition, true));
+  assert.ok(!(await pageOf({ sources: sourcesOf({ replicas }) })).includes('kafka_log_log_size{'));
+  assert.ok((await pageOf({ sources: sourcesOf({ replicas: replicas.slice(1) }) })).includes('kafka_log_log_size{'));
+  assert.ok((await pageOf({ sources: sourcesOf({ replicas, perPartition: 'on' }) })).includes('kafka_log_log_size{'));
+  assert.ok(!(await pageOf({ sources: sourcesOf({ perPartition: 'off' }) })).includes('kafka_log_log_size{'));
 });
 
 test('a histogram puts each duration into the first bucket that holds it', () => {
@@ -450,11 +252,11 @@ test('label values cannot break out of their quotes', () => {
 
 test('brokers in one process keep their metrics apart, and out of the global registry', async () => {
   const pages = await Promise.all(
-    [1, 2].map((state) => pageOf({ sources: { ...sources, brokerState: () => state }, includeProcess: true })),
+    [false, true].map((isStarted) => pageOf({ sources: sourcesOf({ isStarted }), includeProcess: true })),
   );
   assert.deepEqual(
     pages.map((page) => /^kafka_server_brokerstate (\d+)/m.exec(page)?.[1]),
-    ['1', '2'],
+    ['1', '3'],
   );
   assert.deepEqual(register.getMetricsAsArray(), []);
 });
@@ -480,11 +282,11 @@ test('a counter that rounds to just below 0 does not fail the scrape, and a gaug
 });
 
 test('a denial replaces the cached page, but only once', async () => {
-  let denials = 0;
-  const denying: MetricSources = { ...sources, denials: () => denials };
-  const metrics = new BrokerMetrics({ sources: denying, platform, perPartition: 'off', includeProcess: false, cacheMs: 60_000 });
+  const access = { denials: 0 };
+  const denying = sourcesOf({ access });
+  const metrics = new BrokerMetrics({ sources: denying, platform, includeProcess: false, cacheMs: 60_000 });
   const shown: (string | undefined)[] = [];
-  for (; denials < 3; denials++) shown.push(/^jackdaw_access_denied_total (\d+)/m.exec(await textOf(metrics))?.[1]);
+  for (; access.denials < 3; access.denials++) shown.push(/^jackdaw_access_denied_total (\d+)/m.exec(await textOf(metrics))?.[1]);
   assert.deepEqual(shown, ['0', '1', '1']);
   metrics.close();
 });
