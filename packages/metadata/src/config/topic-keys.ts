@@ -6,7 +6,6 @@
 
 import type { ValidationError } from '@jackdaw/base';
 import type { ConfigSynonym, ConfigTable, ConfigValue } from './config-key.ts';
-import { deliveryKeys } from './delivery-keys.ts';
 import { readKeyTable, tableOf, type CustomRule } from './key-table.ts';
 import { mirroredTopicKeys } from './mirror-keys.ts';
 import { restoreKeys } from './restore-keys.ts';
@@ -185,6 +184,19 @@ compression.lz4.level int 9 1..17 cluster medium
 preallocate boolean false - cluster medium
   Whether Kafka preallocates segment files. Jackdaw's segments grow as they are written.
 `;
+
+const delivery = `
+jackdaw.delivery.delay.ms long 0 0..31536000000 cluster medium
+  Minimum age of a record before consumers can fetch it. Requires message.timestamp.type=LogAppendTime and a retention longer
+  than the delay.
+`;
+
+/** The delayed delivery configs. DescribeConfigs lists them only if they are set. */
+const deliveryKeys = readKeyTable(delivery, {
+  status: 'honoured',
+  synonyms: new Map([['jackdaw.delivery.delay.ms', []]]),
+  isDynamicOnly: true,
+});
 
 export const topicConfigKeys: ConfigTable = tableOf(
   readKeyTable(honoured, { status: 'honoured', synonyms, rules }),

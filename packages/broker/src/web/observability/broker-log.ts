@@ -8,11 +8,10 @@ import { setRepeating, type Clock, type NodeId, type Timer, type Timers } from '
 import type { LogExtent, RepairResult } from '@jackdaw/log';
 import type { GroupEvent, ShareStateEvent, TransactionEvent } from '@jackdaw/coordinator';
 import type { ControllerEvent } from '@jackdaw/metadata';
-import { apiDefinitions, errorName, type RequestHeader } from '@jackdaw/protocol';
+import { ApiKey, apiDefinitions, errorName, type RequestHeader } from '@jackdaw/protocol';
 import type { SoftState } from '@jackdaw/raft';
 import type { PartitionState, Truncation } from '@jackdaw/replication';
 import type { CompletedRequest } from '../../api/dispatch/dispatcher.ts';
-import { supportedClients, isOutdated } from '../../api/shared/outdated-clients.ts';
 import type { Connection } from '../../core/net/connection.ts';
 import { clientText } from '../../runtime/logging/logger.ts';
 import type { LoggerKind, Loggers } from '../../runtime/logging/loggers.ts';
@@ -473,4 +472,17 @@ function shownLogin({ user, mechanism, ...login }: LoginReport): LoginReport {
 
 function formatRanges(lost: RepairResult['lost']): string {
   return lost.map(({ firstOffset, lastOffset }) => `${firstOffset}-${lastOffset}`).join(', ');
+}
+
+/** The oldest clients that send Produce v3 and Fetch v4. Sarama does so only if it is configured for a new enough cluster. */
+const supportedClients =
+  'Java client 0.11, librdkafka 0.11, kafka-python 1.4, sarama 1.14 with Config.Version V0_11_0_0, or newer';
+
+/**
+ * Detects clients that predate record format 2 (Kafka 0.11), the only format in Kafka 4 and Jackdaw. Their other requests work,
+ * so they are recognized by their Produce or Fetch version.
+ */
+function isOutdated({ apiKey, apiVersion }: RequestHeader): boolean {
+  const carriesRecords = apiKey === ApiKey.Produce || apiKey === ApiKey.Fetch;
+  return carriesRecords && apiVersion >= 0 && apiVersion < (apiDefinitions.get(apiKey)?.minVersion ?? 0);
 }
