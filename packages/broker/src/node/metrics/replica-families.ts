@@ -115,16 +115,13 @@ function* countedFamilies({ replicas, image }: BrokerServices): Generator<'pause
 /** As in JMX, each per-topic family also has an unlabeled series with the total, which includes deleted topics. */
 export function* topicFamilies({ traffic }: BrokerServices): Generator<'pause', StreamedFamily[]> {
   // Each topic's labels are rendered once, because all families share them.
-  const topics: { labels: string; counts: Readonly<TopicTraffic> }[] = [];
+  const topics: LabelledTraffic[] = [];
   for (const counts of traffic.topics()) {
     if (topics.push({ labels: labelsText({ topic: counts.topic }), counts }) % itemsInPart === 0) yield 'pause';
   }
-  const total = traffic.total();
-  const perTopic = (name: string, help: string, field: Exclude<keyof TopicTraffic, 'topic'>): StreamedFamily[] =>
-    meter(`${topicMetrics}${name}`, help, function* (): Generator<Sample<string>> {
-      yield { labels: '', value: total[field] };
-      for (const { labels, counts } of topics) yield { labels, value: counts[field] };
-    });
+  topics.unshift({ labels: '', counts: traffic.total() });
+  const perTopic = (name: string, help: string, field: TrafficField): StreamedFamily[] =>
+    meter(`${topicMetrics}${name}`, help, () => topicSamples(topics, field));
   return [
     ...perTopic('messagesin', 'Records that producers wrote', 'messagesIn'),
     ...perTopic('bytesin', 'Bytes that producers wrote', 'bytesIn'),
@@ -135,4 +132,15 @@ export function* topicFamilies({ traffic }: BrokerServices): Generator<'pause', 
     ...perTopic('failedproducerequests', 'Produce requests with an error', 'failedProduceRequests'),
     ...perTopic('failedfetchrequests', 'Fetch requests with an error', 'failedFetchRequests'),
   ];
+}
+
+type TrafficField = Exclude<keyof TopicTraffic, 'topic'>;
+
+interface LabelledTraffic {
+  readonly labels: string;
+  readonly counts: Readonly<TopicTraffic>;
+}
+
+function* topicSamples(topics: readonly LabelledTraffic[], field: TrafficField): Generator<Sample<string>> {
+  for (const { labels, counts } of topics) yield { labels, value: counts[field] };
 }
