@@ -37,7 +37,7 @@ import { DirectoryFailures, directoryStates } from '../core/storage/directory-fa
 import { loadReport } from '../core/storage/load-report.ts';
 import { Maintenance } from '../core/storage/maintenance.ts';
 import { FirstBatches } from '../core/transactions/first-batches.ts';
-import { metricSources } from './metric-readers.ts';
+import { metricSources } from './metrics/metric-sources.ts';
 import type { NodeEnvironment } from './environment.ts';
 import { createFeatures } from './features.ts';
 import { Membership } from './membership.ts';
@@ -327,7 +327,7 @@ export class NodeParts {
         limitDeletion: (deletion) => this.features.limitDeletion(deletion),
         checkNewPartitions: (topicName) => this.features.checkNewPartitions(topicName),
       },
-      ...clientLimits(environment, { image, features }),
+      ...clientLimits(environment, image),
       readAhead: new ReadAhead(timers),
       timestampSearches: new TimestampSearches({
         loop: platform,
@@ -377,7 +377,6 @@ export class NodeParts {
         certificates: () => security.certificates(),
         web: () => this.web?.stats() ?? null,
       }),
-      perPartition: config.metricsPerPartition,
       includeProcess: options.includeProcessMetrics ?? true,
       platform,
     });
