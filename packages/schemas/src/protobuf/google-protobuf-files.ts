@@ -2,6 +2,7 @@
  * The `google/protobuf/` .proto files, which every client has built in and does not register. They are unchanged except that
  * comments, and the parts of descriptor.proto that only protoc needs, are removed.
  *
+ * @license
  * Copyright 2008 Google Inc. All rights reserved.
  *
  * Redistribution and use in source and binary forms, with or without modification, are permitted provided that the following
