@@ -3,6 +3,7 @@
  * clients, and writes a results table and the underlying JSON. See `npm run bench -- --help` for usage.
  */
 import { join } from 'node:path';
+import { HopelessError, WaitTimeoutError } from '@jackdaw/harness';
 import { installJava } from '../test/peer/java.ts';
 import { MissingProgramError } from '../test/peer/missing-program.ts';
 import { runMicros } from './micro/run-micros.ts';
@@ -25,8 +26,9 @@ const quickScale = 0.15;
 try {
   process.exitCode = await main(readCommandLine(process.argv.slice(2)));
 } catch (error) {
-  if (!(error instanceof BenchError || error instanceof MissingProgramError)) throw error;
-  console.error(`error: ${error.message}${error.hint === '' ? '' : `\nhint: ${error.hint}`}`);
+  const hasHint = error instanceof BenchError || error instanceof MissingProgramError;
+  if (!(hasHint || error instanceof WaitTimeoutError || error instanceof HopelessError)) throw error;
+  console.error(`error: ${error.message}${hasHint && error.hint !== '' ? `\nhint: ${error.hint}` : ''}`);
   process.exitCode = 2;
 }
 

@@ -10,6 +10,7 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { alterConfigs, mirroredPartitions, Producer, type Cluster, type MirroredPartition } from '@jackdaw/client';
+import { until } from '@jackdaw/harness';
 import { BenchCluster } from './cluster/bench-cluster.ts';
 import { jackdawPageCache } from './cluster/jackdaw.ts';
 import { beginProbe, endProbe } from './measure/probe-link.ts';
@@ -38,16 +39,16 @@ async function writeToEach(cluster: Cluster): Promise<void> {
   await producer.close();
 }
 
-async function until(cluster: Cluster, isDone: (copies: readonly MirroredPartition[]) => boolean): Promise<void> {
-  const deadlineMs = performance.now() + side.startTimeoutMs;
-  while (!isDone(await mirroredPartitions(cluster))) {
-    if (performance.now() > deadlineMs) throw new BenchError(`the mirror is not done after ${side.startTimeoutMs} ms`);
-    await pause(2_000);
-  }
+async function untilMirrored(cluster: Cluster, isDone: (copies: readonly MirroredPartition[]) => boolean): Promise<void> {
+  const check = async (): Promise<boolean> => isDone(await mirroredPartitions(cluster));
+  await until('the mirror is done', check, { timeoutMs: side.startTimeoutMs, intervalMs: 2_000 });
 }
 
 function whenCopied(cluster: Cluster, records: number): Promise<void> {
-  return until(cluster, (copies) => copies.filter((one) => one.logEndOffset === records).length === topics.length * partitions);
+  return untilMirrored(
+    cluster,
+    (copies) => copies.filter((one) => one.logEndOffset === records).length === topics.length * partitions,
+  );
 }
 
 async function set(
@@ -82,7 +83,7 @@ const phases = {
   },
   promotion: async () => {
     await Promise.all(topics.map((name) => set(to, { type: 'topic', name }, { 'mirror.topic.state': 'finishing' })));
-    await until(to, (copies) => copies.length === 0);
+    await untilMirrored(to, (copies) => copies.length === 0);
   },
 };
 if (values.profile !== undefined) mkdirSync(values.profile, { recursive: true });

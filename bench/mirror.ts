@@ -9,9 +9,9 @@
  * excluded. Rounds that start within `--warm-seconds` are printed but not counted. Exits with code 1 if the goal is missed.
  */
 import { randomBytes } from 'node:crypto';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { alterConfigs, listOffsets, Producer } from '@jackdaw/client';
+import { until } from '@jackdaw/harness';
 import { connectLibraries, connectVersion } from '../test/clients/matrix/clients/java.ts';
 import { BenchCluster } from './cluster/bench-cluster.ts';
 import type { BrokerProcess } from './cluster/broker-process.ts';
@@ -91,15 +91,14 @@ async function write(source: BenchCluster, copy: Copy, amountMib: number): Promi
 /** Waits until the target has all records. The latest offset is the high watermark, so every in-sync replica has them too. */
 async function whenCopied({ topic, target, worker, written }: Copy): Promise<void> {
   const queries = Array.from({ length: partitions }, (_, partition) => ({ topic, partition, at: 'latest' as const }));
-  const deadlineMs = performance.now() + timeoutMs;
-  for (;;) {
+  let copied = 0;
+  const isCopied = async (): Promise<boolean> => {
     worker?.expectAlive();
-    const copied = (await listOffsets(await target.admin(), queries)).reduce((sum, { offset }) => sum + offset, 0);
-    if (copied === written) return;
-    if (copied > written || performance.now() > deadlineMs)
-      throw new BenchError(`${topic}: ${copied} of ${written} records copied`);
-    await sleep(100);
-  }
+    copied = (await listOffsets(await target.admin(), queries)).reduce((sum, { offset }) => sum + offset, 0);
+    if (copied > written) throw new BenchError(`${topic}: ${copied} of ${written} records copied`);
+    return copied === written;
+  };
+  await until(`${written} records in ${topic}`, isCopied, { timeoutMs, intervalMs: 100, lastSeen: () => String(copied) });
 }
 
 async function measure(source: BenchCluster, copy: Copy): Promise<Cost> {

@@ -11,16 +11,15 @@ import { mkdirSync } from 'node:fs';
 import { Agent, request } from 'node:http';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { Cluster, createTopics, Producer } from '@jackdaw/client';
+import { makeDirectory, retryUntil } from '@jackdaw/harness';
 import { freePorts } from '@jackdaw/testing';
 import { BrokerProcess } from './cluster/broker-process.ts';
 import { jackdaw } from './cluster/jackdaw.ts';
-import { makeDirectory } from './cluster/cleanup.ts';
 import type { NodePlan } from './cluster/side.ts';
 import { busyCores, cpuSeconds, expectProc, memoryMb } from './measure/proc.ts';
-import { BenchError, messageOf } from './run/bench-error.ts';
+import { BenchError } from './run/bench-error.ts';
 
 interface Version {
   readonly id: number;
@@ -43,7 +42,7 @@ const versionsOfSubject = 10;
 const topic = '_schemas';
 const deadlineMs = 300_000;
 const retryBackoffMs = 20;
-const directory = makeDirectory();
+const directory = makeDirectory('bench');
 const ports = await freePorts(12);
 const nodes = [0, 1, 2].map((i): NodePlan => {
   const own = join(directory, `node-${i + 1}`);
@@ -91,18 +90,17 @@ async function sendRequest(port: number, path: string, body?: unknown): Promise<
 }
 
 /** Retries `attempt` until it succeeds or the deadline passes. */
-async function until<Result>(what: string, attempt: () => Promise<Result>): Promise<Result> {
-  const deadline = performance.now() + deadlineMs;
-  for (;;) {
+async function retry<Result>(what: string, attempt: () => Promise<Result>): Promise<Result> {
+  const check = async (): Promise<{ result: Result }> => {
     for (const broker of brokers) broker.expectAlive();
     try {
-      return await attempt();
+      return { result: await attempt() };
     } catch (error) {
       failedAttempts++;
-      if (performance.now() > deadline) throw new BenchError(`${what}: not within ${deadlineMs} ms (${messageOf(error)})`);
+      throw error;
     }
-    await sleep(retryBackoffMs);
-  }
+  };
+  return (await retryUntil(what, check, { timeoutMs: deadlineMs, intervalMs: retryBackoffMs })).result;
 }
 
 /**
@@ -124,7 +122,7 @@ async function start({ hasRegistry }: { readonly hasRegistry: boolean }): Promis
   });
   const beganMs = performance.now();
   for (const broker of brokers) broker.start();
-  for (const { nodeId, adminPort } of nodes) await until(`broker ${nodeId}`, () => sendRequest(adminPort ?? 0, '/health/ready'));
+  for (const { nodeId, adminPort } of nodes) await retry(`broker ${nodeId}`, () => sendRequest(adminPort ?? 0, '/health/ready'));
   return beganMs;
 }
 
@@ -154,7 +152,7 @@ async function whenRegistriesReady(): Promise<void> {
   const path = `/subjects/${subject}/versions/latest`;
   for (const { nodeId } of nodes) {
     const found = JSON.parse(
-      await until(`the registry of broker ${nodeId}`, () => sendRequest(registryPortOf(nodeId), path)),
+      await retry(`the registry of broker ${nodeId}`, () => sendRequest(registryPortOf(nodeId), path)),
     ) as Version;
     if (found.id !== id || found.schema !== schema) throw new BenchError(`broker ${nodeId} has another ${path}`);
   }
@@ -170,7 +168,7 @@ async function register({ first, count, callers }: Record<'first' | 'count' | 'c
       const path = `/subjects/${versionAt(n % records).subject}/versions`;
       const port = registryPortOf((caller % nodes.length) + 1);
       // Retry as real clients do, because the leader may change on a busy machine.
-      const response = await until(path, () => sendRequest(port, path, { schema: schemaText(n) }));
+      const response = await retry(path, () => sendRequest(port, path, { schema: schemaText(n) }));
       const { id } = JSON.parse(response) as Version;
       if (id >= first) ids.add(id);
     }

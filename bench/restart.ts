@@ -7,13 +7,10 @@
  * milliseconds from process start until the health endpoint reports ready. With one broker, it also times the first produce,
  * the first read and a produce to all partitions. With several, it times the broker's return to every ISR.
  */
-import { spawn, type ChildProcess } from 'node:child_process';
-import { openSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { Cluster, Consumer, createTopics, Producer } from '@jackdaw/client';
-import { jackdawProgram } from './cluster/jackdaw.ts';
-import { adopt, keepDirectory, makeDirectory } from './cluster/cleanup.ts';
+import { brokerCommand, keepDirectory, makeDirectory, retryUntil, TestProcess } from '@jackdaw/harness';
 import { freePorts } from '@jackdaw/testing';
 
 const { values } = parseArgs({
@@ -32,12 +29,12 @@ const partitions = Number(values.partitions);
 const valueBytes = 16_000;
 const topic = 'restarted';
 const deadlineMs = 120_000;
-const directory = makeDirectory();
+const directory = makeDirectory('bench');
 if (values.keep) keepDirectory(directory);
 const ports = await freePorts(brokers * 3);
 const portOf = (kind: number, broker: number): number => ports[kind * brokers + broker - 1] ?? 0;
 const bootstrapServers = Array.from({ length: brokers }, (_, i) => `127.0.0.1:${portOf(0, i + 1)}`).join(',');
-const children = new Map<number, ChildProcess>();
+const children = new Map<number, TestProcess>();
 
 function start(broker: number): void {
   const voters = Array.from({ length: brokers }, (_, i) => `${i + 1}@127.0.0.1:${portOf(1, i + 1)}`);
@@ -50,35 +47,22 @@ function start(broker: number): void {
     `log.flush.offset.checkpoint.interval.ms=${values['checkpoint-ms']}`,
     ...values.set,
   ];
-  const log = openSync(join(directory, `${broker}.log`), 'a');
-  const args = [jackdawProgram, 'server', 'start', ...settings.flatMap((setting) => ['--set', setting])];
-  children.set(broker, adopt(spawn(process.execPath, args, { stdio: ['ignore', log, log] })));
+  children.set(broker, new TestProcess(brokerCommand({ settings }), { outputFile: join(directory, `${broker}.log`) }));
 }
 
 async function kill(broker: number): Promise<void> {
-  const child = children.get(broker);
-  if (child === undefined) return;
-  const ended = new Promise((resolve) => child.once('exit', resolve));
-  child.kill('SIGKILL');
-  await ended;
+  await children.get(broker)?.stop('SIGKILL');
   children.delete(broker);
 }
 
 /** Retries `attempt` until it succeeds or the deadline passes. */
-async function until<T>(what: string, attempt: () => Promise<T>): Promise<T> {
-  const deadline = performance.now() + deadlineMs;
-  for (;;) {
-    try {
-      return await attempt();
-    } catch (error) {
-      if (performance.now() > deadline) throw new Error(`${what}: not within ${deadlineMs} ms`, { cause: error });
-    }
-    await new Promise((resolve) => setTimeout(resolve, 10));
-  }
+async function retry<T>(what: string, attempt: () => Promise<T>): Promise<T> {
+  const check = async (): Promise<{ result: T }> => ({ result: await attempt() });
+  return (await retryUntil(what, check, { timeoutMs: deadlineMs, intervalMs: 10 })).result;
 }
 
 async function whenReady(broker: number): Promise<void> {
-  await until(`broker ${broker} ready`, async () => {
+  await retry(`broker ${broker} ready`, async () => {
     const response = await fetch(`http://127.0.0.1:${portOf(2, broker)}/health/ready`);
     await response.arrayBuffer();
     if (!response.ok) throw new Error(`status ${response.status}`);
@@ -86,7 +70,7 @@ async function whenReady(broker: number): Promise<void> {
 }
 
 function connect(): Promise<Cluster> {
-  return until('connection', () => Cluster.connect({ bootstrapServers, deadlineMs: 2_000 }));
+  return retry('connection', () => Cluster.connect({ bootstrapServers, deadlineMs: 2_000 }));
 }
 
 /** Produces `rounds` records to each partition with acks=all. */
@@ -108,7 +92,7 @@ async function readOne(cluster: Cluster): Promise<void> {
 }
 
 async function whenInEveryIsr(cluster: Cluster, broker: number): Promise<void> {
-  await until(`broker ${broker} in every ISR`, async () => {
+  await retry(`broker ${broker} in every ISR`, async () => {
     const found = (await cluster.fetchMetadata([topic])).topics.flatMap((described) => described.partitions);
     if (found.length < partitions || found.some(({ isr }) => !isr.includes(broker))) throw new Error('not yet');
   });
@@ -125,13 +109,13 @@ async function cycle(cluster: Cluster): Promise<Map<string, number>> {
   recordTime('ready');
   if (brokers === 1) {
     const again = await connect();
-    await until('a record', async () => {
+    await retry('a record', async () => {
       const producer = new Producer(again, { deliveryTimeoutMs: 5_000 });
       await producer.send({ topic, partition: partitions - 1, value: 'first' });
       await producer.close();
     });
     recordTime('first record produced');
-    await until('reading', () => readOne(again));
+    await retry('reading', () => readOne(again));
     recordTime('first record read');
     await produce(again, 1);
     recordTime('all partitions produced to');
@@ -149,7 +133,7 @@ try {
   const cluster = await connect();
   await createTopics(cluster, [{ name: topic, partitions, replicationFactor: brokers }]);
   const began = performance.now();
-  await until('first round', () => produce(cluster, 1));
+  await retry('first round', () => produce(cluster, 1));
   await produce(cluster, Math.ceil((Number(values.mib) * 2 ** 20) / valueBytes / partitions));
   console.log(`${values.mib} MiB in ${partitions} partitions on each of ${brokers}: ${Math.round(performance.now() - began)} ms`);
   for (let i = 1; i <= Number(values.cycles); i++) {

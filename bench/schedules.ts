@@ -9,9 +9,9 @@
  */
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { alterScheduledRecords, listOffsets, listScheduledRecords } from '@jackdaw/client';
+import { until } from '@jackdaw/harness';
 import { BenchCluster } from './cluster/bench-cluster.ts';
 import { jackdaw } from './cluster/jackdaw.ts';
 import { beginProbe, endProbe } from './measure/probe-link.ts';
@@ -108,13 +108,13 @@ async function writePending(): Promise<string> {
 async function whenDelivered(count: number): Promise<void> {
   expected += count;
   const ends = Array.from({ length: targetPartitions }, (_, partition) => ({ topic: target, partition, at: 'latest' as const }));
-  for (const deadlineMs = performance.now() + timeoutMs; performance.now() < deadlineMs; await sleep(20)) {
+  const isDelivered = async (): Promise<boolean> => {
     for (const broker of cluster.brokers) broker.expectAlive();
     const delivered = (await listOffsets(await cluster.admin(), ends)).reduce((sum, { offset }) => sum + offset, 0);
     if (delivered > expected) throw new BenchError(`${delivered} records were delivered, and ${expected} were due`);
-    if (delivered === expected) return;
-  }
-  throw new BenchError(`${expected} records were not delivered within ${timeoutMs} ms`);
+    return delivered === expected;
+  };
+  await until(`${expected} records are delivered`, isDelivered, { timeoutMs, intervalMs: 20 });
 }
 
 /** Writes records with due times in the last `spreadMs`, and waits until they are delivered. */

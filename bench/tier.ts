@@ -23,6 +23,7 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { apis, Cluster, Consumer, createTopics, describeBackup, fetchBatches, Producer } from '@jackdaw/client';
 import { installNodeRsCrc32c } from '@jackdaw/codecs';
+import { until } from '@jackdaw/harness';
 import { batchLastOffset, eachBatch, encodeBatch, ErrorCode, errorName } from '@jackdaw/protocol';
 import { listAll, openStore, resolveStoreSettings } from '@jackdaw/store';
 import { startBrokerProcesses } from '../test/tier/broker-processes.ts';
@@ -190,10 +191,7 @@ function nextRestorePoint(cluster: Cluster): Promise<number> {
 
 async function secondsUntil(isDone: () => Promise<boolean>): Promise<number> {
   const startMs = performance.now();
-  while (!(await isDone())) {
-    if (performance.now() - startMs > 600_000) throw new BenchError('the uploads do not end');
-    await sleep(100);
-  }
+  await until('the uploads end', isDone, { timeoutMs: 600_000, intervalMs: 100 });
   return (performance.now() - startMs) / 1_000;
 }
 

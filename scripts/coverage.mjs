@@ -20,7 +20,7 @@ const mergedDirectory = join(directory, 'merged');
 const reportDirectory = join(directory, 'report');
 /** Each process writes megabytes and the suite starts thousands, so their files are merged and deleted while it runs. */
 const mergeIntervalMs = 10_000;
-const compiledSource = /\/packages\/[^/]+\/dist\/src\/.*\.js$/;
+const compiledSource = /\/packages\/(?!harness\/)[^/]+\/dist\/src\/.*\.js$/;
 const measures = /** @type {const} */ (['lines', 'branches', 'functions']);
 
 /** @typedef {Record<(typeof measures)[number], { total: number, covered: number }>} Counts */

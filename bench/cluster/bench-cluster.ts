@@ -7,11 +7,11 @@
 import { mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { Cluster, createTopics, deleteTopics, type ClusterMetadata, type NewTopic } from '@jackdaw/client';
-import { BenchError, messageOf } from '../run/bench-error.ts';
+import { makeDirectory, removeDirectory, retryUntil, until } from '@jackdaw/harness';
+import { BenchError } from '../run/bench-error.ts';
 import { BrokerProcess } from './broker-process.ts';
 import { cpuSeconds } from '../measure/proc.ts';
 import { makeEncryption, type Encryption } from './encryption.ts';
-import { makeDirectory, removeDirectory } from './cleanup.ts';
 import { freePorts } from '@jackdaw/testing';
 import type { ClusterPlan, NodePlan, Side } from './side.ts';
 
@@ -68,7 +68,7 @@ export class BenchCluster {
   }
 
   static async start(side: Side, shape: ClusterShape): Promise<BenchCluster> {
-    const directory = makeDirectory();
+    const directory = makeDirectory('bench');
     const encryption = shape.isEncrypted === true ? makeEncryption(directory) : null;
     const plan = await planOf(directory, { ...shape, settings: [...(encryption?.settings ?? []), ...(shape.settings ?? [])] });
     for (const node of plan.nodes) mkdirSync(node.directory, { recursive: true });
@@ -128,11 +128,7 @@ export class BenchCluster {
    */
   async dropTopics(): Promise<void> {
     if (this.#topics.size > 0) await deleteTopics(await this.admin(), [...this.#topics]);
-    const deadline = performance.now() + deletionTimeoutMs;
-    while (this.#hasTopicFiles()) {
-      if (performance.now() > deadline) throw new BenchError(`deleted topics are still on disk after ${deletionTimeoutMs} ms`);
-      await new Promise((resolve) => setTimeout(resolve, 100));
-    }
+    await until('deleted topics leave the disk', () => !this.#hasTopicFiles(), { timeoutMs: deletionTimeoutMs, intervalMs: 100 });
     this.#topics.clear();
   }
 
@@ -156,21 +152,13 @@ export class BenchCluster {
     what: string,
     predicate: (metadata: ClusterMetadata) => boolean | Promise<boolean>,
   ): Promise<ClusterMetadata> {
-    const deadline = performance.now() + this.side.startTimeoutMs;
     const admin = await this.admin();
-    let last = 'no response';
-    while (performance.now() < deadline) {
+    const check = async (): Promise<ClusterMetadata | false> => {
       for (const broker of this.brokers) if (!this.#killed.has(broker)) broker.expectAlive();
-      try {
-        const metadata = await admin.fetchMetadata(topics);
-        if (await predicate(metadata)) return metadata;
-        last = 'not yet';
-      } catch (error) {
-        last = messageOf(error);
-      }
-      await new Promise((resolve) => setTimeout(resolve, pollIntervalMs));
-    }
-    throw new BenchError(`${this.side.title}: ${what}: not within ${this.side.startTimeoutMs} ms (${last})`);
+      const metadata = await admin.fetchMetadata(topics);
+      return (await predicate(metadata)) && metadata;
+    };
+    return retryUntil(`${this.side.title}: ${what}`, check, { timeoutMs: this.side.startTimeoutMs, intervalMs: pollIntervalMs });
   }
 
   /** Waits until the brokers together use less than half a core, or until the startup timeout expires. */
@@ -265,19 +253,12 @@ interface ClusterParts extends Starting {
 }
 
 async function whenServing({ brokers, bootstrap, encryption, timeoutMs }: Starting): Promise<void> {
-  const deadline = performance.now() + timeoutMs;
-  let last = 'no response';
-  while (performance.now() < deadline) {
+  const check = async (): Promise<true> => {
     for (const broker of brokers) broker.expectAlive();
-    try {
-      const cluster = await Cluster.connect({ bootstrapServers: bootstrap, deadlineMs: 2_000, ...encryption?.client });
-      await cluster.close();
-      if (cluster.brokers.size === brokers.length) return;
-      last = `${cluster.brokers.size} of ${brokers.length} brokers in the metadata`;
-    } catch (error) {
-      last = messageOf(error);
-    }
-    await new Promise((resolve) => setTimeout(resolve, startupPollIntervalMs));
-  }
-  throw new BenchError(`no cluster of ${brokers.length} at ${bootstrap} within ${timeoutMs} ms: ${last}`);
+    const cluster = await Cluster.connect({ bootstrapServers: bootstrap, deadlineMs: 2_000, ...encryption?.client });
+    await cluster.close();
+    if (cluster.brokers.size !== brokers.length) throw new Error(`${cluster.brokers.size} brokers in the metadata`);
+    return true;
+  };
+  await retryUntil(`a cluster of ${brokers.length} at ${bootstrap}`, check, { timeoutMs, intervalMs: startupPollIntervalMs });
 }

@@ -5,6 +5,7 @@
 import { existsSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { brokerCommand } from '@jackdaw/harness';
 import { probeFile } from '../measure/probe-link.ts';
 import { BenchError } from '../run/bench-error.ts';
 import { nodeSettings, type Side } from './side.ts';
@@ -67,15 +68,12 @@ function jackdawSide(
     command(node, plan) {
       const settings = [...nodeSettings(node, plan), `admin.port=${node.adminPort ?? -1}`, `jackdaw.durability=${durability}`];
       const isOwn = program === jackdawProgram;
-      const file = plan.isProfiled && isOwn ? profiledProgram : program;
-      const args = [
-        ...(plan.hasProbe ? ['--import', probeFile] : []),
-        file,
-        'server',
-        'start',
-        ...[...settings, ...overrides].flatMap((setting) => ['--set', setting]),
-      ];
-      return { file: process.execPath, args, environment: shippedEnvironment, hasProbe: plan.hasProbe };
+      const { file, args } = brokerCommand({
+        program: plan.isProfiled && isOwn ? profiledProgram : program,
+        nodeFlags: plan.hasProbe ? ['--import', probeFile] : [],
+        settings: [...settings, ...overrides],
+      });
+      return { file, args, environment: shippedEnvironment, hasProbe: plan.hasProbe };
     },
   };
 }

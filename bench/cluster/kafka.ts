@@ -4,10 +4,10 @@
 import { spawn } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { adopt } from '@jackdaw/harness';
 import { installJava, kafkaVersion } from '../../test/peer/java.ts';
 import { kafkaBrokerArguments, kafkaFormatArguments, kafkaProperties } from '../../test/peer/kafka-node.ts';
 import { BenchError } from '../run/bench-error.ts';
-import { adopt } from './cleanup.ts';
 import { nodeSettings, type NodePlan, type Side } from './side.ts';
 
 export const kafka: Side = {

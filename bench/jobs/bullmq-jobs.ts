@@ -9,8 +9,8 @@ import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
+import { adopt, makeDirectory, removeDirectory } from '@jackdaw/harness';
 import { freePorts } from '@jackdaw/testing';
-import { adopt, makeDirectory, removeDirectory } from '../cluster/cleanup.ts';
 import { BenchError } from '../run/bench-error.ts';
 import type { BenchJob, JobSystem } from './job-system.ts';
 
@@ -39,7 +39,7 @@ export async function startBullMqJobs(): Promise<JobSystem> {
   const version = spawnSync('redis-server', ['--version'], { encoding: 'utf8' });
   if (version.status !== 0) throw new BenchError('redis-server is not installed', 'install Redis, or pass --no-peer');
   const { Queue, Worker } = loadBullMq();
-  const directory = makeDirectory();
+  const directory = makeDirectory('bench');
   const [port] = await freePorts(1);
   const settings = { port, bind: '127.0.0.1', dir: directory, save: '', appendonly: 'yes', appendfsync: 'always' };
   const args = Object.entries(settings).flatMap(([key, value]) => [`--${key}`, String(value)]);

@@ -3,9 +3,9 @@
  */
 import { closeSync, openSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
+import { makeDirectory, removeDirectory } from '@jackdaw/harness';
 import { defaultLogConfig, LogFlusher, NodeFs, OpenSegments, PartitionLog, TailCacheBudget } from '@jackdaw/log';
 import type * as OffsetIndexModule from '../../packages/log/src/segment/offset-index.ts';
-import { makeDirectory, removeDirectory } from '../cluster/cleanup.ts';
 import { BenchError } from '../run/bench-error.ts';
 import { batchOf } from './batches.ts';
 import { internal } from './internals.ts';
@@ -23,7 +23,7 @@ export async function logMicros(): Promise<Micro[]> {
 }
 
 async function appends(records: number): Promise<Micro> {
-  const directory = makeDirectory();
+  const directory = makeDirectory('bench');
   const log = await openLog(join(directory, 'orders-0'));
   const batch = batchOf(records);
   const file = openSync(join(directory, 'plain'), 'w');

@@ -7,7 +7,7 @@
  */
 import { spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { adopt } from '../cluster/cleanup.ts';
+import { adopt } from '@jackdaw/harness';
 import { BenchError } from '../run/bench-error.ts';
 import { shippedSides, type Goal, type Workload, type WorkloadContext } from '../run/workload.ts';
 

@@ -21,6 +21,7 @@ import {
   type NewTopic,
   type Cluster,
 } from '@jackdaw/client';
+import { until } from '@jackdaw/harness';
 import type { BenchCluster } from '../cluster/bench-cluster.ts';
 import { joinAtOnce } from '../tools/group-members.ts';
 
@@ -187,7 +188,7 @@ async function compact({ client }: Stage): Promise<void> {
     return directories.flatMap(({ partitions }) => partitions).find(({ topic }) => topic === compactedTopic)?.sizeBytes ?? 0;
   };
   const written = await sizeOf();
-  await until('the compaction', async () => (await sizeOf()) < written / 2);
+  await until('the compaction', async () => (await sizeOf()) < written / 2, { timeoutMs: 90_000, intervalMs: 200 });
 }
 
 function manyNames(many: number): string[] {
@@ -257,14 +258,6 @@ async function elect({ cluster, client, topics }: Stage): Promise<void> {
 async function touch(client: Cluster): Promise<void> {
   const change = { key: 'retention.ms', operation: 'set', value: String(100_000_000 + (Date.now() % 1_000)) } as const;
   await alterConfigs(client, topicResource(sharedTopic), [change]);
-}
-
-async function until(what: string, isTrue: () => Promise<boolean>): Promise<void> {
-  const deadline = performance.now() + 90_000;
-  while (!(await isTrue())) {
-    if (performance.now() > deadline) throw new Error(`${what} did not come`);
-    await pause(200);
-  }
 }
 
 export function pause(ms: number): Promise<void> {

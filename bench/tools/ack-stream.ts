@@ -7,8 +7,8 @@ import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
+import { adopt, makeDirectory, removeDirectory, until } from '@jackdaw/harness';
 import { javaArguments } from '../../test/peer/java.ts';
-import { adopt, makeDirectory, removeDirectory } from '../cluster/cleanup.ts';
 import { BenchError } from '../run/bench-error.ts';
 
 const recordsPerSecond = 200;
@@ -21,7 +21,7 @@ export class AckStream {
   /** For each acknowledged record, the earliest time at which the producer's fixed rate allowed it to be sent. */
   readonly #dueTimes: number[] = [];
   #startedAtMs = 0;
-  readonly #directory = makeDirectory();
+  readonly #directory = makeDirectory('bench');
   #stderrTail = '';
 
   /** `properties` are producer settings as "key=value". */
@@ -48,12 +48,12 @@ export class AckStream {
    * because a client with a backlog can report hundreds of acknowledgements from a broker that has already failed.
    */
   async whenAcked(sinceMs: number, count: number, timeoutMs: number): Promise<void> {
-    const deadline = performance.now() + timeoutMs;
-    while (this.#dueTimes.filter((atMs) => atMs >= sinceMs).length < count) {
+    const isAcked = (): boolean => {
+      if (this.#dueTimes.filter((atMs) => atMs >= sinceMs).length >= count) return true;
       if (this.#child.exitCode !== null) throw new BenchError(`verifiable-producer ended: ${this.#stderrTail}`);
-      if (performance.now() > deadline) throw new BenchError(`not ${count} acknowledgements within ${timeoutMs} ms`);
-      await new Promise((resolve) => setTimeout(resolve, pollMs));
-    }
+      return false;
+    };
+    await until(`${count} acknowledgements`, isAcked, { timeoutMs, intervalMs: pollMs });
   }
 
   /** Returns the longest gap between consecutive acknowledgements that ends at or after `sinceMs`. */

@@ -6,6 +6,7 @@
 import { randomUUID } from 'node:crypto';
 import { setMaxListeners } from 'node:events';
 import { apis, Cluster, isRetriable, KafkaError } from '@jackdaw/client';
+import { until } from '@jackdaw/harness';
 import { BenchError } from '../run/bench-error.ts';
 
 export interface GroupShape {
@@ -107,12 +108,12 @@ export class AssignedGroup {
    * `sinceMs`.
    */
   async whenStable(sinceMs = 0): Promise<void> {
-    const began = performance.now();
-    while (!this.#isStable(sinceMs)) {
+    const isStable = (): boolean => {
+      if (this.#isStable(sinceMs)) return true;
       this.#expectNoFailure();
-      if (performance.now() - began > stableTimeoutMs) throw new BenchError(`no stable group within ${stableTimeoutMs} ms`);
-      await new Promise((resolve) => setTimeout(resolve, pollIntervalMs));
-    }
+      return false;
+    };
+    await until('a stable group', isStable, { timeoutMs: stableTimeoutMs, intervalMs: pollIntervalMs });
   }
 
   #isStable(sinceMs: number): boolean {

@@ -2,6 +2,7 @@
  * Consumer group loads: many members joining at once, and offset commits at the maximum rate.
  */
 import { Cluster, commitOffsets, GroupConsumer } from '@jackdaw/client';
+import { until } from '@jackdaw/harness';
 import { BenchError } from '../run/bench-error.ts';
 
 const joinTimeoutMs = 120_000;
@@ -27,11 +28,12 @@ export async function joinAtOnce(options: { bootstrap: string; topic: string; gr
   });
   for (const one of polling) one.catch((error: unknown) => failures.push(error));
   try {
-    while (!isStable(members)) {
+    const check = (): boolean => {
+      if (isStable(members)) return true;
       if (failures.length > 0) throw new BenchError('a member of the group failed', '', { cause: failures[0] });
-      if (performance.now() - began > joinTimeoutMs) throw new BenchError(`no stable group within ${joinTimeoutMs} ms`);
-      await new Promise((resolve) => setTimeout(resolve, pollMs));
-    }
+      return false;
+    };
+    await until('a stable group', check, { timeoutMs: joinTimeoutMs, intervalMs: pollMs });
     return performance.now() - began;
   } finally {
     isDone = true;

@@ -3,8 +3,8 @@
  */
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
+import { adopt } from '@jackdaw/harness';
 import { javaArguments } from '../../test/peer/java.ts';
-import { adopt } from '../cluster/cleanup.ts';
 import { BenchError } from '../run/bench-error.ts';
 
 export interface ToolRun {

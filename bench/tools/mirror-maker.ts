@@ -4,9 +4,9 @@
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { makeDirectory } from '@jackdaw/harness';
 import { performanceFlags } from '../../test/peer/java.ts';
 import { BrokerProcess } from '../cluster/broker-process.ts';
-import { makeDirectory } from '../cluster/cleanup.ts';
 
 export interface MirrorMakerPlan {
   /** The directory of MirrorMaker's jars, as returned by `connectLibraries`. */
@@ -18,7 +18,7 @@ export interface MirrorMakerPlan {
 }
 
 export function startMirrorMaker({ libraries, source, target, topic, batchBytes }: MirrorMakerPlan): BrokerProcess {
-  const directory = makeDirectory();
+  const directory = makeDirectory('bench');
   const properties = [
     'clusters=source,target',
     `source.bootstrap.servers=${source}`,

@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { createLogger, loadConfig, nodeCodecs, startBroker, type Broker, type BrokerConfig } from '@jackdaw/broker';
 import { Cluster, listOffsets } from '@jackdaw/client';
+import { retryUntil } from '@jackdaw/harness';
 import { freePorts } from '@jackdaw/testing';
-import { waitFor } from '../faults/wait.ts';
 
 export const voterIds = [1, 2, 3];
 export const timeoutMs = 30_000;
@@ -123,7 +123,7 @@ export class OperatedNodes {
       for (const one of expected) assert.ok(this.rejections.includes(one), `${one} is not among ${this.rejections.join()}`);
       return Promise.resolve(true);
     };
-    await waitFor('a rejection', check, timeoutMs);
+    await retryUntil('a rejection', check, { timeoutMs });
   }
 
   async withClient<T>(id: number, work: (client: Cluster) => Promise<T>): Promise<T> {
@@ -154,7 +154,7 @@ export class OperatedNodes {
       }
     };
     for (const id of ids)
-      await waitFor(`the cluster at node ${id}`, () => this.withClient(id, check).then(() => true), timeoutMs);
+      await retryUntil(`the cluster at node ${id}`, () => this.withClient(id, check).then(() => true), { timeoutMs });
   }
 
   #addressOf(id: number): string {

@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { recoverQuorum, rejoinQuorum, systemPlatform } from '@jackdaw/broker';
 import { addVoter, createTopics, describeQuorum, Producer } from '@jackdaw/client';
-import { waitFor } from '../faults/wait.ts';
+import { retryUntil } from '@jackdaw/harness';
 import { OperatedNodes, timeoutMs, variationsOf, voterIds, type Step } from './operated-nodes.ts';
 
 const allIds = [...voterIds, 4];
@@ -38,11 +38,13 @@ async function expectRecovered(nodes: OperatedNodes): Promise<void> {
       await addVoter(client, { nodeId: next.replicaId, directoryId: next.directoryId, listeners: [{ name, host, port }] });
       return undefined;
     });
-  await waitFor('three voters', addVoters, timeoutMs);
+  await retryUntil('three voters', addVoters, { timeoutMs });
 }
 
 function whenReadinessSays(nodes: OperatedNodes, id: number, expected: RegExp): Promise<true> {
-  return waitFor(String(expected), async () => (assert.match(await nodes.readinessOf(id), expected), true as const), timeoutMs);
+  return retryUntil(String(expected), async () => (assert.match(await nodes.readinessOf(id), expected), true as const), {
+    timeoutMs,
+  });
 }
 
 const steps: Step[] = [

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { loadConfig, openPoint, prepareRestore, systemPlatform, type OpenPoint } from '@jackdaw/broker';
 import { TransactionalProducer, type Cluster } from '@jackdaw/client';
-import { waitFor } from '../faults/wait.ts';
+import { retryUntil } from '@jackdaw/harness';
 import { BackedUpCluster, key } from './backed-up-cluster.ts';
 import { OperatedNodes, timeoutMs, variationsOf, voterIds, type Step } from './operated-nodes.ts';
 
@@ -132,7 +132,7 @@ test('mistakes during the restore of a cluster', async (t) => {
     await nodes.whenReady(1, 2);
     const isLogged = (): Promise<true | undefined> =>
       Promise.resolve(/must be restored with the same --backup/.test(nodes.log) || undefined);
-    await waitFor('the warning', isLogged, timeoutMs);
+    await retryUntil('the warning', isLogged, { timeoutMs });
     await nodes.expectCluster([1, 2], {});
     await followRemedy(nodes, [3]);
   });
@@ -161,7 +161,7 @@ test('mistakes during the restore of a cluster', async (t) => {
     for (const id of voterIds) await restore(nodes, id);
     await setClusterId(nodes);
     await startAll(nodes, [1, 2]);
-    await waitFor('a producer id', () => nodes.withClient(1, initTransactions), timeoutMs);
+    await retryUntil('a producer id', () => nodes.withClient(1, initTransactions), { timeoutMs });
   });
 
   const withBroker = [...voterIds, 4];

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { retryUntil } from '@jackdaw/harness';
 import { freePorts } from '@jackdaw/testing';
-import { waitFor } from '../faults/wait.ts';
 import { expectExit, Machines } from './machines.ts';
 
 const from = '--from s3://my-bucket/kafka';
@@ -28,7 +28,7 @@ test('the commands of the page bring back a deleted topic, and then a cluster th
       assert.ok(newestPoint.timeMs > nowMs);
       return new Date(newestPoint.timeMs).toISOString().slice(11, 23);
     };
-    return waitFor('a restore point', attempt, 60_000);
+    return retryUntil('a restore point', attempt, { timeoutMs: 60_000 });
   };
 
   for (const id of [1, 2, 3]) void machines.start(id);

@@ -3,13 +3,10 @@
  * server.properties.
  */
 import assert from 'node:assert/strict';
-import { spawn, type ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
-import { appendFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { appendFileSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { waitFor } from '../faults/wait.ts';
-import { blocksOf, commandsOf, pages, root } from './manual.ts';
+import { jackdawBin, makeDirectory, removeDirectory, retryUntil, TestProcess } from '@jackdaw/harness';
+import { blocksOf, commandsOf, pages } from './manual.ts';
 
 export interface Finished {
   readonly code: number | null;
@@ -25,9 +22,9 @@ export class Machines {
   readonly followed = new Set<string>();
   /** Replaces example values in the commands with real ones. */
   readonly replacements = new Map<string, string>();
-  readonly directory = mkdtempSync(join(tmpdir(), 'jackdaw-disaster-'));
-  readonly #children = new Set<ChildProcess>();
-  readonly #brokers = new Map<number, ChildProcess>();
+  readonly directory = makeDirectory('disaster');
+  readonly #children = new Set<TestProcess>();
+  readonly #brokers = new Map<number, TestProcess>();
   readonly #bootstrap: string;
 
   constructor(pagePath: string, ports: readonly number[]) {
@@ -61,18 +58,14 @@ export class Machines {
   ): Promise<Finished> {
     if (this.documented.has(command)) this.followed.add(command);
     const given = command.split(' ').map((arg) => this.replacements.get(arg) ?? arg);
-    const args = [`${root}packages/cli/bin/jackdaw.js`, ...given.slice(1), ...extra];
+    const args = [jackdawBin, ...given.slice(1), ...extra];
     const env = { ...process.env, NO_COLOR: '1', JACKDAW_BOOTSTRAP_SERVER: this.#bootstrap };
-    const child = spawn(process.execPath, args, { cwd: join(this.directory, String(id)), env });
+    const child = new TestProcess({ file: process.execPath, args, env }, { cwd: join(this.directory, String(id)), input });
     this.#children.add(child);
     if (command.includes(' server start ')) this.#brokers.set(id, child);
-    const printed = { output: '', stdout: '' };
-    child.stdout.on('data', (text: Buffer) => (printed.stdout += text.toString()));
-    for (const stream of [child.stdout, child.stderr]) stream.on('data', (text: Buffer) => (printed.output += text.toString()));
-    child.stdin.end(input);
-    await once(child, 'close');
+    const { code, output } = await child.ended;
     this.#children.delete(child);
-    return { code: child.exitCode, ...printed };
+    return { code, output, stdout: child.stdout };
   }
 
   /** Repeats a command until it succeeds and prints the expected text, as an operator would while the cluster settles. */
@@ -82,7 +75,7 @@ export class Machines {
       assert.ok(code === 0 && expected.test(output), output);
       return stdout;
     };
-    return waitFor(command, attempt, timeoutMs);
+    return retryUntil(command, attempt, { timeoutMs });
   }
 
   /** Resolves when the broker exits. */
@@ -91,7 +84,7 @@ export class Machines {
   }
 
   async kill(...ids: number[]): Promise<void> {
-    await Promise.all(ids.map((id) => killProcess(this.#brokers.get(id) ?? assert.fail(`broker ${id} was not started`))));
+    await Promise.all(ids.map((id) => (this.#brokers.get(id) ?? assert.fail(`broker ${id} was not started`)).stop('SIGKILL')));
   }
 
   /** Adds lines to the configuration of all nodes. */
@@ -104,13 +97,9 @@ export class Machines {
   }
 
   async close(): Promise<void> {
-    await Promise.all([...this.#children].map(killProcess));
-    rmSync(this.directory, { recursive: true, force: true, maxRetries: 5 });
+    await Promise.all([...this.#children].map((child) => child.stop('SIGKILL')));
+    removeDirectory(this.directory);
   }
-}
-
-async function killProcess(child: ChildProcess): Promise<void> {
-  if (child.kill('SIGKILL')) await once(child, 'exit');
 }
 
 export function expectExit({ code, output }: Finished, expectedCode: number, expected: RegExp): void {

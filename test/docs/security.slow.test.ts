@@ -7,8 +7,8 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { retryUntil } from '@jackdaw/harness';
 import { freePorts } from '@jackdaw/testing';
-import { waitFor } from '../faults/wait.ts';
 import { blocksOf, commandsOf, pages } from './manual.ts';
 import { expectShown } from './reader.ts';
 import { Terminal } from './terminal.ts';
@@ -55,7 +55,7 @@ test('the commands of the page set up a secured cluster, and connect an applicat
         if (shown !== null) expectShown(text, shown, finished);
         return true;
       };
-      await (text === 'jackdaw cluster health' ? waitFor(text, attempt, 60_000) : attempt());
+      await (text === 'jackdaw cluster health' ? retryUntil(text, attempt, { timeoutMs: 60_000 }) : attempt());
     }
     if (text.startsWith('jackdaw server reset-password ')) {
       const profile = '.config/jackdaw/admin.properties';

@@ -5,6 +5,7 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
+import { until } from '@jackdaw/harness';
 import { root } from './manual.ts';
 
 /** The timeout per command, sized for a busy machine. Most take less than a second, but some run a part of the tests. */
@@ -54,11 +55,12 @@ export class Terminal {
     const running = this.#start(text);
     const beganMs = performance.now();
     const works = (): boolean => prints?.test(running.output()) ?? performance.now() - beganMs > silentMs;
-    while (!works()) {
-      const hasEnded = running.child.exitCode !== null || performance.now() - beganMs > timeoutMs;
-      if (hasEnded) throw new Error(`${text}: it does not work, and printed\n${running.output()}`);
-      await new Promise((resolve) => setTimeout(resolve, pollIntervalMs));
-    }
+    const check = (): boolean => {
+      if (works()) return true;
+      if (running.child.exitCode !== null) throw new Error(`${text}: it does not work, and printed\n${running.output()}`);
+      return false;
+    };
+    await until(text, check, { timeoutMs, intervalMs: pollIntervalMs, lastSeen: () => running.output() });
     return running;
   }
 

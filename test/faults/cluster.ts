@@ -9,13 +9,12 @@ import { cpSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { apis, Cluster, createTopics, describeQuorum, type ClientOptions, type PartitionMetadata } from '@jackdaw/client';
+import { cleanUpOnExit, HopelessError, RestartableProcess, retryUntil, type Crash, type LaunchCommand } from '@jackdaw/harness';
 import { openNetwork } from './network/open-network.ts';
 import type { ClusterNetwork, NetworkKind } from './network/network.ts';
-import { NodeProcess, type Crash, type LaunchCommand } from './node-process.ts';
 import { freePorts } from '@jackdaw/testing';
 import { jackdaw } from './sides/jackdaw.ts';
 import type { Side, BrokerLayout } from './sides/side.ts';
-import { HopelessError, waitFor } from './wait.ts';
 
 export interface ClusterOptions {
   /** The number of brokers. Defaults to 3. */
@@ -39,6 +38,9 @@ export interface ClusterOptions {
 
 const startTimeoutMs = 60_000;
 
+// Namespaces and mounts are created before the first broker starts, and must also be removed after Ctrl-C.
+cleanUpOnExit();
+
 export class FaultCluster {
   readonly directory: string;
   readonly crashes: Crash[] = [];
@@ -47,7 +49,7 @@ export class FaultCluster {
   readonly #side: Side;
   /** The brokers that the current fault is allowed to terminate. */
   readonly #mayEnd = new Set<number>();
-  readonly #processes = new Map<number, NodeProcess>();
+  readonly #processes = new Map<number, RestartableProcess>();
   /** The initial brokers, which formed the cluster. */
   readonly #founders: readonly BrokerLayout[];
   /** For each broker that joined later, the bootstrap brokers that it uses on every start. */
@@ -199,7 +201,7 @@ export class FaultCluster {
       const metadata = await (await this.client()).fetchMetadata([]);
       return metadata.brokers.length === this.brokers.length ? true : undefined;
     };
-    await waitFor('all brokers are registered', check, timeoutMs);
+    await retryUntil('all brokers are registered', check, { timeoutMs });
   }
 
   async createTopic(name: string, options: { partitions: number; configs?: Readonly<Record<string, string>> }): Promise<void> {
@@ -227,7 +229,7 @@ export class FaultCluster {
       return missing === '' ? true : undefined;
     };
     try {
-      await waitFor(`the ISR of ${topic} is full`, check, timeoutMs);
+      await retryUntil(`the ISR of ${topic} is full`, check, { timeoutMs });
     } catch (error) {
       throw new Error(`${error instanceof Error ? error.message : String(error)} (${missing})`, { cause: error });
     }
@@ -252,7 +254,7 @@ export class FaultCluster {
       const leaderId = (await this.partitions(topic)).find((one) => one.partition === partition)?.leaderId ?? -1;
       return leaderId >= 0 ? leaderId : undefined;
     };
-    return waitFor(`${topic}-${partition} has a leader`, check, startTimeoutMs);
+    return retryUntil(`${topic}-${partition} has a leader`, check, { timeoutMs: startTimeoutMs });
   }
 
   /** Returns the id of the active controller, which is the leader of the metadata quorum. */
@@ -261,7 +263,7 @@ export class FaultCluster {
       const { leaderId } = await describeQuorum(await this.client());
       return this.nodeIds.includes(leaderId) ? leaderId : undefined;
     };
-    return waitFor('the quorum has a leader', check, startTimeoutMs);
+    return retryUntil('the quorum has a leader', check, { timeoutMs: startTimeoutMs });
   }
 
   async stopAll(signal: 'SIGKILL' | 'SIGTERM'): Promise<void> {
@@ -294,11 +296,11 @@ export class FaultCluster {
     return { broker: this.#layout(nodeId), founders: this.#founders, hosts: this.#hosts.get(nodeId) ?? null, settings };
   }
 
-  #newProcess({ nodeId, outputFile }: BrokerLayout): NodeProcess {
+  #newProcess({ nodeId, outputFile }: BrokerLayout): RestartableProcess {
     const onCrash = (crash: Crash): void => {
       if (!this.#mayEnd.has(nodeId)) this.crashes.push(crash);
     };
-    return new NodeProcess({ name: `broker ${nodeId}`, outputFile, onCrash });
+    return new RestartableProcess({ name: `broker ${nodeId}`, outputFile, onCrash });
   }
 
   #layout(nodeId: number): BrokerLayout {
@@ -307,7 +309,7 @@ export class FaultCluster {
     return broker;
   }
 
-  #process(nodeId: number): NodeProcess {
-    return this.#processes.get(this.#layout(nodeId).nodeId) as NodeProcess;
+  #process(nodeId: number): RestartableProcess {
+    return this.#processes.get(this.#layout(nodeId).nodeId) as RestartableProcess;
   }
 }

@@ -10,11 +10,11 @@ import { createWriteStream } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
+import { retryUntil } from '@jackdaw/harness';
 import { checkHistory, describeVerdict, historyLines, type Counts, type Violation, type ViolationKind } from '@jackdaw/sim';
 import { FaultCluster, type ClusterOptions } from './cluster.ts';
 import { Recorder } from './recorder.ts';
 import { compareReplicas } from './replica-logs.ts';
-import { waitFor } from './wait.ts';
 import { Workload } from './workload.ts';
 
 export interface FaultRunOptions {
@@ -92,7 +92,7 @@ export async function runFaults(options: FaultRunOptions, breakThings: (run: Fau
 export async function steadyLoad({ recorder, workload }: FaultRun, timeoutMs = recoveryTimeoutMs): Promise<void> {
   const meter = recorder.startMeter(workload.keys);
   try {
-    await waitFor('records are acknowledged in every partition', async () => (meter.hasSeen(5) ? true : undefined), timeoutMs);
+    await retryUntil('records are acknowledged in every partition', () => meter.hasSeen(5), { timeoutMs });
   } finally {
     meter.stop();
   }
@@ -113,7 +113,7 @@ async function settle(run: FaultRun): Promise<void> {
   const { brokers } = cluster;
   const isEqual = async (): Promise<true | undefined> =>
     compareReplicas(brokers, topic, workload.keys.length).length === 0 ? true : undefined;
-  await waitFor('equal replicas', isEqual, filesTimeoutMs).catch(() => undefined);
+  await retryUntil('equal replicas', isEqual, { timeoutMs: filesTimeoutMs }).catch(() => undefined);
 }
 
 async function attempt(failures: string[], work: () => Promise<void>): Promise<void> {

@@ -3,8 +3,8 @@
  * is counted.
  */
 import { Cluster, GroupConsumer } from '@jackdaw/client';
+import { retryUntil } from '@jackdaw/harness';
 import type { FaultRun } from './fault-run.ts';
-import { waitFor } from './wait.ts';
 
 const groupId = 'members';
 const count = 2;
@@ -53,7 +53,7 @@ export class Members {
       const generations = new Set(this.#consumers.map(({ generationId }) => generationId));
       return isComplete && generations.size === 1 ? true : undefined;
     };
-    await waitFor('the group has its members', check, joinWithinMs);
+    await retryUntil('the group has its members', check, { timeoutMs: joinWithinMs });
     this.#settled = this.#identities();
   }
 

@@ -5,12 +5,12 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createTopics } from '@jackdaw/client';
+import { retryUntil } from '@jackdaw/harness';
 import { ErrorCode, errorName } from '@jackdaw/protocol';
 import { batchOf, fetch, produce, valuesOf } from '../hardening/broker-probe.ts';
 import { RawConnection } from '../hardening/raw-connection.ts';
 import type { FaultCluster } from './cluster.ts';
 import { percentile } from './recorder.ts';
-import { waitFor } from './wait.ts';
 
 const topic = 'probe';
 const readyTimeoutMs = 30_000;
@@ -39,7 +39,7 @@ export async function createProbeTopic(cluster: FaultCluster): Promise<void> {
       const { error: errorCode } = await probe.write('first').finally(() => probe.close());
       return errorCode === ErrorCode.NONE ? true : undefined;
     };
-    await waitFor(`broker ${nodeId} serves ${topic}`, check, readyTimeoutMs);
+    await retryUntil(`broker ${nodeId} serves ${topic}`, check, { timeoutMs: readyTimeoutMs });
   }
 }
 

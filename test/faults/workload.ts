@@ -18,10 +18,10 @@ import {
   Producer,
 } from '@jackdaw/client';
 import { Prng } from '@jackdaw/base';
+import { retryUntil } from '@jackdaw/harness';
 import { ErrorCode } from '@jackdaw/protocol';
 import type { Key } from '@jackdaw/sim';
 import type { Recorder } from './recorder.ts';
-import { waitFor } from './wait.ts';
 
 export interface WorkloadOptions {
   /**
@@ -101,7 +101,7 @@ export class Workload {
     try {
       const ends = await this.#ends(await this.#connect('stopper'));
       for (const [name, consumer] of this.#consumers) {
-        await waitFor(`${name} reads to the ends`, async () => (isAtEnds(consumer, ends) ? true : undefined), timeoutMs);
+        await retryUntil(`${name} reads to the ends`, () => isAtEnds(consumer, ends), { timeoutMs });
       }
     } finally {
       this.#isWatching = false;

@@ -1,20 +1,11 @@
-/**
- * Runs `jackdaw server start` as a child process, so that tests can inspect its exit code and output.
- *
- * All processes are killed when the test program exits.
- */
-import { spawn, type ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
+/** A single-voter broker process with short timeouts, whose exit code, output and resource usage tests can inspect. */
 import { existsSync, readFileSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
+import { brokerCommand, environmentWithout, TestProcess, type Ended } from '@jackdaw/harness';
 import { apiVersionsRequest, apiVersionsResponse } from '@jackdaw/protocol';
 import { RawConnection } from './raw-connection.ts';
 
-const program = fileURLToPath(new URL('../../../packages/cli/bin/jackdaw.js', import.meta.url));
 const startTimeoutMs = 60_000;
 const stopTimeoutMs = 30_000;
-/** Caps the retained output, so that a broker that floods its log cannot exhaust this process's memory. */
-const maxOutputBytes = 32 * 1024 * 1024;
 
 export interface ProcessOptions {
   readonly port: number;
@@ -34,23 +25,9 @@ export interface ProcessOptions {
   readonly maxDescriptors?: number | undefined;
 }
 
-export interface Ended {
-  readonly code: number | null;
-  readonly signal: string | null;
-  readonly output: string;
-}
-
-const running = new Set<ChildProcess>();
-process.on('exit', () => {
-  for (const child of running) child.kill('SIGKILL');
-});
-
 export class BrokerProcess {
   readonly options: ProcessOptions;
-  readonly #child: ChildProcess;
-  readonly #whenEnded: Promise<Ended>;
-  #output = '';
-  #isEnded = false;
+  readonly #process: TestProcess;
 
   /** Starts the process without waiting for it. Use {@link whenServing} or {@link whenEnded} to learn the result. */
   constructor(options: ProcessOptions) {
@@ -67,30 +44,10 @@ export class BrokerProcess {
       'broker.session.timeout.ms=3000',
       ...settings,
     ];
-    const args = [...(options.nodeFlags ?? []), program, 'server', 'start', ...sets.flatMap((one) => ['--set', one])];
-    const [command = '', ...commandArgs] = [
-      ...memoryCap(options.maxMemoryBytes),
-      ...descriptorCap(options.maxDescriptors),
-      process.execPath,
-      ...args,
-    ];
-    const child = spawn(command, commandArgs, {
-      env: { ...cleanEnvironment(), ...options.env },
-      stdio: ['ignore', options.logFile ?? 'pipe', 'pipe'],
-    });
-    this.#child = child;
-    running.add(child);
-    child.stdout?.on('data', (chunk: Buffer) => this.#onOutput(chunk));
-    child.stderr?.on('data', (chunk: Buffer) => this.#onOutput(chunk));
-    this.#whenEnded = once(child, 'close').then(([code, signal]: unknown[]) => {
-      running.delete(child);
-      this.#isEnded = true;
-      return {
-        code: typeof code === 'number' ? code : null,
-        signal: typeof signal === 'string' ? signal : null,
-        output: this.#output,
-      };
-    });
+    const { nodeFlags, maxMemoryBytes, maxDescriptors } = options;
+    const env = { ...environmentWithout(/^(JACKDAW|KAFKA|NODE_TEST|NODE_OPTIONS)/), ...options.env };
+    const command = brokerCommand({ settings: sets, env, nodeFlags, maxMemoryBytes, maxDescriptors });
+    this.#process = new TestProcess(command, { stdoutFd: options.logFile });
   }
 
   static async start(options: ProcessOptions): Promise<BrokerProcess> {
@@ -100,7 +57,7 @@ export class BrokerProcess {
   }
 
   get pid(): number {
-    return this.#child.pid ?? -1;
+    return this.#process.pid;
   }
 
   get port(): number {
@@ -108,11 +65,11 @@ export class BrokerProcess {
   }
 
   get isRunning(): boolean {
-    return !this.#isEnded;
+    return this.#process.isRunning;
   }
 
   get output(): string {
-    return this.#output;
+    return this.#process.output;
   }
 
   /** The CPU time of all threads, or 0 without /proc. */
@@ -131,61 +88,28 @@ export class BrokerProcess {
     }
   }
 
-  async whenServing(): Promise<void> {
-    const deadline = performance.now() + startTimeoutMs;
-    while (!this.#output.includes('clients are served')) {
-      if (this.#isEnded) throw new Error(`the broker ended instead of serving:\n${this.#output}`);
-      if (performance.now() > deadline) throw new Error(`the broker did not serve in time:\n${this.#output}`);
-      await new Promise((resolve) => setTimeout(resolve, 20));
-    }
+  whenServing(): Promise<void> {
+    return this.#process.whenReady(() => this.output.includes('clients are served'));
   }
 
   /** Like {@link whenServing}, for a broker whose log line is not visible. Waits until a request succeeds. */
-  async whenAccepting(): Promise<void> {
-    const deadline = performance.now() + startTimeoutMs;
-    for (;;) {
-      if (this.#isEnded) throw new Error(`the broker ended instead of serving:\n${this.#output}`);
-      if (performance.now() > deadline) throw new Error(`the broker did not serve in time:\n${this.#output}`);
-      if (await isResponding(this.port)) return;
-      await new Promise((resolve) => setTimeout(resolve, 20));
-    }
+  whenAccepting(): Promise<void> {
+    return this.#process.whenReady(() => this.isRunning && isResponding(this.port));
   }
 
   /** Waits for the process to exit, and kills it on timeout. */
-  async whenEnded(timeoutMs = startTimeoutMs): Promise<Ended> {
-    let timer: NodeJS.Timeout | undefined;
-    const late = new Promise<never>((_, reject) => {
-      timer = setTimeout(() => {
-        this.#child.kill('SIGKILL');
-        reject(new Error(`the broker did not end within ${timeoutMs} ms:\n${this.#output}`));
-      }, timeoutMs);
-    });
-    return Promise.race([this.#whenEnded, late]).finally(() => clearTimeout(timer));
+  whenEnded(timeoutMs = startTimeoutMs): Promise<Ended> {
+    return this.#process.whenEnded(timeoutMs);
   }
 
   /** Sends SIGTERM and waits for the process to exit. */
-  async stop(): Promise<Ended> {
-    this.#child.kill('SIGTERM');
-    return this.whenEnded(stopTimeoutMs);
+  stop(): Promise<Ended> {
+    return this.#process.stop('SIGTERM', stopTimeoutMs);
   }
 
-  async kill(): Promise<Ended> {
-    this.#child.kill('SIGKILL');
-    return this.whenEnded(stopTimeoutMs);
+  kill(): Promise<Ended> {
+    return this.#process.stop('SIGKILL', stopTimeoutMs);
   }
-
-  #onOutput(chunk: Buffer): void {
-    if (this.#output.length < maxOutputBytes) this.#output += chunk.toString();
-  }
-}
-
-/** A command prefix that caps memory. The shell replaces itself with the broker, so the pid stays the same. */
-function memoryCap(maxBytes: number | undefined): string[] {
-  return maxBytes === undefined ? [] : ['sh', '-c', `ulimit -c 0 && ulimit -d ${maxBytes / 1024} && exec "$@"`, 'sh'];
-}
-
-function descriptorCap(limit: number | undefined): string[] {
-  return limit === undefined ? [] : ['sh', '-c', `ulimit -n ${limit} && exec "$@"`, 'sh'];
 }
 
 /** Whether the broker responds to a request on this port. While starting, it closes new connections. */
@@ -201,12 +125,6 @@ async function isResponding(port: number): Promise<boolean> {
   } finally {
     connection?.close();
   }
-}
-
-/** Returns this process's environment without the variables that configure a broker, Node or the test runner. */
-function cleanEnvironment(): Record<string, string> {
-  const entries = Object.entries(process.env).filter(([name]) => !/^(JACKDAW|KAFKA|NODE_TEST|NODE_OPTIONS)/.test(name));
-  return Object.fromEntries(entries.map(([name, value]) => [name, value ?? '']));
 }
 
 /** The user and system time of a process and of its children that have ended. */

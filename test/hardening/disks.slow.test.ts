@@ -4,6 +4,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { HopelessError, retryUntil } from '@jackdaw/harness';
 import { ErrorCode, errorName } from '@jackdaw/protocol';
 import { freePorts } from '@jackdaw/testing';
 import { batchOf, createTopic, expectServing, fetch, metadata, produce, valuesOf } from './broker-probe.ts';
@@ -103,16 +104,11 @@ async function fillDiskAndWrite(connection: RawConnection, mount: Mount): Promis
 
 /** Waits until the broker accepts records again without a restart. */
 async function waitForRecovery(broker: BrokerProcess): Promise<void> {
-  const deadline = performance.now() + 30_000;
-  for (;;) {
-    try {
-      await expectServing(broker.port, 'steady');
-      return;
-    } catch (error) {
-      if (performance.now() > deadline || !broker.isRunning) throw new Error(broker.output.slice(-6_000), { cause: error });
-      await new Promise((resolve) => setTimeout(resolve, 200));
-    }
-  }
+  const isServing = (): Promise<boolean> => {
+    if (!broker.isRunning) throw new HopelessError(broker.output.slice(-6_000));
+    return expectServing(broker.port, 'steady').then(() => true);
+  };
+  await retryUntil('the broker recovers', isServing, { intervalMs: 200, lastSeen: () => broker.output.slice(-6_000) });
 }
 
 function range(count: number): number[] {

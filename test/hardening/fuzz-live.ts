@@ -15,6 +15,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { Prng } from '@jackdaw/base';
+import { retryUntil } from '@jackdaw/harness';
 import {
   apiDefinitions,
   ApiKey,
@@ -30,7 +31,6 @@ import {
   zeroUuid,
 } from '@jackdaw/protocol';
 import { freePorts } from '@jackdaw/testing';
-import { waitFor } from '../faults/wait.ts';
 import { createTopic, expectServing, metadata } from './broker-probe.ts';
 import { BrokerProcess } from './broker-process.ts';
 import { mutateBytes, pick } from './mutations.ts';
@@ -279,7 +279,9 @@ class FuzzRun {
   /** Checks that a fresh connection gets correct responses. */
   async #probe(): Promise<void> {
     try {
-      await waitFor('right answers', () => expectServing(this.#broker.port, steadyTopic).then(() => true), probeTimeoutMs);
+      await retryUntil('right answers', () => expectServing(this.#broker.port, steadyTopic).then(() => true), {
+        timeoutMs: probeTimeoutMs,
+      });
     } catch (error) {
       const { requests } = this.#counts;
       throw new Error(`not served after ${requests} requests, seed ${this.#options.seed}:\n${this.#broker.output.slice(-4000)}`, {

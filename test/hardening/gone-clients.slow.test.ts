@@ -4,6 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { untilWith } from '@jackdaw/harness';
 import {
   describeShareGroupOffsetsRequest,
   describeShareGroupOffsetsResponse,
@@ -23,11 +24,11 @@ import {
   type ShareFetchRequestDraft,
 } from '@jackdaw/protocol';
 import { freePorts } from '@jackdaw/testing';
-import { waitFor } from '../faults/wait.ts';
 import { metadata } from './broker-probe.ts';
 import { liveBroker } from './live-broker.ts';
 import type { RawConnection } from './raw-connection.ts';
 
+const until = untilWith({ timeoutMs: 20_000, shouldRetryErrors: true });
 const [adminPort = 0] = await freePorts(1);
 const broker = liveBroker({
   settings: [`admin.port=${adminPort}`, 'group.initial.rebalance.delay.ms=0', 'offsets.topic.num.partitions=1'],
@@ -38,10 +39,6 @@ const longest = 0x7fff_ffff;
 async function isWaiting(api: string): Promise<boolean> {
   const text = await (await globalThis.fetch(`http://127.0.0.1:${adminPort}/metrics`)).text();
   return text.includes(`jackdaw_waiting_requests{request="${api}"}`);
-}
-
-async function until(what: string, isTrue: () => Promise<boolean>): Promise<void> {
-  await waitFor(what, async () => (await isTrue()) || undefined, 20_000);
 }
 
 /** Sends a request, waits until it is pending, closes the connection, and checks that the request is cancelled. */

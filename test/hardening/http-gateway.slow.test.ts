@@ -8,6 +8,7 @@ import { connect, type Socket } from 'node:net';
 import { test } from 'node:test';
 import { Cluster, Producer } from '@jackdaw/client';
 import { nodeCodecs } from '@jackdaw/codecs';
+import { until } from '@jackdaw/harness';
 import { freePorts } from '@jackdaw/testing';
 import { HttpClient, jsonRecords, plainJson } from '../gateway/http-client.ts';
 import { liveBroker } from './live-broker.ts';
@@ -24,11 +25,8 @@ function openFiles(): number {
 }
 
 async function expectNothingLeft(before: number): Promise<void> {
-  const deadline = performance.now() + 45_000;
-  while (openFiles() > before) {
-    assert.ok(performance.now() < deadline, `${openFiles()} files are open, ${before} were before`);
-    await new Promise((resolve) => setTimeout(resolve, 200));
-  }
+  const options = { timeoutMs: 45_000, intervalMs: 200, lastSeen: () => String(openFiles()) };
+  await until(`at most ${before} open files`, () => openFiles() <= before, options);
 }
 
 /** Opens a connection that sends the text and never reads. */

@@ -1,6 +1,7 @@
 /** Tests that idle connections use little memory and do not keep active clients from being served. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { until } from '@jackdaw/harness';
 import { apiVersionsRequest, apiVersionsResponse } from '@jackdaw/protocol';
 import { liveBroker } from './live-broker.ts';
 
@@ -32,8 +33,5 @@ test('F11: 400 idle connections use less than 40 MiB, and other clients are serv
 
 test('F11: connections beyond max.connections are rejected and logged', async () => {
   await assert.rejects(open(300));
-  for (const endMs = performance.now() + 10_000; !broker.process.output.includes('max.connections=600 reached');) {
-    assert.ok(performance.now() < endMs, 'the log says why');
-    await new Promise((resolve) => setTimeout(resolve, 20));
-  }
+  await until('the log says why', () => broker.process.output.includes('max.connections=600 reached'), { timeoutMs: 10_000 });
 });

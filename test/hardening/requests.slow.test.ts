@@ -4,6 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { until } from '@jackdaw/harness';
 import {
   alterConfigsRequest,
   alterConfigsResponse,
@@ -337,19 +338,10 @@ test('a small request cannot trigger a response thousands of times its size', as
 
 /** Waits until the offsets topic exists and this broker is the group coordinator. */
 async function coordinatorReady(connection: RawConnection): Promise<void> {
-  const deadline = performance.now() + 20_000;
-  for (;;) {
-    const body = { keyType: 0, coordinatorKeys: ['any'] };
-    const response = await connection.request({
-      request: findCoordinatorRequest,
-      response: findCoordinatorResponse,
-      version: 4,
-      body,
-    });
-    if (response.coordinators[0]?.errorCode === ErrorCode.NONE) return;
-    assert.ok(performance.now() < deadline, 'a coordinator');
-    await new Promise((resolve) => setTimeout(resolve, 50));
-  }
+  const body = { keyType: 0, coordinatorKeys: ['any'] };
+  const request = { request: findCoordinatorRequest, response: findCoordinatorResponse, version: 4, body };
+  const isFound = async (): Promise<boolean> => (await connection.request(request)).coordinators[0]?.errorCode === ErrorCode.NONE;
+  await until('a coordinator', isFound, { timeoutMs: 20_000 });
 }
 
 test('empty group ids, extreme timeouts and invalid generations get the right errors', async () => {

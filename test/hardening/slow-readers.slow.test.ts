@@ -4,6 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { until } from '@jackdaw/harness';
 import { encodeRequestFrame, ErrorCode, fetchRequest } from '@jackdaw/protocol';
 import { batchOf, produce } from './broker-probe.ts';
 import { liveBroker } from './live-broker.ts';
@@ -52,13 +53,7 @@ test('the socket of a stalled consumer is eventually closed after a malformed re
     connection.stall();
     connection.send(fetchFrame(1), Buffer.from('0000000a7fff7fff0000000100000000', 'hex'));
   }
-  const deadline = performance.now() + 30_000;
-  for (;;) {
-    const open = await openSockets();
-    if (open <= before) break;
-    assert.ok(performance.now() < deadline, `${open} files are open, ${before} were before`);
-    await new Promise((resolve) => setTimeout(resolve, 200));
-  }
+  await until(`at most ${before} open sockets`, async () => (await openSockets()) <= before, { intervalMs: 200 });
 });
 
 test('F4: a connection that is silent or sends a partial request is closed after connections.max.idle.ms', async () => {

@@ -9,9 +9,10 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
+import type { Ended } from '@jackdaw/harness';
 import { freePorts } from '@jackdaw/testing';
 import { createTopic, expectServing } from './broker-probe.ts';
-import { BrokerProcess, type Ended, type ProcessOptions } from './broker-process.ts';
+import { BrokerProcess, type ProcessOptions } from './broker-process.ts';
 import { mountTmpfs, whyNoMounts } from './mounts.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'jackdaw-start-'));

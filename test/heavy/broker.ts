@@ -4,16 +4,22 @@
  * Jackdaw runs in a memory cgroup. Where none can be created, `ulimit -d` limits it instead, as in test/limits.
  */
 import type { ChildProcess } from 'node:child_process';
-import { closeSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
 import { apis, Connection, ConnectionError, resolveOptions, TimeoutError, type ClientOptions } from '@jackdaw/client';
+import {
+  brokerCommand,
+  environmentWithout,
+  makeDirectory,
+  removeDirectory,
+  TestProcess,
+  type LaunchCommand,
+} from '@jackdaw/harness';
 import { freePorts } from '@jackdaw/testing';
 import { kafkaBrokerArguments, kafkaFormatArguments, kafkaProperties } from '../peer/kafka-node.ts';
 import { MemoryCgroup } from './memory-cgroup.ts';
-import { killProcess, runProcess, startProcess } from './processes.ts';
+import { runProcess } from './processes.ts';
 
 export const sides = ['jackdaw', 'kafka'] as const;
 export type Side = (typeof sides)[number];
@@ -25,13 +31,14 @@ export interface BrokerOptions {
   readonly preload?: string;
 }
 
-const program = fileURLToPath(new URL('../../../packages/cli/bin/jackdaw.js', import.meta.url));
+const inheritedEnvironment = environmentWithout(/^(NODE|JAVA|JDK|KAFKA|JACKDAW)_/);
+const kafkaConfigFile = 'server.properties';
 const memoryBytes = 1024 ** 3;
 /** Only ends a run that hangs. No workload depends on how fast a broker is. */
 const timeoutMs = 180_000;
 
 const brokers = new Set<HeavyBroker>();
-// processes.ts has registered its handler first, so the brokers are already killed.
+// The harness's handler runs first, so the brokers are already killed.
 process.on('exit', () => {
   for (const broker of brokers) broker.removeFiles();
 });
@@ -39,7 +46,7 @@ process.on('exit', () => {
 export class HeavyBroker {
   readonly side: Side;
   /** Holds the data, the configs and the output. It is deleted with the broker. */
-  readonly directory = mkdtempSync(join(tmpdir(), 'jackdaw-heavy-'));
+  readonly directory = makeDirectory('heavy');
   /** `second` is for another listener, and `proxy` for a proxy in front of it. */
   readonly ports: Readonly<Record<'client' | 'controller' | 'admin' | 'second' | 'proxy', number>>;
   /** Describes how the broker's memory is limited. */
@@ -47,8 +54,7 @@ export class HeavyBroker {
   readonly #options: BrokerOptions;
   readonly #cgroup: MemoryCgroup | undefined;
   readonly #connections = new Set<Connection>();
-  #command: readonly string[] = [];
-  #process: ChildProcess | undefined;
+  #process: TestProcess | undefined;
 
   private constructor(side: Side, ports: readonly number[], options: BrokerOptions) {
     const [client = 0, controller = 0, admin = 0, second = 0, proxy = 0] = ports;
@@ -69,7 +75,7 @@ export class HeavyBroker {
     const broker = new HeavyBroker(side, await freePorts(5), options);
     brokers.add(broker);
     try {
-      broker.#command = side === 'kafka' ? await broker.#formatKafka() : broker.#jackdawCommand();
+      if (side === 'kafka') await broker.#formatKafka();
       await broker.launch();
       return broker;
     } catch (error) {
@@ -89,7 +95,7 @@ export class HeavyBroker {
 
   get process(): ChildProcess {
     if (this.#process === undefined) throw new Error('the broker is not running');
-    return this.#process;
+    return this.#process.child;
   }
 
   /** The largest resident set since the last launch. */
@@ -140,24 +146,23 @@ export class HeavyBroker {
 
   /** Starts the process on the existing data, and waits until the broker lists itself in its metadata. */
   async launch(): Promise<void> {
-    const output = openSync(join(this.directory, 'output.log'), 'a');
-    const inherited = Object.entries(process.env).filter(([name]) => !/^(NODE|JAVA|JDK|KAFKA|JACKDAW)_/.test(name));
-    // Jackdaw's container image sets MALLOC_ARENA_MAX.
-    const env = { ...Object.fromEntries(inherited), ...(this.side === 'jackdaw' && { MALLOC_ARENA_MAX: '1' }) };
-    const hasChannel = this.side === 'jackdaw' && this.#options.preload !== undefined;
-    this.#process = startProcess(this.#command, { env, stdio: ['ignore', output, output, hasChannel ? 'ipc' : 'ignore'] });
-    closeSync(output);
-    const deadline = performance.now() + timeoutMs;
-    while (!(await this.#isServing())) {
-      this.expectAlive();
-      if (performance.now() > deadline) throw new Error(`the broker did not start: ${this.output.slice(-1_500)}`);
-      await sleep(50);
-    }
+    const isKafka = this.side === 'kafka';
+    this.#process = new TestProcess(isKafka ? this.#kafkaCommand() : this.#jackdawCommand(), {
+      outputFile: join(this.directory, 'output.log'),
+      hasIpc: !isKafka && this.#options.preload !== undefined,
+    });
+    await this.#process
+      .whenReady(() => this.#isServing(), { timeoutMs, intervalMs: 50 })
+      .catch((error: unknown) => {
+        // Prefer this class's error, which reports a kill by the cgroup.
+        this.expectAlive();
+        throw error;
+      });
   }
 
   /** Ends the process with SIGKILL, and keeps its data. */
   async kill(): Promise<void> {
-    if (this.#process !== undefined) await killProcess(this.#process);
+    await this.#process?.stop('SIGKILL');
     this.#process = undefined;
   }
 
@@ -170,7 +175,7 @@ export class HeavyBroker {
   removeFiles(): void {
     brokers.delete(this);
     this.#cgroup?.remove();
-    rmSync(this.directory, { recursive: true, force: true, maxRetries: 10 });
+    removeDirectory(this.directory);
   }
 
   async #isServing(): Promise<boolean> {
@@ -197,17 +202,24 @@ export class HeavyBroker {
     ];
   }
 
-  async #formatKafka(): Promise<string[]> {
-    const file = join(this.directory, 'server.properties');
+  async #formatKafka(): Promise<void> {
+    const file = join(this.directory, kafkaConfigFile);
     writeFileSync(file, kafkaProperties(1, this.#settings()));
     await runProcess(['java', ...kafkaFormatArguments(file)], timeoutMs);
-    return ['java', ...kafkaBrokerArguments(file)];
   }
 
-  #jackdawCommand(): string[] {
-    const ulimit = ['sh', '-c', `ulimit -c 0 && ulimit -d ${memoryBytes / 1024} && exec "$@"`, 'sh'];
-    const preload = this.#options.preload === undefined ? [] : ['--import', this.#options.preload];
-    const settings = [...this.#settings(), `admin.port=${this.ports.admin}`].flatMap((setting) => ['--set', setting]);
-    return [...(this.#cgroup?.commandPrefix ?? ulimit), process.execPath, ...preload, program, 'server', 'start', ...settings];
+  #kafkaCommand(): LaunchCommand {
+    return { file: 'java', args: kafkaBrokerArguments(join(this.directory, kafkaConfigFile)), env: inheritedEnvironment };
+  }
+
+  #jackdawCommand(): LaunchCommand {
+    return brokerCommand({
+      settings: [...this.#settings(), `admin.port=${this.ports.admin}`],
+      // Jackdaw's container image sets MALLOC_ARENA_MAX.
+      env: { ...inheritedEnvironment, MALLOC_ARENA_MAX: '1' },
+      nodeFlags: this.#options.preload === undefined ? [] : ['--import', this.#options.preload],
+      prefix: this.#cgroup?.commandPrefix,
+      maxMemoryBytes: this.#cgroup === undefined ? memoryBytes : undefined,
+    });
   }
 }

@@ -5,6 +5,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { apis, KafkaError, type Connection } from '@jackdaw/client';
+import { until } from '@jackdaw/harness';
 import { encodeBatch, ErrorCode, errorName, isRetriable } from '@jackdaw/protocol';
 import type { HeavyBroker } from './broker.ts';
 
@@ -188,9 +189,7 @@ export async function fetchOffsets(connection: Connection, groupId: string): Pro
 
 /** Polls until `findProblem` returns null. On timeout, it fails with the last problem. */
 export async function eventually(findProblem: () => Promise<string | null>, timeoutMs = retryTimeoutMs): Promise<void> {
-  const deadline = performance.now() + timeoutMs;
-  for (let problem = await findProblem(); problem !== null; problem = await findProblem()) {
-    if (performance.now() > deadline) throw new Error(problem);
-    await sleep(500);
-  }
+  let problem: string | null = null;
+  const isSolved = async (): Promise<boolean> => (problem = await findProblem()) === null;
+  await until('the expected state', isSolved, { timeoutMs, intervalMs: 500, lastSeen: () => String(problem) });
 }

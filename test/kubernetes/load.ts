@@ -1,6 +1,6 @@
 /** Writes numbered records with acks=all at a steady rate, and checks that every acknowledged one can be read back. */
 import { Cluster, Consumer, listOffsets, Producer, type ClientOptions } from '@jackdaw/client';
-import { waitFor } from '../faults/wait.ts';
+import { retryUntil } from '@jackdaw/harness';
 import { timeoutMs } from './release.ts';
 
 export const topic = 'orders';
@@ -31,7 +31,7 @@ export class Load {
 
   /** Starts writing, or moves to another listener. */
   async connect(options: ClientOptions): Promise<void> {
-    const cluster = await waitFor('a connection', () => Cluster.connect(options), timeoutMs);
+    const cluster = await retryUntil('a connection', () => Cluster.connect(options), { timeoutMs });
     const previous = this.#client;
     const producer = new Producer(cluster, { deliveryTimeoutMs: timeoutMs, autoCreateTopics: false });
     this.#client = { options, cluster, producer };
@@ -79,18 +79,18 @@ export class Load {
   async #readAll(): Promise<number[]> {
     if (this.#client === null) throw new Error('the load has not started');
     const { options } = this.#client;
-    const cluster = await waitFor('a connection', () => Cluster.connect(options), timeoutMs);
+    const cluster = await retryUntil('a connection', () => Cluster.connect(options), { timeoutMs });
     const consumer = new Consumer(cluster);
     try {
       const queries = partitions.map((partition) => ({ ...partition, at: 'latest' as const }));
-      const ends = await waitFor('the end offsets', () => listOffsets(cluster, queries), timeoutMs);
+      const ends = await retryUntil('the end offsets', () => listOffsets(cluster, queries), { timeoutMs });
       consumer.assign(partitions.map((partition) => ({ ...partition, start: 'earliest' })));
       const values: number[] = [];
       const poll = async (): Promise<true | undefined> => {
         for (const { value } of await consumer.poll(200)) values.push(Number(Buffer.from(value ?? []).toString()));
         return ends.every(({ partition, offset }) => (consumer.position(topic, partition) ?? -1) >= offset) || undefined;
       };
-      await waitFor('all records', poll, timeoutMs);
+      await retryUntil('all records', poll, { timeoutMs });
       return values;
     } finally {
       await consumer.close();

@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { newAuthority, newCertificate } from '@jackdaw/client/security';
-import { waitFor } from '../faults/wait.ts';
+import { retryUntil } from '@jackdaw/harness';
 
 export const root = resolve(import.meta.dirname, '../../..');
 export const chart = join(root, 'deploy/helm/jackdaw');
@@ -29,9 +29,9 @@ export function run(file: string, args: readonly string[], input = ''): Promise<
   });
 }
 
-/** Like `waitFor`, but with pauses, because each check starts processes that compete with the brokers. */
+/** Like `retryUntil`, but with pauses, because each check starts processes that compete with the brokers. */
 function poll<T>(what: string, check: () => Promise<T | undefined>): Promise<T> {
-  return waitFor(what, () => sleep(pollIntervalMs).then(check), timeoutMs);
+  return retryUntil(what, () => sleep(pollIntervalMs).then(check), { timeoutMs });
 }
 
 export class Release {

@@ -5,10 +5,9 @@
  * the machine is doing.
  */
 import assert from 'node:assert/strict';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { makeDirectory, removeDirectory } from '@jackdaw/harness';
 import { apis, ErrorCode } from '@jackdaw/protocol';
 import { freePorts } from '@jackdaw/testing';
 import { createTopic, expectServing } from '../hardening/broker-probe.ts';
@@ -66,7 +65,7 @@ export class CappedBroker {
       nodeId,
       port,
       controllerPort,
-      dataDir: mkdtempSync(join(tmpdir(), 'jackdaw-limits-')),
+      dataDir: makeDirectory('limits'),
       // The long session keeps a busy test machine from fencing the broker.
       settings: [
         'broker.session.timeout.ms=60000',
@@ -166,7 +165,7 @@ export class CappedBroker {
   async stop(): Promise<void> {
     for (const connection of this.#connections) connection.close();
     await this.process.kill();
-    rmSync(this.process.options.dataDir, { recursive: true, force: true });
+    removeDirectory(this.process.options.dataDir);
   }
 
   #expectAlive(): void {

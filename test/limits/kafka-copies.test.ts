@@ -6,11 +6,13 @@ import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { nodeCodecs } from '@jackdaw/broker';
+import { untilWith } from '@jackdaw/harness';
 import { apis, decodeRecords, eachBatch, encodeBatch, ErrorCode, type DecodedRecord, type RecordHeader } from '@jackdaw/protocol';
 import { fetch, produce } from '../hardening/broker-probe.ts';
 import type { RawConnection } from '../hardening/raw-connection.ts';
 import { CappedBroker, mebibyte, raisedBatchCeiling, skipUnlessLinux } from './capped-broker.ts';
 
+const until = untilWith({ timeoutMs: 240_000, intervalMs: 100 });
 const options = { skip: skipUnlessLinux, timeout: 240_000 };
 const maxStallMs = 1_500;
 const due = [header('deliver-after', '1'), header('deliver-to', 'target')];
@@ -42,12 +44,11 @@ async function start(t: TestContext): Promise<{ broker: CappedBroker; connection
   return { broker, connection: await broker.open() };
 }
 
-async function until(condition: () => Promise<boolean>): Promise<void> {
-  while (!(await condition())) await sleep(100);
-}
-
-function untilEndOffset(connection: RawConnection, topic: string, offset: number): Promise<void> {
-  return until(async () => (await fetch(connection, { topic, offset: 0, maxBytes: 1 })).highWatermark >= offset);
+async function untilEndOffset(connection: RawConnection, topic: string, offset: number): Promise<void> {
+  await until(
+    `offset ${offset} of ${topic}`,
+    async () => (await fetch(connection, { topic, offset: 0, maxBytes: 1 })).highWatermark >= offset,
+  );
 }
 
 async function recordsOf(connection: RawConnection, topic: string): Promise<DecodedRecord[]> {
@@ -107,9 +108,9 @@ test('a scheduled record too large to copy is dead-lettered with an explanation'
   }
 });
 
-function joinShareGroup(connection: RawConnection, groupId: string, topic: string): Promise<void> {
+async function joinShareGroup(connection: RawConnection, groupId: string, topic: string): Promise<void> {
   let memberEpoch = 0;
-  return until(async () => {
+  await until('a share assignment', async () => {
     const body = { groupId, memberId: 'member', memberEpoch, subscribedTopicNames: [topic] };
     const response = await connection.request({ ...apis.shareGroupHeartbeat, version: 1, body, timeoutMs: 120_000 });
     if (response.errorCode === ErrorCode.NONE) memberEpoch = response.memberEpoch;
@@ -119,7 +120,7 @@ function joinShareGroup(connection: RawConnection, groupId: string, topic: strin
 
 async function startCoordinator(connection: RawConnection, keyType: number): Promise<void> {
   const request = { ...apis.findCoordinator, version: 4, body: { keyType, coordinatorKeys: ['any'] } };
-  await until(async () => (await connection.request(request)).coordinators[0]?.errorCode === ErrorCode.NONE);
+  await until('the coordinator', async () => (await connection.request(request)).coordinators[0]?.errorCode === ErrorCode.NONE);
 }
 
 test('rejecting records of 99 MiB or a million headers writes a dead letter for each', options, async (t) => {
@@ -145,7 +146,7 @@ test('rejecting records of 99 MiB or a million headers writes a dead letter for 
   ];
   let shareSessionEpoch = 0;
   let acquired = 0;
-  await until(async () => {
+  await until('the records are acquired', async () => {
     const body = { ...member, ...limits, shareSessionEpoch: shareSessionEpoch++, topics: topicsWith([]) };
     const { responses } = await connection.request({ ...apis.shareFetch, version: 1, body });
     acquired += responses.flatMap(({ partitions }) => partitions.flatMap(({ acquiredRecords }) => acquiredRecords)).length;
@@ -179,7 +180,9 @@ test('300 transactions with 500 partitions each time out together', options, asy
     await connection.request({ ...apis.addPartitionsToTxn, version: 1, body });
   }
   const lastPartition = { topic: 'wide', partition: 499, offset: 0 };
-  await expectNoStall(broker, () => until(async () => (await fetch(connection, lastPartition)).highWatermark >= 300));
+  await expectNoStall(broker, () =>
+    until('offset 300 of the last partition', async () => (await fetch(connection, lastPartition)).highWatermark >= 300),
+  );
 });
 
 test('60 share groups join a topic with 1,000 partitions together', options, async (t) => {

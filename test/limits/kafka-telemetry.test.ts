@@ -1,8 +1,8 @@
 /** Telemetry that expands, floods of client instances, and expensive matches must not hurt the broker or another user. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { nodeCodecs } from '@jackdaw/broker';
+import { until } from '@jackdaw/harness';
 import { apis, codecGzip, codecLz4, codecSnappy, codecZstd, ErrorCode, zeroUuid } from '@jackdaw/protocol';
 import type { RawConnection } from '../hardening/raw-connection.ts';
 import { field, metricsData, producerMetrics } from '../telemetry/payloads.ts';
@@ -51,16 +51,16 @@ async function expectBounded(work: () => Promise<unknown>): Promise<void> {
 async function expectRoomForOthers(clientId: string): Promise<void> {
   const client = await subscribed(await broker.open('bob'), clientId);
   assert.equal(await client.push(metricsData(producerMetrics(5, 0, 0))), 'NONE');
-  for (const deadlineMs = performance.now() + 20_000; performance.now() < deadlineMs; await sleep(50)) {
+  const isListed = async (): Promise<boolean> => {
     const { clients } = await client.connection.request({
       ...apis.describeClients,
       version: 0,
       body: { ...everything, clientId },
       clientId,
     });
-    if (clients[0]?.instances[0]?.series.length === 4) return;
-  }
-  assert.fail(`the metrics of ${clientId} were not listed`);
+    return clients[0]?.instances[0]?.series.length === 4;
+  };
+  await until(`the metrics of ${clientId} are listed`, isListed, { timeoutMs: 20_000 });
 }
 
 test('decompression bombs are rejected with every codec', options, async () => {

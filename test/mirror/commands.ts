@@ -4,9 +4,9 @@ import { execFile } from 'node:child_process';
 import type { TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { alterConfigs, describeMirrors, mirrorLag, type Cluster } from '@jackdaw/client';
+import { retryUntil } from '@jackdaw/harness';
 import { verifyMirror, type VerifyOptions } from '@jackdaw/mirror';
 import { startCluster, type ClusterOptions } from '@jackdaw/testing';
-import { until } from './two-clusters.ts';
 
 const launcher = fileURLToPath(new URL('../../../bin/jackdaw', import.meta.url));
 
@@ -37,8 +37,8 @@ export async function migration(context: TestContext, sourceOptions: ClusterOpti
   };
   const findings = async (options: Partial<VerifyOptions> = {}) =>
     (await verifyMirror(to, 'old', { timeoutMs: 10_000, ...options })).findings;
-  const untilComplete = (): Promise<void> =>
-    until('a complete mirror', async () => (await verifyMirror(to, 'old', { timeoutMs: 10_000 })).isComplete);
+  const untilComplete = (): Promise<true> =>
+    retryUntil('a complete mirror', async () => (await verifyMirror(to, 'old', { timeoutMs: 10_000 })).isComplete);
   return { source, target, from, to, expect, findings, untilComplete };
 }
 
@@ -53,8 +53,8 @@ export async function setConfigs(
   assert.equal(error, undefined, error?.message);
 }
 
-export function untilCaughtUp(to: Cluster, topicCount: number): Promise<void> {
-  return until(`${topicCount} copies without lag`, async () => {
+export function untilCaughtUp(to: Cluster, topicCount: number): Promise<true> {
+  return retryUntil(`${topicCount} copies without lag`, async () => {
     const [status] = await describeMirrors(to, { mirror: 'old' });
     return status?.topics.filter((topic) => mirrorLag(topic) === 0).length === topicCount;
   });
@@ -63,7 +63,7 @@ export function untilCaughtUp(to: Cluster, topicCount: number): Promise<void> {
 /** Pauses the mirror, and waits until its last fetch has returned. That fetch would still copy new records. */
 export async function pauseMirror(to: Cluster): Promise<void> {
   await setConfigs(to, 'mirror', 'old', { 'mirror.state': 'paused' });
-  await until('the end of the last fetch', async () => {
+  await retryUntil('the end of the last fetch', async () => {
     const [status] = await describeMirrors(to, { mirror: 'old' });
     const partitions = status?.topics.flatMap((topic) => topic.partitions) ?? [];
     return partitions.every(({ lastContactAgeMs }) => (lastContactAgeMs ?? 0) > 2_000);

@@ -2,12 +2,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createAcls, deleteAcls, deleteTopics } from '@jackdaw/client';
+import { retryUntil } from '@jackdaw/harness';
 import { mirrorStatus, promotionObstacles } from '@jackdaw/mirror';
 import { ApiClient } from '../console-api/api-client.ts';
 import { allow } from '../security/tenants.ts';
 import { migration, pauseMirror, untilCaughtUp } from './commands.ts';
 import { asKafka11 } from './older-source.ts';
-import { isCopied, mirror, recordsOf, until } from './two-clusters.ts';
+import { isCopied, mirror, recordsOf } from './two-clusters.ts';
 
 const compacted = { 'cleanup.policy': 'compact', 'compression.type': 'gzip' };
 
@@ -25,12 +26,12 @@ test('a source that was replaced and then compacted fails verify, promote and de
   await pauseMirror(to);
   await deleteTopics(from, ['state']);
   await source.createTopic('state', { partitions: 1, configs });
-  await until('compaction of the first batch', async () => {
+  await retryUntil('compaction of the first batch', async () => {
     await source.produce('state', [{ key: 'fresh', value: 'two' }]);
     return (await recordsOf(from, 'state'))[0]?.startsWith('0 ') === false;
   });
   await expect('resume old', 0);
-  await until('the new records', isCopied(from, to, 'state'));
+  await retryUntil('the new records', isCopied(from, to, 'state'));
 
   const difference = /^difference: topic state, partition 0: the key of the record at offset 0 has no value at the source/m;
   await expect('verify old', 1, difference, /mirror recopy old state/);
@@ -74,7 +75,7 @@ test('a compacted partition without a leader here prevents a promotion', async (
   await mirror(to, { 'bootstrap.servers': source.bootstrapServers });
   await untilComplete();
   await target.broker(3).stop();
-  await until('the missing leader', async () => (await mirrorStatus(to, 'old')).topics[0]?.partitions.length === 2);
+  await retryUntil('the missing leader', async () => (await mirrorStatus(to, 'old')).topics[0]?.partitions.length === 2);
   const messages = promotionObstacles(await findings()).map(({ message }) => message);
   assert.match(messages.join('\n'), /cannot compare the keys: it has no leader that responds/);
 });

@@ -14,8 +14,9 @@ import {
   promotionObstacle,
   type Cluster,
 } from '@jackdaw/client';
+import { retryUntil } from '@jackdaw/harness';
 import { startCluster } from '@jackdaw/testing';
-import { isCopied, mirror, promote, recordsOf, until } from './two-clusters.ts';
+import { isCopied, mirror, promote, recordsOf } from './two-clusters.ts';
 
 type Config = Record<string, string | number>;
 
@@ -30,7 +31,7 @@ async function withOrders(context: TestContext, configs: { source?: Config; targ
   await source.produce('orders', ['a', 'b', 'c', 'd', 'e']);
   const start = async (settings: Record<string, string> = {}) => {
     await mirror(to, { 'bootstrap.servers': source.bootstrapServers, ...settings });
-    await until('the copy', isCopied(from, to, 'orders'));
+    await retryUntil('the copy', isCopied(from, to, 'orders'));
   };
   return { source, target, from, to, start };
 }
@@ -65,7 +66,7 @@ test('M4, M8: groups of every type are copied, never beyond the log end, and not
   await alterShareOffsets(from, 'workers', at(2));
   await start();
   const positions = () => Promise.all(['moved', 'beyond', 'workers'].map((group) => positionOf(to, group)));
-  await until('the offsets', async () => (await positions()).join() === '1,5,2');
+  await retryUntil('the offsets', async () => (await positions()).join() === '1,5,2');
   await commitOffsets(to, 'moved', { offsets: at(4) });
   await alterShareOffsets(from, 'workers', at(3));
   await promote(to, 'orders', 'finishing');
@@ -87,26 +88,26 @@ test('M7: the status names what is not copied, and a group that cannot be copied
       .map(({ kind, resource }) => `${kind} ${resource}`)
       .sort()
       .join();
-  await until('the problems', async () => (await problems()) === 'group billing,topic taken,topic typo');
+  await retryUntil('the problems', async () => (await problems()) === 'group billing,topic taken,topic typo');
 
   await alterMirrorTopics(to, 'old', 'promote', ['orders']);
-  await until('the reason', async () => (await problems()).includes('promotion billing'));
+  await retryUntil('the reason', async () => (await problems()).includes('promotion billing'));
   assert.equal((await statusOf(to)).topics[0]?.state, 'draining');
   await alterConfigs(to, { type: 'mirror', name: 'old' }, [{ key: 'groups.exclude', value: 'billing', operation: 'set' }]);
-  await until('the promotion', async () => (await statusOf(to)).promoted.length === 1);
+  await retryUntil('the promotion', async () => (await statusOf(to)).promoted.length === 1);
 });
 
 test('M10: a promotion waits for an idle source, and the copy goes on after it is cancelled', async (context) => {
   const { source, from, to, start } = await withOrders(context);
   await start({ 'promotion.idle.ms': '3600000' });
   await alterMirrorTopics(to, 'old', 'promote', ['orders']);
-  await until('the reason', async () => {
+  await retryUntil('the reason', async () => {
     const { topics, promotionIdleMs } = await statusOf(to);
     return promotionObstacle(topics[0]!, promotionIdleMs)?.kind === 'writes';
   });
   assert.deepEqual(await alterMirrorTopics(to, 'old', 'cancel', ['orders']), [{ name: 'orders', error: undefined }]);
   await source.produce('orders', ['late']);
-  await until('the late record', isCopied(from, to, 'orders'));
+  await retryUntil('the late record', isCopied(from, to, 'orders'));
   assert.equal((await statusOf(to)).topics[0]?.state, 'mirroring');
   assert.deepEqual(await recordsOf(to, 'orders'), await recordsOf(from, 'orders'));
 });
@@ -114,9 +115,9 @@ test('M10: a promotion waits for an idle source, and the copy goes on after it i
 test('M5: with a dead source, the lag is unknown and the status says why', async (context) => {
   const { source, to, start } = await withOrders(context);
   await start();
-  await until('no lag', async () => mirrorLag((await statusOf(to)).topics[0]!) === 0);
+  await retryUntil('no lag', async () => mirrorLag((await statusOf(to)).topics[0]!) === 0);
   await source.broker(1).kill();
-  await until('the problem', async () => problemOf((await statusOf(to)).topics[0]!) !== null);
+  await retryUntil('the problem', async () => problemOf((await statusOf(to)).topics[0]!) !== null);
   const [orders] = (await statusOf(to)).topics;
   assert.match(problemOf(orders!) ?? '', /cannot fetch from/);
   assert.equal(mirrorLag(orders!), null);
@@ -132,9 +133,9 @@ test('a copy of a compacted topic is compacted while it is mirrored', async (con
   await source.createTopic('prices', { configs });
   await start();
   let price = 0;
-  await until('a compacted copy', async () => {
+  await retryUntil('a compacted copy', async () => {
     await source.produce('prices', [{ key: 'tea', value: String(++price) }]);
-    await until('the record', isCopied(from, to, 'prices'));
+    await retryUntil('the record', isCopied(from, to, 'prices'));
     return (await recordsOf(to, 'prices')).length < price;
   });
   await promote(to, 'prices', 'finishing');
@@ -145,10 +146,10 @@ test('a group that was moved back here holds back the promotion', async (context
   const { from, to, start } = await withOrders(context);
   await commitOffsets(from, 'billing', { offsets: at(4) });
   await start();
-  await until('the offset', async () => (await positionOf(to, 'billing')) === 4);
+  await retryUntil('the offset', async () => (await positionOf(to, 'billing')) === 4);
   await commitOffsets(to, 'billing', { offsets: at(1) });
   await alterMirrorTopics(to, 'old', 'promote', ['orders']);
-  await until('the reason', async () =>
+  await retryUntil('the reason', async () =>
     (await statusOf(to)).problems.some(
       ({ kind, message }) => kind === 'promotion' && message.includes('has its own offset here'),
     ),

@@ -13,7 +13,8 @@ import {
   Producer,
   TransactionalProducer,
 } from '@jackdaw/client';
-import { endOf, isCopied, mirror, promote, recordsOf, twoClusters, until } from './two-clusters.ts';
+import { retryUntil } from '@jackdaw/harness';
+import { endOf, isCopied, mirror, promote, recordsOf, twoClusters } from './two-clusters.ts';
 
 test('a topic is mirrored with its offsets, transactions and groups, and clients continue after promotion', async (context) => {
   const { source, target, from, to } = await twoClusters(context);
@@ -32,7 +33,7 @@ test('a topic is mirrored with its offsets, transactions and groups, and clients
   await commitOffsets(from, 'readers', { offsets: [{ topic: 'orders', partition: 0, offset: 2, metadata: 'half way' }] });
 
   await mirror(to, { 'bootstrap.servers': source.bootstrapServers });
-  await until('the copy', isCopied(from, to, 'orders'));
+  await retryUntil('the copy', isCopied(from, to, 'orders'));
   assert.deepEqual(await recordsOf(to, 'orders'), await recordsOf(from, 'orders'));
   assert.equal((await recordsOf(to, 'orders')).length, 4);
   assert.deepEqual(await recordsOf(to, 'orders', 'read_uncommitted'), await recordsOf(from, 'orders', 'read_uncommitted'));
@@ -41,7 +42,7 @@ test('a topic is mirrored with its offsets, transactions and groups, and clients
 
   await assert.rejects(target.produce('orders', ['too early']), /read-only while mirror old copies it/);
   // A sync that runs before the records are copied stores a lower offset, which the next sync raises.
-  await until('the offsets', async () => (await fetchOffsets(to, 'readers')).some(({ offset }) => offset >= 2));
+  await retryUntil('the offsets', async () => (await fetchOffsets(to, 'readers')).some(({ offset }) => offset >= 2));
   assert.deepEqual(
     (await fetchOffsets(to, 'readers')).map(({ offset, metadata }) => [offset, metadata]),
     [[2, 'half way']],
@@ -62,7 +63,7 @@ test('a group whose first commit comes while a target broker is down does not bl
   // Each target broker leads one partition, so the one that stops must first hand over leadership.
   await createTopics(from, [{ name: 'orders', partitions: 3 }]);
   await mirror(to, { 'bootstrap.servers': source.bootstrapServers });
-  await until('the copy', isCopied(from, to, 'orders'));
+  await retryUntil('the copy', isCopied(from, to, 'orders'));
   await target.broker(3).stop();
   await commitOffsets(from, 'readers', { offsets: [{ topic: 'orders', partition: 0, offset: 0, metadata: 'begun' }] });
   await promote(to, 'orders', 'finishing');
@@ -77,7 +78,7 @@ test('a forced promotion aborts a transaction that is still open', async (contex
   transactional.begin();
   await transactional.send({ topic: 'orders', value: Buffer.from('never ended') });
   await mirror(to, { 'bootstrap.servers': source.bootstrapServers });
-  await until('the copy', isCopied(from, to, 'orders'));
+  await retryUntil('the copy', isCopied(from, to, 'orders'));
   await source.stop();
   await promote(to, 'orders', 'promoting');
   await target.produce('orders', ['here']);
@@ -94,7 +95,7 @@ test('a promotion waits for the marker of a transaction that is about to end', a
   transactional.begin();
   await transactional.send({ topic: 'orders', value: Buffer.from('late') });
   await mirror(to, { 'bootstrap.servers': source.bootstrapServers });
-  await until('the copy', isCopied(from, to, 'orders'));
+  await retryUntil('the copy', isCopied(from, to, 'orders'));
   const opened = promote(to, 'orders', 'finishing');
   // Wait for three fetches, during which the promotion must not complete.
   await sleep(1_500);
@@ -116,17 +117,17 @@ test('mirroring resumes without duplicates when target brokers are killed', asyn
       await sleep(2);
     }
   })();
-  await until('the topic', async () => (await endOf(to, 'orders')) > 50);
+  await retryUntil('the topic', async () => (await endOf(to, 'orders')) > 50);
   for (let round = 0; round < 2; round++) {
     const leader = (await to.fetchMetadata(['orders'])).topics[0]?.partitions[0]?.leaderId ?? 1;
     await target.broker(leader).kill();
     const end = await endOf(from, 'orders');
-    await until('a new leader that copies', async () => (await endOf(to, 'orders')) > end);
+    await retryUntil('a new leader that copies', async () => (await endOf(to, 'orders')) > end);
     await target.broker(leader).start();
   }
   isOver = true;
   await writing;
-  await until('the rest', isCopied(from, to, 'orders'));
+  await retryUntil('the rest', isCopied(from, to, 'orders'));
   assert.deepEqual(await recordsOf(to, 'orders'), await recordsOf(from, 'orders'));
   assert.deepEqual(
     (await mirroredPartitions(to)).map(({ problem }) => problem),
@@ -148,7 +149,7 @@ test('promoted topics have all records even if brokers are killed during promoti
     await transactional.send({ topic, value: Buffer.from('never ended') });
   }
   await mirror(to, { 'bootstrap.servers': source.bootstrapServers });
-  for (const topic of topics) await until(`the copy of ${topic}`, isCopied(from, to, topic));
+  for (const topic of topics) await retryUntil(`the copy of ${topic}`, isCopied(from, to, topic));
   const opening = Promise.all(topics.map((topic) => promote(to, topic, 'finishing')));
   // The broker with the lowest id performs the promotion, and any broker may lead one of the topics.
   for (const id of [1, 2]) {

@@ -11,8 +11,9 @@ import {
   mirroredPartitions,
   TransactionalProducer,
 } from '@jackdaw/client';
+import { retryUntil } from '@jackdaw/harness';
 import { asKafka11 } from './older-source.ts';
-import { endOf, isCopied, mirror, promote, recordsOf, twoClusters, until } from './two-clusters.ts';
+import { endOf, isCopied, mirror, promote, recordsOf, twoClusters } from './two-clusters.ts';
 
 test('records, transactions, configs and groups are mirrored from Kafka 1.1', async (context) => {
   const { source, from, to } = await twoClusters(context);
@@ -27,7 +28,7 @@ test('records, transactions, configs and groups are mirrored from Kafka 1.1', as
   await producer.close();
   await commitOffsets(from, 'readers', { offsets: [{ topic: 'orders', partition: 0, offset: 2 }] });
   await mirror(to, { 'bootstrap.servers': await asKafka11(context, source.bootstrapServers) });
-  await until('the copy', isCopied(from, to, 'orders'));
+  await retryUntil('the copy', isCopied(from, to, 'orders'));
   assert.deepEqual(await recordsOf(to, 'orders'), await recordsOf(from, 'orders'));
   assert.deepEqual(await recordsOf(to, 'orders', 'read_uncommitted'), await recordsOf(from, 'orders', 'read_uncommitted'));
   await promote(to, 'orders', 'finishing');
@@ -44,7 +45,7 @@ test('a topic without an id that was recreated during a pause is detected as dif
   await source.produce('orders', ['old one']);
   await source.produce('orders', ['old two']);
   await mirror(to, { 'bootstrap.servers': await asKafka11(context, source.bootstrapServers) });
-  await until('the copy', isCopied(from, to, 'orders'));
+  await retryUntil('the copy', isCopied(from, to, 'orders'));
   const before = await recordsOf(to, 'orders');
   const set = (value: string) =>
     alterConfigs(to, { type: 'mirror', name: 'old' }, [{ key: 'mirror.state', value, operation: 'set' }]);
@@ -56,7 +57,7 @@ test('a topic without an id that was recreated during a pause is detected as dif
   for (const value of ['new one', 'new two', 'new three']) await source.produce('orders', [value]);
   await set('running');
   const problem = async (): Promise<string> => (await mirroredPartitions(to))[0]?.problem ?? '';
-  await until('the reason', async () => /batch at offset 1 differs/.test(await problem()));
+  await retryUntil('the reason', async () => /batch at offset 1 differs/.test(await problem()));
   assert.equal(await endOf(to, 'orders'), 2);
   assert.deepEqual(await recordsOf(to, 'orders'), before);
 });

@@ -16,13 +16,14 @@ import {
   setPassword,
   type Cluster,
 } from '@jackdaw/client';
+import { retryUntil } from '@jackdaw/harness';
 import { jackdawVersionFeature, supportedFeatures } from '@jackdaw/metadata';
 import { maxSourceSessions, mirrorStatus } from '@jackdaw/mirror';
 import { errorName } from '@jackdaw/protocol';
 import { startCluster } from '@jackdaw/testing';
 import { allow } from '../security/tenants.ts';
 import { migration, setConfigs, untilCaughtUp } from './commands.ts';
-import { mirror, until } from './two-clusters.ts';
+import { mirror } from './two-clusters.ts';
 
 async function statesOf(to: Cluster): Promise<string[]> {
   return (await mirrorStatus(to, 'old')).topics.map(({ state }) => state);
@@ -91,7 +92,7 @@ test('status, promote and delete name a selected topic that has no copy', async 
   await target.createTopic('payments');
   await mirror(to, { 'bootstrap.servers': source.bootstrapServers });
   await untilCaughtUp(to, 1);
-  await until('the problem', async () => (await mirrorStatus(to, 'old')).problems.length > 0);
+  await retryUntil('the problem', async () => (await mirrorStatus(to, 'old')).problems.length > 0);
   await expect('status old', 0, /^MIRROR .* LAG +CONTACT +PROBLEM$/m, /^old +topic +topic payments is not copied/m);
   await expect('status old --problems -o json', 0, /"resource": "payments"/);
   await expect('status nosuch', 1, /mirror nosuch does not exist/);
@@ -138,7 +139,7 @@ test('a broker limits the duration and the number of reads from a source that do
   const draft = { mirror: 'old', section: 0, topics: null, cursor: null, timeoutMs: 4_000 };
   const call = (lane: number) => to.callNode(1, apis.describeMirrorSource, draft, { lane: String(lane) });
   const running = Array.from({ length: maxSourceSessions }, (_, lane) => call(lane));
-  await until('the connections', () => Promise.resolve(connections >= maxSourceSessions));
+  await retryUntil('the connections', () => Promise.resolve(connections >= maxSourceSessions));
   assert.equal(errorName((await call(maxSourceSessions)).errorCode), 'THROTTLING_QUOTA_EXCEEDED');
   for (const { sourceError } of await Promise.all(running)) assert.match(sourceError ?? '', /did not respond within 4000 ms/);
   await assert.rejects(describeMirrorSource(to, 'topics', { mirror: 'nosuch', timeoutMs: 1_000 }), /does not exist/);

@@ -13,10 +13,11 @@ import {
   fetchShareOffsets,
   listAcls,
 } from '@jackdaw/client';
+import { retryUntil } from '@jackdaw/harness';
 import { mirrorStatus } from '@jackdaw/mirror';
 import { allow } from '../security/tenants.ts';
 import { migration, pauseMirror, untilCaughtUp } from './commands.ts';
-import { mirror, until } from './two-clusters.ts';
+import { mirror } from './two-clusters.ts';
 
 const authorizer = { 'authorizer.class.name': 'StandardAuthorizer' };
 
@@ -30,13 +31,13 @@ test('a topic is not created before its ACLs can be copied', async (context) => 
   const granted = [allow('ANONYMOUS', 'ALL', 'TOPIC:payroll'), allow('ANONYMOUS', 'ALL', 'CLUSTER:kafka-cluster')];
   await createAcls(from, [denial, unreadable, ...granted]);
   await mirror(to, { 'bootstrap.servers': source.bootstrapServers, 'acl.sync.enable': 'true' });
-  await until('the problem', async () =>
+  await retryUntil('the problem', async () =>
     (await mirrorStatus(to, 'old')).problems.some(({ message }) => message.includes('payroll is not copied: the ACLs')),
   );
   assert.deepEqual((await mirrorStatus(to, 'old')).topics, []);
 
   await deleteAcls(from, [unreadable]);
-  await until('the copy', async () => (await mirrorStatus(to, 'old')).topics.length === 1);
+  await retryUntil('the copy', async () => (await mirrorStatus(to, 'old')).topics.length === 1);
   assert.ok((await listAcls(to)).some(({ principal, permission }) => principal === 'User:carol' && permission === 'DENY'));
 });
 
@@ -50,7 +51,7 @@ test("a change of this cluster's default cleanup policy does not apply to a copy
   await alterConfigs(to, { type: 'broker', name: '' }, [{ key: 'log.cleanup.policy', value: 'compact', operation: 'set' }]);
   const policyOf = async (name: string) =>
     (await describeConfigs(to, [{ type: 'topic', name }], { keys: ['cleanup.policy'] }))[0]?.entries[0]?.value;
-  await until('the new default', async () => (await policyOf('local')) === 'compact');
+  await retryUntil('the new default', async () => (await policyOf('local')) === 'compact');
   assert.equal(await policyOf('orders'), 'delete');
 });
 
@@ -61,7 +62,7 @@ test('a group that is deleted and recreated with a lower offset gets that offset
   await mirror(to, { 'bootstrap.servers': source.bootstrapServers });
   const copied = async (groupId: string, offset: number): Promise<void> => {
     await commitOffsets(from, groupId, { offsets: [{ topic: 'orders', partition: 0, offset }] });
-    await until(`offset ${offset}`, async () => (await fetchOffsets(to, groupId))[0]?.offset === offset);
+    await retryUntil(`offset ${offset}`, async () => (await fetchOffsets(to, groupId))[0]?.offset === offset);
   };
   await copied('billing', 3);
   await deleteGroups(from, ['billing']);

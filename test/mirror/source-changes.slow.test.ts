@@ -14,8 +14,9 @@ import {
   Producer,
   type Cluster,
 } from '@jackdaw/client';
+import { retryUntil } from '@jackdaw/harness';
 import { startCluster } from '@jackdaw/testing';
-import { endOf, isCopied, mirror, promote, recordsOf, twoClusters, until } from './two-clusters.ts';
+import { endOf, isCopied, mirror, promote, recordsOf, twoClusters } from './two-clusters.ts';
 
 const problemOf = async (cluster: Cluster): Promise<string> => (await mirroredPartitions(cluster))[0]?.problem ?? '';
 
@@ -24,11 +25,12 @@ test('partitions added at the source are created and mirrored', async (context) 
   await createTopics(from, [{ name: 'orders', partitions: 1 }]);
   await source.produce('orders', ['one']);
   await mirror(to, { 'bootstrap.servers': source.bootstrapServers });
-  await until('the copy', isCopied(from, to, 'orders'));
+  await retryUntil('the copy', isCopied(from, to, 'orders'));
   await createPartitions(from, [{ name: 'orders', partitions: 3 }]);
   const producer = new Producer(from);
   await Promise.all([1, 2].map((partition) => producer.send({ topic: 'orders', partition, value: Buffer.from('new') })));
-  for (const partition of [1, 2]) await until(`partition ${partition}`, async () => (await endOf(to, 'orders', partition)) === 1);
+  for (const partition of [1, 2])
+    await retryUntil(`partition ${partition}`, async () => (await endOf(to, 'orders', partition)) === 1);
   await promote(to, 'orders', 'finishing');
   assert.equal((await to.fetchMetadata(['orders'])).topics[0]?.partitions.length, 3);
 });
@@ -38,16 +40,16 @@ test('a topic recreated at the source is not mixed with the mirror of the old on
   await createTopics(from, [{ name: 'orders', partitions: 1 }]);
   await source.produce('orders', ['old one', 'old two']);
   await mirror(to, { 'bootstrap.servers': source.bootstrapServers });
-  await until('the copy', isCopied(from, to, 'orders'));
+  await retryUntil('the copy', isCopied(from, to, 'orders'));
   const before = await recordsOf(to, 'orders');
   await deleteTopics(from, ['orders']);
   await createTopics(from, [{ name: 'orders', partitions: 1 }]);
   await source.produce('orders', ['new one', 'new two', 'new three']);
-  await until('the reason', async () => /deleted and recreated|no longer exists/.test(await problemOf(to)));
+  await retryUntil('the reason', async () => /deleted and recreated|no longer exists/.test(await problemOf(to)));
   assert.deepEqual(await recordsOf(to, 'orders'), before);
   // As documented, deleting the target topic makes the mirror copy it again.
   await deleteTopics(to, ['orders']);
-  await until('the new one', isCopied(from, to, 'orders'));
+  await retryUntil('the new one', isCopied(from, to, 'orders'));
   assert.deepEqual(await recordsOf(to, 'orders'), await recordsOf(from, 'orders'));
 });
 
@@ -63,13 +65,13 @@ test('offsets in a recreated source topic are not applied to the copy of the old
   const offsetOf = async (name: string) => (await fetchOffsets(to, 'readers')).find(({ topic }) => topic === name)?.offset;
   await commit(1);
   await mirror(to, { 'bootstrap.servers': source.bootstrapServers });
-  await until('the offset', async () => (await offsetOf('orders')) === 1);
+  await retryUntil('the offset', async () => (await offsetOf('orders')) === 1);
   await deleteTopics(from, ['orders']);
   await createTopics(from, [{ name: 'orders', partitions: 1 }]);
   await source.produce('orders', ['new one', 'new two', 'new three']);
-  await until('the reason', async () => (await mirroredPartitions(to)).some(({ problem }) => Boolean(problem)));
+  await retryUntil('the reason', async () => (await mirroredPartitions(to)).some(({ problem }) => Boolean(problem)));
   await commit(3);
-  await until('the offset in the other topic', async () => (await offsetOf('audit')) === 3);
+  await retryUntil('the offset in the other topic', async () => (await offsetOf('audit')) === 3);
   assert.equal(await offsetOf('orders'), 1);
 });
 
@@ -81,7 +83,7 @@ test('a commit that changes only the metadata is copied', async (context) => {
   const copied = async () => (await fetchOffsets(to, 'readers')).map(({ offset, metadata }) => `${offset} ${metadata}`).join();
   for (const metadata of ['first', 'second']) {
     await commitOffsets(from, 'readers', { offsets: [{ topic: 'orders', partition: 0, offset: 1, metadata }] });
-    await until(`the ${metadata} metadata`, async () => (await copied()) === `1 ${metadata}`);
+    await retryUntil(`the ${metadata} metadata`, async () => (await copied()) === `1 ${metadata}`);
   }
 });
 
@@ -93,8 +95,8 @@ test('records deleted at the source before they are mirrored do not disturb the 
   await mirror(to, { 'bootstrap.servers': source.bootstrapServers });
   const earliest = async (cluster: Cluster) =>
     (await listOffsets(cluster, [{ topic: 'orders', partition: 0, at: 'earliest' }]))[0]?.offset;
-  await until('the copy', isCopied(from, to, 'orders'));
-  await until('the start', async () => (await earliest(to)) === 1);
+  await retryUntil('the copy', isCopied(from, to, 'orders'));
+  await retryUntil('the start', async () => (await earliest(to)) === 1);
   assert.deepEqual(await recordsOf(to, 'orders'), await recordsOf(from, 'orders'));
   const set = (value: string) =>
     alterConfigs(to, { type: 'mirror', name: 'old' }, [{ key: 'mirror.state', value, operation: 'set' }]);
@@ -103,8 +105,8 @@ test('records deleted at the source before they are mirrored do not disturb the 
   await source.produce('orders', ['5']);
   await deleteRecords(from, [{ topic: 'orders', partition: 0, beforeOffset: 5 }]);
   await set('running');
-  await until('the rest', isCopied(from, to, 'orders'));
-  await until('the start', async () => (await earliest(to)) === 5);
+  await retryUntil('the rest', isCopied(from, to, 'orders'));
+  await retryUntil('the start', async () => (await earliest(to)) === 5);
   assert.deepEqual(await recordsOf(to, 'orders'), await recordsOf(from, 'orders'));
 });
 
@@ -119,17 +121,17 @@ test('records that the source loses in an unclean election are kept, and the mir
   await source.waitForIsr('orders', 1);
   await source.produce('orders', ['two', 'three']);
   await mirror(to, { 'bootstrap.servers': source.bootstrapServers });
-  await until('the copy', isCopied(from, to, 'orders'));
+  await retryUntil('the copy', isCopied(from, to, 'orders'));
   const before = await recordsOf(to, 'orders');
   await source.broker(1).kill();
   await source.broker(2).start();
   await source.waitForLeader('orders', 0, { not: 1 });
   await source.produce('orders', ['other two', 'other three', 'other four']);
-  await until('the reason', async () => /the source has lost records from offset 1 on/.test(await problemOf(to)));
+  await retryUntil('the reason', async () => /the source has lost records from offset 1 on/.test(await problemOf(to)));
   assert.deepEqual(await recordsOf(to, 'orders'), before);
   // As documented, deleting the target topic makes the mirror copy it again.
   await deleteTopics(to, ['orders']);
-  await until('what the source has', isCopied(from, to, 'orders'));
+  await retryUntil('what the source has', isCopied(from, to, 'orders'));
   assert.deepEqual(await recordsOf(to, 'orders'), await recordsOf(from, 'orders'));
 });
 
@@ -137,7 +139,7 @@ test('a mirror with topics cannot be removed, and a topic cannot name an unknown
   const { source, from, to } = await twoClusters(context);
   await createTopics(from, [{ name: 'orders', partitions: 1 }]);
   await mirror(to, { 'bootstrap.servers': source.bootstrapServers });
-  await until('the copy', isCopied(from, to, 'orders'));
+  await retryUntil('the copy', isCopied(from, to, 'orders'));
   const keys = ['bootstrap.servers', 'refresh.interval.ms', 'promotion.idle.ms', 'topics'];
   const changes = keys.map((key) => ({ key, value: null, operation: 'delete' as const }));
   const result = await alterConfigs(to, { type: 'mirror', name: 'old' }, changes);
@@ -158,7 +160,7 @@ test('a topic that cannot be created does not block others, and groups get their
   const commit = (offset: number) => commitOffsets(from, 'readers', { offsets: [{ topic: 'orders', partition: 0, offset }] });
   await commit(1);
   await mirror(to, { 'bootstrap.servers': source.bootstrapServers, 'refresh.interval.ms': '3600000' });
-  await until('the copy', isCopied(from, to, 'orders'));
+  await retryUntil('the copy', isCopied(from, to, 'orders'));
   await commit(3);
   await promote(to, 'orders', 'finishing');
   assert.deepEqual(
@@ -173,19 +175,19 @@ test('a client cannot add partitions to a mirrored topic until it is promoted', 
   await createTopics(to, [{ name: 'local', partitions: 1 }]);
   await source.produce('orders', ['one']);
   await mirror(to, { 'bootstrap.servers': source.bootstrapServers });
-  await until('the copy', isCopied(from, to, 'orders'));
+  await retryUntil('the copy', isCopied(from, to, 'orders'));
   const topics = ['orders', 'local'].map((name) => ({ name, partitions: 3 }));
   const failures = async (validateOnly: boolean): Promise<string[]> =>
     (await createPartitions(to, topics, { validateOnly })).flatMap(({ error }) => error?.message ?? []);
   // The broker that handles the request may learn of the topic later than its leader.
-  await until('the topic', async () => (await failures(true)).length > 0);
+  await retryUntil('the topic', async () => (await failures(true)).length > 0);
   for (const validateOnly of [true, false]) {
     const messages = await failures(validateOnly);
     assert.equal(messages.length, 1);
     assert.match(messages[0] ?? '', /cannot add partitions to topic orders while mirror old copies it/);
   }
   await promote(to, 'orders', 'finishing');
-  await until('new partitions', async () => (await createPartitions(to, topics.slice(0, 1)))[0]?.error === undefined);
+  await retryUntil('new partitions', async () => (await createPartitions(to, topics.slice(0, 1)))[0]?.error === undefined);
 });
 
 test('a promotion completes although the source lacks some partitions', async (context) => {

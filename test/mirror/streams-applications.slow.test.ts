@@ -13,11 +13,12 @@ import {
   listOffsets,
   type Cluster,
 } from '@jackdaw/client';
+import { retryUntil } from '@jackdaw/harness';
 import { mirrorStatus } from '@jackdaw/mirror';
 import type { ClusterOptions } from '@jackdaw/testing';
 import { allow } from '../security/tenants.ts';
 import { migration, setConfigs, untilCaughtUp } from './commands.ts';
-import { mirror, promote, until } from './two-clusters.ts';
+import { mirror, promote } from './two-clusters.ts';
 
 /** What Kafka Streams commits with an offset: the version 2, the partition time, and no processor metadata. */
 const streamsMetadata = Buffer.from('02' + '0000019b6a000000', 'hex').toString('base64');
@@ -40,7 +41,7 @@ async function withApplication(context: TestContext, sourceOptions: ClusterOptio
   const start = async (settings: Record<string, string>, topicCount: number): Promise<void> => {
     await mirror(to, { 'bootstrap.servers': source.bootstrapServers, ...settings });
     await untilCaughtUp(to, topicCount);
-    await until('the offsets', async () => (await fetchOffsets(to, 'count')).length > 0);
+    await retryUntil('the offsets', async () => (await fetchOffsets(to, 'count')).length > 0);
   };
   return { ...clusters, start };
 }
@@ -56,7 +57,7 @@ test('verify and promote fail until the internal topics are selected', async (co
   await expect('alter old --add-topic count-totals-*', 0);
   await untilCaughtUp(to, 2);
   await untilComplete();
-  await until('no problem', async () => (await mirrorStatus(to, 'old')).problems.length === 0);
+  await retryUntil('no problem', async () => (await mirrorStatus(to, 'old')).problems.length === 0);
   await expect('promote old words', 1, /promote these topics too: count-totals-changelog$/m);
   await expect('promote old count-totals-changelog', 1, /promote these topics too: words$/m);
   await expect('verify old words', 0);
@@ -68,7 +69,7 @@ test('the preview and the status of a standby warn, and so does a failover witho
   const { source, to, expect, start } = await withApplication(context);
   await expect(`create old --source ${source.bootstrapServers} --topic words --dry-run`, 0, unselected);
   await start({ topics: 'words' }, 1);
-  await until('the problem', async () =>
+  await retryUntil('the problem', async () =>
     (await mirrorStatus(to, 'old')).problems.some(({ message }) => unselected.test(message)),
   );
   await source.stop();
@@ -94,7 +95,7 @@ test('state without its group fails verify and promote, until its topics are exc
   await start({ topics: 'words,count-totals-changelog' }, 2);
   await expect('alter old --exclude-group count', 0);
   const reprocesses = /application count would process its input again on top of its state/;
-  await until('the problem', async () =>
+  await retryUntil('the problem', async () =>
     (await mirrorStatus(to, 'old')).problems.some(({ message }) => reprocesses.test(message)),
   );
   await expect('verify old', 1, reprocesses, /--exclude count-totals-changelog .* delete those topics here/);
@@ -138,7 +139,9 @@ test('an excluded group that the source does not let the mirror read may be an a
   const { source, from, to, expect } = await withApplication(context, withAuthorizer);
   await createAcls(from, [allow('alice', 'ALL', 'GROUP:count')]);
   await mirror(to, { 'bootstrap.servers': source.bootstrapServers, 'groups.exclude': 'count' });
-  await until('the problem', async () => (await mirrorStatus(to, 'old')).problems.some(({ resource }) => resource === 'count'));
+  await retryUntil('the problem', async () =>
+    (await mirrorStatus(to, 'old')).problems.some(({ resource }) => resource === 'count'),
+  );
   await expect('verify old', 1, /group count, if it is a Kafka Streams application, would process its input again/);
 });
 
@@ -181,10 +184,12 @@ test('state cannot be promoted without the offsets in an input that is already h
 test('an unselected application does not block the promotion of one whose id starts with its id', async (context) => {
   const { source, to, expect } = await withApplication(context);
   await mirror(to, { 'bootstrap.servers': source.bootstrapServers, groups: 'count-v2' });
-  await until('the problem', async () => (await mirrorStatus(to, 'old')).problems.some(({ resource }) => resource === 'count'));
+  await retryUntil('the problem', async () =>
+    (await mirrorStatus(to, 'old')).problems.some(({ resource }) => resource === 'count'),
+  );
   await expect('verify old', 1, /--exclude count-totals-changelog /);
   await expect('alter old --group none', 0);
-  await until('both problems', async () => (await mirrorStatus(to, 'old')).problems.length === 2);
+  await retryUntil('both problems', async () => (await mirrorStatus(to, 'old')).problems.length === 2);
   await expect('verify old', 1, /--exclude count-totals-changelog /, /--exclude count-v2-totals-changelog /);
   await expect('alter old --group count-v2', 0);
   await expect('promote old other count-v2-totals-changelog', 0);
@@ -236,9 +241,9 @@ test('records that the source has purged do not count as missed while the offset
   await setConfigs(to, 'mirror', 'old', { groups: 'none' });
   await deleteRecords(from, [{ topic: 'words', partition: 0, beforeOffset: 3 }]);
   const earliest = [{ topic: 'words', partition: 0, at: 'earliest' as const }];
-  await until('the deletion', async () => (await listOffsets(to, earliest))[0]?.offset === 3);
+  await retryUntil('the deletion', async () => (await listOffsets(to, earliest))[0]?.offset === 3);
   const deleted = async () => (await describeGroupLag(to, 'count'))?.deletedRecords;
   assert.equal(await deleted(), 0);
   await promote(to, 'words', 'finishing');
-  await until('the warning', async () => (await deleted()) === 2);
+  await retryUntil('the warning', async () => (await deleted()) === 2);
 });

@@ -5,10 +5,11 @@ import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { describeConfigs, type ConfigEntry } from '@jackdaw/client';
+import { retryUntil } from '@jackdaw/harness';
 import { topicConfigKeys } from '@jackdaw/metadata';
 import { settingsToCopy, skippedSettings } from '@jackdaw/mirror';
 import { startCluster } from '@jackdaw/testing';
-import { promote, until } from './two-clusters.ts';
+import { promote } from './two-clusters.ts';
 
 const launcher = fileURLToPath(new URL('../../../bin/jackdaw', import.meta.url));
 
@@ -48,7 +49,7 @@ test('mirror create lists the skipped configs, and a promoted topic keeps its sc
     const [configs] = await describeConfigs(to, [{ type: 'topic', name: 'orders' }], { keys: Object.keys(validation) });
     return Object.fromEntries((configs?.entries ?? []).map(({ name, value }) => [name, value]));
   };
-  await until('the copy', async () => Object.keys(await configsOfCopy()).length > 0);
+  await retryUntil('the copy', async () => Object.keys(await configsOfCopy()).length > 0);
   await promote(to, 'orders', 'finishing');
   assert.deepEqual(await configsOfCopy(), validation);
 });

@@ -1,19 +1,9 @@
 /** Helpers for tests with a source cluster and a target cluster that mirrors it. */
 import assert from 'node:assert/strict';
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { TestContext } from 'node:test';
 import { alterConfigs, Consumer, describeConfigs, listOffsets, type Cluster } from '@jackdaw/client';
+import { retryUntil } from '@jackdaw/harness';
 import { startCluster } from '@jackdaw/testing';
-
-const waitMs = 30_000;
-
-export async function until(what: string, isTrue: () => Promise<boolean>): Promise<void> {
-  const endMs = performance.now() + waitMs;
-  while (!(await isTrue().catch(() => false))) {
-    assert.ok(performance.now() < endMs, `${what} did not come within ${waitMs} ms`);
-    await sleep(50);
-  }
-}
 
 export async function twoClusters(context: TestContext, config: Record<string, number> = {}) {
   const [source, target] = await Promise.all([
@@ -62,7 +52,7 @@ export async function recordsOf(
 export async function promote(to: Cluster, topic: string, state: 'finishing' | 'promoting'): Promise<void> {
   const change = { key: 'mirror.topic.state', value: state, operation: 'set' } as const;
   assert.ifError((await alterConfigs(to, { type: 'topic', name: topic }, [change])).error);
-  await until('an open topic', async () => {
+  await retryUntil('an open topic', async () => {
     const [configs] = await describeConfigs(to, [{ type: 'topic', name: topic }], { keys: ['mirror.name'] });
     return configs?.entries.length === 0;
   });

@@ -22,11 +22,12 @@ import {
   TransactionalProducer,
   type Cluster,
 } from '@jackdaw/client';
+import { retryUntil } from '@jackdaw/harness';
 import { mirrorStatus, type Verification } from '@jackdaw/mirror';
 import { allow } from '../security/tenants.ts';
 import { migration, pauseMirror, setConfigs, untilCaughtUp } from './commands.ts';
 import { asKafka11 } from './older-source.ts';
-import { mirror, promote, recordsOf, until } from './two-clusters.ts';
+import { mirror, promote, recordsOf } from './two-clusters.ts';
 
 const authorizer = { 'authorizer.class.name': 'StandardAuthorizer' };
 const openAuthorizer = { config: { ...authorizer, 'super.users': 'User:ANONYMOUS' } };
@@ -112,11 +113,11 @@ test('verify finds the topics and groups that the source hides, or says that it 
   await expect('verify old', 1, /^unknown: the source may have selected topics that it hides/m, /selected groups that it hides/);
 
   await createAcls(from, [allow('mirror', 'DESCRIBE', 'CLUSTER:kafka-cluster')]);
-  await until('the new ACL', async () => (await findings()).filter(({ code }) => code === 'hidden').length === 1);
+  await retryUntil('the new ACL', async () => (await findings()).filter(({ code }) => code === 'hidden').length === 1);
   await expect('verify old', 1, /selected groups that it hides.*\n.*on its topic __consumer_offsets/);
 
   await createAcls(from, [allow('mirror', 'DESCRIBE', 'TOPIC:__consumer_offsets')]);
-  await until('the new ACL', async () => (await findings()).every(({ code }) => code !== 'hidden'));
+  await retryUntil('the new ACL', async () => (await findings()).every(({ code }) => code !== 'hidden'));
   await expect(
     'verify old',
     1,
@@ -211,7 +212,7 @@ test('verify finds records that an unclean election replaced during a pause', as
 
   await source.produce('orders', ['four']);
   await expect('resume old', 0);
-  await until('the problem', async () => (await findings()).some(({ code }) => code === 'copy-stopped'));
+  await retryUntil('the problem', async () => (await findings()).some(({ code }) => code === 'copy-stopped'));
   await expect('verify old', 1, /lacks 1 record\(s\) in partition 0\n.*mirror recopy old orders/);
 });
 
@@ -225,7 +226,9 @@ test('groups without a coordinator at the source stop a promotion', async (conte
   await coordinator.stop();
   await mirror(to, { 'bootstrap.servers': source.bootstrapServers });
   const reason = /__consumer_offsets has no leader for partition\(s\) \d at the source/;
-  await until('the problem', async () => (await mirrorStatus(to, 'old')).problems.some(({ message }) => reason.test(message)));
+  await retryUntil('the problem', async () =>
+    (await mirrorStatus(to, 'old')).problems.some(({ message }) => reason.test(message)),
+  );
   await expect('verify old', 1, /^unknown: cannot read the groups of the source cluster/m, reason);
   await expect('promote old --timeout 3s', 1, reason, /nothing was promoted/);
 
@@ -297,7 +300,7 @@ test('a copy that was compacted is not complete once the source turns compaction
   await mirror(to, { 'bootstrap.servers': source.bootstrapServers });
   await untilComplete();
   await setConfigs(from, 'topic', 'state', { 'cleanup.policy': 'delete' });
-  await until('the problem', async () => (await findings()).some(({ code }) => code === 'copy-stopped'));
+  await retryUntil('the problem', async () => (await findings()).some(({ code }) => code === 'copy-stopped'));
   const problem = /the source has turned compaction off/;
   await expect('verify old', 1, problem);
   await expect('promote old --timeout 2s', 1, problem, /nothing was promoted/);
@@ -345,7 +348,7 @@ test('verify --deep accepts a compressed topic that only the source has compacte
   await source.createTopic('state', { partitions: 1, configs: { ...configs, 'min.cleanable.dirty.ratio': '0.01' } });
   await mirror(to, { 'bootstrap.servers': source.bootstrapServers });
   await untilComplete();
-  await until('compaction at the source', async () => {
+  await retryUntil('compaction at the source', async () => {
     await source.produce('state', [{ key: 'a', value: 'again' }]);
     await untilComplete();
     return (await recordsOf(from, 'state')).length < (await recordsOf(to, 'state')).length;

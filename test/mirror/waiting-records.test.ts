@@ -14,9 +14,10 @@ import {
   listScheduledRecords,
   type Cluster,
 } from '@jackdaw/client';
+import { retryUntil } from '@jackdaw/harness';
 import { ErrorCode } from '@jackdaw/protocol';
 import { startCluster } from '@jackdaw/testing';
-import { endOf, isCopied, mirror, promote, until } from './two-clusters.ts';
+import { endOf, isCopied, mirror, promote } from './two-clusters.ts';
 
 async function twoBrokers(context: TestContext, sourceConfig: Record<string, string> = {}) {
   const [source, target] = await Promise.all([startCluster({ config: sourceConfig }), startCluster()]);
@@ -51,7 +52,7 @@ test('a mirrored schedule or retry topic starts delivering its pending records o
 
   await target.createTopic('orders');
   await mirror(to, { 'bootstrap.servers': source.bootstrapServers, topics: topics.join() });
-  for (const topic of topics) await until(`the copy of ${topic}`, isCopied(from, to, topic));
+  for (const topic of topics) await retryUntil(`the copy of ${topic}`, isCopied(from, to, topic));
   // Deliver a later record through a local topic, which shows that the mirrored topics had time to deliver theirs.
   await target.createTopic('own', { configs: { 'jackdaw.schedule.enable': 'true' } });
   await target.produce('own', [{ value: 'own', headers: after('300ms') }]);
@@ -78,7 +79,7 @@ test('pending records of a delayed topic are mirrored, and stay pending after pr
   await source.produce('delayed', ['one']);
   await mirror(to, { 'bootstrap.servers': source.bootstrapServers });
   const latest = [{ topic: 'delayed', partition: 0, at: 'latest' as const }];
-  await until('the copy', async () => (await listOffsets(to, latest, { withDelayed: true }))[0]?.offset === 1);
+  await retryUntil('the copy', async () => (await listOffsets(to, latest, { withDelayed: true }))[0]?.offset === 1);
   await source.produce('delayed', ['two']);
   await promote(to, 'delayed', 'finishing');
   assert.equal(await endOf(to, 'delayed'), 0);
@@ -103,13 +104,13 @@ for (const [change, initialMs] of [
     }
     await source.produce('changed', ['visible']);
     await mirror(to, { 'bootstrap.servers': source.bootstrapServers, 'refresh.interval.ms': '600000' });
-    await until('the first record', async () => (await endOf(to, 'changed')) === 1);
+    await retryUntil('the first record', async () => (await endOf(to, 'changed')) === 1);
     await setDelay(from, 'changed', 3_600_000);
     await source.produce('changed', ['hidden']);
     // Later records of the other topic show that the mirror had time to copy and show the hidden one.
     for (const end of [1, 2]) {
       await source.produce('unchanged', ['later']);
-      await until('a later record', async () => (await endOf(to, 'unchanged')) === end);
+      await retryUntil('a later record', async () => (await endOf(to, 'unchanged')) === end);
     }
     assert.equal(await endOf(to, 'changed'), 1);
 
@@ -150,7 +151,7 @@ test('fetching pending records requires CLUSTER_ACTION, and a mirror without it 
   await assert.rejects(listOffsets(from, latest, { withDelayed: true }), /not authorized for this cluster operation/);
 
   await mirror(to, { 'bootstrap.servers': source.bootstrapServers });
-  await until('the copy of orders', isCopied(from, to, 'orders'));
-  await until('the reason', () => Promise.resolve(/topic delayed has .* needs CLUSTER_ACTION/.test(target.logs())));
+  await retryUntil('the copy of orders', isCopied(from, to, 'orders'));
+  await retryUntil('the reason', () => Promise.resolve(/topic delayed has .* needs CLUSTER_ACTION/.test(target.logs())));
   assert.equal((await listOffsets(to, latest, { withDelayed: true }))[0]?.offset, 0);
 });

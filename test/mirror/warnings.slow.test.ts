@@ -2,10 +2,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { commitOffsets, createAcls, deleteTopics, fetchOffsets, listAcls, listMirrors, type Cluster } from '@jackdaw/client';
+import { retryUntil } from '@jackdaw/harness';
 import { mirrorStatus } from '@jackdaw/mirror';
 import { allow } from '../security/tenants.ts';
 import { migration, setConfigs, untilCaughtUp } from './commands.ts';
-import { mirror, promote, until } from './two-clusters.ts';
+import { mirror, promote } from './two-clusters.ts';
 
 const open = { config: { 'authorizer.class.name': 'StandardAuthorizer', 'allow.everyone.if.no.acl.found': 'true' } };
 
@@ -15,8 +16,8 @@ function allBut(resource: Parameters<typeof allow>[2], ...operations: Parameters
   return [allow('ANONYMOUS', 'ALL', resource), ...denials];
 }
 
-function untilProblem(to: Cluster, pattern: RegExp): Promise<void> {
-  return until(`the problem ${pattern.source}`, async () =>
+function untilProblem(to: Cluster, pattern: RegExp): Promise<true> {
+  return retryUntil(`the problem ${pattern.source}`, async () =>
     (await mirrorStatus(to, 'old')).problems.some(({ message }) => pattern.test(message)),
   );
 }
@@ -36,7 +37,7 @@ test('--acls warns without an authorizer, and the status lists unenforced ACLs',
   await untilCaughtUp(to, 1);
   assert.equal((await listAcls(to, {}, { withoutAuthorizer: true })).length, 1);
   await expect('alter old --no-acls', 0);
-  await until('no problem', async () => (await mirrorStatus(to, 'old')).problems.length === 0);
+  await retryUntil('no problem', async () => (await mirrorStatus(to, 'old')).problems.length === 0);
   await expect('alter old --acls', 0, unenforced, remedy);
 });
 
@@ -51,7 +52,7 @@ test('promote warns only about the group offsets that it has not corrected', asy
   await mirror(to, { 'bootstrap.servers': source.bootstrapServers });
   await untilComplete();
   await setConfigs(to, 'mirror', 'old', { 'refresh.interval.ms': '600000' });
-  await until('the last sync', async () => ((await mirrorStatus(to, 'old')).lastSyncAgeMs ?? 0) > 2_000);
+  await retryUntil('the last sync', async () => ((await mirrorStatus(to, 'old')).lastSyncAgeMs ?? 0) > 2_000);
   await commit(from, 'rewound', 1);
   await commit(to, 'moved', 2);
   assert.equal((await findings()).filter(({ code }) => code === 'group-ahead').length, 2);
@@ -96,9 +97,9 @@ test('the status notices promptly that a deleted source topic was recreated', as
   const status = () => mirrorStatus(to, 'old');
   const says = (text: string) => async () => (await status()).topics[0]?.partitions[0]?.problem?.includes(text) === true;
   await deleteTopics(from, ['orders']);
-  await until('the deletion', says('no longer exists'));
+  await retryUntil('the deletion', says('no longer exists'));
   await source.createTopic('orders', { partitions: 1 });
   const startMs = performance.now();
-  await until('the new reason', says('deleted and recreated'));
+  await retryUntil('the new reason', says('deleted and recreated'));
   assert.ok(performance.now() - startMs < 20_000, 'it must not wait for the periodic retry of stopped partitions');
 });

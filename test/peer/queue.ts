@@ -9,8 +9,8 @@ import { execFile } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
+import { retryUntil } from '@jackdaw/harness';
 import { Queue, RejectJobError, Worker, type Job } from '@jackdaw/queue';
-import { waitFor } from '../faults/wait.ts';
 import { MissingProgramError } from './missing-program.ts';
 import { startKafkaBrokers, type RunningSide } from './responses/clusters.ts';
 
@@ -41,7 +41,7 @@ async function run(): Promise<void> {
   };
   const addAll = (jobs: readonly string[]) => Promise.all(jobs.map((job) => queue.add(job)));
   const whenDone = (ids: readonly string[]) =>
-    waitFor(`${ids.length} jobs`, () => Promise.resolve(ids.every((id) => done.has(id)) || undefined), timeoutMs);
+    retryUntil(`${ids.length} jobs`, () => ids.every((id) => done.has(id)), { timeoutMs });
   const ordinary = Array.from({ length: 2_000 }, (_, i) => `job ${i}`);
 
   await assert.rejects(queue.add('later', { delay: '1s' }), /do not support delayed jobs/);
@@ -54,7 +54,7 @@ async function run(): Promise<void> {
   console.log('ok    jobs run, are retried or rejected, and outlive their lock duration');
 
   const hasDeadLetters = async () => (JSON.parse(await jackdaw('queue dead-letters images -o json')) as unknown[]).length === 2;
-  await waitFor('two dead letters', async () => (await hasDeadLetters()) || undefined, timeoutMs);
+  await retryUntil('two dead letters', hasDeadLetters, { timeoutMs });
   isRepaired = true;
   await jackdaw('queue redrive images --yes');
   await whenDone(failing);

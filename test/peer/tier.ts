@@ -11,9 +11,9 @@ import { once } from 'node:events';
 import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
 import { apis, Cluster, createTopics, deleteRecords } from '@jackdaw/client';
+import { until } from '@jackdaw/harness';
 import { encodeBatch, ErrorCode, errorName } from '@jackdaw/protocol';
 import { freePorts, startCluster } from '@jackdaw/testing';
 import { installJava, kafkaLibraries, kafkaVersion } from './java.ts';
@@ -92,12 +92,9 @@ async function observeOffsets(cluster: Cluster): Promise<string[]> {
     const response = await cluster.callNode(1, apis.listOffsets, { replicaId: -1, isolationLevel: 0, topics, timeoutMs: 30_000 });
     return response.topics[0]?.partitions[0];
   };
-  const until = async (name: string, timestamp: number, offset: number): Promise<void> => {
-    const deadline = performance.now() + 180_000;
-    while ((await list(name, timestamp))?.offset !== offset) {
-      if (performance.now() > deadline) throw new Error(`ListOffsets ${timestamp} of ${name} does not reach ${offset}`);
-      await sleep(200);
-    }
+  const untilOffset = async (name: string, timestamp: number, offset: number): Promise<void> => {
+    const isReached = async (): Promise<boolean> => (await list(name, timestamp))?.offset === offset;
+    await until(`ListOffsets ${timestamp} of ${name} is ${offset}`, isReached, { timeoutMs: 180_000, intervalMs: 200 });
   };
   const record = async (state: string, name: string): Promise<void> => {
     for (const timestamp of [-1, -2, -3, -4, -5, -6, ...[0, 2_750, 4_500, 9_000].map((ms) => firstTimestamp + ms)]) {
@@ -111,11 +108,11 @@ async function observeOffsets(cluster: Cluster): Promise<string[]> {
     Object.entries(configsByTopic).map(([name, configs]) => ({ name, configs })),
   );
   for (const name of Object.keys(configsByTopic)) {
-    await until(name, -1, 0);
+    await untilOffset(name, -1, 0);
     await fill(cluster, name);
   }
   // Ten batches fit in a segment, so the active one starts at offset 4,000.
-  await until('tiered', -4, 4_000);
+  await untilOffset('tiered', -4, 4_000);
   await record('without a tier', 'plain');
   await record('nothing uploaded', 'waiting');
   await record('uploaded', 'tiered');

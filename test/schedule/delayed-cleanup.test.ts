@@ -5,9 +5,9 @@
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
 import { alterConfigs, deleteRecords, fetchBatches, listOffsets, TransactionalProducer, type Cluster } from '@jackdaw/client';
+import { retryUntil } from '@jackdaw/harness';
 import { batchRecordsCount, ErrorCode } from '@jackdaw/protocol';
 import { startCluster, type TestCluster } from '@jackdaw/testing';
-import { until } from '../mirror/two-clusters.ts';
 
 const appendTime = { 'message.timestamp.type': 'LogAppendTime' };
 const oneHour = { 'jackdaw.delivery.delay.ms': '3600000' };
@@ -41,7 +41,7 @@ async function awaitRetention(cluster: TestCluster, configs: Record<string, stri
   for (const topic of ['first', 'second']) {
     await cluster.createTopic(topic, { partitions: 1, configs });
     await fill(cluster, topic);
-    await until(`retention of ${topic}`, async () => (await startOffsetOf(await cluster.client(), topic)) > 0);
+    await retryUntil(`retention of ${topic}`, async () => (await startOffsetOf(await cluster.client(), topic)) > 0);
   }
 }
 
@@ -53,7 +53,7 @@ test('retention.bytes keeps hidden records, and applies once they are visible', 
   await awaitRetention(cluster, configs);
   assert.equal(await startOffsetOf(client, 'delayed'), 0);
   await setDelay(client, 'delayed', '1');
-  await until('retention of the visible records', async () => (await startOffsetOf(client, 'delayed')) === 2);
+  await retryUntil('retention of the visible records', async () => (await startOffsetOf(client, 'delayed')) === 2);
 });
 
 test('hidden records do not push visible ones out of retention.bytes', async (context) => {
@@ -84,7 +84,7 @@ test('compaction does not replace a visible record with a hidden one', async (co
     await cluster.produce(topic, [{ key: 'k', value: 'old' }]);
     if (topic === 'delayed') await setDelay(client, topic, '3600000');
     await fill(cluster, topic);
-    if (topic !== 'delayed') await until(`compaction of ${topic}`, async () => !(await hasOldValue(topic)));
+    if (topic !== 'delayed') await retryUntil(`compaction of ${topic}`, async () => !(await hasOldValue(topic)));
   }
   assert.ok(await hasOldValue('delayed'));
 });
@@ -111,11 +111,11 @@ test('the largest timestamp is found although compaction has emptied the last vi
   const producer = await TransactionalProducer.open(client, { transactionalId: 'aborting' });
   producer.begin();
   await producer.send({ ...partition, key: 'aborted', value: 'x' });
-  await until('two visible records', async () => (await offsetAt('latest')) === 2);
+  await retryUntil('two visible records', async () => (await offsetAt('latest')) === 2);
   await setDelay(client, 'delayed', '3600000');
   await producer.abort();
   await producer.close();
-  await until('an empty batch', async () => {
+  await retryUntil('an empty batch', async () => {
     await cluster.produce('delayed', [{ key: 'hidden', value: 'x' }]);
     const from = [{ partition: 0, offset: 1 }];
     const [range] = await fetchBatches(client, { topic: 'delayed', from, isolationLevel: 'read_uncommitted', maxBytes: 1_000 });

@@ -1,8 +1,8 @@
 /** Tests that the registry rejects new schemas while `_schemas` is mirrored from another cluster. */
 import assert from 'node:assert/strict';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { test } from 'node:test';
 import { alterConfigs, listOffsets } from '@jackdaw/client';
+import { until } from '@jackdaw/harness';
 import { startCluster, type TestCluster } from '@jackdaw/testing';
 import { requestRegistry, registryConfig } from './registry-client.ts';
 
@@ -24,10 +24,7 @@ test('schemas are read-only while a mirror copies them', async (context) => {
     const [found] = await listOffsets(to, [{ topic: '_schemas', partition: 0, at: 'latest' }]).catch(() => []);
     return found?.offset ?? 0;
   };
-  for (let tries = 0; (await end()) < 1; tries++) {
-    assert.ok(tries < 300, 'the schemas were not copied');
-    await sleep(50);
-  }
+  await until('the schemas are copied', async () => (await end()) >= 1);
   assert.match(await register(target, 'two'), /"status":422.*42205.*read-only while mirror old copies it/);
   assert.equal(await end(), 1);
 });

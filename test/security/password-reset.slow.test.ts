@@ -5,8 +5,8 @@ import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { deleteUser, listUsers, scramMechanismNames, type ScramMechanismName } from '@jackdaw/client';
-import { waitFor } from '../faults/wait.ts';
-import { firstAdminPassword, jackdawBin, SaslCluster } from './sasl-cluster.ts';
+import { jackdawBin, retryUntil } from '@jackdaw/harness';
+import { firstAdminPassword, SaslCluster } from './sasl-cluster.ts';
 
 interface Finished {
   readonly code: number | null;
@@ -76,7 +76,10 @@ test('a password reset on a single node', async (context) => {
     const directory = brokers.quorumDirectory(1);
     const finished = reset('fourth', 'admin', ...config, '--timeout', '3s');
     const isRequest = (name: string): boolean => name.endsWith('.request');
-    const path = join(directory, await waitFor('the request', async () => resetFiles(brokers, 1).find(isRequest), 30_000));
+    const path = join(
+      directory,
+      await retryUntil('the request', async () => resetFiles(brokers, 1).find(isRequest), { timeoutMs: 30_000 }),
+    );
     const request = readFileSync(path, 'utf8');
     assert.doesNotMatch(request, /fourth/);
     if (process.platform !== 'win32')
@@ -95,7 +98,7 @@ test('a password reset on a single node', async (context) => {
     brokers.launch(1);
     const areDiscarded = async (): Promise<true | undefined> =>
       ['has expired', 'is malformed'].every((text) => brokers.log(1).includes(`reset request that ${text}`)) || undefined;
-    await waitFor('the requests to be discarded', areDiscarded, 60_000);
+    await retryUntil('the requests to be discarded', areDiscarded, { timeoutMs: 60_000 });
     assert.deepEqual(resetFiles(brokers, 1), []);
     assert.deepEqual(await acceptedBy(brokers, 1, 'third'), ['SCRAM-SHA-512']);
   });
@@ -107,7 +110,7 @@ test('a password reset on one of three nodes', async (context) => {
     for (const id of brokers.ids) {
       const isAccepted = async (): Promise<true | undefined> =>
         (await acceptedBy(brokers, id, password)).length === 2 || undefined;
-      await waitFor(`broker ${id} to accept ${password}`, isAccepted, 30_000);
+      await retryUntil(`broker ${id} to accept ${password}`, isAccepted, { timeoutMs: 30_000 });
       assert.deepEqual(await acceptedBy(brokers, id, oldPassword), []);
     }
   };

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Consumer, createTopics, Producer, type Cluster } from '@jackdaw/client';
-import { waitFor } from '../faults/wait.ts';
+import { retryUntil } from '@jackdaw/harness';
 import { firstAdminPassword, SaslCluster } from './sasl-cluster.ts';
 
 const topic = 'orders';
@@ -47,7 +47,7 @@ test('a password rotation fails, stalls and loses no write, and then the old pas
   await brokers.stop(3);
   brokers.launch(3, { current: 'first' });
   const isRejected = async (): Promise<true | undefined> => brokers.log(3).includes('rejected an inter-broker link') || undefined;
-  await waitFor('the old password to be rejected', isRejected, 30_000);
+  await retryUntil('the old password to be rejected', isRejected, { timeoutMs: 30_000 });
   assert.doesNotMatch(brokers.log(3), /clients are served/);
 });
 

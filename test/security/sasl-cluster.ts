@@ -1,16 +1,11 @@
 /** Broker processes that use SCRAM for clients and a shared password between brokers, with persistent data directories. */
-import { spawn, type ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { Cluster, type ScramMechanismName } from '@jackdaw/client';
+import { brokerCommand, makeDirectory, removeDirectory, retryUntil, TestProcess } from '@jackdaw/harness';
 import { freePorts } from '@jackdaw/testing';
-import { waitFor } from '../faults/wait.ts';
 
-export const jackdawBin = fileURLToPath(new URL('../../../packages/cli/bin/jackdaw.js', import.meta.url));
 export const firstAdminPassword = 'first-admin-password';
 
 export interface BrokerPasswords {
@@ -20,10 +15,9 @@ export interface BrokerPasswords {
 
 export class SaslCluster {
   readonly ids: readonly number[];
-  readonly root = mkdtempSync(join(tmpdir(), 'jackdaw-sasl-'));
+  readonly root = makeDirectory('sasl');
   readonly #ports: readonly number[];
-  readonly #processes = new Map<number, ChildProcess>();
-  readonly #logs = new Map<number, string>();
+  readonly #processes = new Map<number, TestProcess>();
 
   private constructor(size: number, ports: readonly number[]) {
     this.ids = Array.from({ length: size }, (_, i) => i + 1);
@@ -35,7 +29,7 @@ export class SaslCluster {
     const cluster = new SaslCluster(size, await freePorts(3 * size));
     context.after(async () => {
       await Promise.all(cluster.ids.map((id) => cluster.stop(id, 'SIGKILL')));
-      rmSync(cluster.root, { recursive: true, force: true });
+      removeDirectory(cluster.root);
     });
     for (const id of cluster.ids) cluster.launch(id);
     for (const id of cluster.ids) await cluster.whenSettled(id);
@@ -52,7 +46,7 @@ export class SaslCluster {
 
   /** Returns what the broker has logged since it was last launched. */
   log(id: number): string {
-    return this.#logs.get(id) ?? '';
+    return this.#processes.get(id)?.output ?? '';
   }
 
   launch(id: number, { current, previous = '' }: BrokerPasswords = { current: 'first' }): void {
@@ -78,18 +72,11 @@ export class SaslCluster {
         .join(''),
     );
     const env = { ...process.env, JACKDAW_INTER_BROKER_PREVIOUS_PASSWORD: previous };
-    const child = spawn(process.execPath, [jackdawBin, 'server', 'start', '-c', this.configFile(id)], { env });
-    this.#processes.set(id, child);
-    this.#logs.set(id, '');
-    for (const stream of [child.stdout, child.stderr])
-      stream.setEncoding('utf8').on('data', (text: string) => this.#logs.set(id, this.log(id) + text));
+    this.#processes.set(id, new TestProcess(brokerCommand({ args: ['-c', this.configFile(id)], env })));
   }
 
   async stop(id: number, signal: NodeJS.Signals = 'SIGTERM'): Promise<void> {
-    const child = this.#processes.get(id);
-    if (child === undefined || child.exitCode !== null || child.signalCode !== null) return;
-    child.kill(signal);
-    await once(child, 'exit');
+    await this.#processes.get(id)?.stop(signal);
   }
 
   async whenSettled(id: number): Promise<void> {
@@ -98,9 +85,7 @@ export class SaslCluster {
       await response.text();
       return response.ok || undefined;
     };
-    await waitFor(`broker ${id} to settle`, isSettled, 60_000).catch((cause: unknown) => {
-      throw new Error(this.log(id), { cause });
-    });
+    await retryUntil(`broker ${id} to settle`, isSettled, { timeoutMs: 60_000, lastSeen: () => this.log(id) });
   }
 
   /** Connects as `admin` through the given brokers. */

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { until } from '@jackdaw/harness';
 import { freePorts } from '@jackdaw/testing';
 import { MissingProgramError } from '../peer/missing-program.ts';
 
@@ -56,12 +56,9 @@ export class S3Server {
   async start(): Promise<void> {
     const { args, env } = this.#name === 'minio' ? this.#minioCommand() : this.#seaweedCommand();
     this.#child = spawn(programOf(this.#name), args, { cwd: this.#directory, env, stdio: 'ignore' });
-    const deadline = performance.now() + 120_000;
     // Both servers accept connections before they can store an object.
-    while (!(await this.#put(bucket)) || !(await this.#put(`${bucket}/ready`, '--data', 'ready'))) {
-      if (performance.now() > deadline) throw new Error(`${this.#name} did not start`);
-      await sleep(300);
-    }
+    const canStore = async (): Promise<boolean> => (await this.#put(bucket)) && this.#put(`${bucket}/ready`, '--data', 'ready');
+    await until(`${this.#name} stores an object`, canStore, { timeoutMs: 120_000, intervalMs: 300 });
   }
 
   async kill(): Promise<void> {

@@ -35,6 +35,7 @@ export const packageEdges: ReadonlyMap<string, readonly string[]> = new Map([
   ['log', ['protocol', 'base']],
   ['store', ['base']],
   ['pki', []],
+  ['harness', []],
   ['client', ['metadata', 'pki', 'protocol', 'base']],
   ['http', ['client', 'base']],
   ['mirror', ['client', 'protocol', 'base']],
@@ -196,8 +197,11 @@ export const subpathExports: ReadonlyMap<string, string> = new Map([
 
 /** For each package, the sibling packages that only its tests may import. */
 export const testOnlyEdges: ReadonlyMap<string, readonly string[]> = new Map([
-  ['broker', ['testing']],
+  ['broker', ['testing', 'harness']],
+  ['cli', ['harness']],
+  ['mirror', ['harness']],
   ['queue', ['testing']],
+  ['testing', ['harness']],
 ]);
 
 /** For each third-party package, the workspace packages whose sources may import it. */

@@ -14,7 +14,7 @@ import {
   Producer,
   type ConsumedRecord,
 } from '@jackdaw/client';
-import { waitFor } from '../faults/wait.ts';
+import { retryUntil } from '@jackdaw/harness';
 import { brokerIds, type DevCluster } from './dev-cluster.ts';
 
 export interface Step {
@@ -62,8 +62,8 @@ async function sendOne(cluster: DevCluster): Promise<void> {
 async function rollAndCompact(cluster: DevCluster): Promise<void> {
   await whileRead(cluster, ['orders', 'state'], async () => {
     for (let round = 0; round < 3; round++) await fill(cluster, round);
-    await waitFor('old segments go', async () => ((await startOf(cluster, 'orders')) > 0 ? true : undefined), limitMs);
-    await waitFor('compaction', async () => ((await readState(cluster)).count < records ? true : undefined), limitMs);
+    await retryUntil('old segments go', async () => (await startOf(cluster, 'orders')) > 0, { timeoutMs: limitMs });
+    await retryUntil('compaction', async () => (await readState(cluster)).count < records, { timeoutMs: limitMs });
   });
   await expectState(cluster, 2);
 }
@@ -81,7 +81,7 @@ async function cutReplica(cluster: DevCluster): Promise<void> {
 async function deleteAndCreate(cluster: DevCluster): Promise<void> {
   await whileRead(cluster, ['orders'], () => createAgain(cluster));
   const left = (): string[] => brokerIds.flatMap((id) => cluster.list(`broker-${id}`)).filter((name) => name.endsWith('-delete'));
-  await waitFor('the files of the deleted topic go', async () => (left().length === 0 ? true : undefined), limitMs);
+  await retryUntil('the files of the deleted topic go', () => left().length === 0, { timeoutMs: limitMs });
 }
 
 async function createAgain(cluster: DevCluster): Promise<void> {
@@ -89,11 +89,9 @@ async function createAgain(cluster: DevCluster): Promise<void> {
   const client = await cluster.client();
   await deleteTopics(client, ['orders']);
   const topic = { name: 'orders', partitions: 2, replicationFactor: 3, configs: { 'segment.bytes': String(segmentBytes) } };
-  await waitFor(
-    'orders again',
-    async () => ((await createTopics(client, [topic]))[0]?.error === undefined ? true : undefined),
-    limitMs,
-  );
+  await retryUntil('orders again', async () => (await createTopics(client, [topic]))[0]?.error === undefined, {
+    timeoutMs: limitMs,
+  });
   await inSync(cluster, 'orders');
   await fill(cluster, 5);
 }
@@ -171,14 +169,14 @@ async function readState(cluster: DevCluster): Promise<{ values: Map<string, str
 
 async function inSync(cluster: DevCluster, topic: string): Promise<void> {
   const client = await cluster.client();
-  await waitFor(
+  await retryUntil(
     `${topic} is in sync`,
     async () => {
       const [described] = await describeTopics(client, [topic]);
       const partitions = described?.topic?.partitions ?? [];
       return partitions.length === 2 && partitions.every(({ isr }) => isr.length === brokerIds.length) ? true : undefined;
     },
-    limitMs,
+    { timeoutMs: limitMs },
   );
 }
 

@@ -2,19 +2,16 @@
  * Tests that `jackdaw server format` sets the initial voters like `kafka-storage format` when the config has no static voters.
  */
 import assert from 'node:assert/strict';
-import { spawn, type ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
 import { Cluster, describeQuorum } from '@jackdaw/client';
+import { brokerCommand, retryUntil, TestProcess } from '@jackdaw/harness';
 import { freePorts } from '@jackdaw/testing';
 import { jackdaw, type Finished } from './jackdaw-process.ts';
 
-const bin = fileURLToPath(new URL('../../bin/jackdaw.js', import.meta.url));
 const directoryIds = ['JEXY6aqzQY-32P5TStzaFg', 'MvDxzVmcRsaTz33bUuRU6A', '07R5amHmR32VDA6jHkGbTA'];
 
 interface Node {
@@ -53,28 +50,12 @@ function format({ file }: Node, ...more: string[]): Promise<Finished> {
 }
 
 async function start(context: TestContext, nodes: readonly Node[]): Promise<Cluster> {
-  const children = nodes.map(({ file }): ChildProcess =>
-    spawn(process.execPath, [bin, 'server', 'start', '-c', file], { stdio: 'ignore' }),
-  );
-  context.after(async () => {
-    for (const child of children) {
-      if ((child.exitCode ?? child.signalCode) !== null) continue;
-      child.kill('SIGKILL');
-      await once(child, 'exit');
-    }
-  });
-  const cluster = await connected(nodes.map(({ clientPort }) => `127.0.0.1:${clientPort}`).join(','), context.signal);
+  const brokers = nodes.map(({ file }) => new TestProcess(brokerCommand({ args: ['-c', file] })));
+  context.after(() => Promise.all(brokers.map((broker) => broker.stop('SIGKILL'))));
+  const bootstrapServers = nodes.map(({ clientPort }) => `127.0.0.1:${clientPort}`).join(',');
+  const cluster = await retryUntil('a connection', () => Cluster.connect({ bootstrapServers }), { timeoutMs: 120_000 });
   context.after(() => cluster.close());
   return cluster;
-}
-
-/** Retries until a broker accepts the connection, or the test has timed out. */
-async function connected(bootstrapServers: string, signal: AbortSignal): Promise<Cluster> {
-  for (;;) {
-    const cluster = await Cluster.connect({ bootstrapServers }).catch(() => null);
-    if (cluster !== null) return cluster;
-    await sleep(100, undefined, { signal });
-  }
 }
 
 test(

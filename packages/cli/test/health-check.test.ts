@@ -1,15 +1,14 @@
 /** Tests the container image's health check (deploy/Dockerfile) against a broker process. */
 import assert from 'node:assert/strict';
-import { execFile, spawn } from 'node:child_process';
-import { once } from 'node:events';
+import { execFile } from 'node:child_process';
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { brokerCommand, TestProcess } from '@jackdaw/harness';
 import { freePorts } from '@jackdaw/testing';
 
-const program = fileURLToPath(new URL('../../bin/jackdaw.js', import.meta.url));
 const healthCheck = fileURLToPath(new URL('../../../../deploy/healthcheck.mjs', import.meta.url));
 
 function check(pid: number): Promise<{ code: number | null; text: string }> {
@@ -27,22 +26,12 @@ test('the health check uses the admin port from the broker config file', needsPr
   const port = (await freePorts(1))[0] as number;
   const lines = ['listeners=PLAINTEXT://127.0.0.1:0', `admin.port=${port}`, `log.dirs=${directory.replaceAll('\\', '/')}/data`];
   writeFileSync(join(directory, 'broker.properties'), lines.join('\n'));
-  const broker = spawn(process.execPath, [program, 'server', 'start', '-c', 'broker.properties'], { cwd: directory });
-  const ended = once(broker, 'exit');
+  const broker = new TestProcess(brokerCommand({ args: ['-c', 'broker.properties'] }), { cwd: directory });
   context.after(async () => {
-    broker.kill();
-    await ended;
+    await broker.stop('SIGTERM');
     rmSync(directory, { recursive: true, force: true });
   });
-  broker.stdout.resume();
-  let output = '';
-  const serves = new Promise<void>((resolve) => {
-    broker.stderr.on('data', (chunk) => {
-      output += String(chunk);
-      if (output.includes(' is serving on port ')) resolve();
-    });
-  });
-  await Promise.race([serves, ended]);
-  assert.match(output, new RegExp(`admin server on port ${port}`));
-  assert.deepEqual(await check(broker.pid ?? 0), { code: 0, text: '{"status":"ok"}\n' });
+  await broker.whenReady(() => broker.stderr.includes(' is serving on port '));
+  assert.match(broker.stderr, new RegExp(`admin server on port ${port}`));
+  assert.deepEqual(await check(broker.pid), { code: 0, text: '{"status":"ok"}\n' });
 });

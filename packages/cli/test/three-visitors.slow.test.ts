@@ -3,17 +3,14 @@
  * tries the client, inter-broker and admin ports, and the results are compared with an expected transcript.
  */
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { connect as connectHttp2 } from 'node:http2';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
-import { fileURLToPath } from 'node:url';
+import { brokerCommand, TestProcess } from '@jackdaw/harness';
 import { freePorts } from '@jackdaw/testing';
 import { jackdaw } from './jackdaw-process.ts';
-
-const bin = fileURLToPath(new URL('../../bin/jackdaw.js', import.meta.url));
 
 interface TestEndpoints {
   readonly directory: string;
@@ -39,13 +36,11 @@ async function startCluster(context: TestContext): Promise<TestEndpoints> {
     'admin.port': String(admin),
     'log.dirs': join(directory, 'data'),
   };
-  const sets = Object.entries(ports).flatMap(([key, value]) => ['--set', `${key}=${value}`]);
+  const settings = Object.entries(ports).map(([key, value]) => `${key}=${value}`);
   const file = join(directory, 'security', 'broker-1.properties');
-  const broker = spawn(process.execPath, [bin, 'server', 'start', '-c', file, ...sets], { stdio: 'ignore' });
-  const ended = new Promise<void>((resolve) => void broker.on('exit', () => resolve()));
+  const broker = new TestProcess(brokerCommand({ args: ['-c', file], settings }));
   context.after(async () => {
-    broker.kill('SIGTERM');
-    await ended;
+    await broker.stop('SIGTERM');
     rmSync(directory, { recursive: true, force: true });
   });
   const isReady = (): Promise<boolean> =>
@@ -53,10 +48,7 @@ async function startCluster(context: TestContext): Promise<TestEndpoints> {
       ({ ok }) => ok,
       () => false,
     );
-  while (!(await isReady())) {
-    assert.equal(broker.exitCode, null, 'the broker has ended');
-    await new Promise((resolve) => setTimeout(resolve, 50));
-  }
+  await broker.whenReady(isReady);
   return { directory, clients, brokers, admin };
 }
 

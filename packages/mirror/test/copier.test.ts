@@ -1,17 +1,12 @@
 /** Tests the copier with unusual and faulty source responses, and that mirroring does not finish early. */
 import assert from 'node:assert/strict';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { test } from 'node:test';
+import { untilWith } from '@jackdaw/harness';
 import { ErrorCode } from '@jackdaw/protocol';
 import { ReadLimit } from '../src/read-limit.ts';
 import { batchOf, copyFrom, FakePartition, type FakeSource } from './fake-source.ts';
 
-async function until(what: string, isTrue: () => boolean): Promise<void> {
-  for (let i = 0; !isTrue(); i++) {
-    assert.ok(i < 2_000, `${what} did not come`);
-    await sleep(5);
-  }
-}
+const until = untilWith({ intervalMs: 5 });
 
 /** Waits for this many more requests, and returns the average time between them. */
 async function requestIntervalMs(seen: { readonly requests: number }, count: number): Promise<number> {

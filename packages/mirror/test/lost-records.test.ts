@@ -5,8 +5,11 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { test, type TestContext } from 'node:test';
+import { untilWith } from '@jackdaw/harness';
 import { batchBaseOffset, batchLastOffset, encodeBatch, ErrorCode } from '@jackdaw/protocol';
 import { copyFrom, FakePartition } from './fake-source.ts';
+
+const until = untilWith({ intervalMs: 5 });
 
 interface Written {
   readonly text?: string;
@@ -45,13 +48,6 @@ function sourceOf(log: readonly Uint8Array[], { comparesEpochs = false } = {}) {
     },
   };
   return source;
-}
-
-async function until(what: string, isTrue: () => boolean): Promise<void> {
-  for (let i = 0; !isTrue(); i++) {
-    assert.ok(i < 2_000, `${what} did not come`);
-    await sleep(5);
-  }
 }
 
 const before = [written(0), written(2), written(4)];

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { nodeCodecs } from '@jackdaw/broker';
 import { alterConfigs, Cluster, describeConfigs, Producer, type ConfigResource } from '@jackdaw/client';
+import { until } from '@jackdaw/harness';
 import { startCluster, type TestCluster } from '../src/index.ts';
 
 let cluster: TestCluster;
@@ -40,14 +41,10 @@ test('replication throttle rates can be set per broker and cluster-wide, and sho
   await set(broker, rate, '1000');
   await set({ type: 'broker', name: '' }, rate, '3000');
   // The response is sent on commit, and the broker applies the change slightly later.
-  await until(async () => {
+  const isApplied = async (): Promise<boolean> => {
     const [described] = await describeConfigs(client, [broker], { keys: [rate], withSynonyms: true });
     const [entry] = described?.entries ?? [];
     return entry?.value === '1000' && entry.synonyms.map(({ source }) => source).join() === 'dynamic-broker,dynamic-default';
-  });
+  };
+  await until('both rates are applied', isApplied, { timeoutMs: 10_000, intervalMs: 0 });
 });
-
-async function until(condition: () => Promise<boolean>): Promise<void> {
-  const deadlineMs = performance.now() + 10_000;
-  while (!(await condition())) assert.ok(performance.now() < deadlineMs, 'it did not come to that');
-}

@@ -15,7 +15,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs, promisify } from 'node:util';
 import { Cluster, describeBackup, type BackupStatus } from '@jackdaw/client';
-import { waitFor } from '../../faults/wait.ts';
+import { retryUntil } from '@jackdaw/harness';
 import { MissingProgramError } from '../../peer/missing-program.ts';
 import { S3Server, s3Servers, type S3ServerName } from '../../storage/s3-server.ts';
 import { startBrokerProcesses, type BrokerProcesses } from '../../tier/broker-processes.ts';
@@ -122,7 +122,7 @@ async function injectFaults({ store, brokers, cluster, workload }: Stage): Promi
   await brokers.crash(0, () => addCheckpoint('while the backup leader is dead'));
   await store.kill();
   await brokers.crash(1, () => workload.moreCommits(40));
-  await waitFor('the outage to be reported', async () => (await describeBackup(cluster)).problems[0], 120_000);
+  await retryUntil('the outage to be reported', async () => (await describeBackup(cluster)).problems[0], { timeoutMs: 120_000 });
   await store.start();
   await addCheckpoint('after the store and a broker were killed');
   await brokers.crash(2, async () => {
@@ -144,7 +144,7 @@ async function nextCheckpoint(cluster: Cluster, { committed }: Workload): Promis
       assert.ok(newestPoint !== null && newestPoint.timeMs > timeMs, problems.join());
       return newestPoint;
     };
-    return waitFor('a restore point', attempt, 180_000);
+    return retryUntil('a restore point', attempt, { timeoutMs: 180_000 });
   };
   // A point's time is the end of its cut, so the first one after now may have begun earlier.
   const point = await pointAfter((await pointAfter(Date.now())).timeMs);

@@ -19,7 +19,7 @@ import {
   TransactionalProducer,
   type Cluster,
 } from '@jackdaw/client';
-import { waitFor } from '../../faults/wait.ts';
+import { retryUntil } from '@jackdaw/harness';
 
 const partitions = [0, 1, 2];
 const valueBytes = 10_000;
@@ -58,7 +58,7 @@ export class Workload {
 
   async moreCommits(count: number): Promise<void> {
     const target = this.committed.length + count;
-    await waitFor(`${count} more commits`, () => Promise.resolve(this.committed.length >= target || undefined), timeoutMs);
+    await retryUntil(`${count} more commits`, () => this.committed.length >= target, { timeoutMs });
   }
 
   /** Checks a restored cluster, and returns the number of its last transaction. */
@@ -128,7 +128,7 @@ function isAborted(number: number): boolean {
 }
 
 async function offsetOf(cluster: Cluster, group: string): Promise<number> {
-  const [committed] = await waitFor(`the offset of ${group}`, () => fetchOffsets(cluster, group), timeoutMs);
+  const [committed] = await retryUntil(`the offset of ${group}`, () => fetchOffsets(cluster, group), { timeoutMs });
   return committed?.offset ?? -1;
 }
 
@@ -139,7 +139,7 @@ async function readNumbers(cluster: Cluster, topic: string, partition: number): 
     assert.ok(end !== undefined && end.offset >= 0);
     return end.offset;
   };
-  const endOffset = await waitFor(`the end of ${topic}-${partition}`, findEnd, timeoutMs);
+  const endOffset = await retryUntil(`the end of ${topic}-${partition}`, findEnd, { timeoutMs });
   const consumer = new Consumer(cluster, { isolationLevel: 'read_committed', autoOffsetReset: 'none' });
   consumer.assign([{ topic, partition, start: 0 }]);
   const numbers: number[] = [];

@@ -10,8 +10,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { Consumer, fetchOffsets, Producer, type Cluster } from '@jackdaw/client';
+import { HopelessError, retryUntil } from '@jackdaw/harness';
 import type { FaultCluster } from '../../faults/cluster.ts';
-import { HopelessError, waitFor } from '../../faults/wait.ts';
 import { kafkaLibraries } from '../../peer/java.ts';
 
 export const groupId = 'billing';
@@ -89,13 +89,13 @@ export class Billing {
 
   /** Waits for a condition, and fails at once if an instance has exited by itself. */
   async until(what: string, isTrue: () => Promise<boolean> | boolean): Promise<void> {
-    const check = async (): Promise<true | undefined> => {
+    const check = async (): Promise<boolean> => {
       for (const [name, { child }] of this.#instances) {
         if (child.exitCode !== null) throw new HopelessError(`instance ${name} has exited; see ${name}.log`);
       }
-      return (await isTrue()) || undefined;
+      return isTrue();
     };
-    await waitFor(what, check, timeoutMs);
+    await retryUntil(what, check, { timeoutMs });
     console.log(what);
   }
 

@@ -8,8 +8,8 @@
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Cluster, Consumer, listOffsets } from '@jackdaw/client';
+import { RestartableProcess } from '@jackdaw/harness';
 import type { FaultCluster } from '../cluster.ts';
-import { NodeProcess } from '../node-process.ts';
 
 const program = fileURLToPath(new URL('./copy-program.js', import.meta.url));
 const instances = ['copier-1', 'copier-2'] as const;
@@ -22,7 +22,7 @@ export interface CopiedTopic {
 }
 
 export class Copiers {
-  readonly #processes: readonly NodeProcess[];
+  readonly #processes: readonly RestartableProcess[];
   readonly #cluster: FaultCluster;
   readonly #topic: CopiedTopic;
   readonly #reader: Consumer;
@@ -40,7 +40,7 @@ export class Copiers {
     this.#reader.assign(this.#seen.map((_count, partition) => ({ topic: topic.target, partition, start: 'earliest' })));
     this.#processes = instances.map((name, i) => {
       const outputFile = join(cluster.directory, `${name}.log`);
-      return new NodeProcess({ name, outputFile, onCrash: () => setTimeout(() => this.start(i), restartMs) });
+      return new RestartableProcess({ name, outputFile, onCrash: () => setTimeout(() => this.start(i), restartMs) });
     });
   }
 

@@ -14,10 +14,9 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs, promisify } from 'node:util';
 import { Prng } from '@jackdaw/base';
 import { Consumer, fetchShareOffsets, queueNames } from '@jackdaw/client';
+import { RestartableProcess, retryUntil } from '@jackdaw/harness';
 import { Queue } from '@jackdaw/queue';
 import { FaultCluster } from '../cluster.ts';
-import { NodeProcess } from '../node-process.ts';
-import { waitFor } from '../wait.ts';
 import { behaviorOf } from './behavior.ts';
 
 const { values } = parseArgs({
@@ -49,7 +48,7 @@ function superviseWorker(cluster: FaultCluster, index: number) {
   const journal = join(cluster.directory, `worker-${index}.journal`);
   writeFileSync(journal, '');
   const command = { file: process.execPath, args: [workerProgram, cluster.bootstrap.join(), name, journal], env: process.env };
-  const worker: NodeProcess = new NodeProcess({
+  const worker: RestartableProcess = new RestartableProcess({
     name: `worker ${index}`,
     outputFile: join(cluster.directory, `worker-${index}.log`),
     onCrash: (crash) => {
@@ -124,9 +123,9 @@ async function waitForAllJobs(cluster: FaultCluster, workers: readonly Supervise
       const { size } = new Set([...completedBy(workers), ...(await readDeadLetters(cluster))]);
       return size > before ? size : undefined;
     };
-    finished = await waitFor(`progress after ${before} jobs`, countIfMore, timeoutMs);
+    finished = await retryUntil(`progress after ${before} jobs`, countIfMore, { timeoutMs });
   }
-  await waitFor('a lag of 0', async () => (await hasNoLag(cluster)) || undefined, timeoutMs);
+  await retryUntil('a lag of 0', () => hasNoLag(cluster), { timeoutMs });
 }
 
 async function run(cluster: FaultCluster): Promise<string[]> {

@@ -5,7 +5,7 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
-import type { LaunchCommand } from '../node-process.ts';
+import type { LaunchCommand } from '@jackdaw/harness';
 import type { LinkCommand } from './link-agent.ts';
 import type { Namespaces } from './namespaces.ts';
 import type { ClusterNetwork, Party } from './network.ts';

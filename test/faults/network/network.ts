@@ -5,7 +5,7 @@
  * some or all packets in either direction. 'links' adds a proxy in front of each broker, for connections that are slow,
  * fragmented, reset or half-open.
  */
-import type { LaunchCommand } from '../node-process.ts';
+import type { LaunchCommand } from '@jackdaw/harness';
 import type { LinkFault } from './tcp-proxy.ts';
 
 /** One end of a link: a broker's node id, or all clients in this process. */

@@ -9,7 +9,7 @@ import { once } from 'node:events';
 import { appendFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { Consumer, type Cluster, type ConsumedRecord } from '@jackdaw/client';
-import type { LaunchCommand } from '../node-process.ts';
+import type { LaunchCommand } from '@jackdaw/harness';
 import type { Ledger, Seen } from './ledger.ts';
 import type { Language } from './programs.ts';
 

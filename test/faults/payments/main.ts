@@ -13,10 +13,10 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { fetchOffsets, listOffsets, listScheduledRecords, Producer, type Cluster } from '@jackdaw/client';
+import type { LaunchCommand } from '@jackdaw/harness';
+import { retryUntil } from '@jackdaw/harness';
 import { MissingProgramError } from '../../peer/missing-program.ts';
 import { FaultCluster } from '../cluster.ts';
-import type { LaunchCommand } from '../node-process.ts';
-import { waitFor } from '../wait.ts';
 import { Billing, delaysMs, topicsOf } from './billing.ts';
 import { faultsOf, missingIn, redeliveriesOf, type Redelivery } from './ledger.ts';
 import { install, languages, writeProgram, type Language } from './programs.ts';
@@ -142,7 +142,7 @@ function report({ language, ledger }: Billing, failOvers: readonly FailOver[]): 
 async function run(cluster: FaultCluster, billings: readonly Billing[]): Promise<boolean> {
   const client = await cluster.client();
   const whenSettled = (billing: Billing): Promise<true> =>
-    waitFor(`the end of the payments of ${billing.language}`, () => isSettled(client, billing), timeoutMs);
+    retryUntil(`the end of the payments of ${billing.language}`, () => isSettled(client, billing), { timeoutMs });
   const producer = new Producer(client);
   // Wait for one payment per program, to be sure that it has started.
   for (const billing of billings) await sendOne(producer, billing);

@@ -7,10 +7,10 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { LaunchCommand } from '@jackdaw/harness';
 import { blocksOf, pages, root } from '../../docs/manual.ts';
 import { installJava, kafkaLibraries } from '../../peer/java.ts';
 import { MissingProgramError } from '../../peer/missing-program.ts';
-import type { LaunchCommand } from '../node-process.ts';
 
 export const languages = ['kafkajs', 'python', 'java'] as const;
 export type Language = (typeof languages)[number];

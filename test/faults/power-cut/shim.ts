@@ -5,7 +5,7 @@ import { existsSync, mkdirSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Prng } from '@jackdaw/base';
-import type { LaunchCommand } from '../node-process.ts';
+import type { LaunchCommand } from '@jackdaw/harness';
 import { compileLibrary, withLibrary } from '../preload/compile.ts';
 import type { BrokerLayout } from '../sides/side.ts';
 import { readJournal } from './journal.ts';

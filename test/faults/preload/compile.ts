@@ -3,7 +3,7 @@
  */
 import { spawnSync } from 'node:child_process';
 import { basename, join } from 'node:path';
-import type { LaunchCommand } from '../node-process.ts';
+import type { LaunchCommand } from '@jackdaw/harness';
 
 /** Returns the reason why preload libraries cannot be built on this machine, or undefined if they can. */
 export function whyNoLibraries(): string | undefined {

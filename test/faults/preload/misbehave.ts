@@ -6,7 +6,7 @@ import { closeSync, existsSync, openSync, readSync, writeFileSync, writeSync } f
 import { constants } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import type { LaunchCommand } from '../node-process.ts';
+import type { LaunchCommand } from '@jackdaw/harness';
 import type { BrokerLayout } from '../sides/side.ts';
 import { compileLibrary, withLibrary } from './compile.ts';
 

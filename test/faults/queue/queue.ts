@@ -4,9 +4,8 @@
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { alterConfigs, Cluster, listOffsets, Producer, type FoundOffset } from '@jackdaw/client';
+import { RestartableProcess, retryUntil } from '@jackdaw/harness';
 import type { FaultCluster } from '../cluster.ts';
-import { NodeProcess } from '../node-process.ts';
-import { waitFor } from '../wait.ts';
 import { createDeadLetterTopic, deadLetterConfig, deadLetters, isRejected } from './dead-letters.ts';
 import { Journal } from './journal.ts';
 
@@ -36,7 +35,7 @@ export class Queue {
   readonly #cluster: FaultCluster;
   readonly #client: Cluster;
   readonly #producer: Producer;
-  readonly #processes: readonly NodeProcess[];
+  readonly #processes: readonly RestartableProcess[];
   readonly #journals: readonly string[];
   readonly #journal: Journal;
   #isStopped = false;
@@ -50,7 +49,7 @@ export class Queue {
     this.#journal = new Journal(this.#journals);
     this.#processes = names.map((name, i) => {
       const outputFile = join(cluster.directory, `${name}.log`);
-      return new NodeProcess({ name, outputFile, onCrash: () => setTimeout(() => this.start(i), restartMs) });
+      return new RestartableProcess({ name, outputFile, onCrash: () => setTimeout(() => this.start(i), restartMs) });
     });
   }
 
@@ -107,7 +106,7 @@ export class Queue {
       this.#journal.read();
       return Promise.resolve(missing().length === 0 ? true : undefined);
     };
-    await waitFor('all jobs are done', isDone, timeoutMs).catch(() => {
+    await retryUntil('all jobs are done', isDone, { timeoutMs }).catch(() => {
       const left = missing();
       throw new Error(
         `after ${timeoutMs} ms nobody has worked on ${left.length} jobs: ${left.slice(0, maxReportedMissing).join(', ')}`,
@@ -137,7 +136,7 @@ export class Queue {
       letters = await deadLetters(this.#client);
       return missing().length === 0 ? true : undefined;
     };
-    await waitFor('each rejected job has its dead letter', areThere, timeoutMs).catch((cause: unknown) => {
+    await retryUntil('each rejected job has its dead letter', areThere, { timeoutMs }).catch((cause: unknown) => {
       const left = missing();
       const sample = left.slice(0, maxReportedMissing).join(', ');
       const text = `after ${timeoutMs} ms ${left.length} dead letters are missing: ${sample}`;

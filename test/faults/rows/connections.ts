@@ -9,6 +9,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { createTopics } from '@jackdaw/client';
+import { retryUntil } from '@jackdaw/harness';
 import { encodeRequestFrame, ErrorCode, fetchRequest } from '@jackdaw/protocol';
 import { batchOf, produce } from '../../hardening/broker-probe.ts';
 import { RawConnection } from '../../hardening/raw-connection.ts';
@@ -16,7 +17,6 @@ import type { FaultCluster } from '../cluster.ts';
 import type { FaultRun } from '../fault-run.ts';
 import { createProbeTopic, Probe, type Latencies } from '../probe.ts';
 import type { FaultRow, Metrics, PreparedRow, RowOptions, ActiveFaultHandle } from '../row.ts';
-import { waitFor } from '../wait.ts';
 import { anyBroker } from './victims.ts';
 
 const mebibyte = 1_048_576;
@@ -255,7 +255,7 @@ function prepareDescriptors(_options: RowOptions): PreparedRow {
         const { error } = await probe.write('after').finally(() => probe.close());
         return error === ErrorCode.NONE ? true : undefined;
       };
-      await waitFor('new connections are served again', isServed, openWithinMs);
+      await retryUntil('new connections are served again', isServed, { timeoutMs: openWithinMs });
       return { descriptorsAfter: descriptorsOf(cluster, victim) };
     },
   };

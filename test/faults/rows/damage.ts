@@ -11,9 +11,9 @@ import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync, wri
 import { cp, rm } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import type { Prng } from '@jackdaw/base';
+import { retryUntil } from '@jackdaw/harness';
 import { steadyLoad, waitForIsrFull, type FaultRun } from '../fault-run.ts';
 import type { FaultRow, Metrics, PreparedRow, RowOptions, ActiveFaultHandle } from '../row.ts';
-import { waitFor } from '../wait.ts';
 import { expectReadable } from './reading.ts';
 import { anyBroker } from './victims.ts';
 
@@ -182,11 +182,9 @@ async function startOrExpectError({ cluster }: FaultRun, { victims: [victim = 0]
   cluster.allowEnd(victim, true);
   cluster.start(victim);
   const newOutput = (): string => readFileSync(outputFile).subarray(outputBefore).toString();
-  const decide = async (): Promise<boolean | undefined> => {
-    if (!cluster.isRunning(victim)) return true;
-    return newOutput().includes('clients are served') ? false : undefined;
-  };
-  const hasFailedToStart = await waitFor(`broker ${victim} starts or refuses to`, decide, startsWithinMs);
+  const isDecided = (): boolean => !cluster.isRunning(victim) || newOutput().includes('clients are served');
+  await retryUntil(`broker ${victim} starts or refuses to`, isDecided, { timeoutMs: startsWithinMs });
+  const hasFailedToStart = !cluster.isRunning(victim);
   cluster.allowEnd(victim, false);
   if (!hasFailedToStart) return { refused: 0 };
   const [error = '', hint = ''] = [/^error: .*$/m.exec(newOutput())?.[0], /^hint: .*$/m.exec(newOutput())?.[0]];

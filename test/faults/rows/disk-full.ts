@@ -5,12 +5,12 @@ import { join } from 'node:path';
 import assert from 'node:assert/strict';
 import type { Prng } from '@jackdaw/base';
 import { partitionKey } from '@jackdaw/client';
+import { retryUntil } from '@jackdaw/harness';
 import { ErrorCode, errorName } from '@jackdaw/protocol';
 import { mountTmpfs, whyNoMounts, type Mount } from '../../hardening/mounts.ts';
 import type { FaultRun } from '../fault-run.ts';
 import { createProbeTopic, Probe } from '../probe.ts';
 import type { FaultRow, Metrics, PreparedRow, RowOptions, ActiveFaultHandle } from '../row.ts';
-import { waitFor } from '../wait.ts';
 import { changeMetadata } from './metadata-change.ts';
 import { leaderNow } from './victims.ts';
 
@@ -60,7 +60,7 @@ function prepareDiskFull({ brokers }: RowOptions): PreparedRow {
     afterwards: async (run, { victims: [victim = 0] }) => {
       assert.equal(run.cluster.pidOf(victim), pid, 'the broker still runs as it was started');
       const beganMs = performance.now();
-      await waitFor('the broker takes records again', () => takesRecords(run, victim), writesAgainMs);
+      await retryUntil('the broker takes records again', () => takesRecords(run, victim), { timeoutMs: writesAgainMs });
       return { againMs: performance.now() - beganMs };
     },
     tearDown: () => {
@@ -94,7 +94,7 @@ async function expectWritesRejected(run: FaultRun, { victims: [victim = 0] }: Ac
   const probe = await Probe.open(cluster, victim);
   try {
     const isRejected = async (): Promise<true | undefined> => ((await probe.write('full?')).error === 0 ? undefined : true);
-    await waitFor('records are rejected', isRejected, rejectedWithinMs);
+    await retryUntil('records are rejected', isRejected, { timeoutMs: rejectedWithinMs });
     const refusedMs = performance.now() - beganMs;
     await expectOthersGoOn(run, victim);
     const othersMs = performance.now() - beganMs;
@@ -117,5 +117,7 @@ async function expectOthersGoOn({ cluster, topic, recorder }: FaultRun, victim: 
   const others = (await cluster.partitions(topic)).filter(({ leaderId }) => leaderId !== victim && leaderId >= 0);
   const meter = recorder.startMeter(others.map(({ partition }) => partitionKey(topic, partition)));
   const hasSeen = async (): Promise<true | undefined> => (meter.hasSeen(5) ? true : undefined);
-  await waitFor('partitions of other leaders are written to', hasSeen, othersWithinMs).finally(() => meter.stop());
+  await retryUntil('partitions of other leaders are written to', hasSeen, { timeoutMs: othersWithinMs }).finally(() =>
+    meter.stop(),
+  );
 }

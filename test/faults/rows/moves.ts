@@ -4,9 +4,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Prng } from '@jackdaw/base';
 import { alterReassignments, listReassignments } from '@jackdaw/client';
+import { retryUntil } from '@jackdaw/harness';
 import type { FaultRun } from '../fault-run.ts';
 import type { Metrics, FaultRow, ActiveFaultHandle } from '../row.ts';
-import { waitFor } from '../wait.ts';
 import { anyBroker, controllerNow, leaderNow } from './victims.ts';
 
 /** Roughly the duration of a reassignment at this data size, so that the kill falls within it. */
@@ -63,14 +63,14 @@ async function reassign({ cluster, topic, partitions }: FaultRun, replicasOf: (p
     const outcomes = await alterReassignments(await cluster.client(), reassignments);
     return outcomes.every(({ error }) => error === undefined) ? true : undefined;
   };
-  await waitFor('the moves are begun', check, movesTimeoutMs);
+  await retryUntil('the moves are begun', check, { timeoutMs: movesTimeoutMs });
 }
 
 async function untilMoved({ cluster }: FaultRun): Promise<Metrics | undefined> {
   const beganMs = performance.now();
   const check = async (): Promise<true | undefined> =>
     (await listReassignments(await cluster.client())).length === 0 ? true : undefined;
-  await waitFor('every move has ended', check, movesTimeoutMs);
+  await retryUntil('every move has ended', check, { timeoutMs: movesTimeoutMs });
   return { movedMs: performance.now() - beganMs };
 }
 

@@ -3,9 +3,9 @@
  */
 import assert from 'node:assert/strict';
 import { Consumer, electLeaders, listOffsets, partitionKey, type ConsumedRecord } from '@jackdaw/client';
+import { HopelessError, retryUntil } from '@jackdaw/harness';
 import { waitForIsrFull, type FaultRun } from '../fault-run.ts';
 import type { Metrics } from '../row.ts';
-import { HopelessError, waitFor } from '../wait.ts';
 
 const readWithinMs = 30_000;
 const leadsWithinMs = 20_000;
@@ -27,7 +27,7 @@ export async function expectReadable(run: FaultRun, nodeId: number, damaged: num
       await electLeaders(client, 'preferred', [{ topic, partition }]);
       return (await cluster.leaderOf(topic, partition)) === nodeId ? true : undefined;
     };
-    await waitFor(`broker ${nodeId} leads ${topic}-${partition} again`, leads, leadsWithinMs);
+    await retryUntil(`broker ${nodeId} leads ${topic}-${partition} again`, leads, { timeoutMs: leadsWithinMs });
   }
   const records = await readWhole(run, partition);
   await expectFoundByTime(run, partition, records);
@@ -57,7 +57,7 @@ async function readWhole({ cluster, topic, recorder }: FaultRun, partition: numb
     return (consumer.position(topic, partition) ?? -1) >= (end?.offset ?? 0) ? true : undefined;
   };
   try {
-    await waitFor(`${topic}-${partition} is read to its end`, read, readWithinMs);
+    await retryUntil(`${topic}-${partition} is read to its end`, read, { timeoutMs: readWithinMs });
   } finally {
     await consumer.close();
   }

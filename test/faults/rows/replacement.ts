@@ -13,9 +13,9 @@ import {
   removeVoter,
   type Cluster,
 } from '@jackdaw/client';
+import { retryUntil } from '@jackdaw/harness';
 import type { FaultRun } from '../fault-run.ts';
 import type { FaultRow, ActiveFaultHandle } from '../row.ts';
-import { waitFor } from '../wait.ts';
 import { anyBroker, controllerNow, leaderNow } from './victims.ts';
 
 const maxBeforeKillMs = 300;
@@ -49,7 +49,7 @@ async function inject(run: FaultRun, prng: Prng): Promise<ActiveFaultHandle> {
   const heal = async (): Promise<void> => {
     await sleep(prng.between(0, maxDownMs));
     cluster.start(victim);
-    await waitFor('every partition has moved', () => hasMoved(run, leaving), changeTimeoutMs);
+    await retryUntil('every partition has moved', () => hasMoved(run, leaving), { timeoutMs: changeTimeoutMs });
     await changeVoters(run, leaving, 'remove');
     await cluster.leave(leaving);
     await (await cluster.client()).callAny(apis.unregisterBroker, { brokerId: leaving });
@@ -76,7 +76,7 @@ async function changeVoters({ cluster }: FaultRun, nodeId: number, change: 'add'
     if (observer !== undefined) await addVoter(client, { nodeId, directoryId: observer.directoryId, listeners });
     return undefined;
   };
-  await waitFor(`${change} voter ${nodeId}`, check, changeTimeoutMs);
+  await retryUntil(`${change} voter ${nodeId}`, check, { timeoutMs: changeTimeoutMs });
 }
 
 /** Reassigns all replicas from one broker to another. */
@@ -93,7 +93,7 @@ async function moveAll({ cluster }: FaultRun, from: number, to: number): Promise
     const outcomes = await alterReassignments(client, reassignments);
     return outcomes.every(({ error }) => error === undefined) ? true : undefined;
   };
-  await waitFor('the moves are begun', check, changeTimeoutMs);
+  await retryUntil('the moves are begun', check, { timeoutMs: changeTimeoutMs });
 }
 
 async function hasMoved({ cluster }: FaultRun, from: number): Promise<true | undefined> {

@@ -4,7 +4,7 @@
  * To the harness, a broker is a process with two ports and a data directory. A side prepares that directory and supplies the
  * command. Leaders, controllers and ISRs are queried through the Kafka protocol, which both support.
  */
-import type { LaunchCommand } from '../node-process.ts';
+import type { LaunchCommand } from '@jackdaw/harness';
 
 export interface BrokerLayout {
   readonly nodeId: number;

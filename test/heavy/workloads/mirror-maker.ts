@@ -9,10 +9,10 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { apis, type Connection } from '@jackdaw/client';
+import { TestProcess } from '@jackdaw/harness';
 import { connectLibraries } from '../../clients/matrix/clients/java.ts';
 import { HeavyBroker } from '../broker.ts';
 import { clientFlags } from '../java-clients.ts';
-import { killProcess, startProcess } from '../processes.ts';
 import {
   commitOffsets,
   createTopics,
@@ -44,15 +44,15 @@ export async function mirrorMaker(source: HeavyBroker): Promise<void> {
   const target = await HeavyBroker.start(source.side);
   const file = join(target.directory, 'mirror-maker.properties');
   writeFileSync(file, propertiesOf(source, target));
-  const command = ['java', ...clientFlags, '-cp', classPath, 'org.apache.kafka.connect.mirror.MirrorMaker', file];
-  const worker = startProcess(command, { stdio: 'ignore' });
+  const args = [...clientFlags, '-cp', classPath, 'org.apache.kafka.connect.mirror.MirrorMaker', file];
+  const worker = new TestProcess({ file: 'java', args, env: process.env }, { name: 'MirrorMaker' });
   try {
     const connection = await target.connect();
     await findCoordinator(connection, 'group', 'any');
     await Promise.race([eventually(() => findMissing(connection), 480_000), keepProducing(producer)]);
   } finally {
     producer.close();
-    await killProcess(worker);
+    await worker.stop('SIGKILL');
     await target.stop();
   }
 }

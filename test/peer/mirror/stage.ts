@@ -10,9 +10,9 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Cluster, createTopics, type NewTopic } from '@jackdaw/client';
 import { nodeCodecs } from '@jackdaw/codecs';
+import { untilWith } from '@jackdaw/harness';
 import { freePorts } from '@jackdaw/testing';
 import { FaultCluster } from '../../faults/cluster.ts';
-import { waitFor } from '../../faults/wait.ts';
 import { startKafkaBrokers, type KafkaBrokers, type RunningSide } from '../responses/clusters.ts';
 import { kafkaVersion } from '../java.ts';
 import { startOlderKafka } from './older-kafka.ts';
@@ -115,9 +115,7 @@ export async function runCommand({ directory, jackdawAddress }: Stage, line: str
   return printed;
 }
 
-export async function until(what: string, isTrue: () => Promise<boolean>): Promise<void> {
-  await waitFor(what, async () => (await isTrue()) || undefined, timeoutMs);
-}
+export const until = untilWith({ timeoutMs, shouldRetryErrors: true });
 
 export async function createAtSource({ from, replicationFactor }: Stage, topic: NewTopic): Promise<void> {
   const [created] = await createTopics(from, [topic.assignments === undefined ? { replicationFactor, ...topic } : topic]);

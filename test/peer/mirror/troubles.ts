@@ -65,7 +65,7 @@ export async function electUncleanly(stage: Stage, topic: string): Promise<void>
   const { from, kafka } = stage;
   const configs = { 'unclean.leader.election.enable': 'true', 'min.insync.replicas': '1' };
   await createAtSource(stage, { name: topic, assignments: [[2, 3]], configs });
-  const whenLeaderIs = (leader: number, inSync: number): Promise<void> =>
+  const whenLeaderIs = (leader: number, inSync: number): Promise<true> =>
     until(`broker ${leader} as the leader of ${topic}, with ${inSync} in sync`, async () => {
       const [partition] = (await from.topic(topic, { isFresh: true })).partitions;
       return partition?.leaderId === leader && partition.isr.length === inSync;
@@ -124,14 +124,14 @@ async function write(cluster: Cluster, topic: string, { value, count }: { value:
   await producer.close();
 }
 
-function whenCopied({ from, to }: Stage, topic: string): Promise<void> {
+function whenCopied({ from, to }: Stage, topic: string): Promise<true> {
   return until(`the copy of ${topic}`, async () => {
     const isThere = (await mirroredTopics(to, null)).some((one) => one.topic === topic);
     return isThere && (await endOf(from, topic)) === (await endOf(to, topic));
   });
 }
 
-function whenInSync(cluster: Cluster): Promise<void> {
+function whenInSync(cluster: Cluster): Promise<true> {
   return until('all replicas in sync', async () => {
     await sleep(500);
     const { topics } = await cluster.fetchMetadata(null);

@@ -8,8 +8,8 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
+import { until } from '@jackdaw/harness';
 import { freePorts, startCluster } from '@jackdaw/testing';
 import { cached, driverSources, fingerprint } from '../../clients/matrix/cache.ts';
 import { build } from '../../clients/matrix/run-program.ts';
@@ -163,19 +163,18 @@ async function runJava(args: readonly string[], children: ChildProcess[]): Promi
 }
 
 export async function whenListening(port: number, brokers: readonly ChildProcess[]): Promise<void> {
-  const deadline = performance.now() + startTimeoutMs;
-  for (;;) {
+  const isListening = async (): Promise<boolean> => {
     const socket = connect(port, '127.0.0.1');
     const isThere = await once(socket, 'connect').then(
       () => true,
       () => false,
     );
     socket.destroy();
-    if (isThere) return;
+    if (isThere) return true;
     if (brokers.some(({ exitCode }) => exitCode !== null && exitCode !== 0)) throw new Error('a broker of Kafka has ended');
-    if (performance.now() > deadline) throw new Error(`Kafka does not listen after ${startTimeoutMs} ms`);
-    await sleep(200);
-  }
+    return false;
+  };
+  await until(`Kafka listens on port ${port}`, isListening, { timeoutMs: startTimeoutMs, intervalMs: 200 });
 }
 
 export async function startJackdaw(running: RunningSide[], more: Settings = {}): Promise<Side> {

@@ -2,7 +2,7 @@
  * Sets up the state that both clusters start with: topics with fixed leaders, records, a group with a member and one without.
  * Both get the same requests.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
+import { untilWith } from '@jackdaw/harness';
 import {
   createTopicsRequest,
   encodeBatch,
@@ -32,6 +32,7 @@ export const producerId = 7_777;
 export const queue = 'queue';
 export const firstTimestamp = 1_000_000_000_000;
 const timeoutMs = 60_000;
+const until = untilWith({ timeoutMs, intervalMs: 100 });
 const groupResource = 32;
 
 /** The replica assignment of each topic's partitions. The first replica is the leader. */
@@ -173,12 +174,4 @@ async function send<R, D = unknown>(
   { version, body, to = 1 }: Preparation<D>,
 ): Promise<Body<R>> {
   return (await side.request(to, { request, version, body })) as Body<R>;
-}
-
-async function until(what: string, isTrue: () => Promise<boolean>): Promise<void> {
-  const deadline = performance.now() + timeoutMs;
-  while (!(await isTrue())) {
-    if (performance.now() > deadline) throw new Error(`waited ${timeoutMs} ms for ${what}`);
-    await sleep(100);
-  }
 }

@@ -23,10 +23,12 @@ import {
   TimeoutError,
   TransactionalProducer,
 } from '@jackdaw/client';
+import { untilWith } from '@jackdaw/harness';
 import { MissingProgramError } from '../../peer/missing-program.ts';
 import { S3Server } from '../../storage/s3-server.ts';
 import { startBrokerProcesses } from '../broker-processes.ts';
 
+const until = untilWith({ timeoutMs: 120_000, intervalMs: 100 });
 const { values } = parseArgs({ options: { cycles: { type: 'string', default: '3' } } });
 const cycles = Number(values.cycles);
 if (!Number.isSafeInteger(cycles) || cycles < 1) throw new RangeError(`--cycles ${values.cycles}: it must be 1 or more`);
@@ -162,15 +164,9 @@ async function repeat(client: () => Promise<void>): Promise<void> {
   }
 }
 
-function moreTransactions(count: number): Promise<void> {
+async function moreTransactions(count: number): Promise<void> {
   const target = outcomes.size + count;
-  return until(`${count} more transactions`, () => outcomes.size >= target);
-}
-
-async function until(what: string, condition: () => boolean): Promise<void> {
-  for (const deadline = performance.now() + 120_000; !condition(); await sleep(100)) {
-    assert.ok(performance.now() < deadline, `waited two minutes for ${what}`);
-  }
+  await until(`${count} more transactions`, () => outcomes.size >= target);
 }
 
 function bytesOnDisk(): number {

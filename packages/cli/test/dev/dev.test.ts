@@ -9,6 +9,7 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { until } from '@jackdaw/harness';
 import { brokerSettings, voterCount } from '../../src/dev/broker-process.ts';
 import { choosePorts } from '../../src/dev/ports.ts';
 import { identityOf, parseProcStat, signalProcess, stateOf } from '../../src/dev/process-identity.ts';
@@ -50,9 +51,7 @@ test('a process is identified by pid and start time, and its paused and stopped 
   assert.equal(stateOf({ ...identity, startedAt: 'other' }), 'stopped', 'the pid was used again');
   assert.equal(signalProcess({ ...identity, startedAt: 'other' }, 'SIGKILL'), false, 'a stranger is not hit');
   signalProcess(identity, 'SIGSTOP');
-  const deadlineMs = performance.now() + 5000;
-  while (stateOf(identity) !== 'paused' && performance.now() < deadlineMs) await new Promise((resolve) => setImmediate(resolve));
-  assert.equal(stateOf(identity), 'paused');
+  await until('the process is paused', () => stateOf(identity) === 'paused', { timeoutMs: 5_000, intervalMs: 0 });
   const exited = once(child, 'exit');
   signalProcess(identity, 'SIGKILL');
   await exited;

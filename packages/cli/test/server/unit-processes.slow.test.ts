@@ -8,10 +8,11 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { Cluster, createTopics, describeQuorum, listTopics } from '@jackdaw/client';
+import { jackdawBin } from '@jackdaw/harness';
 import { startCluster } from '@jackdaw/testing';
 import { freePorts } from '@jackdaw/testing';
 import { jackdaw } from '../jackdaw-process.ts';
-import { bin, isFree, newMachine, until } from './unit-process.ts';
+import { isFree, newMachine, until } from './unit-process.ts';
 
 const needsSignals = { skip: process.platform === 'win32' && 'Windows has no signals' };
 
@@ -308,7 +309,7 @@ test('a config from a pipe is rejected if it would be read twice', { skip: proce
   const file = join(machine.directory, 'server.properties');
   writeFileSync(file, 'min.insync.replicas=2\n');
   for (const line of ['cat "$0" | "$@" --brokers 2', '"$@" --brokers 2 < "$0"', 'cat "$0" | "$@" --instance 2']) {
-    const command = [process.execPath, bin, 'server', 'check-config', '--data-dir', machine.directory, '-c', '/dev/stdin'];
+    const command = [process.execPath, jackdawBin, 'server', 'check-config', '--data-dir', machine.directory, '-c', '/dev/stdin'];
     const { status, stderr } = spawnSync('sh', ['-c', line, file, ...command], { encoding: 'utf8' });
     assert.match(stderr, /--config \/dev\/stdin: .* cannot come from a pipe or standard input/, line);
     assert.equal(status, 2);

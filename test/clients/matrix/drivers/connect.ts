@@ -3,10 +3,13 @@ import { deepEqual } from 'node:assert/strict';
 import { appendFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Cluster, Consumer } from '@jackdaw/client';
+import { untilWith } from '@jackdaw/harness';
 import { freePorts } from '@jackdaw/testing';
-import { bootstrap, prefix, tryFeatures, until as untilWithin } from './driver-support.ts';
+import { bootstrap, prefix, tryFeatures } from './driver-support.ts';
 import { Worker, workDirectory } from './worker.ts';
 
+/** Waits with a long timeout, because JVMs start slowly and killed group members expire only after the session timeout. */
+const until = untilWith({ timeoutMs: 120_000, intervalMs: 10 });
 const [port] = await freePorts(1);
 const address = `http://127.0.0.1:${port}`;
 const converter = 'org.apache.kafka.connect.storage.StringConverter';
@@ -123,11 +126,6 @@ async function copyExactlyOnce(): Promise<void> {
   );
   await reader.close();
   await cluster.close();
-}
-
-/** Waits with a long timeout, because JVMs start slowly and killed group members expire only after the session timeout. */
-function until(what: string, isDone: () => boolean | Promise<boolean>): Promise<void> {
-  return untilWithin(what, isDone, 120_000);
 }
 
 async function untilServing(): Promise<void> {

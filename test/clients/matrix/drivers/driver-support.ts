@@ -1,6 +1,7 @@
 /** Shared code of the TypeScript drivers: argument parsing, one JSON result line per feature, and waiting for conditions. */
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
+import { untilWith } from '@jackdaw/harness';
 import type { Outcome } from '../client.ts';
 
 const [, , bootstrapServers = '', given = '', ...requestedFeatures] = process.argv;
@@ -49,10 +50,4 @@ async function outcomeOf(run: () => Promise<void>): Promise<Outcome> {
   }
 }
 
-export async function until(what: string, isDone: () => boolean | Promise<boolean>, timeoutMs = 30_000): Promise<void> {
-  const deadline = Date.now() + timeoutMs;
-  while (!(await isDone())) {
-    if (Date.now() > deadline) throw new Error(`waited ${timeoutMs / 1000} s for ${what}`);
-    await new Promise((resolve) => setTimeout(resolve, 10));
-  }
-}
+export const until = untilWith({ timeoutMs: 30_000, intervalMs: 10 });

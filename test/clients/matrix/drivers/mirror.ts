@@ -5,11 +5,14 @@
 import { deepEqual } from 'node:assert/strict';
 import { nodeCodecs } from '@jackdaw/broker';
 import { Cluster, commitOffsets, Consumer, createTopics, fetchOffsets, KafkaError, Producer } from '@jackdaw/client';
+import { untilWith } from '@jackdaw/harness';
 import { startCluster } from '@jackdaw/testing';
 import { blocksOf, pages } from '../../../docs/manual.ts';
-import { bootstrap, prefix, tryFeatures, until as untilWithin } from './driver-support.ts';
+import { bootstrap, prefix, tryFeatures } from './driver-support.ts';
 import { Worker } from './worker.ts';
 
+/** Waits with a long timeout, because JVMs start slowly and killed group members expire only after the session timeout. */
+const until = untilWith({ timeoutMs: 120_000, intervalMs: 10 });
 const target = await startCluster({ brokers: 3 });
 const source = await Cluster.connect({ bootstrapServers: bootstrap.join(','), clientId: 'matrix', codecs: nodeCodecs });
 const topic = `${prefix}-mirrored`;
@@ -57,11 +60,6 @@ process.exit(0);
 function propertiesOfTheManual(): Record<string, string> {
   const text = pages.flatMap(blocksOf).find((block) => block.text.startsWith('# mirror.properties'))?.text ?? '';
   return Object.fromEntries([...text.matchAll(/^([^#\s]+) = (.*)$/gm)].map(([, name = '', value = '']) => [name, value]));
-}
-
-/** Waits with a long timeout, because JVMs start slowly and killed group members expire only after the session timeout. */
-function until(what: string, isDone: () => boolean | Promise<boolean>): Promise<void> {
-  return untilWithin(what, isDone, 120_000);
 }
 
 async function produce(values: readonly string[]): Promise<void> {

@@ -5,10 +5,12 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { test, type TestContext } from 'node:test';
+import { untilWith } from '@jackdaw/harness';
 import { Connection, type ResponseSlot } from '../../../src/core/net/connection.ts';
 import { ResponseMemory } from '../../../src/core/net/response-memory.ts';
 import { systemPlatform } from '../../../src/runtime/platform/system-platform.ts';
 
+const until = untilWith({ timeoutMs: 5_000, intervalMs: 0 });
 const write = 0;
 const large = 1;
 const other = 2;
@@ -64,18 +66,10 @@ function frames(...keys: number[]): Buffer {
   return all;
 }
 
-async function until(condition: () => boolean): Promise<void> {
-  const deadline = performance.now() + 5_000;
-  while (!condition()) {
-    assert.ok(performance.now() < deadline, 'in time');
-    await new Promise((resolve) => setImmediate(resolve));
-  }
-}
-
 test('requests run in order, and only writes overlap with earlier requests', async (context) => {
   const { client, slots } = await connected(context);
   client.write(frames(write, write, other, write, large, other));
-  await until(() => slots.length === 2);
+  await until('request 2', () => slots.length === 2);
   slots[1]?.send([Buffer.from('second')]);
   assert.equal(slots.length, 2, 'the first write is open');
   slots[0]?.send([Buffer.from('first')]);
@@ -90,17 +84,17 @@ test('F8: a response waits for the responses to earlier requests', async (contex
   let received = '';
   client.on('data', (chunk: Buffer) => (received += chunk.toString()));
   client.write(frames(write, write));
-  await until(() => slots.length === 2);
+  await until('request 2', () => slots.length === 2);
   slots[1]?.send([Buffer.from('second')]);
   slots[0]?.send([Buffer.from('first')]);
-  await until(() => received.includes('first') && received.includes('second'));
+  await until('both responses', () => received.includes('first') && received.includes('second'));
   assert.match(received, /first.*second/s);
 });
 
 test('requests beyond the in-flight limit wait for a slot', async (context) => {
   const { client, slots } = await connected(context, { maxOpenRequests: 3 });
   client.write(frames(0, 0, 0, 0, 0));
-  await until(() => slots.length === 3);
+  await until('request 3', () => slots.length === 3);
   slots[0]?.skip();
   assert.equal(slots.length, 4);
 });
@@ -109,60 +103,60 @@ test('F3: an unread response blocks further requests and is counted until the so
   const { client, connection, slots, memory } = await connected(context);
   client.pause();
   client.write(frames(0));
-  await until(() => slots.length === 1);
+  await until('request 1', () => slots.length === 1);
   slots[0]?.send([Buffer.alloc(20_000_000)]);
   assert.equal(memory.usedBytes, 20_000_000);
   const before = connection.lastActivityMs;
   client.write(frames(0, 0));
-  await until(() => connection.lastActivityMs > before);
+  await until('activity', () => connection.lastActivityMs > before);
   assert.equal(slots.length, 1);
   connection.close('over');
-  await until(() => memory.usedBytes === 0);
+  await until('the memory is released', () => memory.usedBytes === 0);
 });
 
 test('F3: a second large response is not started until the client has read the first', async (context) => {
   const { client, slots } = await connected(context, { maxQueuedResponseBytes: 100_000_000 });
   client.pause();
   client.write(frames(large, large));
-  await until(() => slots.length === 1);
+  await until('request 1', () => slots.length === 1);
   slots[0]?.send([Buffer.alloc(20_000_000)]);
   assert.equal(slots.length, 1);
   client.resume();
-  await until(() => slots.length === 2);
+  await until('request 2', () => slots.length === 2);
 });
 
 test('reading a response releases its memory and starts the next request', async (context) => {
   const { client, slots, memory } = await connected(context);
   client.resume();
   client.write(frames(0, 0));
-  await until(() => slots.length === 2);
+  await until('request 2', () => slots.length === 2);
   slots[0]?.send([Buffer.alloc(20_000_000)]);
   client.write(frames(0));
-  await until(() => memory.usedBytes === 0 && slots.length === 3);
+  await until('request 3', () => memory.usedBytes === 0 && slots.length === 3);
 });
 
 test('a read buffer is reused only after the socket has written it', async (context) => {
   const { client, slots, memory } = await connected(context, { maxQueuedResponseBytes: 100_000_000 });
   client.pause();
   client.write(frames(0));
-  await until(() => slots.length === 1);
+  await until('request 1', () => slots.length === 1);
   const bytes = memory.buffers.take(1 << 20);
   // The kernel buffers a few MB before the write blocks.
   slots[0]?.send([Buffer.alloc(30_000_000), bytes]);
   await new Promise((resolve) => setTimeout(resolve, 50));
   assert.notEqual(memory.buffers.take(1 << 20).buffer, bytes.buffer);
   client.resume();
-  await until(() => memory.usedBytes === 0);
+  await until('the memory is released', () => memory.usedBytes === 0);
   assert.equal(memory.buffers.take(1 << 20).buffer, bytes.buffer);
 });
 
 test('requests sent before a disconnect still run in order, except those with large responses', async (context) => {
   const { connection, client, slots, keys } = await connected(context);
   client.write(frames(large, other, large, write, write, other));
-  await until(() => slots.length === 1);
+  await until('request 1', () => slots.length === 1);
   client.end();
   client.destroy();
-  await until(() => connection.isClosed);
+  await until('the connection is closed', () => connection.isClosed);
   assert.deepEqual(keys, [large], 'the first one is open');
   slots[0]?.skip();
   assert.deepEqual(keys, [large, other]);
@@ -176,7 +170,7 @@ test('requests sent before a disconnect still run in order, except those with la
 test('after a disconnect, all queued writes run, but only the first few other requests', async (context) => {
   const { connection, client, slots, keys } = await connected(context);
   client.end(frames(...Array.from({ length: 500 }, () => other), write, other, write));
-  await until(() => connection.isClosed);
+  await until('the connection is closed', () => connection.isClosed);
   for (const slot of slots) slot.skip();
   assert.deepEqual(keys, [...Array.from({ length: 9 }, () => other), write, write]);
 });
@@ -186,7 +180,7 @@ test('queued requests are cut from the received bytes only when they are next', 
   const requests = frames(...Array.from({ length: 5_000 }, () => other));
   const subarray = context.mock.method(Buffer.prototype as Buffer, 'subarray');
   client.write(requests);
-  await until(() => socket.bytesRead === requests.length);
+  await until('the bytes are read', () => socket.bytesRead === requests.length);
   assert.ok(subarray.mock.callCount() < 100, `${subarray.mock.callCount()} buffers`);
   subarray.mock.restore();
   for (const slot of slots) slot.skip();
@@ -200,7 +194,7 @@ test('a client that trickles small requests is paused long before they reach the
   while (!socket.isPaused()) {
     assert.ok(++sent < 200, 'paused in time');
     client.write(frames(other));
-    await until(() => socket.bytesRead === 12 * sent);
+    await until('the bytes are read', () => socket.bytesRead === 12 * sent);
   }
   for (const slot of slots) slot.skip();
   assert.equal(slots.length, sent);
@@ -210,7 +204,7 @@ test('a client that trickles small requests is paused long before they reach the
 test('queued requests are dropped when the broker closes the connection', async (context) => {
   const { connection, client, slots, keys } = await connected(context);
   client.write(frames(other, other));
-  await until(() => slots.length === 1);
+  await until('request 1', () => slots.length === 1);
   connection.close('idle');
   slots[0]?.skip();
   assert.deepEqual(keys, [other]);
@@ -222,7 +216,7 @@ test('a close listener is called once, even if added after the close', async (co
   const listener = (): void => void calls++;
   connection.addCloseListener(listener);
   client.destroy();
-  await until(() => connection.isClosed);
+  await until('the connection is closed', () => connection.isClosed);
   assert.equal(calls, 1);
   connection.addCloseListener(listener);
   assert.equal(calls, 2);
@@ -232,16 +226,16 @@ test('the buffer around a batch counts until the response is written, or the con
   const { client, slots, memory, connection } = await connected(context);
   const request = new Uint8Array(1 << 20);
   client.write(frames(write, write, write));
-  await until(() => slots.length === 3);
+  await until('request 3', () => slots.length === 3);
   slots[1]?.send([new Uint8Array(10), request.subarray(0, 20_000)]);
   assert.equal(memory.usedBytes, request.length + 20_010);
   slots[0]?.skip();
-  await until(() => memory.usedBytes === 0);
+  await until('the memory is released', () => memory.usedBytes === 0);
   client.write(frames(write));
-  await until(() => slots.length === 4);
+  await until('request 4', () => slots.length === 4);
   slots[3]?.send([new Uint8Array(10), request.subarray(0, 20_000)]);
   connection.close('idle');
-  await until(() => memory.usedBytes === 0);
+  await until('the memory is released', () => memory.usedBytes === 0);
 });
 
 test('a request for which there is no memory closes only its connection', async (context) => {

@@ -6,11 +6,14 @@ import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { test } from 'node:test';
 import { Limits, ManualClock } from '@jackdaw/base';
+import { untilWith } from '@jackdaw/harness';
 import { Listener, type ListenerOptions } from '../../../src/core/net/listener.ts';
 import { ResponseMemory } from '../../../src/core/net/response-memory.ts';
 import type { BoundServer } from '../../../src/runtime/platform/socket-network.ts';
 import { createTcpNetwork } from '../../../src/runtime/platform/tcp-network.ts';
 import { systemPlatform } from '../../../src/runtime/platform/system-platform.ts';
+
+const until = untilWith({ timeoutMs: 5_000, intervalMs: 0 });
 
 function listenerWith(changes: Partial<ListenerOptions> = {}): { listener: Listener; refusals: string[]; closed: string[] } {
   const refusals: string[] = [];
@@ -53,14 +56,6 @@ async function connectTo(listener: Listener): Promise<Socket> {
   return socket;
 }
 
-async function until(condition: () => boolean): Promise<void> {
-  const deadline = performance.now() + 5_000;
-  while (!condition()) {
-    assert.ok(performance.now() < deadline, 'in time');
-    await new Promise((resolve) => setImmediate(resolve));
-  }
-}
-
 test('a listener binds first, rejects connections until opened, and then serves them', async () => {
   const { listener, refusals, closed } = listenerWith();
   await listener.listen();
@@ -69,10 +64,10 @@ test('a listener binds first, rejects connections until opened, and then serves 
   assert.deepEqual(refusals, ['the broker is starting']);
   listener.open();
   const client = await connectTo(listener);
-  await until(() => listener.connectionCount === 1);
+  await until('one connection', () => listener.connectionCount === 1);
   assert.equal(listener.connectionsCreated, 1);
   client.write('abc');
-  await until(() => listener.bytes.incoming === 3);
+  await until('three bytes', () => listener.bytes.incoming === 3);
   const gone = once(client, 'close');
   await listener.close();
   await gone;
@@ -106,7 +101,7 @@ test('idle connections are closed by the periodic check', async () => {
   listener.open();
   assert.equal(delayMs, 5_000);
   const client = await connectTo(listener);
-  await until(() => listener.connectionCount === 1);
+  await until('one connection', () => listener.connectionCount === 1);
   clock.advance(60_000);
   checkIdle();
   assert.deepEqual(closed, []);

@@ -7,11 +7,14 @@ import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
+import { untilWith } from '@jackdaw/harness';
 import { freePorts } from '@jackdaw/testing';
 import { startBroker, type Broker } from '../../../src/node/broker.ts';
 import type { BrokerServices } from '../../../src/api/dispatch/broker-services.ts';
 import { loadConfig } from '../../../src/load-config.ts';
 import { createLogger } from '../../../src/runtime/logging/logger.ts';
+
+const until = untilWith({ timeoutMs: 60_000, intervalMs: 20 });
 
 interface Started {
   readonly broker: Broker;
@@ -60,10 +63,6 @@ async function start(context: TestContext, nodeId: number, { directory, port, se
   return { broker, services, reasons, fatal };
 }
 
-async function until(condition: () => boolean | Promise<boolean>): Promise<void> {
-  while (!(await condition())) await new Promise((resolve) => setTimeout(resolve, 20));
-}
-
 function directoryFor(context: TestContext): string {
   const directory = mkdtempSync(join(tmpdir(), 'jackdaw-copies-'));
   context.after(() => rmSync(directory, { recursive: true, force: true }));
@@ -88,14 +87,16 @@ test(
     await original.broker.whenReady;
     const copy = await start(context, 2, { directory: join(root, 'second'), port: second, settings });
     const registered = (): string | undefined => controller.services.image().brokers.get(2)?.incarnationId;
-    await until(async () => (await copy.reasons()).some((reason) => reason.startsWith('node.id=2 is already in use')));
+    await until('the copy is rejected', async () =>
+      (await copy.reasons()).some((reason) => reason.startsWith('node.id=2 is already in use')),
+    );
     assert.match((await copy.reasons()).join(), new RegExp(`in use by another process in this cluster, at 127.0.0.1:${first}:`));
     assert.equal(registered(), original.services.incarnationId);
     assert.deepEqual(await original.reasons(), []);
     await original.broker.kill();
     await copy.broker.whenReady;
     assert.equal(registered(), copy.services.incarnationId);
-    await until(async () => (await copy.reasons()).length === 0);
+    await until('the copy is accepted', async () => (await copy.reasons()).length === 0);
   },
 );
 
@@ -131,7 +132,7 @@ test(
       );
       await Promise.all(nodes.map(({ broker }) => broker.whenReady));
       for (const { services } of nodes) {
-        await until(() => {
+        await until('the ports of all voters', () => {
           const texts = [...(services.quorum.voters ?? [])].map(([, { data }]) => Buffer.from(data).toString());
           return texts.length === 3 && texts.every((text, at) => text.includes(`"port":${voterPorts[at]}`));
         });

@@ -8,6 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream';
 import { test, type TestContext } from 'node:test';
+import { until } from '@jackdaw/harness';
 import { freePorts } from '@jackdaw/testing';
 import { loadConfig } from '../../../src/load-config.ts';
 import { createLogger } from '../../../src/runtime/logging/logger.ts';
@@ -34,12 +35,13 @@ async function start(context: TestContext, nodeId: number, settings: Record<stri
 }
 
 async function untilReasons(broker: Broker, expected: string[]): Promise<void> {
-  for (;;) {
+  let reasons: string[] = [];
+  const hasReasons = async (): Promise<boolean> => {
     const response = await fetch(`http://127.0.0.1:${broker.adminPort}/health/settled`);
-    const { reasons = [] } = (await response.json()) as { reasons?: string[] };
-    if (reasons.join() === expected.join()) return;
-    await new Promise((resolve) => setTimeout(resolve, 20));
-  }
+    ({ reasons = [] } = (await response.json()) as { reasons?: string[] });
+    return reasons.join() === expected.join();
+  };
+  await until(`the reasons [${expected.join()}]`, hasReasons, { intervalMs: 20, lastSeen: () => reasons.join() });
 }
 
 test(

@@ -7,8 +7,11 @@ import { join } from 'node:path';
 import { connect } from 'node:tls';
 import { test } from 'node:test';
 import { alterConfigs, Cluster, createTopics, Producer } from '@jackdaw/client';
+import { untilWith } from '@jackdaw/harness';
 import { issueCertificate } from '@jackdaw/pki';
 import { authority, certificateOf, days, loopback, startSecured } from './secured-brokers.ts';
+
+const until = untilWith({ timeoutMs: 20_000, intervalMs: 100 });
 
 /** Returns the serial number of the certificate that the listener presents for an SNI name. */
 async function serialOf(port: number, servername = 'localhost'): Promise<string> {
@@ -17,14 +20,6 @@ async function serialOf(port: number, servername = 'localhost'): Promise<string>
   const { serialNumber } = socket.getPeerCertificate();
   socket.destroy();
   return serialNumber;
-}
-
-async function until(what: string, isTrue: () => Promise<boolean>): Promise<void> {
-  for (const endMs = performance.now() + 20_000; performance.now() < endMs;) {
-    if (await isTrue()) return;
-    await new Promise((resolve) => void setTimeout(resolve, 100));
-  }
-  assert.fail(what);
 }
 
 test('a certificate is replaced under load by file or config, and an invalid one is ignored', async (context) => {

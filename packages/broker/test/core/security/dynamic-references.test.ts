@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { alterConfigs, Cluster, describeConfigs } from '@jackdaw/client';
+import { until } from '@jackdaw/harness';
 import { authority, certificateOf, loopback, startSecured, tlsSettings } from './secured-brokers.ts';
 
 const provider = 'org.apache.kafka.common.config.provider.DirectoryConfigProvider';
@@ -43,9 +44,6 @@ test('a certificate can be set by reference only through a declared provider', a
 
   const right = { 'keystore.key': `\${mounted:${place}:key}`, 'keystore.certificate.chain': `\${mounted:${place}:chain}` };
   assert.equal(await set(right), 'undefined');
-  for (const endMs = performance.now() + 20_000; lines('reloaded the TLS certificates').length === 0;) {
-    assert.ok(performance.now() < endMs, 'the new certificate is not used');
-    await new Promise((resolve) => void setTimeout(resolve, 50));
-  }
+  await until('the new certificate is used', () => lines('reloaded the TLS certificates').length > 0, { timeoutMs: 20_000 });
   assert.doesNotMatch(JSON.stringify(await describeConfigs(cluster, [resource])), /BEGIN|hunter2/);
 });

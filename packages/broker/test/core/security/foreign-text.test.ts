@@ -4,6 +4,7 @@
 import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
 import { test, type TestContext } from 'node:test';
+import { until } from '@jackdaw/harness';
 import {
   createTopicsRequest,
   createTopicsResponse,
@@ -155,11 +156,10 @@ test('a certificate subject cannot forge a log line', async (context) => {
 /** Retries while the coordinator's topic is being created. */
 async function untilResponse(ask: () => Promise<number>): Promise<void> {
   const retriable = [14, 15, 16, 51];
-  for (const endMs = performance.now() + 20_000; performance.now() < endMs;) {
+  const isServed = async (): Promise<boolean> => {
     const code = await ask();
-    if (code === 0) return;
-    assert.ok(retriable.includes(code), `error ${code}`);
-    await new Promise((resolve) => void setTimeout(resolve, 20));
-  }
-  assert.fail('no coordinator');
+    assert.ok(code === 0 || retriable.includes(code), `error ${code}`);
+    return code === 0;
+  };
+  await until('a coordinator', isServed, { timeoutMs: 20_000, intervalMs: 20 });
 }

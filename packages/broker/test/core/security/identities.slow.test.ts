@@ -9,6 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { connect, type ConnectionOptions } from 'node:tls';
+import { until } from '@jackdaw/harness';
 import { issueCertificate, type IssuedCertificate } from '@jackdaw/pki';
 import { freePorts } from '@jackdaw/testing';
 import { authority, certificateOf, days, loopback, startSecured, tlsSettings } from './secured-brokers.ts';
@@ -143,10 +144,7 @@ test(
     const [kept, revoked] = [await hold(certificateOf('bob')), await hold(certificateOf('alice', [], others))];
     const whenClosed = new Promise((resolve) => void revoked.once('close', resolve));
     trust(authority, { ...others, certificate: others.certificate.replaceAll(/^(?=.)/gm, '# ') });
-    for (const endMs = performance.now() + 20_000; lines('reloaded the TLS certificates').length === 0;) {
-      assert.ok(performance.now() < endMs, 'the new trust store is read');
-      await new Promise((resolve) => void setTimeout(resolve, 100));
-    }
+    await until('the new trust store is read', () => lines('reloaded the TLS certificates').length > 0, { timeoutMs: 20_000 });
     const second = await visit(broker.port, port, { ...options, ...(first.session && { session: first.session }) });
     assert.equal(second.answer, 0);
     await whenClosed;

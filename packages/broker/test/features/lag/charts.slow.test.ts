@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { alterConfigs, Cluster, commitOffsets, createTopics } from '@jackdaw/client';
 import type { ChartHistory } from '@jackdaw/console';
+import { until } from '@jackdaw/harness';
 import { freePorts } from '@jackdaw/testing';
 import type { LagService } from '../../../src/features/lag/lag-service.ts';
 import { PartitionLag } from '../../../src/features/lag/partition-lag.ts';
@@ -55,14 +56,13 @@ after(async () => {
 
 /** Polls a chart until it is as expected, and returns it. */
 async function chartOf(subject: string, isExpected: (chart: ChartHistory) => boolean | Promise<boolean>): Promise<ChartHistory> {
-  const deadlineMs = performance.now() + 40_000;
-  for (;;) {
+  let chart: ChartHistory | undefined;
+  const check = async (): Promise<ChartHistory | false> => {
     const response = await fetch(`http://127.0.0.1:${brokers[0]?.adminPort}/api/v1/${subject}/history`);
-    const chart = (await response.json()) as ChartHistory;
-    if (response.ok && (await isExpected(chart))) return chart;
-    assert.ok(performance.now() < deadlineMs, `unexpected chart of ${subject}: ${JSON.stringify(chart)}`);
-    await new Promise((resolve) => setTimeout(resolve, 50));
-  }
+    chart = (await response.json()) as ChartHistory;
+    return response.ok && (await isExpected(chart)) && chart;
+  };
+  return until(`the expected chart of ${subject}`, check, { timeoutMs: 40_000, lastSeen: () => JSON.stringify(chart) });
 }
 
 /** Creates a topic with a partition on each broker, and takes samples until the topic's chart is as expected. */

@@ -4,8 +4,8 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { Prng } from '@jackdaw/base';
+import { until } from '@jackdaw/harness';
 import { StorageError } from '@jackdaw/log';
 import { openLevelDatabase } from '../../../src/runtime/database/level-database.ts';
 import { checkLevelLogs } from '../../../src/runtime/database/level-logs.ts';
@@ -231,11 +231,7 @@ test('a manifest that has lost its newest table stops the node', async (context)
   const before = filesIn(directory);
   for (const key of keys) await db.write([{ type: 'put', key, value: Buffer.alloc(300_000, 1) }], true);
   const [firstLog] = logIn(before);
-  const deadline = performance.now() + 30_000;
-  while (readdirSync(directory).includes(firstLog)) {
-    assert.ok(performance.now() < deadline, 'the first log was not turned into a table');
-    await sleep(10);
-  }
+  await until('the first log becomes a table', () => !readdirSync(directory).includes(firstLog), { intervalMs: 10 });
   await db.close();
   const oldManifest = [...before].filter(([name]) => name.startsWith('MANIFEST'));
   assert.equal(await openWith(directory, new Map([...filesIn(directory), ...oldManifest])), 'refused');

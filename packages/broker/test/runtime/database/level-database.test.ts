@@ -18,7 +18,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { until } from '@jackdaw/harness';
 import { StorageError } from '@jackdaw/log';
 import { openLevelDatabase } from '../../../src/runtime/database/level-database.ts';
 import { verifyTables } from '../../../src/runtime/database/level-tables.ts';
@@ -89,11 +89,8 @@ test('B10: the reserved space is reclaimed once the disk has room, even without 
     await put(`full-${round}`);
     assert.ok(!existsSync(reserve), 'it was needed');
     ballast.free();
-    const deadline = performance.now() + 10_000;
-    while (!existsSync(reserve) || statSync(reserve).size < size) {
-      assert.ok(performance.now() < deadline, 'the space was not taken again');
-      await sleep(10);
-    }
+    const isReserved = (): boolean => existsSync(reserve) && statSync(reserve).size >= size;
+    await until('the space is reserved again', isReserved, { timeoutMs: 10_000, intervalMs: 10 });
   }
   await db.close();
 });

@@ -5,8 +5,8 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { test, type TestContext } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { Cluster, describeConfigs } from '@jackdaw/client';
+import { until } from '@jackdaw/harness';
 import { startSecured } from '../../core/security/secured-brokers.ts';
 
 const [provider, outsider] = [generateKeyPairSync('ed25519'), generateKeyPairSync('ed25519')];
@@ -75,10 +75,8 @@ test('streams and consumers end when the token expires, unless a consumer gets a
   assert.match(await (await request(short, '/topics/t/events')).text(), /the bearer token has expired/);
   assert.equal((await request(short, '/topics')).status, 401);
   // A request to the consumer would renew it, so wait until its name is free instead.
-  for (let tries = 0; (await request(tokenOf(), '/consumers/g', { name: 'expired' })).status === 409; tries++) {
-    assert.ok(tries < 600, 'the consumer outlived its token');
-    await sleep(100);
-  }
+  const isNameFree = async (): Promise<boolean> => (await request(tokenOf(), '/consumers/g', { name: 'expired' })).status !== 409;
+  await until('the consumer ends with its token', isNameFree, { timeoutMs: 60_000, intervalMs: 100 });
   assert.equal(await statusOf('renewed'), 200);
 });
 
