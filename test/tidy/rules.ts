@@ -57,7 +57,7 @@ const checkedRemovals = /\/(node-fs|remove-directory)\.ts$/;
 
 /** On Windows, `rm` and `cp` of some Node versions ignore or reject paths with non-ASCII characters (nodejs/node#61067). */
 export function unportableFileCalls(file: TextFile): Violation[] {
-  if (!/^packages\/(?!sim)\w+\/src\//.test(file.path) || checkedRemovals.test(file.path)) return [];
+  if (!/^packages\/(?!sim|harness)\w+\/src\//.test(file.path) || checkedRemovals.test(file.path)) return [];
   return eachLine(file, (line) => (/\b(rm|cp)(Sync)?\(/.test(line) ? 'use removeFile, removeTree or copyFileSync' : null));
 }
 

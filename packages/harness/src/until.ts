@@ -24,7 +24,7 @@ export class HopelessError extends Error {
   override readonly name = 'HopelessError';
 }
 
-/** Returns the first result of `check` that is neither `false` nor `undefined`. The timeout does not interrupt a running check. */
+/** Returns the first result of `check` other than `false` and `undefined`. The timeout does not interrupt a running check. */
 export async function until<T>(what: string, check: Check<T>, options: UntilOptions = {}): Promise<T> {
   const { timeoutMs = 30_000, intervalMs = 50, shouldRetryErrors = false, lastSeen } = options;
   const deadlineMs = performance.now() + timeoutMs;
