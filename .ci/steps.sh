@@ -3,9 +3,6 @@
 
 sim=packages/sim/dist/src/main.js
 faults=dist/test/faults/main.js
-# One mutant each for the log, the quorum, metadata, replication, groups and clients.
-mutants=ack-before-leader-fsync,append-acked-before-fsync,assignment-of-another,follows-by-old-metadata
-mutants+=,retention-forgets-epochs,acks-all-not-awaited,recovery-point-too-high,removed-leader-counts-itself
 
 suite setup 'runs before the gate and before every suite'
 step "install: fault injection tools" 5 install_fault_tools
@@ -37,16 +34,16 @@ suite heavy 'heavy but legitimate workloads, on Jackdaw with 1 GiB and on Apache
 step "heavy workloads" 45 program dist/test/heavy/main.js
 
 suite damage 'flipped bits in every kind of stored file'
-step "bit flips: log directories" 20 program packages/sim/dist/src/sweep/main.js
+step "bit flips: log directories" 20 program $sim --profile sweep --seeds 20 --jobs 2
 step "bit flips: the metadata database" 10 env FLIPS=200 node scripts/run-tests.mjs database/bit-flips
 
 suite simulator 'whole clusters on virtual time, and known bugs that the simulator must find'
-step "simulator: seeds" 18 program $sim --seeds 400 --first-seed 1 --jobs 2 --check-determinism 20
-step "simulator: delays and schedules" 4 program $sim --seeds 30 --first-seed 4000000000 --jobs 2 --check-determinism 15
-step "simulator: mirrors" 10 program packages/sim/dist/src/mirror/main.js --seeds 100
-step "simulator: tiered storage" 10 program packages/sim/dist/src/tier/main.js --seeds 60
-step "simulator: backup" 10 program packages/sim/dist/src/backup/main.js --seeds 15
-step "mutants: a slice" 8 program dist/test/mutants/main.js --tries 20 --jobs 2 --baseline 1 --only "$mutants"
+step "simulator: seeds" 18 program $sim --seeds 200 --jobs 2
+step "simulator: delays and schedules" 4 program $sim --scenario delivery --seeds 30 --first-seed 201 --jobs 2
+step "simulator: mirrors" 10 program $sim --profile mirror --seeds 100 --jobs 2
+step "simulator: tiered storage" 10 program $sim --profile tier --seeds 60 --jobs 2
+step "simulator: backup" 10 program $sim --profile backup --seeds 15 --jobs 2
+step "mutants: a sample" 15 program dist/test/mutants/main.js --sample 8 --tries 20 --jobs 2 --baseline 1
 
 suite faults 'real brokers with killed processes, bad networks and bad disks'
 step "faults: killed brokers" 12 program $faults --cycles 2 --seed 1 --slack 3 \

@@ -24,7 +24,7 @@ async function compiled<Module>(path: string): Promise<Module> {
 }
 
 type Bench = { readCommandLine(args: readonly string[]): unknown };
-type Simulator = { readCommand(args: readonly string[], cores: number): { readonly kind: string; readonly complaint?: string } };
+type Simulator = { readCommand(args: readonly string[], cores: number): { readonly kind: string; readonly message?: string } };
 
 const bench = await compiled<Bench>('dist/bench/run/command-line.js');
 const simulator = await compiled<Simulator>('packages/sim/dist/src/batch/command-line.js');
@@ -34,12 +34,12 @@ export const longPrograms: ReadonlyMap<string, LongProgram> = new Map<string, Lo
   ['faults', { step: 'faults: killed brokers', read: (args) => chooseRows(readFaults(args).only) }],
   ['clients', { step: 'client matrix: a slice', read: (args) => chooseClients(readClients(args)) }],
   ['fuzz', { step: 'fuzz: every target', read: readFuzz }],
-  ['mutants', { step: 'mutants: a slice', read: readMutants }],
+  ['mutants', { step: 'mutants: a sample', read: readMutants }],
   ['bench', { step: 'bench: micro and P1, short', read: (args) => bench.readCommandLine(args) }],
   ['sim', { step: 'simulator: seeds', short: /^--seed \d+( --trace)?$/, read: readSimulator }],
 ]);
 
 function readSimulator(args: readonly string[]): void {
-  const { kind, complaint } = simulator.readCommand(args, 1);
-  if (kind === 'wrong') throw new Error(complaint);
+  const { kind, message } = simulator.readCommand(args, 1);
+  if (kind === 'wrong') throw new Error(message);
 }

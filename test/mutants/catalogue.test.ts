@@ -4,11 +4,22 @@
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { choose, readCatalogue, repository } from './catalogue.ts';
+import { choose, readCatalogue, repository, sample } from './catalogue.ts';
 import { orderOf } from './seed-order.ts';
-import { applyHunks, MutantError, parseMutant } from './mutant.ts';
+import { applyHunks, MutantError, parseMutant, type Mutant } from './mutant.ts';
 
 const header = 'bug: a bug\nseen: somewhere\nbreaks: A1, F15\n';
+const named = (name: string): Mutant => ({
+  name,
+  bug: '',
+  seen: '',
+  breaks: [],
+  needs: [],
+  plan: '',
+  outside: '',
+  test: '',
+  files: [],
+});
 const hunk = '--- find\n  one();\n--- put\n  two();\n--- end\n';
 
 test('every mutant applies to the sources, each hunk exactly once', () => {
@@ -47,9 +58,30 @@ test('a mutant that the simulator cannot detect names the test that does', () =>
     `${header}outside: no sockets\ntest: packages/x/test/a.test.ts\nneeds: a: b; c: d\nfile: a.ts\n${hunk}`,
   );
   assert.deepEqual([mutant.outside, mutant.test, mutant.needs], ['no sockets', 'packages/x/test/a.test.ts', ['a: b', 'c: d']]);
-  for (const { name, test: path } of readCatalogue()) {
-    assert.ok(path === '' || existsSync(repository + path), `${name}: there is no ${path}`);
+});
+
+test('every test, saved plan and scenario that a mutant names exists', () => {
+  for (const { name, test: testFile, plan, needs } of readCatalogue()) {
+    for (const path of [testFile, plan]) assert.ok(existsSync(repository + path), `${name}: there is no ${path}`);
+    for (const [, scenario, subject] of needs.flatMap((need) => [...need.matchAll(/^scenario (([a-z]*).*)/g)])) {
+      const source = readFileSync(`${repository}packages/sim/src/scenarios/${subject}.ts`, 'utf8');
+      assert.ok(source.includes(`name: '${scenario}'`), `${name}: there is no scenario ${scenario}`);
+    }
   }
+});
+
+test('a sample depends only on its key, and has only mutants that are quick to kill', () => {
+  const catalogue = [
+    named('unknown'),
+    { ...named('by-fault'), needs: ['fault kill'] },
+    { ...named('by-test'), test: 'a.test.ts' },
+    { ...named('by-plan'), plan: 'a.json' },
+    { ...named('by-scenario'), needs: ['scenario a/b'] },
+  ];
+  const names = (key: string) => sample(catalogue, 2, key).map(({ name }) => name);
+  assert.equal(names('a').length, 2);
+  assert.deepEqual(names('a'), names('a'));
+  assert.deepEqual(new Set(['a', 'b', 'c', 'd', 'e', 'f'].flatMap(names)), new Set(['by-test', 'by-plan', 'by-scenario']));
 });
 
 test('seeds that meet the needs of a mutant run first, or else those that maximize coverage', () => {
@@ -58,7 +90,14 @@ test('seeds that meet the needs of a mutant run first, or else those that maximi
   };
   const plan = (maxRecords: number, ...kinds: string[]) => {
     const faults = kinds.map((kind) => ({ kind }));
-    return { faults, settings: { 'log.roll.ms': '200' }, chaosMs: 0, nodes: [1, 2], workload: { maxRecords } };
+    return {
+      scenario: `s/${maxRecords}`,
+      faults,
+      settings: { 'log.roll.ms': '200' },
+      chaosMs: 0,
+      nodes: [1, 2],
+      workload: { maxRecords },
+    };
   };
   const guides = [run(1, 'a: a'), run(2, 'a: a', 'b: b'), run(3, 'c: c'), run(4, 'a: a', 'b: b', 'd: d')];
   const plans = new Map([plan(9), plan(5, 'kill'), plan(7, 'kill', 'kill'), plan(1)].map((one, i) => [i + 1, one]));
@@ -66,6 +105,7 @@ test('seeds that meet the needs of a mutant run first, or else those that maximi
   assert.deepEqual(order(), [4, 3, 1, 2]);
   assert.deepEqual(order('b: b'), [4, 2, 3, 1]);
   assert.deepEqual(order('fault kill', 'setting log.roll.ms=200', 'plan nodes.length=2'), [3, 2, 4, 1]);
+  assert.deepEqual(order('fault kill', 'scenario s/9'), [1, 3, 2, 4]);
 });
 
 test('a mutant file with a missing or unknown part is rejected', () => {
@@ -92,7 +132,6 @@ test('a hunk that matches nowhere or more than once is rejected', () => {
 });
 
 test('a full name selects one mutant, and a substring selects several', () => {
-  const named = (name: string) => ({ name, bug: '', seen: '', breaks: [], needs: [], outside: '', test: '', files: [] });
   const catalogue = [named('vote'), named('vote-twice'), named('torn')];
   const names = (selectors: string[]) => choose(catalogue, selectors).map(({ name }) => name);
   assert.deepEqual(names(['vote']), ['vote']);

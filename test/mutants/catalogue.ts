@@ -1,6 +1,7 @@
 /**
  * Reads the mutant catalogue: all `*.mutant` files in catalogue/, sorted by name.
  */
+import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { MutantError, parseMutant, type Mutant } from './mutant.ts';
@@ -29,6 +30,18 @@ export function choose(catalogue: readonly Mutant[], selectors: readonly string[
   });
   if (chosen.length === 0) throw new MutantError(`no mutant is called ${selectors.join(' or ')}`);
   return chosen;
+}
+
+/**
+ * Returns `count` of the mutants that are quick to kill, because they name a test, a saved plan or a scenario. The same key gives
+ * the same sample.
+ */
+export function sample(mutants: readonly Mutant[], count: number, key: string): Mutant[] {
+  const rankOf = ({ name }: Mutant): number => createHash('sha256').update(`${key} ${name}`).digest().readUInt32BE();
+  return mutants
+    .filter(({ test, plan, needs }) => test !== '' || plan !== '' || needs.some((need) => need.startsWith('scenario ')))
+    .toSorted((a, b) => rankOf(a) - rankOf(b))
+    .slice(0, count);
 }
 
 function isName(catalogue: readonly Mutant[], selector: string): boolean {

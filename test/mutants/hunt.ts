@@ -9,7 +9,7 @@ export type Verdict =
       readonly kind: 'killed';
       /** The name of the simulator check or the test that failed. */
       readonly by: string;
-      /** The failing seed, or null if a test killed the mutant. */
+      /** The failing seed, or null if a test or a saved plan killed the mutant. */
       readonly seed: number | null;
       /** The failure message, truncated. */
       readonly detail: string;

@@ -5,8 +5,9 @@
  * The unmutated copy must pass first. Exits with 0 if every mutant was killed, with 1 if one survives or no longer applies or
  * compiles, and with 2 if the unmutated tree fails or the arguments are invalid.
  */
+import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
-import { choose, readCatalogue, repository } from './catalogue.ts';
+import { choose, readCatalogue, repository, sample } from './catalogue.ts';
 import { PristineFailure, shortened, type Hunter, type Verdict } from './hunt.ts';
 import { MutantError, packagesOf, type Mutant } from './mutant.ts';
 import { readOptions, usage, type Options } from './options.ts';
@@ -20,7 +21,7 @@ import { TestHunter } from './test-hunter.ts';
 const trees = new Set<ScratchTree>();
 
 async function main(options: Options): Promise<number> {
-  const chosen = choose(readCatalogue(), options.only);
+  const chosen = chosenBy(options);
   if (options.isListing) {
     for (const { name, breaks, bug } of chosen) print(`${name.padEnd(38)} ${breaks.join(', ').padEnd(14)} ${bug}`);
     return 0;
@@ -47,6 +48,16 @@ async function main(options: Options): Promise<number> {
   print(`\n${tableOf(outcomes)}\n\n${summaryOf(outcomes)}`);
   const expectedKind = options.hunter === 'build' ? 'alive' : 'killed';
   return outcomes.length === chosen.length && outcomes.every(({ verdict }) => verdict.kind === expectedKind) ? 0 : 1;
+}
+
+function chosenBy({ only, sample: count, sampleKey }: Options): Mutant[] {
+  const selected = choose(readCatalogue(), only);
+  if (count === undefined) return selected;
+  const key = sampleKey ?? execFileSync('git', ['rev-parse', 'HEAD'], { cwd: repository, encoding: 'utf8' }).trim();
+  const sampled = sample(selected, count, key);
+  if (sampled.length === 0) throw new MutantError('none of these mutants names a test, a saved plan or a scenario');
+  print(`the sample of ${key}; to repeat it: --only ${sampled.map(({ name }) => name).join()}`);
+  return sampled;
 }
 
 function projectsFor({ hunter }: Options, mutants: readonly Mutant[]): string[] {

@@ -10,6 +10,7 @@
  *     seen: …
  *     breaks: A11, A15
  *     needs: fault kill; setting log.roll.ms; part: a rare code path that must be reached
+ *     plan: packages/sim/test/plans/x.json (a saved plan that exposes the bug)
  *     outside: why the simulator cannot detect it
  *     test: packages/x/test/y.test.ts (which kills it if the simulator cannot)
  *     file: packages/x/src/y.ts
@@ -39,6 +40,8 @@ export interface Mutant {
   readonly breaks: readonly string[];
   /** The conditions that a run needs to trigger the bug (plan-fit.ts). Seeds that meet them are tried first. */
   readonly needs: readonly string[];
+  /** A saved plan that is tried before any seed, relative to the repository root. Empty if there is none. */
+  readonly plan: string;
   /** Why the simulator cannot detect the bug, usually because it does not run that code. Empty if it can. */
   readonly outside: string;
   /** The test file that kills a mutant that the simulator cannot detect, relative to the repository root. */
@@ -52,7 +55,7 @@ export class MutantError extends Error {
 }
 
 const headerNames = ['bug', 'seen', 'breaks'] as const;
-const optionalHeaders = ['needs', 'outside', 'test'];
+const optionalHeaders = ['needs', 'plan', 'outside', 'test'];
 const statementPattern = /^[A-H][1-9]\d?$/;
 
 /** Parses a mutant file. Throws {@link MutantError} if it is malformed. */
@@ -97,7 +100,15 @@ function headersOf(name: string, headers: ReadonlyMap<string, string>): Omit<Mut
   if (headers.has('outside') !== headers.has('test')) throw new MutantError(`${name}: outside and test belong together`);
   const text = (header: string): string => headers.get(header) ?? '';
   const needs = text('needs') === '' ? [] : text('needs').split('; ');
-  return { bug: text('bug'), seen: text('seen'), breaks, needs, outside: text('outside'), test: text('test') };
+  return {
+    bug: text('bug'),
+    seen: text('seen'),
+    breaks,
+    needs,
+    plan: text('plan'),
+    outside: text('outside'),
+    test: text('test'),
+  };
 }
 
 function checked(mutant: Mutant): Mutant {

@@ -6,6 +6,10 @@ import { parseArgs } from 'node:util';
 export interface Options {
   /** The names or name substrings of the mutants to run. */
   readonly only: readonly string[];
+  /** The size of the sample to run, or undefined to run all selected mutants. */
+  readonly sample: number | undefined;
+  /** The text that determines the sample. Default: the id of the current commit. */
+  readonly sampleKey: string | undefined;
   readonly hunter: 'simulator' | 'tests' | 'build';
   readonly seeds: number;
   /** The maximum number of seeds to try per mutant. */
@@ -24,6 +28,8 @@ export interface Options {
 
 export const usage = `npm run mutants -- [options]
   --only NAME,…       these mutants, or those with such a word in their names
+  --sample N          only N of those that name a test, a saved plan or a scenario
+  --sample-key TEXT   determines the sample (default: the id of the current commit)
   --with simulator    what hunts them; or tests: the unit tests of the packages; or build: nothing, they must compile
   --seeds 2000        so many seeds for each
   --tries N           of them only those N that suit the mutant best
@@ -40,6 +46,8 @@ export function readOptions(args: readonly string[]): Options {
     args: [...args],
     options: {
       only: { type: 'string', default: '' },
+      sample: { type: 'string' },
+      'sample-key': { type: 'string' },
       with: { type: 'string', default: 'simulator' },
       seeds: { type: 'string', default: '2000' },
       tries: { type: 'string' },
@@ -55,6 +63,8 @@ export function readOptions(args: readonly string[]): Options {
   const seeds = wholeNumber('seeds', values.seeds);
   return {
     only: values.only.split(',').filter((name) => name !== ''),
+    sample: values.sample === undefined ? undefined : wholeNumber('sample', values.sample),
+    sampleKey: values['sample-key'],
     hunter: hunterOf(values.with),
     seeds,
     tries: values.tries === undefined ? seeds : wholeNumber('tries', values.tries),

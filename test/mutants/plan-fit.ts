@@ -1,11 +1,13 @@
 /**
  * Scores how well a seed's plan meets a mutant's needs. Plans are generated without running the simulation, so this is cheap.
  *
- * A need is `fault KIND`, `setting NAME`, `setting NAME=VALUE`, `plan PATH` or `plan PATH=VALUE`, for example `plan
- * workload.hasTenant` or `plan voters.length=3`. Anything else names a rare code path, which only a run can show to be reached.
+ * A need is `scenario NAME`, `fault KIND`, `setting NAME`, `setting NAME=VALUE`, `plan PATH` or `plan PATH=VALUE`, for example
+ * `plan workload.hasTenant` or `plan voters.length=3`. Anything else names a rare code path, which only a run can show to be
+ * reached.
  */
 
 export interface Plan {
+  readonly scenario?: string;
   readonly faults: readonly { readonly kind: string }[];
   readonly settings: Readonly<Record<string, string>>;
   readonly chaosMs: number;
@@ -13,22 +15,26 @@ export interface Plan {
   readonly workload: { readonly maxRecords: number };
 }
 
-const planNeed = /^(fault|setting|plan) ([^=]+)(?:=(.*))?$/;
+const planNeed = /^(scenario|fault|setting|plan) ([^=]+)(?:=(.*))?$/;
 
 export function isAboutPlan(need: string): boolean {
   return planNeed.test(need);
 }
 
-/** Returns roughly the number of needs that the plan meets. Repeated faults of a needed kind add a small bonus. */
+/**
+ * Returns roughly the number of needs that the plan meets. Repeated faults of a needed kind add a small bonus, and a needed
+ * scenario outweighs everything else.
+ */
 export function fitOf(plan: Plan, needs: readonly string[]): number {
-  return needs.filter(isAboutPlan).reduce((sum, need) => sum + Math.min(1.4, measure(plan, need)), 0);
+  return needs.filter(isAboutPlan).reduce((sum, need) => sum + measure(plan, need), 0);
 }
 
 function measure(plan: Plan, need: string): number {
   const [, what, name = '', value] = planNeed.exec(need) ?? [];
+  if (what === 'scenario') return plan.scenario === name ? 100 : 0;
   if (what === 'fault') {
     const count = plan.faults.filter(({ kind }) => kind === name).length;
-    return count === 0 ? 0 : 0.8 + 0.2 * count;
+    return count === 0 ? 0 : Math.min(1.4, 0.8 + 0.2 * count);
   }
   const found = what === 'setting' ? plan.settings[name] : valueAt(plan, name.split('.'));
   const isMet = value === undefined ? Boolean(found) : String(found) === value;

@@ -21,6 +21,8 @@ export interface SeedRun {
 
 export interface SeedsToRun {
   readonly seeds: readonly number[];
+  /** A saved plan, which is run instead of the seeds' plans. */
+  readonly planFile?: string;
   /** Called after each seed. Returning false skips the remaining seeds. */
   readonly onRun: (run: SeedRun) => boolean;
   /** The CPU time after which a seed is considered hung. */
@@ -48,7 +50,7 @@ export async function runSeeds(tree: ScratchTree, work: SeedsToRun): Promise<voi
  * Runs seeds in one child process. Returns how many have an outcome, or null if `onRun` asked to stop. A crash fails the
  * current seed.
  */
-function runInChild(tree: ScratchTree, { seeds, onRun, seedLimitMs }: SeedsToRun): Promise<number | null> {
+function runInChild(tree: ScratchTree, { seeds, planFile, onRun, seedLimitMs }: SeedsToRun): Promise<number | null> {
   const child = fork(tree.path(program), [], {
     cwd: tree.directory,
     execArgv: [`--max-old-space-size=${heapMegabytes}`],
@@ -88,7 +90,7 @@ function runInChild(tree: ScratchTree, { seeds, onRun, seedLimitMs }: SeedsToRun
       }
       resolve(shouldContinue ? done : null);
     });
-    child.send({ seeds });
+    child.send({ seeds, planFile });
   });
 }
 

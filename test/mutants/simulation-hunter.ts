@@ -1,5 +1,6 @@
 /**
- * Tries to detect a mutant by running the cluster simulator on one seed after another until one fails.
+ * Tries to detect a mutant by running the cluster simulator on its saved plan, and then on one seed after another, until
+ * a run fails.
  *
  * Each kill is confirmed by checking that the same seed passes without the mutant. A seed that fails there too is reported
  * separately, and the search continues. For a surviving mutant, it reports how many seeds behaved differently at all. None
@@ -58,6 +59,8 @@ export class SimulationHunter implements Hunter {
   }
 
   async hunt(mutated: ScratchTree, mutant: Mutant, pristine: ScratchTree): Promise<Verdict> {
+    const kill = mutant.plan === '' ? null : await killByPlan(mutated, mutant.plan, pristine);
+    if (kill !== null) return kill;
     const waiting = this.#seedsFor(mutant).slice(0, this.#options.maxTries);
     let tried = 0;
     let diverged = 0;
@@ -102,6 +105,18 @@ export class SimulationHunter implements Hunter {
     };
     await runSeeds(pristine, { seeds: unknown, onRun, seedLimitMs });
   }
+}
+
+/** Returns null unless the saved plan fails with the mutant and passes without it. */
+async function killByPlan(mutated: ScratchTree, planFile: string, pristine: ScratchTree): Promise<Verdict | null> {
+  const failureIn = async (tree: ScratchTree): Promise<SeedRun['failure']> => {
+    const runs: SeedRun[] = [];
+    await runSeeds(tree, { seeds: [0], planFile: tree.path(planFile), seedLimitMs, onRun: (run) => runs.push(run) > 0 });
+    return runs[0]?.failure ?? null;
+  };
+  const failure = await failureIn(mutated);
+  if (failure === null || (await failureIn(pristine)) !== null) return null;
+  return { kind: 'killed', by: `${failure.check}, ${planFile}`, seed: null, detail: shortened(failure.detail) };
 }
 
 async function firstFailure(tree: ScratchTree, seeds: readonly number[], onRun: (run: SeedRun) => void): Promise<SeedRun | null> {

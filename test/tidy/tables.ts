@@ -247,7 +247,7 @@ export const programs: readonly RegExp[] = [
   /^packages\/client\/src\/(record-csv|admin\/drain|expression\/expression)\.ts$/,
   /^packages\/cli\/src\/main\.ts$/,
   /^packages\/testing\/src\/installed\.ts$/,
-  /^packages\/sim\/src\/(main|batch\/worker-main|(sweep|mirror|tier)\/main)\.ts$/,
+  /^packages\/sim\/src\/(main|batch\/worker-main)\.ts$/,
   /^packages\/sim\/test\/batch\/fake-worker\.ts$/,
   /^packages\/broker\/src\/runtime\/config\/docs-main\.ts$/,
   // The bundler resolves the console's imports, and test/console/bundle.test.ts checks for unused files.

@@ -3,6 +3,7 @@
  *
  *   npm run sim -- --seed 42 [--trace] [--minimise [--save FILE]]
  *   npm run sim -- --seeds 2000 [--jobs 2] [--until-failure]
+ *   npm run sim -- --profile mirror --seeds 100
  *
  * Exits with 1 if a check fails, if two runs of a seed differ, or if a batch misses a required coverage point. `--help` lists
  * the options, and docs/internals/simulation.md explains how to read a failure.

@@ -6,10 +6,14 @@ import { expectDefined, Prng } from '@jackdaw/base';
 import { openPoint, prepareRestore, type OpenPoint } from '@jackdaw/broker';
 import { deleteTopics, Producer } from '@jackdaw/client';
 import { CheckFailure } from '../checks/check.ts';
+import { inOwnTurn } from '../kernel/own-turn.ts';
 import { Trace } from '../kernel/trace.ts';
 import { dataDirectory, type SimNode } from '../node/sim-node.ts';
+import type { Profile } from '../profile.ts';
+import type { RunOptions, RunResult } from '../run.ts';
+import { runScript } from '../stage-run.ts';
 import { calmStore, maxLateMs } from '../tier/faulty-store.ts';
-import { runOn, type TierPlan, type TierRunResult } from '../tier/tier-run.ts';
+import type { TierPlan } from '../tier/tier-run.ts';
 import { TierStage } from '../tier/tier-stage.ts';
 import { BackupApplications } from './backup-applications.ts';
 import { checkContent, encryptionKey, PointWatch } from './backup-checks.ts';
@@ -30,16 +34,18 @@ const settings = {
   'log.cleaner.backoff.ms': '300',
 };
 
-export function drawBackupPlan(seed: number): TierPlan {
+export const backupProfile: Profile<TierPlan> = { draw: drawBackupPlan, run: runBackup, seedTimeoutSeconds: 300 };
+
+function drawBackupPlan(seed: number): TierPlan {
   const prng = new Prng(seed);
   return { seed, faults: prng.shuffled(Object.keys(backupFaults)).slice(0, faultsPerRun), flakiness: prng.below(4) * 0.03 };
 }
 
-/** Runs one backup simulation. Must be called from a callback of Node's event loop, never from a promise continuation. */
-export function runBackup(plan: TierPlan, story: ((line: string) => void) | null = null): TierRunResult {
-  const trace = new Trace(story);
-  const stage = new TierStage(plan.seed, trace, settings);
-  return runOn(stage, trace, () => play(stage, plan));
+export function runBackup(plan: TierPlan, { story }: RunOptions = {}): Promise<RunResult> {
+  return inOwnTurn(() => {
+    const stage = new TierStage(plan.seed, new Trace(story), settings);
+    return runScript(plan.seed, stage, () => play(stage, plan));
+  });
 }
 
 async function play(stage: TierStage, { faults, flakiness }: TierPlan): Promise<void> {

@@ -3,10 +3,13 @@
  * to verify that a run depends only on its own seed.
  */
 import { writeFileSync } from 'node:fs';
+import type { Scenario } from '../scenarios/scenario.ts';
 import type { BatchCommand } from './command-line.ts';
+import { profiles } from './profiles.ts';
 import { asJson, failureLine, finalLines, isGood, progressLine } from './report.ts';
+import { ScenarioCoverage } from './scenario-coverage.ts';
 import type { SeedOutcome } from './seed-outcome.ts';
-import { sometimesCatalogue } from './sometimes-catalogue.ts';
+import { seedsOfFullBatch } from './sometimes-catalogue.ts';
 import { Tally } from './tally.ts';
 import { Worker } from './worker.ts';
 
@@ -21,7 +24,14 @@ export async function runBatch(command: BatchCommand, print: (line: string) => v
   const began = performance.now();
   const elapsedMs = (): number => performance.now() - began;
   const tally = new Tally();
-  const queue = new SeedQueue(command);
+  const { rotation, requiredPoints } = profiles[command.profile];
+  const isSelected = ({ name }: Scenario): boolean => name.startsWith(command.scenario);
+  const queue = new SeedQueue(command, (seed) => rotation === undefined || isSelected(rotation.scenarioOf(seed)));
+  const isFiltered = command.scenario !== '';
+  const coverage =
+    rotation !== undefined && (isFiltered || command.seeds >= seedsOfFullBatch)
+      ? new ScenarioCoverage({ ...rotation, scenarios: rotation.scenarios.filter(isSelected) })
+      : null;
   const stop = new AbortController();
   const onSignal = (): void => stop.abort();
   for (const signal of endSignals) process.once(signal, onSignal);
@@ -29,6 +39,7 @@ export async function runBatch(command: BatchCommand, print: (line: string) => v
   const onOutcome = (outcome: SeedOutcome): void => {
     const before = tally.failures.length;
     tally.add(outcome);
+    coverage?.add(outcome);
     queue.onOutcome(outcome.seed);
     for (const failure of tally.failures.slice(before)) {
       progress.interrupt();
@@ -36,41 +47,50 @@ export async function runBatch(command: BatchCommand, print: (line: string) => v
       if (command.stopsAtFailure) stop.abort();
     }
   };
-  await Promise.all(
-    Array.from({ length: Math.min(command.jobs, command.seeds) }, () => work(command, { queue, stop: stop.signal, onOutcome })),
+  const workers = Array.from(
+    { length: command.jobs },
+    () => new Worker({ profile: command.profile, timeoutMs: command.seedTimeoutMs }),
   );
+  stop.signal.addEventListener('abort', () => {
+    for (const worker of workers) worker.stop();
+  });
+  const work = async (worker: Worker): Promise<void> => {
+    for (let seeds = queue.next(); seeds.length > 0 && !stop.signal.aborted; seeds = queue.next())
+      await worker.run(seeds, onOutcome);
+  };
+  do {
+    await Promise.all(workers.map(work));
+  } while (!stop.signal.aborted && queue.addExtra(coverage?.nextSeeds(command.firstSeed) ?? []));
+  stop.abort();
   for (const signal of endSignals) process.off(signal, onSignal);
   progress.end();
-  const batch = { elapsedMs: elapsedMs(), catalogue: sometimesCatalogue };
+  // A few scenarios cannot be expected to reach the points of all the others.
+  const catalogue = (isFiltered ? undefined : requiredPoints) ?? new Map<string, number>();
+  const batch = { profile: command.profile, elapsedMs: elapsedMs(), catalogue, missedByScenarios: coverage?.missed ?? [] };
   for (const line of finalLines(tally, batch)) print(line);
   if (command.json !== null) writeFileSync(command.json, asJson(tally, batch));
-  return isGood(tally, sometimesCatalogue) ? 0 : 1;
-}
-
-async function work(
-  command: BatchCommand,
-  shared: { queue: SeedQueue; stop: AbortSignal; onOutcome: (outcome: SeedOutcome) => void },
-): Promise<void> {
-  const { queue, stop, onOutcome } = shared;
-  const worker = new Worker({ timeoutMs: command.seedTimeoutMs });
-  stop.addEventListener('abort', () => worker.stop());
-  for (let seeds = queue.next(); seeds.length > 0 && !stop.aborted; seeds = queue.next()) await worker.run(seeds, onOutcome);
-  worker.stop();
+  return isGood(tally, batch) ? 0 : 1;
 }
 
 /** The seeds that remain to be run, including the repeats for the determinism check. */
 export class SeedQueue {
-  readonly #endSeed: number;
-  readonly #isRepeated: (seed: number) => boolean;
+  readonly #isSelected: (seed: number) => boolean;
+  readonly #checkDeterminism: number;
+  readonly #seeds: number;
   #nextSeed: number;
+  #started = 0;
+  /** The seeds that are to be run a second time, and whose first run has not ended. */
+  readonly #toRepeat = new Set<number>();
   /** The seeds that have been run once and are waiting to be run a second time. */
   readonly #again: number[] = [];
-  readonly #repeated = new Set<number>();
+  /** The seeds that were added to the batch to reach coverage points. */
+  readonly #extra: number[] = [];
 
-  constructor({ firstSeed, seeds, checkDeterminism }: { firstSeed: number; seeds: number; checkDeterminism: number }) {
-    this.#nextSeed = firstSeed;
-    this.#endSeed = firstSeed + seeds;
-    this.#isRepeated = (seed) => checkDeterminism > 0 && (seed - firstSeed) % checkDeterminism === 0;
+  constructor(batch: Pick<BatchCommand, 'firstSeed' | 'seeds' | 'checkDeterminism'>, isSelected: (seed: number) => boolean) {
+    this.#isSelected = isSelected;
+    this.#checkDeterminism = batch.checkDeterminism;
+    this.#seeds = batch.seeds;
+    this.#nextSeed = batch.firstSeed;
   }
 
   /**
@@ -78,15 +98,25 @@ export class SeedQueue {
    * seed is available at the moment.
    */
   next(): number[] {
-    const chunk = this.#again.splice(0, seedsPerChunk);
-    while (chunk.length < seedsPerChunk && this.#nextSeed < this.#endSeed) chunk.push(this.#nextSeed++);
+    const chunk = [...this.#again.splice(0, seedsPerChunk), ...this.#extra.splice(0, 1)];
+    while (chunk.length < seedsPerChunk && this.#started < this.#seeds) {
+      const seed = this.#nextSeed++;
+      if (!this.#isSelected(seed)) continue;
+      if (this.#checkDeterminism > 0 && this.#started % this.#checkDeterminism === 0) this.#toRepeat.add(seed);
+      this.#started++;
+      chunk.push(seed);
+    }
     return chunk;
   }
 
+  /** Adds seeds to the batch, and returns whether there were any. */
+  addExtra(seeds: readonly number[]): boolean {
+    this.#extra.push(...seeds);
+    return seeds.length > 0;
+  }
+
   onOutcome(seed: number): void {
-    if (!this.#isRepeated(seed) || this.#repeated.has(seed)) return;
-    this.#repeated.add(seed);
-    this.#again.push(seed);
+    if (this.#toRepeat.delete(seed)) this.#again.push(seed);
   }
 }
 

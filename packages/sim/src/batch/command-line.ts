@@ -5,14 +5,16 @@
  */
 import { parseArgs } from 'node:util';
 import { errorMessageOf } from '@jackdaw/base';
-
-/** The source of the plan that a simulation run executes. */
-export type PlanSource = { readonly seed: number } | { readonly file: string };
+import type { PlanSource } from './plan-file.ts';
+import { isProfileName, profiles, type ProfileName } from './profiles.ts';
 
 export interface SingleCommand {
   readonly kind: 'single';
+  readonly profile: ProfileName;
   readonly source: PlanSource;
   readonly isTraced: boolean;
+  /** The file to which the plan is written. */
+  readonly save: string | null;
 }
 
 export interface MinimiseCommand {
@@ -25,6 +27,9 @@ export interface MinimiseCommand {
 
 export interface BatchCommand {
   readonly kind: 'batch';
+  readonly profile: ProfileName;
+  /** Only the seeds whose scenario's name begins with this text are run. */
+  readonly scenario: string;
   readonly seeds: number;
   readonly firstSeed: number;
   readonly jobs: number;
@@ -46,26 +51,31 @@ export type Command =
 
 export const usage = `Usage: npm run sim -- OPTIONS
 
+  --profile NAME           what to simulate: ${Object.keys(profiles).join(', ')} (default cluster)
+
 One run:
   --seed N                 run seed N twice and compare the trace hashes
   --plan FILE              the same with a saved plan
   --trace                  tell the story: virtual ms, who, what
-  --minimise               shorten a failing run as long as the same check fails
-  --save FILE              with --minimise: write the short plan as JSON
+  --minimise               shorten a failing cluster run as long as the same check fails
+  --save FILE              write the plan as JSON; with --minimise, the short plan
   --max-runs N             with --minimise: give up shortening after N runs (default 400)
 
 Many runs:
   --seeds N                run N seeds on all cores
   --first-seed S           begin with seed S (default 1)
+  --scenario PREFIX        skip the seeds of other scenarios, e.g. delivery or quorum/lone-leader
   --jobs N                 processes (default: one for each core)
   --until-failure          stop at the first failure
   --check-determinism N    run one seed in N twice, 0 for none (default 20)
-  --seed-timeout SECONDS   time of the processor after which a seed has hung (default 60)
+  --seed-timeout SECONDS   time of the processor after which a seed has hung (default 60; more in other profiles)
   --json FILE              write everything that was found
   --quiet                  no progress`;
 
 const optionsOfProgram = {
   help: { type: 'boolean', default: false },
+  profile: { type: 'string', default: 'cluster' },
+  scenario: { type: 'string', default: '' },
   seed: { type: 'string' },
   plan: { type: 'string' },
   trace: { type: 'boolean', default: false },
@@ -77,7 +87,7 @@ const optionsOfProgram = {
   jobs: { type: 'string' },
   'until-failure': { type: 'boolean', default: false },
   'check-determinism': { type: 'string', default: '20' },
-  'seed-timeout': { type: 'string', default: '60' },
+  'seed-timeout': { type: 'string' },
   json: { type: 'string' },
   quiet: { type: 'boolean', default: false },
 } as const;
@@ -98,14 +108,22 @@ export function readCommand(args: readonly string[], cores: number): Command {
 function commandOf(args: readonly string[], cores: number): Command {
   const { values } = parseArgs({ args: [...args], options: optionsOfProgram, allowPositionals: false });
   if (values.help) return { kind: 'help' };
+  const { profile, scenario } = values;
+  if (!isProfileName(profile)) throw new UsageError(`--profile takes one of ${Object.keys(profiles).join(', ')}, not ${profile}`);
+  const { rotation, seedTimeoutSeconds = 60 } = profiles[profile];
   const isBatch = values.seeds !== undefined;
   if ([values.seed, values.plan, values.seeds].filter((value) => value !== undefined).length !== 1) {
     throw new UsageError('give one of --seed, --plan and --seeds');
   }
   if (isBatch) {
     if (values.trace || values.minimise) throw new UsageError('--trace and --minimise take one --seed or --plan');
+    if (scenario !== '' && rotation?.scenarios.some(({ name }) => name.startsWith(scenario)) !== true) {
+      throw new UsageError(`no scenario of the ${profile} profile begins with ${scenario}`);
+    }
     return {
       kind: 'batch',
+      profile,
+      scenario,
       seeds: countOf('seeds', values.seeds, 1),
       firstSeed: countOf('first-seed', values['first-seed'], 0),
       jobs: values.jobs === undefined ? cores : countOf('jobs', values.jobs, 1),
@@ -113,12 +131,15 @@ function commandOf(args: readonly string[], cores: number): Command {
       isQuiet: values.quiet,
       json: values.json ?? null,
       checkDeterminism: countOf('check-determinism', values['check-determinism'], 0),
-      seedTimeoutMs: 1_000 * countOf('seed-timeout', values['seed-timeout'], 1),
+      seedTimeoutMs: 1_000 * countOf('seed-timeout', values['seed-timeout'] ?? String(seedTimeoutSeconds), 1),
     };
   }
+  if (scenario !== '') throw new UsageError('--scenario takes --seeds');
   const source: PlanSource = values.plan === undefined ? { seed: countOf('seed', values.seed, 0) } : { file: values.plan };
-  if (!values.minimise) return { kind: 'single', source, isTraced: values.trace };
-  return { kind: 'minimise', source, save: values.save ?? null, maxRuns: countOf('max-runs', values['max-runs'], 1) };
+  const save = values.save ?? null;
+  if (!values.minimise) return { kind: 'single', profile, source, isTraced: values.trace, save };
+  if (profile !== 'cluster') throw new UsageError('--minimise takes the cluster profile');
+  return { kind: 'minimise', source, save, maxRuns: countOf('max-runs', values['max-runs'], 1) };
 }
 
 function countOf(name: string, text: string | undefined, least: number): number {

@@ -7,11 +7,12 @@ import type { MinimiseCommand } from './command-line.ts';
 import { runInTurn } from './in-turn.ts';
 import { minimise } from './minimise.ts';
 import { describePlan, planOf, savePlan } from './plan-file.ts';
+import { clusterProfile } from './profiles.ts';
 import { failureLine } from './report.ts';
 
 /** Returns the exit code: 1 if the plan fails, or 0 if it passes and there is nothing to shrink. */
 export async function minimiseCommand(command: MinimiseCommand, print: (line: string) => void): Promise<number> {
-  const plan = planOf(command.source);
+  const plan = planOf(clusterProfile, command.source);
   const failure = await failureOf(plan);
   if (failure === null) {
     print(`seed ${plan.seed}: every check held, there is nothing to shorten`);

@@ -5,16 +5,24 @@
  * mapping from seeds to plans changes.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
-import { drawPlan } from '../cluster/draw-plan.ts';
 import type { RunPlan } from '../cluster/plan.ts';
-import type { PlanSource } from './command-line.ts';
+import type { Plan, Profile } from '../profile.ts';
 
-export function planOf(source: PlanSource): RunPlan {
-  return 'seed' in source ? drawPlan(source.seed) : (JSON.parse(readFileSync(source.file, 'utf8')) as RunPlan);
+/** The source of the plan that a simulation run executes. */
+export type PlanSource = { readonly seed: number } | { readonly file: string };
+
+export function planOf<P extends Plan>(profile: Profile<P>, source: PlanSource): P {
+  return 'seed' in source ? profile.draw(source.seed) : (JSON.parse(readFileSync(source.file, 'utf8')) as P);
 }
 
-export function savePlan(file: string, plan: RunPlan): void {
-  writeFileSync(file, `${JSON.stringify(plan, null, 2)}\n`);
+/** Writes one line for each field of the plan, and for each element of a list. */
+export function savePlan(file: string, plan: Plan): void {
+  const fields = Object.entries(plan).map(([key, value]: [string, unknown]) => {
+    const isLong = Array.isArray(value) && typeof value[0] === 'object';
+    const text = isLong ? `[\n${value.map((one) => `    ${JSON.stringify(one)}`).join(',\n')}\n  ]` : JSON.stringify(value);
+    return `  "${key}": ${text}`;
+  });
+  writeFileSync(file, `{\n${fields.join(',\n')}\n}\n`);
 }
 
 /** Returns a readable summary of the plan's nodes, topics, workload, settings and faults. */
@@ -24,7 +32,7 @@ export function describePlan(plan: RunPlan): string[] {
   const always = (plan.always ?? []).map((place) => `, always ${place}`).join('');
   const length = `${plan.chaosMs} virtual ms, buggify ${textOf(plan.buggify)}${always}`;
   return [
-    `seed ${plan.seed}: nodes ${ids.join(', ')}, voters ${voters.join(', ')}; ${length}`,
+    `seed ${plan.seed}, ${plan.scenario ?? 'no scenario'}: nodes ${ids.join(', ')}, voters ${voters.join(', ')}; ${length}`,
     `  topics: ${topics.map(describeTopic).join('; ')}`,
     `  workload: ${fieldsOf(workload)}`,
     `  network: ${fieldsOf(knobs.network)}; rpc: ${fieldsOf(knobs.rpc)}; sockets: ${fieldsOf(knobs.sockets)}`,

@@ -1,6 +1,7 @@
 /**
  * Formats a batch's results as text and JSON: one `FAILED` line per failure, coverage points, costs and the verdict.
  */
+import type { RequiredPoints } from '../profile.ts';
 import type { SeedFailure } from './seed-outcome.ts';
 import type { Tally } from './tally.ts';
 
@@ -14,31 +15,41 @@ export interface BatchTime {
   readonly elapsedMs: number;
 }
 
+export interface BatchEnd extends BatchTime {
+  readonly profile: string;
+  readonly catalogue: RequiredPoints;
+  /** Describes the coverage points that scenarios declare but have not reached. */
+  readonly missedByScenarios: readonly string[];
+}
+
 export function progressLine(tally: Tally, progress: BatchTime & { readonly total: number }): string {
   const perSecond = tally.seeds / Math.max(0.001, progress.elapsedMs / 1_000);
-  const restSeconds = perSecond === 0 ? 0 : (progress.total - tally.seeds) / perSecond;
+  const restSeconds = perSecond === 0 ? 0 : Math.max(0, progress.total - tally.seeds) / perSecond;
   const failures = tally.failures.length === 0 ? 'no failures' : `${tally.failures.length} FAILED`;
   return `${tally.seeds} of ${progress.total} seeds, ${perSecond.toFixed(1)}/s, ${failures}, ${restSeconds.toFixed(0)} s left`;
 }
 
 /** Whether the batch passed. A small batch need not hit every coverage point. */
-export function isGood(tally: Tally, catalogue: readonly string[]): boolean {
-  return tally.failures.length === 0 && tally.missed(catalogue).length === 0;
+export function isGood(tally: Tally, { catalogue, missedByScenarios }: BatchEnd): boolean {
+  return tally.failures.length === 0 && tally.missed(catalogue).length === 0 && missedByScenarios.length === 0;
 }
 
 /** Returns the lines of the final report. */
-export function finalLines(tally: Tally, batch: BatchTime & { readonly catalogue: readonly string[] }): string[] {
-  const { catalogue, elapsedMs } = batch;
+export function finalLines(tally: Tally, batch: BatchEnd): string[] {
+  const { profile, catalogue, missedByScenarios, elapsedMs } = batch;
   const never = tally.neverReached(catalogue);
   const missed = new Set(tally.missed(catalogue));
   return [
-    `rare places: ${catalogue.length - never.length} of ${catalogue.length} reached; how often in all:`,
-    ...catalogue.filter((name) => tally.sometimes.has(name)).map((name) => `  ${count(tally.sometimes.get(name))}  ${name}`),
+    ...(catalogue.size === 0
+      ? []
+      : [`rare places: ${catalogue.size - never.length} of ${catalogue.size} reached; how often in all:`]),
+    ...[...tally.sometimes.keys()].toSorted().map((name) => `  ${count(tally.sometimes.get(name))}  ${name}`),
     ...never.map((name) => `${missed.has(name) ? 'NEVER REACHED' : 'not reached by so few seeds:'} ${name}`),
+    ...missedByScenarios.map((text) => `NEVER REACHED ${text}`),
     ...tally.failures.toSorted((a, b) => a.seed - b.seed).map(failureLine),
     ...failuresByCheck(tally),
     ...costLines(tally, elapsedMs / 1_000),
-    verdictOf(tally, { never: never.length, missed: missed.size }),
+    verdictOf(tally, profile, missed.size + missedByScenarios.length),
   ];
 }
 
@@ -63,18 +74,25 @@ function costLines(tally: Tally, elapsedSeconds: number): string[] {
   ];
 }
 
-function verdictOf(tally: Tally, coverage: { readonly never: number; readonly missed: number }): string {
-  if (tally.failures.length > 0) return `verdict: FAILED: npm run sim -- --seed ${tally.failures[0]?.seed ?? 0} --minimise`;
-  if (coverage.never === 0) return 'verdict: every check held, every rare place was reached';
-  if (coverage.missed === 0) return 'verdict: every check held';
-  return `verdict: FAILED: every check held, but ${coverage.missed} rare places were never reached: the simulator is blind there`;
+function verdictOf({ failures: [failure] }: Tally, profile: string, missed: number): string {
+  if (failure !== undefined) {
+    const options = profile === 'cluster' ? '--minimise' : `--profile ${profile} --trace`;
+    return `verdict: FAILED: npm run sim -- --seed ${failure.seed} ${options}`;
+  }
+  if (missed === 0) return 'verdict: every check held';
+  return `verdict: FAILED: every check held, but ${missed} rare places were never reached: the simulator is blind there`;
 }
 
 /** Returns the final report as JSON. */
-export function asJson(tally: Tally, batch: BatchTime & { readonly catalogue: readonly string[] }): string {
+export function asJson(tally: Tally, batch: BatchEnd): string {
   const { seeds, runs, compared, cpuMs, virtualMs, events, failures, sometimes, hashes } = tally;
   const totals = { seeds, runs, compared, elapsedMs: batch.elapsedMs, cpuMs, virtualMs, events };
-  const coverage = { sometimes: Object.fromEntries(sometimes), neverReached: tally.neverReached(batch.catalogue) };
+  const coverage = {
+    sometimes: Object.fromEntries(sometimes),
+    seedsByPoint: Object.fromEntries(tally.seedsByPoint),
+    neverReached: tally.neverReached(batch.catalogue),
+    missedByScenarios: batch.missedByScenarios,
+  };
   return `${JSON.stringify({ ...totals, failures, ...coverage, hashes: [...hashes] }, null, 2)}\n`;
 }
 

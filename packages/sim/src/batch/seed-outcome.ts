@@ -22,4 +22,8 @@ export interface SeedOutcome {
 /** A request from the parent to a worker to run these seeds in order. */
 export interface Chunk {
   readonly seeds: readonly number[];
+  /** The name of the profile. Default: `cluster`. */
+  readonly profile?: string;
+  /** A saved plan, which is run instead of the seed's plan. */
+  readonly planFile?: string;
 }

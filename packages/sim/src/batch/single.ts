@@ -3,8 +3,8 @@
  */
 import type { RunResult } from '../run.ts';
 import type { SingleCommand } from './command-line.ts';
-import { runInTurn } from './in-turn.ts';
-import { describePlan, planOf } from './plan-file.ts';
+import { planOf, savePlan } from './plan-file.ts';
+import { profiles } from './profiles.ts';
 import { failureLine } from './report.ts';
 
 /** The number of trace lines to print when a run fails and `--trace` was not given. */
@@ -12,15 +12,17 @@ const shownLines = 40;
 
 /** Runs the command and returns the process exit code. */
 export async function runSingle(command: SingleCommand, print: (line: string) => void): Promise<number> {
-  const plan = planOf(command.source);
-  for (const line of describePlan(plan)) print(line);
+  const profile = profiles[command.profile];
+  const plan = planOf(profile, command.source);
+  for (const line of profile.describe?.(plan) ?? [JSON.stringify(plan)]) print(line);
+  if (command.save !== null) savePlan(command.save, plan);
   const begin = process.cpuUsage();
-  const first = await runInTurn(plan, command.isTraced ? { story: print } : {});
+  const first = await profile.run(plan, command.isTraced ? { story: print } : {});
   const cpu = process.cpuUsage(begin);
   printResult(first, { print, isTraced: command.isTraced });
   print(`cost: ${((cpu.user + cpu.system) / 1_000).toFixed(0)} ms of CPU, code cold`);
   print(`trace hash ${first.hash}`);
-  const second = await runInTurn(plan);
+  const second = await profile.run(plan);
   const isSame = second.hash === first.hash;
   print(`trace hash ${second.hash} (again: ${isSame ? 'the same' : 'NOT THE SAME: the run is not deterministic'})`);
   return first.failure === null && isSame ? 0 : 1;

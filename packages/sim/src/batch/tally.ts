@@ -1,19 +1,14 @@
 /**
  * Accumulates a batch's results: failures, coverage points, costs and determinism checks.
  */
-import { rarestCoveragePoints } from './rarest-coverage-points.ts';
+import type { RequiredPoints } from '../profile.ts';
 import type { SeedFailure, SeedOutcome } from './seed-outcome.ts';
-
-/**
- * A batch with at least `seedsThatReachMost` seeds must hit all but the rarest coverage points. A batch with at least
- * `seedsThatReachAll` seeds must hit every coverage point.
- */
-export const seedsThatReachMost = 1_000;
-export const seedsThatReachAll = 5_000;
 
 export class Tally {
   readonly failures: SeedFailure[] = [];
   readonly sometimes = new Map<string, number>();
+  /** The number of seeds that hit each coverage point. */
+  readonly seedsByPoint = new Map<string, number>();
   /** Distinct seeds that were run. */
   seeds = 0;
   /** Seeds that were run twice and compared. */
@@ -42,7 +37,10 @@ export class Tally {
     this.seeds++;
     this.#hashes.set(outcome.seed, outcome.hash);
     if (outcome.failure !== null) this.failures.push(outcome.failure);
-    for (const [name, count] of outcome.sometimes) this.sometimes.set(name, (this.sometimes.get(name) ?? 0) + count);
+    for (const [name, count] of outcome.sometimes) {
+      this.sometimes.set(name, (this.sometimes.get(name) ?? 0) + count);
+      this.seedsByPoint.set(name, (this.seedsByPoint.get(name) ?? 0) + 1);
+    }
   }
 
   /** The trace hash of each seed's first run. */
@@ -51,14 +49,13 @@ export class Tally {
   }
 
   /** Returns the coverage points in `catalogue` that no run has hit. */
-  neverReached(catalogue: readonly string[]): string[] {
-    return catalogue.filter((name) => !this.sometimes.has(name));
+  neverReached(catalogue: RequiredPoints): string[] {
+    return [...catalogue.keys()].filter((name) => !this.sometimes.has(name));
   }
 
   /** Returns the coverage points that were not hit, even though a batch of this size is required to hit them. */
-  missed(catalogue: readonly string[]): string[] {
-    const never = this.neverReached(catalogue);
-    return never.filter((name) => this.seeds >= (rarestCoveragePoints.has(name) ? seedsThatReachAll : seedsThatReachMost));
+  missed(catalogue: RequiredPoints): string[] {
+    return [...catalogue].filter(([name, seeds]) => this.seeds >= seeds && !this.sometimes.has(name)).map(([name]) => name);
   }
 
   /** Returns the CPU time per run at the given quantile, from 0 to 1. */

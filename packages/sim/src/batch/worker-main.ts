@@ -2,8 +2,11 @@
  * The entry point of a batch's worker process. Runs the seeds that the parent sends, and replies with each outcome. If a seed
  * hangs, the parent is responsible for killing the worker.
  */
-import { drawPlan } from '../cluster/draw-plan.ts';
-import { runPlan, type RunResult } from '../run.ts';
+import { assert } from '@jackdaw/base';
+import type { Plan, Profile } from '../profile.ts';
+import type { RunResult } from '../run.ts';
+import { planOf } from './plan-file.ts';
+import { isProfileName, profiles } from './profiles.ts';
 import type { Chunk, SeedOutcome } from './seed-outcome.ts';
 
 /** The number of stack frames in a failure report. */
@@ -14,23 +17,23 @@ const checksWithStacks: ReadonlySet<string> = new Set(['UncaughtError', 'Unexpec
 // Nearly all errors in a run are expected, so skip the cost of capturing stack traces.
 Error.stackTraceLimit = 0;
 
-process.on('message', (chunk: Chunk) => runNext(chunk.seeds, 0));
+// A rejection ends the process, which the parent reports as a crash of the current seed.
+process.on('message', (chunk: Chunk) => void runChunk(chunk));
 // The parent has exited or has no more seeds.
 process.on('disconnect', () => process.exit(0));
 
-/** Runs one seed per event-loop turn, so that each outcome is sent promptly. */
-function runNext(seeds: readonly number[], at: number): void {
-  const seed = seeds[at];
-  if (seed === undefined) return;
-  setImmediate(() => {
-    process.send?.(outcomeOf(seed));
-    runNext(seeds, at + 1);
-  });
+async function runChunk({ seeds, profile: name = 'cluster', planFile }: Chunk): Promise<void> {
+  assert(isProfileName(name), 'the parent has checked the name of the profile');
+  const profile = profiles[name];
+  for (const seed of seeds) {
+    const outcome = await outcomeOf(seed, profile, planOf(profile, planFile === undefined ? { seed } : { file: planFile }));
+    process.send?.(outcome);
+  }
 }
 
-function outcomeOf(seed: number): SeedOutcome {
+async function outcomeOf(seed: number, profile: Profile, plan: Plan): Promise<SeedOutcome> {
   const begin = process.cpuUsage();
-  const { failure, hash, events, virtualMs, sometimes } = runSeed(seed);
+  const { failure, hash, events, virtualMs, sometimes } = await run(profile, plan);
   const { user, system } = process.cpuUsage(begin);
   return {
     seed,
@@ -43,12 +46,12 @@ function outcomeOf(seed: number): SeedOutcome {
   };
 }
 
-/** Runs a seed. If it fails with an exception, reruns it with stack traces enabled. */
-function runSeed(seed: number): RunResult {
-  const result = runPlan(drawPlan(seed));
+/** Runs a plan. If it fails with an exception, reruns it with stack traces enabled. */
+async function run(profile: Profile, plan: Plan): Promise<RunResult> {
+  const result = await profile.run(plan);
   if (result.failure === null || !checksWithStacks.has(result.failure.check)) return result;
   Error.stackTraceLimit = reportedFrames;
-  const rerun = runPlan(drawPlan(seed));
+  const rerun = await profile.run(plan);
   Error.stackTraceLimit = 0;
   return rerun.failure?.check === result.failure.check ? { ...result, failure: rerun.failure } : result;
 }

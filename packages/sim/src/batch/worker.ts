@@ -5,7 +5,7 @@
 import { fork, type ChildProcess } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import type { SeedOutcome } from './seed-outcome.ts';
+import type { Chunk, SeedOutcome } from './seed-outcome.ts';
 
 /** The child process's heap limit. A run that needs more memory is assumed to have a leak, and crashes the child. */
 const heapMegabytes = 1_024;
@@ -20,13 +20,15 @@ const keptErrorBytes = 4_096;
 
 export class Worker {
   readonly #program: string;
+  readonly #profile: string;
   readonly #timeoutMs: number;
   #child: ChildProcess | null = null;
   #seedsOfChild = 0;
   #isStopped = false;
 
   /** `program` is the child's script. A seed may use `timeoutMs` of CPU time, and `maxSlowness` times that in wall-clock time. */
-  constructor(options: { program?: string; timeoutMs: number }) {
+  constructor(options: { program?: string; profile: string; timeoutMs: number }) {
+    this.#profile = options.profile;
     this.#program = options.program ?? fileURLToPath(new URL('worker-main.js', import.meta.url));
     this.#timeoutMs = options.timeoutMs;
   }
@@ -106,7 +108,7 @@ export class Worker {
       child.on('message', onMessage);
       child.on('exit', onExit);
       child.stderr?.on('data', onStderr);
-      child.send({ seeds });
+      child.send({ seeds, profile: this.#profile } satisfies Chunk);
     });
   }
 

@@ -8,9 +8,9 @@
  */
 import type { SimCluster } from '../cluster/sim-cluster.ts';
 import type { FaultKind } from '../faults/actions.ts';
-import { lateMs } from '../faults/replication-scenarios.ts';
 import type { SimNode } from '../node/sim-node.ts';
 import type { SimProcess } from '../world/process.ts';
+import { lateMs } from '../scenarios/replication.ts';
 
 interface Seen {
   process: SimProcess | null;

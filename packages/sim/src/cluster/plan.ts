@@ -32,6 +32,8 @@ export interface TopicPlan {
 
 export interface RunPlan {
   readonly seed: number;
+  /** The name of the scenario from which the plan was drawn. It has no effect on the run. */
+  readonly scenario?: string;
   readonly knobs: WorldKnobs;
   readonly nodes: readonly NodePlan[];
   /** The IDs of the quorum's voters. */

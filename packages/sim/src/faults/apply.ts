@@ -4,15 +4,9 @@
 import type { SimCluster } from '../cluster/sim-cluster.ts';
 import type { FaultAction, FaultKind } from './actions.ts';
 import { contextOf, type FaultContext } from './context.ts';
-import { cutCompaction } from './compaction-faults.ts';
 import { bitRot, damagedDatabase, oldImage, wipe } from './damage-faults.ts';
 import { failingDatabase, failingSync, failingWrite, fullDisk, slowDisk } from './disk-faults.ts';
-import { drain } from './drain-fault.ts';
-import { duplicate } from './duplicate-fault.ts';
 import { decommission, join, jumpClock } from './membership-faults.ts';
-import { killInRebalance } from './group-faults.ts';
-import { failInAppend, failInRelease, failInRound } from './later-faults.ts';
-import { killInDelivery } from './share-faults.ts';
 import {
   bridge,
   clog,
@@ -26,23 +20,37 @@ import {
   resetConnections,
   slowLink,
 } from './network-faults.ts';
-import { cutVoter, failInStop, halfReplicated, lateGrant, loneLeader } from './quorum-scenarios.ts';
-import { clearElr, cutNewLeader, fencedRestart, lateIsrChange, relayTail } from './replication-scenarios.ts';
-import { rotAlone, rotBehind, rotDown, rotEpoch, rotIndex, rotTwice } from './rot-scenarios.ts';
-import {
-  blink,
-  cutSnapshots,
-  laggingLeader,
-  promoteWiped,
-  recreateTopic,
-  relay,
-  slowReads,
-  twoElections,
-  unregisterAway,
-} from './scenarios.ts';
-import { cutToPoint } from './point-scenarios.ts';
-import { cutAndCrash, cutAndRoll, failInSync, stopWhileHung, trimAndFill, trimUnderWalk } from './storage-scenarios.ts';
 import { cutAllPower, cutPower, kill, killAtEffect, pause, stop } from './process-faults.ts';
+import { cutCompaction } from '../scenarios/compaction.ts';
+import { rotAlone, rotBehind, rotDown, rotEpoch, rotIndex, rotTwice } from '../scenarios/corruption.ts';
+import { recreateTopic, trimAndFill, trimUnderWalk } from '../scenarios/deletion.ts';
+import { failInAppend, failInRelease, failInRound } from '../scenarios/delivery.ts';
+import { failInSync, stopWhileHung } from '../scenarios/disks.ts';
+import { killInRebalance } from '../scenarios/groups.ts';
+import { drain } from '../scenarios/membership.ts';
+import {
+  cutSnapshots,
+  cutVoter,
+  failInStop,
+  halfReplicated,
+  lateGrant,
+  loneLeader,
+  promoteWiped,
+  twoElections,
+} from '../scenarios/quorum.ts';
+import { blink, duplicate, unregisterAway } from '../scenarios/registration.ts';
+import {
+  clearElr,
+  cutNewLeader,
+  fencedRestart,
+  laggingLeader,
+  lateIsrChange,
+  relay,
+  relayTail,
+  slowReads,
+} from '../scenarios/replication.ts';
+import { killInDelivery } from '../scenarios/share.ts';
+import { cutAndCrash, cutAndRoll, cutToPoint } from '../scenarios/truncation.ts';
 
 const faults: Readonly<Record<FaultKind, (context: FaultContext) => void>> = {
   kill,

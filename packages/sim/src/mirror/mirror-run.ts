@@ -4,9 +4,12 @@
  */
 import { expectDefined, Prng } from '@jackdaw/base';
 import { alterConfigs, alterMirrorTopics, problemOf, promotionObstacle } from '@jackdaw/client';
-import { CheckFailure } from '../checks/check.ts';
+import { inOwnTurn } from '../kernel/own-turn.ts';
 import { Trace } from '../kernel/trace.ts';
 import type { SimNode } from '../node/sim-node.ts';
+import type { Profile } from '../profile.ts';
+import type { RunOptions, RunResult } from '../run.ts';
+import { runScript } from '../stage-run.ts';
 import { expectCompleteCopy, expectNewWritesStored, expectNoAbortedRecords, expectPartialCopy } from './mirror-checks.ts';
 import { anyNode, configureMirror, crash, mirrorFaults, mirrorName, recopyIfAsked, statusOf } from './mirror-faults.ts';
 import { SourceApplications } from './source-applications.ts';
@@ -19,18 +22,8 @@ export interface MirrorPlan {
   readonly isForced: boolean;
 }
 
-export interface MirrorRunResult {
-  /** The failed check and its detail, or null. */
-  readonly failure: string | null;
-  /** The faults, recoveries and promotion steps that the run included. */
-  readonly reached: ReadonlySet<string>;
-  /** The trace hash, which is identical for two runs of the same seed. */
-  readonly hash: string;
-}
-
 const topics = ['events', 'table'];
 const faultsPerRun = 3;
-const maxRunMs = 1_800_000;
 
 /** Tests on a target broker whether a promotion has reached a step. */
 const promotionSteps: Readonly<Record<string, (node: SimNode) => boolean>> = {
@@ -42,48 +35,39 @@ const promotionSteps: Readonly<Record<string, (node: SimNode) => boolean>> = {
   'is complete': (node) => statesOn(node).includes('promoted'),
 };
 
-export const promotionStepNames: readonly string[] = Object.keys(promotionSteps).map(
-  (step) => `crash when the promotion ${step}`,
-);
+const coveragePoints = [
+  ...Object.keys(mirrorFaults),
+  'copy again',
+  'orderly promotion',
+  'forced promotion',
+  ...Object.keys(promotionSteps).map((step) => `crash when the promotion ${step}`),
+];
 
-export function drawMirrorPlan(seed: number): MirrorPlan {
+export const mirrorProfile: Profile<MirrorPlan> = {
+  draw: drawMirrorPlan,
+  run: runMirror,
+  requiredPoints: new Map(coveragePoints.map((point) => [point, 100])),
+  seedTimeoutSeconds: 300,
+};
+
+function drawMirrorPlan(seed: number): MirrorPlan {
   const prng = new Prng(seed);
   return { seed, faults: prng.shuffled(Object.keys(mirrorFaults)).slice(0, faultsPerRun), isForced: prng.chance(0.35) };
 }
 
-/** Runs one mirror simulation. Must be called from a callback of Node's event loop, never from a promise continuation. */
-export function runMirror(plan: MirrorPlan, story: ((line: string) => void) | null = null): MirrorRunResult {
-  const trace = new Trace(story);
-  const clusters = new TwoClusters(plan.seed, trace);
-  const reached = new Set<string>();
-  const onRejection = (reason: unknown): void => {
-    if (clusters.world.loop.current?.isDead !== true) clusters.fail(reason);
-  };
-  const outcome = { isComplete: false };
-  process.on('unhandledRejection', onRejection);
-  try {
-    clusters.startAll();
-    clusters.spawn(async () => {
-      await migrate(clusters, plan, reached);
-      outcome.isComplete = true;
-    });
-    clusters.world.loop.run(maxRunMs, () => outcome.isComplete || clusters.failure !== null);
-  } finally {
-    clusters.world.loop.onSettled = null;
-    clusters.close();
-    process.off('unhandledRejection', onRejection);
-  }
-  const error = clusters.failure ?? (outcome.isComplete ? null : new CheckFailure('Convergence', 'the migration does not end'));
-  const failure = error instanceof CheckFailure ? `${error.check}: ${error.message}` : (error?.stack ?? null);
-  return { failure, reached, hash: trace.hash };
+export function runMirror(plan: MirrorPlan, { story }: RunOptions = {}): Promise<RunResult> {
+  return inOwnTurn(() => {
+    const clusters = new TwoClusters(plan.seed, new Trace(story));
+    return runScript(plan.seed, clusters, (reach) => migrate(clusters, plan, reach));
+  });
 }
 
-async function migrate(clusters: TwoClusters, { faults, isForced }: MirrorPlan, reached: Set<string>): Promise<void> {
+async function migrate(clusters: TwoClusters, { faults, isForced }: MirrorPlan, reach: (point: string) => void): Promise<void> {
   const { prng } = clusters;
   const stage: Stage = { clusters, source: await clusters.connect('source'), target: await clusters.connect('target') };
   const enter = (what: string): void => {
     clusters.note(what);
-    reached.add(what);
+    reach(what);
   };
   const applications = new SourceApplications(clusters, await clusters.connect('source'));
   await applications.start();

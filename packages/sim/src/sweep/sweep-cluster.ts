@@ -145,16 +145,3 @@ function planOf(options: SweepClusterOptions): RunPlan {
   };
   return { ...calm, nodes, voters: isCombined ? nodes.map(({ id }) => id) : [nodes.length], settings, topics: [] };
 }
-
-/** Runs `work` from a callback of Node's event loop, which the simulator's loop requires. */
-export function inOwnTurn<T>(work: () => T): Promise<T> {
-  return new Promise((resolve, reject) => {
-    setImmediate(() => {
-      try {
-        resolve(work());
-      } catch (error) {
-        reject(error instanceof Error ? error : new Error(String(error)));
-      }
-    });
-  });
-}

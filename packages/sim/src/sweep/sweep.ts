@@ -2,32 +2,30 @@
  * The bit-flip sweep corrupts every kind of file that a broker stores, flipping one bit per trial. Trials run with one replica
  * and with three, and both after a clean shutdown and after a power loss. `trial.ts` describes what must hold afterwards.
  */
-import { Prng } from '@jackdaw/base';
+import { errorMessageOf, Prng } from '@jackdaw/base';
 import type { MemoryFs } from '@jackdaw/log';
 import { pick } from '../faults/context.ts';
 import { batchesIn } from '../faults/damage-faults.ts';
+import { inOwnTurn } from '../kernel/own-turn.ts';
+import { Trace } from '../kernel/trace.ts';
+import type { Profile } from '../profile.ts';
+import type { RunOptions, RunResult } from '../run.ts';
 import { fileKinds, kindOfFile } from './file-kinds.ts';
 import { buildStoppedCluster, type Scenario } from './stopped-cluster.ts';
-import { inOwnTurn } from './sweep-cluster.ts';
-import { noFlip, runTrial, type Flip, type TrialResult } from './trial.ts';
+import { noFlip, runTrial, type TrialResult } from './trial.ts';
 
-export interface SweepOptions {
+export interface SweepPlan {
   readonly seed: number;
-  /**
-   * The number of trials per file kind and scenario. Segments and the journal, which hold the records, get four times as many.
-   */
-  readonly flipsPerKind: number;
   /** If set, only the trials whose names contain this string are run. */
-  readonly only?: string | undefined;
-  readonly onTrial?: (trial: Trial) => void;
+  readonly only?: string;
 }
 
-export interface Trial extends Flip, Omit<TrialResult, 'lines'> {
+interface Trial extends TrialResult {
   readonly name: string;
   readonly kind: string;
-  readonly scenario: string;
-  readonly lines?: readonly string[];
 }
+
+export const sweepProfile: Profile<SweepPlan> = { draw: (seed) => ({ seed }), run: runSweep, seedTimeoutSeconds: 600 };
 
 const scenarios: readonly Scenario[] = [
   { replicas: 1, stop: 'clean stop' },
@@ -36,12 +34,38 @@ const scenarios: readonly Scenario[] = [
   { replicas: 3, stop: 'power cut' },
 ];
 
+/** Runs all trials of a seed, and reports the failed ones together. Each kind of file and outcome counts as a coverage point. */
+export async function runSweep(plan: SweepPlan, { story }: RunOptions = {}): Promise<RunResult> {
+  const trace = new Trace();
+  const sometimes = new Map<string, number>();
+  const totals = { events: 0, virtualMs: 0 };
+  const failures: string[] = [];
+  let lastLines: readonly string[] = [];
+  try {
+    for await (const { name, kind, outcome, failure, lines, hash, events, virtualMs } of runTrials(plan)) {
+      for (const line of [name, ...lines]) story?.(line);
+      trace.text(hash);
+      totals.events += events;
+      totals.virtualMs += virtualMs;
+      const point = `${kind}: ${outcome}`;
+      sometimes.set(point, (sometimes.get(point) ?? 0) + 1);
+      if (failure === undefined) continue;
+      if (failures.length === 0) lastLines = lines;
+      failures.push(`${name}: ${failure}`);
+    }
+    if (sometimes.size === 0) failures.push('no trial was run');
+  } catch (error) {
+    failures.push(errorMessageOf(error));
+  }
+  const failure = failures.length === 0 ? null : { check: 'BitFlip', detail: failures.join('\n'), lastLines };
+  return { seed: plan.seed, failure, hash: trace.hash, ...totals, sometimes, counts: null };
+}
+
 /**
- * Runs the sweep. Rejects if a broker stores an unknown kind of file, or if a required kind of file does not appear in any
- * scenario.
+ * Runs one trial for each kind of file in each scenario, and four for segments and the journal, which hold the records. Throws if
+ * a broker stores an unknown kind of file, or if a required kind of file does not appear in any scenario.
  */
-export async function runSweep({ seed, flipsPerKind, only, onTrial }: SweepOptions): Promise<Trial[]> {
-  const trials: Trial[] = [];
+async function* runTrials({ seed, only }: SweepPlan): AsyncGenerator<Trial> {
   const unseen = new Set([...fileKinds].filter(([, { isRequired }]) => isRequired).map(([kind]) => kind));
   const prng = new Prng(seed);
   for (const { replicas, stop } of scenarios) {
@@ -52,21 +76,17 @@ export async function runSweep({ seed, flipsPerKind, only, onTrial }: SweepOptio
     if (control.outcome !== 'harmless') throw new Error(`${scenario}, without damage: ${control.failure ?? control.outcome}`);
     for (const [kind, paths] of filesByKind(disk)) {
       unseen.delete(kind);
-      for (let left = flipsPerKind * (kind === '.log' || kind === '.jackdaw-journal' ? 4 : 1); left > 0; left--) {
+      for (let left = kind === '.log' || kind === '.jackdaw-journal' ? 4 : 1; left > 0; left--) {
         // Mostly pick the first journal file, because the second one is still empty.
         const path = kind === '.jackdaw-journal' && prng.chance(0.9) ? (paths[0] as string) : pick(prng, paths);
         const flip = { path, bit: pickBit(prng, disk, path) };
-        const name = `seed ${seed}, ${scenario}: ${path} bit ${flip.bit}`;
+        const name = `${scenario}: ${path} bit ${flip.bit}`;
         if (only !== undefined && !name.includes(only)) continue;
-        const { lines, ...result } = await inOwnTurn(() => runTrial(stopped, flip));
-        const trial = { name, kind, scenario, ...flip, ...result };
-        onTrial?.({ ...trial, lines });
-        trials.push(trial);
+        yield { name, kind, ...(await inOwnTurn(() => runTrial(stopped, flip))) };
       }
     }
   }
   if (unseen.size > 0) throw new Error(`the sweep's workload no longer produces these files: ${[...unseen].join(', ')}`);
-  return trials;
 }
 
 function filesByKind(disk: MemoryFs): Map<string, string[]> {

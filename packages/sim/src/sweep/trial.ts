@@ -28,6 +28,10 @@ export interface TrialResult {
   readonly outcome: Outcome | 'FAILED';
   readonly failure?: string;
   readonly lines: readonly string[];
+  /** The trace hash. */
+  readonly hash: string;
+  readonly events: number;
+  readonly virtualMs: number;
 }
 
 /** A placeholder that flips no bit. It is used for the baseline trial, which restarts the cluster without corrupting anything. */
@@ -36,10 +40,12 @@ export const noFlip: Flip = { path: '', bit: 0 };
 export function runTrial(stopped: StoppedCluster, flip: Flip): TrialResult {
   // Use a new seed, or the brokers would generate their previous incarnation ids again.
   const sweep = new SweepCluster({ replicas: stopped.replicas, seed: stopped.seed + 1 + flip.bit, wallOffsetMs: 60_000 });
+  const { loop } = sweep.cluster.world;
+  const traceOfRun = () => ({ lines: sweep.lines, hash: loop.trace.hash, events: loop.executed, virtualMs: loop.nowMs });
   try {
-    return { outcome: damageAndVerify(sweep, stopped, flip), lines: sweep.lines };
+    return { outcome: damageAndVerify(sweep, stopped, flip), ...traceOfRun() };
   } catch (error) {
-    return { outcome: 'FAILED', failure: errorMessageOf(error), lines: sweep.lines };
+    return { outcome: 'FAILED', failure: errorMessageOf(error), ...traceOfRun() };
   } finally {
     sweep.close();
   }

@@ -4,8 +4,11 @@
  */
 import { expectDefined, Prng } from '@jackdaw/base';
 import { deleteTopics, listTopics } from '@jackdaw/client';
-import { CheckFailure } from '../checks/check.ts';
+import { inOwnTurn } from '../kernel/own-turn.ts';
 import { Trace } from '../kernel/trace.ts';
+import type { Profile } from '../profile.ts';
+import type { RunOptions, RunResult } from '../run.ts';
+import { runScript } from '../stage-run.ts';
 import { calmStore } from './faulty-store.ts';
 import { TierApplications, topic } from './tier-applications.ts';
 import { tierFaults } from './tier-faults.ts';
@@ -20,52 +23,20 @@ export interface TierPlan {
   readonly flakiness: number;
 }
 
-export interface TierRunResult {
-  /** The failed check and its detail, or null. */
-  readonly failure: string | null;
-  /** The trace hash, which is identical for two runs of the same plan. */
-  readonly hash: string;
-}
-
 const faultsPerRun = 3;
-const maxRunMs = 1_800_000;
 
-export function drawTierPlan(seed: number): TierPlan {
+export const tierProfile: Profile<TierPlan> = { draw: drawTierPlan, run: runTier, seedTimeoutSeconds: 300 };
+
+function drawTierPlan(seed: number): TierPlan {
   const prng = new Prng(seed);
   return { seed, faults: prng.shuffled(Object.keys(tierFaults)).slice(0, faultsPerRun), flakiness: prng.below(4) * 0.03 };
 }
 
-/** Runs one tiered storage simulation. Must be called from a callback of Node's event loop, never from a promise continuation. */
-export function runTier(plan: TierPlan, story: ((line: string) => void) | null = null): TierRunResult {
-  const trace = new Trace(story);
-  const stage = new TierStage(plan.seed, trace);
-  return runOn(stage, trace, () => play(stage, plan));
-}
-
-/** Starts the stage's nodes, and runs a scenario to its end or its first failure. */
-export function runOn(stage: TierStage, trace: Trace, scenario: () => Promise<void>): TierRunResult {
-  const onRejection = (reason: unknown): void => {
-    if (stage.world.loop.current?.isDead !== true) stage.fail(reason);
-  };
-  const outcome = { isComplete: false };
-  process.on('unhandledRejection', onRejection);
-  try {
-    for (const node of stage.nodes) node.start();
-    stage.spawn(async () => {
-      await scenario();
-      outcome.isComplete = true;
-    });
-    stage.world.loop.run(maxRunMs, () => outcome.isComplete || stage.failure !== null);
-  } finally {
-    stage.world.loop.onSettled = null;
-    stage.close();
-    process.off('unhandledRejection', onRejection);
-  }
-  const error = stage.failure ?? (outcome.isComplete ? null : new CheckFailure('Convergence', 'the run does not end'));
-  return {
-    failure: error instanceof CheckFailure ? `${error.check}: ${error.message}` : (error?.stack ?? null),
-    hash: trace.hash,
-  };
+export function runTier(plan: TierPlan, { story }: RunOptions = {}): Promise<RunResult> {
+  return inOwnTurn(() => {
+    const stage = new TierStage(plan.seed, new Trace(story));
+    return runScript(plan.seed, stage, () => play(stage, plan));
+  });
 }
 
 async function play(stage: TierStage, { faults, flakiness }: TierPlan): Promise<void> {

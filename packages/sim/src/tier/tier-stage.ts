@@ -86,6 +86,10 @@ export class TierStage {
     return expectDefined(this.nodes[id - 1], `there is no node ${id}`);
   }
 
+  startAll(): void {
+    for (const node of this.nodes) node.start();
+  }
+
   fail(error: unknown): void {
     if (!(error instanceof ProcessDied)) this.failure ??= error instanceof Error ? error : new Error(String(error));
   }

@@ -2,9 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { runBackup } from '../../src/backup/backup-run.ts';
-import { inOwnTurn } from '../../src/sweep/sweep-cluster.ts';
 
-const run = (seed: number, faults: string[], flakiness = 0) => inOwnTurn(() => runBackup({ seed, faults, flakiness }));
+const run = (seed: number, faults: string[], flakiness = 0) => runBackup({ seed, faults, flakiness });
 
 test('H7, H8, H10, H11: points are consistent when the brokers get the steps of a cut at different times', async () => {
   assert.equal((await run(1, ['slow links', 'slow links'])).failure, null);

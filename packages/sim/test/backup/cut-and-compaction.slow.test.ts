@@ -5,8 +5,8 @@ import { createTopics, fetchBatches, Producer } from '@jackdaw/client';
 import { cutSteps } from '@jackdaw/protocol';
 import { encryptionKey } from '../../src/backup/backup-checks.ts';
 import { Trace } from '../../src/kernel/trace.ts';
-import { inOwnTurn } from '../../src/sweep/sweep-cluster.ts';
-import { runOn } from '../../src/tier/tier-run.ts';
+import { inOwnTurn } from '../../src/kernel/own-turn.ts';
+import { runScript } from '../../src/stage-run.ts';
 import { TierStage } from '../../src/tier/tier-stage.ts';
 
 const settings = {
@@ -45,7 +45,6 @@ async function play(stage: TierStage): Promise<void> {
 }
 
 test('H9: a record from after a cut replaces one from before it only once the round has ended', async () => {
-  const trace = new Trace(null);
-  const stage = new TierStage(1, trace, settings);
-  assert.equal((await inOwnTurn(() => runOn(stage, trace, () => play(stage)))).failure, null);
+  const stage = new TierStage(1, new Trace(), settings);
+  assert.equal((await inOwnTurn(() => runScript(1, stage, () => play(stage)))).failure, null);
 });

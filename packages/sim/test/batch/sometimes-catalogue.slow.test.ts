@@ -5,9 +5,10 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { rarestCoveragePoints } from '../../src/batch/rarest-coverage-points.ts';
 import { sometimesCatalogue } from '../../src/batch/sometimes-catalogue.ts';
+import { scenarios } from '../../src/scenarios/table.ts';
 
+const points = [...sometimesCatalogue.keys()];
 const packages = fileURLToPath(new URL('../../../../', import.meta.url));
 
 /** Maps each name passed to the function `mark` to the source files that use it. */
@@ -34,15 +35,18 @@ function sourcesOf(directory: string): string[] {
 
 test('the catalogue lists exactly the coverage points in the sources', () => {
   const marked = [...marksIn('sometimes').keys()].sort();
-  assert.deepEqual(sometimesCatalogue, marked);
+  assert.deepEqual(points.toSorted(), marked);
 });
 
 test('the rarest coverage points are a small subset of the catalogue', () => {
-  assert.deepEqual(
-    [...rarestCoveragePoints].filter((name) => !sometimesCatalogue.includes(name)),
-    [],
-  );
-  assert.ok(rarestCoveragePoints.size < sometimesCatalogue.length / 8);
+  assert.ok([...sometimesCatalogue.values()].filter((seeds) => seeds > 1_000).length < points.length / 8);
+});
+
+test('each scripted scenario declares coverage points of the catalogue', () => {
+  for (const { name, reaches } of scenarios) {
+    assert.ok(reaches.length > 0 || name.startsWith('random/'), name);
+    for (const point of reaches) assert.ok(sometimesCatalogue.has(point), `${name}: ${point}`);
+  }
 });
 
 test('each coverage point and buggify name is used only once in the sources', () => {
@@ -52,9 +56,9 @@ test('each coverage point and buggify name is used only once in the sources', ()
 });
 
 test('each component has a minimum number of coverage points', () => {
-  assert.ok(sometimesCatalogue.length >= 130, `${sometimesCatalogue.length} rare places`);
+  assert.ok(points.length >= 130, `${points.length} rare places`);
   for (const part of ['raft', 'replication', 'log', 'controller', 'groups', 'broker', 'fault']) {
-    const count = sometimesCatalogue.filter((name) => name.startsWith(`${part}: `)).length;
+    const count = points.filter((name) => name.startsWith(`${part}: `)).length;
     assert.ok(count >= 10, `${count} rare places in ${part}`);
   }
   assert.ok(marksIn('buggify').size >= 15);

@@ -4,10 +4,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SeedQueue } from '../../src/batch/batch.ts';
-import { rarestCoveragePoints } from '../../src/batch/rarest-coverage-points.ts';
-import { failureLine, finalLines, isGood } from '../../src/batch/report.ts';
+import { failureLine, finalLines, isGood, type BatchEnd } from '../../src/batch/report.ts';
+import { maxRunsPerScenario, ScenarioCoverage } from '../../src/batch/scenario-coverage.ts';
 import type { SeedOutcome } from '../../src/batch/seed-outcome.ts';
 import { Tally } from '../../src/batch/tally.ts';
+import type { Scenario } from '../../src/scenarios/scenario.ts';
 
 function outcome(seed: number, change: Partial<SeedOutcome> = {}): SeedOutcome {
   return {
@@ -20,6 +21,10 @@ function outcome(seed: number, change: Partial<SeedOutcome> = {}): SeedOutcome {
     sometimes: [['a: b', 2]],
     ...change,
   };
+}
+
+function batchEnd(required: Record<string, number> = {}, missedByScenarios: string[] = []): BatchEnd {
+  return { profile: 'cluster', elapsedMs: 1_000, catalogue: new Map(Object.entries(required)), missedByScenarios };
 }
 
 test('coverage points are summed over all seeds, excluding repeated runs', () => {
@@ -36,24 +41,38 @@ test('a seed whose second run differs fails the determinism check', () => {
   tally.add(outcome(1));
   tally.add(outcome(1, { hash: 'another' }));
   assert.equal(tally.failures[0]?.check, 'Determinism');
-  assert.equal(isGood(tally, []), false);
+  assert.equal(isGood(tally, batchEnd()), false);
 });
 
-test('a batch must reach all coverage points from 1,000 seeds on, and the rarest ones from 5,000', () => {
+test('a coverage point is required once the batch has its number of seeds', () => {
   const tally = new Tally();
-  for (let seed = 0; seed < 999; seed++) tally.add(outcome(seed));
-  assert.equal(isGood(tally, ['a: b', 'c: d']), true);
-  tally.add(outcome(999));
-  assert.equal(isGood(tally, ['a: b']), true);
-  assert.equal(isGood(tally, ['a: b', 'c: d']), false);
-  const lines = finalLines(tally, { elapsedMs: 1_000, catalogue: ['a: b', 'c: d'] });
+  const end = batchEnd({ 'a: b': 200, 'c: d': 200, 'e: f': 1_000 });
+  for (let seed = 1; seed < 200; seed++) tally.add(outcome(seed));
+  assert.equal(isGood(tally, end), true);
+  tally.add(outcome(200));
+  assert.equal(isGood(tally, end), false);
+  assert.equal(isGood(tally, batchEnd({ 'a: b': 200, 'e: f': 1_000 })), true);
+  const lines = finalLines(tally, end);
   assert.ok(lines.includes('NEVER REACHED c: d'));
-  const rarest = [...rarestCoveragePoints][0] ?? '';
-  assert.equal(isGood(tally, ['a: b', rarest]), true);
-  const output = finalLines(tally, { elapsedMs: 1_000, catalogue: ['a: b', rarest] });
-  assert.ok(output.includes(`not reached by so few seeds: ${rarest}`));
-  for (let seed = 1_000; seed < 5_000; seed++) tally.add(outcome(seed));
-  assert.equal(isGood(tally, ['a: b', rarest]), false);
+  assert.ok(lines.includes('not reached by so few seeds: e: f'));
+});
+
+test('a scenario gets further seeds until it reaches its points, and fails the batch if it never does', () => {
+  const scenario = (name: string, point: string): Scenario => ({ name, reaches: [point], draw: (_prng, plan) => plan });
+  const [rare, blind] = [scenario('x/rare', 'a: b'), scenario('x/blind', 'a: b')];
+  const coverage = new ScenarioCoverage({ scenarios: [rare, blind], scenarioOf: (seed) => (seed % 2 === 0 ? rare : blind) });
+  const run: number[] = [];
+  for (let seeds = coverage.nextSeeds(10); seeds.length > 0; seeds = coverage.nextSeeds(10)) {
+    assert.equal(coverage.missed.length, 0);
+    for (const seed of seeds) coverage.add(outcome(seed, seed === 14 ? {} : { sometimes: [] }));
+    run.push(...seeds);
+  }
+  assert.deepEqual(
+    run.filter((seed) => seed % 2 === 0),
+    [10, 12, 14],
+  );
+  assert.deepEqual(coverage.missed, [`a: b (in ${maxRunsPerScenario} runs of x/blind)`]);
+  assert.equal(isGood(new Tally(), batchEnd({}, coverage.missed)), false);
 });
 
 test('a failure is printed as one machine-readable line', () => {
@@ -61,7 +80,7 @@ test('a failure is printed as one machine-readable line', () => {
 });
 
 test('the queue yields each seed once, and repeats every nth seed after its first run', () => {
-  const queue = new SeedQueue({ firstSeed: 1, seeds: 30, checkDeterminism: 10 });
+  const queue = new SeedQueue({ firstSeed: 1, seeds: 30, checkDeterminism: 10 }, () => true);
   const given: number[] = [];
   for (let chunk = queue.next(); chunk.length > 0; chunk = queue.next()) {
     given.push(...chunk);
@@ -70,4 +89,12 @@ test('the queue yields each seed once, and repeats every nth seed after its firs
   const twice = given.filter((seed, index) => given.indexOf(seed) !== index);
   assert.deepEqual(twice, [1, 11, 21]);
   assert.equal(new Set(given).size, 30);
+});
+
+test('the queue skips the seeds that are not selected, and yields added seeds', () => {
+  const queue = new SeedQueue({ firstSeed: 1, seeds: 3, checkDeterminism: 0 }, (seed) => seed % 5 === 0);
+  assert.deepEqual(queue.next(), [5, 10, 15]);
+  assert.equal(queue.addExtra([]), false);
+  assert.equal(queue.addExtra([20, 25]), true);
+  assert.deepEqual([queue.next(), queue.next(), queue.next()], [[20], [25], []]);
 });

@@ -10,7 +10,7 @@ import { Worker } from '../../src/batch/worker.ts';
 const program = fileURLToPath(new URL('fake-worker.js', import.meta.url));
 
 async function run(seeds: number[], timeoutMs: number): Promise<SeedOutcome[]> {
-  const worker = new Worker({ program, timeoutMs });
+  const worker = new Worker({ program, profile: 'cluster', timeoutMs });
   const outcomes: SeedOutcome[] = [];
   try {
     await worker.run(seeds, (outcome) => outcomes.push(outcome));

@@ -8,11 +8,16 @@ import { drawPlan } from '../../src/cluster/draw-plan.ts';
 import { quorumOf } from '../../src/cluster/sim-cluster.ts';
 import { victimOf } from '../../src/faults/atlas.ts';
 import { clientProtocol, hasLogins } from '../../src/node/logins.ts';
+import { scenarios } from '../../src/scenarios/table.ts';
 
 const plans = Array.from({ length: 2_000 }, (_, seed) => drawPlan(seed));
 
 test('a seed always generates the same plan', () => {
   for (const seed of [0, 1, 2_000_000_000]) assert.deepEqual(drawPlan(seed), drawPlan(seed));
+});
+
+test('every scenario has its own name, and its turn in the rotation', () => {
+  assert.equal(new Set(plans.map(({ scenario }) => scenario)).size, scenarios.length);
 });
 
 test('every generated broker configuration is valid', () => {

@@ -2,9 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { runMirror } from '../../src/mirror/mirror-run.ts';
-import { inOwnTurn } from '../../src/sweep/sweep-cluster.ts';
 
-const run = (seed: number, faults: string[], isForced = false) => inOwnTurn(() => runMirror({ seed, faults, isForced }));
+const run = (seed: number, faults: string[], isForced = false) => runMirror({ seed, faults, isForced });
 
 test('G1, G2: a copy continues after its configs are replaced, and after the source deletes what was copied', async () => {
   const { failure } = await run(1, ['replace the configs of a copy', 'pause and delete what was copied']);
@@ -16,15 +15,15 @@ test('G3: after a forced promotion, no group is beyond the end of a partition', 
 });
 
 test('G4: a compacted topic is copied again after long pauses', async () => {
-  const { failure, reached } = await run(1, ['pause for long', 'pause for long', 'pause for long']);
+  const { failure, sometimes } = await run(1, ['pause for long', 'pause for long', 'pause for long']);
   assert.equal(failure, null);
-  assert.ok(reached.has('copy again'));
+  assert.ok(sometimes.has('copy again'));
 });
 
 test('G4: raising delete.retention.ms and restarting does not resume a copy that has missed tombstones', async () => {
-  const { failure, reached } = await run(1, ['pause for too long and raise delete.retention.ms']);
+  const { failure, sometimes } = await run(1, ['pause for too long and raise delete.retention.ms']);
   assert.equal(failure, null);
-  assert.ok(reached.has('copy again'));
+  assert.ok(sometimes.has('copy again'));
 });
 
 test('a plan always gives the same run', async () => {

@@ -9,8 +9,8 @@ import { Producer, TransactionalProducer, type Cluster, type ProducerRecord } fr
 import { batchBaseOffset, isControlBatch } from '@jackdaw/protocol';
 import { readNote } from '@jackdaw/schedule';
 import { batchesOnDisk } from '../../src/checks/committed-batches.ts';
-import { batchByBatch } from '../../src/cluster/later-scenarios.ts';
 import { scheduleHeaders, withCluster } from './scheduling-cluster.ts';
+import { batchByBatch } from '../../src/scenarios/delivery.ts';
 
 const options = { batchSizeBytes: 1 << 19, lingerMs: 50, requestTimeoutMs: 2_000 };
 const sendAll = (producer: Pick<Producer, 'send'>, records: readonly ProducerRecord[]) =>

@@ -4,7 +4,8 @@ import type { Partition } from '@jackdaw/broker';
 import { alterConfigs, apis, Consumer, createTopics, listOffsets, Producer, type ProducerRecord } from '@jackdaw/client';
 import { configResourceTypes } from '@jackdaw/metadata';
 import type { SimNode } from '../../src/node/sim-node.ts';
-import { inOwnTurn, SweepCluster } from '../../src/sweep/sweep-cluster.ts';
+import { inOwnTurn } from '../../src/kernel/own-turn.ts';
+import { SweepCluster } from '../../src/sweep/sweep-cluster.ts';
 
 export type Configs = Readonly<Record<string, string>>;
 

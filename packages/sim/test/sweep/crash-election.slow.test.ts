@@ -7,7 +7,8 @@ import { test } from 'node:test';
 import { Consumer, createTopics, deleteRecords, electLeaders, Producer } from '@jackdaw/client';
 import { writeFully, type MemoryFs } from '@jackdaw/log';
 import { batchesIn } from '../../src/faults/damage-faults.ts';
-import { inOwnTurn, SweepCluster } from '../../src/sweep/sweep-cluster.ts';
+import { inOwnTurn } from '../../src/kernel/own-turn.ts';
+import { SweepCluster } from '../../src/sweep/sweep-cluster.ts';
 
 const target = { topic: 'events', partition: 0 };
 const segment = `/data/events-0/${'0'.repeat(20)}.log`;

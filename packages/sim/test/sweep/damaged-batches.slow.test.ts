@@ -14,7 +14,8 @@ import {
   type ProducerRecord,
 } from '@jackdaw/client';
 import type { MemoryFs } from '@jackdaw/log';
-import { inOwnTurn, SweepCluster } from '../../src/sweep/sweep-cluster.ts';
+import { inOwnTurn } from '../../src/kernel/own-turn.ts';
+import { SweepCluster } from '../../src/sweep/sweep-cluster.ts';
 
 const target = { topic: 'events', partition: 0 };
 const values = (count: number, from = 0) => Array.from({ length: count }, (_, i) => `value-${from + i}.`);

@@ -6,7 +6,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { inspect } from 'node:util';
 import { Consumer, createTopics, electLeaders, Producer, TransactionalProducer } from '@jackdaw/client';
-import { inOwnTurn, SweepCluster } from '../../src/sweep/sweep-cluster.ts';
+import { inOwnTurn } from '../../src/kernel/own-turn.ts';
+import { SweepCluster } from '../../src/sweep/sweep-cluster.ts';
 
 const target = { topic: 'events', partition: 0 };
 const stateTopic = '__transaction_state';

@@ -4,7 +4,8 @@
 import assert from 'node:assert/strict';
 import { mock, test } from 'node:test';
 import { createTopics, Producer } from '@jackdaw/client';
-import { inOwnTurn, SweepCluster } from '../../src/sweep/sweep-cluster.ts';
+import { inOwnTurn } from '../../src/kernel/own-turn.ts';
+import { SweepCluster } from '../../src/sweep/sweep-cluster.ts';
 
 const partitionOf = ({ cluster }: SweepCluster) => cluster.image?.topicByName('events')?.partitions.get(0);
 

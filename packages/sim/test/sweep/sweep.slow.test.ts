@@ -1,4 +1,4 @@
-/** A quick version of the bit-flip sweep. `src/sweep/main.ts` runs the full one. */
+/** One seed of the bit-flip sweep. `npm run sim -- --profile sweep` runs more. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
@@ -6,12 +6,9 @@ import { fileKinds, kindOfFile } from '../../src/sweep/file-kinds.ts';
 import { runSweep } from '../../src/sweep/sweep.ts';
 
 test('B3: a flipped bit in any kind of file loses nothing with three replicas, and at most its own batch with one', async () => {
-  const trials = await runSweep({ seed: 1, flipsPerKind: 1 });
-  assert.deepEqual(
-    trials.filter(({ failure }) => failure !== undefined).map(({ name, failure }) => `${name}: ${failure}`),
-    [],
-  );
-  assert.ok(trials.some(({ outcome }) => outcome === 'recovered'));
+  const { failure, sometimes } = await runSweep({ seed: 1 });
+  assert.equal(failure?.detail, undefined);
+  assert.ok([...sometimes.keys()].some((point) => point.endsWith(': recovered')));
 });
 
 test('a file of an unknown kind is an error', () => {

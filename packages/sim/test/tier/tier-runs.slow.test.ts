@@ -1,10 +1,9 @@
 /** Runs simulated clusters with the faults that expose the tier's mutants. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { inOwnTurn } from '../../src/sweep/sweep-cluster.ts';
 import { runTier } from '../../src/tier/tier-run.ts';
 
-const run = (seed: number, faults: string[], flakiness = 0) => inOwnTurn(() => runTier({ seed, faults, flakiness }));
+const run = (seed: number, faults: string[], flakiness = 0) => runTier({ seed, faults, flakiness });
 
 test('H1, H4, H5: a store that hangs while leaders change loses nothing, moves no consumer, and delays no tail', async () => {
   assert.equal((await run(1, ['store hangs while the leaders change', 'store hangs'])).failure, null);

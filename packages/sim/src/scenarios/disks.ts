@@ -1,0 +1,161 @@
+/**
+ * Scenarios with disks that are full, lose power during a write, fail while a log's files are synced one by one, or hang during
+ * a shutdown.
+ */
+import { sometimes } from '@jackdaw/base';
+import type { PartitionLog } from '@jackdaw/log';
+import { pick, type FaultContext } from '../faults/context.ts';
+import { replaceAfterwards } from '../faults/disk-faults.ts';
+import { holdDown } from '../faults/process-faults.ts';
+import { logOf, pickPartition, slowDiskMs, slowDown, when, type PickedPartition } from '../faults/steps.ts';
+import type { SimNode } from '../node/sim-node.ts';
+import { tenantTopic } from '../workload/plan.ts';
+import { makeChanges } from './quorum.ts';
+import { busy, fastFailover, faultsOf, manyWriters, redundant, scripted, topicsOf, type Scenario } from './scenario.ts';
+
+export const fullDisks: Scenario = {
+  name: 'disks/full',
+  reaches: ['log: change rejected by a full disk'],
+  draw: scripted((prng) => ({
+    faults: faultsOf(prng, [
+      ['full-disk', 'leader', 200, 400, 2_000],
+      ['full-disk', 'any', 1_000, 1_500, 2_000],
+      ['full-disk', 'leader', 2_800, 3_200],
+    ]),
+    settings: { ...fastFailover, 'log.index.interval.bytes': '0', 'log.index.size.max.bytes': '64' },
+    workload: { ...busy, hasAdmin: true },
+  })),
+};
+
+/** The power fails while multi-sector batches are being written. */
+export const tornWrites: Scenario = {
+  name: 'disks/torn-writes',
+  reaches: ['fault: all power is cut while a write is not synced'],
+  draw: scripted((prng) => ({
+    faults: faultsOf(prng, [
+      ['slow-disk', 'leader', 200, 300, 1_200],
+      ['slow-disk', 'any', 200, 300, 1_200],
+      ['power-cut-all', 'any', 700, 1_300, 100],
+      ['slow-disk', 'leader', 2_600, 2_800, 1_200],
+      ['power-cut', 'leader', 3_000, 3_300, 100],
+    ]),
+    settings: { ...fastFailover, ...redundant },
+    topics: topicsOf(prng, 3, 2),
+    workload: { ...busy, plainSenders: 2, weakSenders: 2, recordBytes: prng.between(600, 3_000), compression: 0 },
+  })),
+};
+
+export const failuresInSyncs: Scenario = {
+  name: 'disks/failure-in-sync',
+  reaches: ['fault: a disk fails while files of a log are synced'],
+  draw: scripted((prng) => ({
+    faults: faultsOf(prng, [
+      ['fail-in-sync', 'any', 200, 600],
+      ['fail-in-sync', 'any', 2_300, 2_700],
+    ]),
+    settings: { ...fastFailover, ...redundant },
+    topics: topicsOf(prng, 3, 2),
+    workload: manyWriters,
+    always: ['log: segment rolled early'],
+  })),
+};
+
+/**
+ * Slows a disk down until a log has many unsynced segments, and then makes writes to the disk fail. The broker shuts down
+ * during a sync, and the machine then loses power.
+ */
+export function failInSync(context: FaultContext): void {
+  const { cluster, book } = context;
+  const { controller } = cluster;
+  const picked = pickPartition(context, ({ leader }) => leader !== controller?.id);
+  if (picked === null || controller === null || book.isHeld(picked.state.leader)) return;
+  const node = cluster.node(picked.state.leader);
+  const { slowDisks } = cluster.world;
+  // Keep the quorum writing too, so that the broker does not exit immediately.
+  const endChanges = makeChanges(context, controller);
+  slowDisks.set(node.id, slowDiskMs);
+  const over = (): void => {
+    endChanges();
+    slowDisks.delete(node.id);
+  };
+  when(context, {
+    pollMs: 2,
+    isDue: () => unsyncedSegments(logOf(node, picked)) >= manySegments,
+    onDue: () => {
+      sometimes('fault: a disk fails while files of a log are synced');
+      cluster.note(node.host, 'its disk fails writes');
+      node.disk.failing.add('write');
+      over();
+      replaceAfterwards(context, node, () => void node.disk.failing.delete('write'));
+    },
+    otherwise: over,
+  });
+}
+
+const manySegments = 4;
+
+function unsyncedSegments(log: PartitionLog | null): number {
+  return log?.segmentBaseOffsets.filter((baseOffset) => baseOffset >= log.durableOffset).length ?? 0;
+}
+
+/** A topic is deleted while a broker that hosts it is shutting down and waiting for its disk. */
+export const stopsOnHungDisks: Scenario = {
+  name: 'disks/hung-in-shutdown',
+  reaches: ['log: given up while it was being closed'],
+  draw: scripted((prng) => ({
+    faults: faultsOf(
+      prng,
+      [0, 1, 2, 3].map((at) => ['stop-while-hung', 'any', 200 + at * 1_000, 600 + at * 1_000, 200] as const),
+    ),
+    settings: fastFailover,
+    topics: topicsOf(prng, 3, 1),
+    workload: { ...busy, hasTenant: true },
+  })),
+};
+
+/** Stops a broker that has a slow disk, so that a topic is deleted while the broker is still closing that topic's log. */
+export function stopWhileHung(context: FaultContext): void {
+  const former = context.cluster.image?.topicByName(tenantTopic)?.id;
+  let found: Hosting | null = null;
+  when(context, {
+    // Wait for a newly created topic, so that the broker starts closing its logs before the deletion.
+    isDue: () => (found = tenanted(context)) !== null && found.picked.topicId !== former,
+    onDue: () => {
+      if (found !== null) slowDownAndStop(context, found);
+    },
+  });
+}
+
+function slowDownAndStop(context: FaultContext, { node, picked }: Hosting): void {
+  slowDown(context, node);
+  when(context, {
+    isDue: () => logOf(node, picked)?.needsSync === true,
+    onDue: () => {
+      holdDown(context, node);
+      node.stop();
+      const { services } = node;
+      when(context, {
+        isDue: () => !node.isRunning || services?.replicas.getById(picked.topicId, picked.partition) === undefined,
+        onDue: () => {
+          if (node.isRunning) sometimes('fault: a topic is deleted while its broker waits for its disk to stop');
+        },
+      });
+    },
+  });
+}
+
+interface Hosting {
+  readonly node: SimNode;
+  readonly picked: PickedPartition;
+}
+
+/** Picks a broker that has a replica of the repeatedly recreated topic (workload/tenant.ts), which will soon be deleted. */
+function tenanted({ cluster, book, prng }: FaultContext): Hosting | null {
+  const topic = cluster.image?.topicByName(tenantTopic) ?? null;
+  const state = topic?.partitions.get(0);
+  if (topic === null || state === undefined) return null;
+  const nodes = cluster.running.filter(({ id, broker }) => broker !== null && state.replicas.includes(id) && !book.isHeld(id));
+  return nodes.length === 0
+    ? null
+    : { node: pick(prng, nodes), picked: { topicId: topic.id, topic: tenantTopic, partition: 0, state } };
+}
