@@ -1,5 +1,5 @@
 /**
- * Executes one run of the mirror, tier or backup profile, whose steps are an asynchronous script instead of a list of timed faults.
+ * Executes one run of the mirror, tier or backup profile, whose steps are an asynchronous script rather than timed faults.
  */
 import { CheckFailure } from './checks/check.ts';
 import type { RunFailure, RunResult } from './run.ts';

@@ -8,8 +8,8 @@ import type { Rotation } from '../profile.ts';
 import type { Scenario } from '../scenarios/scenario.ts';
 import type { SeedOutcome } from './seed-outcome.ts';
 
-/** A scenario that reaches a point in every fifth run misses it in all of these runs once in 7,500 batches. */
-export const maxRunsPerScenario = 40;
+/** A scenario that reaches a point in one run of fourteen misses it in all of these runs once in 1,600 batches. */
+export const maxRunsPerScenario = 100;
 
 interface Progress {
   readonly seeds: Set<number>;
