@@ -2,7 +2,7 @@
  * Loads modules that a package does not export, so that their hot paths can be benchmarked.
  *
  * The compiled file is imported by path, and the caller supplies its type: `await internal<typeof
- * FrameReaderModule>('broker/net/frame-reader')`.
+ * FrameReaderModule>('broker/core/net/frame-reader')`.
  */
 
 /** This file is compiled to dist/bench/micro, three levels below the repository root. */

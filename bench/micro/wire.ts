@@ -15,7 +15,7 @@ import type * as FrameReaderModule from '../../packages/broker/src/core/net/fram
 import { internal } from './internals.ts';
 import type { Micro } from './micro-bench.ts';
 
-const { FrameReader } = await internal<typeof FrameReaderModule>('broker/net/frame-reader');
+const { FrameReader } = await internal<typeof FrameReaderModule>('broker/core/net/frame-reader');
 
 const produceVersion = 11;
 const fetchVersion = 13;

@@ -2,7 +2,7 @@
  * Loads modules that a package does not export but that parse untrusted input, so that they can be fuzzed.
  *
  * This directory is outside all packages and cannot import their sources. The compiled file is therefore imported by path, and
- * the caller supplies its type: `await internal<typeof FrameReader>('broker/net/frame-reader')`.
+ * the caller supplies its type: `await internal<typeof FrameReader>('broker/core/net/frame-reader')`.
  */
 
 /** This file is compiled to dist/test/fuzz, three levels below the repository root. */

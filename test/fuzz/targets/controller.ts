@@ -15,7 +15,7 @@ import { internal } from '../internals.ts';
 import { heartbeatBody, newController, registrationBody, sampleImage, topicNames } from './cluster-image.ts';
 import type * as QuorumControllerApisModule from '../../../packages/broker/src/core/quorum/controller-apis.ts';
 
-const { controllerApis } = await internal<typeof QuorumControllerApisModule>('broker/quorum/controller-apis');
+const { controllerApis } = await internal<typeof QuorumControllerApisModule>('broker/core/quorum/controller-apis');
 
 interface Api {
   readonly apiKey: number;

@@ -15,7 +15,7 @@ import { batchFields, nowMs, repairBatch, sampleBatch, splitBatches } from './ba
 import { diskOf, makeFixture, managerOptions, partitionDirectory, put, root, topic, type Fixture } from './disk-fixture.ts';
 import type * as RuntimeLastRegistrationModule from '../../../packages/broker/src/core/quorum/last-registration.ts';
 
-const { previousRun } = await internal<typeof RuntimeLastRegistrationModule>('broker/quorum/last-registration');
+const { previousRun } = await internal<typeof RuntimeLastRegistrationModule>('broker/core/quorum/last-registration');
 
 export const fixtures: readonly Fixture[] = [await makeFixture('crashed'), await makeFixture('clean')];
 const crashed = fixtures[0] as Fixture;

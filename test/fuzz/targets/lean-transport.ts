@@ -9,11 +9,11 @@ import type * as LeanCallsModule from '../../../packages/broker/src/runtime/rpc/
 import { expect, type Outcome, type Target } from '../engine/target.ts';
 import { internal } from '../internals.ts';
 
-const { FrameParser } = await internal<typeof FrameParserModule>('broker/rpc/lean/frame-parser');
+const { FrameParser } = await internal<typeof FrameParserModule>('broker/runtime/rpc/lean/frame-parser');
 const { clientPreface, FrameFlag, frameOf, FrameType, FramingError, openingFrames, windowUpdateFrame } =
-  await internal<typeof FramesModule>('broker/rpc/lean/frames');
-const { encodeHeaders } = await internal<typeof HeaderBlockModule>('broker/rpc/lean/header-block');
-const { acceptLeanStream, openLeanStream } = await internal<typeof LeanCallsModule>('broker/rpc/lean/lean-calls');
+  await internal<typeof FramesModule>('broker/runtime/rpc/lean/frames');
+const { encodeHeaders } = await internal<typeof HeaderBlockModule>('broker/runtime/rpc/lean/header-block');
+const { acceptLeanStream, openLeanStream } = await internal<typeof LeanCallsModule>('broker/runtime/rpc/lean/lean-calls');
 
 const maxMessageBytes = 1_000;
 const codec = {

@@ -27,8 +27,8 @@ import type * as SealedDatabaseModule from '../../../packages/broker/src/runtime
 type Store = QuorumRaftStoreModule.RaftStore;
 type Database = QuorumDatabaseModule.Database;
 
-const { RaftStore } = await internal<typeof QuorumRaftStoreModule>('broker/quorum/raft-store');
-const { sealBytes, sealed } = await internal<typeof SealedDatabaseModule>('broker/database/sealed-database');
+const { RaftStore } = await internal<typeof QuorumRaftStoreModule>('broker/core/quorum/raft-store');
+const { sealBytes, sealed } = await internal<typeof SealedDatabaseModule>('broker/runtime/database/sealed-database');
 
 /** A value that starts with this byte is stored verbatim, without a checksum. */
 const unsealedMark = 0xff;

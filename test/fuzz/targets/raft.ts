@@ -16,8 +16,8 @@ import { sampleImage } from './cluster-image.ts';
 import type * as RpcServicesModule from '../../../packages/broker/src/runtime/rpc/services.ts';
 import type * as QuorumRaftCodecModule from '../../../packages/broker/src/runtime/rpc/raft-codec.ts';
 
-const { rpcMethods } = await internal<typeof RpcServicesModule>('broker/rpc/services');
-const codec = await internal<typeof QuorumRaftCodecModule>('broker/rpc/raft-codec');
+const { rpcMethods } = await internal<typeof RpcServicesModule>('broker/runtime/rpc/services');
+const codec = await internal<typeof QuorumRaftCodecModule>('broker/runtime/rpc/raft-codec');
 
 const voters = [1, 2, 3];
 const maxFrames = 12;

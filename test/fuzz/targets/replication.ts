@@ -43,11 +43,12 @@ import type * as ReplicaHostedPartitionModule from '../../../packages/broker/src
 type FollowerMessage = RpcMessagesModule.FollowerMessage;
 type PartitionPush = ReplicaPushCodecModule.PartitionPush;
 
-const { rpcMethods } = await internal<typeof RpcServicesModule>('broker/rpc/services');
-const { decodePush, encodePush, PushDecodeError } = await internal<typeof ReplicaPushCodecModule>('broker/rpc/push-codec');
-const { FollowerStream } = await internal<typeof ReplicaFollowerStreamModule>('broker/replica/follower-stream');
-const { LeaderLink } = await internal<typeof ReplicaLeaderLinkModule>('broker/replica/leader-link');
-const { Partition } = await internal<typeof ReplicaHostedPartitionModule>('broker/replica/partition');
+const { rpcMethods } = await internal<typeof RpcServicesModule>('broker/runtime/rpc/services');
+const { decodePush, encodePush, PushDecodeError } =
+  await internal<typeof ReplicaPushCodecModule>('broker/runtime/rpc/push-codec');
+const { FollowerStream } = await internal<typeof ReplicaFollowerStreamModule>('broker/core/replica/follower-stream');
+const { LeaderLink } = await internal<typeof ReplicaLeaderLinkModule>('broker/core/replica/leader-link');
+const { Partition } = await internal<typeof ReplicaHostedPartitionModule>('broker/core/replica/partition');
 
 const topicId = 'BBBBBBBBBBBBBBBBBBBBBA';
 const maxMessages = 8;

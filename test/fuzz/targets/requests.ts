@@ -32,12 +32,12 @@ import type * as BrokerServicesModule from '../../../packages/broker/src/api/dis
 type Connection = NetConnectionModule.Connection;
 type BrokerServices = BrokerServicesModule.BrokerServices;
 
-const { FrameQueue } = await internal<typeof NetFrameQueueModule>('broker/net/frame-queue');
-const { FrameLengthError, FrameReader } = await internal<typeof NetFrameReaderModule>('broker/net/frame-reader');
-const { openGuard } = await internal<typeof AccessGuardModule>('broker/security/access-guard');
-const { anonymous } = await internal<typeof PrincipalModule>('broker/security/principal');
-const { Dispatcher } = await internal<typeof ApiDispatcherModule>('broker/api/dispatcher');
-const { handlers } = await internal<typeof ApiHandlersModule>('broker/api/handlers');
+const { FrameQueue } = await internal<typeof NetFrameQueueModule>('broker/core/net/frame-queue');
+const { FrameLengthError, FrameReader } = await internal<typeof NetFrameReaderModule>('broker/core/net/frame-reader');
+const { openGuard } = await internal<typeof AccessGuardModule>('broker/core/security/access-guard');
+const { anonymous } = await internal<typeof PrincipalModule>('broker/core/security/principal');
+const { Dispatcher } = await internal<typeof ApiDispatcherModule>('broker/api/dispatch/dispatcher');
+const { handlers } = await internal<typeof ApiHandlersModule>('broker/api/dispatch/handlers');
 
 const maxFrameBytes = 65_536;
 /** The limit on a response's size per request byte. A fixed allowance is added for messages and fixed fields. */

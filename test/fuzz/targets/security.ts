@@ -14,9 +14,9 @@ import type * as ScramExchange from '../../../packages/broker/src/core/security/
 import { expect, type Outcome, type Target } from '../engine/target.ts';
 import { internal } from '../internals.ts';
 
-const { verifyToken } = await internal<typeof JsonWebToken>('broker/security/json-web-token');
-const { plainExchange } = await internal<typeof PlainExchange>('broker/security/plain-exchange');
-const { scramExchange } = await internal<typeof ScramExchange>('broker/security/scram-exchange');
+const { verifyToken } = await internal<typeof JsonWebToken>('broker/core/security/json-web-token');
+const { plainExchange } = await internal<typeof PlainExchange>('broker/core/security/plain-exchange');
+const { scramExchange } = await internal<typeof ScramExchange>('broker/core/security/scram-exchange');
 
 const dates = { notBefore: new Date(0), notAfter: new Date(4e12) };
 const identity = issueCertificate({ commonName: 'fuzz', hosts: ['localhost'], usage: 'both', ...dates });

@@ -20,10 +20,10 @@ interface Decoded {
 
 const { decodePush } = await internal<{
   decodePush: (push: { codec: CodecId; payload: Uint8Array; maxDecompressedBytes: number }) => Decoded | { kind: 'rejected' };
-}>('broker/telemetry/decode-push');
+}>('broker/features/telemetry/decode-push');
 const { parseSeries } = await internal<{
   parseSeries: (encodedSeries: Uint8Array) => { series: readonly unknown[] };
-}>('broker/telemetry/retained-series');
+}>('broker/features/telemetry/retained-series');
 
 const codecs = [codecNone, codecGzip, codecSnappy, codecLz4, codecZstd] as const;
 
