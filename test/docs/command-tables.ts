@@ -24,7 +24,6 @@ export const elsewhere: readonly Elsewhere[] = [
   { command: /^jackdaw server reset-password /, step: 'slow tests: part 1', file: '.ci/steps.sh', words: '--slow' },
   { command: /^npm run test:slow$/, step: 'slow tests: part 1', file: '.ci/steps.sh', words: 'run-tests.mjs --slow' },
   { command: /^npm run lint$/, step: 'lint and format', file: '.ci/steps.sh', words: 'npm run --silent lint' },
-  { command: /^node \S+sweep\/main\.js/, step: 'bit flips: log directories', file: '.ci/steps.sh', words: 'sweep/main.js' },
   {
     command: /^scripts\/release\.sh$/,
     step: 'a release from a clean checkout',

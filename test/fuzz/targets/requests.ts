@@ -57,6 +57,8 @@ interface ResponseInfo {
 const failures: Error[] = [];
 const failing = handlers.map((handler) => ({
   ...handler,
+  // The real estimates read a broker's sessions and metadata, which this target does not have.
+  impliedElements: () => 0,
   handle: () => {
     throw new HandlerFailure();
   },
