@@ -91,7 +91,8 @@ test('a copy of a running cluster starts on its own data once the original stops
   const copied = await dev('up', copy, '--detach', ...otherPorts);
   assert.equal(copied.code, 0, copied.stderr);
   const deleting = jackdaw(['topic', 'delete', 'orders', '-b', `127.0.0.1:${otherKafka}`]);
-  assert.equal((await dev('up', original, '--detach')).code, 0);
+  const restarted = await dev('up', original, '--detach');
+  assert.equal(restarted.code, 0, restarted.stderr);
   assert.equal((await deleting).code, 0);
   assert.equal((await dev('down', copy, '--clean')).code, 0);
   assert.equal(existsSync(join(copy, 'broker-1')), false);
