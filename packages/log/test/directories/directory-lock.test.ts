@@ -24,8 +24,12 @@ test('the lock is held while its process runs, and is stale after the process is
 });
 
 test('the lock of a zombie process is stale', async () => {
-  // The shell execs a program that never reaps its children, so the killed child stays a zombie.
-  const parent = spawn('sh', ['-c', 'sleep 60 & echo $!; exec sleep 60']);
+  // The parent blocks its event loop and therefore never reaps its child, which stays a zombie once it is killed.
+  const parent = spawn(process.execPath, [
+    '-e',
+    `fs.writeSync(1, String(child_process.spawn('sleep', ['60']).pid));
+     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 60_000);`,
+  ]);
   const [line] = (await once(parent.stdout, 'data')) as [Buffer];
   const processId = Number(line.toString());
   const fs = new NodeFs();
