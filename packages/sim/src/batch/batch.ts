@@ -33,7 +33,11 @@ export async function runBatch(command: BatchCommand, print: (line: string) => v
       ? new ScenarioCoverage({ ...rotation, scenarios: rotation.scenarios.filter(isSelected) })
       : null;
   const stop = new AbortController();
-  const onSignal = (): void => stop.abort();
+  let isInterrupted = false;
+  const onSignal = (): void => {
+    isInterrupted = true;
+    stop.abort();
+  };
   for (const signal of endSignals) process.once(signal, onSignal);
   const progress = startProgress(command, () => progressLine(tally, { elapsedMs: elapsedMs(), total: command.seeds }));
   const onOutcome = (outcome: SeedOutcome): void => {
@@ -66,7 +70,8 @@ export async function runBatch(command: BatchCommand, print: (line: string) => v
   progress.end();
   // A few scenarios cannot be expected to reach the points of all the others.
   const catalogue = (isFiltered ? undefined : requiredPoints) ?? new Map<string, number>();
-  const batch = { profile: command.profile, elapsedMs: elapsedMs(), catalogue, missedByScenarios: coverage?.missed ?? [] };
+  const missedByScenarios = coverage?.missed ?? [];
+  const batch = { profile: command.profile, elapsedMs: elapsedMs(), catalogue, missedByScenarios, isInterrupted };
   for (const line of finalLines(tally, batch)) print(line);
   if (command.json !== null) writeFileSync(command.json, asJson(tally, batch));
   return isGood(tally, batch) ? 0 : 1;

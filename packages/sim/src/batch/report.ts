@@ -20,6 +20,8 @@ export interface BatchEnd extends BatchTime {
   readonly catalogue: RequiredPoints;
   /** Describes the coverage points that scenarios declare but have not reached. */
   readonly missedByScenarios: readonly string[];
+  /** Whether a signal stopped the batch before all seeds had run. */
+  readonly isInterrupted?: boolean;
 }
 
 export function progressLine(tally: Tally, progress: BatchTime & { readonly total: number }): string {
@@ -30,13 +32,14 @@ export function progressLine(tally: Tally, progress: BatchTime & { readonly tota
 }
 
 /** Whether the batch passed. A small batch need not hit every coverage point. */
-export function isGood(tally: Tally, { catalogue, missedByScenarios }: BatchEnd): boolean {
+export function isGood(tally: Tally, { catalogue, missedByScenarios, isInterrupted }: BatchEnd): boolean {
+  if (isInterrupted === true) return false;
   return tally.failures.length === 0 && tally.missed(catalogue).length === 0 && missedByScenarios.length === 0;
 }
 
 /** Returns the lines of the final report. */
 export function finalLines(tally: Tally, batch: BatchEnd): string[] {
-  const { profile, catalogue, missedByScenarios, elapsedMs } = batch;
+  const { catalogue, missedByScenarios, elapsedMs } = batch;
   const never = tally.neverReached(catalogue);
   const missed = new Set(tally.missed(catalogue));
   return [
@@ -49,7 +52,7 @@ export function finalLines(tally: Tally, batch: BatchEnd): string[] {
     ...tally.failures.toSorted((a, b) => a.seed - b.seed).map(failureLine),
     ...failuresByCheck(tally),
     ...costLines(tally, elapsedMs / 1_000),
-    verdictOf(tally, profile, missed.size + missedByScenarios.length),
+    verdictOf(tally, batch, missed.size + missedByScenarios.length),
   ];
 }
 
@@ -74,11 +77,12 @@ function costLines(tally: Tally, elapsedSeconds: number): string[] {
   ];
 }
 
-function verdictOf({ failures: [failure] }: Tally, profile: string, missed: number): string {
+function verdictOf({ failures: [failure] }: Tally, { profile, isInterrupted }: BatchEnd, missed: number): string {
   if (failure !== undefined) {
     const options = profile === 'cluster' ? '--minimise' : `--profile ${profile} --trace`;
     return `verdict: FAILED: npm run sim -- --seed ${failure.seed} ${options}`;
   }
+  if (isInterrupted === true) return 'verdict: interrupted; no check had failed so far';
   if (missed === 0) return 'verdict: every check held';
   return `verdict: FAILED: every check held, but ${missed} rare places were never reached: the simulator is blind there`;
 }

@@ -2,7 +2,11 @@
  * Runs a few complete simulations to test that they are deterministic and pass all checks. `npm run sim` runs thousands.
  */
 import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
+import { fileURLToPath } from 'node:url';
 import { runInTurn } from '../../src/batch/in-turn.ts';
 import { drawPlan } from '../../src/cluster/draw-plan.ts';
 
@@ -27,4 +31,15 @@ test('the first six seeds pass all checks', async () => {
     const { failure } = await runInTurn(drawPlan(seed));
     assert.equal(failure, null, `seed ${seed}: ${failure?.check ?? ''}: ${failure?.detail ?? ''}`);
   }
+});
+
+test('an interrupted batch does not pass', async () => {
+  const program = fileURLToPath(new URL('../../src/main.js', import.meta.url));
+  const batch = spawn(process.execPath, [program, '--seeds', '100000', '--jobs', '1']);
+  const output = text(batch.stdout);
+  // Progress is printed only after the signal handlers have been installed.
+  await once(batch.stderr, 'data');
+  batch.kill('SIGINT');
+  assert.deepEqual(await once(batch, 'exit'), [1, null]);
+  assert.match(await output, /^verdict: interrupted/m);
 });
