@@ -4,15 +4,16 @@
 //   npm test -- --slow        only the slow ones
 //   npm test -- raft tidy     the files, slow or not, whose compiled path contains one of the words
 //
-// Without words, the fast files run in batches (test-batches.mjs). Otherwise each file has its own process.
+// Without words, the fast files and the simulator's run in batches (test-batches.mjs). Every other file has its own process.
 // Other options are passed to node. The fault harness, fuzzers and benchmarks are not test files; .ci/run starts them.
 import { spawn } from 'node:child_process';
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { linkPackages } from './link-packages.mjs';
 import { projectFiles, root } from './project-files.mjs';
 import { writeBatches } from './test-batches.mjs';
+import { rowsVariable, updateTable } from './test-times.mjs';
 
 /** Tests that start brokers slow each other down, so assume only two cores. */
 const concurrency = 2;
@@ -40,17 +41,23 @@ if (problems.length > 0) {
   process.exitCode = 1;
 } else {
   const cluster = await startSharedCluster();
-  const preload = new URL('write-reports-at-once.mjs', import.meta.url).href;
+  const preloads = ['write-reports-at-once.mjs', 'test-times.mjs'].map(
+    (name) => `--import=${new URL(name, import.meta.url).href}`,
+  );
   // A failed test may leave a client behind that reconnects forever. --test-force-exit keeps that from becoming a hang.
   const options = ['--test', '--test-force-exit', `--test-concurrency=${concurrency}`, '--test-reporter=spec', ...flags];
-  const env = cluster === null ? process.env : { ...process.env, [bootstrapVariable]: cluster.bootstrapServers };
   const scratch = mkdtempSync(join(tmpdir(), 'jackdaw-tests-'));
-  const modules = words.length > 0 || wantsSlow ? files : writeBatches(files, scratch);
-  const child = spawn(process.execPath, ['--import', preload, ...options, ...modules], { cwd: root, stdio: 'inherit', env });
+  const rows = join(scratch, 'times.tsv');
+  writeFileSync(rows, '');
+  const env = { ...process.env, [rowsVariable]: rows, ...(cluster && { [bootstrapVariable]: cluster.bootstrapServers }) };
+  const batched = files.filter((path) => words.length === 0 && (!wantsSlow || path.startsWith('packages/sim/')));
+  const modules = [...writeBatches(batched, scratch), ...files.filter((path) => !batched.includes(path))];
+  const child = spawn(process.execPath, [...preloads, ...options, ...modules], { cwd: root, stdio: 'inherit', env });
   // On a signal, stop the tests first and then the cluster that they use.
   for (const signal of /** @type {const} */ (['SIGINT', 'SIGTERM', 'SIGHUP'])) process.on(signal, () => child.kill(signal));
   child.on('exit', (code) => {
     process.exitCode = code ?? 1;
+    updateTable(rows);
     rmSync(scratch, { recursive: true });
     void cluster?.stop();
   });

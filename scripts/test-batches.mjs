@@ -14,6 +14,16 @@ const processWide = [
   // This module closes its browser after the first test file that imports it.
   /\/browser-test\.js/,
 ];
+const prelude = `
+import { after, before, describe } from 'node:test';
+import { record, usage } from ${JSON.stringify(new URL('test-times.mjs', import.meta.url).href)};
+const suiteOf = (path, url) =>
+  describe(path, async () => {
+    let start;
+    before(() => void (start = usage()));
+    await import(url);
+    after(() => record(path, start));
+  });`;
 
 /**
  * Writes one module for each batch into `directory`. In it, each test file is a suite, so its hooks apply only to its own tests.
@@ -28,7 +38,7 @@ export function writeBatches(files, directory) {
   const batches = Array.from({ length: Math.ceil(shared.length / filesPerBatch) }, (_unused, index) => {
     const path = join(directory, `batch-${String(index).padStart(3, '0')}.mjs`);
     const suites = shared.slice(index * filesPerBatch, (index + 1) * filesPerBatch).map(suiteSource);
-    writeFileSync(path, ["import { describe } from 'node:test';", ...suites].join('\n'));
+    writeFileSync(path, [prelude, ...suites].join('\n'));
     return path;
   });
   return [...batches, ...alone];
@@ -43,5 +53,5 @@ function needsOwnProcess(path) {
 /** @param {string} path */
 function suiteSource(path) {
   const url = pathToFileURL(root + path).href;
-  return `describe(${JSON.stringify(path)}, async () => void (await import(${JSON.stringify(url)})));`;
+  return `suiteOf(${JSON.stringify(path)}, ${JSON.stringify(url)});`;
 }
