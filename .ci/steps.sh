@@ -1,8 +1,11 @@
 # Every check of the project, by suite: `step NAME TIMEOUT-IN-MINUTES COMMAND...`. .ci/run sources this file, and
 # .ci/commands.sh defines the functions that steps call. CONTRIBUTING.md says which suite covers which kind of change.
+# `sized`, `part` and `turn` say how a step is shortened for `.ci/run --product`. The number of parts must divide eight.
 
 sim=packages/sim/dist/src/main.js
 faults=dist/test/faults/main.js
+# Each rotation of --product simulates seeds that no earlier one has run.
+first_seed=$(sized 1 $((1000 + rotation * 100)))
 
 suite setup 'runs before the gate and before every suite'
 step "install: fault injection tools" 5 install_fault_tools
@@ -21,86 +24,86 @@ step "the newest Node" 4 bash test/install/newest-node.sh
 step "faults: a killed leader and controller" 4 program $faults --only kill-leader,kill-controller --cycles 1 --seed 1 --slack 3
 
 suite slow 'test files that are too slow for npm test'
-step "slow tests: part 1" 30 node scripts/run-tests.mjs --slow --test-shard=1/4
-step "slow tests: part 2" 30 node scripts/run-tests.mjs --slow --test-shard=2/4
-step "slow tests: part 3" 30 node scripts/run-tests.mjs --slow --test-shard=3/4
-step "slow tests: part 4" 30 node scripts/run-tests.mjs --slow --test-shard=4/4
+step "slow tests" 90 node scripts/run-tests.mjs --slow --test-shard=$(part 2)
 
 suite limits 'every input surface against a broker that is capped at 1 GiB'
-step "limits: part 1" 30 node scripts/run-tests.mjs dist/test/limits/ --test-shard=1/3
-step "limits: part 2" 30 node scripts/run-tests.mjs dist/test/limits/ --test-shard=2/3
-step "limits: part 3" 30 node scripts/run-tests.mjs dist/test/limits/ --test-shard=3/3
+step "limits" 90 node scripts/run-tests.mjs dist/test/limits/ --test-shard=$(part 8)
 
 suite heavy 'heavy but legitimate workloads, on Jackdaw with 1 GiB and on Apache Kafka'
-step "heavy workloads" 45 program dist/test/heavy/main.js
+step "heavy workloads" 45 program dist/test/heavy/main.js --part $(part 4) --sides $(sized jackdaw,kafka jackdaw)
 
 suite damage 'flipped bits in every kind of stored file'
-step "bit flips: log directories" 20 program $sim --profile sweep --seeds 20 --jobs 2
-step "bit flips: the metadata database" 10 env FLIPS=200 node scripts/run-tests.mjs database/bit-flips
+spare_step "bit flips: log directories" 20 program $sim --profile sweep --seeds $(sized 20 2) --first-seed $first_seed --jobs 2
+spare_step "bit flips: the metadata database" 10 env FLIPS=$(sized 200 40) node scripts/run-tests.mjs database/bit-flips
 
 suite simulator 'whole clusters on virtual time, and known bugs that the simulator must find'
-step "simulator: seeds" 18 program $sim --seeds 200 --jobs 2
-step "simulator: delays and schedules" 4 program $sim --scenario delivery --seeds 30 --first-seed 201 --jobs 2
-step "simulator: mirrors" 10 program $sim --profile mirror --seeds 100 --jobs 2
-step "simulator: tiered storage" 10 program $sim --profile tier --seeds 60 --jobs 2
-step "simulator: backup" 10 program $sim --profile backup --seeds 15 --jobs 2
-step "mutants: a sample" 15 program dist/test/mutants/main.js --sample 8 --tries 20 --jobs 2 --baseline 1
+spare_step "simulator: seeds" 18 program $sim --seeds $(sized 200 70) --first-seed $first_seed --jobs $(sized 2 1)
+spare_step "simulator: delays and schedules" 4 program $sim --scenario delivery --seeds $(sized 30 5) \
+  --first-seed $((first_seed + 200)) --jobs 2
+spare_step "simulator: mirrors" 10 program $sim --profile mirror --seeds $(sized 100 10) --first-seed $first_seed --jobs 2
+spare_step "simulator: tiered storage" 10 program $sim --profile tier --seeds $(sized 60 8) --first-seed $first_seed --jobs 2
+spare_step "simulator: backup" 10 program $sim --profile backup --seeds $(sized 15 2) --first-seed $first_seed --jobs 2
+step "mutants: a sample" 15 program dist/test/mutants/main.js --sample $(sized 8 3) --tries 20 --jobs $(sized 2 1) --baseline 1
 
 suite faults 'real brokers with killed processes, bad networks and bad disks'
-step "faults: killed brokers" 12 program $faults --cycles 2 --seed 1 --slack 3 \
+step "faults: killed brokers" 12 program $faults --cycles $(sized 2 1) --seed 1 --slack 3 \
   --only kill-leader,kill-controller,kill-random,kill-all,secured-kill-leader
-step "faults: brokers replaced" 6 program $faults --only replace-brokers,move-kill --cycles 3 --seed 1 --slack 4
-step "faults: exactly once" 8 program $faults --only exactly-once --cycles 4 --seed 1
-step "faults: a queue" 8 program $faults --only queue --cycles 4 --seed 1
-step "faults: jobs in Node workers" 6 program dist/test/faults/jobs/main.js --jobs 20000
-step "faults: retried payments" 6 program dist/test/faults/payments/main.js --kills 3 --calm-seconds 4
+step "faults: brokers replaced" 6 program $faults --only replace-brokers,move-kill --cycles $(sized 3 1) --seed 1 --slack 4
+step "faults: exactly once" 8 program $faults --only exactly-once --cycles $(sized 4 1) --seed 1
+step "faults: a queue" 8 program $faults --only queue --cycles $(sized 4 1) --seed 1
+turn 1/2 step "faults: jobs in Node workers" 6 program dist/test/faults/jobs/main.js --jobs 20000
+turn 2/2 step "faults: retried payments" 6 program dist/test/faults/payments/main.js --kills 3 --calm-seconds 4
 step "faults: signals" 5 program $faults --only stall,stop,pause-leader --cycles 1 --seed 1 --slack 3
 step "faults: bad networks" 6 program $faults --cycles 1 --seed 1 --slack 3 \
   --only isolate-leader,bridge,one-way-in,flapping,reset-links
-step "faults: power cuts" 5 program $faults --only power-cut --cycles 3 --seed 1
+step "faults: power cuts" 5 program $faults --only power-cut --cycles $(sized 3 1) --seed 1
 step "faults: disks and clocks" 5 program $faults --only disk-full,byte-flip,clock-jump --cycles 1 --seed 1 --slack 3
 
 suite fuzz 'malformed input for every parser and for a running broker'
-step "fuzz: every target" 10 program dist/test/fuzz/fuzz.js --executions 20000 --seconds 1 --jobs 2 --seed 1 --no-save --quiet
-step "fuzz: a live broker" 10 program dist/test/hardening/fuzz-live.js 100000
+step "fuzz: every target" 10 program dist/test/fuzz/fuzz.js --executions 20000 --seconds 1 --jobs $(sized 2 1) --seed 1 \
+  --no-save --quiet
+step "fuzz: a live broker" 10 program dist/test/hardening/fuzz-live.js $(sized 100000 20000)
 
 suite clients "Kafka's Java tools, and client libraries in several languages and versions"
-step "Kafka's Java tools" 16 bash test/clients/java/run.sh
-step "clients in Python" 8 bash test/clients/python/run.sh
-step "client telemetry in the console" 10 program dist/test/clients/telemetry.js
-step "Kafka Streams in a streams group" 10 program dist/test/clients/streams/main.js
-step "client matrix: a slice" 8 program dist/test/clients/matrix/main.js --slice --minutes 5
-step "client matrix with TLS and SASL: a slice" 5 program dist/test/clients/matrix/main.js --secure --slice --quick --minutes 3
+turn 1/4 step "Kafka's Java tools" 16 bash test/clients/java/run.sh
+turn 2/4 step "clients in Python" 8 bash test/clients/python/run.sh
+turn 2/4 step "client telemetry in the console" 10 program dist/test/clients/telemetry.js
+turn 3/4 step "Kafka Streams in a streams group" 10 program dist/test/clients/streams/main.js
+turn 4/8 step "client matrix: a slice" 8 program dist/test/clients/matrix/main.js --slice --minutes 5
+turn 8/8 step "client matrix with TLS and SASL: a slice" 5 program dist/test/clients/matrix/main.js --secure --slice --quick \
+  --minutes 3
 
 suite kafka 'comparisons with a running Apache Kafka and with its libraries'
-step "responses compared with Kafka's" 5 program dist/test/peer/responses/main.js
-step "responses compared with Kafka's, with ACLs" 10 program dist/test/peer/responses/main.js --acls
-step "migration from a running Kafka" 8 program dist/test/peer/mirror/main.js
-step "migration of Streams and Connect from a secured Kafka" 12 program dist/test/peer/mirror/secured.js
-step "tiered storage compared with Kafka's" 8 program dist/test/peer/tier.js
-step "queues on a running Kafka" 6 program dist/test/peer/queue.js
+turn 1/4 step "responses compared with Kafka's" 8 program dist/test/peer/responses/main.js
+turn 2/4 step "responses compared with Kafka's, with ACLs" 12 program dist/test/peer/responses/main.js --acls
+turn 3/4 step "migration from a running Kafka" 8 program dist/test/peer/mirror/main.js
+turn 4/4 step "migration of Streams and Connect from a secured Kafka" 12 program dist/test/peer/mirror/secured.js
+turn 1/4 step "tiered storage compared with Kafka's" 8 program dist/test/peer/tier.js
+turn 3/4 step "queues on a running Kafka" 6 program dist/test/peer/queue.js
 step "message definitions compared with Kafka's" 2 definitions
-step "Avro compatibility compared with Java's" 5 program packages/schemas/dist/test/avro/beside-java/main.js
+spare_step "Avro compatibility compared with Java's" 5 program packages/schemas/dist/test/avro/beside-java/main.js
 
 suite schemas 'Avro, Protobuf and JSON Schema data, compared with other implementations'
-step "data conversion compared with other implementations" 15 program packages/schemas/dist/test/differential/main.js
-step "Confluent's serializers with public .proto files" 15 program dist/test/schema-registry/public-protos/main.js
+turn 1/2 spare_step "data conversion compared with other implementations" 15 \
+  program packages/schemas/dist/test/differential/main.js
+turn 2/2 step "Confluent's serializers with public .proto files" 15 program dist/test/schema-registry/public-protos/main.js
 
 suite storage 'object storage against real S3 servers. Needs micromamba'
 step "object store: SeaweedFS" 10 bash test/storage/run.sh seaweedfs node packages/store/dist/test/real-servers/main.js
 step "object store: MinIO" 10 bash test/storage/run.sh minio node packages/store/dist/test/real-servers/main.js
-step "tiered storage: killed brokers and store" 12 program dist/test/tier/kills/main.js
-step "backup: killed brokers and SeaweedFS" 10 program dist/test/backup/kills/main.js --server seaweedfs
-step "backup: killed brokers and MinIO" 10 program dist/test/backup/kills/main.js --server minio
-step "bench: tiered storage, short" 6 bash test/storage/run.sh seaweedfs node dist/bench/tier.js --mb 64 --tail-seconds 2
+turn 1/2 step "tiered storage: killed brokers and store" 12 program dist/test/tier/kills/main.js --cycles $(sized 3 1)
+turn 2/4 step "backup: killed brokers and SeaweedFS" 10 program dist/test/backup/kills/main.js --server seaweedfs
+turn 4/4 step "backup: killed brokers and MinIO" 10 program dist/test/backup/kills/main.js --server minio
 
-suite upgrade 'rolling upgrades from the older releases (the gate covers the latest)'
+suite upgrade 'rolling upgrades from the older releases (the gate covers the latest)' \
+  test/upgrade protos packages/{log,raft,replication,metadata,coordinator}/src packages/broker/src/runtime/config
 step "upgrade from 0.1.0" 10 bash test/upgrade/run.sh ae3bfb1
 step "upgrade from 0.2.0" 10 bash test/upgrade/run.sh 7af1aae
 step "upgrade from 0.3.0" 10 bash test/upgrade/run.sh 488844ea
 step "upgrade with TLS and a rollback" 10 bash test/upgrade/run.sh 146f3aeb --tls
 
-suite packaging 'npm packages, the Debian package, the container image and the Helm chart'
+suite packaging 'npm packages, the Debian package, the container image and the Helm chart' \
+  '*package.json' package-lock.json bin scripts deploy docker-compose.yml .github test/install packages/{cli/bin,testing/entry}
 step "installation" 10 bash test/install/run.sh 20 24
 step "installation of the test cluster" 8 bash test/install/testing.sh 20 24
 step "installation of the queue library" 8 bash test/install/queue.sh 20 24
@@ -110,17 +113,20 @@ step "Debian package" 10 bash test/install/debian.sh
 step "Kubernetes: the chart" 5 with_helm bash test/kubernetes/chart.sh
 step "containers" 12 with_docker bash deploy/smoke-test.sh
 
-suite kubernetes 'Helm operations under write load, on a real single-node Kubernetes'
+suite kubernetes 'Helm operations under write load, on a real single-node Kubernetes' \
+  deploy/Dockerfile deploy/helm deploy/kubernetes test/kubernetes .ci/kubernetes.sh
 step "Kubernetes: Helm operations" 90 with_docker bash test/kubernetes/run.sh
 
-suite windows "Windows's file system rules, and Node.js for Windows under Wine"
+suite windows "Windows's file system rules, and Node.js for Windows under Wine" \
+  test/windows packages/log/src/{disk,directories,system-files.ts} packages/cli/src/dev
 step "Windows: file system rules" 8 program dist/test/windows/main.js
 step "Windows: Node under Wine" 5 bash test/windows/wine.sh
 
-suite bench 'short runs that keep the benchmarks working'
+suite bench 'short runs that keep the benchmarks working' bench
 step "bench: micro and P1, short" 6 program dist/bench/main.js --quick
 step "bench: event loop stalls, short" 8 program dist/bench/stalls.js --quick
 step "bench: scheduled records, short" 5 program dist/bench/schedules.js --pending 100000 --due 5000 --seconds 1
 step "bench: the schema registry, short" 3 program dist/bench/registry.js --records 5000 --schemas 500 --registrations 300
 step "bench: idle state, short" 6 program dist/bench/idle-state.js --scale 0.05 --sides jackdaw
 step "bench: jobs, short" 3 program dist/bench/jobs.js --jobs 2000 --rounds 1 --no-peer
+step "bench: tiered storage, short" 6 bash test/storage/run.sh seaweedfs node dist/bench/tier.js --mb 64 --tail-seconds 2

@@ -24,3 +24,9 @@ jobs:
     with:
       suite: gate
       node: ${{ matrix.node }}
+
+  changed:
+    if: github.event_name == 'pull_request'
+    uses: ./.github/workflows/nightly.yml
+    with:
+      base: ${{ github.event.pull_request.base.sha }}

@@ -1,4 +1,5 @@
-# Runs every suite of .ci/steps.sh on a machine of its own, each night and before a release.
+# Runs every suite of .ci/steps.sh on a machine of its own, each night and before a release. Given a base commit, it runs only the
+# suites whose inputs have changed.
 name: Nightly
 
 on:
@@ -6,6 +7,10 @@ on:
     - cron: '17 2 * * *'
   workflow_dispatch:
   workflow_call:
+    inputs:
+      base:
+        type: string
+        default: ''
 
 permissions:
   contents: read
@@ -19,15 +24,19 @@ jobs:
     steps:
       - uses: actions/checkout@v6
         with:
+          fetch-depth: 0
           persist-credentials: false
       - id: list
         shell: bash
+        env:
+          BASE: ${{ inputs.base }}
         run: |
-          suites=$(.ci/run --list | sed -n 's/^\([a-z0-9]\+\): .*/\1/p' | grep -vx setup | jq -Rnc '[inputs]')
+          suites=$(.ci/run --list "$BASE" | sed -n '/^setup:/d; s/^\([a-z0-9]\+\): .*/\1/p' | jq -Rnc '[inputs]')
           echo "suites=$suites" >> "$GITHUB_OUTPUT"
 
   suite:
     needs: list
+    if: needs.list.outputs.suites != '[]'
     strategy:
       fail-fast: false
       matrix:

@@ -11,7 +11,7 @@ export const suiteNames: readonly string[] = [...table.matchAll(/^suite (\w+)/gm
 
 /** Maps each step's name to its command, with variables expanded. */
 export const steps: ReadonlyMap<string, string> = new Map(
-  [...table.matchAll(/^(?:background_)?step "(.+?)" \d+ (.+)$/gm)].map(([, name = '', command = '']) => [
+  [...table.matchAll(/^(?:turn \S+ )?\w*step "(.+?)" \d+ (.+)$/gm)].map(([, name = '', command = '']) => [
     name,
     command.replaceAll(/\$(\w+)/g, (text, variable: string) => variables.get(variable) ?? text),
   ]),

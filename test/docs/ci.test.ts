@@ -34,13 +34,21 @@ test('a CI step whose program or script is missing fails', needsBash, (context) 
   assert.match(output, /^0 passed, 2 failed/m);
 });
 
-/** Runs a copy of the runner whose gate has these steps. */
-function runGate(context: TestContext, gateSteps: readonly string[], args: readonly string[] = []) {
+/** Returns a directory with a copy of the runner, whose table begins with a gate and continues with these lines. */
+function treeWith(context: TestContext, gateSteps: readonly string[]) {
   const tree = mkdtempSync(join(tmpdir(), 'jackdaw-ci-'));
   context.after(() => rmSync(tree, { recursive: true }));
   cpSync(`${root}.ci`, join(tree, '.ci'), { recursive: true });
   writeFileSync(join(tree, '.ci/steps.sh'), ['suite gate test', ...gateSteps, ''].join('\n'));
-  return run(join(tree, '.ci/run'), args);
+  return tree;
+}
+
+function runGate(context: TestContext, gateSteps: readonly string[], args: readonly string[] = []) {
+  return run(join(treeWith(context, gateSteps), '.ci/run'), args);
+}
+
+function stepsInSummary(output: string) {
+  return [...output.matchAll(/^(.+?) +\d+ s +\d+ s CPU/gm)].map(([, name]) => name);
 }
 
 test('a skipped step fails the run only with --strict', needsBash, (context) => {
@@ -58,6 +66,63 @@ test('a background step runs beside the next step, and its failure fails the run
   ]);
   assert.equal(status, 1);
   assert.match(output, /saw the flag[^]*^waits .* s CPU {2}FAILED \(exit code 3\)\nsignals .* passed$/m);
+});
+
+const rotatingSteps = [
+  'step first 1 touch gate-passed',
+  'suite product test',
+  `step waits 1 bash -c 'test -e gate-passed; until [[ -e flag ]]; do sleep 0.01; done'`,
+  'step signals 1 touch flag',
+  'spare_step sizes 1 echo "size $(sized 100 10), part $(part 4)"',
+  'turn 1/2 step even 1 true',
+  'turn 2/2 step odd 1 false',
+  'suite packaging test deploy',
+  'step image 1 true',
+];
+
+test('--product runs the gate, and then one rotation of the other steps side by side', needsBash, (context) => {
+  const even = runGate(context, rotatingSteps, ['--product', '6']);
+  assert.deepEqual([even.status, stepsInSummary(even.output)], [0, ['first', 'waits', 'signals', 'sizes', 'even']]);
+  assert.deepEqual(even.output.match(/^size .*/gm), ['size 10, part 3/4']);
+  assert.match(even.output, /in another rotation: odd\n/);
+  const odd = runGate(context, rotatingSteps, ['--product', '7']);
+  assert.deepEqual([odd.status, stepsInSummary(odd.output).at(-1)], [1, 'odd']);
+});
+
+test('without --product, every step of a suite runs in full', needsBash, (context) => {
+  const { output } = runGate(context, ['suite product test', ...rotatingSteps.slice(3)], ['--suite', 'product']);
+  assert.deepEqual(stepsInSummary(output), ['signals', 'sizes', 'even', 'odd']);
+  assert.match(output, /^size 100, part 1\/1$/m);
+});
+
+test('eight rotations cover every part and every turn', () => {
+  const table = readFileSync(`${root}.ci/steps.sh`, 'utf8');
+  const parts = [...table.matchAll(/^turn (\d+)\/(\d+)|\(part (\d+)\)/gm)];
+  assert.ok(parts.length > 10);
+  for (const [text, index = '1', ofTurn, ofPart] of parts) {
+    const count = Number(ofTurn ?? ofPart);
+    assert.ok(8 % count === 0 && Number(index) >= 1 && Number(index) <= count, text);
+  }
+});
+
+test('--changed runs only the suites whose inputs differ from the commit', needsBash, (context) => {
+  const tree = treeWith(context, rotatingSteps);
+  const git = (...args: string[]) =>
+    run('git', ['-C', tree, '-c', 'user.name=test', '-c', 'user.email=test@example.com', ...args]);
+  writeFileSync(join(tree, 'deploy'), 'old');
+  for (const args of [['init'], ['add', '.'], ['commit', '--no-gpg-sign', '-m', 'base']]) assert.equal(git(...args).status, 0);
+  const changed = () => run(join(tree, '.ci/run'), ['--changed', 'HEAD']);
+  assert.deepEqual(changed(), { status: 0, output: "No suite's inputs have changed since HEAD.\n" });
+  writeFileSync(join(tree, 'deploy'), 'new');
+  assert.deepEqual(stepsInSummary(changed().output), ['image']);
+  assert.equal(run(join(tree, '.ci/run'), ['--changed', 'no-such-commit']).status, 2);
+});
+
+test('every input of a suite exists', needsBash, () => {
+  const check = 'suite() { for path in "${@:3}"; do compgen -G "$path" >/dev/null || echo "$path"; done; }';
+  const ignored =
+    'for name in step background_step await_background_steps spare_step turn sized part; do eval "$name() { :; }"; done';
+  assert.deepEqual(run('bash', ['-c', `${check}; ${ignored}; source .ci/steps.sh`]), { status: 0, output: '' });
 });
 
 test('a misspelled suite or step is rejected before anything runs', needsBash, () => {

@@ -17,12 +17,12 @@ export const elsewhere: readonly Elsewhere[] = [
   { command: /^npm ci$/, step: 'npm ci', file: '.ci/steps.sh', words: 'npm ci --no-audit' },
   { command: /^npm test( --.*)?$/, step: 'tests', file: '.ci/steps.sh', words: 'npm test' },
   // The broker must be stopped between these two commands. packages/cli/test/broker-leaves.slow.test.ts covers that.
-  { command: /^jackdaw broker (drain 4 --watch|remove 4)$/, step: 'slow tests: part 1', file: '.ci/steps.sh', words: '--slow' },
+  { command: /^jackdaw broker (drain 4 --watch|remove 4)$/, step: 'slow tests', file: '.ci/steps.sh', words: '--slow' },
   // A unit derives more ports than a reader has reserved. packages/cli/test/server/unit-processes.slow.test.ts covers it.
-  { command: /^jackdaw server start .*--brokers /, step: 'slow tests: part 1', file: '.ci/steps.sh', words: '--slow' },
+  { command: /^jackdaw server start .*--brokers /, step: 'slow tests', file: '.ci/steps.sh', words: '--slow' },
   // This needs a running broker that requires a login. test/security/password-reset.slow.test.ts covers it.
-  { command: /^jackdaw server reset-password /, step: 'slow tests: part 1', file: '.ci/steps.sh', words: '--slow' },
-  { command: /^npm run test:slow$/, step: 'slow tests: part 1', file: '.ci/steps.sh', words: 'run-tests.mjs --slow' },
+  { command: /^jackdaw server reset-password /, step: 'slow tests', file: '.ci/steps.sh', words: '--slow' },
+  { command: /^npm run test:slow$/, step: 'slow tests', file: '.ci/steps.sh', words: 'run-tests.mjs --slow' },
   { command: /^npm run lint$/, step: 'lint and format', file: '.ci/steps.sh', words: 'npm run --silent lint' },
   {
     command: /^scripts\/release\.sh$/,

@@ -1,7 +1,7 @@
 /**
  * Runs heavy but legitimate workloads against Jackdaw and against Apache Kafka, and fails if Jackdaw does not serve one of them.
  *
- *     node dist/test/heavy/main.js [--only NAME,NAME] [--sides jackdaw,kafka] [--list]
+ *     node dist/test/heavy/main.js [--only NAME,NAME] [--part 2/4] [--sides jackdaw,kafka] [--list]
  *
  * Workloads check results, not speed. Kafka's side shows that they are fair: one that both sides fail must be corrected.
  * Exit codes: 0 passed, 1 failed, 2 wrong arguments, 77 skipped (it needs Linux, a JDK and Kafka's jars).
@@ -20,8 +20,12 @@ interface Result {
   readonly seconds: number;
 }
 
-const { values } = parseArgs({ options: { only: { type: 'string' }, sides: { type: 'string' }, list: { type: 'boolean' } } });
-const chosen = choose(values.only, workloads, ({ name }) => name);
+const text = { type: 'string' } as const;
+const { values } = parseArgs({ options: { only: text, part: text, sides: text, list: { type: 'boolean' } } });
+const chosen = partOf(
+  choose(values.only, workloads, ({ name }) => name),
+  values.part,
+);
 const chosenSides = choose(values.sides, sides, (side) => side);
 const nameWidth = Math.max(...workloads.map(({ name }) => name.length)) + 2;
 const results: Record<Side, Map<Workload, Result>> = { jackdaw: new Map(), kafka: new Map() };
@@ -48,6 +52,14 @@ function choose<Item>(list: string | undefined, items: readonly Item[], nameOf: 
   const unknown = names.find((name) => !known.includes(name));
   if (unknown === undefined) return items.filter((item) => names.includes(nameOf(item)));
   console.error(`'${unknown}' is not one of ${known.join(', ')}`);
+  return process.exit(2);
+}
+
+/** A part is a range of the table, because neighboring workloads share a broker. */
+function partOf(all: readonly Workload[], part = '1/1'): Workload[] {
+  const [index = 0, count = 0] = /^\d+\/\d+$/.test(part) ? part.split('/').map(Number) : [];
+  if (index >= 1 && index <= count) return all.filter((_, position) => Math.floor((position * count) / all.length) === index - 1);
+  console.error(`--part ${part}: it must be from 1/N to N/N`);
   return process.exit(2);
 }
 
