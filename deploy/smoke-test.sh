@@ -22,6 +22,8 @@ host=(node "$top/packages/cli/bin/jackdaw.js" --bootstrap-server localhost:9092,
 
 clean_up() {
   local code=$?
+  # `timeout` sends SIGTERM twice, and the second one would abort the cleanup.
+  trap '' TERM
   if ((code != 0)); then compose logs --tail 30 || true; fi
   [[ -z $producer ]] || kill "$producer" 2>/dev/null || true
   docker rm -fv "$alone" >/dev/null 2>&1 || true

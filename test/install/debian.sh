@@ -12,6 +12,8 @@ command -v debootstrap >/dev/null || apt-get install -y -qq debootstrap >/dev/nu
 work=$(mktemp -d)
 broker=
 finish() {
+  # `timeout` sends SIGTERM twice, and the second one would abort the cleanup.
+  trap '' TERM
   [[ -z $broker ]] || kill "$broker" 2>/dev/null || true
   wait
   umount "$work/debian/proc" 2>/dev/null || true

@@ -2,6 +2,8 @@
 jackdaw=
 
 finish() {
+  # `timeout` sends SIGTERM twice, and the second one would abort the cleanup.
+  trap '' TERM
   [ -z "$jackdaw" ] || [ ! -d "$work/data" ] || "$jackdaw" dev down --data-dir "$work/data" > /dev/null 2>&1 || true
   rm -rf "$work"
 }

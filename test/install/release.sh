@@ -11,6 +11,8 @@ docker info >/dev/null 2>&1 || { echo 'SKIPPED: no container engine is running' 
 work=$(mktemp -d)
 image=jackdaw-release-test:$$
 finish() {
+  # `timeout` sends SIGTERM twice, and the second one would abort the cleanup.
+  trap '' TERM
   docker rmi --no-prune "$image" >/dev/null 2>&1 || true
   rm -rf "$work"
 }

@@ -21,6 +21,8 @@ skip() {
 }
 
 finish() {
+  # `timeout` sends SIGTERM twice, and the second one would abort the cleanup.
+  trap '' TERM
   local pid
   [ -z "$producer" ] || kill "$producer" 2> /dev/null || true
   for pid in "${pids[@]}"; do [ "$pid" = 0 ] || kill -9 "$pid" 2> /dev/null || true; done

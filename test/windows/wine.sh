@@ -22,6 +22,8 @@ export WINEDLLOVERRIDES='mscoree,mshtml,winemenubuilder.exe=' DISPLAY=
 export NODE_SKIP_PLATFORM_CHECK=1
 
 finish() {
+  # `timeout` sends SIGTERM twice, and the second one would abort the cleanup.
+  trap '' TERM
   # Kills only the processes in this Wine prefix.
   [ ! -d "$WINEPREFIX" ] || WINEPREFIX=$WINEPREFIX wineserver -k 2> /dev/null || true
   rm -rf "$work"

@@ -29,6 +29,8 @@ skip() {
 }
 
 finish() {
+  # `timeout` sends SIGTERM twice, and the second one would abort the cleanup.
+  trap '' TERM
   [ ! -d "$data" ] || "$node" "$jackdaw" dev down --data-dir "$data" > "$work/down.log" 2>&1 || cat "$work/down.log" >&2
   rm -rf "$work"
 }

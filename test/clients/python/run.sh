@@ -27,6 +27,8 @@ work=$(mktemp -d)
 export DATA_DIR=$work/cluster
 
 finish() {
+  # `timeout` sends SIGTERM twice, and the second one would abort the cleanup.
+  trap '' TERM
   [ ! -d "$DATA_DIR" ] || "$NODE" "$JACKDAW" dev down --data-dir "$DATA_DIR" > "$work/down.log" 2>&1 || cat "$work/down.log" >&2
   rm -rf "$work"
 }
