@@ -27,7 +27,9 @@ suite slow 'test files that are too slow for npm test'
 step "slow tests" 90 node scripts/run-tests.mjs --slow --test-shard=$(part 2)
 
 suite limits 'every input surface against a broker that is capped at 1 GiB'
-step "limits" 90 node scripts/run-tests.mjs dist/test/limits/ --test-shard=$(part 8)
+step "limits: floods and large requests" 60 node scripts/run-tests.mjs dist/test/limits/ --except=limits/kafka-requests \
+  --test-shard=$(part 8) --test-concurrency=$(sized 2 1)
+step "limits: every array of every API" 40 env PART=$(part 8) node scripts/run-tests.mjs limits/kafka-requests
 
 suite heavy 'heavy but legitimate workloads, on Jackdaw with 1 GiB and on Apache Kafka'
 step "heavy workloads" 45 program dist/test/heavy/main.js --part $(part 4) --sides $(sized jackdaw,kafka jackdaw)

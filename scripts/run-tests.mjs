@@ -3,6 +3,7 @@
 //   npm test                  every test file except the slow ones, which are named *.slow.test.ts
 //   npm test -- --slow        only the slow ones
 //   npm test -- raft tidy     the files, slow or not, whose compiled path contains one of the words
+//   npm test -- raft --except=fuzz   the same, without the files whose path contains that word
 //
 // Without words, the fast files and the simulator's run in batches (test-batches.mjs). Every other file has its own process.
 // Other options are passed to node. The fault harness, fuzzers and benchmarks are not test files; .ci/run starts them.
@@ -25,14 +26,15 @@ const bootstrapVariable = 'JACKDAW_TEST_BOOTSTRAP';
 linkPackages();
 const words = process.argv.slice(2).filter((argument) => !argument.startsWith('-'));
 const wantsSlow = process.argv.includes('--slow');
-const flags = process.argv.slice(2).filter((argument) => argument.startsWith('-') && argument !== '--slow');
+const exceptions = process.argv.flatMap((argument) => /^--except=(.+)/.exec(argument)?.[1] ?? []);
+const flags = process.argv.slice(2).filter((argument) => argument.startsWith('-') && !/^--(slow$|except=)/.test(argument));
 // The list comes from the sources: tsc keeps the output of a deleted file, and skips a file that no tsconfig includes.
 const allFiles = projectFiles()
   .filter((path) => /\.test\.tsx?$/.test(path))
   .map(compiledPath);
 const files = allFiles.filter(isSelected);
 const problems = [
-  ...words.filter(matchesNothing).map((word) => `no test file has "${word}" in its path`),
+  ...[...words, ...exceptions].filter(matchesNothing).map((word) => `no test file has "${word}" in its path`),
   ...files.filter((path) => !existsSync(root + path)).map((path) => `${path} is missing: run npm run build`),
 ];
 
@@ -75,6 +77,7 @@ function matchesNothing(word) {
 
 /** @param {string} path */
 function isSelected(path) {
+  if (exceptions.some((word) => path.includes(word))) return false;
   if (words.length > 0) return words.some((word) => path.includes(word));
   return path.endsWith('.slow.test.js') === wantsSlow && !path.includes(limitTests);
 }

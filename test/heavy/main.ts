@@ -7,6 +7,7 @@
  * Exit codes: 0 passed, 1 failed, 2 wrong arguments, 77 skipped (it needs Linux, a JDK and Kafka's jars).
  */
 import { parseArgs } from 'node:util';
+import { partOf } from '@jackdaw/harness';
 import { connectLibraries } from '../clients/matrix/clients/java.ts';
 import { installJava } from '../peer/java.ts';
 import { MissingProgramError } from '../peer/missing-program.ts';
@@ -52,14 +53,6 @@ function choose<Item>(list: string | undefined, items: readonly Item[], nameOf: 
   const unknown = names.find((name) => !known.includes(name));
   if (unknown === undefined) return items.filter((item) => names.includes(nameOf(item)));
   console.error(`'${unknown}' is not one of ${known.join(', ')}`);
-  return process.exit(2);
-}
-
-/** A part is a range of the table, because neighboring workloads share a broker. */
-function partOf(all: readonly Workload[], part = '1/1'): Workload[] {
-  const [index = 0, count = 0] = /^\d+\/\d+$/.test(part) ? part.split('/').map(Number) : [];
-  if (index >= 1 && index <= count) return all.filter((_, position) => Math.floor((position * count) / all.length) === index - 1);
-  console.error(`--part ${part}: it must be from 1/N to N/N`);
   return process.exit(2);
 }
 

@@ -1,9 +1,10 @@
 /**
  * Every array of every Kafka API, at the element limit and beyond it, against a broker with 1 GiB: the broker survives, a second
- * client is served meanwhile, and ten times the elements cost about ten times as much.
+ * client is served meanwhile, and ten times the elements cost about ten times as much. `PART=2/8` selects an eighth of the arrays.
  */
 import assert from 'node:assert/strict';
 import { after, before, beforeEach, test } from 'node:test';
+import { partOf } from '@jackdaw/harness';
 import { apis, encodeRequestFrame, ErrorCode } from '@jackdaw/protocol';
 import { frameOf, headerBytes } from '../hardening/raw-connection.ts';
 import { CappedBroker, mebibyte, skipUnlessLinux } from './capped-broker.ts';
@@ -44,7 +45,7 @@ async function send(wide: WideCase, filling: Pick<Filling, 'count' | 'isDistinct
   return { stallMs, cpuMs: broker.eventLoopCpuMs - beforeMs, peakMib: broker.peakRssBytes / mebibyte };
 }
 
-for (const wide of wideCases()) {
+for (const wide of partOf(wideCases(), process.env['PART'])) {
   test(`${wide.api.name} v${wide.version} ${wide.path.join('.')}`, options, async (t) => {
     await send(wide, { count: 1_500, isDistinct: true, name: 'x'.repeat(32_000) });
     await send(wide, { count: 3_000, isDistinct: true, name: 'x'.repeat(9_900) });
