@@ -11,6 +11,8 @@ const path = candidatePaths.find((candidate) => candidate !== undefined && exist
 /** The value for a test's `skip` option: the reason if no browser is installed, and otherwise false. */
 export const noBrowser = path === undefined ? 'there is no Chromium here: apt-get install chromium, or set CHROMIUM_PATH' : false;
 
+export const defaultViewport = { width: 1440, height: 900 };
+
 export async function startBrowser(): Promise<Browser> {
   if (path === undefined) throw new Error(String(noBrowser));
   return await chromium.launch({ executablePath: path, args: ['--no-sandbox', '--disable-dev-shm-usage'] });
@@ -23,8 +25,12 @@ export interface OpenPage {
 }
 
 export async function openPage(browser: Browser, url: string, options: BrowserContextOptions = {}): Promise<OpenPage> {
-  const context = await browser.newContext({ viewport: { width: 1440, height: 900 }, ...options });
-  const page = await context.newPage();
+  const context = await browser.newContext({ viewport: defaultViewport, ...options });
+  return await visit(await context.newPage(), url);
+}
+
+/** Loads the URL, and collects the page's problems until its listeners are removed. */
+export async function visit(page: Page, url: string): Promise<OpenPage> {
   const faults: string[] = [];
   const { host } = new URL(url);
   page.on('pageerror', (error) => faults.push(String(error.stack)));

@@ -136,6 +136,8 @@ browserTest('a hidden tab stops polling and resumes when it becomes visible', as
     await setHidden(false);
     await page.waitForFunction(() => document.querySelectorAll('.message-line').length > 5);
     assert.ok(server.requests.slice(asked).some((line) => line.startsWith('GET /events')));
+    // The fake clock cannot be removed.
+    await page.close();
   });
 });
 
@@ -278,10 +280,14 @@ browserTest('a deep link is preserved across the login page', async () => {
 
 /** Returns the accessibility violations that axe rates as serious or critical, with the offending elements. */
 async function seriousFaults(page: Page): Promise<string[]> {
-  await page.evaluate(axe);
+  // Unlike with `page.evaluate`, Chromium compiles this script only once for the tab.
+  const session = await page.context().newCDPSession(page);
+  await session.send('Runtime.evaluate', { expression: axe });
+  await session.detach();
   return await page.evaluate(async () => {
-    const { axe: checker } = window as unknown as { axe: { run(): Promise<AxeResult> } };
-    const { violations } = await checker.run();
+    const { axe: checker } = window as unknown as { axe: { run(options: object): Promise<AxeResult> } };
+    // All rules still run, but axe does not describe each element that passes.
+    const { violations } = await checker.run({ resultTypes: ['violations'] });
     return violations
       .filter(({ impact }) => impact === 'serious' || impact === 'critical')
       .map(({ id, nodes }) => `${id}: ${nodes.map(({ html }) => html.slice(0, 160)).join(' | ')}`);
