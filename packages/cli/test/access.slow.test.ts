@@ -7,7 +7,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { startCluster, type TestCluster } from '@jackdaw/testing';
-import { jackdaw, type Finished } from './jackdaw-process.ts';
+import type { Finished } from './jackdaw-process.ts';
+import { jackdaw } from './warm-jackdaw.ts';
 
 let cluster: TestCluster;
 const directory = mkdtempSync(join(tmpdir(), 'jackdaw-access-'));

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { setPassword } from '@jackdaw/client';
 import { startCluster } from '@jackdaw/testing';
-import { jackdaw } from './jackdaw-process.ts';
+import { jackdaw } from './warm-jackdaw.ts';
 
 export async function startClusterWithUser(t: TestContext, topics: string[]) {
   const cluster = await startCluster({

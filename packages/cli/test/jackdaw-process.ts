@@ -12,10 +12,13 @@ export interface Finished {
   readonly stderr: string;
 }
 
-export function jackdaw(
-  args: readonly string[],
-  options: { readonly input?: string | Uint8Array; readonly env?: Record<string, string>; readonly cwd?: string } = {},
-): Promise<Finished> {
+export interface RunOptions {
+  readonly input?: string | Uint8Array;
+  readonly env?: Record<string, string>;
+  readonly cwd?: string;
+}
+
+export function jackdaw(args: readonly string[], options: RunOptions = {}): Promise<Finished> {
   const env = { ...process.env, NO_COLOR: '1', ...options.env };
   const child = spawn(process.execPath, [bin, ...args], { env, cwd: options.cwd });
   const output = { stdout: '', stderr: '' };

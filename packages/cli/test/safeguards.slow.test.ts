@@ -13,7 +13,7 @@ import { startCluster, type TestCluster } from '@jackdaw/testing';
 import type { Context } from '../src/command.ts';
 import { filterOptions } from '../src/consume/filter-options.ts';
 import { pinTopics } from '../src/input/pin-topics.ts';
-import { jackdaw } from './jackdaw-process.ts';
+import { jackdaw } from './warm-jackdaw.ts';
 
 const bin = fileURLToPath(new URL('../../bin/jackdaw.js', import.meta.url));
 const skip = process.platform !== 'linux';

@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
 import { startCluster } from '@jackdaw/testing';
-import { jackdaw } from './jackdaw-process.ts';
+import { jackdaw } from './warm-jackdaw.ts';
 
 function temporaryDirectory(context: TestContext): string {
   const directory = mkdtempSync(join(tmpdir(), 'jackdaw-server-'));

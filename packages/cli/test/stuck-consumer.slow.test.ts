@@ -4,7 +4,7 @@ import { after, before, test } from 'node:test';
 import { commitOffsets, fetchOffsets, GroupConsumer, type Cluster } from '@jackdaw/client';
 import { dataCodecOf } from '@jackdaw/schemas';
 import { startCluster, type TestCluster } from '@jackdaw/testing';
-import { jackdaw } from './jackdaw-process.ts';
+import { jackdaw } from './warm-jackdaw.ts';
 
 let cluster: TestCluster;
 let client: Cluster;

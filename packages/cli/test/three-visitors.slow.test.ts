@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
 import { brokerCommand, TestProcess } from '@jackdaw/harness';
 import { freePorts } from '@jackdaw/testing';
-import { jackdaw } from './jackdaw-process.ts';
+import { jackdaw } from './warm-jackdaw.ts';
 
 interface TestEndpoints {
   readonly directory: string;

@@ -11,13 +11,14 @@ import { Cluster, createTopics, describeQuorum, listTopics } from '@jackdaw/clie
 import { jackdawBin } from '@jackdaw/harness';
 import { startCluster } from '@jackdaw/testing';
 import { freePorts } from '@jackdaw/testing';
-import { jackdaw } from '../jackdaw-process.ts';
+import { jackdaw as jackdawProcess } from '../jackdaw-process.ts';
+import { jackdaw } from '../warm-jackdaw.ts';
 import { isFree, newMachine, until } from './unit-process.ts';
 
 const needsSignals = { skip: process.platform === 'win32' && 'Windows has no signals' };
 
 async function run(bootstrap: string, args: string, input = ''): Promise<string> {
-  const { code, stdout, stderr } = await jackdaw([...args.split(' '), '-b', bootstrap], { input });
+  const { code, stdout, stderr } = await jackdawProcess([...args.split(' '), '-b', bootstrap], { input });
   assert.equal(code, 0, stderr);
   return stdout;
 }

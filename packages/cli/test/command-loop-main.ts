@@ -1,0 +1,39 @@
+/**
+ * Runs one CLI command after another for `warm-jackdaw.ts`. The argument is the marker that ends a command's output on both
+ * streams. The marker is followed by the exit code and a newline.
+ */
+import { once } from 'node:events';
+import { createRequire } from 'node:module';
+import { PassThrough } from 'node:stream';
+import { jackdawBin } from '@jackdaw/harness';
+import type * as Cli from '../src/main.ts';
+
+export interface CommandRequest {
+  readonly args: readonly string[];
+  readonly env: NodeJS.ProcessEnv;
+  readonly cwd: string;
+}
+
+const [endMarker = ''] = process.argv.slice(2);
+const bundle = createRequire(jackdawBin)('./bundle.js') as {
+  isBundleFresh(): boolean;
+  loadBundle(): { exports: typeof Cli };
+};
+const usesBundle = bundle.isBundleFresh() && process.env['NODE_V8_COVERAGE'] === undefined;
+const cli = usesBundle ? Promise.resolve(bundle.loadBundle().exports) : import('../src/main.ts');
+
+async function run({ args, env, cwd }: CommandRequest): Promise<void> {
+  const { main } = await cli;
+  process.argv = [process.execPath, jackdawBin, ...args];
+  process.env = env;
+  process.chdir(cwd);
+  Object.defineProperty(process, 'stdin', { configurable: true, value: new PassThrough().end() });
+  // As in its own process, a command has ended only when it has left no socket or timer that keeps the event loop alive.
+  process.channel?.unref();
+  const code = await main(args);
+  await once(process, 'beforeExit');
+  process.channel?.ref();
+  for (const stream of [process.stdout, process.stderr]) stream.write(`${endMarker}${code}\n`);
+}
+
+process.on('message', (request: CommandRequest) => void run(request));
