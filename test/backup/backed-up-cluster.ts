@@ -1,17 +1,14 @@
 /** A test cluster that backs itself up to a temporary directory, and the commands that the backup's tests run against it. */
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { describeBackup, type Cluster } from '@jackdaw/client';
 import { startCluster, type ClusterOptions, type TestCluster } from '@jackdaw/testing';
+import { runCli } from './warm-cli.ts';
 
 export const key = 'a key for tests, which has enough characters';
-
-const launcher = fileURLToPath(new URL('../../../bin/jackdaw', import.meta.url));
 
 export const fewInternalPartitions = {
   'offsets.topic.num.partitions': 1,
@@ -78,12 +75,8 @@ export class BackedUpCluster {
 
   /** Runs the CLI in the directory that has `store` and `key`, and checks its exit code and output. */
   async expect(args: string, expectedCode: number, expected = /^/): Promise<string> {
-    const { code, text } = await new Promise<{ code: number; text: string }>((resolve) => {
-      const all = [launcher, ...args.split(' '), '-b', this.jackdaw.bootstrapServers];
-      execFile(process.execPath, all, { cwd: this.directory }, (error, stdout, stderr) =>
-        resolve({ code: Number(error?.code ?? 0), text: stdout + stderr }),
-      );
-    });
+    const { code, stdout, stderr } = await runCli([...args.split(' '), '-b', this.jackdaw.bootstrapServers], this.directory);
+    const text = stdout + stderr;
     assert.equal(code, expectedCode, text);
     assert.match(text, expected);
     return text;
