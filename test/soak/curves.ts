@@ -1,0 +1,46 @@
+/** Turns a run's measurements into the curves that must be flat, and sets their tolerances and the warm-up. */
+import type { Resources } from './brokers.ts';
+import type { Curve, Point } from './flatness.ts';
+import type { History, Sample } from './measurements.ts';
+import { steadyBrokerId } from './plan.ts';
+
+const resources = [
+  { name: 'RSS, MB', of: (broker: Resources) => broker.rssBytes / 1e6, tolerance: { share: 0.15, amount: 30 } },
+  { name: 'heap, MB', of: (broker: Resources) => broker.heapBytes / 1e6, tolerance: { share: 0.15, amount: 10 } },
+  { name: 'descriptors', of: (broker: Resources) => broker.descriptors, tolerance: { share: 0.1, amount: 15 } },
+];
+
+/**
+ * A restart hides a leak, so the steady broker is judged up to its first restart. The largest broker of each sample is judged
+ * over the whole run, which shows state that grows and survives restarts.
+ */
+export function curvesOf({ samples, faults }: History): Curve[] {
+  const endMs = samples.at(-1)?.atMs ?? 0;
+  const restarts = faults.filter(({ restartsMs }) => restartsMs.length > 0);
+  const steadyEndMs = restarts.find(({ nodeIds }) => nodeIds.includes(steadyBrokerId))?.atMs ?? endMs;
+  const pointsOf = (of: (sample: Sample) => number): Point[] => samples.map((one) => ({ atMs: one.atMs, value: of(one) }));
+  const resourceCurves = resources.flatMap(({ name, of, tolerance }): Curve[] => {
+    const valuesOf = ({ brokers }: Sample): number[] => brokers.map((broker) => (broker === undefined ? NaN : of(broker)));
+    const steady = pointsOf((sample) => valuesOf(sample)[steadyBrokerId - 1] ?? NaN);
+    const largest = pointsOf((sample) => Math.max(...valuesOf(sample)));
+    return [
+      { name: `broker ${steadyBrokerId} ${name}`, points: steady, endMs: steadyEndMs, tolerance },
+      { name: `largest ${name}`, points: largest, endMs, tolerance },
+    ];
+  });
+  // One point for each fault, so that killing all brokers does not outweigh the other faults.
+  const restartPoints = restarts.map(({ atMs, restartsMs }) => ({ atMs, value: Math.max(...restartsMs) }));
+  return [
+    ...resourceCurves,
+    { name: 'produce p50, ms', points: pointsOf(({ p50Ms }) => p50Ms), endMs, tolerance: { share: 0.5, amount: 5 } },
+    { name: 'produce p99, ms', points: pointsOf(({ p99Ms }) => p99Ms), endMs, tolerance: { share: 1, amount: 25 } },
+    { name: 'disk, MB', points: pointsOf(({ disk }) => disk.totalBytes / 1e6), endMs, tolerance: { share: 0.1, amount: 50 } },
+    { name: 'restart, ms', points: restartPoints, endMs, tolerance: { share: 0.5, amount: 1_000 } },
+  ];
+}
+
+/** The warm-up is the first tenth of the run. It lasts longer until the tier and the backup have filled and begun to delete. */
+export function warmUpMsOf({ samples }: History, retentionBytes: number): number {
+  const endMs = samples.at(-1)?.atMs ?? 0;
+  return Math.max(endMs / 10, samples.find(({ writtenBytes }) => writtenBytes >= 2 * retentionBytes)?.atMs ?? endMs);
+}

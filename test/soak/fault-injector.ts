@@ -1,0 +1,105 @@
+/** Injects one fault at a time, in seeded rounds that contain each kind once, and waits for the brokers to recover. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { expectDefined, Prng } from '@jackdaw/base';
+import { until } from '@jackdaw/harness';
+import { isHealthy, type Brokers } from './brokers.ts';
+import { steadyBrokerId } from './plan.ts';
+import { bulkPartitions, bulkTopic } from './workloads/bulk.ts';
+import { stallTimeoutMs } from './workloads/workload.ts';
+
+const kinds = ['kill-leader', 'kill-controller', 'kill-all', 'clean-restart', 'pause'] as const;
+type FaultKind = (typeof kinds)[number];
+
+export interface Fault {
+  readonly kind: FaultKind;
+  readonly nodeIds: readonly number[];
+  /** For each restarted broker, the time from the start of its process until `/health/ready`. Empty for a pause. */
+  readonly restartsMs: readonly number[];
+}
+
+const downtimeMs = [0, 5_000] as const;
+/** On both sides of the 9 s after which the controller fences a silent broker. */
+const pauseMs = [2_000, 14_000] as const;
+
+export class FaultInjector {
+  readonly #brokers: Brokers;
+  readonly #prng: Prng;
+  /** The kinds that are left in this round. */
+  #round: FaultKind[] = [];
+
+  constructor(brokers: Brokers, seed: number) {
+    this.#brokers = brokers;
+    this.#prng = new Prng(seed);
+  }
+
+  /** Injects the next fault and ends it. While the steady broker is spared, a fault that would restart it waits for its turn. */
+  async inject(isSteadySpared: boolean): Promise<Fault> {
+    for (;;) {
+      for (const kind of this.#round) {
+        const nodeIds = await this.#targetsOf(kind, isSteadySpared);
+        if (nodeIds.length === 0) continue;
+        this.#round = this.#round.filter((other) => other !== kind);
+        return { kind, nodeIds, restartsMs: await this.#strike(kind, nodeIds) };
+      }
+      this.#round = [...new Set([...this.#round, ...this.#prng.shuffled(kinds)])];
+    }
+  }
+
+  async waitUntilSettled(): Promise<void> {
+    for (const nodeId of this.#brokers.cluster.nodeIds) await this.#waitFor(nodeId, 'settled');
+    await this.#brokers.cluster.waitForIsrFull(bulkTopic, stallTimeoutMs);
+  }
+
+  /** Returns no broker if the fault is not possible now. */
+  async #targetsOf(kind: FaultKind, isSteadySpared: boolean): Promise<number[]> {
+    const { cluster } = this.#brokers;
+    const isAllowed = (nodeId: number): boolean => !isSteadySpared || nodeId !== steadyBrokerId;
+    switch (kind) {
+      case 'kill-leader': {
+        const partitions = this.#prng.shuffled(Array.from({ length: bulkPartitions }, (_, partition) => partition));
+        const leaders = await Promise.all(partitions.map((partition) => cluster.leaderOf(bulkTopic, partition)));
+        return leaders.filter(isAllowed).slice(0, 1);
+      }
+      case 'kill-controller':
+        return [await cluster.controllerId()].filter(isAllowed);
+      case 'kill-all':
+        return isSteadySpared ? [] : cluster.nodeIds;
+      case 'clean-restart':
+        return this.#prng.shuffled(cluster.nodeIds).filter(isAllowed).slice(0, 1);
+      case 'pause':
+        return this.#prng.shuffled(cluster.nodeIds).slice(0, 1);
+    }
+  }
+
+  async #strike(kind: FaultKind, nodeIds: readonly number[]): Promise<number[]> {
+    const { cluster } = this.#brokers;
+    const first = expectDefined(nodeIds[0], 'a fault has a target');
+    if (kind === 'pause') {
+      cluster.pause(first);
+      await sleep(this.#prng.between(...pauseMs));
+      cluster.resume(first);
+      return [];
+    }
+    await (kind === 'clean-restart' ? terminate(this.#brokers, first) : cluster.kill(...nodeIds));
+    await sleep(this.#prng.between(...downtimeMs));
+    return Promise.all(nodeIds.map((nodeId) => this.#start(nodeId)));
+  }
+
+  async #start(nodeId: number): Promise<number> {
+    const startedMs = performance.now();
+    this.#brokers.cluster.start(nodeId);
+    await this.#waitFor(nodeId, 'ready');
+    return performance.now() - startedMs;
+  }
+
+  async #waitFor(nodeId: number, check: 'ready' | 'settled'): Promise<void> {
+    await until(`broker ${nodeId} is ${check}`, () => isHealthy(this.#brokers, nodeId, check), { timeoutMs: stallTimeoutMs });
+  }
+}
+
+/** Shuts a broker down cleanly. Throws if that hangs. */
+async function terminate({ cluster }: Brokers, nodeId: number): Promise<void> {
+  let hasEnded = false;
+  void cluster.terminate(nodeId).then(() => (hasEnded = true));
+  await until(`broker ${nodeId} shuts down`, () => hasEnded, { timeoutMs: stallTimeoutMs });
+}
