@@ -20,7 +20,7 @@ export interface Resources {
 }
 
 export const minSegmentBytes = 1_048_576;
-const adminTimeoutMs = 2_000;
+const adminTimeoutMs = 5_000;
 const commandTimeoutMs = 1_800_000;
 
 export async function startBrokers(plan: Plan, directory: RunDirectory): Promise<Brokers> {

@@ -93,7 +93,8 @@ export class FaultInjector {
   }
 
   async #waitFor(nodeId: number, check: 'ready' | 'settled'): Promise<void> {
-    await until(`broker ${nodeId} is ${check}`, () => isHealthy(this.#brokers, nodeId, check), { timeoutMs: stallTimeoutMs });
+    const options = { timeoutMs: stallTimeoutMs, intervalMs: 100 };
+    await until(`broker ${nodeId} is ${check}`, () => isHealthy(this.#brokers, nodeId, check), options);
   }
 }
 

@@ -3,6 +3,7 @@
  *
  * Exits with 0 if the run passes, with 1 if it fails, with 2 if it cannot start, and with 130 after a signal.
  */
+import { AssertionError } from 'node:assert';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { inspect } from 'node:util';
@@ -33,7 +34,7 @@ try {
   run = await SoakRun.connect({ plan, directory, measurements, brokers: await startBrokers(plan, directory) });
   await run.run();
 } catch (error) {
-  failure = `${new Date().toISOString()} ${inspect(error)}`;
+  failure = `${new Date().toISOString()} ${error instanceof AssertionError ? error.message : inspect(error)}`;
 }
 const { samples, faults } = measurements;
 const { text, hasPassed } = reportOn({ samples, faults, counts: run?.counts() ?? {}, failure }, plan);

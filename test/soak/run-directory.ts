@@ -1,6 +1,5 @@
 /** The directory of a soak run. `data/` holds what the disk limit applies to, and the rest is the run's output. */
-import { mkdirSync, mkdtempSync, readdirSync, statfsSync } from 'node:fs';
-import { readdir, stat } from 'node:fs/promises';
+import { mkdirSync, mkdtempSync, readdirSync, statfsSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import type { Plan } from './plan.ts';
@@ -42,20 +41,20 @@ export function createRunDirectory({ out, diskLimitBytes }: Pick<Plan, 'out' | '
   return directory;
 }
 
-export async function measureDiskUse({ logs, store }: RunDirectory): Promise<DiskUse> {
+/** Synchronous, because that takes a fraction of the CPU time, and the sizes are closer to those of one moment. */
+export function measureDiskUse({ logs, store }: RunDirectory): DiskUse {
   const backups = join(store, 'backups');
-  const [logBytes, tierBytes, backupBytes] = await Promise.all([sizeOf(logs), sizeOf(store, backups), sizeOf(backups)]);
+  const [logBytes, tierBytes, backupBytes] = [sizeOf(logs), sizeOf(store, backups), sizeOf(backups)];
   return { logBytes, tierBytes, backupBytes, totalBytes: logBytes + tierBytes + backupBytes };
 }
 
 /** Returns the allocated bytes under a path. A file that a broker deletes meanwhile counts as empty. */
-async function sizeOf(path: string, excluded?: string): Promise<number> {
+function sizeOf(path: string, excluded?: string): number {
   if (path === excluded) return 0;
   try {
-    const stats = await stat(path);
-    const names = stats.isDirectory() ? await readdir(path) : [];
-    const sizes = await Promise.all(names.map((name) => sizeOf(join(path, name), excluded)));
-    return sizes.reduce((sum, size) => sum + size, stats.blocks * 512);
+    const stats = statSync(path);
+    const names = stats.isDirectory() ? readdirSync(path) : [];
+    return names.reduce((sum, name) => sum + sizeOf(join(path, name), excluded), stats.blocks * 512);
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return 0;
     throw error;

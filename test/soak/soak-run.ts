@@ -117,7 +117,7 @@ export class SoakRun {
       this.#expectNoCrash();
       const [atMs, writtenBytes, latenciesMs] = [this.#elapsedMs, this.#bulk.acknowledgedBytes, this.#bulk.takeLatenciesMs()];
       const resources = await Promise.all(brokers.cluster.nodeIds.map((nodeId) => readResources(brokers, nodeId)));
-      const disk = await measureDiskUse(directory);
+      const disk = measureDiskUse(directory);
       const [p50Ms, p99Ms] = [percentile(latenciesMs, 0.5), percentile(latenciesMs, 0.99)];
       measurements.addSample({ atMs, writtenBytes, brokers: resources, p50Ms, p99Ms, disk });
       assert.ok(

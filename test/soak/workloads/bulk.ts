@@ -15,7 +15,8 @@ import { follow, stallTimeoutMs, type Workload } from './workload.ts';
 export const bulkTopic = 'bulk';
 export const bulkPartitions = 6;
 export const valueBytes = 10_000;
-const tickMs = 20;
+const bytesPerTick = 500_000;
+const maxTickMs = 100;
 const maxPendingBytes = 32e6;
 /** After a stall, the producer makes up for at most this much time, so that a burst does not follow every fault. */
 const maxCatchUpMs = 500;
@@ -70,9 +71,10 @@ export class BulkWorkload implements Workload {
   }
 
   async write(signal: AbortSignal): Promise<void> {
-    const options = { acks: -1, idempotent: true, batchSizeBytes: 512_000, deliveryTimeoutMs: stallTimeoutMs } as const;
+    const options = { acks: -1, idempotent: true, batchSizeBytes: 2 * bytesPerTick, deliveryTimeoutMs: stallTimeoutMs } as const;
     const producer = new Producer(this.#client, { ...options, bufferBytes: 2 * maxPendingBytes });
     const recordsPerMs = this.#plan.bytesPerSecond / valueBytes / 1_000;
+    const tickMs = Math.min(maxTickMs, bytesPerTick / valueBytes / recordsPerMs);
     const sent = this.progress.map(() => 0);
     const failures: unknown[] = [];
     let pendingRecords = 0;

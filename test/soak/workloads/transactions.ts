@@ -6,7 +6,7 @@
  */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { expectDefined, Prng } from '@jackdaw/base';
+import { expectDefined } from '@jackdaw/base';
 import {
   ConnectionError,
   fetchStableOffsets,
@@ -24,13 +24,11 @@ const topic = 'transactions';
 const partitions = [0, 1, 2];
 const groupId = 'soak-transactions';
 const offsetPartition = { topic, partition: 0 };
-const abortShare = 0.25;
 
 export class TransactionWorkload implements Workload {
   readonly progress = partitions.map((partition) => new SequenceChecker(`${topic}-${partition}`, contentsAt));
   readonly #client: Cluster;
   readonly #plan: Plan;
-  readonly #prng: Prng;
   #committed = 0;
   #aborted = 0;
   /** True from the start of a commit until its outcome is known. */
@@ -39,7 +37,6 @@ export class TransactionWorkload implements Workload {
   constructor(client: Cluster, plan: Plan) {
     this.#client = client;
     this.#plan = plan;
-    this.#prng = new Prng(plan.seed);
   }
 
   create(cluster: FaultCluster): Promise<void> {
@@ -74,7 +71,7 @@ export class TransactionWorkload implements Workload {
   }
 
   async #transact(producer: TransactionalProducer): Promise<void> {
-    const shouldAbort = this.#prng.chance(abortShare);
+    const shouldAbort = (this.#committed + this.#aborted) % 4 === 3;
     const contents = shouldAbort ? { key: 'aborted', value: 'aborted' } : contentsAt(this.#committed);
     producer.begin();
     await Promise.all(partitions.map((partition) => producer.send({ topic, partition, ...contents })));
