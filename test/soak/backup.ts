@@ -1,4 +1,4 @@
-/** Waits for restore points, and verifies the last one. */
+/** Waits for restore points, verifies the last one, and counts the expired ones. */
 import assert from 'node:assert/strict';
 import { describeBackup, type BackupStatus, type Cluster } from '@jackdaw/client';
 import { retryUntil } from '@jackdaw/harness';
@@ -20,9 +20,18 @@ export function waitForPoint(client: Cluster, timeMs: number): Promise<Point> {
 }
 
 /** Reads and checks every record of a point. The brokers must be stopped, or the point could expire meanwhile. */
-export async function verifyPoint(directory: RunDirectory, { point, sizeBytes }: Point, minBytes: number): Promise<string> {
+export async function verifyPoint(directory: RunDirectory, { point, sizeBytes }: Point, minBytes: number): Promise<void> {
   assert.ok(sizeBytes >= minBytes, `restore point ${point} has ${sizeBytes} bytes, but the bulk topic alone has ${minBytes}`);
-  const settings = storeSettings(directory).flatMap((setting) => ['--set', setting]);
-  await runJackdaw(['backup', 'verify', '--point', String(point), ...settings]);
-  return `restore point ${point} is verified: ${Math.round(sizeBytes / 1e6)} MB`;
+  await runBackupCommand(directory, ['verify', '--point', String(point)]);
+  console.log(`restore point ${point} is verified: ${Math.round(sizeBytes / 1e6)} MB`);
+}
+
+/** Points are numbered from 1 and listed in order, so the first one shows how many have been deleted. */
+export async function countExpiredPoints(directory: RunDirectory): Promise<number> {
+  const names = await runBackupCommand(directory, ['list', '--limit', '100000', '-o', 'name']);
+  return Number.parseInt(names, 10) - 1;
+}
+
+function runBackupCommand(directory: RunDirectory, args: readonly string[]): Promise<string> {
+  return runJackdaw(['backup', ...args, ...storeSettings(directory).flatMap((setting) => ['--set', setting])]);
 }

@@ -78,6 +78,7 @@ async function getPage({ adminPorts }: Brokers, nodeId: number, path: string): P
 
 function settingsOf(plan: Plan): string[] {
   return [
+    'default.replication.factor=3',
     'min.insync.replicas=2',
     'remote.log.storage.system.enable=true',
     'jackdaw.backup.enable=true',

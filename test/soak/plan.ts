@@ -30,8 +30,8 @@ const maxDiskBytes = 30e9;
  * is for the deletions that a fault delays.
  */
 const diskFactor = 5;
-/** Room for the topics whose size does not depend on the rate. */
-const fixedDiskBytes = 100e6;
+/** Room for the small topics, and for the extra copies that the backup makes of partitions with less than 4 MiB per point. */
+const fixedDiskBytes = 500e6;
 /** With less, a fault could delay a checker until retention overtakes it. */
 const minRetentionMs = 30_000;
 const maxRetentionMs = 200_000;

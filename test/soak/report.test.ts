@@ -80,7 +80,7 @@ test('an error fails any run, and a part that was never exercised fails a long o
 });
 
 test('the disk limit is at most 30 GB at any rate, and a run without room for it does not start', () => {
-  for (const rate of ['1', '28', '100', '199']) assert.ok(readPlan(['--rate', rate]).diskLimitBytes <= 30e9);
-  assert.throws(() => readPlan(['--rate', '200']), /--rate 200: it must be a number from 0.5 to 199/);
+  for (const rate of ['1', '28', '100', '196']) assert.ok(readPlan(['--rate', rate]).diskLimitBytes <= 30e9);
+  assert.throws(() => readPlan(['--rate', '200']), /--rate 200: it must be a number from 0.5 to 196/);
   assert.throws(() => createRunDirectory({ out: undefined, diskLimitBytes: 1e18 }), /GB free, but the run needs/);
 });

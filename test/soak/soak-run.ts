@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Cluster } from '@jackdaw/client';
 import { percentile } from '../faults/recorder.ts';
-import { verifyPoint, waitForPoint } from './backup.ts';
+import { countExpiredPoints, verifyPoint, waitForPoint } from './backup.ts';
 import { readResources, type Brokers } from './brokers.ts';
 import { FaultInjector } from './fault-injector.ts';
 import type { Measurements } from './measurements.ts';
@@ -30,7 +30,11 @@ export class SoakRun {
   readonly #workloads: readonly Workload[];
   readonly #tier: TierReader;
   readonly #injector: FaultInjector;
+  /** Aborted when a limit is reached. */
+  readonly #writing = new AbortController();
   #startedMs = 0;
+  /** Undefined until the end of the run. */
+  #expiredPoints: number | undefined;
 
   private constructor(stage: Stage, client: Cluster) {
     const { plan, brokers } = stage;
@@ -58,33 +62,40 @@ export class SoakRun {
     const { cluster } = this.#stage.brokers;
     for (const workload of this.#workloads) await workload.create(cluster);
     this.#startedMs = performance.now();
-    const [writing, reading] = [new AbortController(), new AbortController()];
-    const written = Promise.all(this.#workloads.map((workload) => workload.write(writing.signal)));
+    const reading = new AbortController();
+    const written = Promise.all(this.#workloads.map((workload) => workload.write(this.#writing.signal)));
     const supervise = async (): Promise<void> => {
       await this.#injectFaultsAndReread();
-      writing.abort();
       await written;
-      await waitForCheckers(this.#workloads, 0);
+      await waitForCheckers(this.#workloads, this.#writing.signal);
       reading.abort();
     };
     const readers = this.#workloads.map((workload) => workload.read(reading.signal));
-    await Promise.all([supervise(), written, this.#sample(writing.signal), ...readers]);
+    await Promise.all([supervise(), written, this.#stopAtLimit(), this.#sample(this.#writing.signal), ...readers]);
     await this.#verifyBackup();
   }
 
   counts(): Record<string, number> {
-    return Object.fromEntries([...this.#workloads, this.#tier].flatMap((part) => Object.entries(part.counts())));
+    const counts = [...this.#workloads, this.#tier].flatMap((part) => Object.entries(part.counts()));
+    if (this.#expiredPoints !== undefined) counts.push(['expired restore points', this.#expiredPoints]);
+    return Object.fromEntries(counts);
   }
 
   get #elapsedMs(): number {
     return performance.now() - this.#startedMs;
   }
 
+  async #stopAtLimit(): Promise<void> {
+    const { maxDurationMs, maxBytes } = this.#stage.plan;
+    while (this.#elapsedMs < maxDurationMs && this.#bulk.acknowledgedBytes < maxBytes) await sleep(stepMs);
+    this.#writing.abort();
+  }
+
   /** A reread never overlaps a fault, which could hold it up until retention rightly deletes its records. */
   async #injectFaultsAndReread(): Promise<void> {
-    const { maxDurationMs, maxBytes, faultIntervalMs, retentionMs } = this.#stage.plan;
+    const { faultIntervalMs, retentionMs } = this.#stage.plan;
     let [faultDueMs, rereadDueMs] = [faultIntervalMs, 0];
-    while (this.#elapsedMs < maxDurationMs && this.#bulk.acknowledgedBytes < maxBytes) {
+    while (!this.#writing.signal.aborted) {
       if (this.#elapsedMs >= faultDueMs) {
         faultDueMs = this.#elapsedMs + faultIntervalMs;
         await this.#injectFault();
@@ -93,7 +104,7 @@ export class SoakRun {
         rereadDueMs = this.#elapsedMs + retentionMs / 10;
         await this.#tier.reread();
       }
-      await Promise.all([waitForCheckers(this.#workloads, 1), sleep(stepMs)]);
+      await Promise.all([waitForCheckers(this.#workloads, this.#writing.signal), sleep(stepMs)]);
     }
   }
 
@@ -105,7 +116,7 @@ export class SoakRun {
     const name = `${fault.kind} of broker ${fault.nodeIds.join(', ')}`;
     console.log(`${new Date().toISOString()} ${name}, ${(this.#bulk.acknowledgedBytes / 1e9).toFixed(2)} GB written`);
     await this.#injector.waitUntilSettled();
-    await waitForCheckers(this.#workloads, 1);
+    await waitForCheckers(this.#workloads, this.#writing.signal);
     measurements.addFault({ ...fault, atMs, recoveryMs: this.#elapsedMs - atMs });
     await waitForPoint(this.#client, endedMs);
   }
@@ -137,7 +148,8 @@ export class SoakRun {
     const { progress, partitionRetentionBytes } = this.#bulk;
     const retained = progress.map(({ acknowledged }) => Math.min(acknowledged * valueBytes, partitionRetentionBytes));
     const retainedBytes = retained.reduce((sum, bytes) => sum + bytes, 0);
-    console.log(await verifyPoint(directory, point, retainedBytes));
+    await verifyPoint(directory, point, retainedBytes);
+    this.#expiredPoints = await countExpiredPoints(directory);
   }
 
   #expectNoCrash(): void {

@@ -53,12 +53,12 @@ export async function readRange(
   await consumer.close();
 }
 
-/** Waits until everything that is acknowledged now has been checked, and `more` later records of each partition too. */
-export async function waitForCheckers(workloads: readonly Workload[], more: number): Promise<void> {
-  const targets = workloads.flatMap(({ progress }) => progress).map((one) => ({ one, target: one.acknowledged + more }));
+/** Waits until everything that is acknowledged now has been checked, and a later record too unless writing has stopped. */
+export async function waitForCheckers(workloads: readonly Workload[], writing: AbortSignal): Promise<void> {
+  const targets = workloads.flatMap(({ progress }) => progress).map((one) => ({ one, target: one.acknowledged }));
   const behind = (): string[] =>
     targets
-      .filter(({ one, target }) => one.checked < target)
+      .filter(({ one, target }) => one.checked < (writing.aborted ? target : target + 1))
       .map(({ one }) => `${one.name} has ${one.acknowledged} acknowledged and ${one.checked} checked`);
   const options = { timeoutMs: stallTimeoutMs, intervalMs: 100, lastSeen: () => behind().join(', ') };
   await until('every acknowledged record is checked', () => behind().length === 0, options);
