@@ -71,7 +71,7 @@ export class SoakRun {
       reading.abort();
     };
     const readers = this.#workloads.map((workload) => workload.read(reading.signal));
-    await Promise.all([supervise(), written, this.#stopAtLimit(), this.#sample(this.#writing.signal), ...readers]);
+    await Promise.all([supervise(), written, this.#stopAtLimit(), this.#sampleUntil(written), ...readers]);
     await this.#verifyBackup();
   }
 
@@ -121,21 +121,23 @@ export class SoakRun {
     await waitForPoint(this.#client, endedMs);
   }
 
-  async #sample(signal: AbortSignal): Promise<void> {
+  /** The last sample follows the last acknowledgement, so that it has the total. */
+  async #sampleUntil(written: Promise<unknown>): Promise<void> {
+    const intervalMs = Math.max(2_000, this.#stage.plan.retentionMs / 40);
+    for (await sleep(intervalMs); !this.#writing.signal.aborted; await sleep(intervalMs)) await this.#sample();
+    await written;
+    await this.#sample();
+  }
+
+  async #sample(): Promise<void> {
     const { plan, directory, brokers, measurements } = this.#stage;
-    const intervalMs = Math.max(2_000, plan.retentionMs / 40);
-    for (await sleep(intervalMs); !signal.aborted; await sleep(intervalMs)) {
-      this.#expectNoCrash();
-      const [atMs, writtenBytes, latenciesMs] = [this.#elapsedMs, this.#bulk.acknowledgedBytes, this.#bulk.takeLatenciesMs()];
-      const resources = await Promise.all(brokers.cluster.nodeIds.map((nodeId) => readResources(brokers, nodeId)));
-      const disk = measureDiskUse(directory);
-      const [p50Ms, p99Ms] = [percentile(latenciesMs, 0.5), percentile(latenciesMs, 0.99)];
-      measurements.addSample({ atMs, writtenBytes, brokers: resources, p50Ms, p99Ms, disk });
-      assert.ok(
-        disk.totalBytes <= plan.diskLimitBytes,
-        `disk use is above ${plan.diskLimitBytes} bytes: ${JSON.stringify(disk)}`,
-      );
-    }
+    this.#expectNoCrash();
+    const [atMs, writtenBytes, latenciesMs] = [this.#elapsedMs, this.#bulk.acknowledgedBytes, this.#bulk.takeLatenciesMs()];
+    const resources = await Promise.all(brokers.cluster.nodeIds.map((nodeId) => readResources(brokers, nodeId)));
+    const disk = measureDiskUse(directory);
+    const [p50Ms, p99Ms] = [percentile(latenciesMs, 0.5), percentile(latenciesMs, 0.99)];
+    measurements.addSample({ atMs, writtenBytes, brokers: resources, p50Ms, p99Ms, disk });
+    assert.ok(disk.totalBytes <= plan.diskLimitBytes, `disk use is above ${plan.diskLimitBytes} bytes: ${JSON.stringify(disk)}`);
   }
 
   async #verifyBackup(): Promise<void> {

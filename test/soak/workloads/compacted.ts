@@ -81,7 +81,7 @@ export class CompactedWorkload implements Workload {
   }
 }
 
-/** The keys are skewed. Frequent keys give the cleaner work, and the latest record of a rare key must survive many compactions. */
+/** The keys are skewed: frequent ones give the cleaner work, and a rare one must survive many compactions. */
 function contentsAt(sequence: number): Contents {
   const prng = new Prng(sequence);
   const key = `key-${Math.floor(keyCount ** prng.float())}`;
