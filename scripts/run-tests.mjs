@@ -5,7 +5,7 @@
 //   npm test -- raft tidy     the files, slow or not, whose compiled path contains one of the words
 //   npm test -- raft --except=fuzz   the same, without the files whose path contains that word
 //
-// Without words, the fast files and the simulator's run in batches (test-batches.mjs). Every other file has its own process.
+// Without words, the files run in batches (test-batches.mjs). Otherwise each file has its own process.
 // Other options are passed to node. The fault harness, fuzzers and benchmarks are not test files; .ci/run starts them.
 import { spawn } from 'node:child_process';
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -51,9 +51,15 @@ if (problems.length > 0) {
   const scratch = mkdtempSync(join(tmpdir(), 'jackdaw-tests-'));
   const rows = join(scratch, 'times.tsv');
   writeFileSync(rows, '');
-  const env = { ...process.env, [rowsVariable]: rows, ...(cluster && { [bootstrapVariable]: cluster.bootstrapServers }) };
-  const batched = files.filter((path) => words.length === 0 && (!wantsSlow || path.startsWith('packages/sim/')));
-  const modules = [...writeBatches(batched, scratch), ...files.filter((path) => !batched.includes(path))];
+  // Reading extra certificates triples the CPU time that Node needs to start. Only the tests that install packages need them.
+  const { NODE_EXTRA_CA_CERTS: certificates, ...inherited } = process.env;
+  const env = {
+    ...inherited,
+    ...(certificates && { TEST_EXTRA_CA_CERTS: certificates }),
+    ...(cluster && { [bootstrapVariable]: cluster.bootstrapServers }),
+    [rowsVariable]: rows,
+  };
+  const modules = words.length > 0 ? files : writeBatches(files, scratch);
   const child = spawn(process.execPath, [...preloads, ...options, ...modules], { cwd: root, stdio: 'inherit', env });
   // On a signal, stop the tests first and then the cluster that they use.
   for (const signal of /** @type {const} */ (['SIGINT', 'SIGTERM', 'SIGHUP'])) process.on(signal, () => child.kill(signal));

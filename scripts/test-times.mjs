@@ -6,7 +6,7 @@ import { isMainThread } from 'node:worker_threads';
 import { root } from './project-files.mjs';
 
 /** The environment variable that names the file to which test processes append their rows. */
-export const rowsVariable = 'JACKDAW_TEST_TIMES';
+export const rowsVariable = 'TEST_TIMES_FILE';
 const heading = 'CPU s\twall s\tfile';
 const ticksPerSecond = 100;
 

@@ -81,10 +81,13 @@ async function installPackages(
   driver: string,
   { extras = [], env = [] }: InstallOptions = {},
 ): Promise<Command> {
+  // The test runner passes NODE_EXTRA_CA_CERTS on under this name.
+  const certificates = process.env['TEST_EXTRA_CA_CERTS'];
   const directory = await cached(`node/${packageSpec.replace('/', '-')}`, (prefix) =>
     install(packageSpec, [
       'env',
       ...env,
+      ...(certificates === undefined ? [] : [`NODE_EXTRA_CA_CERTS=${certificates}`]),
       'npm',
       'install',
       '--prefix',
