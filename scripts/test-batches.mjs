@@ -1,6 +1,6 @@
 // Groups test files into batches that share a process. Loading the broker's modules takes longer than most test files run.
 import { readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, posix } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { root } from './project-files.mjs';
 
@@ -9,11 +9,12 @@ const filesPerBatch = 12;
 const processWide = [
   /process\.(chdir|on|once|exitCode|memoryUsage|getActiveResourcesInfo)\b/,
   /\b(globalThis|setProbes|node:v8|monitorEventLoopDelay)\b/,
-  /^(const \S+ = )?await /m,
   /process\.env\S+ = /,
   // This module closes its browser after the first test file that imports it.
   /\/browser-test\.js/,
 ];
+/** After a top-level await, the tests of a file would be declared outside its suite. */
+const topLevelAwait = /^(export )?(const [^=]+ = )?await /m;
 const prelude = `
 import { after, before, describe } from 'node:test';
 import { record, usage } from ${JSON.stringify(new URL('test-times.mjs', import.meta.url).href)};
@@ -47,7 +48,28 @@ export function writeBatches(files, directory) {
 /** @param {string} path */
 function needsOwnProcess(path) {
   const source = readFileSync(root + path, 'utf8');
-  return processWide.some((pattern) => pattern.test(source));
+  return processWide.some((pattern) => pattern.test(source)) || awaitsWhileLoading(path);
+}
+
+/** @type {Map<string, boolean>} */
+const awaiting = new Map();
+
+/**
+ * Whether the module, or a test helper that it imports directly or indirectly, has a top-level await.
+ * @param {string} path
+ * @returns {boolean}
+ */
+function awaitsWhileLoading(path) {
+  if (!awaiting.has(path)) {
+    // The entry also ends import cycles.
+    awaiting.set(path, false);
+    const source = readFileSync(root + path, 'utf8');
+    const helpers = [...source.matchAll(/^(?:import|export) .* from '(\..+\.js)';$/gm)]
+      .map(([, specifier = '']) => posix.join(posix.dirname(path), specifier))
+      .filter((imported) => imported.includes('dist/test/'));
+    awaiting.set(path, topLevelAwait.test(source) || helpers.some(awaitsWhileLoading));
+  }
+  return awaiting.get(path) === true;
 }
 
 /** @param {string} path */
