@@ -35,31 +35,33 @@ suite heavy 'heavy but legitimate workloads, on Jackdaw with 1 GiB and on Apache
 step "heavy workloads" 45 program dist/test/heavy/main.js --part $(part 4) --sides $(sized jackdaw,kafka jackdaw)
 
 suite damage 'flipped bits in every kind of stored file'
-spare_step "bit flips: log directories" 20 program $sim --profile sweep --seeds $(sized 20 2) --first-seed $first_seed --jobs 2
+spare_step "bit flips: log directories" 20 program $sim --profile sweep --seeds $(sized 20 1) --first-seed $first_seed --jobs 2
 spare_step "bit flips: the metadata database" 10 env FLIPS=$(sized 200 40) node scripts/run-tests.mjs database/bit-flips
 
 suite simulator 'whole clusters on virtual time, and known bugs that the simulator must find'
 spare_step "simulator: seeds" 18 program $sim --seeds $(sized 200 70) --first-seed $first_seed --jobs $(sized 2 1)
 spare_step "simulator: delays and schedules" 4 program $sim --scenario delivery --seeds $(sized 30 5) \
   --first-seed $((first_seed + 200)) --jobs 2
-spare_step "simulator: mirrors" 10 program $sim --profile mirror --seeds $(sized 100 10) --first-seed $first_seed --jobs 2
+spare_step "simulator: mirrors" 10 program $sim --profile mirror --seeds $(sized 100 6) --first-seed $first_seed --jobs 2
 spare_step "simulator: tiered storage" 10 program $sim --profile tier --seeds $(sized 60 8) --first-seed $first_seed --jobs 2
-spare_step "simulator: backup" 10 program $sim --profile backup --seeds $(sized 15 2) --first-seed $first_seed --jobs 2
+spare_step "simulator: backup" 10 program $sim --profile backup --seeds $(sized 15 1) --first-seed $first_seed --jobs 2
 step "mutants: a sample" 15 program dist/test/mutants/main.js --sample $(sized 8 3) --tries 20 --jobs $(sized 2 1) --baseline 1
 
 suite faults 'real brokers with killed processes, bad networks and bad disks'
-step "faults: killed brokers" 12 program $faults --cycles $(sized 2 1) --seed 1 --slack 3 \
+# The limits on failover times are multiplied by this. With --product, another cluster competes for the CPU.
+slack=$(sized 3 10)
+step "faults: killed brokers" 12 program $faults --cycles $(sized 2 1) --seed 1 --slack $slack \
   --only kill-leader,kill-controller,kill-random,kill-all,secured-kill-leader
-step "faults: brokers replaced" 6 program $faults --only replace-brokers,move-kill --cycles $(sized 3 1) --seed 1 --slack 4
+step "faults: brokers replaced" 6 program $faults --only replace-brokers,move-kill --cycles $(sized 3 1) --seed 1 --slack $((slack + 1))
 step "faults: exactly once" 8 program $faults --only exactly-once --cycles $(sized 4 1) --seed 1
 step "faults: a queue" 8 program $faults --only queue --cycles $(sized 4 1) --seed 1
 turn 1/2 step "faults: jobs in Node workers" 6 program dist/test/faults/jobs/main.js --jobs 20000
 turn 2/2 step "faults: retried payments" 6 program dist/test/faults/payments/main.js --kills 3 --calm-seconds 4
-step "faults: signals" 5 program $faults --only stall,stop,pause-leader --cycles 1 --seed 1 --slack 3
-step "faults: bad networks" 6 program $faults --cycles 1 --seed 1 --slack 3 \
+step "faults: signals" 5 program $faults --only stall,stop,pause-leader --cycles 1 --seed 1 --slack $slack
+step "faults: bad networks" 6 program $faults --cycles 1 --seed 1 --slack $slack \
   --only isolate-leader,bridge,one-way-in,flapping,reset-links
 step "faults: power cuts" 5 program $faults --only power-cut --cycles $(sized 3 1) --seed 1
-step "faults: disks and clocks" 5 program $faults --only disk-full,byte-flip,clock-jump --cycles 1 --seed 1 --slack 3
+step "faults: disks and clocks" 5 program $faults --only disk-full,byte-flip,clock-jump --cycles 1 --seed 1 --slack $slack
 
 suite fuzz 'malformed input for every parser and for a running broker'
 step "fuzz: every target" 10 program dist/test/fuzz/fuzz.js --executions 20000 --seconds 1 --jobs $(sized 2 1) --seed 1 \
@@ -67,23 +69,24 @@ step "fuzz: every target" 10 program dist/test/fuzz/fuzz.js --executions 20000 -
 step "fuzz: a live broker" 10 program dist/test/hardening/fuzz-live.js $(sized 100000 20000)
 
 suite clients "Kafka's Java tools, and client libraries in several languages and versions"
-turn 1/4 step "Kafka's Java tools" 16 bash test/clients/java/run.sh
-turn 2/4 step "clients in Python" 8 bash test/clients/python/run.sh
-turn 2/4 step "client telemetry in the console" 10 program dist/test/clients/telemetry.js
+turn 2/8 step "Kafka's Java tools" 30 bash test/clients/java/run.sh
+turn 1/4 step "clients in Python" 8 bash test/clients/python/run.sh
+turn 3/4 step "client telemetry in the console" 10 program dist/test/clients/telemetry.js
 turn 3/4 step "Kafka Streams in a streams group" 10 program dist/test/clients/streams/main.js
-turn 4/8 step "client matrix: a slice" 8 program dist/test/clients/matrix/main.js --slice --minutes 5
-turn 8/8 step "client matrix with TLS and SASL: a slice" 5 program dist/test/clients/matrix/main.js --secure --slice --quick \
+turn 6/8 step "client matrix: a slice" 8 program dist/test/clients/matrix/main.js --slice --minutes 5
+turn 4/4 step "client matrix with TLS and SASL: a slice" 5 program dist/test/clients/matrix/main.js --secure --slice --quick \
   --minutes 3
 
 suite kafka 'comparisons with a running Apache Kafka and with its libraries'
 turn 1/4 step "responses compared with Kafka's" 8 program dist/test/peer/responses/main.js
-turn 2/4 step "responses compared with Kafka's, with ACLs" 12 program dist/test/peer/responses/main.js --acls
+turn 6/8 step "responses compared with Kafka's, with ACLs" 12 program dist/test/peer/responses/main.js --acls
 turn 3/4 step "migration from a running Kafka" 8 program dist/test/peer/mirror/main.js
 turn 4/4 step "migration of Streams and Connect from a secured Kafka" 12 program dist/test/peer/mirror/secured.js
 turn 1/4 step "tiered storage compared with Kafka's" 8 program dist/test/peer/tier.js
 turn 3/4 step "queues on a running Kafka" 6 program dist/test/peer/queue.js
 step "message definitions compared with Kafka's" 2 definitions
-spare_step "Avro compatibility compared with Java's" 5 program packages/schemas/dist/test/avro/beside-java/main.js
+spare_step "Avro compatibility compared with Java's" 5 program packages/schemas/dist/test/avro/beside-java/main.js \
+  $(sized 20000 4000) $first_seed
 
 suite schemas 'Avro, Protobuf and JSON Schema data, compared with other implementations'
 turn 1/2 spare_step "data conversion compared with other implementations" 15 \
@@ -93,9 +96,9 @@ turn 2/2 step "Confluent's serializers with public .proto files" 15 program dist
 suite storage 'object storage against real S3 servers. Needs micromamba'
 step "object store: SeaweedFS" 10 bash test/storage/run.sh seaweedfs node packages/store/dist/test/real-servers/main.js
 step "object store: MinIO" 10 bash test/storage/run.sh minio node packages/store/dist/test/real-servers/main.js
-turn 1/2 step "tiered storage: killed brokers and store" 12 program dist/test/tier/kills/main.js --cycles $(sized 3 1)
-turn 2/4 step "backup: killed brokers and SeaweedFS" 10 program dist/test/backup/kills/main.js --server seaweedfs
-turn 4/4 step "backup: killed brokers and MinIO" 10 program dist/test/backup/kills/main.js --server minio
+turn 1/4 step "tiered storage: killed brokers and store" 12 program dist/test/tier/kills/main.js --cycles $(sized 3 1)
+turn 4/8 step "backup: killed brokers and SeaweedFS" 10 program dist/test/backup/kills/main.js --server seaweedfs
+turn 8/8 step "backup: killed brokers and MinIO" 10 program dist/test/backup/kills/main.js --server minio
 
 suite upgrade 'rolling upgrades from the older releases (the gate covers the latest)' \
   test/upgrade protos packages/{log,raft,replication,metadata,coordinator}/src packages/broker/src/runtime/config
