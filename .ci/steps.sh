@@ -52,7 +52,8 @@ suite faults 'real brokers with killed processes, bad networks and bad disks'
 slack=$(sized 3 10)
 step "faults: killed brokers" 12 program $faults --cycles $(sized 2 1) --seed 1 --slack $slack \
   --only kill-leader,kill-controller,kill-random,kill-all,secured-kill-leader
-step "faults: brokers replaced" 6 program $faults --only replace-brokers,move-kill --cycles $(sized 3 1) --seed 1 --slack $((slack + 1))
+step "faults: brokers replaced" 6 program $faults --only replace-brokers,move-kill --cycles $(sized 3 1) --seed 1 \
+  --slack $((slack + 1))
 step "faults: exactly once" 8 program $faults --only exactly-once --cycles $(sized 4 1) --seed 1
 step "faults: a queue" 8 program $faults --only queue --cycles $(sized 4 1) --seed 1
 turn 1/2 step "faults: jobs in Node workers" 6 program dist/test/faults/jobs/main.js --jobs 20000

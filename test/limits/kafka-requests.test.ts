@@ -1,6 +1,8 @@
 /**
  * Every array of every Kafka API, at the element limit and beyond it, against a broker with 1 GiB: the broker survives, a second
- * client is served meanwhile, and ten times the elements cost about ten times as much. `PART=2/8` selects an eighth of the arrays.
+ * client is served meanwhile, and ten times the elements cost about ten times as much.
+ *
+ * `PART=2/8` selects an eighth of the arrays.
  */
 import assert from 'node:assert/strict';
 import { after, before, beforeEach, test } from 'node:test';

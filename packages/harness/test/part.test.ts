@@ -1,3 +1,4 @@
+/** Tests how a table of cases is divided among the rotations of the product run. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { partOf } from '../src/index.ts';
