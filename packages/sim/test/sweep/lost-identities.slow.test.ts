@@ -126,3 +126,22 @@ test('C4: a sole voter whose metadata was removed refuses to start, so it cannot
     assert.equal(sweep.cluster.node(1).broker, null);
     assert.match(inspect(sweep.cluster.fatals.splice(0)), /MissingMetadata/);
   }));
+
+test('C4: producer ids skip ahead after the metadata may have lost writes, even if the node restarts first', (context) =>
+  withCluster(1, (sweep) => {
+    const produce = (): number => {
+      sweep.withClient('produce', (connection) => new Producer(connection).send({ ...target, value: 'v' }));
+      return sweep.cluster.image?.nextProducerId ?? assert.fail();
+    };
+    create(sweep, 1);
+    assert.equal(produce(), 1_000);
+    stop(sweep, 1);
+    const { database } = sweep.victim;
+    const open = database.open.bind(database);
+    const openWithoutSyncMark: typeof open = async (process) => Object.assign(await open(process), { mayHaveLostWrites: true });
+    context.mock.method(database, 'open', openWithoutSyncMark, { times: 1 });
+    start(sweep, 1);
+    stop(sweep, 1);
+    start(sweep, 1);
+    assert.ok(produce() > 1e12);
+  }));
