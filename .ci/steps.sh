@@ -18,9 +18,9 @@ suite gate 'must pass before a change lands'
 background_step "upgrade from 0.4.0" 10 bash test/upgrade/run.sh 146f3aeb
 step "lint and format" 5 npm run --silent lint
 step "simulator: a few seeds" 5 program $sim --seeds 30 --first-seed 1 --jobs 2 --check-determinism 15
+step "the newest Node" 4 bash test/install/newest-node.sh
 await_background_steps
 step "tests" 15 npm test
-step "the newest Node" 4 bash test/install/newest-node.sh
 step "faults: a killed leader and controller" 4 program $faults --only kill-leader,kill-controller --cycles 1 --seed 1 --slack 3
 
 suite slow 'test files that are too slow for npm test'
