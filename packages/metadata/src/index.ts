@@ -53,7 +53,7 @@ export {
   type RequestSplitter,
 } from './controller/large-requests.ts';
 export { largestConfigBytes, replicasPerBroker } from './controller/metadata-limits.ts';
-export { maxPartitionsPerRequest } from './controller/new-partitions.ts';
+export { maxPartitionsPerRequest, tooManyPartitions } from './controller/new-partitions.ts';
 export { producerIdBlockSize } from './controller/allocate-producer-ids.ts';
 export {
   addressOf,

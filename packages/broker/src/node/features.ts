@@ -57,10 +57,13 @@ const shareStateWarning =
   'share consumers get fewer records because jackdaw.share.state.max.bytes is reached: ' +
   'acknowledge records sooner, delete unused share groups, or raise the limit';
 
-const deadLetterTopicConfigs = [
-  { name: deadLetterEnableKey, value: 'true' },
-  { name: 'message.timestamp.type', value: 'CreateTime' },
-];
+const deadLetterTopicOptions = {
+  configs: [
+    { name: deadLetterEnableKey, value: 'true' },
+    { name: 'message.timestamp.type', value: 'CreateTime' },
+  ],
+  usesControllerDefaults: true,
+};
 
 export function createFeatures(dependencies: FeatureDependencies): BrokerFeatures {
   const { environment, largeBatches, image } = dependencies;
@@ -216,7 +219,7 @@ function createShares(dependencies: FeatureDependencies, copier: RecordCopier): 
       peers,
       topicConfigs,
       nextProducerId: () => producerIds.next(),
-      createTopic: (name) => topicCreation.create([name], { configs: deadLetterTopicConfigs }),
+      createTopic: (name) => topicCreation.create([name], deadLetterTopicOptions),
       onBlocked: (group, topic, reason) =>
         log.warnRateLimited(
           { group, topic, reason },
@@ -283,7 +286,7 @@ function createSchedules(dependencies: FeatureDependencies, copier: RecordCopier
       topicConfigs,
       peers,
       nextProducerId: () => producerIds.next(),
-      createTopic: (name) => topicCreation.create([name], { configs: deadLetterTopicConfigs }),
+      createTopic: (name) => topicCreation.create([name], deadLetterTopicOptions),
       mayWrite: ({ principal, host }, topic) =>
         access.guardOf({ principal, host: clientHost(host) }, 'scheduled delivery').allows(to('WRITE', 'TOPIC'), topic),
       onBlocked: (topic, reason) =>

@@ -1,7 +1,7 @@
 /** Tests automatic topic creation: the settings used, and the errors that clients see in the meantime. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { MetadataImage } from '@jackdaw/metadata';
+import { maxPartitionsPerRequest, MetadataImage, tooManyPartitions } from '@jackdaw/metadata';
 import { ErrorCode, errorName, type MetadataRequest, type MetadataResponseDraft } from '@jackdaw/protocol';
 import { metadataHandler } from '../../src/api/03-metadata.ts';
 import { TopicCreation } from '../../src/api/shared/topic-creation.ts';
@@ -10,12 +10,19 @@ import type { ClientQuota } from '../../src/core/security/client-quotas.ts';
 import { imageOfTopics } from '../test-images.ts';
 import { contextOf } from './test-context.ts';
 
-/** Creates a broker whose controller returns the given error code, or never responds if it is null. */
-function brokerWith(settings: Record<string, number | boolean>, code: number | null = null) {
+/**
+ * Creates a broker whose controller returns the given error code, or never responds if it is null. `controllerPartitions` is the
+ * controller's `num.partitions`.
+ */
+function brokerWith(settings: Record<string, number | boolean>, code: number | null = null, controllerPartitions = 1) {
   const asked: unknown[] = [];
   const calls: { principal: string; topicCount: number }[] = [];
   const world = { image: new MetadataImage(), asked, calls };
-  const view = { number: (key: string) => settings[key], boolean: (key: string) => settings[key] };
+  const view = {
+    number: (key: string) => settings[key],
+    boolean: (key: string) => settings[key],
+    isSet: (key: string) => key in settings,
+  };
   const services = {
     image: () => world.image,
     config: { view, voters: [] },
@@ -30,7 +37,9 @@ function brokerWith(settings: Record<string, number | boolean>, code: number | n
       call: ({ principal }: { principal: string }, body: { topics: { name: string }[] }) => {
         calls.push({ principal, topicCount: body.topics.length });
         asked.push(...body.topics);
-        const topics = body.topics.map(({ name }) => ({ name, errorCode: code }));
+        const isTooLarge = body.topics.length * controllerPartitions > maxPartitionsPerRequest;
+        const result = isTooLarge ? tooManyPartitions : { errorCode: code, numPartitions: controllerPartitions };
+        const topics = body.topics.map(({ name }) => ({ name, ...result }));
         return code === null ? new Promise(() => undefined) : Promise.resolve({ topics });
       },
     },
@@ -57,10 +66,32 @@ test('a Metadata request for a missing topic starts its creation and returns a r
   assert.equal(await errorOf(broker, 'orders'), 'NONE');
 });
 
-test('an auto-created topic uses the partition count and replication factor of the local broker', async () => {
+test("an auto-created topic gets each default that the broker sets, and otherwise the controller's", async () => {
+  for (const [configured, numPartitions, replicationFactor] of [
+    [settings, 7, 2],
+    [{ 'num.partitions': 1 }, 1, -1],
+    [{ 'default.replication.factor': 1 }, -1, 1],
+    [{}, -1, -1],
+  ] as const) {
+    const { broker, world } = brokerWith({ 'auto.create.topics.enable': true, ...configured });
+    await errorOf(broker, 'orders');
+    assert.deepEqual(world.asked, [{ name: 'orders', numPartitions, replicationFactor, assignments: [], configs: [] }]);
+  }
+});
+
+test("a dead-letter topic gets the controller's defaults, even if the broker sets its own", async () => {
   const { broker, world } = brokerWith(settings);
-  await errorOf(broker, 'orders');
-  assert.deepEqual(world.asked, [{ name: 'orders', numPartitions: 7, replicationFactor: 2, assignments: [], configs: [] }]);
+  await broker.topicCreation.create(['dead'], { usesControllerDefaults: true });
+  assert.deepEqual(world.asked, [{ name: 'dead', numPartitions: -1, replicationFactor: -1, assignments: [], configs: [] }]);
+});
+
+test("topics that the controller's num.partitions makes too large for one request are retried separately", async () => {
+  const { broker, world } = brokerWith({}, ErrorCode.NONE, maxPartitionsPerRequest);
+  for (let attempt = 0; attempt < 2; attempt++) await broker.topicCreation.create(['a', 'b']);
+  assert.deepEqual(
+    world.calls.map(({ topicCount }) => topicCount),
+    [2, 1, 1],
+  );
 });
 
 test('too few brokers causes a retriable error, and the next request retries the creation', async () => {
@@ -115,6 +146,15 @@ test('auto-creation stops at the mutation quota, and charges each topic once', a
     assert.equal(await errorOf(broker, name, quotaOf(balance)), 'UNKNOWN_TOPIC_OR_PARTITION');
   }
   assert.deepEqual([world.asked.length, balance.partitions], [2, -4]);
+});
+
+test("the mutation quota is charged for the controller's partition count", async () => {
+  const { broker, world } = brokerWith({}, ErrorCode.NONE, 6);
+  const balance = { partitions: 10 };
+  await broker.topicCreation.create(['a'], { quota: quotaOf(balance) });
+  assert.equal(balance.partitions, 4);
+  await broker.topicCreation.create(['b', 'c'], { quota: quotaOf(balance) });
+  assert.deepEqual([world.asked.length, balance.partitions], [2, -2]);
 });
 
 test('a topic that the controller rejects is refunded to the mutation quota', async () => {

@@ -12,6 +12,7 @@ import { Decision } from './decision.ts';
 import {
   checkManualAssignment,
   maxPartitionsPerRequest,
+  tooManyPartitions,
   newPartitionRecord,
   placePartitions,
   type Assignments,
@@ -70,9 +71,7 @@ function extendTopic(
     return apiError('INVALID_PARTITIONS', message);
   }
   const partitionCount = requested.count - present;
-  if (partitionCount > maxPartitionsPerRequest) {
-    return apiError('POLICY_VIOLATION', 'Excessively large number of partitions per request.');
-  }
+  if (partitionCount > maxPartitionsPerRequest) return tooManyPartitions;
   const replicationFactor = topic.partitions.get(0)?.replicas.length ?? 1;
   const limitError = context.limits.addReplicas(partitionCount * replicationFactor);
   if (limitError !== null) return limitError;

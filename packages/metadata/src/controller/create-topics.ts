@@ -20,6 +20,7 @@ import { Decision } from './decision.ts';
 import {
   checkManualAssignment,
   maxPartitionsPerRequest,
+  tooManyPartitions,
   newPartitionRecord,
   placePartitions,
   type Assignments,
@@ -41,8 +42,7 @@ export function createTopics(
   const decision = new Decision(image, context);
   const { requested, duplicates } = splitDuplicates(request.topics);
   if (requested.reduce((count, topic) => count + partitionCountOf(topic, decision.view), 0) > maxPartitionsPerRequest) {
-    const error = apiError('POLICY_VIOLATION', 'Excessively large number of partitions per request.');
-    return decision.result(failedCreateTopics(error, request));
+    return decision.result(failedCreateTopics(tooManyPartitions, request));
   }
   const limits = new MetadataLimits(image, decision.view, context.settings);
   const creation: Creation = { image, decision, context, limits, newNames: new Map(), created: [], common: null };

@@ -20,6 +20,7 @@ import { placeReplicas, type PlacementSpec } from './placement.ts';
 
 /** Partitions that one request may create; Kafka has the same limit. */
 export const maxPartitionsPerRequest = limitTable.newPartitions.value;
+export const tooManyPartitions = apiError('POLICY_VIOLATION', 'Excessively large number of partitions per request.');
 
 export type Assignments =
   | { readonly ok: true; readonly assignments: readonly (readonly NodeId[])[] }

@@ -4,10 +4,19 @@
  * The request goes to the controller, once per topic however many clients are waiting. Kafka returns UNKNOWN_TOPIC_OR_PARTITION
  * and expects a retry, which kafkajs consumers do not perform. Here clients wait briefly instead, until the partition leaders
  * have had time to learn of the topic. Responding earlier would send clients to a broker that does not know it.
+ *
+ * As in Kafka (`DefaultAutoTopicCreationManager`), this broker's `num.partitions` and `default.replication.factor` each apply only
+ * if its configuration sets them. Otherwise the active controller's value applies.
  */
 import { errorMessageOf, Quota } from '@jackdaw/base';
-import { configResourceTypes, coordinatorTopicNamed, minCoordinatorSegmentBytes, invalidTopicName } from '@jackdaw/metadata';
-import type { CoordinatorTopic, MetadataImage } from '@jackdaw/metadata';
+import {
+  configResourceTypes,
+  coordinatorTopicNamed,
+  minCoordinatorSegmentBytes,
+  invalidTopicName,
+  tooManyPartitions,
+} from '@jackdaw/metadata';
+import type { CoordinatorTopic, MetadataImage, NumberKey } from '@jackdaw/metadata';
 import { ErrorCode, errorName, type CreateTopicsRequestDraft } from '@jackdaw/protocol';
 import type { BrokerConfig } from '../../runtime/config/broker-config.ts';
 import { sleep } from '../../runtime/time/sleep.ts';
@@ -35,6 +44,8 @@ const maxPending = 10_000;
  * Topics are batched into one controller request up to this many partitions in total, which the controller creates in one step.
  */
 const maxPartitionsPerCall = 50;
+/** As a partition count or a replication factor, this selects the active controller's default. */
+const controllerDefault = -1;
 
 export interface CreationOptions {
   /** The user whose request needs the topics. Absent for topics that the broker needs itself. */
@@ -42,6 +53,8 @@ export interface CreationOptions {
   /** That user's mutation quota. Topics beyond it are skipped, and the client retries as it does in Kafka. */
   readonly quota?: Pick<ClientQuota, 'tryChargeMutations' | 'chargeMutations'> | null;
   readonly configs?: NewTopic['configs'];
+  /** Whether the controller's defaults apply even if this broker sets its own, as they do for Kafka's dead-letter topics. */
+  readonly usesControllerDefaults?: boolean;
 }
 
 export class TopicCreation {
@@ -49,6 +62,8 @@ export class TopicCreation {
   readonly #onRejected: (internalTopic: string, reason: string) => void;
   readonly #pending = new Map<string, Promise<void>>();
   readonly #slots = new Quota(maxPending);
+  /** An estimate of the controller's `num.partitions`, from its latest response. It sizes batches and quota charges. */
+  #controllerPartitions = 1;
 
   /** The callback reports why an internal topic could not be created. Clients only see COORDINATOR_NOT_AVAILABLE. */
   constructor(broker: () => TopicCreator, onRejected: (internalTopic: string, reason: string) => void = () => undefined) {
@@ -66,14 +81,15 @@ export class TopicCreation {
    */
   async create(names: readonly string[], options: CreationOptions = {}): Promise<void> {
     const missing = [...new Set(names)].filter((name) => !this.#pending.has(name) && invalidTopicName(name) === null);
-    const isInternal = (name: string): boolean => coordinatorTopicNamed(name) !== undefined;
     // All users depend on the coordinators' internal topics, so the broker creates them for itself, not on behalf of the user
     // whose request happens to need them first.
-    for (const name of missing.filter(isInternal)) this.#start([newTopic(this.#broker(), name)], {});
-    this.#startUserTopics(
-      missing.filter((name) => !isInternal(name)),
-      options,
-    );
+    const userTopics: string[] = [];
+    for (const name of missing) {
+      const coordinator = coordinatorTopicNamed(name);
+      if (coordinator === undefined) userTopics.push(name);
+      else this.#start([newInternalTopic(this.#broker(), coordinator)], {}, 0);
+    }
+    this.#startUserTopics(userTopics, options);
     const creations = new Set(names.flatMap((name) => this.#pending.get(name) ?? []));
     await new Promise<void>((resolve) => {
       const timer = this.#broker().timers.setTimer(waitMs, resolve);
@@ -109,21 +125,27 @@ export class TopicCreation {
 
   /** Skips the topics for which the user has no room or no quota. */
   #startUserTopics(names: readonly string[], options: CreationOptions): void {
-    const { user = '', quota, configs = [] } = options;
+    const { user = '', quota, configs = [], usesControllerDefaults = false } = options;
+    const { view } = this.#broker().config;
+    const settingOf = (key: NumberKey): number =>
+      view.isSet(key) && !usesControllerDefaults ? view.number(key) : controllerDefault;
+    const numPartitions = settingOf('num.partitions');
+    const replicationFactor = settingOf('default.replication.factor');
+    const expectedPartitions = numPartitions === controllerDefault ? this.#controllerPartitions : numPartitions;
     let topics: NewTopic[] = [];
     for (const name of names.slice(0, this.#slots.roomFor(user))) {
-      const topic = { ...newTopic(this.#broker(), name), configs };
-      if (quota?.tryChargeMutations(topic.numPartitions) === false) break;
-      if ((topics.push(topic) + 1) * topic.numPartitions <= maxPartitionsPerCall) continue;
-      this.#start(topics, options);
+      if (quota?.tryChargeMutations(expectedPartitions) === false) break;
+      topics.push({ name, numPartitions, replicationFactor, assignments: [], configs });
+      if ((topics.length + 1) * expectedPartitions <= maxPartitionsPerCall) continue;
+      this.#start(topics, options, expectedPartitions);
       topics = [];
     }
-    if (topics.length > 0) this.#start(topics, options);
+    if (topics.length > 0) this.#start(topics, options, expectedPartitions);
   }
 
-  #start(topics: NewTopic[], options: CreationOptions): void {
+  #start(topics: NewTopic[], options: CreationOptions, chargedPerTopic: number): void {
     const { user = '' } = options;
-    const creation = this.#requestCreation(topics, options).finally(() => {
+    const creation = this.#requestCreation(topics, options, chargedPerTopic).finally(() => {
       for (const { name } of topics) this.#pending.delete(name);
       this.#slots.ledger.add(user, -topics.length);
     });
@@ -131,8 +153,8 @@ export class TopicCreation {
     this.#slots.ledger.add(user, topics.length);
   }
 
-  /** Refunds the quota for the topics that the controller did not create for this request. */
-  async #requestCreation(topics: NewTopic[], { user = '', quota }: CreationOptions): Promise<void> {
+  /** Corrects the quota's charge to the partitions that the controller created for this request. */
+  async #requestCreation(topics: NewTopic[], { user = '', quota }: CreationOptions, chargedPerTopic: number): Promise<void> {
     const broker = this.#broker();
     try {
       const api = { ...controllerApis.createTopics, principal: user };
@@ -142,7 +164,13 @@ export class TopicCreation {
       for (const { name, numPartitions } of topics) {
         const result = response.topics.find((one) => one.name === name);
         const { errorCode = ErrorCode.UNKNOWN_SERVER_ERROR, errorMessage = null } = result ?? {};
-        if (errorCode !== ErrorCode.NONE) quota?.chargeMutations(-numPartitions);
+        const createdPartitions = result?.errorCode === ErrorCode.NONE ? result.numPartitions : 0;
+        if (createdPartitions !== chargedPerTopic) quota?.chargeMutations(createdPartitions - chargedPerTopic);
+        if (numPartitions === controllerDefault) {
+          if (createdPartitions > 0) this.#controllerPartitions = createdPartitions;
+          // The batch was too large for the controller, so send each topic separately when the client retries.
+          else if (errorMessage === tooManyPartitions.errorMessage) this.#controllerPartitions = maxPartitionsPerCall;
+        }
         if (errorCode === ErrorCode.NONE || errorCode === ErrorCode.TOPIC_ALREADY_EXISTS) existing.push(name);
         else if (coordinatorTopicNamed(name) !== undefined) this.#onRejected(name, errorMessage ?? errorName(errorCode));
       }
@@ -165,15 +193,9 @@ function hasLeaders(image: MetadataImage, name: string): boolean {
   return true;
 }
 
-function newTopic(broker: TopicCreator, name: string): NewTopic {
+function newInternalTopic(broker: TopicCreator, coordinator: CoordinatorTopic): NewTopic {
   const { view, voters } = broker.config;
-  const coordinator = coordinatorTopicNamed(name);
-  if (coordinator === undefined) {
-    // Use this broker's defaults, not the controller's.
-    const numPartitions = view.number('num.partitions');
-    return { name, numPartitions, replicationFactor: view.number('default.replication.factor'), assignments: [], configs: [] };
-  }
-  const { settings, compressionType, cleanup } = coordinator;
+  const { name, settings, compressionType, cleanup } = coordinator;
   const overrides = broker.image().overridesOf(configResourceTypes.broker, '');
   const configuredFactor = Number(overrides.get(settings.replicationFactor) ?? view.number(settings.replicationFactor));
   // Cap the replication factor at the cluster size, or a small cluster could never create the topic.

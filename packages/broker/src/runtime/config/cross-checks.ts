@@ -139,6 +139,8 @@ function warnAboutReplication(view: ConfigView, network: NetworkConfig, diagnost
         'created only while that many brokers are registered',
     );
   }
+  // A broker without the key uses the controller's replication factor, which is not known here.
+  if (!view.isSet('default.replication.factor') && !view.list('process.roles').includes('controller')) return;
   if (minIsr > factor) {
     diagnostics.warn(
       `min.insync.replicas=${minIsr} exceeds default.replication.factor=${factor}: writes with acks=all to such topics ` +
