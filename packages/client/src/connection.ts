@@ -108,6 +108,7 @@ export class Connection {
     signal?.addEventListener('abort', onAbort, { once: true });
     try {
       await connection.#negotiate();
+      connection.#expectBroker();
       await connection.#authenticate();
       return connection;
     } catch (error) {
@@ -135,6 +136,12 @@ export class Connection {
       // The next request opens a new connection, which reports the error if it persists.
       this.close();
     }
+  }
+
+  /** A controller's port, in Kafka and in Jackdaw, offers DescribeCluster but not Metadata. */
+  #expectBroker(): void {
+    if (this.#versions.has(apiKeyOf(apis.metadata)) || !this.#versions.has(apiKeyOf(apis.describeCluster))) return;
+    throw new ConnectionError(this.address, `${this.address} is a controller port; use the address of a broker's Kafka listener`);
   }
 
   async #authenticate(): Promise<void> {

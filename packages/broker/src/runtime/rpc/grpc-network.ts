@@ -25,7 +25,8 @@ import { EncodablePush, type PartitionPush } from './push-codec.ts';
 import { controlChannelOptions, dataChannelOptions, serverOptions } from './channel-options.ts';
 import { installConnectDeadline, linkTargetOption } from './connect-deadline.ts';
 import { LeanFetchServer, openLeanFetch } from './lean/lean-replication.ts';
-import { acceptLink, linkTargetOf } from './link-security.ts';
+import { LinkGate } from './link-gate.ts';
+import { linkTargetOf } from './link-security.ts';
 import { clientStream, listenToServerStream, serverStream } from './grpc-stream.ts';
 import {
   isConnectionRefused,
@@ -122,20 +123,15 @@ async function serve(host: string, port: number, handlers: RpcHandlers, settings
   const injector = server.createConnectionInjector(ServerCredentials.createInsecure());
   const inject = (socket: Socket): void => injector.injectConnection(socket);
   const lean = isReplicationLean && handlers.fetch !== undefined ? new LeanFetchServer(handlers.fetch, inject) : null;
-  let isClosed = false;
-  const take = (socket: Socket): void => {
-    if (isClosed) socket.destroy();
-    else if (lean === null) inject(socket);
-    else lean.accept(socket);
-  };
-  const onSocket = security === null ? take : (socket: Socket): void => acceptLink(socket, security, take);
+  const gate = new LinkGate(security, lean === null ? inject : (socket) => lean.accept(socket));
+  const onSocket = (socket: Socket): void => gate.accept(socket);
   // Accept errors are ignored, because the peer will reconnect.
   const listener = await listenOnTcp({ host, port, onSocket, onAcceptError: () => undefined }).catch((error: Error) => {
     server.forceShutdown();
     throw bindError(error, host, port);
   });
   const close = async (): Promise<void> => {
-    isClosed = true;
+    gate.close();
     void listener.close();
     lean?.close();
     injector.drain(shutdownGraceMs);

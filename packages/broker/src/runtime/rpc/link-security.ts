@@ -42,8 +42,6 @@ export interface LinkSecurity {
 /** The ALPN protocol list, which allows only HTTP/2. */
 export const linkProtocols = ['h2'];
 const handshakeTimeoutMs = 5_000;
-/** The first byte of a TLS connection. Plaintext HTTP/2 starts with a letter. */
-const handshakeRecord = 0x16;
 
 export interface LinkTarget {
   readonly security: LinkSecurity;
@@ -117,21 +115,6 @@ function isPlaintextPeer(error: unknown): boolean {
 
 function codeOf(error: unknown): string {
   return error instanceof Error && 'code' in error ? String(error.code) : '';
-}
-
-/** Secures an incoming connection and passes it on. If plaintext is allowed too, the first byte decides which it is. */
-export function acceptLink(socket: Socket, security: LinkSecurity, take: (socket: Socket) => void): void {
-  const client = socket.remoteAddress ?? '-';
-  socket.on('error', () => undefined);
-  const secure = (): void =>
-    security.acceptor.accept(socket, { onSecure: take, onFailed: ({ reason }) => security.onRejected(client, reason) });
-  if (!security.isOptional) return secure();
-  socket.once('data', (chunk: Uint8Array) => {
-    socket.pause();
-    socket.unshift(chunk);
-    if (chunk[0] === handshakeRecord) secure();
-    else take(socket);
-  });
 }
 
 /** Whether the certificate is valid for one of the hosts. */

@@ -4,7 +4,8 @@ import { createHash, scryptSync } from 'node:crypto';
 import { once } from 'node:events';
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { test } from 'node:test';
-import { acceptLink, secureLink, type LinkSecurity } from '../../../src/runtime/rpc/link-security.ts';
+import { LinkGate } from '../../../src/runtime/rpc/link-gate.ts';
+import { secureLink, type LinkSecurity } from '../../../src/runtime/rpc/link-security.ts';
 import { sharedSecret, type SharedSecret } from '../../../src/core/security/shared-secret.ts';
 import { TlsAcceptor } from '../../../src/core/security/tls-acceptor.ts';
 
@@ -20,9 +21,8 @@ function nodeWith(password: string, previousPassword: string | null = null): Lin
 }
 
 async function canConnect(from: LinkSecurity, to: LinkSecurity): Promise<boolean> {
-  const server = createServer((socket) =>
-    acceptLink(socket, to, (secured) => void secured.on('error', () => undefined).resume()),
-  );
+  const gate = new LinkGate(to, (secured) => void secured.resume());
+  const server = createServer((socket) => gate.accept(socket));
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const dial = async (): Promise<Socket> => {
     const socket = connect((server.address() as AddressInfo).port, '127.0.0.1').on('error', () => undefined);

@@ -1,0 +1,90 @@
+/**
+ * Makes a Kafka client that connects to the controller port fail at once, with the remedy. Kafka's controllers serve admin
+ * requests on that port (`--bootstrap-controller`, KIP-919), and a client that is merely disconnected retries until it times out.
+ *
+ * The client is not authenticated. So every response is a constant, and no request body is decoded.
+ */
+import { Buffer } from 'node:buffer';
+import type { Socket } from 'node:net';
+import {
+  ApiKey,
+  apis,
+  encodeResponseFrame,
+  ErrorCode,
+  isSupportedVersion,
+  ProtocolError,
+  Reader,
+  readRequestHeader,
+  type RequestHeader,
+} from '@jackdaw/protocol';
+
+const remedy =
+  "This is Jackdaw's controller port, which only brokers use. Use --bootstrap-server (bootstrap.servers) with a broker's address";
+
+/** The limit on all that one connection sends, which also bounds its responses. A client needs a few hundred bytes. */
+const maxReceivedBytes = 4096;
+const sizeFieldBytes = 4;
+
+/** As on Kafka's controllers, Metadata is absent, so that an admin client with `bootstrap.servers` fails at once too. */
+const apiKeys = [apis.apiVersions, apis.saslHandshake, apis.describeCluster].map(({ key, minVersion, maxVersion }) => {
+  return { apiKey: key, minVersion, maxVersion };
+});
+
+/** Responds to the client's requests. The caller handles the socket's errors, and limits its lifetime. */
+export function rejectKafkaClient(socket: Socket): void {
+  let received = Buffer.alloc(0);
+  let position = 0;
+  const onData = (chunk: Buffer): void => {
+    if (received.length + chunk.length > maxReceivedBytes) return void socket.destroy();
+    received = Buffer.concat([received, chunk]);
+    while (position + sizeFieldBytes <= received.length) {
+      const start = position + sizeFieldBytes;
+      const end = start + received.readUInt32BE(position);
+      if (end > received.length) return;
+      position = end;
+      const header = headerOf(received.subarray(start, end));
+      const response = header === null ? null : responseTo(header);
+      if (response === null) return void socket.destroy();
+      socket.write(Buffer.concat(response));
+    }
+  };
+  socket.on('data', onData).resume();
+}
+
+/** Returns null if the header is malformed. */
+function headerOf(request: Buffer): RequestHeader | null {
+  try {
+    return readRequestHeader(new Reader(request));
+  } catch (error) {
+    if (error instanceof ProtocolError) return null;
+    throw error;
+  }
+}
+
+/** Returns null if the request's API or version was not advertised. */
+function responseTo(header: RequestHeader): Uint8Array[] | null {
+  const isSupported = isSupportedVersion(header.apiKey, header.apiVersion);
+  if (header.apiKey === ApiKey.ApiVersions) {
+    // A newer client gets a v0 response, and retries with a version from it (KIP-511).
+    const body = { errorCode: isSupported ? ErrorCode.NONE : ErrorCode.UNSUPPORTED_VERSION, apiKeys };
+    return encodeResponseFrame({
+      schema: apis.apiVersions.response,
+      header: isSupported ? header : { ...header, apiVersion: 0 },
+      body,
+    });
+  }
+  if (!isSupported) return null;
+  if (header.apiKey === ApiKey.DescribeCluster) {
+    // Java's admin client does not retry this error.
+    const errorCode = ErrorCode.UNSUPPORTED_ENDPOINT_TYPE;
+    const body = { throttleTimeMs: 0, errorCode, errorMessage: remedy, clusterId: '', brokers: [] };
+    return encodeResponseFrame({ schema: apis.describeCluster.response, header, body });
+  }
+  if (header.apiKey === ApiKey.SaslHandshake) {
+    // Failing here keeps the client from sending its password. The response has no error message, but clients print the list of
+    // mechanisms.
+    const body = { errorCode: ErrorCode.UNSUPPORTED_SASL_MECHANISM, mechanisms: [`none. ${remedy}`] };
+    return encodeResponseFrame({ schema: apis.saslHandshake.response, header, body });
+  }
+  return null;
+}
