@@ -56,7 +56,7 @@ const steps: Step[] = [
 ];
 
 async function recoverAgain(nodes: OperatedNodes): Promise<void> {
-  await whenReadinessSays(nodes, 1, /a majority of the voters has lost its metadata.*Recover a lost quorum/);
+  await whenReadinessSays(nodes, 1, /half of the voters have lost their metadata.*Recover a lost quorum/);
   await nodes.stop(...allIds);
   await recover(nodes, 1);
 }

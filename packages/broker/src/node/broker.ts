@@ -156,7 +156,7 @@ class RunningNode implements Broker {
       const outcome = await membership.lifecycle.shutDown(controlledShutdownMs);
       if (outcome === 'notLetGo')
         log.warn({}, 'controlled shutdown timed out; stopping without transferring partition leadership');
-      if (outcome === 'noQuorum') log.info({}, 'a majority of the voters has stopped; skipping controlled shutdown');
+      if (outcome === 'noQuorum') log.info({}, 'at least half of the voters have stopped; skipping controlled shutdown');
     }
     // Transfer quorum leadership, so that the next controller does not have to wait for an election timeout.
     await core.quorum.handOver(config.view.number('controller.quorum.election.timeout.ms'));

@@ -39,7 +39,7 @@ type NodeEvents = EventEmitter<{
   partitionFailover: [durationMs: number];
   /** This node learned of a new quorum leader, `durationMs` after it lost the last one. */
   controllerFailover: [durationMs: number];
-  /** A majority of the voters refuse connections. Emitted repeatedly. */
+  /** At least half of the voters refuse connections. Emitted repeatedly. */
   quorumGone: [];
   /** A voter reports that another process, at `address`, has this node's id. Emitted repeatedly. */
   idTaken: [address: string];

@@ -24,8 +24,8 @@ controller.quorum.bootstrap.servers list '' - ro high
   Controller listeners (host:port) of a running cluster to join. The node discovers the cluster ID, the voters and, if node.id is
   unset, an unused ID. If the list has only this node's address, it starts a single-node cluster.
 controller.quorum.voters list '' - ro high
-  Initial voters of a new cluster's metadata quorum, as id@host:port of their controller listeners. List the same 1, 3 or 5 nodes
-  on each of them. With kraft.version 1, the voter set is stored in the metadata log. If unset, this node is the only voter.
+  Initial voters of a new cluster's metadata quorum, as id@host:port of their controller listeners. List the same nodes, at most
+  five, on each of them. With kraft.version 1, the voter set is stored in the metadata log. If unset, this node is the only voter.
 inter.broker.listener.name string null - ro medium
   Listener that brokers use when they send Kafka protocol requests to each other. Replication uses gRPC instead.
 listener.security.protocol.map string CONTROLLER:PLAINTEXT,EXTERNAL:PLAINTEXT,INTERNAL:PLAINTEXT,PLAINTEXT:PLAINTEXT - ro low
@@ -89,11 +89,13 @@ const topics = `
 auto.create.topics.enable boolean true - ro high
   Whether a Metadata request for an unknown topic creates it.
 default.replication.factor int 1 >=1 ro medium
-  Default replication factor for new topics. Must not exceed the number of brokers.
+  Default replication factor for new topics. Must not exceed the number of brokers. The active controller's value applies,
+  unless a client auto-creates the topic through a broker that sets this key.
 delete.topic.enable boolean true - ro high
   Whether topics may be deleted.
 num.partitions int 1 >=1 ro medium
-  Default number of partitions for new topics.
+  Default number of partitions for new topics. The active controller's value applies, unless a client auto-creates the topic
+  through a broker that sets this key.
 producer.id.expiration.ms int 86400000 >=1 cluster low
   How long a partition keeps the state of an idle idempotent producer.
 `;

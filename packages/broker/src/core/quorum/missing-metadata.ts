@@ -132,8 +132,8 @@ export function describeWaitToRejoin({ metadataLogDir }: BrokerConfig): string {
 
 /** Explains why no leader is elected although the voters run: the operator has replaced their disks, and skipped the recovery. */
 export const lostMajorityProblem =
-  'a majority of the voters has lost its metadata, so no leader can be elected. Bring back their disks, or see "Recover a lost ' +
-  'quorum" in the manual';
+  'at least half of the voters have lost their metadata, so no leader can be elected. Bring back their disks, or see ' +
+  '"Recover a lost quorum" in the manual';
 
 function isOnlyVoter({ voters, nodeId, mustJoin = false }: BrokerConfig): boolean {
   return !mustJoin && voters.length === 1 && voters[0]?.id === nodeId;

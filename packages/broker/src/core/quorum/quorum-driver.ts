@@ -277,7 +277,7 @@ export class QuorumDriver {
   /**
    * Transfers leadership to the most up-to-date voter, so that stopping this node causes no leaderless gap. Resolves when
    * another node leads, or after `limitMs`. It resolves immediately if this node is not the leader, has no successor or has a
-   * failed disk, and early if a majority of the voters is gone ({@link onQuorumGone}).
+   * failed disk, and early if at least half of the voters are gone ({@link onQuorumGone}).
    */
   async handOver(limitMs: number): Promise<boolean> {
     if (this.#isClosed || !this.#orderHandOver()) return false;
@@ -292,7 +292,7 @@ export class QuorumDriver {
     return isDone;
   }
 
-  /** Abandons a leadership transfer, because a majority of the voters refuse connections. */
+  /** Abandons a leadership transfer, because at least half of the voters refuse connections. */
   onQuorumGone(): void {
     this.#endHandOver?.(false);
   }

@@ -97,7 +97,7 @@ export class QuorumMembers {
     return this.#candidateAddresses.get(id) ?? [];
   }
 
-  /** Starts a search right away when a majority of the voters refuse connections, because they may all have moved. */
+  /** Starts a search right away when at least half of the voters refuse connections, because they may all have moved. */
   onQuorumGone(): void {
     if (this.#timer === null || this.#isSearching || this.#hasSearched) return;
     this.#timer.cancel();

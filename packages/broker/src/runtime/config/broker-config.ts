@@ -29,7 +29,7 @@ export interface BrokerConfig {
   readonly interBrokerListenerName: string | null;
   readonly linkProtection: LinkProtection;
   /**
-   * The 1, 3 or 5 static voters, identical on every node. They apply until the metadata log records a voter set. If empty, this
+   * The static voters, identical on every node. They apply until the metadata log records a voter set. If empty, this
    * node discovers the voters from other nodes.
    */
   readonly voters: readonly VoterConfig[];

@@ -58,7 +58,7 @@ export interface NetworkInput {
 
 /** The controller listener's default port is the first Kafka listener's port plus this offset. */
 const controllerPortOffset = 100;
-const voterCounts: readonly number[] = [1, 3, 5];
+const maxVoters = 5;
 
 /** Builds the network configuration. Returns null if it is invalid, after recording the errors. */
 export function networkConfig(input: NetworkInput): NetworkConfig | null {
@@ -338,12 +338,13 @@ function checkVoters(input: NetworkInput, voters: readonly VoterConfig[]): void 
     diagnostics.error(key, `a node without the controller role needs the controllers' addresses: ${remedy}`);
     return;
   }
-  if (!voterCounts.includes(voters.length)) {
-    const reason =
-      voters.length % 2 === 0
-        ? 'an even number tolerates no more failures than one voter fewer'
-        : 'more voters only slow it down';
-    diagnostics.error(key, `${voters.length} voters are listed; a quorum must have 1, 3 or 5 (${reason})`);
+  if (voters.length > maxVoters) {
+    diagnostics.error(
+      key,
+      `${voters.length} voters are listed; list at most ${maxVoters}, because more only slow the quorum down`,
+    );
+  } else if (voters.length % 2 === 0) {
+    diagnostics.warn(`${key}: ${voters.length} voters tolerate no more failures than ${voters.length - 1}; prefer an odd number`);
   }
   if (roles.controller && !isVoter) {
     const ids = voters.map(({ id }) => id).join(', ');

@@ -404,8 +404,25 @@ test('an authorizer that would deny everyone causes a warning with a remedy', ()
   assert.match(warningsOf({ 'super.users': 'User:admin' }), /has no effect without authorizer\.class\.name/);
 });
 
-test('a quorum has 1, 3 or 5 voters, and includes this node if and only if it is a controller', () => {
-  assert.match(errorsOf({ 'controller.quorum.voters': '1@a:1,2@b:1' }), /2 voters are listed; a quorum must have 1, 3 or 5/);
+test('a quorum has at most five voters, and an even number of them is only a warning', () => {
+  const quorumOf = (count: number): Record<string, string> => ({
+    'controller.quorum.voters': Array.from({ length: count }, (_, index) => `${index + 1}@host${index}:9192`).join(','),
+  });
+  for (const count of [1, 2, 3, 4, 5]) assert.equal(configOf(quorumOf(count)).voters.length, count);
+  assert.match(warningsOf(quorumOf(2)), /2 voters tolerate no more failures than 1/);
+  assert.match(warningsOf(quorumOf(4)), /4 voters tolerate no more failures than 3/);
+  assert.doesNotMatch(warningsOf(quorumOf(3)), /tolerate/);
+  assert.match(errorsOf(quorumOf(6)), /6 voters are listed; list at most 5/);
+});
+
+test('min.insync.replicas is not compared with a replication factor that only the controller knows', () => {
+  const broker = { 'process.roles': 'broker', 'controller.quorum.bootstrap.servers': 'a:1', 'min.insync.replicas': '2' };
+  assert.doesNotMatch(warningsOf(broker), /exceeds default/);
+  assert.match(warningsOf({ ...broker, 'default.replication.factor': '1' }), /exceeds default/);
+  assert.match(warningsOf({ 'min.insync.replicas': '2' }), /exceeds default/);
+});
+
+test('a quorum includes this node if and only if it is a controller', () => {
   assert.match(errorsOf({ 'node.id': '9', 'controller.quorum.voters': '1@a:1' }), /node\.id=9 has the controller role but/);
   assert.match(errorsOf({ 'process.roles': 'broker', 'controller.quorum.voters': '1@a:1' }), /has no controller role/);
   assert.match(errorsOf({ 'process.roles': 'broker' }), /needs the controllers' addresses/);
