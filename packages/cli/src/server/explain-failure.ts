@@ -104,7 +104,7 @@ const damagedIdentity = {
 /** The error code and hint for a corrupt `raft` directory, whose contents can be recovered from the other voters. */
 const damagedQuorum = {
   code: 'DAMAGED',
-  hint: 'if a majority of the voters is healthy without this node, remove the whole raft directory; the node will restore it from them',
+  hint: 'if the other voters are a healthy majority, remove the whole raft directory; the node will restore it from them',
 };
 
 /**

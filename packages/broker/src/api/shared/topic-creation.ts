@@ -5,8 +5,8 @@
  * and expects a retry, which kafkajs consumers do not perform. Here clients wait briefly instead, until the partition leaders
  * have had time to learn of the topic. Responding earlier would send clients to a broker that does not know it.
  *
- * As in Kafka (`DefaultAutoTopicCreationManager`), this broker's `num.partitions` and `default.replication.factor` each apply only
- * if its configuration sets them. Otherwise the active controller's value applies.
+ * As in Kafka (`DefaultAutoTopicCreationManager`), this broker's `num.partitions` and `default.replication.factor` each apply
+ * only if its configuration sets them. Otherwise the active controller's value applies.
  */
 import { errorMessageOf, Quota } from '@jackdaw/base';
 import {
