@@ -138,9 +138,9 @@ export class Connection {
     }
   }
 
-  /** A controller's port, in Kafka and in Jackdaw, offers DescribeCluster but not Metadata. */
+  /** A controller's port, in Kafka and in Jackdaw, offers DescribeCluster but not Produce. */
   #expectBroker(): void {
-    if (this.#versions.has(apiKeyOf(apis.metadata)) || !this.#versions.has(apiKeyOf(apis.describeCluster))) return;
+    if (this.#versions.has(apiKeyOf(apis.produce)) || !this.#versions.has(apiKeyOf(apis.describeCluster))) return;
     throw new ConnectionError(this.address, `${this.address} is a controller port; use the address of a broker's Kafka listener`);
   }
 

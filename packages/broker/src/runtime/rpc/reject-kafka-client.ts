@@ -1,6 +1,8 @@
 /**
- * Makes a Kafka client that connects to the controller port fail at once, with the remedy. Kafka's controllers serve admin
+ * Makes a Kafka admin client that connects to the controller port fail at once, with the remedy. Kafka's controllers serve admin
  * requests on that port (`--bootstrap-controller`, KIP-919), and a client that is merely disconnected retries until it times out.
+ *
+ * Any other client is disconnected, so that it tries the next address of its `bootstrap.servers`.
  *
  * The client is not authenticated. So every response is a constant, and no request body is decoded.
  */
@@ -25,10 +27,12 @@ const remedy =
 const maxReceivedBytes = 4096;
 const sizeFieldBytes = 4;
 
-/** As on Kafka's controllers, Metadata is absent, so that an admin client with `bootstrap.servers` fails at once too. */
-const apiKeys = [apis.apiVersions, apis.saslHandshake, apis.describeCluster].map(({ key, minVersion, maxVersion }) => {
-  return { apiKey: key, minVersion, maxVersion };
-});
+/** Metadata is listed although it gets no response, because Java clients treat its absence as fatal. */
+const apiKeys = [apis.apiVersions, apis.metadata, apis.saslHandshake, apis.describeCluster].map(
+  ({ key, minVersion, maxVersion }) => {
+    return { apiKey: key, minVersion, maxVersion };
+  },
+);
 
 /** Responds to the client's requests. The caller handles the socket's errors, and limits its lifetime. */
 export function rejectKafkaClient(socket: Socket): void {
@@ -61,7 +65,7 @@ function headerOf(request: Buffer): RequestHeader | null {
   }
 }
 
-/** Returns null if the request's API or version was not advertised. */
+/** Returns null if the connection should be closed. */
 function responseTo(header: RequestHeader): Uint8Array[] | null {
   const isSupported = isSupportedVersion(header.apiKey, header.apiVersion);
   if (header.apiKey === ApiKey.ApiVersions) {
@@ -80,7 +84,8 @@ function responseTo(header: RequestHeader): Uint8Array[] | null {
     const body = { throttleTimeMs: 0, errorCode, errorMessage: remedy, clusterId: '', brokers: [] };
     return encodeResponseFrame({ schema: apis.describeCluster.response, header, body });
   }
-  if (header.apiKey === ApiKey.SaslHandshake) {
+  // SASL comes before the request that shows what the client wants, so only the client id identifies Kafka's admin tools.
+  if (header.apiKey === ApiKey.SaslHandshake && header.clientId?.startsWith('adminclient-') === true) {
     // Failing here keeps the client from sending its password. The response has no error message, but clients print the list of
     // mechanisms.
     const body = { errorCode: ErrorCode.UNSUPPORTED_SASL_MECHANISM, mechanisms: [`none. ${remedy}`] };

@@ -54,10 +54,16 @@ test('Kafka clients on the wrong port', async (context) => {
     socket.destroy();
   });
 
-  await context.test('other APIs, malformed requests and oversized ones get no response', async () => {
+  await context.test('other clients are disconnected, so that they try their next bootstrap server', async () => {
     const oversized = frameOf(apis.apiVersions, { ...software, clientSoftwareName: 'a'.repeat(5_000) });
     const deletion = frameOf(apis.deleteTopics, { topics: [], timeoutMs: 1_000 });
-    for (const bytes of [deletion, Buffer.from([0, 0, 0, 1, 0]), Buffer.alloc(4), oversized]) {
+    const metadata = frameOf(apis.metadata, {
+      topics: [],
+      allowAutoTopicCreation: false,
+      includeTopicAuthorizedOperations: false,
+    });
+    const login = frameOf(apis.saslHandshake, { mechanism: 'PLAIN' }, 'producer-1');
+    for (const bytes of [metadata, login, deletion, Buffer.from([0, 0, 0, 1, 0]), Buffer.alloc(4), oversized]) {
       const socket = connect(controllerPort, '127.0.0.1').on('error', () => undefined);
       socket.resume().write(bytes);
       await new Promise((resolve) => socket.once('close', resolve));
@@ -89,7 +95,7 @@ async function expectRemedy(socket: Socket): Promise<void> {
   const versions = await call(socket, apis.apiVersions, software);
   assert.deepEqual(
     [versions.errorCode, versions.apiKeys.map(({ apiKey }) => apiKey), versions.finalizedFeatures],
-    [ErrorCode.NONE, [ApiKey.ApiVersions, ApiKey.SaslHandshake, ApiKey.DescribeCluster], []],
+    [ErrorCode.NONE, [ApiKey.ApiVersions, ApiKey.Metadata, ApiKey.SaslHandshake, ApiKey.DescribeCluster], []],
   );
   const { errorCode, errorMessage, clusterId, brokers } = await call(socket, apis.describeCluster, describeControllers);
   assert.deepEqual([errorCode, clusterId, brokers], [ErrorCode.UNSUPPORTED_ENDPOINT_TYPE, '', []]);
@@ -107,8 +113,8 @@ function call<Draft, Response>(socket: Socket, api: ApiOf<Draft, Response>, body
   return receive(socket, api, api.maxVersion);
 }
 
-function frameOf<Draft>(api: ApiOf<Draft, unknown>, body: NoInfer<Draft>): Buffer {
-  const header = { apiKey: api.key, apiVersion: api.maxVersion, correlationId: 7, clientId: 'test' };
+function frameOf<Draft>(api: ApiOf<Draft, unknown>, body: NoInfer<Draft>, clientId = 'adminclient-1'): Buffer {
+  const header = { apiKey: api.key, apiVersion: api.maxVersion, correlationId: 7, clientId };
   return Buffer.concat(encodeRequestFrame({ schema: api.request, header, body }));
 }
 
