@@ -108,6 +108,8 @@ function drawLayout(prng: Prng): Layout {
     [10, 3, 1, false],
     [6, 3, 2, false],
     [7, 5, 0, false],
+    [3, 2, 0, false],
+    [3, 4, 0, false],
     [5, 3, 2, true],
     [5, 1, 3, true],
   ] as const);
