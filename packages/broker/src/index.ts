@@ -55,6 +55,7 @@ export type {
   RpcStreamEvents,
   RpcStreamHandler,
 } from './runtime/rpc/rpc-network.ts';
+export { initialFeaturesFile, initialFeaturesText } from './core/quorum/initial-features.ts';
 export { initialVotersFile, initialVotersText } from './core/quorum/initial-voters.ts';
 export { clusterIdOf, clusterIdOfConfig } from './core/quorum/voters.ts';
 export { rpcMethods } from './runtime/rpc/services.ts';

@@ -90,6 +90,44 @@ test('--add-scram users exist from the first start and are not recreated on rest
   assert.match((await format(...user('late', 'password=x'))).stderr, /already belongs to one\nhint: use `.*user create/);
 });
 
+test('--release-version and --feature choose the levels of a new cluster, and only of a new one', async (context) => {
+  const directory = temporaryDirectory(context);
+  const format = (...more: string[]) =>
+    jackdaw(['server', 'format', '--node-id', '1', '--data-dir', join(directory, '1'), ...more]);
+  const mistakes: [args: string[], error: RegExp][] = [
+    [['-r', '2.8'], /"2\.8" is not a supported release of Kafka\nhint: use one from 3\.3-IV3 to 4\.4-IV2/],
+    [['-f', 'group.version'], /"group\.version" has no level/],
+    [['-f', 'group.version=2'], /group\.version has no level 2\nhint: use one from 0 to 1/],
+    [['-f', 'jackdaw.version=1'], /cannot set "jackdaw\.version"/],
+    [['-f', 'kraft.version=0', '--standalone'], /needs controller\.quorum\.voters/],
+    [['-r', '4.0', '-f', 'metadata.version=25'], /conflicts with --feature metadata\.version/],
+  ];
+  for (const [args, error] of mistakes) assert.match((await format(...args)).stderr, error);
+  const formatted = await format('--release-version', '4.0.1', '--feature', 'transaction.version=1', '-f', 'share.version=1');
+  assert.equal(formatted.code, 0, formatted.stderr);
+  const cluster = await startCluster({ brokers: 1, directory });
+  context.after(() => cluster.stop());
+  const levels = async () => {
+    const { stdout } = await jackdaw(['cluster', 'features', '-o', 'json', '-b', cluster.bootstrapServers]);
+    return Object.fromEntries((JSON.parse(stdout) as { name: string; level: number }[]).map(({ name, level }) => [name, level]));
+  };
+  const expected = {
+    'eligible.leader.replicas.version': 0,
+    'group.version': 1,
+    'jackdaw.version': 4,
+    'kraft.version': 1,
+    'metadata.version': 25,
+    'share.version': 1,
+    'streams.version': 0,
+    'transaction.version': 1,
+  };
+  assert.deepEqual(await levels(), expected);
+  await cluster.broker(1).stop();
+  assert.match((await format('-g', '-r', '4.4')).stderr, /warning: this node already belongs to a cluster/);
+  await cluster.broker(1).start();
+  assert.deepEqual(await levels(), expected);
+});
+
 test('a port in use is reported with the config key that sets it', async (context) => {
   const port = await takenPort(context);
   const directory = temporaryDirectory(context);

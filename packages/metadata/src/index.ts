@@ -30,6 +30,7 @@ export {
   jackdawLevels,
   jackdawVersionFeature,
   kraftVersionFeature,
+  metadataVersionFeature,
   reasonNotSupported,
   groupVersionFeature,
   shareVersionFeature,

@@ -41,6 +41,7 @@ import { rpcAddressOf } from '../core/quorum/rpc-address.ts';
 import { limitsOf } from '../runtime/platform/broker-limits.ts';
 import type { Platform } from '../runtime/platform/platform.ts';
 import type { BrokerLog } from '../web/observability/broker-log.ts';
+import { readInitialFeatures } from '../core/quorum/initial-features.ts';
 import { readFirstUsers } from '../core/security/first-users.ts';
 import { scramKeys } from '../core/security/scram-keys.ts';
 import { TokenSecrets } from '../core/security/token-secrets.ts';
@@ -177,6 +178,7 @@ export class NodeCore {
         memoryLimitBytes: limitsOf(config.view, platform).memoryForHeapBytes,
         ignoresCase: this.#options.ignoresCase,
         minProducerId,
+        initialFeatures: readInitialFeatures(platform.fs, config.metadataLogDir),
         firstRecords: readFirstUsers(platform.fs, config.metadataLogDir),
         credentials: {
           wallMs: () => platform.clock.wallMs(),

@@ -16,9 +16,12 @@ export function bootstrapRecords(image: MetadataImage, clusterId: string, contex
   if (image.clusterId !== null) return missingTierRecords(image, context);
   // Simulates a cluster created by 0.1.0 whose feature level has not been raised yet.
   const isVotersFixed = buggify('controller: the voters of a new cluster stay those of the configuration');
-  const features: MetadataRecord[] = supportedFeatures
-    .filter(({ name, maxSupportedVersion }) => maxSupportedVersion > 0 && !(isVotersFixed && name === kraftVersionFeature))
-    .map(({ name, maxSupportedVersion }) => ({ type: 'featureLevel', name, featureLevel: maxSupportedVersion }));
+  const features = supportedFeatures.flatMap(({ name, maxSupportedVersion }): MetadataRecord[] => {
+    const featureLevel = context.settings.initialFeatures?.get(name) ?? maxSupportedVersion;
+    return featureLevel === 0 || (isVotersFixed && name === kraftVersionFeature)
+      ? []
+      : [{ type: 'featureLevel', name, featureLevel }];
+  });
   const clusterWide = { resourceType: configResourceTypes.broker, resourceName: '' };
   const minIsr = String(controllerConfigView(image, context).number('min.insync.replicas'));
   return [

@@ -23,6 +23,8 @@ export interface ControllerSettings {
   readonly memoryLimitBytes?: number;
   /** Whether the file system is case-insensitive, so that topic names differing only in case collide. Defaults to false. */
   readonly ignoresCase?: boolean;
+  /** The levels to use instead of the highest if this controller bootstraps a new cluster. */
+  readonly initialFeatures?: ReadonlyMap<string, number>;
   /** The users to create if this controller bootstraps a new cluster, as given when the node was formatted. */
   readonly firstRecords?: readonly AccessRecord[];
   /** The lowest producer id to allocate. It is set if this node may have forgotten earlier allocations. */

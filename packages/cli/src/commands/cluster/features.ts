@@ -5,7 +5,7 @@ import { describeFeatures, updateFeatures, type FeatureDescription } from '@jack
 import { defineCommand, type Context } from '../../command.ts';
 import { CommandError, UsageError } from '../../failure.ts';
 import { flag, repeated } from '../../input/options.ts';
-import { metadataVersionName } from './metadata-versions.ts';
+import { metadataVersionName } from '../../metadata-versions.ts';
 
 const jackdawFeature = 'jackdaw.version';
 

@@ -12,6 +12,7 @@ import { fromBroker } from '../../broker-package.ts';
 import { randomClusterId } from '../../cluster-id.ts';
 import { defineCommand, type Context } from '../../command.ts';
 import { CommandError, UsageError } from '../../failure.ts';
+import { initialFeatures } from '../../format-features.ts';
 import { firstVoters, type FirstVoter } from '../../format-voters.ts';
 import { flag, repeated, text } from '../../input/options.ts';
 import { parseProperties } from '../../input/properties.ts';
@@ -34,6 +35,11 @@ export const command = defineCommand({
         ),
         alias: 'S',
       })
+      .option('release-version', {
+        ...text('release-version', 'Start a new cluster with the feature levels of this Kafka release, such as 4.1'),
+        alias: 'r',
+      })
+      .option('feature', { ...repeated('The first level of one feature, such as group.version=0'), alias: 'f' })
       .option('standalone', { ...flag('Form a new cluster with this controller as its only voter'), alias: 's' })
       .option('initial-controllers', {
         describe: 'The initial voters, as id@host:port:directory-id,…; must be the same on all nodes',
@@ -65,6 +71,8 @@ export const command = defineCommand({
     const clusterId = given ?? config.clusterId ?? formatted ?? (await idOfVoters(config, voters)) ?? randomClusterId();
     // Validate all directories before writing anything.
     const users = await usersOf(args['add-scram'] ?? [], config, context);
+    const hasStaticVoters = voters === null && config.voters.length > 0;
+    const levels = initialFeatures({ release: args['release-version'], features: args.feature ?? [], hasStaticVoters });
     for (const { dir, existing } of directories) {
       if (existing === undefined) continue;
       expectSame(existing, { dir, clusterId, nodeId: config.nodeId, mayExist: args['ignore-formatted'] });
@@ -77,6 +85,7 @@ export const command = defineCommand({
     if (users !== null) writeUsers(config.metadataLogDir, users);
     const isNew = directories.some(({ existing }) => existing === undefined);
     if (voters !== null && isNew) await writeVoters(config.metadataLogDir, voters);
+    if (levels.size > 0) await writeFeatures(config.metadataLogDir, levels, context);
   },
 });
 
@@ -107,6 +116,15 @@ function ownDirectoryId({ nodeId }: Config, voters: readonly FirstVoter[] | null
 async function writeVoters(directory: string, voters: readonly FirstVoter[]): Promise<void> {
   mkdirSync(directory, { recursive: true });
   writeFileSync(join(directory, await fromBroker('initialVotersFile')), (await fromBroker('initialVotersText'))(voters));
+}
+
+/** Scripts often format before every start, so a node that has already run gets only a warning. */
+async function writeFeatures(directory: string, levels: ReadonlyMap<string, number>, context: Context): Promise<void> {
+  if (existsSync(join(directory, 'raft'))) {
+    return context.out.warn('this node already belongs to a cluster, which keeps its levels; see `jackdaw cluster features`');
+  }
+  mkdirSync(directory, { recursive: true });
+  writeFileSync(join(directory, await fromBroker('initialFeaturesFile')), (await fromBroker('initialFeaturesText'))(levels));
 }
 
 interface FirstUsers {

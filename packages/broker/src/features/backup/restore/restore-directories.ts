@@ -4,13 +4,14 @@ import { lockDirectory, makeDirectoryDurable, type DirectoryLock, type Fs } from
 import { uuidBytes, uuidOf } from '@jackdaw/protocol';
 import type { BrokerConfig } from '../../../runtime/config/broker-config.ts';
 import type { Platform } from '../../../runtime/platform/platform.ts';
+import { initialFeaturesFile } from '../../../core/quorum/initial-features.ts';
 import { initialVotersFile } from '../../../core/quorum/initial-voters.ts';
 import { BackupError } from '../points/backup-error.ts';
 import { dataDirectoriesOf, isMarked, mark, restoreMarkerFile } from './restore-marker.ts';
 
 /** `jackdaw server format` writes this, with a cluster id that the restore replaces. */
 const identityFile = 'meta.properties';
-const keptNames: ReadonlySet<string> = new Set([initialVotersFile, restoreMarkerFile, 'lost+found']);
+const keptNames: ReadonlySet<string> = new Set([initialVotersFile, initialFeaturesFile, restoreMarkerFile, 'lost+found']);
 
 /** Throws BackupError if a directory has data, or if the disks are too small. */
 export function expectRoom(fs: Fs, config: BrokerConfig, sizeBytes: number): void {

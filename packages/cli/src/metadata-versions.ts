@@ -36,3 +36,10 @@ const names = [
 export function metadataVersionName(level: number): string {
   return names[level - oldestLevel] ?? String(level);
 }
+
+/** Returns the level with this name, or the last level of a release such as `3.9` or `3.9.1`. Returns null for other text. */
+export function metadataVersionLevel(text: string): number | null {
+  const release = `${text.split('.').slice(0, 2).join('.')}-`;
+  const index = names.findLastIndex((name) => name === text || name.startsWith(release));
+  return index < 0 ? null : oldestLevel + index;
+}
