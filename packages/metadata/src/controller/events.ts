@@ -21,7 +21,12 @@ export type ControllerEvent =
   | { readonly type: 'broker-fenced'; readonly brokerId: NodeId; readonly brokerEpoch: number; readonly reason: FencingReason }
   | { readonly type: 'broker-unfenced'; readonly brokerId: NodeId; readonly brokerEpoch: number }
   | { readonly type: 'controlled-shutdown'; readonly brokerId: NodeId; readonly brokerEpoch: number }
-  | { readonly type: 'feature-level-changed'; readonly feature: string; readonly level: number; readonly previousLevel: number }
+  | {
+      readonly type: 'feature-level-changed';
+      readonly feature: string;
+      readonly newLevel: number;
+      readonly previousLevel: number;
+    }
   | { readonly type: 'log-dirs-offline'; readonly brokerId: NodeId; readonly directories: readonly string[] }
   | { readonly type: 'topic-created'; readonly topicId: string; readonly topicName: string; readonly partitionCount: number }
   | {

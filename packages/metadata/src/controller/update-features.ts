@@ -48,7 +48,7 @@ export function updateFeatures(
       return { records: [], response: failedUpdateFeatures(invalidUpdate(name, level, reason), request), events: [] };
     if (image.features.get(name) === level) continue;
     decision.push({ type: 'featureLevel', name, featureLevel: level });
-    decision.events.push({ type: 'feature-level-changed', feature: name, level, previousLevel: levels.get(name) ?? 0 });
+    decision.events.push({ type: 'feature-level-changed', feature: name, newLevel: level, previousLevel: levels.get(name) ?? 0 });
     if (level > (levels.get(name) ?? 0)) sometimes('controller: feature level raised');
     if (name === jackdawVersionFeature && closesUserImport(image, level)) decision.push(firstUsersEndRecord(context.nextIndex));
   }

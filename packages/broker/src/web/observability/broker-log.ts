@@ -117,7 +117,8 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
   }
 
   onController(event: ControllerEvent): void {
-    const { type, ...fields } = event;
+    // Every log line has these three keys, so an event's fields must not use them.
+    const { type, ...fields } = event satisfies { type: string; level?: never; time?: never; msg?: never };
     const line = type.replaceAll('-', ' ');
     if (event.type === 'leader-elected' && event.onlyReplica === true) {
       // Point to that broker's log, because the controller knows only that the broker may have lost records, not in which
