@@ -79,7 +79,7 @@ test('group describe explains a group that is not ready, and rejects --tasks for
   assert.match(wrongType.stderr, /needs a streams group, but "plain" is a classic group/);
   assert.equal((await runJackdaw(cluster, 'group describe wide --tasks --members')).code, 2);
   const config = await runJackdaw(cluster, 'group config set wide streams.num.standby.replicas=3');
-  assert.match(config.stdout + config.stderr, /is 3, but the limit is 2/);
+  assert.match(config.stdout + config.stderr, /less than or equal to 2\. Lower it from 3/);
 });
 
 test('a mirror copies the offsets of a streams group, and the application takes them over', async (context) => {

@@ -81,7 +81,8 @@ export function checkGroupLimits({ overrides, changes }: GroupChange, view: Conf
 function checkStreamsSettings(changes: GroupChange['changes'], view: ConfigView): ValidationError | null {
   const [standbys, max] = [Number(changes.get(standbysKey) ?? 0), view.number(standbysBoundKey)];
   if (standbys > max) {
-    return `${standbysKey} is ${standbys}, but the limit is ${max}. Lower it, or raise the broker config ${standbysBoundKey}.`;
+    const remedy = `Lower it from ${standbys}, or raise the broker config ${standbysBoundKey}.`;
+    return `${standbysKey} must be less than or equal to ${max}. ${remedy}`;
   }
   const assignor = changes.get('streams.assignor.name')?.trim() ?? 'sticky';
   if (assignor !== 'sticky') return `streams.assignor.name is ${assignor.slice(0, 100)}, but the only task assignor is sticky.`;
