@@ -165,7 +165,7 @@ group.max.session.timeout.ms int 1800000 >=1 ro medium
   Maximum session timeout that a member of a classic group may request.
 group.max.size int 2147483647 >=1 ro medium
   Maximum number of members in a classic group.
-group.min.session.timeout.ms int 6000 >=1 ro medium
+group.min.session.timeout.ms int 6000 >=0 ro medium
   Minimum session timeout that a member of a classic group may request.
 offset.metadata.max.bytes int 4096 >=0 ro high
   Maximum size of the metadata stored with a committed offset.

@@ -473,6 +473,7 @@ test('broker.id is an alias of node.id and must not differ from it', () => {
 });
 
 test('inconsistent values are rejected', () => {
+  assert.ok(load({ keys: { 'group.min.session.timeout.ms': '0' } }).ok);
   assert.match(errorsOf({ 'group.min.session.timeout.ms': '2000000' }), /at most group\.max\.session\.timeout\.ms/);
   assert.match(errorsOf({ 'log.retention.ms': '0' }), /-1 \(no limit\) or at least 1/);
   assert.match(errorsOf({ 'log.roll.ms': '-1' }), /at least 1/);
