@@ -33,7 +33,7 @@ export function linkSecurityOf(config: BrokerConfig, open: () => TlsContexts, lo
   if (config.linkProtection === 'login') {
     const { server, client, fallbacks } = sharedSecret(expectBrokerLogin(settings), previousPasswordOf(config.view));
     const acceptor = new TlsAcceptor({ contexts: null, clientAuth: 'none', handshakeTimeoutMs, others: server });
-    return { ...common, acceptor, client: () => client, fallbacks, areNamesChecked: false };
+    return { ...common, acceptor, client: () => client, fallbacks, areNamesChecked: false, isSaslPlaintext: true };
   }
   const contexts = open();
   contexts.addValidator((identity, before) => {

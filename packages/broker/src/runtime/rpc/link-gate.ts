@@ -27,11 +27,13 @@ export class LinkGate {
   accept(socket: Socket): void {
     const security = this.#security;
     const client = socket.remoteAddress ?? '-';
-    this.#screen(socket, (firstByte) => {
+    // A port that requires certificates sends nothing before the TLS handshake, not even the error for a Kafka client.
+    const mayRespond = security === null || security.isOptional || security.isSaslPlaintext === true;
+    this.#screen(socket, mayRespond, (firstByte) => {
       if (security === null || (security.isOptional && firstByte !== firstBytes.tls)) return this.#onLink(socket);
       security.acceptor.accept(socket, {
         // A Kafka tool passes the handshake if it is configured with a broker's certificate.
-        onSecure: (secured) => this.#screen(secured, () => this.#onLink(secured)),
+        onSecure: (secured) => this.#screen(secured, true, () => this.#onLink(secured)),
         onFailed: ({ reason }) => security.onRejected(client, reason),
       });
     });
@@ -42,8 +44,8 @@ export class LinkGate {
     for (const socket of this.#held) socket.destroy();
   }
 
-  /** Waits for the first byte without consuming it. Rejects a Kafka client, and calls `onOther` for any other connection. */
-  #screen(socket: Socket, onOther: (firstByte: number) => void): void {
+  /** Waits for the first byte without consuming it. Rejects a Kafka client if `mayRespond`, and otherwise calls `onOther`. */
+  #screen(socket: Socket, mayRespond: boolean, onOther: (firstByte: number) => void): void {
     socket.on('error', () => undefined);
     if (this.#isClosed) return void socket.destroy();
     const timer = setTimeout(() => socket.destroy(), connectLimits.firstByteMs).unref();
@@ -56,7 +58,7 @@ export class LinkGate {
     socket.once('data', (chunk: Buffer) => {
       socket.pause().unshift(chunk);
       const firstByte = chunk.readUInt8(0);
-      if (firstByte === firstBytes.kafka) return rejectKafkaClient(socket);
+      if (mayRespond && firstByte === firstBytes.kafka) return rejectKafkaClient(socket);
       socket.off('close', release);
       release();
       onOther(firstByte);

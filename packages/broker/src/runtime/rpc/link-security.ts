@@ -36,6 +36,8 @@ export interface LinkSecurity {
   readonly areNamesChecked: boolean;
   /** Whether plaintext connections are accepted, and used for peers that do not support TLS. */
   readonly isOptional: boolean;
+  /** Whether the port is configured as SASL_PLAINTEXT, so that Kafka's tools connect to it without TLS. */
+  readonly isSaslPlaintext?: boolean;
   readonly onRejected: (client: string, reason: string) => void;
 }
 

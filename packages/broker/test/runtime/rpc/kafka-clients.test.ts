@@ -27,8 +27,7 @@ const protections: Readonly<Record<string, () => Record<string, string>>> = {
 for (const [name, settingsOf] of Object.entries(protections)) {
   test(`a controller port with ${name} gives a Kafka client the remedy, and nothing about the cluster`, async (context) => {
     const { controllerPort: port } = await startNode(context, settingsOf());
-    await expectRemedy(connect(port, '127.0.0.1'));
-    if (name !== 'certificates') return;
+    if (name !== 'certificates') return expectRemedy(connect(port, '127.0.0.1'));
     const { key, certificate: cert } = certificateOf('broker', loopback);
     await expectRemedy(connectTls({ host: '127.0.0.1', port, ca: authority.certificate, key, cert }));
   });
