@@ -304,6 +304,16 @@ export {
 export { ageOfRecord, catchUpMsOf, defaultStuckAfterMs, type LagTrend, type LagWarning } from './admin/lag-assessment.ts';
 export { describeShareBacklog, withAddedPartitions, type ShareBacklog } from './admin/share-backlog.ts';
 export { countScheduledRecords } from './admin/count-scheduled-records.ts';
+export {
+  supportsJobFeatures,
+  updateShareLocks,
+  type LockRequest,
+  type LockResponse,
+  type LockResult,
+  type LockUpdate,
+  type PartitionLockUpdates,
+} from './share-locks.ts';
+export { jobHeaders, jobPolicyOf, maxJobAttempts, releaseSettingsOf, type JobPolicy } from './job-policy.ts';
 export { ShareMembership } from './share-membership.ts';
 export {
   ShareSession,

@@ -41,6 +41,8 @@ export interface ShareFetchOptions {
    * naming a partition adds it to the session.
    */
   readonly acknowledgements?: readonly Acknowledgement[];
+  /** Waits until the leader has records, but acquires none. It needs `supportsJobFeatures`. */
+  readonly isWaitOnly?: boolean;
 }
 
 export interface ShareFetchResult {
@@ -48,6 +50,10 @@ export interface ShareFetchResult {
   readonly acknowledgementErrors: AcknowledgementErrors;
   /** The first non-retriable partition error in the response. The session and the other partitions' records remain valid. */
   readonly failure: Error | null;
+  /** True if any partition has an error, even a retriable one. */
+  readonly hasPartitionErrors: boolean;
+  /** The result of a fetch with `isWaitOnly`. */
+  readonly hasRecords: boolean;
 }
 
 /** Acknowledgement errors, by partition. */
@@ -62,9 +68,14 @@ interface PartitionAcknowledgements {
 export type SessionOptions = Required<Pick<ShareConsumerOptions, 'groupId' | 'maxBytes' | 'acquireMode'>> & {
   readonly memberId: string;
   readonly lane: string;
+  /** True if the member checks in with a new leader through `updateShareLocks`. The leader delivers nothing until it has. */
+  readonly keepsLocks?: boolean;
 };
 
-const typeCodes = { accept: 1, release: 2, reject: 3, renew: 4 } as const satisfies Record<AcknowledgeType, number>;
+export const acknowledgeTypeCodes = { accept: 1, release: 2, reject: 3, renew: 4 } as const satisfies Record<
+  AcknowledgeType,
+  number
+>;
 /** The acknowledgement type for an acquired offset that holds no record. */
 const gapCode = 0;
 const finalEpoch = -1;
@@ -149,7 +160,9 @@ export class ShareSession {
   ): Promise<AcknowledgementErrors> {
     if (shareSessionEpoch === 0) throw new KafkaError(ErrorCode.SHARE_SESSION_NOT_FOUND);
     const { groupId, memberId, lane } = this.#options;
-    const isRenewAck = [...acknowledgements.values()].some(({ types }) => [...types.values()].includes(typeCodes.renew));
+    const isRenewAck = [...acknowledgements.values()].some(({ types }) =>
+      [...types.values()].includes(acknowledgeTypeCodes.renew),
+    );
     const draft = {
       groupId,
       memberId,
@@ -177,7 +190,7 @@ export class ShareSession {
 
   async #fetch(
     requested: readonly SharedPartition[],
-    { maxWaitMs, maxRecords, acknowledgements = [] }: ShareFetchOptions,
+    { maxWaitMs, maxRecords, acknowledgements = [], isWaitOnly = false }: ShareFetchOptions,
   ): Promise<ShareFetchResult> {
     const next = new Map(
       requested.map((sharePartition) => [`${sharePartition.topicId}/${sharePartition.partition}`, sharePartition]),
@@ -187,7 +200,7 @@ export class ShareSession {
     const named = new Map<string, PartitionAcknowledgements>();
     for (const sharePartition of added) typesOf(named, sharePartition);
     addAcknowledgements(named, acknowledgements);
-    const { groupId, memberId, lane, maxBytes, acquireMode } = this.#options;
+    const { groupId, memberId, lane, maxBytes, acquireMode, keepsLocks = false } = this.#options;
     const draft = {
       groupId,
       memberId,
@@ -197,6 +210,8 @@ export class ShareSession {
       maxBytes,
       maxRecords,
       batchSize: maxRecords,
+      keepsLocks,
+      isWaitOnly,
       shareAcquireMode: acquireMode === 'record_limit' ? 1 : 0,
       topics: topicsOf([...named.values()].map(toWire)),
       forgottenTopicsData: topicsOf(forgotten.map((sharePartition) => ({ sharePartition, part: sharePartition.partition }))),
@@ -249,7 +264,10 @@ export class ShareSession {
         else acquired.push(read);
       }
     }
-    return { acquired: acquired.flat(), acknowledgementErrors, failure };
+    const parts = response.responses.flatMap(({ partitions }) => partitions);
+    const hasPartitionErrors = parts.some(({ errorCode }) => errorCode !== ErrorCode.NONE);
+    const hasRecords = parts.some(({ errorCode }) => errorCode === ErrorCode.NONE);
+    return { acquired: acquired.flat(), acknowledgementErrors, failure, hasPartitionErrors, hasRecords };
   }
 
   /**
@@ -283,7 +301,7 @@ export class ShareSession {
         acquired.push({ record: Object.assign(record, { deliveryCount }), sharePartition });
       }
     } catch (error) {
-      acknowledgeRest(typeCodes.release);
+      acknowledgeRest(acknowledgeTypeCodes.release);
       return error instanceof Error ? error : new Error(String(error));
     }
     acknowledgeRest(gapCode);
@@ -304,7 +322,7 @@ function addAcknowledgements(
   acknowledgements: readonly Acknowledgement[],
 ): void {
   for (const { acquired, type } of acknowledgements) {
-    typesOf(partitions, acquired.sharePartition).set(acquired.record.offset, typeCodes[type]);
+    typesOf(partitions, acquired.sharePartition).set(acquired.record.offset, acknowledgeTypeCodes[type]);
   }
 }
 

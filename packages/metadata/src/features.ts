@@ -76,6 +76,11 @@ export function supportsMachines(image: Pick<ImageContents, 'features'>): boolea
   return jackdawLevel(image) >= jackdawLevels.since040;
 }
 
+/** Whether all brokers know ordered and paused share groups, UpdateShareLocks, and share state with due times and lock holders. */
+export function supportsJobFeatures(image: Pick<ImageContents, 'features'>): boolean {
+  return jackdawLevel(image) >= jackdawLevels.since050;
+}
+
 /** Whether coordinators may write the records of streams groups, which 0.3.0 would skip. */
 export function supportsStreamsGroups(image: Pick<ImageContents, 'features'>): boolean {
   return (image.features.get(streamsVersionFeature) ?? 0) > 0 && jackdawLevel(image) >= jackdawLevels.since040;

@@ -38,6 +38,7 @@ export {
   supportedFeatures,
   supportsStreamsGroups,
   supportsMachines,
+  supportsJobFeatures,
   supportsTopicConfig,
   transactionVersionFeature,
 } from './features.ts';

@@ -32,6 +32,8 @@ export interface Job<Data = unknown> {
   /** The id that `add` returned. It stays the same across attempts and redrives. */
   readonly id: string;
   readonly data: Data;
+  /** The key that the job was added with, or null. */
+  readonly key: string | null;
   /** 1 on the first attempt. */
   readonly attempt: number;
   readonly headers: Readonly<Record<string, string>>;

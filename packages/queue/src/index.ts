@@ -7,4 +7,5 @@
 export type { AddOptions, CloseOptions, Job, JobHandler, QueueOptions, SaslOptions, WorkerOptions } from './api.ts';
 export { Queue } from './queue.ts';
 export { RejectJobError } from './reject-job-error.ts';
+export { RetryJobError, type RetryJobOptions } from './retry-job-error.ts';
 export { Worker } from './worker.ts';

@@ -153,6 +153,7 @@ async function runHandler<Data>(
   const job: Job<Data> = {
     id: decoded.id,
     data: decoded.data as Data,
+    key: record.key === null ? null : Buffer.from(record.key).toString(),
     attempt: record.deliveryCount,
     headers: decoded.headers,
     get signal() {

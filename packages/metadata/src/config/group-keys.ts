@@ -1,7 +1,7 @@
 /**
  * Configs for groups (resource type GROUP) and client metrics subscriptions (CLIENT_METRICS), as in Kafka 4.4.0 (`GroupConfig`,
- * `ClientMetricsConfigs`), plus Jackdaw's `share.release.backoff.*`. The broker configs `group.consumer.*`, `group.share.*` and
- * `group.streams.*` supply their defaults.
+ * `ClientMetricsConfigs`), plus Jackdaw's `share.release.backoff.*`, `share.delivery.order` and `share.delivery.paused`. The broker
+ * configs `group.consumer.*`, `group.share.*` and `group.streams.*` supply their defaults.
  */
 
 import type { ValidationError } from '@jackdaw/base';
@@ -29,6 +29,8 @@ const withoutSynonym = [
   'errors.deadletterqueue.copy.record.enable',
   'errors.deadletterqueue.topic.name',
   'share.auto.offset.reset',
+  'share.delivery.order',
+  'share.delivery.paused',
   'share.isolation.level',
   'share.release.backoff.max.ms',
   'share.release.backoff.mode',
@@ -72,6 +74,10 @@ share.auto.offset.reset string latest @share-reset cluster medium
   Where the share group starts in a partition for which it has no state.
 share.delivery.count.limit int 5 >=2 cluster medium
   Maximum number of times that a record is delivered to the share group.
+share.delivery.order string none {key,none} cluster medium
+  With key, a record is delivered only after the previous record with the same key in its partition is complete.
+share.delivery.paused boolean false - cluster medium
+  Whether the share group's members acquire no records. They can still acknowledge those that they hold.
 share.heartbeat.interval.ms int 5000 >=1 cluster medium
   Heartbeat interval for members of the share group.
 share.isolation.level string read_uncommitted {read_committed,read_uncommitted} cluster medium

@@ -20,7 +20,7 @@ import {
   validateMirrorConfig,
   validateTopicConfigs,
 } from '../config/validate.ts';
-import { jackdawLevel, jackdawLevels, jackdawVersionFeature, supportsTopicConfig } from '../features.ts';
+import { jackdawLevel, jackdawLevels, jackdawVersionFeature, supportsJobFeatures, supportsTopicConfig } from '../features.ts';
 import type { MetadataImage } from '../image.ts';
 import type { ConfigResource } from '../image-parts.ts';
 import { describedOverrides, hasMirrorRecords } from '../mirrors/mirror-configs.ts';
@@ -58,12 +58,20 @@ export function checkConfigChange(image: MetadataImage, change: ConfigChangeSet,
       return checkSubscription(change);
     case configResourceTypes.group:
       if (change.resourceName === '') return apiError('INVALID_REQUEST', 'Default group resources are not allowed.');
-      return checkEach(change.overrides, validateGroupConfig) ?? checkLimits(image, change, context);
+      return (
+        checkEach(change.overrides, validateGroupConfig) ?? checkGroupLevel(image, change) ?? checkLimits(image, change, context)
+      );
     case configResourceTypes.mirror:
       return checkMirror(image, change);
     default:
       return apiError('INVALID_REQUEST', `Unknown resource type ${change.resourceType}`);
   }
+}
+
+/** An older broker would ignore these configs, and deliver records out of order or while the group is paused. */
+function checkGroupLevel(image: MetadataImage, { overrides }: ConfigChangeSet): ApiError | null {
+  const name = ['share.delivery.order', 'share.delivery.paused'].find((one) => overrides.has(one));
+  return name === undefined || supportsJobFeatures(image) ? null : featureLevelError(name, jackdawLevels.since050);
 }
 
 export function checkTopicConfigs(image: MetadataImage, overrides: ReadonlyMap<string, string>): ApiError | null {

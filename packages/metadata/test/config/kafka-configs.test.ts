@@ -75,6 +75,8 @@ const own = new Set([
   'log.format',
   'log.level',
   'metrics.per.partition',
+  'share.delivery.order',
+  'share.delivery.paused',
   'share.release.backoff.max.ms',
   'share.release.backoff.mode',
   'share.release.backoff.ms',

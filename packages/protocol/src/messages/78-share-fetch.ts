@@ -16,10 +16,12 @@ import {
   int8,
   message,
   nullable,
+  ownTag,
   records,
   since,
   string,
   struct,
+  tagged,
   uuid,
   withDefault,
 } from '../schema.ts';
@@ -57,6 +59,10 @@ export const shareFetchRequest = message(
       topicId: uuid,
       partitions: array(int32),
     }),
+    /** True if a new leader should wait for this member to check in with UpdateShareLocks before it delivers records. */
+    keepsLocks: tagged(ownTag, withDefault(boolean, false)),
+    /** True to acquire nothing. The response comes when records are available, and lists their partitions. */
+    isWaitOnly: tagged(ownTag + 1, withDefault(boolean, false)),
   },
 );
 export type ShareFetchRequest = Body<typeof shareFetchRequest>;

@@ -214,6 +214,8 @@ export class TestMember {
   ): Promise<ShareFetchResponseDraft> {
     const partitions = [{ partitionIndex: 0, acknowledgementBatches: acknowledgements }];
     const request: ShareFetchRequest = {
+      keepsLocks: false,
+      isWaitOnly: false,
       ...this.#names,
       shareSessionEpoch: this.epoch,
       maxWaitMs: 0,

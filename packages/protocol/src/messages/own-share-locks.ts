@@ -1,0 +1,80 @@
+/**
+ * UpdateShareLocks: acknowledges or renews a share group's records without a share session, so the request can be sent on any
+ * connection, and to a new leader. This is a Jackdaw-specific client API, with a key far above Kafka's.
+ *
+ * If the member has no lock on a record, the leader first gives the lock back, unless the record was delivered again or is
+ * complete.
+ */
+import { api } from '../api.ts';
+import type { Body, Draft } from '../schema.ts';
+import { array, boolean, int16, int32, int64, int8, message, nullable, string, struct, uuid, withDefault } from '../schema.ts';
+
+const key = 20_060;
+
+/** What became of one record of the request. */
+export const shareLockResult = {
+  applied: 0,
+  /** The record had already been completed or dead-lettered. */
+  complete: 1,
+  /** The member no longer holds the lock, and the record has been or will be delivered again. */
+  lost: 2,
+} as const;
+export type ShareLockResult = (typeof shareLockResult)[keyof typeof shareLockResult];
+
+export const updateShareLocksRequest = message(
+  { name: 'UpdateShareLocksRequest', key, versions: [0, 0], flexibleFrom: 0 },
+  {
+    groupId: string,
+    memberId: string,
+    /** If set, this member's locks on the records pass to `memberId`. */
+    previousMemberId: withDefault(nullable(string), null),
+    /** True if the request lists every record that the member holds in its partitions. A new leader waits for such a request. */
+    isCheckIn: boolean,
+    topics: array({
+      topicId: uuid,
+      partitions: array({
+        partitionIndex: int32,
+        /** In ascending order of offset. */
+        records: array({
+          offset: int64,
+          /** The delivery count with which the member acquired the record. */
+          deliveryCount: int16,
+          /** 1 accept, 2 release, 3 reject, 4 renew. */
+          acknowledgeType: int8,
+          /** The backoff of a released record, or -1 for the group's. */
+          releaseDelayMs: withDefault(int64, -1),
+          /** Replaces the group's `share.delivery.count.limit` for this release, unless it is 0. */
+          deliveryCountLimit: withDefault(int16, 0),
+          /** Why the delivery failed. It is added to the dead letter, if the record becomes one. */
+          errorMessage: withDefault(nullable(string), null),
+        }),
+      }),
+    }),
+  },
+);
+export type UpdateShareLocksRequest = Body<typeof updateShareLocksRequest>;
+
+export const updateShareLocksResponse = message(
+  { name: 'UpdateShareLocksResponse', key, versions: [0, 0], flexibleFrom: 0 },
+  {
+    throttleTimeMs: int32,
+    errorCode: int16,
+    errorMessage: withDefault(nullable(string), null),
+    acquisitionLockTimeoutMs: int32,
+    responses: array({
+      topicId: uuid,
+      partitions: array({
+        partitionIndex: int32,
+        errorCode: int16,
+        errorMessage: withDefault(nullable(string), null),
+        currentLeader: struct({ leaderId: int32, leaderEpoch: int32 }),
+        /** A `shareLockResult` for each record of the request. Empty after an error. */
+        results: array(int8),
+      }),
+    }),
+    nodeEndpoints: array({ nodeId: int32, host: string, port: int32, rack: withDefault(nullable(string), null) }),
+  },
+);
+export type UpdateShareLocksResponseDraft = Draft<typeof updateShareLocksResponse>;
+
+export const updateShareLocksApi = api({ name: 'UpdateShareLocks', key }, [updateShareLocksRequest, updateShareLocksResponse]);
