@@ -41,3 +41,4 @@ export { beginWork, during, endWork, setTurnWatch, settleWork, type TurnWatch, t
 export { utf8Decode, utf8Encode } from './text.ts';
 export { parseTimestamp } from './timestamp.ts';
 export type { ValidationError } from './validation-error.ts';
+export { MinHeap } from './min-heap.ts';

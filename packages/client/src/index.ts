@@ -320,6 +320,7 @@ export {
   type AcknowledgementErrors,
   type AcquiredRecord,
   type SharedPartition,
+  type ShareFetchResult,
   type SharedRecord,
 } from './share-session.ts';
 export { ResponseDiscardedError, type CallGate } from './call-gate.ts';

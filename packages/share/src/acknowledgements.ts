@@ -25,8 +25,18 @@ export interface AcknowledgementBatch {
   readonly acknowledgeTypes: readonly number[];
 }
 
+/** What only UpdateShareLocks can say about a failed delivery. */
+export interface AcknowledgementDetails {
+  /** Replaces the group's release backoff. */
+  readonly releaseDelayMs?: number | undefined;
+  /** Replaces the group's delivery count limit. */
+  readonly deliveryCountLimit?: number | undefined;
+  /** The member's error, for the dead letter. */
+  readonly errorMessage?: string | undefined;
+}
+
 /** An inclusive range of offsets with a single acknowledgement type. */
-export interface Acknowledgement {
+export interface Acknowledgement extends AcknowledgementDetails {
   readonly firstOffset: Offset;
   readonly lastOffset: Offset;
   readonly type: number;

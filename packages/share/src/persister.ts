@@ -18,12 +18,16 @@ export interface StateBatch {
   readonly lastOffset: number;
   readonly deliveryState: number;
   readonly deliveryCount: number;
+  /** The wall-clock time at which the backoff of available records ends. Absent or 0 if they have none. */
+  readonly dueMs?: number;
 }
 
 export interface ShareState {
   readonly stateEpoch: number;
   readonly startOffset: number;
   readonly batches: readonly StateBatch[];
+  /** The members that keep their locks across a leader change. In a write, absent or null leaves them unchanged. */
+  readonly lockHolders?: readonly string[] | null;
 }
 
 /**

@@ -22,7 +22,7 @@ export interface Transition {
   /** The write that carries this change, compared by identity. */
   readonly write: object;
   readonly state: RecordState;
-  /** The run's `dueMs` after the change. */
+  /** The wall-clock time until which released records then wait, or 0. */
   readonly dueMs: number;
 }
 
@@ -35,10 +35,7 @@ export interface RunFields {
   memberId: string | null;
   /** For dead letters: true if a member rejected the records, false if they reached the delivery limit. */
   isRejected: boolean;
-  /**
-   * When the lock expires or the release backoff ends. It is 0 if neither applies, and Infinity while dead letters are being
-   * written.
-   */
+  /** When the lock expires. It is 0 without a lock, and Infinity while dead letters are being written. */
   dueMs: number;
   pending: Transition | null;
 }
@@ -46,6 +43,32 @@ export interface RunFields {
 export interface Run extends RunFields {
   firstOffset: Offset;
   lastOffset: Offset;
+}
+
+export const newRecords: Readonly<RunFields> = {
+  state: recordState.available,
+  deliveryCount: 0,
+  memberId: null,
+  isRejected: false,
+  dueMs: 0,
+  pending: null,
+};
+
+/**
+ * With more runs than this, adjacent complete runs are joined even if their states or delivery counts differ. Only the console
+ * shows those differences, and they would use up the record locks behind a slow job.
+ */
+const maxDetailedRuns = 50;
+
+export function isDone(state: RecordState): boolean {
+  return state === recordState.acknowledged || state === recordState.archived;
+}
+
+/** Sets the run's state and clears its lock. */
+export function finish(run: Run, state: RecordState): void {
+  run.state = state;
+  run.memberId = null;
+  run.dueMs = 0;
 }
 
 export class RecordRuns {
@@ -70,6 +93,10 @@ export class RecordRuns {
 
   get all(): readonly Run[] {
     return this.#runs;
+  }
+
+  at(offset: Offset): Readonly<Run> | undefined {
+    return offset < this.#endOffset ? this.#runs[this.#indexOf(offset)] : undefined;
   }
 
   /** Returns the runs that overlap the range, without splitting them. */
@@ -132,11 +159,15 @@ export class RecordRuns {
   /** Joins adjacent runs that have the same state. Also checks the invariants, since every state change ends here. */
   merge(): void {
     const merged: Run[] = [];
+    const isCoarse = this.#runs.length > maxDetailedRuns;
     let last: Run | undefined;
     for (const run of this.#runs) {
       assertValidRun(run, last === undefined ? this.#startOffset : last.lastOffset + 1);
       if (last !== undefined && isAlike(last, run)) last.lastOffset = run.lastOffset;
-      else merged.push((last = run));
+      else if (isCoarse && last !== undefined && isDone(last.state) && isDone(run.state)) {
+        last.lastOffset = run.lastOffset;
+        last.state = recordState.acknowledged;
+      } else merged.push((last = run));
     }
     const endOffset = last === undefined ? this.#startOffset : last.lastOffset + 1;
     assert(endOffset === this.#endOffset || !isExact(this.#endOffset), 'the runs reach the end offset', endOffset);

@@ -4,21 +4,41 @@
  * Each record between the start and end offsets is available, acquired by a member, or complete (acknowledged or archived). The
  * start offset advances past complete records. An acknowledgement takes effect only after it is persisted, so a failed write
  * changes nothing. The caller reads the log, persists the writes that this class returns, and calls `tick` at `nextDueMs`. The
- * rules and error codes follow Kafka's `SharePartition`.
+ * rules and error codes follow Kafka's `SharePartition`. Unlike there, available records can also wait (`WaitingRecords`).
  */
-import { sometimes, type Offset, assert } from '@jackdaw/base';
-import { ErrorCode } from '@jackdaw/protocol';
+import { assert, expectDefined, sometimes, type Offset } from '@jackdaw/base';
+import { ErrorCode, isError, shareLockResult, type ShareLockResult } from '@jackdaw/protocol';
 import { acknowledgeType, type Acknowledgement } from './acknowledgements.ts';
 import type { LogBatch } from './log-batches.ts';
 import type { ShareState, StateBatch } from './persister.ts';
 import { isDeliveredAlone, maxRecordsPerDelivery } from './poison.ts';
-import { RecordRuns, recordState, type RecordState, type Run, type RunFields } from './record-runs.ts';
+import type { ParkedRecord } from './parked-records.ts';
+import { finish, isDone, newRecords, RecordRuns, recordState, type RecordState, type Run } from './record-runs.ts';
+import { regainLock, type LockClaim, type LockUpdate } from './regain-lock.ts';
 import { releaseDelayMs, type ShareSettings } from './share-settings.ts';
+import { WaitingRecords, type KeyedRecord } from './waiting-records.ts';
 
 export interface SharePartitionOptions {
   /** The state that was read from the persister. */
   readonly state: ShareState;
   readonly settings: () => ShareSettings;
+  /** If true, a record is delivered only after the earlier ones with its key are complete. The caller supplies the keys. */
+  readonly isOrdered?: boolean;
+  /** Returns the wall-clock time minus the monotonic time `nowMs`. Backoffs use the wall clock, because they are persisted. */
+  readonly wallOffsetMs?: () => number;
+}
+
+/** The keys of all deliverable records in a range of the log. */
+export interface KeyRead {
+  readonly fromOffset: Offset;
+  readonly endOffset: Offset;
+  readonly records: readonly KeyedRecord[];
+}
+
+export interface LockRequest extends Pick<LockClaim, 'memberId' | 'previousMemberId' | 'maxOffset'> {
+  /** In ascending order of offset. */
+  readonly updates: readonly LockUpdate[];
+  readonly nowMs: number;
 }
 
 /** A state update to persist. The same object must be passed to `onWritten`. */
@@ -36,7 +56,7 @@ export interface AcquireRequest {
   readonly batchSize: number;
   /** If true, `maxRecords` is a strict limit. Otherwise, whole batches are acquired unless they are very large (KIP-1206). */
   readonly isRecordLimit: boolean;
-  /** A hard limit on the acquired records, derived from the broker's memory. The record at the start offset is exempt. */
+  /** A hard limit on the acquired records, derived from the broker's memory. One record is exempt if `mustProgress`. */
   readonly room?: number;
   /** True if the response already has records of another partition. A record on its last delivery is then not acquired. */
   readonly hasOtherRecords?: boolean;
@@ -66,19 +86,19 @@ export interface DeadLetters {
  */
 const maxBatchRecordsInFlight = 10_000;
 
-const newRecords: RunFields = {
-  state: recordState.available,
-  deliveryCount: 0,
-  memberId: null,
-  isRejected: false,
-  dueMs: 0,
-  pending: null,
-};
+/** Skipped ranges are persisted once this many lie above the start offset, so that they do not fragment the stored state. */
+const maxUnwrittenSkips = 50;
 
 export class SharePartition {
   readonly #settings: () => ShareSettings;
   readonly #stateEpoch: number;
   readonly #runs: RecordRuns;
+  readonly #waiting: WaitingRecords;
+  readonly #isOrdered: boolean;
+  readonly #wallOffsetMs: () => number;
+  /** The members' errors for the records that are being dead-lettered. */
+  readonly #errors = new Map<Offset, string>();
+  readonly #unwrittenSkips: StateBatch[] = [];
   /**
    * The offset after the last record that was archived when its lock ended. It is reset to 0 once a later start offset is
    * persisted.
@@ -92,16 +112,21 @@ export class SharePartition {
    */
   #written: Pick<ShareWrite, 'startOffset' | 'deliveryCompleteCount'>;
 
-  constructor({ state, settings }: SharePartitionOptions) {
+  constructor({ state, settings, isOrdered = false, wallOffsetMs = () => 0 }: SharePartitionOptions) {
     this.#settings = settings;
     this.#stateEpoch = state.stateEpoch;
     this.#runs = new RecordRuns(state.startOffset);
-    for (const batch of state.batches) this.#load(batch);
+    this.#waiting = new WaitingRecords(this.#runs, isOrdered);
+    this.#isOrdered = isOrdered;
+    this.#wallOffsetMs = wallOffsetMs;
+    const current = settings();
+    for (const batch of state.batches) this.#load(batch, current);
+    this.#runs.merge();
     this.#moveStart();
     this.#written = { startOffset: this.#runs.startOffset, deliveryCompleteCount: this.#countDone() };
   }
 
-  #load({ firstOffset, lastOffset, deliveryState, deliveryCount }: StateBatch): void {
+  #load({ firstOffset, lastOffset, deliveryState, deliveryCount, dueMs = 0 }: StateBatch, settings: ShareSettings): void {
     if (lastOffset < this.#runs.startOffset) return;
     // Offsets between the persisted state batches were acquired under the previous leader, and their outcome was not persisted.
     // They become available again.
@@ -110,8 +135,14 @@ export class SharePartition {
     const state = isLocked ? recordState.available : (deliveryState as RecordState);
     // The persisted state does not say why a record is being dead-lettered. If it is below the delivery count limit, a member
     // must have rejected it.
-    const isRejected = state === recordState.archiving && deliveryCount < this.#settings().deliveryCountLimit;
+    const isRejected = state === recordState.archiving && deliveryCount < settings.deliveryCountLimit;
     this.#runs.extend(lastOffset, { ...newRecords, state, deliveryCount, isRejected });
+    // Released records without a due time are parked too if there are very many, and then resume as locks become free.
+    const mustWait = dueMs > 0 || this.#runs.all.length > 2 * settings.partitionMaxRecordLocks;
+    if (state !== recordState.available || !mustWait) return;
+    const lastParked = Math.min(lastOffset, firstOffset + 2 * maxBatchRecordsInFlight);
+    if (this.#waiting.isOverfull || !Number.isSafeInteger(lastOffset + 1)) return;
+    for (const run of this.#runs.cut(firstOffset, lastParked)) this.#waiting.park(run, dueMs);
   }
 
   get stateEpoch(): number {
@@ -133,19 +164,65 @@ export class SharePartition {
     return this.#runs.all;
   }
 
-  /** The number of runs that could result if every acquired record were acknowledged differently from its neighbors. */
+  /** The records in their backoff, and those that wait for their key. Their offsets look complete in `runs`. */
+  get waiting(): { readonly size: number; values(): Iterable<ParkedRecord> } {
+    return this.#waiting;
+  }
+
+  /**
+   * The number of runs that could result if every acquired record were acknowledged differently from its neighbors. A waiting
+   * record counts as half a run, and so does a known key.
+   */
   get maxRuns(): number {
-    let count = 0;
+    let count = Math.ceil(this.#waiting.entryCount / 2);
     for (const { state, firstOffset, lastOffset } of this.#runs.all) {
       count += state === recordState.acquired ? lastOffset - firstOffset + 1 : 1;
     }
     return count;
   }
 
-  /** Returns the offset at which to read for the next fetch, or null if the record lock limit is reached. */
+  /** Returns the offset at which to read for the next fetch, or null if nothing can be acquired. */
   nextOffset(nowMs: number): Offset | null {
-    for (const run of this.#runs.all) if (isAvailable(run, nowMs)) return run.firstOffset;
-    return this.#locksInUse() < this.#settings().partitionMaxRecordLocks ? this.#runs.endOffset : null;
+    const settings = this.#settings();
+    if (settings.isPaused) return null;
+    this.#resumeDue(nowMs);
+    const available = this.#runs.all.find(({ state }) => state === recordState.available);
+    const offset = available?.firstOffset ?? (this.#freeLocks(settings) > 0 ? this.#runs.endOffset : Infinity);
+    return offset < this.#waiting.deliverableEnd ? offset : null;
+  }
+
+  /**
+   * True if a record at this offset must be delivered even without memory for it. Otherwise the partition could never finish the
+   * records whose state uses that memory.
+   */
+  mustProgress(offset: Offset): boolean {
+    if (offset <= this.#runs.startOffset) return true;
+    return this.#waiting.size > 0 && offset < this.#runs.endOffset && this.#runs.all.every(({ memberId }) => memberId === null);
+  }
+
+  holdsLocks(memberId: string): boolean {
+    return this.#runs.all.some((run) => run.memberId === memberId);
+  }
+
+  #freeLocks(settings: ShareSettings): number {
+    return this.#waiting.isFull ? 0 : settings.partitionMaxRecordLocks - this.#locksInUse();
+  }
+
+  /** How many more records may return from their backoff. They take precedence over records that were never delivered. */
+  #roomForRetries(): number {
+    let room = 2 * this.#settings().partitionMaxRecordLocks;
+    for (const { state, deliveryCount, firstOffset, lastOffset } of this.#runs.all) {
+      if (deliveryCount > 0 && !isDone(state)) room -= lastOffset - firstOffset + 1;
+    }
+    return room;
+  }
+
+  #resumeDue(nowMs: number): void {
+    if (this.#waiting.size === 0) return;
+    const wallMs = nowMs + this.#wallOffsetMs();
+    if (this.#waiting.nextDueMs > wallMs) return;
+    this.#waiting.resumeDue(wallMs, this.#roomForRetries());
+    this.#runs.merge();
   }
 
   /**
@@ -161,12 +238,43 @@ export class SharePartition {
 
   /** The next time at which a lock expires or a release backoff ends, or null if there is none. */
   get nextDueMs(): number | null {
-    let next = Infinity;
+    const { nextDueMs } = this.#waiting;
+    let next = nextDueMs < Infinity && this.#roomForRetries() > 0 ? nextDueMs - this.#wallOffsetMs() : Infinity;
     for (const { state, dueMs, pending } of this.#runs.all) {
-      const isTimed = state === recordState.acquired || (state === recordState.available && dueMs > 0);
-      if (isTimed && pending === null && dueMs < next) next = dueMs;
+      if (state === recordState.acquired && pending === null && dueMs < next) next = dueMs;
     }
     return next === Infinity ? null : next;
+  }
+
+  // Keys ----------------------------------------------------------------------------------------------------------
+
+  /** Returns the offset from which an ordered partition needs keys, or null if it has enough deliverable records. */
+  nextUnreadKey(): Offset | null {
+    if (!this.#isOrdered) return null;
+    const settings = this.#settings();
+    if (settings.isPaused) return null;
+    const offset = this.#waiting.firstUnread();
+    if (offset < this.#runs.endOffset) return offset;
+    const hasAvailable = this.#runs.all.some(({ state }) => state === recordState.available);
+    return this.#freeLocks(settings) > (hasAvailable ? settings.partitionMaxRecordLocks / 2 : 0) ? offset : null;
+  }
+
+  /** Applies a read that started at `nextUnreadKey`. */
+  addKeys({ fromOffset, endOffset, records }: KeyRead): void {
+    let next = Math.max(fromOffset, this.#waiting.deliverableEnd);
+    if (next >= endOffset) return;
+    const unread = records.filter(({ offset }) => offset >= next);
+    for (const { offset } of unread) {
+      this.#runs.extend(next - 1, newRecords);
+      this.#skip(next, offset - 1);
+      next = offset + 1;
+    }
+    this.#runs.extend(next - 1, newRecords);
+    this.#skip(next, endOffset - 1);
+    this.#waiting.addKeys(unread);
+    this.#waiting.deliverableEnd = endOffset;
+    this.#runs.merge();
+    this.#moveStart();
   }
 
   // Acquisition ---------------------------------------------------------------------------------------------------
@@ -176,12 +284,12 @@ export class SharePartition {
     const { fromOffset, batches } = request;
     const acquired: AcquiredRecords[] = [];
     const settings = this.#settings();
-    const room = settings.partitionMaxRecordLocks - this.#locksInUse();
-    const lastAllowed = room > 0 ? Infinity : this.#runs.endOffset - 1;
+    if (settings.isPaused) return acquired;
+    const room = this.#isOrdered ? 0 : this.#freeLocks(settings);
+    const lastAllowed = room > 0 ? Infinity : Math.min(this.#runs.endOffset, this.#waiting.deliverableEnd) - 1;
     let left = Math.min(request.maxRecords, room > 0 ? room : Math.max(0, this.#runs.endOffset - fromOffset));
-    // The record at the start offset is exempt from the memory limit `request.room`, so that every partition can make progress
-    // and release its state.
-    let hardLeft = Math.max(request.room ?? Infinity, fromOffset <= this.#runs.startOffset ? 1 : 0);
+    let hardLeft = request.room ?? Infinity;
+    if (hardLeft < 1 && this.mustProgress(fromOffset)) hardLeft = 1;
     let nextOffset = fromOffset;
     for (const batch of batches) {
       if (left <= 0 || hardLeft <= 0 || batch.firstOffset > lastAllowed) break;
@@ -216,7 +324,7 @@ export class SharePartition {
     const batchRecords = Math.min(batch.lastOffset - batch.firstOffset + 1, maxBatchRecordsInFlight);
     let count = 0;
     for (const run of this.#runs.cut(batch.firstOffset, batch.lastOffset)) {
-      if (!isAvailable(run, nowMs)) continue;
+      if (run.state !== recordState.available) continue;
       const most = maxRecordsPerDelivery(run.deliveryCount, { deliveryCountLimit: settings.deliveryCountLimit, batchRecords });
       if (most < Infinity && acquired.length > 0) return { count, isLast: true };
       if (hasOtherRecords && isDeliveredAlone(run.deliveryCount + 1, settings.deliveryCountLimit)) return { count, isLast: true };
@@ -238,9 +346,12 @@ export class SharePartition {
   #skip(firstOffset: Offset, lastOffset: Offset): void {
     if (lastOffset < firstOffset) return;
     this.#skippedEnd = Math.max(this.#skippedEnd, lastOffset + 1);
-    this.#runs.extend(lastOffset, { ...newRecords, state: recordState.archived });
-    for (const run of this.#runs.cut(firstOffset, lastOffset)) {
-      if (run.state === recordState.available) finish(run, recordState.archived);
+    this.#runs.extend(lastOffset, newRecords);
+    const skipped = this.#runs.cut(firstOffset, lastOffset).filter(({ state }) => state === recordState.available);
+    for (const run of skipped) finish(run, recordState.archived);
+    for (const batch of toStateBatches(skipped)) {
+      this.#unwrittenSkips.push(batch);
+      this.#waiting.onDone(batch.firstOffset, batch.lastOffset);
     }
   }
 
@@ -257,7 +368,12 @@ export class SharePartition {
 
   /** Returns a write of the start offset and the number of complete records, or null if `needsCheckpoint` is false. */
   checkpoint(): ShareWrite | null {
-    return this.needsCheckpoint ? this.#toWrite([], {}, true) : null;
+    return this.needsCheckpoint ? this.position() : null;
+  }
+
+  /** Returns a write that changes no record. */
+  position(): ShareWrite {
+    return expectDefined(this.#toWrite([], {}, true), 'a forced write is never empty');
   }
 
   // Acknowledgements and lock expiry --------------------------------------------------------------------------------
@@ -277,16 +393,19 @@ export class SharePartition {
     const write = {};
     const changed: Run[] = [];
     this.#runs.splitAround(ranges);
-    for (const { firstOffset, lastOffset, type } of ranges) {
+    for (const { firstOffset, lastOffset, type, ...details } of ranges) {
       for (const run of this.#runs.cut(firstOffset, lastOffset)) {
         assert(run.memberId === memberId, 'a member acknowledges only the records that it holds', run.firstOffset);
         if (type === acknowledgeType.renew) {
           run.dueMs = nowMs + settings.recordLockDurationMs;
           continue;
         }
-        const state = stateAfter(type, run.deliveryCount, settings);
-        const delayMs = state === recordState.available ? releaseDelayMs(settings, run.deliveryCount) : 0;
-        run.pending = { write, state, dueMs: delayMs === 0 ? 0 : nowMs + delayMs };
+        const state = stateAfter(type, run.deliveryCount, settings, details.deliveryCountLimit);
+        const isRetried = state === recordState.available;
+        const delayMs = isRetried ? (details.releaseDelayMs ?? releaseDelayMs(settings, run.deliveryCount)) : 0;
+        run.pending = { write, state, dueMs: delayMs === 0 ? 0 : Math.ceil(nowMs + this.#wallOffsetMs() + delayMs) };
+        if (state === recordState.archiving && details.errorMessage !== undefined)
+          this.#errors.set(firstOffset, details.errorMessage);
         run.isRejected = type === acknowledgeType.reject;
         changed.push(run);
       }
@@ -295,6 +414,28 @@ export class SharePartition {
     // leader could redeliver them. If a member acknowledges such a record late, persist the start offset before confirming.
     const mustPersistStart = ranges.some(({ firstOffset }) => firstOffset < Math.min(this.#expiredEnd, this.#runs.startOffset));
     return this.#toWrite(changed, write, mustPersistStart);
+  }
+
+  /** Gives the member its locks back where possible, and applies its acknowledgements to those records. */
+  updateLocks(request: LockRequest): { results: ShareLockResult[]; write: ShareWrite | null } | ErrorCode {
+    const { memberId, updates, nowMs } = request;
+    const { recordLockDurationMs, isRenewEnabled } = this.#settings();
+    // The member is repeating an acknowledgement whose write is still in progress, and may yet fail.
+    const isRepeated = ({ offset, type }: LockUpdate): boolean => {
+      const run = this.#runs.at(offset);
+      return type !== acknowledgeType.renew && run?.memberId === memberId && run.pending !== null;
+    };
+    if (updates.some(isRepeated)) return ErrorCode.REQUEST_TIMED_OUT;
+    const claim = { ...request, dueMs: nowMs + recordLockDurationMs, mayRegainExpired: isRenewEnabled };
+    const ranges: Acknowledgement[] = [];
+    const results = updates.map((update) => {
+      const result = regainLock(this.#runs, this.#waiting, update, claim);
+      const isAllowed = update.type !== acknowledgeType.renew || isRenewEnabled;
+      if (result === null && isAllowed) ranges.push({ ...update, firstOffset: update.offset, lastOffset: update.offset });
+      return result ?? shareLockResult.applied;
+    });
+    const write = this.acknowledge(memberId, ranges, nowMs);
+    return isError(write) ? write : { results, write };
   }
 
   #checkOwner(memberId: string, { firstOffset, lastOffset }: Acknowledgement): ErrorCode {
@@ -321,7 +462,7 @@ export class SharePartition {
 
   /** Expires the locks and release backoffs that have timed out. */
   tick(nowMs: number): ShareWrite | null {
-    for (const run of this.#runs.all) if (run.dueMs > 0 && isAvailable(run, nowMs)) run.dueMs = 0;
+    this.#resumeDue(nowMs);
     const isOver = ({ state, dueMs, pending }: Run): boolean =>
       state === recordState.acquired && dueMs <= nowMs && pending === null;
     const late = this.#runs.all.filter(isOver);
@@ -336,13 +477,13 @@ export class SharePartition {
     for (const run of runs) {
       assert(run.state === recordState.acquired && run.pending === null, 'only an unacknowledged lock ends', run.firstOffset);
       const state = stateAfter(acknowledgeType.release, run.deliveryCount, settings);
-      if (state !== recordState.archiving) {
+      if (state === recordState.available || (state === recordState.archived && !this.#isOrdered)) {
         finish(run, state);
         if (isDone(state)) this.#expiredEnd = Math.max(this.#expiredEnd, run.lastOffset + 1);
         continue;
       }
-      // Dead-letter the records only after this state is persisted, or a new leader could redeliver them. A failed write is
-      // retried.
+      // Dead-letter the records, or deliver the next ones of their keys, only after this state is persisted. Otherwise a new
+      // leader could redeliver them. A failed write is retried.
       run.pending = { write, state, dueMs: 0 };
       run.dueMs = nowMs + settings.recordLockDurationMs;
       run.isRejected = false;
@@ -355,13 +496,20 @@ export class SharePartition {
     assert(write.stateEpoch === this.#stateEpoch, 'a write completes in the state epoch that made it', write.stateEpoch);
     if (!isWritten) sometimes('share: what became of records could not be written');
     if (isWritten && write.startOffset >= this.#expiredEnd) this.#expiredEnd = 0;
+    const done: Run[] = [];
     for (const run of this.#runs.all) {
       const { pending } = run;
       if (pending === null || pending.write !== write) continue;
       run.pending = null;
       if (!isWritten) continue;
       finish(run, pending.state);
-      run.dueMs = pending.dueMs;
+      if (pending.dueMs > 0) this.#waiting.park(run, pending.dueMs);
+      else if (isDone(pending.state)) done.push(run);
+    }
+    for (const { firstOffset, lastOffset } of done) this.#waiting.onDone(firstOffset, lastOffset);
+    for (const offset of this.#errors.keys()) {
+      const run = this.#runs.at(offset);
+      if (run?.pending?.state !== recordState.archiving && run?.state !== recordState.archiving) this.#errors.delete(offset);
     }
     this.#runs.merge();
     this.#moveStart();
@@ -369,6 +517,7 @@ export class SharePartition {
 
   /** Drops the records below the log start offset. */
   onLogStart(logStartOffset: Offset): void {
+    this.#waiting.dropBefore(logStartOffset);
     this.#runs.dropBefore(logStartOffset);
     this.#moveStart();
   }
@@ -385,6 +534,11 @@ export class SharePartition {
       taken.push({ firstOffset, lastOffset, deliveryCount, isRejected });
     }
     return taken;
+  }
+
+  /** Returns the error with which a member gave up on a record that is being dead-lettered. A leader change loses it. */
+  errorOf(offset: Offset): string | undefined {
+    return this.#errors.get(offset);
   }
 
   /** Archives ascending ranges whose dead letters are written. Call it again if the persister rejects the write. */
@@ -405,15 +559,8 @@ export class SharePartition {
    * pending transitions already refer to that object.
    */
   #toWrite(changed: readonly Run[], identity: object, mustPersistStart = false): ShareWrite | null {
-    const batches: { firstOffset: Offset; lastOffset: Offset; deliveryState: number; deliveryCount: number }[] = [];
-    for (const { firstOffset, lastOffset, pending, state, deliveryCount } of changed) {
-      const deliveryState = pending?.state ?? state;
-      assert(deliveryState !== recordState.acquired, 'an acquisition lock is never persisted', firstOffset);
-      const last = batches.at(-1);
-      const isSame = last?.deliveryState === deliveryState && last.deliveryCount === deliveryCount;
-      if (last !== undefined && isSame && last.lastOffset + 1 === firstOffset) last.lastOffset = lastOffset;
-      else batches.push({ firstOffset, lastOffset, deliveryState, deliveryCount });
-    }
+    const batches = toStateBatches(changed);
+    if (this.#unwrittenSkips.length >= maxUnwrittenSkips) for (const skip of this.#unwrittenSkips.splice(0)) batches.push(skip);
     const { startOffset } = this.#runs;
     const deliveryCompleteCount = this.#countDone();
     this.#runs.merge();
@@ -424,7 +571,7 @@ export class SharePartition {
   }
 
   #countDone(): number {
-    let count = 0;
+    let count = 0 - this.#waiting.size;
     for (const { state, pending, firstOffset, lastOffset } of this.#runs.all) {
       if (isDone(pending?.state ?? state)) count += lastOffset - firstOffset + 1;
     }
@@ -438,29 +585,35 @@ export class SharePartition {
       assert(pending === null, 'the start offset never passes a pending transition', lastOffset);
       offset = lastOffset + 1;
     }
+    offset = Math.min(offset, this.#waiting.lowestOffset);
     this.#runs.dropBefore(offset);
+    if ((this.#unwrittenSkips.at(-1)?.lastOffset ?? Infinity) < offset) this.#unwrittenSkips.length = 0;
   }
 }
 
-function isAvailable({ state, dueMs, pending }: Run, nowMs: number): boolean {
-  return state === recordState.available && dueMs <= nowMs && pending === null;
+function toStateBatches(changed: readonly Run[]): StateBatch[] {
+  const batches: { -readonly [Field in keyof StateBatch]: StateBatch[Field] }[] = [];
+  for (const { firstOffset, lastOffset, pending, state, deliveryCount } of changed) {
+    const deliveryState = pending?.state ?? state;
+    const dueMs = pending?.dueMs ?? 0;
+    assert(deliveryState !== recordState.acquired, 'an acquisition lock is never persisted', firstOffset);
+    const last = batches.at(-1);
+    const isSame = last?.deliveryState === deliveryState && last.deliveryCount === deliveryCount && (last.dueMs ?? 0) === dueMs;
+    if (last !== undefined && isSame && last.lastOffset + 1 === firstOffset) last.lastOffset = lastOffset;
+    else batches.push({ firstOffset, lastOffset, deliveryState, deliveryCount, ...(dueMs > 0 && { dueMs }) });
+  }
+  return batches;
 }
 
-function isDone(state: RecordState): boolean {
-  return state === recordState.acknowledged || state === recordState.archived;
-}
-
-/** Sets the run's state and clears its lock. */
-function finish(run: Run, state: RecordState): void {
-  run.state = state;
-  run.memberId = null;
-  run.dueMs = 0;
-}
-
-function stateAfter(type: number, deliveryCount: number, settings: ShareSettings): RecordState {
+function stateAfter(
+  type: number,
+  deliveryCount: number,
+  settings: ShareSettings,
+  limit = settings.deliveryCountLimit,
+): RecordState {
   if (type === acknowledgeType.accept) return recordState.acknowledged;
   if (type === acknowledgeType.gap) return recordState.archived;
-  const comesBack = type === acknowledgeType.release && deliveryCount < settings.deliveryCountLimit;
+  const comesBack = type === acknowledgeType.release && deliveryCount < limit;
   if (comesBack) return recordState.available;
   return settings.hasDeadLetters ? recordState.archiving : recordState.archived;
 }

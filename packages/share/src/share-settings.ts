@@ -5,10 +5,12 @@ export interface ShareSettings {
   readonly recordLockDurationMs: number;
   /** A record that is released after this many deliveries is archived. */
   readonly deliveryCountLimit: number;
-  /** The maximum number of records between the start offset and the end offset. */
+  /** The maximum number of records in flight. Waiting records do not count. */
   readonly partitionMaxRecordLocks: number;
   /** Whether members may renew their locks (KIP-1222). */
   readonly isRenewEnabled: boolean;
+  /** If true, no records are acquired. */
+  readonly isPaused: boolean;
   readonly releaseBackoffMode: 'off' | 'fixed' | 'exponential';
   readonly releaseBackoffMs: number;
   readonly releaseBackoffMaxMs: number;

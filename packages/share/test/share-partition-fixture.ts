@@ -14,6 +14,7 @@ export const settings: ShareSettings = {
   deliveryCountLimit: 5,
   partitionMaxRecordLocks: 2_000,
   isRenewEnabled: true,
+  isPaused: false,
   releaseBackoffMode: 'off',
   releaseBackoffMs: 1_000,
   releaseBackoffMaxMs: 10_000,

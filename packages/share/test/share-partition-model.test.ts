@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Prng } from '@jackdaw/base';
 import { recordState, SharePartition, type LogBatch, type ShareWrite } from '../src/index.ts';
+import { isDone } from '../src/record-runs.ts';
 import { PlainModel, type Ack } from './plain-model.ts';
 import { settings as usual } from './share-partition-fixture.ts';
 
@@ -85,7 +86,7 @@ class Run {
     const { partition, model } = this;
     for (const { firstOffset, lastOffset, state } of partition.runs) {
       const from = Math.max(firstOffset, fromOffset);
-      if (state === recordState.archived) model.passOver(from, Math.min(lastOffset + 1, toOffset), batches);
+      if (isDone(state)) model.passOver(from, Math.min(lastOffset + 1, toOffset), batches);
     }
     model.passOver(Math.max(fromOffset, model.start), Math.min(partition.startOffset, toOffset), batches);
   }
@@ -120,14 +121,20 @@ class Run {
     const { partition, model } = this;
     assert.equal(partition.startOffset, model.start);
     let next = partition.startOffset;
+    const nextOffset = partition.nextOffset(this.nowMs);
+    const waiting = new Map(Array.from(partition.waiting.values(), (record) => [record.offset, record]));
     for (const run of partition.runs) {
       assert.equal(run.firstOffset, next, 'runs leave no gap');
       next = run.lastOffset + 1;
       for (let offset = run.firstOffset; offset < next; offset++) {
-        const { state, count, member, pending } = model.at(offset);
-        assert.deepEqual([run.state, run.deliveryCount, run.memberId], [state, count, member], `record ${offset}`);
+        const { state, count, member, pending, dueMs } = model.at(offset);
+        const parked = waiting.get(offset);
+        if (parked !== undefined)
+          assert.deepEqual([recordState.available, parked.deliveryCount, parked.dueMs], [state, count, dueMs]);
+        else if (isDone(state)) assert.ok(isDone(run.state), `record ${offset}`);
+        else assert.deepEqual([run.state, run.deliveryCount, run.memberId], [state, count, member], `record ${offset}`);
         assert.equal(run.pending?.state, pending?.state);
-        assert.equal(partition.nextOffset(this.nowMs) === offset && !model.isFree(offset, this.nowMs), false);
+        assert.equal(nextOffset === offset && !model.isFree(offset, this.nowMs), false);
       }
     }
     assert.equal(next, partition.endOffset);

@@ -96,6 +96,7 @@ const settings = {
   deliveryCountLimit: 3,
   partitionMaxRecordLocks: 100,
   isRenewEnabled: true,
+  isPaused: false,
   releaseBackoffMode: 'off' as const,
   releaseBackoffMs: 0,
   releaseBackoffMaxMs: 0,
@@ -204,7 +205,13 @@ class Delivery {
   }
 
   #persist({ batches: stateBatches, ...write }: ShareWrite): void {
-    const params = { ...write, partition: key.partition, leaderEpoch: this.#leaderEpoch, stateBatches: [...stateBatches] };
+    const params = {
+      ...write,
+      partition: key.partition,
+      leaderEpoch: this.#leaderEpoch,
+      lockHolders: null,
+      stateBatches: stateBatches.map((batch) => ({ dueMs: 0, ...batch })),
+    };
     this.#shard.write({ key, params, now, reply: ({ errorCode }) => expect(errorCode === 0, `a write fails with ${errorCode}`) });
   }
 

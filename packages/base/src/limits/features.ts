@@ -83,14 +83,21 @@ export const featureLimits = {
     exceeded: 'members get fewer records',
     isCommon: true,
   }),
+  /** Twice the jobs that fail while an endpoint that gets 100 a second is down for a quarter of an hour. */
+  waitingShareRecords: fixed({
+    what: 'records of one share partition that are in their backoff or wait for their key',
+    unit: 'count',
+    value: 200_000,
+    exceeded: "the partition's later records are not delivered yet",
+  }),
   /**
-   * Far above real use: a share partition's leader writes at most a few offset ranges for each record lock, and the share
-   * partitions are spread over the 50 partitions of `__share_group_state`.
+   * Far above real use: a share partition's leader writes at most a few offset ranges for each record lock and two for each
+   * waiting record, and the share partitions are spread over the 50 partitions of `__share_group_state`.
    */
   storedShareStates: fixed({
     what: 'ranges stored for one share partition, and share partitions in one partition of `__share_group_state`',
     unit: 'count',
-    value: 200_000,
+    value: 500_000,
     exceeded: '`POLICY_VIOLATION`',
   }),
   /**

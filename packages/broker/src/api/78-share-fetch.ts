@@ -5,9 +5,11 @@
  * renews locks (KIP-1222) or closes the session fetches no records.
  */
 import { maxMemberIdLength } from '@jackdaw/coordinator';
+import { supportsJobFeatures } from '@jackdaw/metadata';
 import { apis, ErrorCode, isError, type ShareFetchRequest, type ShareFetchResponseDraft } from '@jackdaw/protocol';
 import { hasShareGroups } from '../core/groups/share-groups.ts';
 import { acknowledgeAll, type AcknowledgeResult } from '../features/share/acknowledge.ts';
+import { awaitRecords } from '../features/share/await-records.ts';
 import { fetchRecords, type SharePartitionResult, type ShareFetchResult } from '../features/share/fetch-records.ts';
 import { holdRecords } from '../features/share/hold-records.ts';
 import { finalEpoch, moveToEnd, type ShareSession } from '../features/share/share-sessions.ts';
@@ -86,7 +88,7 @@ async function fetchFor(broker: BrokerServices, { request, session, context, ack
   const { minBytes, maxBytes, maxRecords, batchSize } = request;
   const maxWaitMs = broker.admission.limitFetchWait(request.maxWaitMs);
   const { quota, connection } = context;
-  const result = await fetchRecords(broker, broker.features.shares.partitions, {
+  const result = await (request.isWaitOnly ? awaitRecords : fetchRecords)(broker, broker.features.shares.partitions, {
     session,
     connection,
     maxWaitMs,
@@ -95,6 +97,7 @@ async function fetchFor(broker: BrokerServices, { request, session, context, ack
     batchSize,
     maxBytes: Math.min(maxBytes, quota?.maxFetchBytes ?? Infinity),
     isRecordLimit: request.shareAcquireMode === recordLimitMode,
+    keepsLocks: request.keepsLocks && supportsJobFeatures(broker.image()),
     mayRead: readableTopics(broker, context),
     chargeQuota: (bytes) => quota?.recordFetch(() => bytes) ?? 0,
     refundQuota: (bytes) => quota?.refundFetch(bytes),

@@ -17,7 +17,7 @@ import type { Reply } from '../shard-api.ts';
 import type { CoordinatorRecord, Now } from '../types.ts';
 import { decodeShareState, snapshotRecord, updateRecord } from './share-state-records.ts';
 import { skipFinished } from './state-batches.ts';
-import { newState, type StateEntry, updateOf, withSnapshot, withUpdate } from './state-entry.ts';
+import { currentValue, newState, type StateEntry, updateOf, withSnapshot, withUpdate } from './state-entry.ts';
 import {
   type InitializeShareState,
   type ReadShareState,
@@ -31,6 +31,7 @@ import {
   type ShareStateShardOptions,
   type ShareStateSummary,
   type ShareStateUpdate,
+  type StateBatch,
   type WriteShareState,
 } from './types.ts';
 
@@ -62,7 +63,7 @@ export class ShareStateShard {
   readonly #deadlines = new Deadlines();
   readonly #appends: AppendQueue;
   readonly #entries = new Map<string, StateEntry>();
-  /** The keys of share partitions with records waiting to be dead-lettered. */
+  /** The keys of share partitions that may have records waiting to be dead-lettered. */
   readonly #withPendingDeadLetters = new Set<string>();
   #phase: Phase = 'loading';
   #wallMs = 0;
@@ -98,9 +99,11 @@ export class ShareStateShard {
     const entry = this.#entries.get(shareStateKeyText(key));
     const error = this.#validate(now, key, { leaderEpoch }) ?? checkLeaderEpoch(entry, leaderEpoch) ?? this.#checkTopic(key);
     if (error !== null || entry === undefined) return reply(error ?? notInitialized);
-    const { stateEpoch, startOffset, stateBatches } = entry.value;
+    const { stateEpoch, startOffset, stateBatches, lockHolders } = currentValue(entry);
     const onDone = (result: ShareStateResult): void => {
-      reply(isFailed(result) ? result : { ...result, stateEpoch, startOffset, stateBatches });
+      reply(
+        isFailed(result) ? result : { ...result, stateEpoch, startOffset, stateBatches, ...(lockHolders && { lockHolders }) },
+      );
     };
     if (entry.leaderFence === leaderEpoch) this.#afterPending(onDone);
     else this.#commit([this.#changeOf(entry, { ...entry.value, leaderEpoch, stateBatches: [] })], onDone);
@@ -133,7 +136,8 @@ export class ShareStateShard {
   summarize({ key, now, reply }: ShareStateCall<unknown, ShareStateSummary>): void {
     const error = this.#validate(now, key) ?? this.#checkTopic(key);
     if (error !== null) return reply(error);
-    const value = this.#entries.get(shareStateKeyText(key))?.value;
+    const entry = this.#entries.get(shareStateKeyText(key));
+    const value = entry && currentValue(entry);
     const { stateEpoch, leaderEpoch, ...stored } = value ?? emptySummary;
     // Report the first unfinished offset. The stored start offset can lag behind the latest acknowledgements, so resetting a
     // group to it would redeliver finished records.
@@ -200,7 +204,7 @@ export class ShareStateShard {
   /** Returns a snapshot record for every share partition, including uncommitted changes. */
   snapshotRecords(): CoordinatorRecord[] {
     assert(this.#phase === 'active', 'a snapshot needs the whole state');
-    return Array.from(this.#entries.values(), ({ key, value }) => snapshotRecord(key, value));
+    return Array.from(this.#entries.values(), (entry) => snapshotRecord(entry.key, currentValue(entry)));
   }
 
   /** Yields the share partitions with records that their leader has yet to write to the dead-letter topic. */
@@ -208,7 +212,8 @@ export class ShareStateShard {
     if (this.#phase !== 'active') return;
     for (const text of this.#withPendingDeadLetters) {
       const entry = this.#entries.get(text);
-      if (entry !== undefined) yield entry.key;
+      if (entry !== undefined && hasArchiving(currentValue(entry).stateBatches)) yield entry.key;
+      else this.#withPendingDeadLetters.delete(text);
     }
   }
 
@@ -218,8 +223,9 @@ export class ShareStateShard {
 
   /** Yields each share partition's position, including uncommitted changes. The start offset is −1 before the first fetch. */
   *positions(): Generator<ShareStatePosition> {
-    for (const { key, value } of this.#entries.values()) {
-      const { startOffset, deliveryCompleteCount, stateBatches } = value;
+    for (const entry of this.#entries.values()) {
+      const { key } = entry;
+      const { startOffset, deliveryCompleteCount, stateBatches } = currentValue(entry);
       const firstUnfinishedOffset = skipFinished(stateBatches, startOffset);
       yield { ...key, startOffset, firstUnfinishedOffset, deliveryCompleteCount: Math.max(0, deliveryCompleteCount) };
     }
@@ -275,13 +281,15 @@ export class ShareStateShard {
     return shareStateFailure(ErrorCode.POLICY_VIOLATION, message);
   }
 
-  /** Builds an update record, or a full snapshot after `updatesPerSnapshot` updates. */
+  /** Builds an update record, or a full snapshot after `updatesPerSnapshot` updates. A large state waits for more updates. */
   #changeOf(entry: StateEntry, update: ShareStateUpdate): Change {
     const { key, value } = entry;
     const next = withUpdate(entry, update);
-    if (entry.updates < this.#options.config.updatesPerSnapshot) return { key, next, record: updateRecord(key, update) };
+    const isEarly =
+      entry.updates < Math.max(this.#options.config.updatesPerSnapshot, Math.floor(batchCountOf(entry) / 1_000) * 100);
+    if (isEarly) return { key, next, record: updateRecord(key, update) };
     const timestamps = { createTimestamp: this.#wallMs, writeTimestamp: this.#wallMs };
-    const snapshot = { ...next.value, ...timestamps, snapshotEpoch: value.snapshotEpoch + 1 };
+    const snapshot = { ...currentValue(next), ...timestamps, snapshotEpoch: value.snapshotEpoch + 1 };
     return { key, next: withSnapshot(key, snapshot, entry), record: snapshotRecord(key, snapshot) };
   }
 
@@ -305,12 +313,14 @@ export class ShareStateShard {
   }
 
   #put(text: string, entry: StateEntry | null): void {
-    this.#countBatches(batchCountOf(entry) - batchCountOf(this.#entries.get(text) ?? null));
+    const before = this.#entries.get(text) ?? null;
+    this.#countBatches(batchCountOf(entry) - batchCountOf(before));
     if (entry === null) this.#entries.delete(text);
     else this.#entries.set(text, entry);
-    if (entry?.value.stateBatches.some(({ deliveryState }) => deliveryState === archiving) === true)
-      this.#withPendingDeadLetters.add(text);
-    else this.#withPendingDeadLetters.delete(text);
+    if (entry === null) return void this.#withPendingDeadLetters.delete(text);
+    const { value, recentBatches } = entry;
+    const isUnchecked = value.stateBatches !== before?.value.stateBatches;
+    if (hasArchiving(recentBatches) || (isUnchecked && hasArchiving(value.stateBatches))) this.#withPendingDeadLetters.add(text);
   }
 
   #countBatches(change: number): void {
@@ -329,7 +339,11 @@ export function shareStateKeyText({ groupId, topicId, partition }: ShareStateKey
 }
 
 function batchCountOf(entry: StateEntry | null): number {
-  return entry?.value.stateBatches.length ?? 0;
+  return entry === null ? 0 : entry.value.stateBatches.length + entry.recentBatches.length;
+}
+
+function hasArchiving(batches: readonly StateBatch[]): boolean {
+  return batches.some(({ deliveryState }) => deliveryState === archiving);
 }
 
 function removalOf(key: ShareStateKey): Change {

@@ -1,6 +1,6 @@
 /**
  * Merges state batches, which are offset ranges with one delivery state. Where batches overlap, the higher delivery count wins,
- * then the higher state.
+ * then the higher state. Batches that differ only in their due time are not merged.
  *
  * Leaders write only changes, and their requests may be reordered, so the result must not depend on order (Kafka's
  * PersisterStateBatchCombiner).
@@ -58,13 +58,12 @@ function rankAt(batch: StateBatch | undefined, offset: number): number {
 /** Whether the batches are already sorted and merged. Most writes are, which avoids sorting and copying. */
 function isCombined(batches: readonly StateBatch[], startOffset: number): boolean {
   let nextOffset = startOffset;
-  let previousRank = Number.NaN;
+  let previous: StateBatch | undefined;
   for (const batch of batches) {
-    const rank = rankOf(batch);
     if (batch.firstOffset < nextOffset || batch.lastOffset < batch.firstOffset) return false;
-    if (batch.firstOffset === nextOffset && rank === previousRank) return false;
+    if (batch.firstOffset === nextOffset && previous !== undefined && isAlike(previous, batch)) return false;
     nextOffset = batch.lastOffset + 1;
-    previousRank = rank;
+    previous = batch;
   }
   return true;
 }
@@ -76,12 +75,17 @@ function extend(
   { firstOffset, lastOffset }: { readonly firstOffset: number; readonly lastOffset: number },
 ): void {
   const last = combined.at(-1);
-  const isContinued = last !== undefined && last.lastOffset + 1 === firstOffset && rankOf(last) === rankOf(source);
+  const isContinued = last !== undefined && last.lastOffset + 1 === firstOffset && isAlike(last, source);
   // No object spread: it makes larger objects, and the coordinator can hold one batch per record.
-  const { deliveryState, deliveryCount } = source;
-  if (isContinued) combined[combined.length - 1] = { firstOffset: last.firstOffset, lastOffset, deliveryState, deliveryCount };
+  const { deliveryState, deliveryCount, dueMs } = source;
+  if (isContinued)
+    combined[combined.length - 1] = { firstOffset: last.firstOffset, lastOffset, deliveryState, deliveryCount, dueMs };
   else if (source.firstOffset === firstOffset && source.lastOffset === lastOffset) combined.push(source);
-  else combined.push({ firstOffset, lastOffset, deliveryState, deliveryCount });
+  else combined.push({ firstOffset, lastOffset, deliveryState, deliveryCount, dueMs });
+}
+
+function isAlike(one: StateBatch, other: StateBatch): boolean {
+  return rankOf(one) === rankOf(other) && one.dueMs === other.dueMs;
 }
 
 const int8Values = 0x100;
@@ -94,6 +98,26 @@ function rankOf({ deliveryCount, deliveryState }: Pick<StateBatch, 'deliveryCoun
 
 /** The wire values of the Acknowledged and Archived states. */
 const finishedStates: ReadonlySet<number> = new Set([2, 4]);
+
+/**
+ * Joins adjacent finished batches, whatever their states and delivery counts. The result has the highest rank of its parts, so a
+ * late write still cannot reopen a record.
+ */
+export function joinFinished(batches: readonly StateBatch[]): StateBatch[] {
+  const joined: StateBatch[] = [];
+  for (const batch of batches) {
+    const last = joined.at(-1);
+    const isNext = last !== undefined && last.lastOffset + 1 === batch.firstOffset;
+    if (isNext && finishedStates.has(last.deliveryState) && finishedStates.has(batch.deliveryState)) {
+      joined.pop();
+      extend(joined, rankOf(last) >= rankOf(batch) ? last : batch, {
+        firstOffset: last.firstOffset,
+        lastOffset: batch.lastOffset,
+      });
+    } else joined.push(batch);
+  }
+  return joined;
+}
 
 /** Returns the first offset at or after `startOffset` whose delivery is not complete. The batches must be combined. */
 export function skipFinished(batches: readonly StateBatch[], startOffset: number): number {

@@ -3,35 +3,58 @@
  *
  * Request handling and log replay use the same functions, so a new coordinator rebuilds exactly its predecessor's state.
  */
-import { applyBatches, combineBatches } from './state-batches.ts';
-import type { ShareStateKey, ShareStateUpdate, ShareStateValue, WriteShareState } from './types.ts';
+import { applyBatches, combineBatches, joinFinished } from './state-batches.ts';
+import type { ShareStateKey, ShareStateUpdate, ShareStateValue, StateBatch, WriteShareState } from './types.ts';
 
 /** Immutable, so that a change can be rolled back by restoring the previous entry. */
 export interface StateEntry {
   readonly key: ShareStateKey;
+  /** Its batches lack `recentBatches`, and may begin below the start offset. `currentValue` has the complete state. */
   readonly value: ShareStateValue;
+  /** The latest changes to a large state. They are kept apart, so that an update need not copy all of its batches. */
+  readonly recentBatches: readonly StateBatch[];
   /** The highest leader epoch seen. Unlike the epoch in `value`, it survives reinitialization. */
   readonly leaderFence: number;
   /** The number of updates since the last snapshot. */
   readonly updates: number;
 }
 
+/** A state with more batches than this is large. Only one with waiting records or a slow one grows that far. */
+const maxRecentBatches = 500;
+
+export function currentValue({ value, recentBatches }: StateEntry): ShareStateValue {
+  if (value.stateBatches.length <= maxRecentBatches) return value;
+  return { ...value, stateBatches: joinFinished(applyBatches(value.stateBatches, recentBatches, value.startOffset)) };
+}
+
 export function withSnapshot(key: ShareStateKey, value: ShareStateValue, before: StateEntry | undefined): StateEntry {
-  return { key, value, leaderFence: Math.max(value.leaderEpoch, before?.leaderFence ?? 0), updates: 0 };
+  return { key, value, recentBatches: [], leaderFence: Math.max(value.leaderEpoch, before?.leaderFence ?? 0), updates: 0 };
 }
 
 /** Applies an update. A start offset or leader epoch of −1 means unchanged. */
-export function withUpdate({ key, value, leaderFence, updates }: StateEntry, update: ShareStateUpdate): StateEntry {
+export function withUpdate(
+  { key, value, recentBatches, leaderFence, updates }: StateEntry,
+  update: ShareStateUpdate,
+): StateEntry {
   const startOffset = update.startOffset === -1 ? value.startOffset : update.startOffset;
   const leaderEpoch = update.leaderEpoch === -1 ? value.leaderEpoch : update.leaderEpoch;
-  const stateBatches = applyBatches(value.stateBatches, update.stateBatches, startOffset);
+  const isLarge = value.stateBatches.length > maxRecentBatches;
+  const applied = applyBatches(isLarge ? recentBatches : value.stateBatches, update.stateBatches, startOffset);
   const { deliveryCompleteCount } = update;
-  return {
+  const stateBatches = isLarge ? value.stateBatches : applied;
+  const lockHolders = update.lockHolders ?? value.lockHolders;
+  const next = {
     key,
-    value: { ...value, leaderEpoch, startOffset, deliveryCompleteCount, stateBatches },
+    value: { ...value, leaderEpoch, startOffset, deliveryCompleteCount, stateBatches, lockHolders },
+    recentBatches: isLarge ? applied : [],
     leaderFence: Math.max(leaderFence, leaderEpoch),
     updates: updates + 1,
   };
+  // Also fold the changes in once the start offset has passed half of the batches, which frees their memory.
+  const isStale = (stateBatches[stateBatches.length >> 1]?.lastOffset ?? Infinity) < startOffset;
+  return isLarge && (isStale || applied.length > maxRecentBatches)
+    ? { ...next, value: currentValue(next), recentBatches: [] }
+    : next;
 }
 
 /** Creates an initial state. `snapshotEpoch` must be one higher than that of any state that it replaces. */
@@ -49,6 +72,7 @@ export function newState(
     createTimestamp: wallMs,
     writeTimestamp: wallMs,
     stateBatches: [],
+    lockHolders: null,
   };
 }
 
@@ -63,5 +87,6 @@ export function updateOf(value: ShareStateValue, written: WriteShareState): Shar
     startOffset,
     deliveryCompleteCount: isSameStart ? Math.max(deliveryCompleteCount, value.deliveryCompleteCount) : deliveryCompleteCount,
     stateBatches: combineBatches(written.stateBatches, startOffset),
+    lockHolders: written.lockHolders,
   };
 }

@@ -75,6 +75,7 @@ export interface ShareStateRead extends ShareStateResult {
   readonly stateEpoch: number;
   readonly startOffset: number;
   readonly stateBatches: readonly StateBatch[];
+  readonly lockHolders?: readonly string[] | null;
 }
 
 export interface ShareStateSummary extends ShareStateResult {

@@ -5,10 +5,9 @@
  * process. The threads' numbers of active tasks differ by one at most. Each stateful task then gets its standbys in the same way,
  * each in a different process.
  */
-import { expectDefined } from '@jackdaw/base';
+import { MinHeap, expectDefined } from '@jackdaw/base';
 import type { TaskOffsets } from './group.ts';
 import type { TaskRoles } from './member.ts';
-import { MinHeap } from './min-heap.ts';
 import { addTask, eachTask } from './tasks.ts';
 
 export interface StickyInput {

@@ -27,6 +27,7 @@ class World {
   isHolding = false;
   rejectsWith: ErrorCode = ErrorCode.NONE;
   partitions = 3;
+  lockHolders: string[] | null = null;
   maxBatches = Infinity;
   nowMs = 0;
   readonly config: ShareStateConfig;
@@ -67,17 +68,25 @@ class World {
     return resultOf((reply) => this.shard.read({ key, params: { partition: 0, leaderEpoch }, now: this.now, reply }));
   }
 
-  /** Writes state. Each batch is `[firstOffset, lastOffset, deliveryState, deliveryCount]`. */
+  /** Writes state. Each batch is `[firstOffset, lastOffset, deliveryState, deliveryCount, dueMs]`. */
   write(
     epochs: readonly [leaderEpoch: number, stateEpoch: number],
     startOffset: number,
     ...batches: readonly number[][]
   ): string {
-    const stateBatches = batches.map(([firstOffset = 0, lastOffset = 0, deliveryState = 0, deliveryCount = 0]) => {
-      return { firstOffset, lastOffset, deliveryState, deliveryCount };
+    const stateBatches = batches.map(([firstOffset = 0, lastOffset = 0, deliveryState = 0, deliveryCount = 0, dueMs = 0]) => {
+      return { firstOffset, lastOffset, deliveryState, deliveryCount, dueMs };
     });
     const [leaderEpoch, stateEpoch] = epochs;
-    const params = { partition: 0, leaderEpoch, stateEpoch, startOffset, deliveryCompleteCount: 0, stateBatches };
+    const params = {
+      partition: 0,
+      leaderEpoch,
+      stateEpoch,
+      startOffset,
+      deliveryCompleteCount: 0,
+      stateBatches,
+      lockHolders: this.lockHolders,
+    };
     return resultOf((reply) => this.shard.write({ key, params, now: this.now, reply }));
   }
 
@@ -125,7 +134,7 @@ function resultOf(send: (reply: (result: ShareStateResult) => void) => void): st
   let summary = 'nothing yet';
   send((result) => {
     const { errorCode, errorMessage: _, ...rest } = result;
-    summary = errorCode === ErrorCode.NONE ? JSON.stringify(rest).replaceAll('"', '') : errorName(errorCode);
+    summary = errorCode === ErrorCode.NONE ? JSON.stringify(rest).replaceAll(/"|,"dueMs":0/g, '') : errorName(errorCode);
   });
   return summary;
 }
@@ -296,4 +305,47 @@ test('one share partition stores at most 200,000 state batches', () => {
   world.initialize(1, 0);
   for (let i = 0; i < 8; i++) assert.equal(world.write([0, 1], 0, ...scattered(i * 50_000, 25_000)), '{}');
   assert.equal(world.write([0, 1], 0, ...scattered(400_000, 1)), 'POLICY_VIOLATION');
+});
+
+test('due times and lock holders survive a failover and a snapshot', () => {
+  const world = new World();
+  world.initialize(1, 0);
+  world.lockHolders = ['a'];
+  world.write([1, 1], 0, [0, 0, 0, 1, 70]);
+  world.lockHolders = null;
+  world.write([1, 1], 0, [1, 1, 0, 1, 80]);
+  const batchAt = (offset: number, dueMs: number) =>
+    `{firstOffset:${offset},lastOffset:${offset},deliveryState:0,deliveryCount:1,dueMs:${dueMs}}`;
+  const expected = `{stateEpoch:1,startOffset:0,stateBatches:[${batchAt(0, 70)},${batchAt(1, 80)}],lockHolders:[a]}`;
+  world.failOver();
+  assert.equal(world.read(1), expected);
+  world.rewrite();
+  assert.equal(world.read(1), expected);
+});
+
+test('finished records behind an unfinished one do not make the state grow without bound', () => {
+  const world = new World();
+  world.initialize(1, 0);
+  for (let offset = 1; offset <= 5_000; offset++)
+    assert.equal(world.write([1, 1], 0, [offset, offset, 2, 1 + (offset % 2)]), '{}');
+  assert.ok(world.shard.batchCount < 1_100, `${world.shard.batchCount} batches`);
+  world.write([1, 1], 0, [2, 2, 0, 1], [0, 0, 2, 1]);
+  world.failOver();
+  assert.match(world.summarize(), /startOffset:5001/);
+});
+
+test('a large state includes its latest updates, and is freed when the start offset passes it', () => {
+  const world = new World();
+  world.initialize(1, 0);
+  world.write([1, 1], 0, ...Array.from({ length: 4_000 }, (_, offset) => [offset, offset, offset % 2 === 0 ? 0 : 2, 1]));
+  world.write([1, 1], 0, [0, 0, 2, 2], [10, 10, 3, 2]);
+  assert.equal([...world.shard.pendingDeadLetters()].length, 1);
+  world.write([1, 1], 0, [10, 10, 4, 2]);
+  assert.equal([...world.shard.pendingDeadLetters()].length, 0);
+  const before = world.read(1);
+  assert.match(world.summarize(), /startOffset:2,/);
+  world.rewrite();
+  assert.equal(world.read(1), before);
+  world.write([1, 1], 4_000);
+  assert.equal(world.shard.batchCount, 0);
 });

@@ -4,7 +4,7 @@
  */
 import { api } from '../api.ts';
 import type { Body } from '../schema.ts';
-import { array, int16, int32, int64, int8, message, nullable, string, uuid, withDefault } from '../schema.ts';
+import { array, int16, int32, int64, int8, message, nullable, ownTag, string, tagged, uuid, withDefault } from '../schema.ts';
 
 export const readShareGroupStateRequest = message(
   { name: 'ReadShareGroupStateRequest', key: 84, versions: [0, 0], flexibleFrom: 0 },
@@ -39,7 +39,11 @@ export const readShareGroupStateResponse = message(
           /** 0 available, 2 acknowledged, 4 archived. */
           deliveryState: int8,
           deliveryCount: int16,
+          /** The wall-clock time at which the backoff of available records ends, or 0. */
+          dueMs: tagged(ownTag, withDefault(int64, 0)),
         }),
+        /** The members that keep their locks across a leader change. Null means none, or in an update, no change. */
+        lockHolders: tagged(ownTag, withDefault(nullable(array(string)), null)),
       }),
     }),
   },

@@ -4,7 +4,21 @@
  */
 import { api } from '../api.ts';
 import type { Body } from '../schema.ts';
-import { array, int16, int32, int64, int8, message, nullable, since, string, uuid, withDefault } from '../schema.ts';
+import {
+  array,
+  int16,
+  int32,
+  int64,
+  int8,
+  message,
+  nullable,
+  ownTag,
+  since,
+  string,
+  tagged,
+  uuid,
+  withDefault,
+} from '../schema.ts';
 
 export const writeShareGroupStateRequest = message(
   { name: 'WriteShareGroupStateRequest', key: 85, versions: [0, 1], flexibleFrom: 0 },
@@ -26,7 +40,11 @@ export const writeShareGroupStateRequest = message(
           /** 0 available, 2 acknowledged, 4 archived. */
           deliveryState: int8,
           deliveryCount: int16,
+          /** The wall-clock time at which the backoff of available records ends, or 0. */
+          dueMs: tagged(ownTag, withDefault(int64, 0)),
         }),
+        /** The members that keep their locks across a leader change. Null means none, or in an update, no change. */
+        lockHolders: tagged(ownTag, withDefault(nullable(array(string)), null)),
       }),
     }),
   },

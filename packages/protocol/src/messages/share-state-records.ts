@@ -5,7 +5,7 @@
  * same epoch. Keys and values have the int16 prefix described in `coordinator-records.ts`.
  */
 import type { Body } from '../schema.ts';
-import { array, int16, int32, int64, int8, message, string, tagged, uuid, withDefault } from '../schema.ts';
+import { array, int16, int32, int64, int8, message, nullable, ownTag, string, tagged, uuid, withDefault } from '../schema.ts';
 
 export const shareSnapshotKey = message(
   { name: 'ShareSnapshotKey', key: 0, versions: [0, 0], flexibleFrom: null },
@@ -34,7 +34,11 @@ export const shareSnapshotValue = message(
       /** 0 available, 2 acknowledged, 4 archived. */
       deliveryState: int8,
       deliveryCount: int16,
+      /** The wall-clock time at which the backoff of available records ends, or 0. */
+      dueMs: tagged(ownTag, withDefault(int64, 0)),
     }),
+    /** The members that keep their locks across a leader change. Null means none, or in an update, no change. */
+    lockHolders: tagged(ownTag, withDefault(nullable(array(string)), null)),
   },
 );
 export type ShareSnapshotValue = Body<typeof shareSnapshotValue>;
@@ -62,7 +66,11 @@ export const shareUpdateValue = message(
       lastOffset: int64,
       deliveryState: int8,
       deliveryCount: int16,
+      /** The wall-clock time at which the backoff of available records ends, or 0. */
+      dueMs: tagged(ownTag, withDefault(int64, 0)),
     }),
+    /** The members that keep their locks across a leader change. Null means none, or in an update, no change. */
+    lockHolders: tagged(ownTag, withDefault(nullable(array(string)), null)),
   },
 );
 export type ShareUpdateValue = Body<typeof shareUpdateValue>;

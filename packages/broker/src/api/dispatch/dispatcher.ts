@@ -140,9 +140,13 @@ export class Dispatcher implements ConnectionHandler {
     return apiKey === ApiKey.Fetch || apiKey === ApiKey.ShareFetch || apiKey === ApiKey.OffsetFetch;
   }
 
-  /** Only Produce requests are pipelined. They append before their first await, so the next one need not wait for replication. */
+  /**
+   * Produce and small UpdateShareLocks requests are pipelined. They take effect before their first await, so the next one need not
+   * wait for replication.
+   */
   mayOverlap(frame: Buffer): boolean {
-    return frame.readInt16BE(0) === ApiKey.Produce;
+    const apiKey = frame.readInt16BE(0);
+    return apiKey === ApiKey.Produce || (apiKey === ApiKey.UpdateShareLocks && frame.length < longRequestBytes);
   }
 
   onRequest(connection: Connection, frame: Buffer, slot: ResponseSlot): void {

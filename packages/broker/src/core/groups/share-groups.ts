@@ -33,6 +33,9 @@ export interface ShareGroupRecordsConfig {
   readonly autoOffsetReset: string;
   readonly isolationLevel: 'read_committed' | 'read_uncommitted';
   readonly isRenewEnabled: boolean;
+  readonly isPaused: boolean;
+  readonly isOrdered: boolean;
+  readonly longestBackoffMs: number;
   readonly releaseBackoffMode: 'off' | 'fixed' | 'exponential';
   readonly releaseBackoffMs: number;
   readonly releaseBackoffMaxMs: number;
@@ -55,6 +58,9 @@ export function shareGroupConfigOf(groupId: string, image: MetadataImage, view: 
     autoOffsetReset: text('share.auto.offset.reset').toLowerCase(),
     isolationLevel: text('share.isolation.level') === 'read_committed' ? 'read_committed' : 'read_uncommitted',
     isRenewEnabled: text('share.renew.acknowledge.enable').toLowerCase() === 'true',
+    isPaused: text('share.delivery.paused').toLowerCase() === 'true',
+    isOrdered: text('share.delivery.order') === 'key',
+    longestBackoffMs,
     releaseBackoffMode: backoff === 'fixed' || backoff === 'exponential' ? backoff : 'off',
     releaseBackoffMs: Math.min(Number(text('share.release.backoff.ms')), longestBackoffMs),
     releaseBackoffMaxMs: Math.min(Number(text('share.release.backoff.max.ms')), longestBackoffMs),

@@ -335,7 +335,7 @@ export class Connection {
    */
   #hasTurn(frame: Buffer, mayOverlap: boolean): boolean {
     if (this.#isWaitingForTurn) return false;
-    // A large Produce request (the only kind with `mayOverlap`) does not count as long, because its records are not decoded.
+    // A Produce request (the only large kind with `mayOverlap`) does not count as long, because its records are not decoded.
     const isLong = !mayOverlap && frame.length >= longRequestBytes;
     this.#isWaitingForTurn = this.#limits.turns?.mayBegin(this.owner, this.#startInTurn, isLong) === false;
     return !this.#isWaitingForTurn;

@@ -7,7 +7,7 @@
  */
 import { Backoff, type Clock, type NodeId, type Timers } from '@jackdaw/base';
 import { partitionFor, type ShareStateKey, shareStateKeyText, type StateBatch } from '@jackdaw/coordinator';
-import { coordinatorTopics, type MetadataImage } from '@jackdaw/metadata';
+import { coordinatorTopics, supportsJobFeatures, type MetadataImage } from '@jackdaw/metadata';
 import { ErrorCode, toErrorCode, type ReadShareGroupStateSummaryResponse } from '@jackdaw/protocol';
 import { TaskQueue } from '../../runtime/time/task-queue.ts';
 import { type PeerApi, peerApis } from '../peers/peer-apis.ts';
@@ -68,7 +68,8 @@ export type ShareSummary = ReadShareGroupStateSummaryResponse['results'][number]
 export interface KnownShareState {
   readonly stateEpoch: number;
   readonly startOffset: number;
-  readonly batches: readonly StateBatch[];
+  readonly batches: readonly (Omit<StateBatch, 'dueMs'> & { readonly dueMs?: number })[];
+  readonly lockHolders?: readonly string[] | null;
 }
 
 export interface WrittenShareState extends KnownShareState {
@@ -105,12 +106,14 @@ export class ShareStateClient {
     const partitions = [{ topicId, partition, leaderEpoch }];
     const [response] = await this.#sendWithRetries({ api: peerApis.readShareGroupState, groupId, partitions });
     if (typeof response !== 'object') return response ?? ErrorCode.UNKNOWN_SERVER_ERROR;
-    const { errorCode, stateEpoch, startOffset, stateBatches: batches } = response;
-    return errorCode === ErrorCode.NONE ? { stateEpoch, startOffset, batches } : toErrorCode(errorCode);
+    const { errorCode, stateEpoch, startOffset, stateBatches: batches, lockHolders } = response;
+    return errorCode === ErrorCode.NONE ? { stateEpoch, startOffset, batches, lockHolders } : toErrorCode(errorCode);
   }
 
   async write({ groupId, topicId, partition }: ShareStateKey, { batches, ...state }: WrittenShareState): Promise<ErrorCode> {
-    const partitions = [{ ...state, topicId, partition, stateBatches: batches }];
+    // Release 0.4.0 stores no due times. Its format is kept until the cluster can no longer roll back.
+    const stateBatches = supportsJobFeatures(this.#options.image()) ? batches : batches.map((batch) => ({ ...batch, dueMs: 0 }));
+    const partitions = [{ ...state, topicId, partition, stateBatches }];
     const [errorCode] = errorsOf(await this.#sendWithRetries({ api: peerApis.writeShareGroupState, groupId, partitions }));
     return errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR;
   }

@@ -55,6 +55,8 @@ export interface DeadLetterWriterOptions extends DeadLetterContext {
   readonly config: () => ShareGroupConfig;
   /** Returns false once this share partition has been unloaded, for example after a leader change. */
   readonly isActive: () => boolean;
+  /** Returns the error that a member reported for the record. */
+  readonly errorOf: (offset: Offset) => string | undefined;
 }
 
 type WriteResult = { readonly kind: 'written'; readonly count: number } | { readonly kind: 'retry'; readonly reason: string };
@@ -203,7 +205,7 @@ export class DeadLetterWriter {
       if (offset >= endOffset) break;
       const content = deadLetterContentOf(
         originals.get(offset),
-        this.#headersOf(offset, deadLetters),
+        this.#headersOf(offset, deadLetters, maxBytes),
         maxBytes - batchHeaderBytes,
       );
       sizeBytes += sizeOf(content);
@@ -213,8 +215,10 @@ export class DeadLetterWriter {
     return records;
   }
 
-  #headersOf(offset: Offset, { deliveryCount, isRejected }: DeadLetters): { key: string; value: Uint8Array }[] {
-    const { key, leaderPartition } = this.#options;
+  #headersOf(offset: Offset, { deliveryCount, isRejected }: DeadLetters, maxBytes: number): { key: string; value: Uint8Array }[] {
+    const { key, leaderPartition, errorOf } = this.#options;
+    // A character takes up to three bytes, and the error must leave room for the rest in a topic with a tiny size limit.
+    const error = errorOf(offset)?.slice(0, maxBytes / 10);
     const texts = {
       topic: leaderPartition.replica.topicName,
       partition: key.partition,
@@ -227,6 +231,7 @@ export class DeadLetterWriter {
       ...Object.entries(texts).map(([name, value]) => ({ key: `__dlq.errors.${name}`, value: Buffer.from(String(value)) })),
       // The source's topic id lets a redrive detect that the topic was re-created, where the same offset is a different record.
       { key: '__dlq.jackdaw.topic.id', value: Buffer.from(key.topicId) },
+      ...(error === undefined ? [] : [{ key: '__dlq.jackdaw.error', value: Buffer.from(error) }]),
     ];
   }
 
@@ -321,7 +326,7 @@ function splitAfter(ranges: readonly DeadLetters[], count: number): { head: Dead
 }
 
 /** Ignores an unreadable batch, which may be the very reason why its records are being dead-lettered. */
-function skipUnreadable(error: unknown): null {
+export function skipUnreadable(error: unknown): null {
   // A failed allocation may succeed when the write is retried.
   if (error instanceof DecompressedTooLargeError && error.reason === 'memory') throw error;
   if ([CorruptRecordError, CorruptCompressedError, DecompressedTooLargeError].some((one) => error instanceof one)) return null;

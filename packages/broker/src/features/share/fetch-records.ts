@@ -11,9 +11,11 @@ import { isDeliveredAlone, logBatches, type AcquiredRecords, type LogBatch } fro
 import { readPartition, type PartitionRead } from '../../core/fetch/read-partition.ts';
 import type { ReadingBroker } from '../../core/fetch/reading-broker.ts';
 import { withinMemory, type ReadGrant } from '../../core/fetch/within-memory.ts';
+import { maxKeysPerRead } from './read-keys.ts';
 import type { SharePartitionLeader } from './share-partition-leader.ts';
 import type { SharePartitions, TopicPartitionId } from './share-partitions.ts';
 import type { SessionConnection, ShareSession } from './share-sessions.ts';
+import { waitForChange, type Watch } from './wait-for-change.ts';
 
 export interface FetchingBroker extends ReadingBroker, EventLoop {
   readonly timers: Timers;
@@ -28,6 +30,8 @@ export interface ShareFetchParams {
   readonly maxRecords: number;
   readonly batchSize: number;
   readonly isRecordLimit: boolean;
+  /** True if the member keeps its locks across a leader change. */
+  readonly keepsLocks: boolean;
   readonly mayRead: (topicId: string) => boolean;
   /** Charges the bytes to the member's quota and returns 0, or returns the throttle time if they may not be sent. */
   readonly chargeQuota: (bytes: number) => number;
@@ -47,13 +51,8 @@ export interface SharePartitionResult extends TopicPartitionId {
   readonly acquired: readonly AcquiredRecords[];
 }
 
-interface Read {
+interface Read extends Watch {
   readonly topicPartition: TopicPartitionId;
-  readonly errorCode: ErrorCode;
-  /** Null after an error, and while the partition waits to be loaded. */
-  readonly source: SharePartitionLeader | null;
-  /** The value of `source.changes` before the read, used to detect a change that happened during it. */
-  readonly changes: number;
   readonly fromOffset: number;
   /**
    * Builds the list of batches anew on each call. It is not kept, because a list of tiny batches takes several times the memory
@@ -63,11 +62,7 @@ interface Read {
   /** The number of deliverable records. */
   readonly recordCount: number;
   readonly sizeBytes: number;
-  readonly download?: PartitionRead['download'];
 }
-
-/** What a waiting fetch keeps of a read. It must not refer to the data, whose memory grant has been released. */
-type Watch = Pick<Read, 'source' | 'changes' | 'errorCode' | 'download'>;
 
 const noData = { fromOffset: -1, batches: (): LogBatch[] => [], recordCount: 0, sizeBytes: 0 } as const;
 
@@ -77,8 +72,6 @@ const noData = { fromOffset: -1, batches: (): LogBatch[] => [], recordCount: 0, 
  */
 const maxReadBytes = 1 << 20;
 const minReadBytes = 16 << 10;
-/** How soon a fetch tries again to load partitions, if its user had too many loads in progress. */
-const loadRetryMs = 100;
 
 export async function fetchRecords(
   broker: FetchingBroker,
@@ -90,7 +83,8 @@ export async function fetchRecords(
     const outcome = await tryFetch(broker, partitions, params, deadlineMs);
     if (outcome === null) continue;
     if ('partitions' in outcome) return outcome;
-    await waitForChange(broker.timers, { reads: outcome.watches, leftMs: deadlineMs - broker.clock.monotonicMs(), params });
+    const leftMs = deadlineMs - broker.clock.monotonicMs();
+    await waitForChange(broker.timers, { watches: outcome.watches, leftMs, connection: params.connection });
   }
 }
 
@@ -113,7 +107,7 @@ async function tryFetch(
     params.refundQuota(sizeOf(reads) - sentBytes(results));
     if (results.length > 0 || isDue) return { throttleTimeMs: 0, partitions: results };
     // Other members acquired the records first, or none were deliverable. Read again from the next available offset.
-    if (hasMoved(reads, params.connection.owner)) return null;
+    if (hasMoved(reads, params)) return null;
   }
   return { watches: reads.map(({ source, changes, errorCode, download }) => ({ source, changes, errorCode, download })) };
 }
@@ -134,9 +128,9 @@ function isEnough(reads: readonly Read[], { minBytes }: ShareFetchParams): boole
   );
 }
 
-function hasMoved(reads: readonly Read[], owner: string): boolean {
+function hasMoved(reads: readonly Read[], { session, connection }: ShareFetchParams): boolean {
   return reads.some(({ source, fromOffset, sizeBytes }) => {
-    const next = source?.nextOffset(owner) ?? null;
+    const next = source?.nextOffset(session.memberId, connection.owner) ?? null;
     return sizeBytes > 0 && next !== null && next !== fromOffset;
   });
 }
@@ -155,7 +149,7 @@ async function readAll(
   params: ShareFetchParams,
   grant: ReadGrant,
 ): Promise<Read[]> {
-  const { session, mayRead } = params;
+  const { session } = params;
   const isCommittedOnly = partitions.configOf(session.groupId).isolationLevel.toLowerCase() === 'read_committed';
   let leftBytes = grant.bytes;
   let leftRecords = params.maxRecords;
@@ -165,9 +159,7 @@ async function readAll(
     if (slices?.isOver === true) await new Promise<void>(slices.next);
     if (leftRecords <= 0 || !session.isOpen) break;
     if (leftBytes < grant.bytes && grant.isOverdue()) break;
-    const source = mayRead(topicPartition.topicId)
-      ? partitions.open(session.groupId, topicPartition, params.connection.owner)
-      : ErrorCode.TOPIC_AUTHORIZATION_FAILED;
+    const source = openForFetch(partitions, topicPartition, params);
     if (source === null || isError(source)) {
       const errorCode = source ?? ErrorCode.NONE;
       reads.push({ topicPartition, errorCode, source: null, changes: 0, ...noData });
@@ -177,6 +169,7 @@ async function readAll(
         leftRecords,
         isCommittedOnly,
         isFirst: leftBytes === grant.bytes,
+        memberId: session.memberId,
         owner: params.connection.owner,
       };
       const read = await readOne(broker, topicPartition, source, options);
@@ -188,11 +181,25 @@ async function readAll(
   return reads;
 }
 
+/** Returns the share partition, an error code for the member, or null if the user must wait for its other loads. */
+export function openForFetch(
+  partitions: SharePartitions,
+  topicPartition: TopicPartitionId,
+  { session, connection, mayRead, keepsLocks }: ShareFetchParams,
+): SharePartitionLeader | ErrorCode | null {
+  if (!mayRead(topicPartition.topicId)) return ErrorCode.TOPIC_AUTHORIZATION_FAILED;
+  const source = partitions.open(session.groupId, topicPartition, connection.owner);
+  if (source === null || isError(source) || !keepsLocks) return source;
+  // The error tells a member that has missed the leader change to check in.
+  return source.addHolder(session.memberId) ? source : ErrorCode.FENCED_LEADER_EPOCH;
+}
+
 interface ReadLimits {
   readonly leftBytes: number;
   readonly leftRecords: number;
   readonly isCommittedOnly: boolean;
   readonly isFirst: boolean;
+  readonly memberId: string;
   readonly owner: string;
 }
 
@@ -200,39 +207,55 @@ async function readOne(
   broker: FetchingBroker,
   topicPartition: TopicPartitionId,
   source: SharePartitionLeader,
-  { leftBytes, leftRecords, isCommittedOnly, isFirst, owner }: ReadLimits,
+  limits: ReadLimits,
 ): Promise<Read> {
-  const { changes, errorCode } = source;
-  const fromOffset = source.nextOffset(owner);
-  const none = (code: ErrorCode): Read => ({ topicPartition, errorCode: code, source, changes, ...noData });
-  if (errorCode !== ErrorCode.NONE || fromOffset === null) return none(errorCode);
+  const { changes } = source;
+  const none = (errorCode: ErrorCode, download?: Read['download']): Read => {
+    return { topicPartition, errorCode, source, changes, ...noData, download };
+  };
+  const keysOffset = source.nextUnreadKey(limits.owner);
+  const keys =
+    keysOffset === null
+      ? null
+      : await source.readKeys(keysOffset, () => readLog(broker, source, keysOffset, { ...limits, leftRecords: maxKeysPerRead }));
+  const errorCode = source.errorCode || (keys?.errorCode ?? ErrorCode.NONE);
+  const fromOffset = source.nextOffset(limits.memberId, limits.owner);
+  if (errorCode !== ErrorCode.NONE || fromOffset === null) return none(errorCode, keys?.download);
+  const read = await readLog(broker, source, fromOffset, limits);
+  if (read.errorCode !== ErrorCode.NONE || read.download !== undefined) return none(read.errorCode, read.download);
+  const batches = (): LogBatch[] => logBatches(read.records, read.abortedTransactions);
+  const recordCount = countOf(batches());
+  if (recordCount > 0) source.recordBytes = Math.ceil(read.sizeBytes / recordCount);
+  return { topicPartition, errorCode, source, changes, fromOffset, batches, recordCount, sizeBytes: read.sizeBytes };
+}
+
+async function readLog(
+  broker: FetchingBroker,
+  source: SharePartitionLeader,
+  fromOffset: number,
+  { leftBytes, leftRecords, isCommittedOnly, isFirst, owner }: ReadLimits,
+): Promise<PartitionRead> {
+  const { replica, leader } = source.leaderPartition;
   const requestedBytes = Math.max(minReadBytes, Math.min(maxReadBytes, leftRecords * source.recordBytes));
   const read = await readPartition(
     broker,
     {
       topic: '',
-      topicId: topicPartition.topicId,
-      partition: topicPartition.partition,
+      topicId: replica.topicId,
+      partition: replica.partition,
       fetchOffset: fromOffset,
       maxBytes: requestedBytes,
-      currentLeaderEpoch: source.leaderPartition.leader.leaderEpoch,
+      currentLeaderEpoch: leader.leaderEpoch,
       lastFetchedEpoch: -1,
       sentHighWatermark: -1,
       sentLogStartOffset: -1,
     },
     { owner, maxBytes: leftBytes, minOneBatch: isFirst, isCommittedOnly },
   );
+  if (read.errorCode !== ErrorCode.OFFSET_OUT_OF_RANGE) return read;
   // Either retention deleted the offset, or it is beyond this leader's log end, in which case the fetch waits for more data.
-  if (read.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) {
-    if (source.leaderPartition.replica.bounds.logStartOffset > fromOffset) source.onLogStart();
-    return none(ErrorCode.NONE);
-  }
-  if (read.errorCode !== ErrorCode.NONE) return none(read.errorCode);
-  if (read.download !== undefined) return { ...none(ErrorCode.NONE), download: read.download };
-  const batches = (): LogBatch[] => logBatches(read.records, read.abortedTransactions);
-  const recordCount = countOf(batches());
-  if (recordCount > 0) source.recordBytes = Math.ceil(read.sizeBytes / recordCount);
-  return { topicPartition, errorCode, source, changes, fromOffset, batches, recordCount, sizeBytes: read.sizeBytes };
+  if (replica.bounds.logStartOffset > fromOffset) source.onLogStart();
+  return { ...read, errorCode: ErrorCode.NONE };
 }
 
 function countOf(batches: readonly LogBatch[]): number {
@@ -269,28 +292,5 @@ function recordsOf(batches: readonly LogBatch[], acquired: readonly AcquiredReco
   return batches.flatMap(({ firstOffset, lastOffset, isHidden, bytes }) => {
     while ((acquired[next]?.lastOffset ?? Infinity) < firstOffset) next++;
     return !isHidden && (acquired[next]?.firstOffset ?? Infinity) <= lastOffset ? [bytes] : [];
-  });
-}
-
-/** Resolves when more records may be available, the wait times out or the connection closes. */
-function waitForChange(
-  timers: Timers,
-  { reads, leftMs, params }: { readonly reads: readonly Watch[]; readonly leftMs: number; readonly params: ShareFetchParams },
-): Promise<void> {
-  const { connection } = params;
-  return new Promise((resolve) => {
-    const finish = (): void => {
-      timer.cancel();
-      connection.removeCloseListener(finish);
-      for (const { source } of reads) source?.unlisten(finish);
-      resolve();
-    };
-    const isLoadPending = reads.some(({ source, errorCode }) => source === null && errorCode === ErrorCode.NONE);
-    const timer = timers.setTimer(isLoadPending ? Math.min(leftMs, loadRetryMs) : leftMs, finish);
-    for (const { source } of reads) source?.listen(finish);
-    for (const { download } of reads) void download?.whenReady?.then(finish);
-    connection.addCloseListener(finish);
-    // If a partition changed after the read but before the listeners were registered, no listener will fire, so finish at once.
-    if (reads.some(({ source, changes }) => source !== null && source.changes !== changes)) finish();
   });
 }

@@ -6,6 +6,10 @@ export interface ShareGroupConfig extends Omit<ShareSettings, 'hasDeadLetters'> 
   readonly autoOffsetReset: string;
   /** Either `read_committed` or `read_uncommitted`. */
   readonly isolationLevel: string;
+  /** True if a record is delivered only after the earlier ones with its key are complete. */
+  readonly isOrdered: boolean;
+  /** The brokers' limit for any release backoff. */
+  readonly longestBackoffMs: number;
   /** The topic for records that will not be delivered again, or null if there is none. */
   readonly deadLetterTopic: string | null;
   /** True if dead-letter records include the original key, value and headers. */

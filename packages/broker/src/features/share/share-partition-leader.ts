@@ -7,22 +7,27 @@
  */
 import type { Clock, Offset, Timer, Timers } from '@jackdaw/base';
 import type { MetadataImage } from '@jackdaw/metadata';
-import { ErrorCode, isError } from '@jackdaw/protocol';
+import { ErrorCode, isError, type ShareLockResult } from '@jackdaw/protocol';
 import {
+  LockHolders,
+  logBatches,
   SharePartition,
   type Acknowledgement,
   type AcquiredRecords,
   type AcquireRequest,
   type DeadLetters,
+  type LockRequest,
   type SharePartitionKey,
   type SharePersister,
   type ShareSettings,
   type ShareWrite,
 } from '@jackdaw/share';
 import { runWhileLeader, type LeaderTask } from '../host/leader-tasks.ts';
+import type { PartitionRead } from '../../core/fetch/read-partition.ts';
 import type { TimestampSearches } from '../../core/fetch/timestamp-searches.ts';
 import type { LeaderPartition } from '../../core/replica/topic-lookup.ts';
 import { type DeadLetterContext, DeadLetterWriter } from './dead-letter-writer.ts';
+import { readKeys } from './read-keys.ts';
 import type { ShareGroupConfig } from './share-group-config.ts';
 import type { CountStoredRanges, ShareStateCharges } from './share-state-charges.ts';
 import { sleep } from '../../runtime/time/sleep.ts';
@@ -42,6 +47,7 @@ export interface SharePartitionLeaderOptions {
   readonly config: () => ShareGroupConfig;
   /** True if any member of the group has a session on this broker. */
   readonly hasMembers: () => boolean;
+  readonly hasSession: (memberId: string) => boolean;
   /** Called when this instance stops serving. The next fetch creates a new one. */
   readonly onEnded: () => void;
 }
@@ -67,6 +73,10 @@ const retryBackoffMs = 500;
  * progress and makes the checkpoint unnecessary.
  */
 const checkpointDelayMs = 1_000;
+/** Backoffs end by the wall clock, which can jump, so a partition with waiting records looks at it this often. */
+const clockCheckIntervalMs = 1_000;
+/** How long available records are reserved for the one waiting member that was told about them. */
+const offerMs = 10;
 
 export class SharePartitionLeader implements LeaderTask {
   readonly leaderPartition: LeaderPartition;
@@ -80,6 +90,13 @@ export class SharePartitionLeader implements LeaderTask {
   readonly #waiting = new Set<() => void>();
   /** Null until the state has been loaded. */
   #state: SharePartition | null = null;
+  #holders = new LockHolders([], 0);
+  #isOrdered = false;
+  #isReadingKeys = false;
+  /** The lock updates that wait for the load. They have no session, which would keep the partition loaded. */
+  #waitingUpdates = 0;
+  /** Set while an offer is open. */
+  #offerTimer: Timer | null = null;
   /** The error code with which this instance stopped, or NONE while it is active. */
   #endedWith: ErrorCode = ErrorCode.NONE;
   #timer: Timer | null = null;
@@ -101,7 +118,8 @@ export class SharePartitionLeader implements LeaderTask {
     this.#chargeId = `${key.topicId}:${key.partition}:${key.groupId}`;
     this.#writes = new WriteQueue(persister, { key, leaderEpoch: leaderPartition.leader.leaderEpoch });
     const isActive = (): boolean => this.#endedWith === ErrorCode.NONE;
-    this.#deadLetters = new DeadLetterWriter({ ...options, ...options.deadLetters, isActive });
+    const errorOf = (offset: Offset): string | undefined => this.#state?.errorOf(offset);
+    this.#deadLetters = new DeadLetterWriter({ ...options, ...options.deadLetters, isActive, errorOf });
     this.#detach = runWhileLeader(leaderPartition, this);
     this.loaded = this.#load();
   }
@@ -124,8 +142,8 @@ export class SharePartitionLeader implements LeaderTask {
 
   /** Unloads the partition if the group has no members here and reloading it from the persister would lose nothing. */
   maybeEnd(): void {
-    const isDone = this.#writes.isIdle && !this.#isWritingDeadLetters;
-    const isIdle = isDone && this.state !== null && this.state.nextDueMs === null;
+    const isDone = this.#writes.isIdle && !this.#isWritingDeadLetters && this.#waitingUpdates === 0;
+    const isIdle = isDone && this.state !== null && this.state.nextDueMs === null && this.#holders.deadlineMs === null;
     if (!isIdle || this.#options.hasMembers()) return;
     // Persist the remaining progress before unloading. `maybeEnd` runs again once the checkpoint has been written.
     if (this.state?.needsCheckpoint === true) this.#checkpoint();
@@ -152,7 +170,14 @@ export class SharePartitionLeader implements LeaderTask {
       const current = config();
       return { ...current, hasDeadLetters: current.deadLetterTopic !== null };
     };
-    this.#state = new SharePartition({ state: { ...found, startOffset }, settings });
+    this.#isOrdered = config().isOrdered;
+    this.#holders = new LockHolders(found.lockHolders ?? [], clock.monotonicMs());
+    this.#state = new SharePartition({
+      state: { ...found, startOffset },
+      settings,
+      isOrdered: this.#isOrdered,
+      wallOffsetMs: () => clock.wallMs() - clock.monotonicMs(),
+    });
     // Queue the pending dead-letter records before applying the log start offset, so that those whose originals retention has
     // deleted are still dead-lettered.
     this.#sendDeadLetters();
@@ -161,10 +186,12 @@ export class SharePartitionLeader implements LeaderTask {
   }
 
   /** Returns the offset to read from for a member owned by this user, or null if the member can acquire nothing. */
-  nextOffset(owner: string): Offset | null {
+  nextOffset(memberId: string, owner: string): Offset | null {
     const { clock, charges } = this.#options;
-    const offset = this.state?.nextOffset(clock.monotonicMs()) ?? null;
-    return offset === null || offset === this.state?.startOffset || charges.roomFor(owner) > 0 ? offset : null;
+    const { state } = this;
+    if (state === null || this.#holders.deadlineMs !== null || this.#holders.isBeingAdded(memberId)) return null;
+    const offset = state.nextOffset(clock.monotonicMs());
+    return offset === null || state.mustProgress(offset) || charges.roomFor(owner) > 0 ? offset : null;
   }
 
   acquire(request: Omit<AcquireRequest, 'nowMs' | 'room'>, owner: string): AcquiredRecords[] {
@@ -173,7 +200,119 @@ export class SharePartitionLeader implements LeaderTask {
     this.#charge(acquired.length > 0 ? owner : undefined);
     this.#setTimer();
     this.#scheduleCheckpoint();
+    if (acquired.length > 0) this.#endOffer();
     return acquired;
+  }
+
+  /**
+   * Returns true if a member that only waits should fetch now. Until it has, or for a moment, other members are not told, so that
+   * one new record does not make every idle member fetch.
+   */
+  offer(memberId: string, owner: string): boolean {
+    if (this.#offerTimer !== null) return false;
+    const offset = this.nextOffset(memberId, owner) ?? Infinity;
+    if (offset >= this.#readableEnd() && this.nextUnreadKey(owner) === null) return false;
+    this.#offerTimer = this.#options.timers.setTimer(offerMs, () => this.#endOffer());
+    return true;
+  }
+
+  #endOffer(): void {
+    if (this.#offerTimer === null) return;
+    this.#offerTimer.cancel();
+    this.#offerTimer = null;
+    this.#wake();
+  }
+
+  #readableEnd(): Offset {
+    const { bounds } = this.leaderPartition.replica;
+    const isCommittedOnly = this.#options.config().isolationLevel.toLowerCase() === 'read_committed';
+    return (isCommittedOnly ? bounds.lastStableOffsetFor(false) : bounds.highWatermarkFor(false)) ?? -1;
+  }
+
+  // Keys ------------------------------------------------------------------------------------------------------------
+
+  /** Returns the offset at which a fetch should call `readKeys`, or null. */
+  nextUnreadKey(owner: string): Offset | null {
+    const { state } = this;
+    if (!this.#isOrdered || this.#isReadingKeys || state === null) return null;
+    const offset = state.nextUnreadKey();
+    if (offset === null || offset >= this.#readableEnd()) return null;
+    const isKnown = offset < state.endOffset || offset === state.startOffset;
+    return isKnown || this.#options.charges.roomFor(owner) > 0 ? offset : null;
+  }
+
+  /** Learns the keys of the records that `readLog` returns. Other fetches wait for the result instead of repeating the read. */
+  async readKeys(
+    fromOffset: Offset,
+    readLog: () => Promise<PartitionRead>,
+  ): Promise<Pick<PartitionRead, 'errorCode' | 'download'>> {
+    const { copier, topicConfigs } = this.#options.deadLetters;
+    this.#isReadingKeys = true;
+    try {
+      const read = await readLog();
+      if (read.sizeBytes === 0) return read;
+      const reader = { copier, maxDecompressedBytes: topicConfigs.decompressionCeilingBytes };
+      const keys = await readKeys(reader, fromOffset, logBatches(read.records, read.abortedTransactions));
+      this.state?.addKeys(keys);
+      this.#changed();
+      return { errorCode: ErrorCode.NONE };
+    } finally {
+      this.#isReadingKeys = false;
+    }
+  }
+
+  /** Applies a change of the group's config. A new order needs a new load, after which members regain their locks. */
+  onConfigChanged(): void {
+    if (this.state === null) return;
+    if (this.#options.config().isOrdered === this.#isOrdered) this.#wake();
+    else this.end(ErrorCode.COORDINATOR_NOT_AVAILABLE);
+  }
+
+  // Acknowledgements and locks --------------------------------------------------------------------------------------
+
+  /** Registers a member that keeps its locks across a leader change. Returns false if it must first check in. */
+  addHolder(memberId: string): boolean {
+    const holders = this.#holders;
+    // The member gets records even if the write fails. It then only lacks the protection.
+    if (this.state !== null && holders.add(memberId)) void this.#writeHolders(() => holders.onAdded(memberId));
+    return !holders.isAwaited(memberId);
+  }
+
+  async #writeHolders(onDone?: () => void): Promise<void> {
+    if (this.state !== null) await this.#write({ ...this.state.position(), lockHolders: this.#holders.memberIds }, onDone);
+  }
+
+  #pruneHolders(): void {
+    const isPresent = (id: string): boolean => this.#options.hasSession(id) || this.state?.holdsLocks(id) === true;
+    if (this.#holders.prune(isPresent)) void this.#writeHolders();
+  }
+
+  /** Resolves to each update's result once the acknowledgements have been persisted. */
+  async updateLocks(
+    { isCheckIn, ...request }: Omit<LockRequest, 'nowMs' | 'maxOffset'> & { readonly isCheckIn: boolean },
+    owner: string,
+  ): Promise<readonly ShareLockResult[] | ErrorCode> {
+    const { clock, charges } = this.#options;
+    if (this.#state === null) {
+      this.#waitingUpdates++;
+      await this.loaded;
+      this.#waitingUpdates--;
+      // This request may turn out to change nothing, and then no write unloads the partition.
+      queueMicrotask(() => this.maybeEnd());
+    }
+    const { state } = this;
+    if (state === null) return this.#codeFor(this.#endedWith);
+    const { leader, replica } = this.leaderPartition;
+    const visibleEnd = replica.bounds.highWatermarkFor(false);
+    if (!leader.isHighWatermarkReady || visibleEnd === null) return ErrorCode.OFFSET_NOT_AVAILABLE;
+    const maxOffset = charges.roomFor(owner) > 0 ? visibleEnd : state.endOffset;
+    const outcome = state.updateLocks({ ...request, maxOffset, nowMs: clock.monotonicMs() });
+    if (isError(outcome)) return outcome;
+    this.#charge();
+    this.#setTimer();
+    if (isCheckIn && this.#holders.checkIn(request.memberId)) this.#wake();
+    const errorCode = outcome.write === null ? ErrorCode.NONE : await this.#write(outcome.write);
+    return errorCode === ErrorCode.NONE ? outcome.results : errorCode;
   }
 
   /** Resolves to an error code once the acknowledgements have been persisted. */
@@ -190,9 +329,11 @@ export class SharePartitionLeader implements LeaderTask {
   /** Releases the records of a member that has left, so that other members can acquire them immediately. */
   async release(memberId: string): Promise<void> {
     const write = this.state?.release(memberId, this.#options.clock.monotonicMs()) ?? null;
-    if (write === null) return;
+    const writing = write === null ? null : this.#write(write);
+    this.#pruneHolders();
+    if (writing === null) return;
     this.#wake();
-    await this.#write(write);
+    await writing;
   }
 
   onHighWatermark(): void {
@@ -208,8 +349,9 @@ export class SharePartitionLeader implements LeaderTask {
     this.#changed();
   }
 
-  async #write(write: ShareWrite): Promise<ErrorCode> {
+  async #write(write: ShareWrite, onDone?: () => void): Promise<ErrorCode> {
     const errorCode = await this.#writes.write(write);
+    onDone?.();
     this.#state?.onWritten(write, errorCode === ErrorCode.NONE);
     if (fencedErrors.has(errorCode)) this.#fail(errorCode);
     this.#changed();
@@ -294,12 +436,16 @@ export class SharePartitionLeader implements LeaderTask {
   #stop(errorCode: ErrorCode): void {
     this.#timer?.cancel();
     this.#checkpointTimer?.cancel();
+    this.#offerTimer?.cancel();
     if (this.#endedWith !== ErrorCode.NONE) return;
     this.#endedWith = errorCode;
     this.#detach();
     if (this.#state === null) return;
     const { charges } = this.#options;
-    charges.charge(this.#chargeId, errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER ? 0 : this.#state.runs.length);
+    charges.charge(
+      this.#chargeId,
+      errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER ? 0 : this.#state.runs.length + Math.ceil(this.#state.waiting.size / 2),
+    );
     charges.unload(this.#chargeId, storedRangeCounter(this.#options));
   }
 
@@ -324,18 +470,27 @@ export class SharePartitionLeader implements LeaderTask {
   /** Schedules a timer for the next lock expiry or delayed redelivery. */
   #setTimer(): void {
     if (this.#endedWith !== ErrorCode.NONE) return;
-    const dueMs = this.state?.nextDueMs ?? Infinity;
+    const nowMs = this.#options.clock.monotonicMs();
+    let dueMs = Math.min(this.state?.nextDueMs ?? Infinity, this.#holders.deadlineMs ?? Infinity);
+    if (dueMs < Infinity && this.state !== null && this.state.waiting.size > 0)
+      dueMs = Math.min(dueMs, nowMs + clockCheckIntervalMs);
     if (dueMs >= this.#timerDueMs) return;
     this.#timer?.cancel();
     this.#timerDueMs = dueMs;
-    this.#timer = this.#options.timers.setTimer(Math.max(0, dueMs - this.#options.clock.monotonicMs()), () => this.#tick());
+    this.#timer = this.#options.timers.setTimer(Math.max(0, Math.ceil(dueMs - nowMs)), () => this.#tick());
   }
 
   #tick(): void {
     this.#timerDueMs = Infinity;
-    const write = this.state?.tick(this.#options.clock.monotonicMs()) ?? null;
-    for (const { firstOffset, lastOffset } of write?.batches ?? []) this.timedOutRecords += lastOffset - firstOffset + 1;
+    const nowMs = this.#options.clock.monotonicMs();
+    const write = this.state?.tick(nowMs) ?? null;
+    // Batches that were never delivered are skipped offsets, which travel with any write.
+    for (const { firstOffset, lastOffset, deliveryCount } of write?.batches ?? []) {
+      if (deliveryCount > 0) this.timedOutRecords += lastOffset - firstOffset + 1;
+    }
     if (write !== null) void this.#write(write);
+    this.#holders.tick(nowMs);
+    this.#pruneHolders();
     this.#changed();
   }
 }

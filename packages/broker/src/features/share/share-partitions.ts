@@ -26,6 +26,7 @@ export interface SharePartitionsOptions {
   readonly configOf: (groupId: string) => ShareGroupConfig;
   /** True if any member of the group has a session on this broker. */
   readonly hasMembers: (groupId: string) => boolean;
+  readonly hasSession: (groupId: string, memberId: string) => boolean;
 }
 
 export interface TopicPartitionId {
@@ -57,7 +58,7 @@ export class SharePartitions {
   open(groupId: string, topicPartition: TopicPartitionId, owner: string): SharePartitionLeader | ErrorCode | null {
     const known = this.get(groupId, topicPartition);
     if (known !== undefined) return known;
-    const { image, replicas, configOf, hasMembers, ...shared } = this.#options;
+    const { image, replicas, configOf, hasMembers, hasSession, ...shared } = this.#options;
     const topic = image().topicsById.get(topicPartition.topicId);
     if (topic === undefined) return ErrorCode.UNKNOWN_TOPIC_ID;
     const leaderPartition = findLeaderPartition({ replicas }, topic, topicPartition.partition);
@@ -73,6 +74,7 @@ export class SharePartitions {
       leaderPartition,
       config: () => configOf(groupId),
       hasMembers: () => hasMembers(groupId),
+      hasSession: (memberId) => hasSession(groupId, memberId),
       onEnded: () => {
         if (group.get(name) === created) group.delete(name);
         if (group.size === 0 && this.#groups.get(groupId) === group) this.#groups.delete(groupId);
@@ -97,6 +99,10 @@ export class SharePartitions {
     const partitions = [...(this.#groups.get(groupId)?.values() ?? [])];
     await Promise.all(partitions.map((partition) => partition.release(memberId)));
     for (const partition of partitions) partition.maybeEnd();
+  }
+
+  onConfigChanged(groupId: string): void {
+    for (const partition of [...(this.#groups.get(groupId)?.values() ?? [])]) partition.onConfigChanged();
   }
 
   close(): void {

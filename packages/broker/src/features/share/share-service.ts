@@ -3,7 +3,7 @@
  */
 import type { Ledger } from '@jackdaw/base';
 import type { ShareStateKey } from '@jackdaw/coordinator';
-import type { MetadataImage } from '@jackdaw/metadata';
+import { configResourceTypes, type MetadataDelta, type MetadataImage } from '@jackdaw/metadata';
 import type { BrokerFeature } from '../host/broker-feature.ts';
 import type { FeatureMetrics } from '../../runtime/metrics/family.ts';
 import { DeadLetterReminder, type DeadLetterReminderOptions } from './dead-letter-reminder.ts';
@@ -13,7 +13,7 @@ import { SharePartitions, type SharePartitionsOptions } from './share-partitions
 import { ShareSessions } from './share-sessions.ts';
 
 export interface ShareServiceOptions
-  extends Omit<SharePartitionsOptions, 'hasMembers'>, Pick<DeadLetterReminderOptions, 'pendingDeadLetters'> {
+  extends Omit<SharePartitionsOptions, 'hasMembers' | 'hasSession'>, Pick<DeadLetterReminderOptions, 'pendingDeadLetters'> {
   readonly maxSessions: () => number;
   readonly sessionMemory: Ledger;
   /** Returns the positions of the share partitions in this broker's coordinator shards. */
@@ -41,8 +41,18 @@ export class ShareService implements BrokerFeature {
       memory: sessionMemory,
       onClosed: ({ groupId, memberId }) => void this.partitions.release(groupId, memberId),
     });
-    this.partitions = new SharePartitions({ ...options, hasMembers: (groupId) => this.sessions.hasMembers(groupId) });
+    this.partitions = new SharePartitions({
+      ...options,
+      hasMembers: (groupId) => this.sessions.hasMembers(groupId),
+      hasSession: (groupId, memberId) => this.sessions.ownerOf(groupId, memberId) !== undefined,
+    });
     this.#reminder = new DeadLetterReminder({ ...options, peers: options.deadLetters.peers, pendingDeadLetters });
+  }
+
+  onMetadata({ changedConfigs }: MetadataDelta): void {
+    for (const { resourceType, resourceName } of changedConfigs.values()) {
+      if (resourceType === configResourceTypes.group) this.partitions.onConfigChanged(resourceName);
+    }
   }
 
   metrics(): FeatureMetrics {

@@ -25,6 +25,8 @@ export interface ShareSession {
   readonly partitions: Map<string, TopicPartitionId>;
   /** False once the session has been closed or replaced. */
   isOpen: boolean;
+  /** Set while a fetch only waits. Calling it ends the wait. */
+  endWait?: (() => void) | undefined;
 }
 
 interface CachedSession extends ShareSession {
@@ -84,6 +86,17 @@ export class ShareSessions {
 
   partitionCountOf({ groupId, memberId }: { readonly groupId: string | null; readonly memberId: string | null }): number {
     return this.#groups.get(groupId ?? '')?.get(memberId ?? '')?.partitions.size ?? 0;
+  }
+
+  /** Returns the user of the member's session, or undefined if it has none. */
+  ownerOf(groupId: string, memberId: string): string | undefined {
+    return this.#groups.get(groupId)?.get(memberId)?.connection.owner;
+  }
+
+  /** A member that checks in for a partition outside its session has seen a leader change, and wants to fetch from it. */
+  onCheckIn(groupId: string, memberId: string, topicPartition: TopicPartitionId): void {
+    const session = this.#groups.get(groupId)?.get(memberId);
+    if (session?.partitions.has(keyOf(topicPartition)) === false) session.endWait?.();
   }
 
   hasMembers(groupId: string): boolean {

@@ -47,7 +47,8 @@ export class WriteQueue {
       this.#waiting = [];
       const { write: newest } = together.at(-1) as QueuedWrite;
       const batches = together.flatMap(({ write }) => write.batches);
-      const errorCode = await this.#send({ ...newest, batches });
+      const lockHolders = together.findLast(({ write }) => write.lockHolders !== undefined)?.write.lockHolders ?? null;
+      const errorCode = await this.#send({ ...newest, batches, lockHolders });
       for (const { settle } of together) settle(errorCode);
     }
     this.#isWriting = false;

@@ -120,6 +120,14 @@ export function sharePartitionsOf({ features: { shares }, clock }: ConsoleBroker
       const leftMs = Number.isFinite(dueMs) ? Math.max(0, dueMs - nowMs) : 0;
       ranges.push({ firstOffset, lastOffset, state: name, deliveryCount, memberId: memberId ?? '', leftMs });
     }
+    const wallMs = clock.wallMs();
+    for (const { offset, deliveryCount, dueMs } of state.waiting.values()) {
+      if (dueMs === Infinity) continue;
+      total.released++;
+      const range = { firstOffset: offset, lastOffset: offset, state: 'released', deliveryCount, memberId: '' } as const;
+      if (--room >= 0) ranges.push({ ...range, leftMs: Math.max(0, dueMs - wallMs) });
+    }
+    ranges.sort((a, b) => a.firstOffset - b.firstOffset);
     const { startOffset, endOffset } = state;
     found.push({
       topic: leaderPartition.replica.topicName,

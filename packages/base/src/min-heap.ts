@@ -1,7 +1,4 @@
-/**
- * A binary heap, with which the sticky assignor finds the least loaded process or thread. An item's order must not change while
- * it is in the heap.
- */
+/** A binary heap. An item's order must not change while it is in the heap. */
 
 export class MinHeap<Item extends object> {
   readonly #items: Item[];
