@@ -422,6 +422,8 @@ const rarest: readonly string[] = [
   'replication: position of a replaced process ignored',
   'replication: truncation below the high watermark',
   'share: what became of records could not be written',
+  'share: a record waits for its key',
+  'share: a member regains a lock',
 ];
 
 export const sometimesCatalogue: RequiredPoints = new Map([

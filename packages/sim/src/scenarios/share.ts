@@ -39,6 +39,23 @@ export const killedInDelivery: Scenario = {
   })),
 };
 
+export const orderedByKey: Scenario = {
+  name: 'share/ordered',
+  reaches: ['share: a record waits for its key'],
+  draw: scripted((prng) => ({
+    faults: faultsOf(prng, [
+      ['kill-in-delivery', 'leader', 600, 1_000, 300],
+      ['isolate', 'leader', 1_400, 1_700, 700],
+      ['stop', 'leader', 2_400, 2_700, 300],
+      ['kill-in-delivery', 'leader', 3_200, 3_500, 300],
+    ]),
+    settings: settingsOf(prng),
+    topics: topicsOf(prng, 3, 2),
+    workload: { ...workers(prng), maxRecords: 80, orderedKeys: prng.between(3, 8) },
+    isAlone: true,
+  })),
+};
+
 /** Returns share group settings with intervals short enough for a simulated run. */
 function settingsOf(prng: Prng): Record<string, string> {
   return {

@@ -29,6 +29,8 @@ export interface WorkloadPlan {
   readonly deliveryCountLimit?: number;
   /** Whether the share group has a dead-letter topic. */
   readonly hasDeadLetters?: boolean;
+  /** If set, the senders' records have this many different keys, by which the share group is ordered. */
+  readonly orderedKeys?: number;
   /** If set, the run has a topic with this delivery delay. */
   readonly deliveryDelayMs?: number;
   /** Whether an operator repeatedly removes and restores the delivery delay. */

@@ -109,7 +109,9 @@ class Sender {
     const { record, key } = this.#toRecord(value);
     recorder.add({ op: 'send', type: 'invoke', process, key, value, ...(acks === -1 ? {} : { isWeak: true }) });
     try {
-      const { offset } = await producer.send(record);
+      const { orderedKeys } = this.#context.plan.workload;
+      const isKeyed = orderedKeys !== undefined && record.partition !== undefined;
+      const { offset } = await producer.send(isKeyed ? { ...record, key: `k${this.#client.prng.below(orderedKeys)}` } : record);
       recorder.add({ op: 'send', type: 'ok', value, offset });
     } catch (error) {
       const type = error instanceof KafkaError && definiteErrors.has(error.code) ? 'fail' : 'info';

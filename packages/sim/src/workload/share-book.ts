@@ -214,6 +214,11 @@ export class ShareBook {
     return [...this.#entries].filter(([, entry]) => entry.isGivenUp && !entry.mayBeAccepted).map(([record]) => record);
   }
 
+  /** False if no worker has accepted or rejected the record, and it cannot have run out of attempts. */
+  mayBeComplete({ key }: WatchedPartition, offset: number): boolean {
+    return this.#entryOf(key, offset).isDone || this.mayHaveDeadLetter(`${key} ${offset}`);
+  }
+
   mayHaveDeadLetter(record: string): boolean {
     const entry = this.#entries.get(record);
     const lost = this.#lostFetches.get(record.slice(0, record.lastIndexOf(' '))) ?? 0;

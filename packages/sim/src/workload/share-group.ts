@@ -9,11 +9,13 @@ import { withRetries, pauseOf, pick, singleAttempt, type WorkloadContext } from 
 import { shareGroup } from './plan.ts';
 import { createDeadLetterTopic, deadLetterConfigs, deadLetterTopic, expectDeadLetters } from './dead-letters.ts';
 import { ShareBook } from './share-book.ts';
+import { ShareOrder } from './share-order.ts';
 import { ShareWorker } from './share-worker.ts';
 
 const meanChangeMs = 500;
 const pollIntervalMs = 100;
 const workerPrefix = 'worker-';
+const orderedConfigs = { 'share.delivery.order': 'key', 'share.release.backoff.mode': 'fixed', 'share.release.backoff.ms': '30' };
 
 interface Slot {
   client: SimClient | null;
@@ -26,13 +28,14 @@ export function startShareGroup(context: WorkloadContext): void {
   if (shareWorkers === 0) return;
   const driver = context.newClient('foreman', withRetries);
   const book = new ShareBook(context, deliveryCountLimit);
+  const order = context.plan.workload.orderedKeys === undefined ? null : new ShareOrder(context, book);
   const slots = Array.from({ length: shareWorkers }, (): Slot => ({ client: null, worker: null, starts: 0 }));
   context.run(driver, 'lead the share group to its end', async () => {
     const cluster = await context.connect(driver);
     await configure(context, driver, { cluster, deliveryCountLimit });
     const start = (slot: Slot): void => {
       const client = context.newClient(`${workerPrefix}${slots.indexOf(slot) + 1}.${++slot.starts}`, singleAttempt);
-      const worker = new ShareWorker(context, client, book);
+      const worker = new ShareWorker(context, client, book, order);
       slot.client = client;
       slot.worker = worker;
       context.run(client, 'work', () => worker.run());
@@ -72,11 +75,12 @@ async function configure(
   driver: SimClient,
   { cluster, deliveryCountLimit }: { readonly cluster: Cluster; readonly deliveryCountLimit: number },
 ): Promise<void> {
-  const { hasDeadLetters = false } = context.plan.workload;
+  const { hasDeadLetters = false, orderedKeys } = context.plan.workload;
   const configs = {
     'share.auto.offset.reset': 'earliest',
     'share.delivery.count.limit': String(deliveryCountLimit),
     ...(hasDeadLetters && deadLetterConfigs),
+    ...(orderedKeys !== undefined && orderedConfigs),
   };
   const changes = Object.entries(configs).map(([key, value]) => ({ key, operation: 'set' as const, value }));
   const isKnown = (): boolean =>

@@ -8,6 +8,7 @@ import type { SimClient } from '../node/sim-client.ts';
 import { withRetries, pick, type WatchedPartition, type WorkloadContext } from './context.ts';
 import { shareGroup } from './plan.ts';
 import { acknowledgeType, type ShareBook, type Acknowledgement, type WorkerSession } from './share-book.ts';
+import type { ShareOrder } from './share-order.ts';
 
 const maxWaitMs = 150;
 /** An acknowledgement that takes longer than this may have arrived after the locks expired. */
@@ -33,16 +34,18 @@ export class ShareWorker {
   readonly #context: WorkloadContext;
   readonly #client: SimClient;
   readonly #book: ShareBook;
+  readonly #order: ShareOrder | null;
   readonly #sessions = new Map<number, Session>();
   #assigned: readonly WatchedPartition[] = [];
   #memberEpoch = 0;
   #nextBeatMs = 0;
   #isEnding = false;
 
-  constructor(context: WorkloadContext, client: SimClient, book: ShareBook) {
+  constructor(context: WorkloadContext, client: SimClient, book: ShareBook, order: ShareOrder | null) {
     this.#context = context;
     this.#client = client;
     this.#book = book;
+    this.#order = order;
     client.process.onDeath(() => {
       for (const session of this.#sessions.values()) book.onBroken(session);
     });
@@ -170,7 +173,9 @@ export class ShareWorker {
       const before = epochs.get(about.key) ?? -1;
       const leaderEpoch = before === book.servedEpoch(session.nodeId, about) ? before : -1;
       for (const range of part.acquiredRecords) {
-        book.onHandedOut({ session, about, ...range, sentMs, lockMs: response.acquisitionLockTimeoutMs, leaderEpoch });
+        const handedOut = { session, about, ...range, sentMs, lockMs: response.acquisitionLockTimeoutMs, leaderEpoch };
+        book.onHandedOut(handedOut);
+        this.#order?.onHandedOut(handedOut, part.records ?? new Uint8Array(0));
         const types = Array.from({ length: range.lastOffset - range.firstOffset + 1 }, () => this.#drawType());
         given.push({ about, firstOffset: range.firstOffset, types });
       }
