@@ -1,5 +1,6 @@
 /** A job whose acquisition lock this worker holds, from the fetch until the leader confirms its acknowledgement. */
-import type { AcknowledgeType, AcquiredRecord } from '@jackdaw/client';
+import { errorMessageOf } from '@jackdaw/base';
+import type { AcknowledgeType, AcquiredRecord, LockUpdate } from '@jackdaw/client';
 
 export type JobOutcome = Exclude<AcknowledgeType, 'renew'>;
 
@@ -12,9 +13,13 @@ interface Lock {
 
 export class HeldJob {
   readonly acquired: AcquiredRecord;
+  /** Identifies the record, which may be acquired again while an earlier attempt is still running. */
+  readonly key: string;
   lock: Lock;
   /** Null while the handler is running. */
   outcome: JobOutcome | null = null;
+  /** The error and the retry settings of a failed attempt. */
+  failure: Pick<LockUpdate, 'errorMessage' | 'releaseDelayMs' | 'deliveryCountLimit'> = {};
   #lostBecause: Error | undefined;
   /** Created on first use, because most handlers never look at their signal. */
   #controller: AbortController | undefined;
@@ -22,12 +27,7 @@ export class HeldJob {
   constructor(acquired: AcquiredRecord, lock: Lock) {
     this.acquired = acquired;
     this.lock = lock;
-  }
-
-  /** Identifies the record, which may be acquired again while an earlier attempt is still running. */
-  get key(): string {
-    const { sharePartition, record } = this.acquired;
-    return `${sharePartition.topicId}/${record.partition}/${record.offset}`;
+    this.key = `${acquired.sharePartition.topicId}/${acquired.record.partition}/${acquired.record.offset}`;
   }
 
   /** Aborted when the lock is lost. */
@@ -41,4 +41,14 @@ export class HeldJob {
     this.#lostBecause = reason;
     this.#controller?.abort(reason);
   }
+}
+
+export const notRenewed = 'not renewed in time, because the event loop was blocked, or the broker was slow or enforced a quota';
+
+/** Aborts the jobs' signals, and returns the error to report. */
+export function loseLocks(jobs: readonly HeldJob[], cause: unknown): Error {
+  const count = jobs.length === 1 ? '1 job lost its lock' : `${jobs.length} jobs lost their locks`;
+  const error = new Error(`${count} and may run again: ${errorMessageOf(cause)}`, cause instanceof Error ? { cause } : {});
+  for (const job of jobs) job.onLockLost(error);
+  return error;
 }

@@ -1,22 +1,22 @@
 /**
- * A connected worker's main loop: keeps the free slots filled with jobs, and sends their outcomes to the leaders.
+ * A connected worker's main loop: stays in the group, tracks the partitions' leaders, and keeps the free slots filled with jobs.
  *
  * Every event (a response, a finished handler, a timer) schedules one `#dispatch`, which decides what to send from the current
  * state. It runs at the end of the event-loop turn, so that jobs that finish together are acknowledged together.
  */
-import { setRepeating, type Timer } from '@jackdaw/base';
-import { isRetriable, KafkaError, queueNames, ShareMembership, type Cluster, type SharedPartition } from '@jackdaw/client';
+import type { Timer } from '@jackdaw/base';
+import { isRetriable, KafkaError, queueNames, ShareMembership, type Cluster } from '@jackdaw/client';
 import { ErrorCode } from '@jackdaw/protocol';
 import { CrashIsolation } from './crash-isolation.ts';
 import type { HeldJob, JobOutcome } from './held-job.ts';
-import { LeaderSession, type FetchPlan } from './leader-session.ts';
-import { planFetches, shortPollMs } from './plan-fetches.ts';
+import type { JobSource, JobSourceOptions } from './job-source.ts';
 import type { ProblemReporter } from './problem-reporter.ts';
 
 export interface JobDispatcherOptions {
   readonly cluster: Cluster;
   readonly queue: string;
   readonly concurrency: number;
+  readonly createSource: (options: JobSourceOptions) => JobSource;
   /** Returns the group's `share.delivery.count.limit`. */
   readonly maxAttempts: () => number;
   /** Runs the handler. It must not reject. */
@@ -24,24 +24,21 @@ export interface JobDispatcherOptions {
   readonly problems: ProblemReporter;
 }
 
-/**
- * How often locks are checked for renewal. This must be well below a third of the shortest lock that Kafka allows, which is one
- * second.
- */
-const lockCheckIntervalMs = 200;
 const metadataBackoffMs = 100;
 const joinBackoffMs = 500;
+const pauseCheckIntervalMs = 200;
 
 export class JobDispatcher {
   readonly #options: JobDispatcherOptions;
   readonly #membership: ShareMembership;
-  readonly #sessions = new Map<number, LeaderSession>();
+  readonly #source: JobSource;
   readonly #isolation: CrashIsolation;
-  readonly #lockTimer: Timer;
-  #wakeTimer: Timer | undefined;
+  /** Jobs that have no free slot yet, because their fetch was overdue. */
+  readonly #unstarted: HeldJob[] = [];
+  #wake: { readonly atMs: number; readonly timer: Timer } | undefined;
   #isDispatchScheduled = false;
   #runningCount = 0;
-  #reservedCount = 0;
+  #isMetadataStale = false;
   #refreshNotBeforeMs = 0;
   #joinNotBeforeMs = 0;
   /** Set by `drain`, which ends the fetching. */
@@ -49,7 +46,7 @@ export class JobDispatcher {
   #isClosed = false;
 
   constructor(options: JobDispatcherOptions) {
-    const { cluster, queue, problems } = options;
+    const { cluster, queue, problems, createSource } = options;
     const { groupId, topic } = queueNames(queue);
     this.#options = options;
     this.#isolation = new CrashIsolation(options.maxAttempts, this.#nowMs());
@@ -60,9 +57,16 @@ export class JobDispatcher {
       onHeartbeat: () => this.#scheduleDispatch(),
       onError: (error) => problems.onFailure(error),
     });
-    this.#lockTimer = setRepeating(cluster.options.platform.scheduler, lockCheckIntervalMs, () => {
-      for (const session of this.#sessions.values()) session.checkLocks();
-      this.#scheduleDispatch();
+    this.#source = createSource({
+      cluster,
+      groupId,
+      topic,
+      memberId: this.#membership.memberId,
+      problems,
+      onJobs: (jobs) => this.#onJobs(jobs),
+      onFailure: (error) => this.#onFailure(error),
+      wake: (delayMs) => (delayMs === undefined ? this.#scheduleDispatch() : this.#wakeIn(delayMs)),
+      refreshMetadata: () => (this.#isMetadataStale = true),
     });
     this.#scheduleDispatch();
   }
@@ -78,10 +82,9 @@ export class JobDispatcher {
   /** Releases any unfinished jobs and leaves the group. */
   async close(): Promise<void> {
     this.#isClosed = true;
-    this.#lockTimer.cancel();
-    this.#wakeTimer?.cancel();
+    this.#wake?.timer.cancel();
     this.#membership.stop();
-    await Promise.all(Array.from(this.#sessions.values(), (session) => session.close()));
+    await this.#source.close();
     await this.#membership.leave();
   }
 
@@ -96,106 +99,88 @@ export class JobDispatcher {
 
   #dispatch(): void {
     const nowMs = this.#nowMs();
-    if (this.#onDrained === undefined) this.#fillSlots(nowMs);
-    const sessions = [...this.#sessions.values()];
-    for (const session of sessions) {
-      if (session.hasUnsent && isReady(session, nowMs)) void session.acknowledge().then(() => this.#scheduleDispatch());
-    }
-    if (this.#runningCount === 0 && sessions.every(({ isBusy, heldCount }) => !isBusy && heldCount === 0)) this.#onDrained?.();
-  }
-
-  #fillSlots(nowMs: number): void {
-    if (!this.#membership.hasJoined && nowMs >= this.#joinNotBeforeMs) {
-      this.#joinNotBeforeMs = nowMs + joinBackoffMs;
-      this.#membership.heartbeatNow();
-    }
+    const isDraining = this.#onDrained !== undefined;
+    if (!this.#membership.hasJoined && !isDraining) this.#join(nowMs);
     // Fetch from every partition. Otherwise the jobs in a busy worker's partitions would wait while others are idle, and those of
     // a crashed worker would wait for its session to time out.
     const { byLeader, isComplete } = this.#membership.leaders('assigned topics');
-    if (!isComplete) this.#refreshMetadata(nowMs);
-    if (this.#isolation.isPaused(nowMs)) return;
-    const leaders = Array.from(byLeader, ([nodeId, partitions]) => this.#leaderState(nodeId, partitions, nowMs));
-    const idle = this.#options.concurrency - this.#runningCount;
-    const slots = { idle, reserved: this.#reservedCount, isSequential: this.#isolation.isSequential(nowMs) };
-    for (const { leader, maxRecords, maxWaitMs } of planFetches(leaders, slots, nowMs)) {
-      void this.#fetch(leader.session, { partitions: leader.partitions, maxRecords, maxWaitMs });
-    }
-    // If slots are free but no fetch is in flight, poll again soon. No event signals that a leader's backoff has ended or that it
-    // is due for a fetch.
-    if (idle > 0 && this.#reservedCount === 0 && leaders.length > 0) this.#wakeSoon();
+    if (!isComplete || this.#isMetadataStale) this.#refreshMetadata(nowMs);
+    this.#startJobs();
+    const isPaused = this.#isolation.isPaused(nowMs);
+    if (isPaused) this.#wakeIn(pauseCheckIntervalMs);
+    const idleSlots = isPaused || isDraining ? 0 : this.#options.concurrency - this.#runningCount;
+    this.#source.dispatch(byLeader, { idleSlots, isSequential: this.#isolation.isSequential(nowMs) }, nowMs);
+    if (isDraining && this.#runningCount === 0 && this.#source.isSettled) this.#onDrained?.();
   }
 
-  #leaderState(nodeId: number, partitions: readonly SharedPartition[], nowMs: number) {
-    const session = this.#sessionOf(nodeId);
-    const { hasBacklog, fetchedAtMs, unfinishedCount } = session;
-    const mayFetch = isReady(session, nowMs) && session.canAcknowledgeInFetch(partitions);
-    return { session, partitions, isReady: mayFetch, hasBacklog, fetchedAtMs, hasRunningJobs: unfinishedCount > 0 };
+  #join(nowMs: number): void {
+    if (nowMs < this.#joinNotBeforeMs) return this.#wakeIn(this.#joinNotBeforeMs - nowMs);
+    this.#joinNotBeforeMs = nowMs + joinBackoffMs;
+    this.#membership.heartbeatNow();
   }
 
-  async #fetch(session: LeaderSession, plan: FetchPlan): Promise<void> {
-    this.#reservedCount += plan.maxRecords;
-    const jobs = await session.fetch(plan);
-    this.#reservedCount -= plan.maxRecords;
+  #onJobs(jobs: readonly HeldJob[]): void {
     if (this.#isClosed) return;
     for (const job of jobs) {
-      this.#isolation.onAcquired(job, () => session.holds(job), this.#nowMs());
-      void this.#run(session, job);
+      this.#isolation.onAcquired(job, () => this.#source.holds(job), this.#nowMs());
+      this.#unstarted.push(job);
     }
+    this.#startJobs();
     this.#scheduleDispatch();
   }
 
-  async #run(session: LeaderSession, job: HeldJob): Promise<void> {
+  #startJobs(): void {
+    while (this.#unstarted.length > 0 && this.#runningCount < this.#options.concurrency) {
+      const jobs = this.#unstarted.splice(0, this.#options.concurrency - this.#runningCount);
+      for (const job of jobs) if (this.#source.holds(job)) void this.#run(job);
+    }
+  }
+
+  async #run(job: HeldJob): Promise<void> {
     this.#runningCount++;
     job.outcome = await this.#options.run(job);
     this.#runningCount--;
-    session.onFinished(job);
+    this.#source.onFinished(job);
     this.#scheduleDispatch();
   }
 
-  #sessionOf(nodeId: number): LeaderSession {
-    const known = this.#sessions.get(nodeId);
-    if (known !== undefined) return known;
-    const { cluster, queue, problems } = this.#options;
-    const { groupId, topic } = queueNames(queue);
-    const onProblem = (error: unknown): void => {
-      // INVALID_REQUEST may mean a newly added partition, which has no share state until the coordinator notices it. A heartbeat
-      // makes the coordinator do so.
-      const mayBeNewPartition = error instanceof KafkaError && error.code === ErrorCode.INVALID_REQUEST;
-      if (mayBeNewPartition) this.#membership.heartbeatNow();
-      problems.onFailure(error, mayBeNewPartition || isRetriable(error));
-      // The partitions may have a new leader.
-      cluster.forgetTopic(topic);
-    };
-    const session = new LeaderSession({ cluster, nodeId, groupId, memberId: this.#membership.memberId, onProblem });
-    this.#sessions.set(nodeId, session);
-    return session;
+  #onFailure(error: unknown): void {
+    // INVALID_REQUEST may mean a newly added partition, which has no share state until the coordinator notices it. A heartbeat
+    // makes the coordinator do so.
+    const mayBeNewPartition = error instanceof KafkaError && error.code === ErrorCode.INVALID_REQUEST;
+    if (mayBeNewPartition) this.#membership.heartbeatNow();
+    this.#options.problems.onFailure(error, mayBeNewPartition || isRetriable(error));
   }
 
   #refreshMetadata(nowMs: number): void {
-    if (nowMs < this.#refreshNotBeforeMs) return;
+    if (nowMs < this.#refreshNotBeforeMs) return this.#wakeIn(this.#refreshNotBeforeMs - nowMs);
     const { cluster, queue, problems } = this.#options;
     this.#refreshNotBeforeMs = Infinity;
+    this.#isMetadataStale = false;
     void cluster
       .fetchMetadata([queueNames(queue).topic])
-      .catch((error: unknown) => problems.onFailure(error))
+      .catch((error: unknown) => {
+        if (!this.#isClosed) problems.onFailure(error);
+      })
       .then(() => {
         this.#refreshNotBeforeMs = this.#nowMs() + metadataBackoffMs;
         this.#scheduleDispatch();
       });
   }
 
-  #wakeSoon(): void {
-    this.#wakeTimer ??= this.#options.cluster.options.platform.scheduler.setTimer(shortPollMs, () => {
-      this.#wakeTimer = undefined;
+  /** Dispatches after at most this delay. Only the earliest wake-up is kept, so every dispatch must ask for its next one. */
+  #wakeIn(delayMs: number): void {
+    const atMs = this.#nowMs() + delayMs;
+    if (this.#isClosed || atMs + 1 >= (this.#wake?.atMs ?? Infinity)) return;
+    this.#wake?.timer.cancel();
+    const timer = this.#options.cluster.options.platform.scheduler.setTimer(Math.ceil(delayMs), () => {
+      this.#wake = undefined;
       this.#scheduleDispatch();
     });
+    this.#wake = { atMs, timer };
   }
 
   #nowMs(): number {
     return this.#options.cluster.options.platform.clock.monotonicMs();
   }
-}
-
-function isReady({ isBusy, notBeforeMs }: LeaderSession, nowMs: number): boolean {
-  return !isBusy && nowMs >= notBeforeMs;
 }

@@ -4,7 +4,6 @@
  * A share session allows one request at a time. Outcomes therefore travel with the next fetch when there is one, which also
  * halves the number of requests.
  */
-import { errorMessageOf } from '@jackdaw/base';
 import {
   isRetriable,
   KafkaError,
@@ -17,7 +16,7 @@ import {
   type SharedPartition,
 } from '@jackdaw/client';
 import { ErrorCode } from '@jackdaw/protocol';
-import { HeldJob } from './held-job.ts';
+import { HeldJob, loseLocks, notRenewed } from './held-job.ts';
 
 export interface LeaderSessionOptions {
   readonly cluster: Cluster;
@@ -40,12 +39,12 @@ interface JobAcknowledgement {
   readonly type: AcknowledgeType;
 }
 
-const maxFetchBytes = 50 * 1024 * 1024;
+export const maxFetchBytes = 50 * 1024 * 1024;
 /** A lock is renewed after this part of its duration, which leaves time for several retries. */
 const renewalFraction = 1 / 3;
-const retryBackoffMs = 100;
+export const retryBackoffMs = 100;
 /** The backoff after an error that needs an operator, such as a missing ACL. */
-const failureBackoffMs = 1_000;
+export const failureBackoffMs = 1_000;
 /** With these errors the leader could not persist an acknowledgement, and the records are still acquired. */
 const unpersistedErrors: ReadonlySet<number> = new Set([ErrorCode.COORDINATOR_NOT_AVAILABLE, ErrorCode.REQUEST_TIMED_OUT]);
 
@@ -104,10 +103,7 @@ export class LeaderSession {
       if (usedFraction >= 1) expired.push(job);
       else if (usedFraction >= renewalFraction && job.outcome === null) this.#unsent.add(job);
     }
-    this.#loseLocks(
-      expired,
-      'not renewed in time, because the event loop was blocked, or the broker was slow or enforced a quota',
-    );
+    this.#loseLocks(expired, notRenewed);
   }
 
   /** Returns whether a fetch of these partitions can carry everything that is unsent. */
@@ -205,13 +201,8 @@ export class LeaderSession {
 
   #loseLocks(jobs: readonly HeldJob[], cause: unknown): void {
     if (jobs.length === 0) return;
-    const count = jobs.length === 1 ? '1 job lost its lock' : `${jobs.length} jobs lost their locks`;
-    const error = new Error(`${count} and may run again: ${errorMessageOf(cause)}`, cause instanceof Error ? { cause } : {});
-    for (const job of jobs) {
-      this.#forget(job);
-      job.onLockLost(error);
-    }
-    this.#options.onProblem(error);
+    for (const job of jobs) this.#forget(job);
+    this.#options.onProblem(loseLocks(jobs, cause));
   }
 
   #forget(job: HeldJob): void {

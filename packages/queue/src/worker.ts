@@ -1,16 +1,23 @@
 /** The consuming side of a queue: validates the options, connects, and manages the worker's lifetime. */
 import { errorMessageOf } from '@jackdaw/base';
-import { Cluster, describeConfigs, queueNames, sleepUnlessAborted, systemClientPlatform } from '@jackdaw/client';
+import {
+  Cluster,
+  describeConfigs,
+  queueNames,
+  sleepUnlessAborted,
+  supportsJobFeatures,
+  systemClientPlatform,
+} from '@jackdaw/client';
 import type { CloseOptions, Job, JobHandler, WorkerOptions } from './api.ts';
 import { checkFunction, checkOptionNames, checkQueueName, checkSignal, shown } from './check-arguments.ts';
 import { connectionOptionNames, toClientOptions } from './client-options.ts';
 import { findJobTopic } from './find-topic.ts';
-import type { HeldJob, JobOutcome } from './held-job.ts';
 import { JobDispatcher } from './job-dispatcher.ts';
-import { decodeJob, type DecodedJob } from './job-record.ts';
 import { ProblemReporter } from './problem-reporter.ts';
-import { RejectJobError } from './reject-job-error.ts';
+import { runHandler } from './run-handler.ts';
+import { SessionSource } from './session-source.ts';
 import { unlessAborted } from './unless-aborted.ts';
+import { WatchingSource } from './watching-source.ts';
 
 const optionNames: readonly string[] = [...connectionOptionNames, 'concurrency', 'onError', 'signal'];
 const maxConcurrency = 10_000;
@@ -64,11 +71,13 @@ export class Worker<Data = unknown> {
 
   async #work(cluster: Cluster, handler: JobHandler<Data>, concurrency: number): Promise<void> {
     const settings = await this.#retry(() => this.#checkQueue(cluster));
-    if (settings !== null) {
+    const hasJobFeatures = settings && (await this.#retry(() => supportsJobFeatures(cluster)));
+    if (hasJobFeatures !== null) {
       const dispatcher = new JobDispatcher({
         cluster,
         queue: this.name,
         concurrency,
+        createSource: (options) => (hasJobFeatures ? new WatchingSource(options) : new SessionSource(options)),
         maxAttempts: () => this.#settings?.maxAttempts ?? defaultMaxAttempts,
         run: (held) => runHandler(held, handler, (error, job) => this.#report(error, job)),
         problems: this.#problems,
@@ -84,7 +93,7 @@ export class Worker<Data = unknown> {
 
   /** Throws unless the queue exists, and reports settings that can lose jobs. */
   async #checkQueue(cluster: Cluster): Promise<GroupSettings> {
-    await cluster.fetchMetadata([]);
+    if (this.#settings === undefined) await cluster.fetchMetadata([]);
     await findJobTopic(cluster, this.name);
     // If reading the group's config was denied before, do not ask again, because the broker logs every denied request.
     if (this.#settings?.isKnown === false) return this.#settings;
@@ -133,50 +142,6 @@ function warn(queue: string, error: Error, job?: Job): void {
   const message = job === undefined ? error.message : `Attempt ${job.attempt} of job ${shown(job.id)} failed`;
   const detail = job === undefined ? {} : { detail: error.stack ?? error.message };
   process.emitWarning(`${queue}: ${message}`, { type: 'JackdawQueueWarning', ...detail });
-}
-
-/** Runs the application's handler for one job, and turns the result into an outcome. */
-async function runHandler<Data>(
-  held: HeldJob,
-  handler: JobHandler<Data>,
-  onError: (error: Error, job?: Job<Data>) => void,
-): Promise<JobOutcome> {
-  const { record } = held.acquired;
-  let decoded: DecodedJob;
-  try {
-    decoded = decodeJob(held.acquired);
-  } catch (error) {
-    const position = `offset ${record.offset} of ${record.topic}-${record.partition}`;
-    onError(new Error(`Rejected the job at ${position}, because it is not JSON: ${errorMessageOf(error)}`, { cause: error }));
-    return 'reject';
-  }
-  const job: Job<Data> = {
-    id: decoded.id,
-    data: decoded.data as Data,
-    key: record.key === null ? null : Buffer.from(record.key).toString(),
-    attempt: record.deliveryCount,
-    headers: decoded.headers,
-    get signal() {
-      return held.signal;
-    },
-  };
-  try {
-    await handler(job);
-    return 'accept';
-  } catch (thrown) {
-    const error = toError(thrown);
-    onError(error, job);
-    return error instanceof RejectJobError ? 'reject' : 'release';
-  }
-}
-
-/** A handler can throw anything, including a revoked proxy, on which even `instanceof` throws. */
-function toError(thrown: unknown): Error {
-  try {
-    return thrown instanceof Error ? thrown : new Error(`The handler threw ${shown(thrown)}`, { cause: thrown });
-  } catch {
-    return new Error('The handler threw a value that cannot be inspected');
-  }
 }
 
 interface GroupSettings {

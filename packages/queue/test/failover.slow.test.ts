@@ -4,31 +4,42 @@ import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { startCluster } from '@jackdaw/testing';
 import { Queue, type Job } from '../src/index.ts';
-import { numbers, startQueue } from './start-queue.ts';
+import { gate, numbers, sorted, startQueue } from './start-queue.ts';
 
-test("when a leader dies, its running job's signal is aborted, and every job still runs", async (t) => {
-  const cluster = await startCluster({ brokers: 3 });
-  const { name, queue, work, until, errors } = await startQueue<number>(t, cluster, { partitions: 3 });
-  const done = new Set<number>();
-  const stuck: Job[] = [];
-  const handler = async (job: Job<number>) => {
-    if (job.data < 3 && stuck.length < 3 && stuck.push(job) > 0) await sleep(5_000, undefined, { signal: job.signal });
-    done.add(job.data);
-  };
-  const worker = work(handler, { concurrency: 10 });
-  t.after(() => cluster.stop());
-  await cluster.produce(
-    name,
-    numbers(3).map((partition) => ({ partition, value: String(partition) })),
-  );
-  await until('each partition has a running job', () => stuck.length === 3);
-  await cluster.broker(await cluster.waitForLeader(name, 0)).kill();
-  await Promise.all(numbers(200).map((i) => queue.add(3 + i)));
-  await until('all jobs are done', () => done.size === 203);
-  await worker.close();
-  assert.equal(stuck.filter(({ signal }) => signal.aborted).length, 1);
-  assert.match(errors.join('\n'), /1 job lost its lock and may run again/);
-});
+for (const [brokers, fault] of [
+  [3, 'kill'],
+  [3, 'stop'],
+  [1, 'stop'],
+] as const) {
+  test(`running jobs keep their locks through a ${fault} and restart of their leader, with ${brokers} brokers`, async (t) => {
+    const cluster = await startCluster({ brokers });
+    const { name, queue, work, until, errors } = await startQueue<number>(t, cluster, { partitions: 3 });
+    const runs: Job<number>[] = [];
+    const finish = gate();
+    const handler = (job: Job<number>) => (runs.push(job), job.data < 3 ? finish.opened : undefined);
+    const busy = work(handler, { concurrency: 3 });
+    t.after(() => cluster.stop());
+    await cluster.produce(
+      name,
+      numbers(3).map((partition) => ({ partition, value: String(partition) })),
+    );
+    await until('each partition has a running job', () => runs.length === 3);
+    const idle = work(handler, { concurrency: 10 });
+    const leader = cluster.broker(await cluster.waitForLeader(name, 0));
+    await leader[fault]();
+    await leader.start();
+    await cluster.produce(
+      name,
+      numbers(3).map((partition) => ({ partition, value: String(3 + partition) })),
+    );
+    await Promise.all(numbers(200).map((i) => queue.add(6 + i)));
+    await until('the idle worker has run the later jobs', () => runs.length >= 206);
+    finish.open();
+    await Promise.all([busy.close(), idle.close()]);
+    assert.deepEqual(sorted(runs.map(({ data }) => data)), numbers(206));
+    assert.deepEqual([runs.filter(({ signal }) => signal.aborted), errors.filter((error) => error.includes('lock'))], [[], []]);
+  });
+}
 
 test('over TLS, a job outlives several SASL sessions without losing its lock', async (t) => {
   const cluster = await startCluster({ secure: true, config: { 'connections.max.reauth.ms': 4_000 } });
