@@ -134,5 +134,5 @@ step "bench: event loop stalls, short" 8 program dist/bench/stalls.js --quick
 step "bench: scheduled records, short" 5 program dist/bench/schedules.js --pending 100000 --due 5000 --seconds 1
 step "bench: the schema registry, short" 3 program dist/bench/registry.js --records 5000 --schemas 500 --registrations 300
 step "bench: idle state, short" 6 program dist/bench/idle-state.js --scale 0.05 --sides jackdaw
-step "bench: jobs, short" 3 program dist/bench/jobs.js --jobs 2000 --rounds 1 --no-peer
+step "bench: jobs, short" 3 program dist/bench/jobs.js --jobs 2000 --rounds 1 --idle-seconds 1 --no-peer
 step "bench: tiered storage, short" 6 bash test/storage/run.sh seaweedfs node dist/bench/tier.js --mb 64 --tail-seconds 2

@@ -1,27 +1,29 @@
 /**
  * Benchmarks `jackdaw/queue` beside BullMQ on Redis: one server each, both fsyncing every write.
  *
- *   node dist/bench/jobs.js [--jobs 30000] [--rounds 3] [--no-peer]
+ *   node dist/bench/jobs.js [--jobs 30000] [--rounds 3] [--idle-seconds 30] [--no-peer]
  *
  * After one round of warm-up, the two take turns. The producer and the worker run in this process. Prints the median of each
- * figure, and its range.
+ * figure, and its range. Idle workers and ordered queues are measured once; BullMQ's open version has no order by key.
  */
 import { parseArgs } from 'node:util';
 import { startBullMqJobs } from './jobs/bullmq-jobs.ts';
 import { startJackdawJobs } from './jobs/jackdaw-jobs.ts';
 import type { JobSystem } from './jobs/job-system.ts';
-import { runJobWorkloads, type Figures } from './jobs/job-workloads.ts';
+import { measureIdleWorkers, runJobWorkloads, type Figures } from './jobs/job-workloads.ts';
+import { runOrderedJobs } from './jobs/ordered-jobs.ts';
 import { BenchError } from './run/bench-error.ts';
 
 const { values } = parseArgs({
   options: {
     jobs: { type: 'string', default: '30000' },
     rounds: { type: 'string', default: '3' },
+    'idle-seconds': { type: 'string', default: '30' },
     'no-peer': { type: 'boolean', default: false },
   },
 });
 
-function countOf(name: 'jobs' | 'rounds'): number {
+function countOf(name: 'jobs' | 'rounds' | 'idle-seconds'): number {
   const count = Number(values[name]);
   if (!Number.isSafeInteger(count) || count < 1) throw new BenchError(`--${name} ${values[name]}: it must be 1 or more`);
   return count;
@@ -32,8 +34,9 @@ function shown(value: number | undefined): string {
 }
 
 function summarize(rounds: readonly Figures[], row: string): { readonly median: number; readonly text: string } {
-  const sorted = rounds.map((figures) => figures[row] ?? NaN).toSorted((a, b) => a - b);
+  const sorted = rounds.flatMap((figures) => figures[row] ?? []).toSorted((a, b) => a - b);
   const median = sorted[Math.floor(sorted.length / 2)] ?? NaN;
+  if (sorted.length < 2) return { median, text: sorted.length === 0 ? '' : shown(median) };
   return { median, text: `${shown(median)} (${shown(sorted[0])} to ${shown(sorted.at(-1))})` };
 }
 
@@ -41,7 +44,8 @@ const [jobCount, roundCount] = [countOf('jobs'), countOf('rounds')];
 const results = new Map<JobSystem, Figures[]>();
 try {
   if (!values['no-peer']) results.set(await startBullMqJobs(), []);
-  results.set(await startJackdawJobs(), []);
+  const jackdaw = await startJackdawJobs();
+  results.set(jackdaw, []);
   for (let round = 0; round <= roundCount; round++) {
     for (const [{ title, queue }, rounds] of results) {
       console.error(`${round === 0 ? 'warm-up' : `round ${round}`}: ${title}`);
@@ -49,14 +53,16 @@ try {
       if (round > 0) rounds.push(figures);
     }
   }
+  for (const [system, rounds] of results) rounds.push(await measureIdleWorkers(system, countOf('idle-seconds')));
+  results.get(jackdaw)?.push(await runOrderedJobs(jackdaw.brokers, jobCount));
 } finally {
   for (const system of results.keys()) await system.stop();
 }
 const sides = [...results].toReversed();
 console.log(`| | ${sides.map(([{ title }]) => title).join(' | ')} | ratio |\n|---|${'---:|'.repeat(sides.length + 1)}`);
-for (const row of Object.keys(sides[0]?.[1][0] ?? {})) {
+for (const row of new Set(sides[0]?.[1].flatMap((figures) => Object.keys(figures)))) {
   const cells = sides.map(([, rounds]) => summarize(rounds, row));
   const [own, peer] = cells;
-  const ratio = own === undefined || peer === undefined ? '' : (own.median / peer.median).toFixed(2);
+  const ratio = own === undefined || peer === undefined || peer.text === '' ? '' : (own.median / peer.median).toFixed(2);
   console.log(`| ${row} | ${cells.map(({ text }) => text).join(' | ')} | ${ratio} |`);
 }

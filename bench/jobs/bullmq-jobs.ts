@@ -51,6 +51,7 @@ export async function startBullMqJobs(): Promise<JobSystem> {
   const queue = new Queue(name, { connection, defaultJobOptions: { removeOnComplete: true } });
   return {
     title: `BullMQ ${dependencies.bullmq}, Redis ${/v=(\S+)/.exec(version.stdout)?.[1] ?? 'of an unknown version'}`,
+    pid: redis.pid ?? -1,
     queue: {
       add: (job) => queue.add(name, job),
       addAll: (jobs) => queue.addBulk(jobs.map((data) => ({ name, data }))),

@@ -8,13 +8,15 @@ import type { BenchJob, JobSystem } from './job-system.ts';
 
 const name = 'jobs';
 
-export async function startJackdawJobs(): Promise<JobSystem> {
+export async function startJackdawJobs(): Promise<JobSystem & { readonly brokers: string }> {
   const cluster = await BenchCluster.start(jackdaw, { nodes: 1, hasProbe: false });
   const brokers = cluster.bootstrap;
   await promisify(execFile)(process.execPath, [jackdawProgram, 'queue', 'create', name, '-b', brokers]);
   const queue = new Queue<BenchJob>(name, { brokers });
   return {
     title: 'Jackdaw',
+    brokers,
+    pid: cluster.pids[0] ?? -1,
     queue: {
       add: (job) => queue.add(job),
       addAll: (jobs) => Promise.all(jobs.map((job) => queue.add(job))),

@@ -16,5 +16,7 @@ export interface BenchQueue {
 export interface JobSystem {
   readonly title: string;
   readonly queue: BenchQueue;
+  /** The server's process. */
+  readonly pid: number;
   stop(): Promise<void>;
 }

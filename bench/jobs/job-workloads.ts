@@ -1,6 +1,7 @@
 /** The workloads of the jobs benchmark. Each leaves the queue empty. Handlers do nothing, and a job is about 140 bytes. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { BenchJob, BenchQueue } from './job-system.ts';
+import { cpuSeconds } from '../measure/proc.ts';
+import type { BenchJob, BenchQueue, JobSystem } from './job-system.ts';
 
 /** Results by row title. */
 export type Figures = Readonly<Record<string, number>>;
@@ -9,6 +10,7 @@ const text = 'x'.repeat(100);
 const bulkSize = 1_000;
 const addsInFlight = 100;
 const pacedJobsPerSecond = 1_000;
+const idleWorkers = 20;
 
 export async function runJobWorkloads(queue: BenchQueue, count: number): Promise<Figures> {
   const figures: Record<string, number> = {};
@@ -40,6 +42,24 @@ export async function runJobWorkloads(queue: BenchQueue, count: number): Promise
     const latencyMs = latencies[Math.ceil((percent * latencies.length) / 100) - 1] ?? NaN;
     figures[`from add to start at ${pacedJobsPerSecond} jobs/s, p${percent} (ms)`] = latencyMs;
   }
+  return figures;
+}
+
+/** Returns the share of one core, in percent, that idle workers use in this process, and that the server uses meanwhile. */
+export async function measureIdleWorkers({ queue, pid }: JobSystem, seconds: number): Promise<Figures> {
+  const closers = Array.from({ length: idleWorkers }, () => queue.work(1, () => {}));
+  await sleep(seconds * 300);
+  const usedBy = (one: number): number => {
+    const { user, system } = cpuSeconds([one]);
+    return (100 * (user + system)) / seconds;
+  };
+  const before = { workers: usedBy(process.pid), server: usedBy(pid) };
+  await sleep(seconds * 1_000);
+  const figures = {
+    [`${idleWorkers} idle workers (% of a core)`]: usedBy(process.pid) - before.workers,
+    'their server (% of a core)': usedBy(pid) - before.server,
+  };
+  await Promise.all(closers.map((close) => close()));
   return figures;
 }
 

@@ -76,7 +76,7 @@ export function supportsMachines(image: Pick<ImageContents, 'features'>): boolea
   return jackdawLevel(image) >= jackdawLevels.since040;
 }
 
-/** Whether all brokers know ordered and paused share groups, UpdateShareLocks, and share state with due times and lock holders. */
+/** Whether all brokers know ordered and paused share groups, UpdateShareLocks, and stored due times and lock holders. */
 export function supportsJobFeatures(image: Pick<ImageContents, 'features'>): boolean {
   return jackdawLevel(image) >= jackdawLevels.since050;
 }

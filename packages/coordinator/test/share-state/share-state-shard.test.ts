@@ -300,11 +300,11 @@ test('a full coordinator rejects scattered state, also after a failover, and sti
   assert.equal(world.write([0, 1], 0, ...scattered(1_001, 10)), '{}');
 });
 
-test('one share partition stores at most 200,000 state batches', () => {
+test('one share partition stores at most 500,000 state batches', () => {
   const world = new World();
   world.initialize(1, 0);
-  for (let i = 0; i < 8; i++) assert.equal(world.write([0, 1], 0, ...scattered(i * 50_000, 25_000)), '{}');
-  assert.equal(world.write([0, 1], 0, ...scattered(400_000, 1)), 'POLICY_VIOLATION');
+  for (let i = 0; i < 20; i++) assert.equal(world.write([0, 1], 0, ...scattered(i * 50_000, 25_000)), '{}');
+  assert.equal(world.write([0, 1], 0, ...scattered(1_000_000, 1)), 'POLICY_VIOLATION');
 });
 
 test('due times and lock holders survive a failover and a snapshot', () => {

@@ -1,6 +1,6 @@
 /**
- * Checks a share group that is ordered by key: a record is delivered only after the earlier records with its key may have been
- * completed, and never again once a later one has been delivered.
+ * Checks a share group that is ordered by key (D19): a record is delivered only after the earlier records with its key may have
+ * been completed, and never again once a later one has been delivered.
  */
 import { nodeCodecs } from '@jackdaw/broker';
 import { batchSizeInBytes, decodeRecords, eachBatch } from '@jackdaw/protocol';
