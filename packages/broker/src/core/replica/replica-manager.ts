@@ -436,8 +436,12 @@ export class ReplicaManager implements PartitionHost {
       if (localReplica.isRemoved || this.#isClosed) return null;
       sometimes('broker: directory of a former topic put aside');
       const former = logManager.get(key.topicName, key.partition);
-      const keptAs = former === undefined ? null : await logManager.quarantine(former);
-      events.onQuarantined(`${key.topicName}-${key.partition}`, keptAs, error.message);
+      // A crash during a partition's creation leaves a directory without a topic id or a record, which is not worth keeping.
+      if (former?.topicId === '' && former.logEndOffset === 0) await logManager.remove(former);
+      else {
+        const keptAs = former === undefined ? null : await logManager.quarantine(former);
+        events.onQuarantined(`${key.topicName}-${key.partition}`, keptAs, error.message);
+      }
       await this.#maybeRestoreStray(localReplica, key);
       return await logManager.getOrCreate(key, logConfig(key.topicName));
     }

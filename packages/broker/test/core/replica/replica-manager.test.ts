@@ -136,6 +136,19 @@ test('A25: stale metadata does not delete the records of a topic that was recrea
   assert.deepEqual(quarantined, []);
 });
 
+test('the empty directory of a partition whose creation a crash interrupted is replaced without a warning', async () => {
+  const disk = newDisk();
+  await start(disk);
+  makeDirectoryDurable(disk.fs, `/data/${topicName}-0`);
+  disk.fs.crash('processOnly', new Prng(1));
+  const { replicas, quarantined } = await start(disk);
+  replicas.update(keyOf(laterId), leading(0));
+  await replicas.onMetadataCurrent();
+  await settle();
+  await settle();
+  assert.deepEqual([quarantined, replicas.getById(laterId, 0)?.log?.topicId], [[], laterId]);
+});
+
 test('A25: a directory with another topic id is quarantined once the metadata is current', async () => {
   const { replicas, quarantined } = await start(await diskOfLaterTopic());
   replicas.update(keyOf(formerId), leading(3));
