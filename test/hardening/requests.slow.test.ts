@@ -27,7 +27,6 @@ import {
   incrementalAlterConfigsResponse,
   joinGroupRequest,
   joinGroupResponse,
-  listOffsetsRequest,
   metadataRequest,
   metadataResponse,
   offsetCommitRequest,
@@ -218,7 +217,7 @@ test('a config change with an unknown resource type, operation or resource is re
   await broker.expectServing();
 });
 
-test('a Fetch or ListOffsets that impersonates a broker closes its connection', async () => {
+test('a Fetch that impersonates a broker closes its connection', async () => {
   const topics = [
     {
       topic: 'victim',
@@ -230,16 +229,10 @@ test('a Fetch or ListOffsets that impersonates a broker closes its connection', 
     const header = { apiKey: 1, apiVersion, correlationId: 1, clientId: '__admin_client' };
     return encodeRequestFrame({ schema: fetchRequest, header, body: { ...common, ...body } as never });
   };
-  const listOffsets = encodeRequestFrame({
-    schema: listOffsetsRequest,
-    header: { apiKey: 2, apiVersion: 5, correlationId: 1, clientId: null },
-    body: { replicaId: 1, isolationLevel: 0, topics: [] },
-  });
   const frames = [
     fetchFrame(12, { replicaId: 1, topics }),
     fetchFrame(12, { replicaId: 0, topics }),
     fetchFrame(16, { replicaState: { replicaId: 1, replicaEpoch: 1 }, topics: [] }),
-    listOffsets,
   ];
   for (const frame of frames) {
     const connection = await broker.open();

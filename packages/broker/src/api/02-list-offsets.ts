@@ -9,7 +9,8 @@
  * In a tiered topic, -2 and searches cover both tiers, -4 is the first offset on disk, -5 the last one that was uploaded, and -6
  * the first that was not. What depends on the object store gets the same retriable error while the store is unavailable (H4).
  *
- * A request with a broker's replica id closes the connection; replica id -2 is treated as a consumer.
+ * The replica id is ignored, so every caller gets a consumer's view. Brokers never send this request, but kafka-python 3.0.7
+ * sends replica id 0, which Kafka accepts.
  */
 import { Slices, sometimes } from '@jackdaw/base';
 import { apis, ErrorCode, isError } from '@jackdaw/protocol';
@@ -22,7 +23,7 @@ import { maxSearchesPerUser, type SearchClient, type SearchResult } from '../cor
 import { findLeaderPartitionInEpoch } from '../core/replica/epoch-lookup.ts';
 import { naming } from './dispatch/access-rules.ts';
 import { to } from '../core/security/access-guard.ts';
-import { closeConnection, defineHandler } from './dispatch/handler.ts';
+import { defineHandler } from './dispatch/handler.ts';
 import { readCommitted } from './01-fetch.ts';
 import type { ReadIsolation } from '../core/replica/partition-bounds.ts';
 import { segmentOffsets } from '../core/replica/segment-offsets.ts';
@@ -60,9 +61,7 @@ export const listOffsetsHandler = defineHandler({
       naming(to('DESCRIBE', 'TOPIC'), ({ name }) => name),
     ),
   handle: (broker, request, { version, access, connection }) =>
-    request.replicaId >= 0
-      ? closeConnection
-      : listOffsets(broker, request, { version, client: connection, delayedReader: request.withDelayed ? access : null }),
+    listOffsets(broker, request, { version, client: connection, delayedReader: request.withDelayed ? access : null }),
   errorResponse: (request, { errorCode }) => ({
     topics: request.topics.map(({ name, partitions }) => ({
       name,

@@ -1,8 +1,7 @@
 /**
  * OffsetForLeaderEpoch v2–4: returns the end offset of a leader epoch, so that a consumer can detect log truncation (KIP-320).
  *
- * An unknown epoch returns -1/-1. Consumers send replica id -1 or -2. A broker's replica id closes the connection, because
- * Jackdaw's brokers replicate over gRPC.
+ * An unknown epoch returns -1/-1. As in Kafka, the replica id is ignored.
  */
 import { apis, ErrorCode, isError } from '@jackdaw/protocol';
 import type { OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponseDraft } from '@jackdaw/protocol';
@@ -10,7 +9,7 @@ import type { BrokerServices } from './dispatch/broker-services.ts';
 import { findLeaderPartitionInEpoch } from '../core/replica/epoch-lookup.ts';
 import { naming } from './dispatch/access-rules.ts';
 import { to } from '../core/security/access-guard.ts';
-import { closeConnection, defineHandler } from './dispatch/handler.ts';
+import { defineHandler } from './dispatch/handler.ts';
 import { findTopic } from '../core/replica/topic-lookup.ts';
 
 type RequestedPartition = OffsetForLeaderEpochRequest['topics'][number]['partitions'][number];
@@ -24,7 +23,6 @@ export const offsetForLeaderEpochHandler = defineHandler({
       unless: to('CLUSTER_ACTION', 'CLUSTER'),
     }),
   handle: (broker, request) => {
-    if (request.replicaId >= 0) return closeConnection;
     const topics = request.topics.map(({ topic, partitions }) => ({
       topic,
       partitions: partitions.map((requested) => epochEndOf(broker, topic, requested)),
