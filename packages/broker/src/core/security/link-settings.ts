@@ -10,7 +10,7 @@ import type { TLSSocket } from 'node:tls';
 import type { BrokerConfig } from '../../runtime/config/broker-config.ts';
 import { previousPasswordOf } from '../../runtime/config/permissive-settings.ts';
 import type { Notices } from '../../runtime/logging/notices.ts';
-import { linkProtocols, type LinkSecurity } from '../../runtime/rpc/link-security.ts';
+import { linkProtocols, namesAnyHost, type LinkSecurity } from '../../runtime/rpc/link-security.ts';
 import { clientAuth, allowsKeyUsage, chainsToTrustStore, serverAuth } from './certificate-rules.ts';
 import { ListenerSettings } from './listener-settings.ts';
 import { brokerLoginOf, SaslSettingError, type BrokerLogin } from './sasl-settings.ts';
@@ -68,6 +68,16 @@ export function expectUsable({ entries, trusted }: TlsIdentity, settings: Listen
     'brokers also use this certificate as clients, but it is valid only for servers (extendedKeyUsage lacks ' +
     `clientAuth); configure one that allows both under listener.name.${settings.listener.toLowerCase()}.`;
   throw new TlsSettingError(settings.nameOf('ssl.keystore.location'), problem);
+}
+
+/**
+ * Returns a warning if the certificate cannot identify a joining node (rpc/checked-peers.ts), or null. Kafka also accepts a host
+ * name in the common name, so certificates from a Kafka cluster may have no alternative names.
+ */
+export function alternativeNameWarning({ entries }: TlsIdentity, settings: ListenerSettings): string | null {
+  const leaf = entries[0]?.chain[0];
+  if (leaf === undefined || namesAnyHost(leaf) || settings.string('ssl.endpoint.identification.algorithm') === '') return null;
+  return 'its certificate has no host as a subject alternative name, which a node needs to join a cluster: reissue it with one';
 }
 
 export const notTrustedHere =

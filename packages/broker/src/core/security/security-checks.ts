@@ -12,7 +12,7 @@ import {
   scramMechanisms,
   type HttpPortName,
 } from './http-login.ts';
-import { expectBrokerLogin, expectUsable, notTrustedHere } from './link-settings.ts';
+import { alternativeNameWarning, expectBrokerLogin, expectUsable, notTrustedHere } from './link-settings.ts';
 import { ListenerSettings } from './listener-settings.ts';
 import { principalMapping } from './principal-mapping.ts';
 import { SaslSettingError, saslSettings } from './sasl-settings.ts';
@@ -38,6 +38,8 @@ export function checkSecurity(view: ConfigView, network: NetworkConfig, diagnost
       const identity = certificates.check(links, controllerListener.advertised?.host ?? null);
       expectUsable(identity, links);
       if (!chainsToTrustStore(identity)) certificates.add(links.listener, notTrustedHere);
+      const nameWarning = alternativeNameWarning(identity, links);
+      if (nameWarning !== null) certificates.add(links.listener, nameWarning);
     });
   }
   if (linkProtection === 'login') reportingErrors(diagnostics, () => void expectBrokerLogin(links));

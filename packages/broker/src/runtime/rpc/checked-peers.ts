@@ -9,7 +9,7 @@ import type { X509Certificate } from 'node:crypto';
 import type { NodeId } from '@jackdaw/base';
 import { ApiKey, brokerRegistrationRequest, decodeBody, Reader, updateRaftVoterRequest } from '@jackdaw/protocol';
 import { parseAddress } from '../config/endpoints.ts';
-import { isNamedFor } from './link-security.ts';
+import { isNamedFor, namesAnyHost } from './link-security.ts';
 import type { ControllerRequestMessage } from './messages.ts';
 import { noStreamEvents, type RpcHandlers, type RpcStream, type RpcStreamEvents, type RpcStreamHandler } from './rpc-network.ts';
 
@@ -79,14 +79,6 @@ export function withCheckedPeers(handlers: RpcHandlers, directory: PeerDirectory
       }),
     }),
   };
-}
-
-/**
- * Whether the certificate has a DNS name or IP address among its subject alternative names. A user's certificate may have other
- * kinds, such as an email address or a URI. Splitting at commas is safe, because Node quotes names that contain one.
- */
-function namesAnyHost({ subjectAltName = '' }: X509Certificate): boolean {
-  return subjectAltName.split(', ').some((name) => name.startsWith('DNS:') || name.startsWith('IP Address:'));
 }
 
 function checkingMessages<In, Out>(

@@ -125,3 +125,11 @@ export function isNamedFor(certificate: X509Certificate, hosts: readonly string[
     (host) => (isIP(host) === 0 ? certificate.checkHost(host, options) : certificate.checkIP(host)) !== undefined,
   );
 }
+
+/**
+ * Whether the certificate has a DNS name or IP address among its subject alternative names. A user's certificate may have other
+ * kinds, such as an email address or a URI. Splitting at commas is safe, because Node quotes names that contain one.
+ */
+export function namesAnyHost({ subjectAltName = '' }: X509Certificate): boolean {
+  return subjectAltName.split(', ').some((name) => name.startsWith('DNS:') || name.startsWith('IP Address:'));
+}

@@ -181,6 +181,16 @@ test('config validation warns once about certificates that peers will reject', (
   assert.doesNotMatch(warningsOf({ ...tlsSettings(), ...unchecked }), /certificate/);
 });
 
+test('config validation warns about an inter-broker certificate that names its host only in the common name', () => {
+  const commonNameOnly = { ...tlsSettings(brokers({ commonName: 'localhost', hosts: [] })), listeners: 'SSL://localhost:9092' };
+  const secureLinks = { 'security.inter.broker.protocol': 'SSL' };
+  const warning = /listener CONTROLLER: its certificate has no host as a subject alternative name/;
+  assert.match(warningsOf({ ...commonNameOnly, ...secureLinks }), warning);
+  assert.doesNotMatch(warningsOf(commonNameOnly), warning);
+  assert.doesNotMatch(warningsOf({ ...commonNameOnly, ...secureLinks, 'ssl.endpoint.identification.algorithm': '' }), warning);
+  assert.doesNotMatch(warningsOf({ ...tlsSettings(), ...secureLinks }), warning);
+});
+
 test('a new trust store applies even if the new certificate is rejected', (context) => {
   const { contexts, install, shown } = installed(context, textOf(brokers({})));
   const before = shown();
