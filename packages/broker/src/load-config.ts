@@ -27,6 +27,8 @@ import { checkSecurity } from './core/security/security-checks.ts';
 export interface LoadOptions extends GivenOptions {
   /** Overrides the machine's host name, for tests. */
   readonly hostname?: string;
+  /** Skips the validation of certificates and SASL logins. A broker must never be started with such a config. */
+  readonly skipsSecurityChecks?: boolean;
 }
 
 export type LoadedConfig =
@@ -62,7 +64,7 @@ export function loadConfig(options: LoadOptions): LoadedConfig {
   const backup = roles.broker ? backupSettingsOf(view, store, diagnostics) : null;
   const hostname = options.hostname ?? systemHostname();
   const network = networkConfig({ view, nodeId, roles, hostname, diagnostics });
-  if (network !== null) checkSecurity(view, network, diagnostics);
+  if (network !== null && options.skipsSecurityChecks !== true) checkSecurity(view, network, diagnostics);
   if (network === null || diagnostics.errors.length > 0) return failed(diagnostics.errors);
   warnAboutRiskySettings(view, network, diagnostics);
   const metadataLogDir = resolve(view.string('metadata.log.dir') ?? logDirs[0] ?? '.');

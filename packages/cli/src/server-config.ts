@@ -42,11 +42,19 @@ export function serverOptions(yargs: Argv<GlobalArgs>): Argv<ServerArgs> {
 
 export type GoodConfig = Extract<LoadedConfig, { ok: true }>;
 
-/**
- * Loads the broker config and its warnings. If it is invalid, reports all errors and throws. `unitInstance` selects one of the
- * brokers of `--brokers`.
- */
-export async function loadServerConfig(args: ServerArgs, context: Context, unitInstance?: number): Promise<GoodConfig> {
+interface ServerConfigOptions {
+  /** Selects one of the brokers of `--brokers`. */
+  readonly unitInstance?: number;
+  /** For a command that may run before the node's certificates and SASL logins exist. */
+  readonly skipsSecurityChecks?: boolean;
+}
+
+/** Loads the broker config and its warnings. If it is invalid, reports all errors and throws. */
+export async function loadServerConfig(
+  args: ServerArgs,
+  context: Context,
+  { unitInstance, skipsSecurityChecks = false }: ServerConfigOptions = {},
+): Promise<GoodConfig> {
   const loadConfig = await fromBroker('loadConfig');
   const flags = new Map<string, string>();
   const put = (key: string, value: string | undefined): void => {
@@ -58,7 +66,7 @@ export async function loadServerConfig(args: ServerArgs, context: Context, unitI
   put('log.dirs', args['data-dir']);
   put('controller.quorum.bootstrap.servers', args.join);
   let sets = [...(args.set ?? [])];
-  const load = (): LoadedConfig => loadConfig({ file: args.config, env: context.env, sets, flags });
+  const load = (): LoadedConfig => loadConfig({ file: args.config, env: context.env, sets, flags, skipsSecurityChecks });
   const instance = unitInstance ?? args.instance;
   if (instance !== undefined && args.config !== undefined) expectRereadable(args.config, unitInstance !== undefined);
   let loaded = load();

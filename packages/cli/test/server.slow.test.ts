@@ -67,6 +67,17 @@ test('nodes formatted with an id from random-uuid form a cluster with that id', 
   for (const id of [1, 2, 3]) assert.equal(cluster.broker(id).broker?.clusterId, clusterId);
 });
 
+test('format does not need the certificates and SASL logins that startup requires', async (context) => {
+  const file = join(temporaryDirectory(context), 'server.properties');
+  const config = [`log.dirs=${file}.data`, 'listeners=SASL_SSL://127.0.0.1:9092', 'security.inter.broker.protocol=SASL_SSL'];
+  writeFileSync(file, config.join('\n'));
+  const formatted = await jackdaw(['server', 'format', '--standalone', '-t', 'a', '-c', file]);
+  assert.equal(formatted.code, 0, formatted.stderr);
+  const started = await jackdaw(['server', 'start', '-c', file]);
+  assert.match(started.stderr, /CONFIG: .*a listener with TLS needs a certificate/);
+  assert.match(started.stderr, /CONFIG: sasl\.enabled\.mechanisms=GSSAPI/);
+});
+
 test('--add-scram users exist from the first start and are not recreated on restart', async (context) => {
   const directory = temporaryDirectory(context);
   const passwordFile = join(directory, 'password');

@@ -26,7 +26,7 @@ export async function runSupervised(args: ServerArgs, context: Context, instance
   if (!process.connected) die();
   const link = new SupervisorLink(context.signal);
   try {
-    const loaded = await loadServerConfig(args, context, instance);
+    const loaded = await loadServerConfig(args, context, { unitInstance: instance });
     const start = await link.whenStarted();
     if (start === null) return exitCodes.done;
     expectSameBroker(loaded.config, start);

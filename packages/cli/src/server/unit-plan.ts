@@ -75,7 +75,7 @@ export async function planUnit(args: UnitArgs, context: Context, { config }: Goo
   else if (args.brokers !== undefined) expectNoSecondCluster(config);
   const brokers: PlannedBroker[] = [];
   for (let instance = 1; instance <= count; instance++) {
-    const own = count === 1 ? config : (await loadServerConfig(args, context, instance)).config;
+    const own = count === 1 ? config : (await loadServerConfig(args, context, { unitInstance: instance })).config;
     const storedId = storedNodeId(config, instance);
     const isIdKnown = own.view.isSet('node.id') || (storedId === null && own.voters.length > 0);
     const nodeId = isIdKnown ? own.nodeId : storedId;

@@ -52,10 +52,12 @@ export const command = defineCommand({
       }),
   run: async (args, context) => {
     const given = args['cluster-id'];
-    const { config } = await loadServerConfig(args, context);
+    // As in Kafka, a script may format the directories before it installs the certificates and logins.
+    const options = { skipsSecurityChecks: true };
+    const { config } = await loadServerConfig(args, context, options);
     if (given !== undefined) {
       // Validate the id with the same rules as the `cluster.id` config.
-      await loadServerConfig({ ...args, set: [...(args.set ?? []), `cluster.id=${given}`] }, context);
+      await loadServerConfig({ ...args, set: [...(args.set ?? []), `cluster.id=${given}`] }, context, options);
       if (config.clusterId !== null && config.clusterId !== given) {
         const message = `--cluster-id ${given} conflicts with cluster.id=${config.clusterId} in the configuration`;
         throw new CommandError('OTHER_CLUSTER', message, { hint: 'they must match; remove one of them' });
