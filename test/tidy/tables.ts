@@ -209,6 +209,7 @@ export const thirdPartyEdges: ReadonlyMap<string, readonly string[]> = new Map([
   ['@grpc/grpc-js', ['broker']],
   ['@grpc/proto-loader', ['broker']],
   ['aws4', ['store']],
+  ['croner', ['broker']],
   ['jose', ['broker']],
   ['level', ['broker']],
   ['pino', ['broker']],

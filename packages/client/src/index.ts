@@ -226,6 +226,7 @@ export {
   alterScheduledRecords,
   listScheduledRecords,
   listStuckSchedules,
+  type Repetition,
   type ScheduledRecord,
   type ScheduledRecordsChange,
   type ScheduledRecordsQuery,

@@ -3,9 +3,10 @@
  * never set, is rejected with the likely mistake, because the record would otherwise be delivered at once or never.
  */
 import { parseDuration, parseTimestamp, type ValidationError } from '@jackdaw/base';
+import { minIntervalMs } from './repetition.ts';
 
 /** A due time more than ten years ahead is almost certainly in the wrong unit. */
-const maxAheadMs = 3_660 * 86_400_000;
+export const maxAheadMs = 3_660 * 86_400_000;
 /** A smaller `deliver-at` value is before March 1973 and was probably given in seconds. */
 const minMillis = 100_000_000_000;
 /** Matches yyyyMMdd, optionally followed by HHmm or HHmmss. As milliseconds, these would be in 1970, 1976 or 2612. */
@@ -16,6 +17,15 @@ export function dueAfter(text: string, nowMs: number): number | ValidationError 
   const delayMs = parseDuration(text);
   if (typeof delayMs === 'string') return `deliver-after: ${delayMs}`;
   return delayMs > maxAheadMs ? `deliver-after: '${text.trim()}' ${tooFarAhead()}` : nowMs + delayMs;
+}
+
+/** Parses a `deliver-every` header. */
+export function intervalOf(text: string): number | ValidationError {
+  const everyMs = parseDuration(text);
+  if (typeof everyMs === 'string') return `deliver-every: ${everyMs}`;
+  if (everyMs > maxAheadMs) return `deliver-every: '${text.trim()}' ${tooFarAhead()}`;
+  if (everyMs >= minIntervalMs) return Math.round(everyMs);
+  return `deliver-every: '${text.trim()}' is ${everyMs} ms, but the minimum is ${minIntervalMs} ms; use a duration such as 30s`;
 }
 
 export function dueAt(header: string, nowMs: number): number | ValidationError {

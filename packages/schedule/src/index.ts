@@ -24,7 +24,11 @@ export {
 } from './notes.ts';
 export { exactIdKey, replacementCharacter, showId } from './deliver-id.ts';
 export { DueTimeCache } from './due-time-cache.ts';
+export { maxAheadMs } from './due-time.ts';
+export { encodeMove, encodeOccurrences, type CopySource, type EncodedCopy } from './repeat-copies.ts';
+export type { RepeatingRecord, RepeatWork } from './repeating-records.ts';
+export { dueOccurrences, everyInterval, type CronRepetition, type NextOccurrence, type Repetition } from './repetition.ts';
 export { attemptOf, maxScheduleHeaderBytes, planRecord, type SchedulePlan, type ScheduleSettings } from './plan-record.ts';
 export { SchedulePartition, type Route, type WaitingRecord, type Work } from './schedule-partition.ts';
 export { plannedBytes } from './memory-estimate.ts';
-export { copyRecord, headerCountProblem, scanHeaders, type StoredRecord } from './stored-record.ts';
+export { copyRecord, headerCountProblem, repeatingSizeProblem, scanHeaders, type StoredRecord } from './stored-record.ts';

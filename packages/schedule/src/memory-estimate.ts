@@ -1,5 +1,6 @@
 /** Estimated memory of pending records on the leader of their partition, in bytes. */
 import type { PlannedRecord } from './notes.ts';
+import type { Repetition } from './repetition.ts';
 
 /** A pending record takes 16 bytes in arrays that grow by 50%, so about 20 on average. */
 export const recordBytes = 20;
@@ -14,6 +15,11 @@ export const routeBytes = 2_000;
 /** Returns the memory for a `deliver-id`, which has an entry in two maps. */
 export function idBytes(id: string | null): number {
   return id === null ? 0 : 100 + id.length;
+}
+
+/** Returns the memory for a repeating record, which is stored as objects, and for one undelivered occurrence. */
+export function repeatingBytes(id: string, repeat: Repetition): number {
+  return 600 + id.length + ('cron' in repeat ? repeat.cron.length + repeat.timeZone.length : 0);
 }
 
 /**
@@ -31,10 +37,11 @@ export function plannedBytes(records: readonly PlannedRecord[], isTransactional:
  */
 export function recordsBytes(records: readonly PlannedRecord[], isTransactional: boolean, targets: Set<string>): number {
   let bytes = 0;
-  for (const { dueMs, target, id } of records) {
+  for (const { dueMs, target, id, repeat } of records) {
     const isCancellation = id !== null && dueMs < 0;
     if (!isCancellation) targets.add(target);
-    if (isTransactional) bytes += stagedRecordBytes + idBytes(id);
+    if (repeat !== undefined) bytes += repeatingBytes(id ?? '', repeat);
+    else if (isTransactional) bytes += stagedRecordBytes + idBytes(id);
     else if (!isCancellation) bytes += recordBytes + idBytes(id);
   }
   return bytes;

@@ -2,6 +2,7 @@
  * Checks the structure of a note that was parsed from the log. A checksum does not guarantee it, because a mirror copies control
  * batches from another cluster.
  */
+import { minIntervalMs } from './repetition.ts';
 
 type Check = (value: unknown) => boolean;
 
@@ -12,6 +13,17 @@ const numbers = arrayOf(number);
 const writer = objectOf({ principal: text, host: text });
 const route = objectOf({ writer, target: text });
 const indexedId: Check = (value) => Array.isArray(value) && number(value[0]) && text(value[1]);
+const cron = objectOf({ cron: text, timeZone: text, everyMs: (value) => value === undefined });
+const interval = objectOf({ everyMs: (value) => Number.isSafeInteger(value) && Number(value) >= minIntervalMs });
+const repeat: Check = (value) => cron(value) || interval(value);
+const indexedRepeat: Check = (value) => Array.isArray(value) && number(value[0]) && repeat(value[1]);
+const step = objectOf({
+  kind: (value) => value === 'fired' || value === 'moved',
+  from: number,
+  id: text,
+  repeat,
+  nextDueMs: number,
+});
 const shipment = objectOf({ partition: number, baseSequence: number, offsets: numbers, reasons: optional(arrayOf(text)) });
 const rejection = objectOf({ offsets: numbers, reason: text, isFinal: boolean });
 const decision = objectOf({ atMs: number, offsets: numbers });
@@ -19,7 +31,16 @@ const decision = objectOf({ atMs: number, offsets: numbers });
 const shapes = new Map<unknown, Check>([
   [
     'written',
-    objectOf({ crc: number, writer, targets: arrayOf(text), dueMs: numbers, to: optional(numbers), ids: arrayOf(indexedId) }),
+    objectOf({
+      crc: number,
+      writer,
+      targets: arrayOf(text),
+      dueMs: numbers,
+      to: optional(numbers),
+      ids: arrayOf(indexedId),
+      repeats: optional(arrayOf(indexedRepeat)),
+      step: optional(step),
+    }),
   ],
   ['round', objectOf({ route, topic: text, topicId: text, producerId: number, atMs: number, shipments: arrayOf(shipment) })],
   ['settled', objectOf({ route, atMs: number, refusals: arrayOf(rejection) })],

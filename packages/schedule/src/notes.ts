@@ -9,6 +9,7 @@
 import { utf8Decode, utf8Encode, type Offset } from '@jackdaw/base';
 import { batchHeaderBytes, batchProducerId, batchRecordsCount, encodeBatch, RecordCursor } from '@jackdaw/protocol';
 import { hasNoteShape } from './note-shapes.ts';
+import type { Repetition } from './repetition.ts';
 
 /** The principal and host of the client that produced a record. Its delivery is authorized against their ACLs. */
 export interface Writer {
@@ -22,6 +23,21 @@ export interface PlannedRecord {
   /** The target topic, or '' for the dead-letter topic. */
   readonly target: string;
   readonly id: string | null;
+  /** Set for a repeating record, whose `dueMs` is its first occurrence. */
+  readonly repeat?: Repetition;
+}
+
+/** Describes a batch that the leader copied from a repeating record. */
+export interface RepeatStep {
+  /** `fired`: each record of the batch is an occurrence. `moved`: its only record takes the place of the original. */
+  readonly kind: 'fired' | 'moved';
+  /** The offset of the original. */
+  readonly from: Offset;
+  /** The original's `deliver-id`, or its exact key if it is binary. */
+  readonly id: string;
+  readonly repeat: Repetition;
+  /** The first occurrence that is not in the log yet. */
+  readonly nextDueMs: number;
 }
 
 /** Describes the records of the client batch that follows. A large batch needs several consecutive notes. */
@@ -31,6 +47,7 @@ export interface WrittenNote {
   readonly crc: number;
   readonly writer: Writer;
   readonly records: readonly PlannedRecord[];
+  readonly step?: RepeatStep;
 }
 
 /** The compact form of a WrittenNote in the log. A new leader may have to read millions of them. */
@@ -42,6 +59,8 @@ interface StoredWrittenNote extends Omit<WrittenNote, 'records'> {
   readonly to?: readonly number[];
   /** Pairs of record index and `deliver-id`. */
   readonly ids: readonly (readonly [number, string])[];
+  /** Pairs of record index and repetition. Omitted if no record repeats. */
+  readonly repeats?: readonly (readonly [number, Repetition])[];
 }
 
 /** Identifies a route: the records that have the same writer and target. */
@@ -198,19 +217,24 @@ function parseNote(batch: Uint8Array): unknown {
 
 function stored({ records, ...note }: WrittenNote): StoredWrittenNote {
   const targets = [...new Set(records.map(({ target }) => target))];
+  const repeats = records.flatMap(({ repeat }, index) => (repeat === undefined ? [] : [[index, repeat] as const]));
   return {
     ...note,
     targets,
     dueMs: records.map(({ dueMs }) => dueMs),
     ...(targets.length > 1 && { to: records.map(({ target }) => targets.indexOf(target)) }),
     ids: records.flatMap(({ id }, index) => (id === null ? [] : [[index, id] as const])),
+    ...(repeats.length > 0 && { repeats }),
   };
 }
 
-function restored({ targets, dueMs, to, ids, ...note }: StoredWrittenNote): WrittenNote {
+function restored({ targets, dueMs, to, ids, repeats, ...note }: StoredWrittenNote): WrittenNote {
   const idOf = new Map(ids);
+  const repeatOf = repeats === undefined ? undefined : new Map(repeats);
   const records = dueMs.map((due, index) => {
-    return { dueMs: due, target: targets[to?.[index] ?? 0] ?? '', id: idOf.get(index) ?? null };
+    const record = { dueMs: due, target: targets[to?.[index] ?? 0] ?? '', id: idOf.get(index) ?? null };
+    const repeat = repeatOf?.get(index);
+    return repeat === undefined ? record : { ...record, repeat };
   });
   return { ...note, records };
 }

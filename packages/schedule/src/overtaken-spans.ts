@@ -1,8 +1,9 @@
 /**
- * Tracks where the log must not start because of transactions.
+ * Tracks where the log must not start because an earlier record decides what a later one means.
  *
  * A transactional record takes effect at its commit, so it can replace or cancel a record with a higher offset. If the log
- * started between the two, the next leader would see only the replaced record, and deliver it.
+ * started between the two, the next leader would see only the replaced record, and deliver it. Likewise, it would accept a stale
+ * copy of a repeating record if it did not see the original.
  */
 import type { Offset } from '@jackdaw/base';
 

@@ -17,6 +17,7 @@ import {
   type DroppedNote,
   type FailedNote,
   type HastenedNote,
+  type RepeatStep,
   type RoundNote,
   type RouteName,
   type ScheduleNote,
@@ -26,6 +27,8 @@ import {
 import { OvertakenSpans } from './overtaken-spans.ts';
 import type { PendingRecord } from './pending-heap.ts';
 import { offsetsPerRange, PendingIndex, rangeOf } from './pending-index.ts';
+import { RepeatingRecords, type RepeatingEntry } from './repeating-records.ts';
+import type { Repetition } from './repetition.ts';
 import { partOfText, SplitMap } from './split-map.ts';
 import { WrittenRecords, type WrittenRecord, type WrittenRecordsEvents } from './written-records.ts';
 
@@ -49,6 +52,8 @@ export interface WaitingRecord extends PendingRecord {
   readonly id: string | null;
   /** Why the record was not delivered when it was due, or null. */
   readonly stuckReason: string | null;
+  /** Null for a record that is delivered once, and for an undelivered occurrence. */
+  readonly repeat: Repetition | null;
 }
 
 export interface SchedulePartitionOptions {
@@ -92,6 +97,7 @@ const discardsPerSweep = offsetsPerRange / 4;
 
 export class SchedulePartition {
   readonly overtaken = new OvertakenSpans();
+  readonly repeating = new RepeatingRecords();
   readonly #options: SchedulePartitionOptions;
   readonly #routes = new Map<string, OpenRoute>();
   /** The routes that have a round or retry groups, and so have records outside their heaps. */
@@ -100,6 +106,7 @@ export class SchedulePartition {
   #recent: { readonly name: RouteName; readonly route: OpenRoute } | null = null;
   readonly #written = new WrittenRecords({
     onScheduled: (record) => this.#add(record),
+    onCopied: (step, records) => this.#onCopied(step, records),
     onUnscheduled: (firstOffset, count) => this.#options.onUnscheduled?.(firstOffset, count),
   });
   /** Indexes the pending records that have a `deliver-id`. */
@@ -126,16 +133,16 @@ export class SchedulePartition {
     this.#options = options;
   }
 
-  /** The number of pending records, excluding those in flight. */
+  /** The number of pending records, excluding those in flight. A repeating record counts once. */
   get waiting(): number {
     let count = -this.#gone.size;
     for (const { heap, taken } of this.#routes.values()) count += heap.size + taken.length;
-    return Math.max(0, count);
+    return Math.max(0, count) + this.repeating.count;
   }
 
   /** The number of records that may still be delivered, including those in flight and in open transactions. */
   get undelivered(): number {
-    let count = this.#written.uncommitted - this.#gone.size;
+    let count = this.#written.uncommitted + this.repeating.count - this.#gone.size;
     for (const { heap, taken, inFlight, retryGroups } of this.#routes.values()) {
       count += heap.size + taken.length + inFlight.size + retryGroups.flat().length;
     }
@@ -149,16 +156,17 @@ export class SchedulePartition {
   *sizes(): Generator<readonly [writer: Writer, bytes: number]> {
     const offsetEntries = this.#gone.size + this.#deadLetterProblems.size;
     const sharedBytes = this.#idBytes + offsetEntryBytes * offsetEntries + failureBytes * this.#failures.size;
-    const bytesPerRecord = recordBytes + sharedBytes / Math.max(1, this.waiting + this.#gone.size);
+    const bytesPerRecord = recordBytes + sharedBytes / Math.max(1, this.waiting - this.repeating.count + this.#gone.size);
     for (const { name, heap, taken } of this.#routes.values()) {
       yield [name.writer, routeBytes + (heap.size + taken.length) * bytesPerRecord];
     }
     yield* this.#written.sizes();
+    yield* this.repeating.sizes();
   }
 
   /** The due time of the earliest undelivered record, or Infinity if there is none. */
   get earliestDueMs(): number {
-    let earliest = Infinity;
+    let earliest = this.repeating.earliestDueMs;
     for (const { round, heap, taken } of this.#routes.values()) {
       earliest = Math.min(earliest, round?.atMs ?? Infinity, taken[0]?.dueMs ?? Infinity, heap.first()?.dueMs ?? Infinity);
     }
@@ -173,7 +181,7 @@ export class SchedulePartition {
     }
     const retried = this.#hasDeadLetterTopic ? this.#deadLetterProblems : this.#failures;
     const [offset] = retried.keys();
-    if (offset === undefined) return null;
+    if (offset === undefined) return this.repeating.stuckReason;
     const count = retried.size;
     return `${count} rejected ${count === 1 ? 'record is' : 'records are'} being retried: ${this.#stuckReasonOf(offset)}`;
   }
@@ -296,7 +304,7 @@ export class SchedulePartition {
 
   /** Returns the next pending records in due order, excluding those in flight. */
   soonest(limit: number, nowMs = -Infinity): WaitingRecord[] {
-    let found: WaitingRecord[] = [];
+    let found = this.soonestRepeating(limit);
     let latestMs = Infinity;
     for (const route of this.#routes.values()) {
       let count = 0;
@@ -308,9 +316,25 @@ export class SchedulePartition {
         // rejection of this record.
         const rejection = route.name.target !== '' && blockedReason !== null ? null : this.#stuckReasonOf(record.offset);
         const stuckReason = [rejection, blockedReason].filter((reason) => reason !== null).join('; ') || null;
-        found.push({ ...record, target: route.name.target, id: this.#idOf.get(record.offset) ?? null, stuckReason });
+        const id = this.#idOf.get(record.offset) ?? this.repeating.idOfOccurrence(record.offset) ?? null;
+        found.push({ ...record, target: route.name.target, id, stuckReason, repeat: null });
         count++;
       }
+      if (found.length < 2 * limit) continue;
+      found = found.toSorted(bySchedule).slice(0, limit);
+      latestMs = found.at(-1)?.dueMs ?? Infinity;
+    }
+    return found.toSorted(bySchedule).slice(0, limit);
+  }
+
+  /** Returns the repeating records whose next occurrences are the earliest. */
+  soonestRepeating(limit: number): WaitingRecord[] {
+    let found: WaitingRecord[] = [];
+    let latestMs = Infinity;
+    for (const { record } of this.repeating.entries()) {
+      const { offset, dueMs, target, id, repeat } = record;
+      if (dueMs > latestMs) continue;
+      found.push({ offset, dueMs, target, id, repeat, stuckReason: this.repeating.problemOf(offset) });
       if (found.length < 2 * limit) continue;
       found = found.toSorted(bySchedule).slice(0, limit);
       latestMs = found.at(-1)?.dueMs ?? Infinity;
@@ -321,6 +345,9 @@ export class SchedulePartition {
   /** Returns whether each offset is pending or in flight. Offsets that are neither are omitted. */
   find(offsets: ReadonlySet<Offset>): ReadonlyMap<Offset, 'waiting' | 'leaving'> {
     const found = new Map<Offset, 'waiting' | 'leaving'>();
+    for (const offset of offsets) {
+      if (this.repeating.at(offset) !== undefined) found.set(offset, this.repeating.isMoving(offset) ? 'leaving' : 'waiting');
+    }
     for (const { heap, taken, retryGroups, round } of this.#routes.values()) {
       for (const offset of heap.among(offsets)) if (!this.#gone.has(offset)) found.set(offset, 'waiting');
       const sent = round?.shipments.flatMap((shipment) => shipment.offsets) ?? [];
@@ -337,6 +364,8 @@ export class SchedulePartition {
    */
   cancel(offsets: readonly Offset[]): void {
     for (const offset of offsets) {
+      // A repeating record is cancelled by the replay, in the same order as its copies.
+      if (this.repeating.at(offset) !== undefined) continue;
       this.#discard(offset);
       this.#cancelled.add(offset);
     }
@@ -344,6 +373,11 @@ export class SchedulePartition {
 
   /** Returns the lowest offset that is still needed, or Infinity if there is none. */
   firstNeeded(): Offset {
+    return Math.min(this.firstImmovable(), this.repeating.firstNeeded());
+  }
+
+  /** Like `firstNeeded`, but without the repeating records, which the leader can move. */
+  firstImmovable(): Offset {
     let lowest = Infinity;
     const include = (offsets: Iterable<Offset>): void => {
       for (const offset of offsets) lowest = Math.min(lowest, offset);
@@ -383,8 +417,13 @@ export class SchedulePartition {
     }
   }
 
-  #add({ offset, record: { dueMs, target, id }, writer }: WrittenRecord): void {
+  #add({ offset, record: { dueMs, target, id, repeat }, writer }: WrittenRecord): void {
     if (id !== null) {
+      const repeating = this.repeating.get(id);
+      if (repeating !== undefined) {
+        this.overtaken.add(offset, repeating.lastOffset);
+        if (repeat === undefined || !this.repeating.hasRepetition(id, repeat)) this.#endRepetition(repeating);
+      }
       const replaced = this.#byId.get(id);
       if (replaced !== undefined) {
         this.#withdraw(replaced);
@@ -392,6 +431,7 @@ export class SchedulePartition {
         this.#maybeSweep(1);
       }
       if (dueMs < 0) return;
+      if (repeat !== undefined) return this.repeating.put({ offset, id, writer, target, repeat, dueMs });
       this.#byId.set(id, offset);
       this.#idOf.set(offset, id);
       this.#idBytes += idBytes(id);
@@ -400,6 +440,27 @@ export class SchedulePartition {
     // Consecutive records usually share a route.
     if (this.#recent === null || !isSameRoute(this.#recent.name, name)) this.#recent = { name, route: this.#routeOf(name) };
     this.#recent.route.heap.push({ dueMs, offset });
+  }
+
+  #onCopied(step: RepeatStep, copies: readonly WrittenRecord[]): void {
+    const { kind, from, id, repeat, nextDueMs } = step;
+    const { offset, record, writer } = expectDefined(copies[0], 'a batch has a record');
+    const current = this.repeating.get(id)?.record.offset;
+    // If the original has been deleted, the copy is valid, because the log never starts between an original and a stale copy.
+    if (current === undefined ? from >= this.#firstOffset : from !== current) {
+      this.overtaken.add(from, offset + copies.length - 1);
+      return this.repeating.onStaleCopy(step);
+    }
+    const after = { offset: kind === 'moved' ? offset : from, id, writer, target: record.target, repeat, dueMs: nextDueMs };
+    const offsets = copies.map((copy) => copy.offset);
+    this.repeating.onCopy(step, after, offsets);
+    if (kind === 'fired') for (const copy of copies) this.#add(copy);
+  }
+
+  #endRepetition(entry: Readonly<RepeatingEntry>): void {
+    this.repeating.delete(entry);
+    for (const offset of entry.occurrences) this.#withdraw(offset);
+    this.#maybeSweep(entry.occurrences.length);
   }
 
   #onRound(note: RoundNote): void {
@@ -448,6 +509,12 @@ export class SchedulePartition {
   /** Makes the records due now. Those that were delivered in the meantime are ignored. */
   #onHastened({ offsets, atMs }: HastenedNote): void {
     const selected = new Set(offsets);
+    for (const offset of offsets) {
+      // For a repeating record, the next occurrence may be in the log already.
+      const awaited = this.repeating.at(offset)?.awaited ?? [];
+      if (awaited.length === 0) this.repeating.hasten(offset, atMs);
+      for (const occurrence of awaited) selected.add(occurrence);
+    }
     for (const { heap } of this.#routes.values()) heap.hasten(selected, atMs);
     for (const offset of selected) {
       const failure = this.#failures.get(offset);
@@ -456,6 +523,10 @@ export class SchedulePartition {
   }
 
   #onCancelled({ offsets }: CancelledNote): void {
+    for (const offset of offsets) {
+      const repeating = this.repeating.at(offset);
+      if (repeating !== undefined) this.#endRepetition(repeating);
+    }
     const requested = new Set(offsets.filter((offset) => !this.#cancelled.delete(offset)));
     for (const [offset, state] of this.find(requested)) if (state === 'waiting') this.#discard(offset);
     this.#maybeSweep(offsets.length);
@@ -483,6 +554,7 @@ export class SchedulePartition {
 
   #forget(offset: Offset): void {
     this.#forgetId(offset);
+    this.repeating.onFinished(offset);
     this.#failures.delete(offset);
     this.#deadLetterProblems.delete(offset);
   }

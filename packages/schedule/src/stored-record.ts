@@ -4,7 +4,7 @@
  */
 import { limitTable, utf8Encode, type Offset, type ValidationError } from '@jackdaw/base';
 import { readHeaders, readVarint, RecordCursor, type DecodedRecord, type RecordHeader } from '@jackdaw/protocol';
-import { attemptHeader, maxScheduleHeaderBytes, scheduleHeaders } from './plan-record.ts';
+import { attemptHeader, maxScheduleHeaderBytes, repeatHeaders, scheduleHeaders } from './plan-record.ts';
 
 export const maxScheduledHeaders = limitTable.copiedHeaders.value;
 
@@ -13,7 +13,7 @@ export interface StoredRecord extends Omit<DecodedRecord, 'timestamp'> {
   readonly omitted?: { readonly reason: string; readonly sizeInBytes: number };
 }
 
-const knownHeaders = [...scheduleHeaders, attemptHeader].map((key) => ({ key, bytes: utf8Encode(key) }));
+const knownHeaders = [...scheduleHeaders, ...repeatHeaders, attemptHeader].map((key) => ({ key, bytes: utf8Encode(key) }));
 
 /** Returns the last value of each header that the broker interprets, and the size of all header keys and values. */
 export function scanHeaders(cursor: RecordCursor): { readonly headers: RecordHeader[]; readonly sizeInBytes: number } {
@@ -51,6 +51,13 @@ function knownKeyAt(bytes: Uint8Array, position: number, length: number): string
 export function headerCountProblem({ headersCount }: RecordCursor): ValidationError | null {
   if (headersCount <= maxScheduledHeaders) return null;
   return `the record has ${headersCount} headers, and a scheduled record can have at most ${maxScheduledHeaders}`;
+}
+
+/** Checks that the cursor's record is small enough to be copied for each occurrence. */
+export function repeatingSizeProblem({ recordStart, recordEnd }: RecordCursor): ValidationError | null {
+  const [bytes, maxBytes] = [recordEnd - recordStart, limitTable.repeatingRecordBytes.value];
+  if (bytes <= maxBytes) return null;
+  return `the record has ${bytes} bytes uncompressed, and a repeating record can have at most ${maxBytes}; send a reference instead`;
 }
 
 /** Decodes the cursor's record without keeping the rest of its batch in memory. */

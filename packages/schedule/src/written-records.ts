@@ -18,7 +18,15 @@ import {
   readEndTxnMarker,
 } from '@jackdaw/protocol';
 import { recordsBytes, routeBytes } from './memory-estimate.ts';
-import { notesBefore, recordsPerNote, type PlannedRecord, type ScheduleNote, type Writer, type WrittenNote } from './notes.ts';
+import {
+  notesBefore,
+  recordsPerNote,
+  type PlannedRecord,
+  type RepeatStep,
+  type ScheduleNote,
+  type Writer,
+  type WrittenNote,
+} from './notes.ts';
 
 /** A record in the log, and the plan for its delivery. */
 export interface WrittenRecord {
@@ -37,6 +45,8 @@ interface OpenTransaction {
 export interface WrittenRecordsEvents {
   /** Called for each record when it takes effect: at once, or when its transaction commits. */
   readonly onScheduled: (record: WrittenRecord) => void;
+  /** Called instead of `onScheduled` for a batch that the leader copied from a repeating record. */
+  readonly onCopied: (step: RepeatStep, records: readonly WrittenRecord[]) => void;
   /** Called for consecutive records without a readable note, which cannot be delivered. */
   readonly onUnscheduled: (firstOffset: Offset, count: number) => void;
 }
@@ -123,7 +133,16 @@ export class WrittenRecords {
     this.#notesFrom = offset;
   }
 
-  #apply({ records, writer }: WrittenNote, batch: Uint8Array, firstOffset: Offset, exactIds?: ReadonlyMap<Offset, string>): void {
+  #apply(
+    { records, writer, step }: WrittenNote,
+    batch: Uint8Array,
+    firstOffset: Offset,
+    exactIds?: ReadonlyMap<Offset, string>,
+  ): void {
+    if (step !== undefined) {
+      const copies = records.map((record, index) => ({ offset: firstOffset + index, record, writer }));
+      return this.#events.onCopied(step, copies);
+    }
     const transaction = isTransactionalBatch(batch, 0) ? this.#transactionOf(batchProducerId(batch, 0)) : null;
     if (transaction !== null) transaction.sizeBytes += recordsBytes(records, true, transaction.targets);
     let offset = firstOffset;

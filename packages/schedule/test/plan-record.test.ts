@@ -1,18 +1,21 @@
 /** Tests how a record's headers determine its delivery. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { planRecord, type ScheduleSettings } from '../src/index.ts';
+import { DueTimeCache, planRecord, type ScheduleSettings } from '../src/index.ts';
 
 const nowMs = 1_800_000_000_000;
 const schedule: ScheduleSettings = { kind: 'schedule', deadLetterTopic: '' };
 const retry: ScheduleSettings = { kind: 'retry', to: 'orders', delaysMs: [10, 60], deadLetterTopic: '' };
 
+/** Cron expressions are tested with the broker's calendar. Here, each one matches a minute from now. */
+const planNow = (record: Parameters<typeof planRecord>[0], settings: ScheduleSettings) =>
+  planRecord(record, settings, nowMs, new DueTimeCache(nowMs, () => nowMs + 60_000));
 const recordWith = (headers: Record<string, string>, value: string | null = 'v') => ({
   value: value === null ? null : Buffer.from(value),
   headers: Object.entries(headers).map(([key, text]) => ({ key, value: Buffer.from(text) })),
 });
 const dueMs = (headers: Record<string, string>): unknown => {
-  const plan = planRecord(recordWith({ 'deliver-to': 'orders', ...headers }), schedule, nowMs);
+  const plan = planNow(recordWith({ 'deliver-to': 'orders', ...headers }), schedule);
   return typeof plan === 'string' ? plan : plan.dueMs;
 };
 
@@ -63,33 +66,33 @@ test('ambiguous or invalid headers are rejected', () => {
 
 test('a record with an ID and no value is a cancellation', () => {
   const cancel = { dueMs: -1, target: '', id: 'a' };
-  assert.deepEqual(planRecord(recordWith({ 'deliver-id': 'a' }, null), schedule, nowMs), cancel);
-  assert.deepEqual(planRecord(recordWith({ 'deliver-id': 'a', 'deliver-after': '1s' }, null), schedule, nowMs), cancel);
-  assert.deepEqual(planRecord(recordWith({ 'deliver-id': 'a' }, ''), schedule, nowMs), cancel);
+  assert.deepEqual(planNow(recordWith({ 'deliver-id': 'a' }, null), schedule), cancel);
+  assert.deepEqual(planNow(recordWith({ 'deliver-id': 'a', 'deliver-after': '1s' }, null), schedule), cancel);
+  assert.deepEqual(planNow(recordWith({ 'deliver-id': 'a' }, ''), schedule), cancel);
 });
 
 test('an empty value with an ID and a due time is rejected as ambiguous', () => {
-  const plan = planRecord(recordWith({ 'deliver-id': 'a', 'deliver-after': '1s', 'deliver-to': 'orders' }, ''), schedule, nowMs);
+  const plan = planNow(recordWith({ 'deliver-id': 'a', 'deliver-after': '1s', 'deliver-to': 'orders' }, ''), schedule);
   assert.match(typeof plan === 'string' ? plan : '', /an empty value is ambiguous/);
 });
 
 test('a retry topic rejects the headers that it would ignore', () => {
   for (const name of ['deliver-at', 'deliver-after', 'deliver-to']) {
-    const plan = planRecord(recordWith({ [name]: '1h' }), retry, nowMs);
+    const plan = planNow(recordWith({ [name]: '1h' }), retry);
     assert.match(typeof plan === 'string' ? plan : '', new RegExp(`^${name} has no effect in a retry topic`));
   }
-  assert.equal(typeof planRecord(recordWith({ 'deliver-to': 'orders' }), retry, nowMs), 'object');
+  assert.equal(typeof planNow(recordWith({ 'deliver-to': 'orders' }), retry), 'object');
 });
 
 test('a retry topic ignores a forwarded id, but rejects a cancellation', () => {
   const record = recordWith({ 'deliver-id': 'a' });
-  assert.deepEqual(planRecord(record, retry, nowMs), { dueMs: nowMs + 10, target: 'orders', id: null });
-  assert.equal(typeof planRecord({ ...record, value: null }, retry, nowMs), 'string');
+  assert.deepEqual(planNow(record, retry), { dueMs: nowMs + 10, target: 'orders', id: null });
+  assert.equal(typeof planNow({ ...record, value: null }, retry), 'string');
 });
 
 test('a retry uses the delay for its attempt, and becomes a dead letter after the last one', () => {
-  const after = (attempt: string) => planRecord(recordWith({ 'retry-attempt': attempt }), retry, nowMs);
-  assert.deepEqual(planRecord(recordWith({}), retry, nowMs), { dueMs: nowMs + 10, target: 'orders', id: null });
+  const after = (attempt: string) => planNow(recordWith({ 'retry-attempt': attempt }), retry);
+  assert.deepEqual(planNow(recordWith({}), retry), { dueMs: nowMs + 10, target: 'orders', id: null });
   assert.deepEqual(after('1'), { dueMs: nowMs + 60, target: 'orders', id: null });
   assert.deepEqual(after('2'), { dueMs: nowMs, target: '', id: null });
   assert.deepEqual(after('many'), { dueMs: nowMs + 10, target: 'orders', id: null });

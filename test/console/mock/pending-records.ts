@@ -12,6 +12,7 @@ const waiting = Array.from({ length: 8 }, (_, index): WaitingRecord => ({
   deliverId: index === 0 ? null : hostile(index + 1),
   deliverIdHex: index === 1 ? '0000000000000082' : null,
   stuckReason: index === 2 ? hostile(index) : null,
+  repeat: [{ cron: '30 9 * * MON-FRI', timeZone: 'Europe/Paris' }, { everyMs: 90_000 }][index - 6] ?? null,
 }));
 
 export const pendingRecordHandlers = [

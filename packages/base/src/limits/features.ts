@@ -27,6 +27,27 @@ export const featureLimits = {
     value: 200,
     exceeded: '`INVALID_RECORD`',
   }),
+  /** Covers 16 minutes of downtime for a record that repeats every second, and 16 hours for one that repeats every minute. */
+  missedOccurrences: fixed({
+    what: 'missed occurrences of a repeating record that are delivered late',
+    unit: 'count',
+    value: 1_000,
+    exceeded: 'older ones are skipped',
+  }),
+  /** Parsing one takes about 0.1 ms. A batch of the Java producer's default size holds fewer than 300 records. */
+  cronExpressionsPerBatch: fixed({
+    what: 'different `deliver-cron` expressions and time zones in one batch',
+    unit: 'count',
+    value: 500,
+    exceeded: '`MESSAGE_TOO_LARGE`',
+  }),
+  /** Four times the default `max.message.bytes`. The rest of `copiedRecordBytes` leaves room for the broker's headers. */
+  repeatingRecordBytes: fixed({
+    what: 'uncompressed size of a repeating record',
+    unit: 'bytes',
+    value: 4 * mebibyte,
+    exceeded: '`INVALID_RECORD`',
+  }),
   /** Far above real use: tracing and error context add only a few dozen headers to a record. */
   copiedHeaders: fixed({
     what: 'headers of a record that is scheduled or dead-lettered',

@@ -1,5 +1,6 @@
 /**
- * Counts the pending records of a schedule or retry topic without listing them.
+ * Counts the pending records of a schedule or retry topic without listing them. Repeating records do not count, because they
+ * never run out.
  */
 import { apis, ErrorCode } from '@jackdaw/protocol';
 import type { Cluster } from '../cluster.ts';
@@ -15,7 +16,7 @@ export async function countScheduledRecords(cluster: Cluster, { name, partitions
     expectSuccess(body.errorCode, body.errorMessage);
     const result = body.topics[0]?.partitions[0];
     expectSuccess(result?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR, result?.errorMessage);
-    if (result !== undefined && result.pendingCount >= 0) return result.pendingCount;
+    if (result !== undefined && result.pendingCount >= 0) return result.pendingCount - result.repeatingCount;
     if (result?.records.length === 0) return 0;
     throw new UnsupportedError(`broker ${leader} runs an older release, which does not count pending records`);
   };

@@ -9,6 +9,8 @@ import type { TopicPartition } from '../records.ts';
 import { askBrokers, type OnUnreachable } from './broker-fan-out.ts';
 import { outcomeOf, type Outcome } from './outcome.ts';
 
+export type Repetition = { readonly cron: string; readonly timeZone: string } | { readonly everyMs: number };
+
 export interface ScheduledRecord extends TopicPartition {
   readonly offset: number;
   readonly dueMs: number;
@@ -23,6 +25,8 @@ export interface ScheduledRecord extends TopicPartition {
   readonly sizeInBytes: number;
   /** Why the record was not delivered when it was due. For a record that will be retried, `dueMs` is the next attempt. */
   readonly stuckReason: string | null;
+  /** Set for a repeating record, whose `dueMs` is its next occurrence. An undelivered occurrence is listed too, with null. */
+  readonly repeat: Repetition | null;
 }
 
 /** A partition with due records that are not being delivered. */
@@ -39,6 +43,7 @@ export interface ScheduledRecordsQuery {
   /** Defaults to all topics. */
   readonly topic?: string;
   readonly limit: number;
+  readonly onlyRepeating?: boolean;
   /**
    * Called for each unreachable broker, whose records are then missing from the list. Without it, such a broker fails the call.
    */
@@ -58,10 +63,19 @@ export async function listScheduledRecords(cluster: Cluster, query: ScheduledRec
   for (const { topic, partition, stuckReason: reason, errorCode } of listed) {
     if (reason !== null) query.onStuck?.({ topic, partition, reason, isListed: errorCode === ErrorCode.NONE });
   }
+  // A broker of an older release ignores `onlyRepeating`.
   return listed
-    .flatMap(({ topic, partition, records }) => records.map((record) => ({ topic, partition, ...record })))
+    .flatMap(recordsOf)
+    .filter(({ repeat }) => repeat !== null || query.onlyRepeating !== true)
     .sort((one, other) => one.dueMs - other.dueMs || one.partition - other.partition || one.offset - other.offset)
     .slice(0, query.limit);
+}
+
+function recordsOf({ topic, partition, records }: ListedPartition): ScheduledRecord[] {
+  return records.map(({ cron, timeZone, everyMs, ...record }) => {
+    const interval = everyMs > 0 ? { everyMs } : null;
+    return { topic, partition, ...record, repeat: cron === '' ? interval : { cron, timeZone } };
+  });
 }
 
 /**
@@ -83,20 +97,21 @@ export async function listStuckSchedules(cluster: Cluster, onSilent: OnUnreachab
 
 async function listAll(cluster: Cluster, query: ScheduledRecordsQuery): Promise<ListedPartition[]> {
   await cluster.fetchMetadata([]);
-  const { limit, onSilent } = query;
+  const { limit, onSilent, onlyRepeating = false } = query;
   const ask = async (nodeId: number): Promise<ListedPartition[]> =>
-    expectListed(await requestList(cluster, nodeId, { topics: null, limit }), query);
+    expectListed(await requestList(cluster, nodeId, { topics: null, limit, onlyRepeating }), query);
   const byBroker = await askBrokers(cluster, [...cluster.brokers.keys()], { ask, what: 'scheduled records', onSilent });
   return [...byBroker.values()].flat();
 }
 
 async function listTopic(cluster: Cluster, name: string, query: ScheduledRecordsQuery): Promise<ListedPartition[]> {
   const { partitions } = await cluster.topic(name);
+  const { limit, onlyRepeating = false } = query;
   const lists = partitions.map(({ partition }) =>
     cluster.retrying(
       async () => {
         const leader = await cluster.leaderOf(name, partition);
-        const params = { topics: [{ name, partitions: [partition] }], limit: query.limit };
+        const params = { topics: [{ name, partitions: [partition] }], limit, onlyRepeating };
         return expectListed(await requestList(cluster, leader, params), query);
       },
       { what: `list the pending records in ${name}-${partition}` },
@@ -108,7 +123,11 @@ async function listTopic(cluster: Cluster, name: string, query: ScheduledRecords
 async function requestList(
   cluster: Cluster,
   nodeId: number,
-  params: { readonly topics: { name: string; partitions: number[] }[] | null; readonly limit: number },
+  params: {
+    readonly topics: { name: string; partitions: number[] }[] | null;
+    readonly limit: number;
+    readonly onlyRepeating?: boolean;
+  },
 ): Promise<ListedPartition[]> {
   const draft = { ...params, timeoutMs: cluster.options.requestTimeoutMs };
   const body = await cluster.callNode(nodeId, apis.listScheduledRecords, draft);

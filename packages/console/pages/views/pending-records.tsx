@@ -58,6 +58,16 @@ const columns: readonly Column<WaitingRecord>[] = [
   { id: 'bytes', title: 'Size', isNumber: true, isMinor: true, cell: ({ sizeInBytes }) => bytes(sizeInBytes) },
 ];
 
+const repeatColumn: Column<WaitingRecord> = {
+  id: 'repeat',
+  title: 'Repeats',
+  cell: ({ repeat }) => {
+    if (repeat === null) return <span class="quiet">–</span>;
+    const text = 'cron' in repeat ? `${repeat.cron} (${repeat.timeZone})` : `every ${duration(repeat.everyMs)}`;
+    return <span class="long">{visibleLine(text)}</span>;
+  },
+};
+
 const stuckColumn: Column<WaitingRecord> = {
   id: 'stuck',
   title: 'Stuck',
@@ -78,7 +88,12 @@ export function PendingRecords({ topic, mayWrite }: { topic: string; mayWrite: b
   const { data, error, reload } = useApi<WaitingRecords>(['topics', topic, 'waiting'], {
     everyMs: refreshMs,
   });
-  const shownColumns = data?.records.some(({ stuckReason }) => stuckReason !== null) ? [...columns, stuckColumn] : columns;
+  const records = data?.records ?? [];
+  const shownColumns = [
+    ...columns,
+    ...(records.some(({ repeat }) => repeat !== null) ? [repeatColumn] : []),
+    ...(records.some(({ stuckReason }) => stuckReason !== null) ? [stuckColumn] : []),
+  ];
   const stuck = data?.stuck ?? [];
   return (
     <>
@@ -121,8 +136,15 @@ function actionsColumn(decide: (decision: Decision) => void): Column<WaitingReco
 
 function ConfirmDialog(props: { topic: string; decision: Decision; onDone: () => void; onClose: () => void }) {
   const { action, record } = props.decision;
-  const { partition, offset, target } = record;
+  const { partition, offset, target, repeat } = record;
   const isDrop = action === 'drop';
+  const outcomes =
+    repeat === null
+      ? { drop: 'The record will never be delivered', deliver: 'The record will be delivered immediately' }
+      : {
+          drop: 'The record will stop repeating, and nothing more will be delivered',
+          deliver: 'The next occurrence will be delivered now, instead of at its time,',
+        };
   return (
     <Dialog
       title={`${isDrop ? 'Drop' : 'Deliver'} record ${partition}:${offset}`}
@@ -135,8 +157,7 @@ function ConfirmDialog(props: { topic: string; decision: Decision; onDone: () =>
       }}
     >
       <p>
-        The record {isDrop ? 'will never be delivered' : 'will be delivered immediately'} to{' '}
-        {target === '' ? 'the dead-letter topic' : <Name text={target} />}.
+        {outcomes[action]} to {target === '' ? 'the dead-letter topic' : <Name text={target} />}.
       </p>
     </Dialog>
   );

@@ -115,6 +115,8 @@ export interface WaitingRecord {
   readonly sizeInBytes: number;
   /** Why the record was not delivered when it was due. For a record that will be retried, `dueMs` is the next attempt. */
   readonly stuckReason: string | null;
+  /** Set for a repeating record, whose `dueMs` is its next occurrence. */
+  readonly repeat: { readonly cron: string; readonly timeZone: string } | { readonly everyMs: number } | null;
 }
 
 export interface WaitingRecords {

@@ -4,7 +4,7 @@
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';
-import { array, int16, int32, int64, int8, message, nullable, string, tagged, withDefault } from '../schema.ts';
+import { array, boolean, int16, int32, int64, int8, message, nullable, ownTag, string, tagged, withDefault } from '../schema.ts';
 
 const listKey = 20_004;
 const alterKey = 20_005;
@@ -17,6 +17,8 @@ export const listScheduledRecordsRequest = message(
     /** The maximum number of records per partition. 0 asks only for `stuckReason`; release 0.3.0 treats it as 1. */
     limit: int32,
     timeoutMs: int32,
+    /** Releases before 0.5.0 ignore it. They have no repeating records. */
+    onlyRepeating: tagged(ownTag, boolean),
   },
 );
 export type ListScheduledRecordsRequest = Body<typeof listScheduledRecordsRequest>;
@@ -49,6 +51,10 @@ export const listScheduledRecordsResponse = message(
           deliverIdHex: tagged(0, withDefault(nullable(string), null)),
           /** Why the record was not delivered when it was due. */
           stuckReason: tagged(1, withDefault(nullable(string), null)),
+          /** A repeating record has either `cron` and `timeZone`, or `everyMs`. Its `dueMs` is the next occurrence. */
+          cron: tagged(ownTag, withDefault(string, '')),
+          timeZone: tagged(ownTag + 1, withDefault(string, '')),
+          everyMs: tagged(ownTag + 2, withDefault(int64, 0)),
         }),
         /** Why some due records are not being delivered. It can accompany an error. Release 0.3.0 never sets it. */
         stuckReason: tagged(0, withDefault(nullable(string), null)),
@@ -57,6 +63,8 @@ export const listScheduledRecordsResponse = message(
          * release.
          */
         pendingCount: tagged(1, withDefault(int64, -1)),
+        /** How many of `pendingCount` are repeating records. */
+        repeatingCount: tagged(ownTag, withDefault(int64, 0)),
       }),
     }),
   },

@@ -3,7 +3,8 @@
  * must be authorized to write to that target. The result is stored in the log ahead of the records, so that their headers need
  * not be parsed again.
  */
-import { clientHost, type ScheduledTopic } from '@jackdaw/metadata';
+import { limitTable } from '@jackdaw/base';
+import { clientHost, jackdawLevels, type ScheduledTopic } from '@jackdaw/metadata';
 import {
   batchCrc,
   ErrorCode,
@@ -20,14 +21,17 @@ import {
   maxScheduleHeaderBytes,
   plannedBytes,
   planRecord,
+  repeatingSizeProblem,
   replacementCharacter,
   scanHeaders,
   type PlannedRecord,
   type Writer,
 } from '@jackdaw/schedule';
 import { rejected, type CheckResult, type ValidatedBatch } from '../../core/append/append-check.ts';
+import { checkFeatureLevel } from '../../core/quorum/feature-level.ts';
 import { to } from '../../core/security/access-guard.ts';
 import { principalText } from '../../core/security/principal.ts';
+import { firstCronOccurrence } from './cron-calendar.ts';
 import { targetProblem } from './delivery-targets.ts';
 import type { SchedulingBroker } from './scheduling-broker.ts';
 
@@ -44,21 +48,25 @@ interface PlanningWork {
   headerBytes: number;
   /** The times and durations that needed the general parsers. */
   slowParses: number;
+  /** The distinct cron expressions and time zones. */
+  crons: number;
   /** The distinct targets, each of which was looked up and authorized. */
   targets: number;
 }
 
 /** The worst-case cost of each unit of work, expressed as the number of bytes that take as long to validate. */
-const costBytes = { record: 256, headerByte: 2, slowParse: 2048, target: 2048 };
+const costBytes = { record: 256, headerByte: 2, slowParse: 2048, cron: 65_536, target: 2048 };
+const maxCrons = limitTable.cronExpressionsPerBatch.value;
 
 /** Returns the control batch to append ahead of the records, or the reason to reject them. */
 export function planSchedules(batch: ValidatedBatch, context: PlanningContext): CheckResult {
-  const spent: PlanningWork = { headerBytes: 0, slowParses: 0, targets: 0 };
+  const spent: PlanningWork = { headerBytes: 0, slowParses: 0, crons: 0, targets: 0 };
   const result = planBatch(batch, context, spent);
   batch.work.addCost(
     batch.valid.recordsCount * costBytes.record +
       spent.headerBytes * costBytes.headerByte +
       spent.slowParses * costBytes.slowParse +
+      spent.crons * costBytes.cron +
       spent.targets * costBytes.target,
   );
   return result;
@@ -83,7 +91,7 @@ function planBatch(
   const targets = new Map<string, string | null>([['', null]]);
   let mayWriteDeadLetters = settings.deadLetterTopic === '';
   const maxHeaderBytes = broker.limits.valueOf('scheduleHeaderBytes');
-  const dueTimes = new DueTimeCache(nowMs);
+  const dueTimes = new DueTimeCache(nowMs, firstCronOccurrence);
   const cursor = new RecordCursor(records);
   for (let batchIndex = 0; !cursor.isAtEnd() && errors.length < maxRecordErrors; batchIndex++) {
     cursor.advance();
@@ -92,6 +100,11 @@ function planBatch(
     // An oversized value is never decoded.
     for (const { value } of headers) spent.headerBytes += Math.min(value?.length ?? 0, maxScheduleHeaderBytes);
     spent.slowParses = dueTimes.slowParseCount;
+    spent.crons = dueTimes.cronCount;
+    if (spent.crons > maxCrons) {
+      const message = `the batch has more than ${maxCrons} different cron expressions and time zones; send smaller batches`;
+      return rejected(ErrorCode.MESSAGE_TOO_LARGE, message);
+    }
     const target = typeof plan === 'string' ? '' : plan.target;
     const isDeadLetter = typeof plan !== 'string' && plan.target === '' && plan.dueMs >= 0;
     if (isDeadLetter && !mayWriteDeadLetters) {
@@ -113,7 +126,7 @@ function planBatch(
       }
       targets.set(target, problem === null ? null : `the record cannot be delivered to the topic ${target}: ${problem}`);
     }
-    const message = typeof plan === 'string' ? plan : (targets.get(target) ?? null);
+    const message = typeof plan === 'string' ? plan : (targets.get(target) ?? repeatProblem(plan, cursor, broker));
     if (message !== null) errors.push({ batchIndex, message });
     if (typeof plan === 'string') continue;
     // A binary id is stored as UTF-8 text, in which each invalid byte becomes a three-byte replacement character. Count the
@@ -132,4 +145,10 @@ function planBatch(
   const message = tryReserve({ replica, progress }, writer, plannedBytes(planned, isTransactionalBatch(batch, 0)));
   if (message !== null) return rejected(ErrorCode.POLICY_VIOLATION, message);
   return { kind: 'accepted', controlBatch: encodeWritten({ crc: batchCrc(batch, 0), writer, records: planned }, nowMs) };
+}
+
+function repeatProblem({ repeat }: PlannedRecord, cursor: RecordCursor, broker: PlanningContext['broker']): string | null {
+  if (repeat === undefined) return null;
+  const unsupported = checkFeatureLevel(jackdawLevels.since050, broker.image(), 'a repeating record');
+  return unsupported?.errorMessage ?? repeatingSizeProblem(cursor);
 }

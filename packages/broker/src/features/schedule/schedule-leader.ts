@@ -13,6 +13,7 @@ import { sleep } from '../../runtime/time/sleep.ts';
 import { BinaryIds } from './binary-ids.ts';
 import { DeliveryRounds, type RouteBackoff } from './delivery-rounds.ts';
 import { alignLogStart } from './log-start.ts';
+import { RepeatWriter } from './repeat-writer.ts';
 import type { LoadingPartition, ScheduleMemory } from './schedule-memory.ts';
 import type { ScheduleLeaderOptions } from './scheduling-broker.ts';
 import { WaitingRecords } from './waiting-records.ts';
@@ -45,6 +46,7 @@ export class ScheduleLeader implements LeaderTask {
   readonly #memory: ScheduleMemory;
   #state = this.#newState();
   readonly #rounds: DeliveryRounds;
+  readonly #repeats: RepeatWriter;
   readonly #binaryIds: BinaryIds;
   /** The log end offset when this leader took over. */
   readonly #inheritedEndOffset: Offset;
@@ -70,6 +72,12 @@ export class ScheduleLeader implements LeaderTask {
     const { replica, broker } = options;
     this.fence = new WriteFence(broker.clock);
     this.#rounds = new DeliveryRounds(options);
+    this.#repeats = new RepeatWriter({
+      ...options,
+      state: () => this.#state,
+      isOver: () => this.#isOver,
+      onIdle: () => this.#wakeUp(),
+    });
     this.#binaryIds = new BinaryIds(options);
     const { leader } = options;
     const isKnown = (): boolean => leader.isHighWatermarkReady && this.#position >= leader.highWatermark;
@@ -274,6 +282,7 @@ export class ScheduleLeader implements LeaderTask {
 
   #begin(): void {
     const { broker } = this.#options;
+    this.#repeats.start();
     while (this.#running < maxRunning) {
       const work = this.#state.next(broker.clock.wallMs());
       if (work === null) return;
@@ -307,7 +316,8 @@ export class ScheduleLeader implements LeaderTask {
     const upkeepMs = this.#nextUpkeepMs - clock.monotonicMs();
     const nowMs = clock.wallMs();
     // At the concurrency limit, the next round that finishes wakes the loop.
-    const dueMs = this.#running < maxRunning ? this.#state.wakeAtMs(nowMs) - nowMs : Infinity;
+    const roundAtMs = this.#running < maxRunning ? this.#state.wakeAtMs(nowMs) : Infinity;
+    const dueMs = Math.min(roundAtMs, this.#repeats.wakeAtMs) - nowMs;
     const waitMs = Math.min(dueMs, upkeepMs, dueMs === Infinity ? Infinity : maxWaitMs);
     return new Promise((resolve) => {
       const timer: Timer = timers.setTimer(Math.max(1, Math.ceil(waitMs)), () => this.#wake?.());
@@ -321,18 +331,21 @@ export class ScheduleLeader implements LeaderTask {
 
   /**
    * Deletes delivered records that are past the topic's retention. The oldest pending record and everything after it are kept.
+   * A repeating record is moved to the end of the log, so that the next call can delete it.
    */
   async #deleteDelivered(): Promise<void> {
     const { replica, leader, broker } = this.#options;
     this.#nextUpkeepMs = broker.clock.monotonicMs() + this.#upkeepIntervalMs;
     const { retentionMs } = broker.topicConfigs.of(replica.topicName);
     if (retentionMs < 0) return;
-    const needed = this.#firstNeeded();
-    const young = await replica.reader.offsetForTimestamp(leader, broker.clock.wallMs() - retentionMs, needed);
+    const immovable = Math.min(this.#state.firstImmovable(), this.#position);
+    const young = await replica.reader.offsetForTimestamp(leader, broker.clock.wallMs() - retentionMs, immovable);
     if (isError(young)) return;
-    const start = await alignLogStart(this.#options, this.#state, young?.offset ?? needed);
+    const expired = young?.offset ?? immovable;
+    const start = await alignLogStart(this.#options, this.#state, Math.min(expired, this.#state.repeating.firstNeeded()));
     if (this.#isOver || start.kind === 'rejected') return;
     if (start.offset > replica.bounds.logStartOffset) replica.deleteBefore(leader, start.offset);
+    this.#repeats.moveBefore(expired);
   }
 
   /** Returns the offset of the oldest record that is pending or has not been replayed yet. */

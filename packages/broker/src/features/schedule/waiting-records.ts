@@ -57,23 +57,25 @@ export class WaitingRecords {
     return this.#options.state().waiting;
   }
 
+  /** How many of `count` are repeating records. */
+  get repeatingCount(): number {
+    return this.#options.state().repeating.count;
+  }
+
   /** Why some due records are not being delivered, or null. */
   get stuckReason(): string | null {
     return this.#options.loadProblem() ?? this.#options.state().stuckReason;
   }
 
   /** Returns up to `limit` pending records, earliest due time first. */
-  async list(limit: number, deadlineMs: number): Promise<readonly ListedRecord[] | ErrorCode> {
+  async list(limit: number, deadlineMs: number, onlyRepeating: boolean): Promise<readonly ListedRecord[] | ErrorCode> {
     // Do not wait for a partition that cannot be loaded. That would use up the time that the request's other partitions need.
     const error = await this.untilKnown(this.#options.loadProblem() === null ? deadlineMs : -Infinity);
     if (error !== ErrorCode.NONE) return error;
     const { state, replica, broker } = this.#options;
     const isRetry = broker.topicConfigs.scheduledOf(replica.topicName)?.kind === 'retry';
-    const found = new Map(
-      state()
-        .soonest(limit, broker.clock.wallMs())
-        .map((record) => [record.offset, record]),
-    );
+    const soonest = onlyRepeating ? state().soonestRepeating(limit) : state().soonest(limit, broker.clock.wallMs());
+    const found = new Map(soonest.map((record) => [record.offset, record]));
     const listed: ListedRecord[] = [];
     for (let rest = [...found.keys()].toSorted((one, other) => one - other); rest.length > 0;) {
       const { records, missing } = await this.#read(rest);

@@ -64,7 +64,9 @@ export const listScheduledRecordsHandler = defineHandler({
       for (const index of new Set(entries.flatMap(({ partitions }) => partitions))) {
         const found = isAllowed ? find(broker, name, index) : authorizationErrorFor(describeTopic.resourceType);
         listed.push(
-          'errorCode' in found ? failedList(index, found) : await list(index, found, { limit, deadlineMs, canSeeReasons }),
+          'errorCode' in found
+            ? failedList(index, found)
+            : await list(index, found, { limit, deadlineMs, canSeeReasons, onlyRepeating: request.onlyRepeating }),
         );
       }
       topics.push({ name, partitions: listed });
@@ -120,6 +122,13 @@ interface SchedulePartition extends LeaderPartition {
   readonly waiting: WaitingRecords;
 }
 
+interface ListParams {
+  readonly limit: number;
+  readonly deadlineMs: number;
+  readonly canSeeReasons: boolean;
+  readonly onlyRepeating: boolean;
+}
+
 interface Change extends Pick<RequestContext, 'connection'> {
   readonly kind: 'hastened' | 'cancelled';
   readonly partitionIndex: number;
@@ -162,19 +171,19 @@ function errorOf(errorCode: ErrorCode): RequestError {
 async function list(
   partitionIndex: number,
   { waiting, replica, leader }: SchedulePartition,
-  { limit, deadlineMs, canSeeReasons }: { readonly limit: number; readonly deadlineMs: number; readonly canSeeReasons: boolean },
+  { limit, deadlineMs, canSeeReasons, onlyRepeating }: ListParams,
 ): Promise<ListedPartition> {
   const shown = (reason: string | null): string | null => (reason === null || canSeeReasons ? reason : hiddenReason);
   try {
-    const records = limit === 0 ? [] : await waiting.list(limit, deadlineMs);
+    const records = limit === 0 ? [] : await waiting.list(limit, deadlineMs, onlyRepeating);
     const stuckReason = shown(waiting.stuckReason);
     if (isError(records)) return { ...failedList(partitionIndex, errorOf(records)), stuckReason };
-    const listed = records.map(({ id, ...record }) => {
+    const listed = records.map(({ id, repeat, ...record }) => {
       const { text: deliverId = null, hex: deliverIdHex = null } = id === null ? {} : showId(id);
-      return { ...record, deliverId, deliverIdHex, stuckReason: shown(record.stuckReason) };
+      return { ...record, ...repeat, deliverId, deliverIdHex, stuckReason: shown(record.stuckReason) };
     });
-    const pendingCount = limit === 0 ? -1 : waiting.count;
-    return { partitionIndex, errorCode: ErrorCode.NONE, errorMessage: null, records: listed, pendingCount, stuckReason };
+    const counts = limit === 0 ? {} : { pendingCount: waiting.count, repeatingCount: waiting.repeatingCount };
+    return { partitionIndex, errorCode: ErrorCode.NONE, errorMessage: null, records: listed, ...counts, stuckReason };
   } catch (error) {
     // The read fails if this broker lost leadership in the meantime.
     if (replica.leader !== leader) return failedList(partitionIndex, errorOf(ErrorCode.NOT_LEADER_OR_FOLLOWER));
