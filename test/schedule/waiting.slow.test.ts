@@ -189,3 +189,31 @@ test('the CLI lists, delivers and drops records, and requires confirmation to dr
   assert.match(again.stderr, /no pending record at offset/);
   assert.equal(again.code, 1);
 });
+
+test('the CLI lists and drops repeating records', async (context) => {
+  const started = await cluster(context);
+  const repeating = (id: string, timing: Record<string, string>) => {
+    const all = { 'deliver-to': 'orders', 'deliver-id': id, ...timing };
+    return { value: id, headers: Object.entries(all).map(([key, value]) => ({ key, value })) };
+  };
+  await started.produce('later', [
+    { value: 'once', headers: headers('1h') },
+    repeating('report', { 'deliver-cron': '0 9 29 2 *', 'deliver-timezone': 'Europe/Paris' }),
+    repeating('sync', { 'deliver-every': '90m' }),
+  ]);
+  const run = async (commandLine: string): Promise<string> => {
+    const { code, stdout, stderr } = await jackdaw(started.bootstrapServers, commandLine);
+    assert.equal(code, 0, stderr);
+    return stdout;
+  };
+  const table = await run('schedule list later');
+  assert.match(table, /report .* 0 9 29 2 \* \(Europe\/Paris\)/);
+  assert.match(table, /sync .* every 1h30m/);
+  // The limit applies after the filter, although the record that does not repeat is due first.
+  const listed = JSON.parse(await run('schedule list --repeating --limit 2 -o json')) as ScheduledRecord[];
+  const sync = listed.find(({ deliverId }) => deliverId === 'sync');
+  assert.deepEqual([listed.length, sync?.repeat], [2, { everyMs: 5_400_000 }]);
+  await run(`schedule drop later 0:${sync?.offset} --yes`);
+  const left = await listPending(await started.client());
+  assert.deepEqual(new Set(left.map(({ deliverId }) => deliverId)), new Set([null, 'report']));
+});

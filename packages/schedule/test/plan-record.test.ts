@@ -97,3 +97,44 @@ test('a retry uses the delay for its attempt, and becomes a dead letter after th
   assert.deepEqual(after('2'), { dueMs: nowMs, target: '', id: null });
   assert.deepEqual(after('many'), { dueMs: nowMs + 10, target: 'orders', id: null });
 });
+
+const repeating = { 'deliver-to': 'orders', 'deliver-id': 'report' };
+
+test('a repeating record is planned for its first occurrence', () => {
+  const common = { target: 'orders', id: 'report' };
+  assert.deepEqual(planNow(recordWith({ ...repeating, 'deliver-every': '1s' }), schedule), {
+    ...common,
+    dueMs: nowMs + 1_000,
+    repeat: { everyMs: 1_000 },
+  });
+  assert.deepEqual(planNow(recordWith({ ...repeating, 'deliver-cron': ' 0  9 * * *\n' }), schedule), {
+    ...common,
+    dueMs: nowMs + 60_000,
+    repeat: { cron: '0 9 * * *', timeZone: 'UTC' },
+  });
+  const cancellation = recordWith({ ...repeating, 'deliver-every': '1s' }, null);
+  assert.deepEqual(planNow(cancellation, schedule), { dueMs: -1, target: '', id: 'report' });
+});
+
+test('an invalid repeating record is rejected with the reason', () => {
+  const cases: [Record<string, string>, RegExp][] = [
+    [{ 'deliver-to': 'orders', 'deliver-every': '1h' }, /needs a deliver-id/],
+    [{ 'deliver-id': 'a', 'deliver-every': '1h' }, /no deliver-to/],
+    [{ ...repeating, 'deliver-every': '999' }, /is 999 ms, but the minimum is 1000 ms/],
+    [{ ...repeating, 'deliver-every': '3661d' }, /more than 3660 days/],
+    [{ ...repeating, 'deliver-every': 'often' }, /^deliver-every: /],
+    [{ ...repeating, 'deliver-every': '1h', 'deliver-cron': '@daily' }, /set only one/],
+    [{ ...repeating, 'deliver-every': '1h', 'deliver-timezone': 'UTC' }, /no effect on deliver-every/],
+    [{ ...repeating, 'deliver-cron': '*'.repeat(1_025) }, /has 1025 bytes/],
+  ];
+  for (const [headers, reason] of cases) assert.match(JSON.stringify(planNow(recordWith(headers), schedule)).slice(1), reason);
+  assert.match(JSON.stringify(planNow(recordWith({ ...repeating, 'deliver-every': '1h' }, ''), schedule)), /ambiguous/);
+  assert.match(JSON.stringify(planNow(recordWith({ ...repeating, 'deliver-every': '1h' }), retry)), /no effect in a retry topic/);
+});
+
+test("an application's own header with the name of a repeat header is accepted, as in release 0.4.0", () => {
+  const own = { 'deliver-every': 'week', 'deliver-timezone': 'x'.repeat(2_000), 'deliver-occurrence': '5' };
+  const once = planNow(recordWith({ ...repeating, ...own, 'deliver-after': '5' }), schedule);
+  assert.deepEqual(once, { dueMs: nowMs + 5, target: 'orders', id: 'report' });
+  assert.deepEqual(planNow(recordWith(own), retry), { dueMs: nowMs + 10, target: 'orders', id: null });
+});

@@ -5,58 +5,19 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Prng } from '@jackdaw/base';
-import {
-  batchCrc,
-  encodeBatch,
-  encodeEndTxnMarker,
-  patchBaseOffset,
-  batchLastOffsetDelta,
-  eachBatch,
-  batchSizeInBytes,
-} from '@jackdaw/protocol';
+import { batchCrc, encodeBatch, encodeEndTxnMarker } from '@jackdaw/protocol';
 import {
   encodeDecision,
-  encodeNotes,
   encodeWritten,
   plannedBytes,
   SchedulePartition,
   type PlannedRecord,
   type RoundNote,
-  type ScheduleNote,
   type Work,
 } from '../src/index.ts';
+import { Log, writer } from './memory-log.ts';
 
-const writer = { principal: 'User:ann', host: '10.0.0.1' };
 const options = { recordsPerSecond: 1_000, recordsPerRound: 3 };
-
-/** An in-memory log that assigns offsets to batches. */
-class Log {
-  readonly batches: Uint8Array[] = [];
-  endOffset = 0;
-
-  append(bytes: Uint8Array): number {
-    const first = this.endOffset;
-    for (const position of eachBatch(bytes)) {
-      const batch = bytes.slice(position, position + batchSizeInBytes(bytes, position));
-      patchBaseOffset(batch, 0, this.endOffset);
-      this.batches.push(batch);
-      this.endOffset += batchLastOffsetDelta(batch, 0) + 1;
-    }
-    return first;
-  }
-
-  schedule(records: readonly PlannedRecord[], producerId = -1): number {
-    const values = records.map((_, index) => ({ key: null, value: new Uint8Array([index]), timestamp: 0 }));
-    const isTransactional = producerId >= 0;
-    const batch = encodeBatch({ records: values, producerId, producerEpoch: isTransactional ? 0 : -1, isTransactional });
-    this.append(encodeWritten({ crc: batchCrc(batch, 0), writer, records }, 0));
-    return this.append(batch);
-  }
-
-  note(note: ScheduleNote): void {
-    this.append(encodeNotes([note], 0));
-  }
-}
 
 class Leader {
   readonly state: SchedulePartition;
@@ -210,7 +171,7 @@ test('without a dead-letter topic, a rejected record is retried with a growing b
     nowMs += backoffSeconds * 1_000;
     assert.equal(leader.next(nowMs - 1), null);
   }
-  const expected = [{ offset, dueMs: nowMs, target: 'orders', id: null, stuckReason: 'too large' }];
+  const expected = [{ offset, dueMs: nowMs, target: 'orders', id: null, stuckReason: 'too large', repeat: null }];
   assert.deepEqual(new Leader(log, false).state.soonest(10), expected);
   log.append(encodeDecision('hastened', [offset], nowMs - 1));
   runRound(log, leader, nowMs - 1, false);
@@ -227,7 +188,7 @@ test('a rejected record returns to its target while the dead-letter topic cannot
   log.note({ kind: 'failed', route: { writer, target: 'orders' }, atMs: 5, offsets: [offset], reason: 'denied' });
   const leader = new Leader(log);
   for (const nowMs of [10, 20]) leader.state.releaseDeadLetters(leader.next(nowMs)?.route ?? assert.fail(), 5_000, 'no ACL');
-  const expected = { offset, dueMs: 1_005, target: 'orders', id: null, stuckReason: 'denied; no ACL' };
+  const expected = { offset, dueMs: 1_005, target: 'orders', id: null, stuckReason: 'denied; no ACL', repeat: null };
   assert.deepEqual(leader.state.soonest(10).at(-1), expected);
   assert.equal(leader.next(1_004), null);
   runRound(log, leader, 1_005, false);
