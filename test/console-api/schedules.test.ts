@@ -56,6 +56,26 @@ test('a pending record can be delivered or dropped, and a record that is not pen
   assert.match(await api.errorOf('POST', path, { action: 'deliver', ...dropped }), /^4\d\d INVALID_RECORD_STATE$/);
 });
 
+test('repeating records can be listed alone, and dropped', async () => {
+  await cluster.createTopic('mixed', { configs: { 'jackdaw.schedule.enable': 'true' } });
+  const headers = (key: string) =>
+    Object.entries({ [key]: '1h', 'deliver-to': 'orders', 'deliver-id': key }).map(([name, value]) => ({ key: name, value }));
+  await cluster.produce(
+    'mixed',
+    ['deliver-after', 'deliver-every'].map((key) => ({ value: 'v', headers: headers(key) })),
+  );
+  const path = '/topics/mixed/waiting';
+  const repeating = async (): Promise<WaitingRecord[]> =>
+    (await api.get<{ records: WaitingRecord[] }>(`${path}?repeating=true`)).records;
+  const records = await repeating();
+  assert.deepEqual(
+    records.map(({ repeat }) => repeat),
+    [{ everyMs: 3_600_000 }],
+  );
+  await api.send('POST', path, { action: 'drop', partition: 0, offset: records[0]?.offset });
+  assert.deepEqual(await repeating(), []);
+});
+
 test('listing pending records of an ordinary topic is rejected', async () => {
   assert.equal((await api.get<TopicDetail>('/topics/orders')).isSchedule, false);
   assert.equal(await api.errorOf('GET', '/topics/orders/waiting'), '400 INVALID_REQUEST');

@@ -7,7 +7,7 @@
  *
  * A client may replace or cancel the record while a copy is on its way into the log. Such a copy is stale, and is ignored.
  */
-import type { Offset } from '@jackdaw/base';
+import { maxOf, type Offset } from '@jackdaw/base';
 import { repeatingBytes } from './memory-estimate.ts';
 import type { RepeatStep, Writer } from './notes.ts';
 import { PendingHeap } from './pending-heap.ts';
@@ -169,7 +169,7 @@ export class RepeatingRecords {
     this.#copying.delete(from);
     const entry = this.#set(record);
     entry.firstNeeded = record.offset;
-    entry.lastOffset = Math.max(entry.lastOffset, ...offsets);
+    entry.lastOffset = maxOf(offsets, entry.lastOffset);
     if (kind === 'fired') {
       entry.wakeAtMs = record.dueMs;
       entry.occurrences = [...entry.occurrences, ...offsets];

@@ -1,5 +1,5 @@
 /** The times at which a repeating record is delivered, and which of them are still delivered after a long downtime. */
-import { expectDefined, limitTable, type ValidationError } from '@jackdaw/base';
+import { assert, limitTable, type ValidationError } from '@jackdaw/base';
 
 export interface CronRepetition {
   readonly cron: string;
@@ -49,6 +49,6 @@ export function* dueOccurrences(dueMs: number, nowMs: number, next: NextOccurren
     if (times.length > maxMissedOccurrences) lowMs = middleMs;
     else highMs = middleMs;
   }
-  expectDefined(times[0], 'the search ends at a due occurrence');
+  assert(times.length > 0, 'the search ends at a due occurrence');
   return times;
 }

@@ -57,7 +57,7 @@ export function headerCountProblem({ headersCount }: RecordCursor): ValidationEr
 export function repeatingSizeProblem({ recordStart, recordEnd }: RecordCursor): ValidationError | null {
   const [bytes, maxBytes] = [recordEnd - recordStart, limitTable.repeatingRecordBytes.value];
   if (bytes <= maxBytes) return null;
-  return `the record has ${bytes} bytes uncompressed, and a repeating record can have at most ${maxBytes}; send a reference instead`;
+  return `the record has ${bytes} bytes uncompressed, but a repeating record can have at most ${maxBytes}; send a smaller one`;
 }
 
 /** Decodes the cursor's record without keeping the rest of its batch in memory. */

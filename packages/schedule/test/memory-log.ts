@@ -20,11 +20,11 @@ export class Log {
     return first;
   }
 
-  schedule(records: readonly PlannedRecord[], producerId = -1): number {
+  schedule(records: readonly PlannedRecord[], producerId = -1, from = writer): number {
     const values = records.map((_, index) => ({ key: null, value: new Uint8Array([index]), timestamp: 0 }));
     const isTransactional = producerId >= 0;
     const batch = encodeBatch({ records: values, producerId, producerEpoch: isTransactional ? 0 : -1, isTransactional });
-    this.append(encodeWritten({ crc: batchCrc(batch, 0), writer, records }, 0));
+    this.append(encodeWritten({ crc: batchCrc(batch, 0), writer: from, records }, 0));
     return this.append(batch);
   }
 

@@ -95,6 +95,17 @@ test('occurrences do not pile up behind an undelivered one, unless the record is
   assert.equal(leader.catchUp().repeating.take(9_000)?.record.dueMs, 2_000);
 });
 
+test("occurrences are delivered under the ACLs of the record's latest producer, also after it has moved", () => {
+  const log = new Log();
+  const bob = { principal: 'User:bob', host: '10.0.0.2' };
+  log.schedule([every(1_000, 0)]);
+  log.schedule([every(1_000, 0)], -1, bob);
+  const { offset } = appendCopy(log, expectDefined(new Leader(log).state.repeating.takeToMove('a'), 'it is pending'), 5);
+  const successor = new Leader(log, offset - 1);
+  appendCopy(log, expectDefined(successor.state.repeating.take(1_000), 'it is due'), 1_000);
+  assert.deepEqual(successor.catchUp().next(1_000)?.route.name, { writer: bob, target: 'orders' });
+});
+
 test('delivering a repeating record early delivers its next occurrence, and leaves the later ones', () => {
   const log = new Log();
   const offset = log.schedule([every(60_000, 0)]);

@@ -85,7 +85,9 @@ interface Decision {
 
 export function PendingRecords({ topic, mayWrite }: { topic: string; mayWrite: boolean }) {
   const [decision, setDecision] = useState<Decision | null>(null);
+  const [onlyRepeating, setOnlyRepeating] = useState(false);
   const { data, error, reload } = useApi<WaitingRecords>(['topics', topic, 'waiting'], {
+    query: onlyRepeating ? { repeating: 'true' } : {},
     everyMs: refreshMs,
   });
   const records = data?.records ?? [];
@@ -103,12 +105,20 @@ export function PendingRecords({ topic, mayWrite }: { topic: string; mayWrite: b
         </p>
       ))}
       {stuck.length > maxStuckPartitions && <p class="quiet">{stuck.length} partitions are stuck in total.</p>}
+      <label class="check">
+        <input type="checkbox" checked={onlyRepeating} onChange={(event) => setOnlyRepeating(event.currentTarget.checked)} />
+        Repeating only
+      </label>
       <Table
         label="Pending records"
         columns={mayWrite ? [...shownColumns, actionsColumn(setDecision)] : shownColumns}
         rows={data?.records ?? null}
         keyOf={({ partition, offset }) => `${partition}:${offset}`}
-        empty={stuck.length === 0 ? 'There are no pending records.' : 'No pending records can be listed.'}
+        empty={
+          stuck.length === 0
+            ? `There are no ${onlyRepeating ? 'repeating' : 'pending'} records.`
+            : 'No pending records can be listed.'
+        }
         error={error}
       />
       {data?.records.length === maxRecords && <p class="quiet">Showing the first {maxRecords}.</p>}

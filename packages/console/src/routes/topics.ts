@@ -190,8 +190,14 @@ const maxPendingRecords = 100;
 async function listPendingRecords(call: Call): Promise<WaitingRecords> {
   const { name: topic } = topicOf(call, call.name);
   const stuck: WaitingRecords['stuck'][number][] = [];
+  const onlyRepeating = call.query.get('repeating') === 'true';
   const records = await call.withClient((cluster) =>
-    listScheduledRecords(cluster, { topic, limit: maxPendingRecords, onStuck: (partition) => stuck.push(partition) }),
+    listScheduledRecords(cluster, {
+      topic,
+      limit: maxPendingRecords,
+      onlyRepeating,
+      onStuck: (partition) => stuck.push(partition),
+    }),
   );
   return { records, stuck };
 }
