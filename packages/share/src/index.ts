@@ -5,19 +5,12 @@
  * The broker's half is `packages/broker/src/features/share`. Group membership and the stored state are in `coordinator`.
  */
 export { acknowledgeType, parseAcknowledgements, type Acknowledgement, type AcknowledgementBatch } from './acknowledgements.ts';
+export type { AcquiredRecords, AcquireRequest } from './acquire-batch.ts';
 export { LockHolders } from './lock-holders.ts';
 export { logBatches, type LogBatch } from './log-batches.ts';
 export type { SharePartitionKey, SharePersister, ShareState, StateBatch } from './persister.ts';
 export { recordState, type RecordState } from './record-runs.ts';
-export {
-  SharePartition,
-  type AcquiredRecords,
-  type AcquireRequest,
-  type DeadLetters,
-  type KeyRead,
-  type LockRequest,
-  type ShareWrite,
-} from './share-partition.ts';
+export { SharePartition, type DeadLetters, type KeyRead, type LockRequest, type ShareWrite } from './share-partition.ts';
 export type { LockUpdate } from './regain-lock.ts';
 export type { KeyedRecord } from './waiting-records.ts';
 export type { ShareSettings } from './share-settings.ts';

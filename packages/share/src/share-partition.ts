@@ -9,13 +9,13 @@
 import { assert, expectDefined, sometimes, type Offset } from '@jackdaw/base';
 import { ErrorCode, isError, shareLockResult, type ShareLockResult } from '@jackdaw/protocol';
 import { acknowledgeType, type Acknowledgement } from './acknowledgements.ts';
-import type { LogBatch } from './log-batches.ts';
+import { acquireFromBatch, maxBatchRecordsInFlight, type AcquiredRecords, type AcquireRequest } from './acquire-batch.ts';
 import type { ShareState, StateBatch } from './persister.ts';
-import { isDeliveredAlone, maxRecordsPerDelivery } from './poison.ts';
 import type { ParkedRecord } from './parked-records.ts';
 import { finish, isDone, newRecords, RecordRuns, recordState, type RecordState, type Run } from './record-runs.ts';
 import { regainLock, type LockClaim, type LockUpdate } from './regain-lock.ts';
 import { releaseDelayMs, type ShareSettings } from './share-settings.ts';
+import { toStateBatches } from './state-batches.ts';
 import { WaitingRecords, type KeyedRecord } from './waiting-records.ts';
 
 export interface SharePartitionOptions {
@@ -46,30 +46,6 @@ export interface ShareWrite extends ShareState {
   readonly deliveryCompleteCount: number;
 }
 
-export interface AcquireRequest {
-  readonly memberId: string;
-  /** The offset at which the log read started. `batches` is its result. */
-  readonly fromOffset: Offset;
-  readonly batches: readonly Omit<LogBatch, 'bytes'>[];
-  readonly maxRecords: number;
-  /** The preferred size of the acquired ranges, which end at batch boundaries. */
-  readonly batchSize: number;
-  /** If true, `maxRecords` is a strict limit. Otherwise, whole batches are acquired unless they are very large (KIP-1206). */
-  readonly isRecordLimit: boolean;
-  /** A hard limit on the acquired records, derived from the broker's memory. One record is exempt if `mustProgress`. */
-  readonly room?: number;
-  /** True if the response already has records of another partition. A record on its last delivery is then not acquired. */
-  readonly hasOtherRecords?: boolean;
-  readonly nowMs: number;
-}
-
-/** An inclusive range of records that a member has acquired. */
-export interface AcquiredRecords {
-  readonly firstOffset: Offset;
-  readonly lastOffset: Offset;
-  readonly deliveryCount: number;
-}
-
 /** A range of records that will not be redelivered. They are archived after they are written to the dead-letter topic. */
 export interface DeadLetters {
   readonly firstOffset: Offset;
@@ -78,13 +54,6 @@ export interface DeadLetters {
   /** True if a member rejected the records, false if they reached the delivery limit. */
   readonly isRejected: boolean;
 }
-
-/**
- * How many new offsets of one producer batch are put in flight at a time. The record lock limit is soft, since members get whole
- * batches, and every record in flight can need its own state, so without this cap a producer would decide how large that state
- * gets. The value is librdkafka's default `batch.num.messages`: batches of ordinary producers are never split.
- */
-const maxBatchRecordsInFlight = 10_000;
 
 /** Skipped ranges are persisted once this many lie above the start offset, so that they do not fragment the stored state. */
 const maxUnwrittenSkips = 50;
@@ -165,7 +134,7 @@ export class SharePartition {
   }
 
   /** The records in their backoff, and those that wait for their key. Their offsets look complete in `runs`. */
-  get waiting(): { readonly size: number; values(): Iterable<ParkedRecord> } {
+  get waiting(): { readonly size: number; readonly isFull: boolean; values(): Iterable<ParkedRecord> } {
     return this.#waiting;
   }
 
@@ -304,7 +273,7 @@ export class SharePartition {
       const lastInFlight = Math.min(lastOffset, this.#runs.endOffset + maxBatchRecordsInFlight - 1);
       this.#runs.extend(lastInFlight, newRecords);
       const limit = Math.min(hardLeft, request.isRecordLimit ? left : Infinity);
-      const taken = this.#acquireOf({ ...batch, lastOffset: lastInFlight }, request, { limit, acquired, settings });
+      const taken = acquireFromBatch(this.#runs, { ...batch, lastOffset: lastInFlight }, request, { limit, acquired, settings });
       // Stop if this batch was acquired only in part. Moving on to the next batch would skip its remaining records.
       if (taken.isLast || lastInFlight < batch.lastOffset) break;
       left -= taken.count;
@@ -313,33 +282,6 @@ export class SharePartition {
     this.#runs.merge();
     this.#moveStart();
     return acquired;
-  }
-
-  /** Acquires the available records of one batch. */
-  #acquireOf(
-    batch: Omit<LogBatch, 'bytes'>,
-    { memberId, nowMs, isRecordLimit, batchSize, hasOtherRecords = false }: AcquireRequest,
-    { limit, acquired, settings }: { limit: number; acquired: AcquiredRecords[]; settings: ShareSettings },
-  ): { count: number; isLast: boolean } {
-    const batchRecords = Math.min(batch.lastOffset - batch.firstOffset + 1, maxBatchRecordsInFlight);
-    let count = 0;
-    for (const run of this.#runs.cut(batch.firstOffset, batch.lastOffset)) {
-      if (run.state !== recordState.available) continue;
-      const most = maxRecordsPerDelivery(run.deliveryCount, { deliveryCountLimit: settings.deliveryCountLimit, batchRecords });
-      if (most < Infinity && acquired.length > 0) return { count, isLast: true };
-      if (hasOtherRecords && isDeliveredAlone(run.deliveryCount + 1, settings.deliveryCountLimit)) return { count, isLast: true };
-      const maxCount = Math.min(most, limit - count);
-      // This shortens `run` in place. The remainder becomes a new run and stays available.
-      this.#runs.cut(run.firstOffset, Math.min(run.lastOffset, run.firstOffset + maxCount - 1));
-      run.state = recordState.acquired;
-      run.deliveryCount++;
-      run.memberId = memberId;
-      run.dueMs = nowMs + settings.recordLockDurationMs;
-      count += run.lastOffset - run.firstOffset + 1;
-      addAcquired(acquired, run, isRecordLimit ? Infinity : batchSize);
-      if (most < Infinity || count >= limit) return { count, isLast: true };
-    }
-    return { count, isLast: false };
   }
 
   /** Archives offsets that are missing from the log or must not be delivered. */
@@ -591,20 +533,6 @@ export class SharePartition {
   }
 }
 
-function toStateBatches(changed: readonly Run[]): StateBatch[] {
-  const batches: { -readonly [Field in keyof StateBatch]: StateBatch[Field] }[] = [];
-  for (const { firstOffset, lastOffset, pending, state, deliveryCount } of changed) {
-    const deliveryState = pending?.state ?? state;
-    const dueMs = pending?.dueMs ?? 0;
-    assert(deliveryState !== recordState.acquired, 'an acquisition lock is never persisted', firstOffset);
-    const last = batches.at(-1);
-    const isSame = last?.deliveryState === deliveryState && last.deliveryCount === deliveryCount && (last.dueMs ?? 0) === dueMs;
-    if (last !== undefined && isSame && last.lastOffset + 1 === firstOffset) last.lastOffset = lastOffset;
-    else batches.push({ firstOffset, lastOffset, deliveryState, deliveryCount, ...(dueMs > 0 && { dueMs }) });
-  }
-  return batches;
-}
-
 function stateAfter(
   type: number,
   deliveryCount: number,
@@ -616,16 +544,4 @@ function stateAfter(
   const comesBack = type === acknowledgeType.release && deliveryCount < limit;
   if (comesBack) return recordState.available;
   return settings.hasDeadLetters ? recordState.archiving : recordState.archived;
-}
-
-/**
- * Adds a run to the acquired ranges. It extends the last range if that is adjacent, has the same delivery count, and is still
- * smaller than the `batchSize` that the member requested.
- */
-function addAcquired(acquired: AcquiredRecords[], { firstOffset, lastOffset, deliveryCount }: Run, batchSize: number): void {
-  const last = acquired.at(-1);
-  const isNext = last?.deliveryCount === deliveryCount && last.lastOffset + 1 === firstOffset;
-  if (last !== undefined && isNext && last.lastOffset - last.firstOffset + 1 < batchSize) {
-    acquired[acquired.length - 1] = { ...last, lastOffset };
-  } else acquired.push({ firstOffset, lastOffset, deliveryCount });
 }

@@ -210,6 +210,12 @@ function createShares(dependencies: FeatureDependencies, copier: RecordCopier): 
       clock: platform.clock,
       onExhausted: (owner) => log.warnRateLimited({ owner }, shareStateWarning),
     }),
+    onWaitingFull: (group, partition) =>
+      log.warnRateLimited(
+        { group, partition },
+        `share group ${group} gets no new records from ${partition}, because ${limits.valueOf('waitingShareRecords')} are in their ` +
+          'backoff or wait for their key: fix the failing jobs, or add partitions',
+      ),
     pendingDeadLetters: () => coordinators.shareStates.pendingDeadLetters(),
     positions: () => coordinators.shareStates.positions(),
     uninitialized: (current) => uninitializedSharePartitions(coordinators.groups, current),

@@ -1,7 +1,7 @@
 /**
  * Configs for groups (resource type GROUP) and client metrics subscriptions (CLIENT_METRICS), as in Kafka 4.4.0 (`GroupConfig`,
- * `ClientMetricsConfigs`), plus Jackdaw's `share.release.backoff.*`, `share.delivery.order` and `share.delivery.paused`. The broker
- * configs `group.consumer.*`, `group.share.*` and `group.streams.*` supply their defaults.
+ * `ClientMetricsConfigs`), plus Jackdaw's `share.release.backoff.*`, `share.delivery.order` and `share.delivery.paused`. The
+ * broker configs `group.consumer.*`, `group.share.*` and `group.streams.*` supply their defaults.
  */
 
 import type { ValidationError } from '@jackdaw/base';

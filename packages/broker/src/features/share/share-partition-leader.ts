@@ -50,6 +50,7 @@ export interface SharePartitionLeaderOptions {
   readonly hasSession: (memberId: string) => boolean;
   /** Called when this instance stops serving. The next fetch creates a new one. */
   readonly onEnded: () => void;
+  readonly onWaitingFull: (groupId: string, partitionName: string) => void;
 }
 
 /** The errors that the persister returns when another leader has taken over. */
@@ -454,6 +455,8 @@ export class SharePartitionLeader implements LeaderTask {
   }
 
   #changed(): void {
+    if (this.state?.waiting.isFull === true)
+      this.#options.onWaitingFull(this.#options.key.groupId, this.leaderPartition.replica.name);
     this.#charge();
     this.#sendDeadLetters();
     this.#setTimer();

@@ -24,6 +24,8 @@ export interface SharePartitionsOptions {
   readonly searches: Pick<TimestampSearches, 'run'>;
   readonly deadLetters: DeadLetterContext;
   readonly configOf: (groupId: string) => ShareGroupConfig;
+  /** Called while a partition delivers no new records, because too many are waiting for a backoff or a key. */
+  readonly onWaitingFull: (groupId: string, partitionName: string) => void;
   /** True if any member of the group has a session on this broker. */
   readonly hasMembers: (groupId: string) => boolean;
   readonly hasSession: (groupId: string, memberId: string) => boolean;

@@ -127,6 +127,7 @@ export class ShareBroker {
       configOf: () => this.config,
       deadLetters: this.deadLetters.office,
       charges: new ShareStateCharges({ ledger: new Ledger(maxStateBytes), clock, onExhausted: () => undefined }),
+      onWaitingFull: () => undefined,
       maxSessions: () => maxSessions,
       searches: { run: (_client, search) => search(Infinity) },
       sessionMemory: limits.ledgerOf('shareSessionMemory'),
