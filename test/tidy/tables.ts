@@ -103,6 +103,7 @@ export const partEdges: ReadonlyMap<string, ReadonlyMap<string, readonly string[
       'core/append',
       'features/host',
       'features/delivery',
+      'features/dedup',
       'features/schedule',
       'features/share',
       'features/registry',

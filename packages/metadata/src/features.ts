@@ -6,6 +6,7 @@
  * after upgrading every node. New clusters start at the latest level.
  */
 
+import { dedupWindowKey } from '@jackdaw/protocol';
 import { restoreIncompleteKey } from './config/restore-keys.ts';
 import { schemaContextKey } from './config/schema-context.ts';
 import type { ValidationError } from '@jackdaw/base';
@@ -92,9 +93,15 @@ export function requiredJackdawLevel(feature: string): number {
   return oldFeatures.has(feature) || feature === jackdawVersionFeature ? jackdawLevels.none : jackdawLevels.elasticAndSecure;
 }
 
-/** False for a topic config that 0.3.0 does not know, as long as such a broker can join the cluster. */
+/** Returns the lowest `jackdaw.version` at which every broker knows a topic config that was added after 0.3.0. */
+export function topicConfigLevel(name: string): number {
+  if (name === dedupWindowKey) return jackdawLevels.since050;
+  return name === schemaContextKey || name === restoreIncompleteKey ? jackdawLevels.since040 : jackdawLevels.none;
+}
+
+/** False for a topic config that an older release does not know, as long as such a broker can join the cluster. */
 export function supportsTopicConfig(image: Pick<ImageContents, 'features'>, name: string): boolean {
-  return (name !== schemaContextKey && name !== restoreIncompleteKey) || jackdawLevel(image) >= jackdawLevels.since040;
+  return jackdawLevel(image) >= topicConfigLevel(name);
 }
 
 /** Returns why a node does not support a feature level, or null if it does. An unknown feature is supported at level 0. */

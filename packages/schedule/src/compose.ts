@@ -6,6 +6,7 @@ import { utf8Encode, type Offset } from '@jackdaw/base';
 import {
   codecGzip,
   codecNone,
+  dedupIdHeader,
   encodeBatch,
   type CodecId,
   type Codecs,
@@ -74,7 +75,9 @@ export function sizeOf({ key, value, headers = [] }: Pick<RecordToWrite, 'key' |
 }
 
 function headersOf(headers: readonly RecordHeader[], { isRetry }: DeadLetterOrigin): RecordHeader[] {
-  const kept = headers.filter(({ key }) => !scheduleHeaders.has(key) && (key !== attemptHeader || !isRetry));
+  const kept = headers.filter(
+    ({ key }) => !scheduleHeaders.has(key) && key !== dedupIdHeader && (key !== attemptHeader || !isRetry),
+  );
   if (!isRetry) return kept;
   return [...kept, { key: attemptHeader, value: utf8Encode(String(attemptOf(headers) + 1)) }];
 }

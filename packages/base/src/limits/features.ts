@@ -1,4 +1,4 @@
-/** The limits of share groups, scheduled records, tiered storage, backup, client telemetry and lag measurement. */
+/** The limits of share groups, scheduled records, deduplication, tiered storage, backup, client telemetry and lag measurement. */
 import { ceiling, divisibleMemory, fixed, kafka, mebibyte, pool } from './limit.ts';
 
 export const featureLimits = {
@@ -43,6 +43,29 @@ export const featureLimits = {
     unit: 'bytes',
     value: 8 * mebibyte,
     exceeded: 'the record is undeliverable',
+  }),
+  /** An id takes 96 bytes plus its length. At 1 GiB, 1,000 ids per second of the longest `jobId` fit a queue's default window. */
+  dedupIds: pool({
+    what: 'memory for deduplication ids',
+    unit: 'bytes',
+    key: 'jackdaw.dedup.max.bytes',
+    value: (memory) => memory / 5,
+    memory: 'heap',
+    exceeded: '`POLICY_VIOLATION` for a batch with new ids',
+  }),
+  /** A `jobId` has up to 200 characters, which are at most 600 bytes. */
+  dedupIdBytes: fixed({
+    what: 'length of a `jackdaw-dedup-id`',
+    unit: 'bytes',
+    value: 1_024,
+    exceeded: '`INVALID_RECORD`',
+  }),
+  /** A batch of the default `max.message.bytes` has room for 13,000 records with a UUID, before compression. */
+  dedupIdsPerBatch: fixed({
+    what: 'deduplication ids in one batch',
+    unit: 'count',
+    value: 100_000,
+    exceeded: '`MESSAGE_TOO_LARGE`',
   }),
   shareGroupSize: kafka({
     what: 'members of a share group',

@@ -6,6 +6,7 @@ import { nodeCodecs } from '@jackdaw/codecs';
 import { clientHost, largestConfigBytes, replicasPerBroker } from '@jackdaw/metadata';
 import type { BrokerFeatures, BrokerServices } from '../api/dispatch/broker-services.ts';
 import { BackupService } from '../features/backup/backup-service.ts';
+import { DedupService } from '../features/dedup/dedup-service.ts';
 import { hasTier } from '../runtime/config/broker-config.ts';
 import type { BrokerFeature } from '../features/host/broker-feature.ts';
 import { maxShareSessions, shareGroupConfigOf } from '../core/groups/share-groups.ts';
@@ -78,12 +79,26 @@ export function createFeatures(dependencies: FeatureDependencies): BrokerFeature
     shares: createShares(dependencies, copier),
     registry: createRegistry(dependencies),
     mirrors: createMirrors(dependencies),
+    // Before the schedules, whose check reserves memory for a batch.
+    dedup: createDedup(dependencies, copier),
     schedules: createSchedules(dependencies, copier),
     telemetry: createTelemetry(dependencies),
     lag: createLag(dependencies),
     tier: createTier(dependencies),
     backup: createBackup(dependencies),
   };
+}
+
+function createDedup({ environment, topicConfigs }: FeatureDependencies, copier: RecordCopier): DedupService {
+  const { platform, timers, limits, log } = environment;
+  return new DedupService({
+    clock: platform.clock,
+    timers,
+    limits,
+    topicConfigs,
+    copier,
+    onError: (topic, error) => log.error(error, 'failed to load the deduplication ids', { topic }),
+  });
 }
 
 function createTier({

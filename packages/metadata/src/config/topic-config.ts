@@ -28,6 +28,8 @@ export interface TopicConfig {
   readonly compressionGzipLevel: number;
   readonly compressionLz4Level: number;
   readonly compressionZstdLevel: number;
+  /** How long a partition remembers the ids of its records. If 0, records are not deduplicated. */
+  readonly dedupWindowMs: number;
   readonly deleteRetentionMs: number;
   /** The delivery delay. If 0, records are delivered as soon as they are committed. */
   readonly deliveryDelayMs: number;
@@ -99,6 +101,7 @@ export function effectiveTopicConfig(overrides: ConfigMap, view: ConfigView, mir
     compressionGzipLevel: number('compression.gzip.level'),
     compressionLz4Level: number('compression.lz4.level'),
     compressionZstdLevel: number('compression.zstd.level'),
+    dedupWindowMs: number('jackdaw.dedup.window.ms'),
     deleteRetentionMs: number('delete.retention.ms'),
     deliveryDelayMs: number('jackdaw.delivery.delay.ms'),
     fileDeleteDelayMs: number('file.delete.delay.ms'),

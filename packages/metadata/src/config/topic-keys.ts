@@ -186,15 +186,21 @@ preallocate boolean false - cluster medium
 `;
 
 const delivery = `
+jackdaw.dedup.window.ms long 0 0..31536000000 cluster medium
+  How long a partition rejects records that repeat a jackdaw-dedup-id header. A new leader reads the ids from its local log, so
+  keep the records at least this long. Requires jackdaw.version 4.
 jackdaw.delivery.delay.ms long 0 0..31536000000 cluster medium
   Minimum age of a record before consumers can fetch it. Requires message.timestamp.type=LogAppendTime and a retention longer
   than the delay.
 `;
 
-/** The delayed delivery configs. DescribeConfigs lists them only if they are set. */
+/** The configs for deduplication and delayed delivery. DescribeConfigs lists them only if they are set. */
 const deliveryKeys = readKeyTable(delivery, {
   status: 'honoured',
-  synonyms: new Map([['jackdaw.delivery.delay.ms', []]]),
+  synonyms: new Map([
+    ['jackdaw.dedup.window.ms', []],
+    ['jackdaw.delivery.delay.ms', []],
+  ]),
   isDynamicOnly: true,
 });
 

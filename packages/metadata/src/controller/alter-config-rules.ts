@@ -20,7 +20,14 @@ import {
   validateMirrorConfig,
   validateTopicConfigs,
 } from '../config/validate.ts';
-import { jackdawLevel, jackdawLevels, jackdawVersionFeature, supportsJobFeatures, supportsTopicConfig } from '../features.ts';
+import {
+  jackdawLevel,
+  jackdawLevels,
+  jackdawVersionFeature,
+  supportsJobFeatures,
+  supportsTopicConfig,
+  topicConfigLevel,
+} from '../features.ts';
 import type { MetadataImage } from '../image.ts';
 import type { ConfigResource } from '../image-parts.ts';
 import { describedOverrides, hasMirrorRecords } from '../mirrors/mirror-configs.ts';
@@ -79,7 +86,7 @@ export function checkTopicConfigs(image: MetadataImage, overrides: ReadonlyMap<s
   const gatedConfig = [...overrides.keys()].find((name) => featureGatedConfigs.has(name) || isScheduleKey(name));
   if (gatedConfig !== undefined && jackdawLevel(image) < jackdawLevels.guarded) return featureLevelError(gatedConfig);
   const newConfig = [...overrides.keys()].find((name) => !supportsTopicConfig(image, name));
-  if (newConfig !== undefined) return featureLevelError(newConfig, jackdawLevels.since040);
+  if (newConfig !== undefined) return featureLevelError(newConfig, topicConfigLevel(newConfig));
   const message = validateTopicConfigs(overrides);
   return message === null ? checkMirrorExists(image, overrides) : apiError('INVALID_CONFIG', message);
 }

@@ -86,6 +86,7 @@ export * from './93-streams-group-topology-description-update.ts';
 export * from './94-unregister-controller.ts';
 export * from './own-backup.ts';
 export * from './own-clients.ts';
+export * from './own-deduplication.ts';
 export * from './own-limits.ts';
 export * from './own-first-users.ts';
 export * from './own-group-lag.ts';

@@ -46,6 +46,7 @@ export {
   type DecodedRecord,
   type DecodeLimits,
 } from './decode.ts';
+export { dedupIdHeader, dedupWindowKey, duplicateIdMessage } from './deduplication.ts';
 export { encodeBatch, type BatchToWrite, type RecordHeader, type RecordToWrite } from './encode.ts';
 export { filterRecords, type RecordFilter } from './filter-records.ts';
 export {

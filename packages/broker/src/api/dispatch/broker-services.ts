@@ -65,6 +65,8 @@ export type BrokerFeatures = {
   readonly registry: RegistryService;
   /** Mirrors topics from other clusters. */
   readonly mirrors: MirrorService;
+  /** Rejects records that repeat an id. */
+  readonly dedup: BrokerFeature;
   /** Delivers scheduled records when they are due. */
   readonly schedules: ScheduleService;
   /** Keeps the metrics that clients push. */

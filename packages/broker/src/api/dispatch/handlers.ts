@@ -78,6 +78,7 @@ import { describeMirrorSourceHandler, fetchMirrorSourceHandler } from '../../fea
 import { alterMirrorTopicsHandler, describeMirrorsHandler } from '../../features/mirror/api/mirrors.ts';
 import { alterScheduledRecordsHandler, listScheduledRecordsHandler } from '../../features/schedule/api/scheduled-records.ts';
 import { describeGroupLagHandler, describeLagHistoryHandler } from '../../features/lag/api/group-lag.ts';
+import { describeDeduplicationHandler } from '../../features/dedup/api/describe-deduplication.ts';
 import { describeShareBacklogHandler } from '../../features/share/api/share-backlog.ts';
 import { saslHandshakeHandler, saslAuthenticateHandler } from '../17-sasl.ts';
 import type { ApiHandler } from './handler.ts';
@@ -174,6 +175,7 @@ export const handlers: readonly ApiHandler[] = [
   alterScheduledRecordsHandler,
   importUsersHandler,
   describeShareBacklogHandler,
+  describeDeduplicationHandler,
   describeMirrorsHandler,
   alterMirrorTopicsHandler,
   describeMirrorSourceHandler,

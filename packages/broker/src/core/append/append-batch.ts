@@ -12,7 +12,7 @@ import { rejected, type AppendRejection, type CheckResult } from './append-check
 import { acksAll, type AppendRequest, type PartitionBatch } from './append-request.ts';
 import { needsOnlyValidation, OversizedBatchError } from './oversized-batch.ts';
 import { appendTransactional } from './transactional-batch.ts';
-import { writeBatch } from './write-batch.ts';
+import { failOnError, writeBatch } from './write-batch.ts';
 
 /** The maximum number of record errors in one response. Batches rejected beyond it carry only an error message. */
 const maxRecordErrorsPerResponse = 10_000;
@@ -60,7 +60,13 @@ export function appendBatch(request: AppendRequest, batch: PartitionBatch, async
   for (const check of checks) {
     if (check.kind !== 'sync') continue;
     const checked = check.run({ topicName: topic.name, config, records, origin, work, replica, valid, progress: result });
-    if (checked.kind === 'rejected') return reject(request, batch, checked);
+    if (checked.kind === 'rejected') {
+      const { requiredOffset } = checked;
+      if (requiredOffset !== undefined && body.acks === acksAll) {
+        request.waits.push({ leader, requiredOffset, onSettled: failOnError(result) });
+      }
+      return reject(request, batch, checked);
+    }
     if (checked.controlBatch !== undefined) controlBatches.push(checked.controlBatch);
   }
 

@@ -2,6 +2,7 @@
  * The extension point of the append path. A feature supplies a check for each topic that uses it, and the appender runs that
  * check for every batch. An ordinary topic has none.
  */
+import type { Offset } from '@jackdaw/base';
 import type { TopicConfig } from '@jackdaw/metadata';
 import type { ErrorCode, RecordError, ValidBatches } from '@jackdaw/protocol';
 import type { ClientPresence, Connection } from '../net/connection.ts';
@@ -49,6 +50,11 @@ export interface AppendRejection {
   readonly errorCode: ErrorCode;
   readonly message: string;
   readonly recordErrors: readonly RecordError[];
+  /**
+   * Set if the rejection relies on the records below this offset. With acks=all, it is returned once they are committed, and is
+   * replaced by a retriable error if that fails.
+   */
+  readonly requiredOffset?: Offset;
 }
 
 export type CheckResult =

@@ -34,6 +34,7 @@ export class PartitionResult {
     this.baseOffset = -1;
     this.logAppendTimeMs = -1;
     this.logStartOffset = -1;
+    this.recordErrors = noRecordErrors;
   }
 }
 

@@ -48,7 +48,7 @@ export function ownerOf(origin: AppendOrigin): string {
 }
 
 /** A separate function, so that the waiting callback does not keep the records in memory. */
-function failOnError(result: PartitionResult): (error: ErrorCode) => void {
+export function failOnError(result: PartitionResult): (error: ErrorCode) => void {
   return (error) => {
     if (error !== ErrorCode.NONE) result.fail(error);
   };

@@ -1,0 +1,18 @@
+/** DescribeDeduplication v0, which is Jackdaw-specific: returns a topic's deduplication window. Any broker can respond. */
+import { apis, ErrorCode } from '@jackdaw/protocol';
+import { to } from '../../../core/security/access-guard.ts';
+import { defineHandler } from '../../../api/dispatch/handler.ts';
+
+export const describeDeduplicationHandler = defineHandler({
+  api: apis.describeDeduplication,
+  access: ({ requires }) => requires(to('DESCRIBE', 'TOPIC'), ({ topicName }) => topicName),
+  handle: (broker, { topicName }) => {
+    if (broker.image().topicByName(topicName) === null) return failed(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
+    return { throttleTimeMs: 0, errorCode: ErrorCode.NONE, windowMs: broker.topicConfigs.of(topicName).dedupWindowMs };
+  },
+  errorResponse: (_request, { errorCode }) => failed(errorCode),
+});
+
+function failed(errorCode: ErrorCode): { throttleTimeMs: number; errorCode: ErrorCode; windowMs: number } {
+  return { throttleTimeMs: 0, errorCode, windowMs: 0 };
+}
