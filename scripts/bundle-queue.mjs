@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const dist = fileURLToPath(new URL('../packages/queue/dist', import.meta.url));
-const publicModules = ['index', 'api', 'queue', 'reject-job-error', 'worker'];
+const publicModules = ['index', 'api', 'queue', 'reject-job-error', 'retry-job-error', 'worker'];
 
 export async function bundleQueue() {
   const outfile = join(dist, 'queue.cjs');

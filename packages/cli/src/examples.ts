@@ -100,6 +100,8 @@ export const examples: ReadonlyMap<string, readonly Example[]> = new Map<string,
     ],
   ],
   ['queue status', [['queue status images -o json', '']]],
+  ['queue pause', [['queue pause images', '']]],
+  ['queue resume', [['queue resume images', '']]],
   ['queue dead-letters', [['queue dead-letters images', '']]],
   [
     'queue redrive',

@@ -5,6 +5,7 @@
  * or a signal. Commands throw the errors defined here or let client errors propagate, and `run` formats them with
  * `describeFailure`.
  */
+import type { QueueError } from '@jackdaw/client';
 
 export const exitCodes = { done: 0, failed: 1, usage: 2, unreachable: 3, partial: 4, interrupted: 130 } as const;
 export type ExitCode = (typeof exitCodes)[keyof typeof exitCodes];
@@ -61,6 +62,8 @@ export function describeFailure(error: unknown): Failure {
   switch (error.name) {
     case 'KafkaError':
       return describeKafkaError(error);
+    case 'QueueError':
+      return describeQueueError(error as QueueError);
     case 'OffsetChangeError': {
       const failure = describeOther(error);
       return { ...failure, hint: offsetChangeHints.get(failure.code) };
@@ -84,6 +87,12 @@ export function describeFailure(error: unknown): Failure {
 function describeKafkaError(error: Error): Failure {
   const code = 'codeName' in error && typeof error.codeName === 'string' ? error.codeName : 'KAFKA';
   return { code, message: error.message, hint: hints.get(code), exitCode: exitCodes.failed };
+}
+
+function describeQueueError({ code, message, hint, isPartial, cause }: QueueError): Failure {
+  if (code !== 'FAILED') return { code, message, hint, exitCode: code === 'USAGE' ? exitCodes.usage : exitCodes.failed };
+  const failure = describeFailure(cause);
+  return { code: failure.code, message, hint: hint ?? failure.hint, exitCode: isPartial ? exitCodes.partial : failure.exitCode };
 }
 
 function describeTimeout(error: Error): Failure {

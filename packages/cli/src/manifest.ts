@@ -539,8 +539,18 @@ export const groups: readonly CommandGroup[] = [
       {
         usage: 'status [name]',
         aliases: ['list', 'ls'],
-        describe: 'Count waiting, in-flight, delayed and dead jobs',
+        describe: 'Count waiting, in-flight, delayed, repeating and dead jobs',
         load: () => import('./commands/queue/status.ts'),
+      },
+      {
+        usage: 'pause <name>',
+        describe: 'Stop delivering jobs to workers',
+        load: () => import('./commands/queue/pause.ts'),
+      },
+      {
+        usage: 'resume <name>',
+        describe: 'Deliver the jobs of a paused queue again',
+        load: () => import('./commands/queue/resume.ts'),
       },
       {
         usage: 'dead-letters <name>',

@@ -80,6 +80,8 @@ export class Connection {
   #reauthenticateAtMs = Number.POSITIVE_INFINITY;
   /** Keyed by API key. Empty until version negotiation completes. */
   #versions: ReadonlyMap<number, VersionRange> = new Map();
+  /** True once the broker has responded to a request after version negotiation. */
+  #hasServedRequest = false;
   #isRetired = false;
   #abandonTokenWait: (() => void) | undefined;
   /** The error that closed the connection. Set once. */
@@ -92,9 +94,9 @@ export class Connection {
     this.#frames = new FrameDecoder(address);
     socket.on('data', (chunk: Buffer) => this.#onData(chunk));
     socket.on('error', (error: Error) =>
-      this.#end(new ConnectionError(address, `${address}: ${error.message}`, { cause: error })),
+      this.#end(new ConnectionError(address, `${address}: ${error.message}${this.#securityHint()}`, { cause: error })),
     );
-    socket.on('close', () => this.#end(new ConnectionError(address, `${address} closed the connection`)));
+    socket.on('close', () => this.#end(new ConnectionError(address, `${address} closed the connection${this.#securityHint()}`)));
   }
 
   /**
@@ -136,6 +138,18 @@ export class Connection {
       // The next request opens a new connection, which reports the error if it persists.
       this.close();
     }
+  }
+
+  /**
+   * A secure listener gives no reason for closing a connection. Without TLS it does so at the first request, and without SASL at
+   * the first one after ApiVersions.
+   */
+  #securityHint(): string {
+    const { tls, sasl } = this.#options;
+    if (this.#pending.size === 0) return '';
+    if (this.#versions.size === 0)
+      return tls === undefined ? '; the listener may require TLS, which this client does not use' : '';
+    return sasl === undefined && !this.#hasServedRequest ? '; the listener may require SASL, which this client does not use' : '';
   }
 
   /** A controller's port, in Kafka and in Jackdaw, offers DescribeCluster but not Produce. */
@@ -295,6 +309,7 @@ export class Connection {
   /** `frame` is null if the response was discarded. */
   #settle(correlationId: number, pending: Pending, frame: Buffer | null): void {
     this.#pending.delete(correlationId);
+    this.#hasServedRequest = this.#versions.size > 0;
     pending.timer.cancel();
     if (frame === null) pending.reject(new ResponseDiscardedError(`a response from ${this.address} was discarded`));
     else pending.resolve(frame);

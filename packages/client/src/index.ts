@@ -273,6 +273,14 @@ export {
 } from './admin/transactions.ts';
 export { Producer } from './producer.ts';
 export { queueNames, type QueueNames } from './queue-names.ts';
+export { createQueue, describeQueueSupport, type InspectedQueue, type QueueResource } from './queues/create-queue.ts';
+export { parseQueueOptions, toCount, toDurationMs } from './queues/parse-options.ts';
+export { setQueuePaused } from './queues/pause-queue.ts';
+export { needsJobFeatures, QueueError, throwWithHint } from './queues/queue-error.ts';
+export { checkNewQueueName, orderKey, partitionsKey, replicationFactorKey, unlimited } from './queues/queue-plan.ts';
+export { describeQueue, listQueues, type CountName, type FlagName, type QueueStatus } from './queues/queue-status.ts';
+export { listRepeatingJobs } from './queues/repeating-jobs.ts';
+export { jobIdOf, occurrenceHeader } from './job-id.ts';
 export { TransactionalProducer } from './transactional-producer.ts';
 export { Consumer } from './consumer.ts';
 export { maxAssignmentElements, readAssignment } from './group-protocol.ts';

@@ -4,12 +4,15 @@
  * A batch gets its sequence number when it is first sent and keeps it across retries, which lets the broker detect duplicates
  * (KIP-98). Retries are therefore queued ahead of new batches, in sequence order.
  */
+import { assert } from '@jackdaw/base';
 import { codecIdOf, encodeBatch, incrementSequence, type Codecs } from '@jackdaw/protocol';
 import type { CompressionName } from './producer-options.ts';
 import { partitionKey, type Delivery, type ProducerRecord } from './records.ts';
 
 /** An upper bound on a record's size excluding its key, value and headers. */
 const recordOverheadBytes = 24;
+/** After a longer pause, the broker may have expired its state for the producer. */
+const maxPipelinedPauseMs = 60_000;
 
 export interface PendingRecord {
   readonly key: Uint8Array | null;
@@ -69,6 +72,7 @@ export class ProducerBatch {
     }
     const batch = {
       ...identity,
+      producerEpoch: identity.producerEpoch + this.queue.epochBumps,
       baseSequence: this.baseSequence,
       records: this.records,
       codec: codecIdOf(encoding.compression) ?? 0,
@@ -77,10 +81,20 @@ export class ProducerBatch {
     return this.#encoded;
   }
 
-  /** Forgets the sequence number, so that the batch is sent again under a new producer id. Only safe if it was not written. */
+  /** Forgets the sequence number, so that the batch is sent again under a new producer id or epoch. It must not be in the log. */
   resetSequence(): void {
     this.baseSequence = -1;
+    this.attempts = 0;
     this.#encoded = undefined;
+  }
+
+  /** Returns a batch with some of this one's records, which takes its place in the queue. */
+  part(records: readonly PendingRecord[]): ProducerBatch {
+    const part = new ProducerBatch(this.queue, this.createdAtMs);
+    for (const record of records) part.add(record);
+    part.baseSequence = this.baseSequence;
+    part.attempts = this.attempts;
+    return part;
   }
 
   succeed(baseOffset: number, logAppendTimeMs: number): void {
@@ -106,8 +120,14 @@ export class PartitionQueue {
   readonly ready: ProducerBatch[] = [];
   readonly inFlight = new Set<ProducerBatch>();
   nextSequence = 0;
+  /** How far this partition's epoch is ahead of the one that InitProducerId returned. */
+  epochBumps = 0;
+  /** True once a rejected batch has left a gap in the sequence, until `bumpEpoch`. */
+  needsEpochBump = false;
   /** The id of the topic in which a batch was last acknowledged, proving that the broker has state for this producer. */
   #acknowledgedTopicId: string | undefined;
+  /** When the last acknowledged batch was created. */
+  #acknowledgedBatchMs = 0;
 
   constructor(topic: string, partition: number) {
     this.topic = topic;
@@ -125,7 +145,7 @@ export class PartitionQueue {
    */
   get canSend(): boolean {
     const next = this.ready[0];
-    if (next === undefined) return false;
+    if (next === undefined || this.needsEpochBump) return false;
     if (next.attempts > 0) return this.inFlight.size === 0;
     for (const batch of this.inFlight) if (batch.attempts > 1) return false;
     return true;
@@ -136,17 +156,34 @@ export class PartitionQueue {
    * sequence number, so if it rejected one batch and accepted the next, the retry of the first could never succeed.
    */
   canPipeline(topicId: string): boolean {
-    return this.inFlight.size === 0 || this.#acknowledgedTopicId === topicId;
+    if (this.inFlight.size === 0) return true;
+    const pauseMs = (this.ready[0]?.createdAtMs ?? 0) - this.#acknowledgedBatchMs;
+    return this.#acknowledgedTopicId === topicId && pauseMs <= maxPipelinedPauseMs;
   }
 
   onAcknowledged(batch: ProducerBatch): void {
     this.#acknowledgedTopicId = batch.topicId;
+    this.#acknowledgedBatchMs = batch.createdAtMs;
   }
 
   /** Resets the sequence to 0 after the producer id or epoch has changed. */
   resetSequence(): void {
     this.nextSequence = 0;
+    this.epochBumps = 0;
     this.#acknowledgedTopicId = undefined;
+  }
+
+  /**
+   * Closes the gap that a rejected batch has left, by starting a new epoch in this partition only (KIP-360). The gap has kept all
+   * later batches out of the log, so they can be renumbered. Unlike reusing the sequence numbers, this fences late copies of them.
+   */
+  bumpEpoch(): void {
+    assert(this.inFlight.size === 0, 'the epoch changes only while nothing is in flight');
+    const epochBumps = this.epochBumps + 1;
+    this.resetSequence();
+    this.epochBumps = epochBumps;
+    this.needsEpochBump = false;
+    for (const batch of this.ready) batch.resetSequence();
   }
 
   /** True while a batch with a smaller sequence number has not been acknowledged. */

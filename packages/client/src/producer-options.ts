@@ -26,10 +26,15 @@ export interface ProducerOptions {
   readonly bufferBytes?: number;
   /** Whether to let the broker create a missing topic. Default true. */
   readonly autoCreateTopics?: boolean;
+  /**
+   * If the broker rejects a batch for some of its records or for its size, only the records at fault fail, and the others are sent
+   * again in order. Requires idempotence. Default false.
+   */
+  readonly isolatesRejections?: boolean;
 }
 
 /** A transactional producer is always idempotent and uses acks=all. */
-export interface TransactionalProducerOptions extends Omit<ProducerOptions, 'acks' | 'idempotent'> {
+export interface TransactionalProducerOptions extends Omit<ProducerOptions, 'acks' | 'idempotent' | 'isolatesRejections'> {
   /** A new producer with the same transactional id fences the previous one. */
   readonly transactionalId: string;
   /** The coordinator aborts a transaction that is open for longer; default 60 s. */

@@ -4,10 +4,17 @@
  * A request carries at most one batch per partition, and each broker has at most `maxInFlight` requests. A batch that fails
  * with a retriable error is requeued ahead of later batches. If the sequence numbers have a permanent gap (a batch expired, or
  * the oldest batch got OUT_OF_ORDER_SEQUENCE_NUMBER), the producer drains its in-flight requests and gets a new producer id, as
- * in KIP-360. Batches with an unknown outcome then fail, because a retry could duplicate them.
+ * in KIP-360. Batches with an unknown outcome then fail, because a retry could duplicate them. With `isolatesRejections`, a
+ * batch that is rejected for its contents affects neither other batches nor its own valid records.
  */
 import type { Timer } from '@jackdaw/base';
-import { ErrorCode, zeroUuid, type ProduceRequestDraft, type ProduceResponse } from '@jackdaw/protocol';
+import {
+  ErrorCode,
+  isRetriable as isRetriableCode,
+  zeroUuid,
+  type ProduceRequestDraft,
+  type ProduceResponse,
+} from '@jackdaw/protocol';
 import { apis } from '@jackdaw/protocol';
 import type { Cluster } from './cluster.ts';
 import { describeError, expectSuccess, isRetriable, KafkaError, TimeoutError } from './errors.ts';
@@ -29,6 +36,7 @@ export interface ResolvedProducerOptions {
   readonly requestTimeoutMs: number;
   readonly bufferBytes: number;
   readonly autoCreateTopics: boolean;
+  readonly isolatesRejections: boolean;
 }
 
 interface SenderSetup {
@@ -48,11 +56,22 @@ interface RequestBatches {
   isFull: boolean;
 }
 
+type PartitionResponse = ProduceResponse['responses'][number]['partitionResponses'][number];
+
 /** The last Produce version in which the client, not the broker, adds partitions to a transaction. */
 const lastVersionThatAdds = 11;
 
 /** How often queued batches are checked for expiry. */
 const expiryCheckMs = 100;
+
+/** The errors that a batch's records or its size cause. The broker returns them again for the same batch. */
+const contentErrors: ReadonlySet<number> = new Set([
+  ErrorCode.INVALID_RECORD,
+  ErrorCode.MESSAGE_TOO_LARGE,
+  ErrorCode.RECORD_LIST_TOO_LARGE,
+]);
+/** An epoch has 15 bits, so the producer gets a new id after this many bumps in one partition. */
+const maxEpochBumps = 32_000;
 
 let nextLane = 1;
 
@@ -189,6 +208,7 @@ export class ProducerSender {
   }
 
   #sendReady(): void {
+    if (this.#setup.options.isolatesRejections) this.#bumpEpochs();
     if (this.#needsIdentity && this.#hasInFlight()) return;
     if (this.#identity === undefined || this.#needsIdentity) {
       this.#pauseFor(() => this.#initProducerId());
@@ -208,6 +228,14 @@ export class ProducerSender {
       this.#sendTo(leader, batches);
     }
     if (lacksLeader) this.#pauseFor(() => this.#refreshMetadata());
+  }
+
+  #bumpEpochs(): void {
+    for (const queue of this.#setup.queues.values()) {
+      if (!queue.needsEpochBump || queue.inFlight.size > 0) continue;
+      queue.bumpEpoch();
+      if (queue.epochBumps >= maxEpochBumps) this.#needsIdentity = true;
+    }
   }
 
   /** Starts adding new partitions to the transaction. Returns true if sending must wait for that. */
@@ -348,6 +376,12 @@ export class ProducerSender {
         );
       } else if (result.errorCode === 0 || result.errorCode === ErrorCode.DUPLICATE_SEQUENCE_NUMBER) {
         this.#settle(batch, result);
+      } else if (batch.queue.needsEpochBump) {
+        // The batch follows a rejected one, so its error may be due to that.
+        batch.queue.inFlight.delete(batch);
+        batch.queue.requeue(batch);
+      } else if (this.#setup.options.isolatesRejections && isCausedByContent(result)) {
+        this.#isolateRejection(batch, new KafkaError(result.errorCode, result.errorMessage), result.recordErrors);
       } else {
         cluster.learnLeader(topic, partition, result.currentLeader);
         this.#onFailure(batch, new KafkaError(result.errorCode, result.errorMessage), sentTo);
@@ -361,6 +395,24 @@ export class ProducerSender {
     batch.queue.inFlight.delete(batch);
     this.#setup.onReleased(batch.sizeBytes);
     batch.succeed(result?.baseOffset ?? -1, result?.logAppendTimeMs ?? -1);
+  }
+
+  /** Fails the records that the broker has named, and requeues the others. If it has named none, the batch is split in half. */
+  #isolateRejection(batch: ProducerBatch, error: KafkaError, recordErrors: PartitionResponse['recordErrors']): void {
+    const { queue, records } = batch;
+    queue.inFlight.delete(batch);
+    // An earlier batch may be in the log, and needs the current epoch for its retry. It can also change this batch's verdict.
+    if (queue.hasEarlier(batch)) return queue.requeue(batch);
+    queue.needsEpochBump = true;
+    const messages = new Map(recordErrors.map(({ batchIndex, batchIndexErrorMessage }) => [batchIndex, batchIndexErrorMessage]));
+    const rest = records.filter((record, index) => {
+      if (records.length > 1 && !messages.has(index)) return true;
+      this.#setup.onReleased(record.sizeBytes);
+      record.reject(new KafkaError(error.code, messages.get(index) ?? error.message));
+      return false;
+    });
+    const half = rest.length < records.length ? rest.length : rest.length >> 1;
+    for (const part of [rest.slice(0, half), rest.slice(half)]) if (part.length > 0) queue.requeue(batch.part(part));
   }
 
   #finish(batch: ProducerBatch, error: Error): void {
@@ -459,6 +511,10 @@ export class ProducerSender {
       for (const batch of queue.ready.splice(0)) this.#finish(batch, error);
     }
   }
+}
+
+function isCausedByContent({ errorCode, recordErrors }: PartitionResponse): boolean {
+  return contentErrors.has(errorCode) || (recordErrors.length > 0 && !isRetriableCode(errorCode));
 }
 
 function topicsOf(batches: readonly ProducerBatch[]): string[] {

@@ -177,8 +177,11 @@ export function resolveProducerOptions(options: ProducerOptions): ResolvedProduc
   if (isIdempotent && acks !== -1) throw new RangeError('an idempotent producer requires acks=all');
   const maxInFlight = options.maxInFlight ?? 5;
   if (isIdempotent && maxInFlight > 5) throw new RangeError('an idempotent producer can have at most 5 requests in flight');
+  const isolatesRejections = options.isolatesRejections ?? false;
+  if (isolatesRejections && !isIdempotent) throw new RangeError('isolatesRejections requires an idempotent producer');
   return {
     acks,
+    isolatesRejections,
     isIdempotent,
     lingerMs: options.lingerMs ?? 0,
     batchSizeBytes: options.batchSizeBytes ?? 16_384,

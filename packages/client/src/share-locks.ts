@@ -50,7 +50,7 @@ export interface LockResponse {
   readonly partitions: readonly (readonly LockResult[] | KafkaError)[];
 }
 
-const jobFeatureLevel = 4;
+export const jobFeatureLevel = 4;
 const maxErrorMessageLength = 2_000;
 const resultNames = Object.keys(shareLockResult) as LockResult[];
 

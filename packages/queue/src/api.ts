@@ -19,17 +19,99 @@ export interface QueueOptions {
   readonly clientId?: string | undefined;
 }
 
-export interface AddOptions {
-  /** How long to hold the job back: milliseconds, or a duration such as `'30s'`, `'10m'` or `'1h30m'`. */
-  readonly delay?: number | string | undefined;
+/** Milliseconds, or a duration such as `'30s'`, `'10m'` or `'1h30m'`. */
+export type Duration = number | string;
+
+/** The settings of a queue. Those that are given must match if the queue exists. */
+export interface CreateOptions {
+  /** Default: the brokers' `num.partitions`. */
+  readonly partitions?: number | undefined;
+  /** Default 3, or all brokers if there are fewer. */
+  readonly replicationFactor?: number | undefined;
+  /** Deliveries of a job before it becomes a dead letter. Default 5. */
+  readonly attempts?: number | undefined;
+  /** The delay before the first retry, which then doubles. Default 2 s. */
+  readonly backoff?: Duration | undefined;
+  /** The longest delay before a retry. Default 1 minute. */
+  readonly maxBackoff?: Duration | undefined;
+  /** How long a worker has to finish or renew a job. Default 30 s. */
+  readonly lockDuration?: Duration | undefined;
+  /** How long jobs are kept, finished or not, or `'forever'`. Default 14 days. */
+  readonly retention?: Duration | undefined;
+  /** How long dead letters are kept. Default `'forever'`. */
+  readonly deadLetterRetention?: Duration | undefined;
+  /** Whether the jobs of each key run one at a time, in order. Default false. */
+  readonly ordered?: boolean | undefined;
+  /** How long a `jobId` prevents duplicates. Default 10 minutes. */
+  readonly idWindow?: Duration | undefined;
+}
+
+/** A value is null if it is unknown, for example because a partition is offline or an ACL is missing. */
+export interface QueueCounts {
+  /** Jobs that no worker holds, including those in their backoff. */
+  readonly waiting: number | null;
+  readonly inFlight: number | null;
+  readonly delayed: number | null;
+  readonly repeating: number | null;
+  /** Dead letters that have been neither redriven nor discarded. */
+  readonly dead: number | null;
+  readonly workers: number | null;
+  readonly paused: boolean | null;
+}
+
+export interface JobOptions {
+  /** Jobs with the same key are stored in one partition, in the order of the calls. An ordered queue runs them in that order. */
+  readonly key?: string | undefined;
+  /** Replaces the queue's attempts for this job. From 1 to 10,000. */
+  readonly attempts?: number | undefined;
+  /** Replaces the queue's backoff for this job. It doubles with each retry, up to `maxBackoff` or the brokers' limit of a day. */
+  readonly backoff?: Duration | undefined;
+  /** Needs `backoff`. */
+  readonly maxBackoff?: Duration | undefined;
   /** Metadata for the handler, such as a trace context. */
   readonly headers?: Readonly<Record<string, string>> | undefined;
   /** Stops waiting for the brokers. A job that was already handed to the producer may still be added. */
   readonly signal?: AbortSignal | undefined;
 }
 
+export interface AddOptions extends JobOptions {
+  /**
+   * The job's id, of up to 200 characters. Within the queue's id window, repeating the call adds nothing. The calls must have the
+   * same key, and either all or none must have a delay.
+   */
+  readonly jobId?: string | undefined;
+  /** How long to hold the job back. */
+  readonly delay?: Duration | undefined;
+}
+
+export interface ReplaceOptions extends JobOptions {
+  /** The new delay, counted from now. */
+  readonly delay: Duration;
+}
+
+export type RepeatOptions = JobOptions &
+  (
+    | {
+        /** A cron expression, such as `'0 9 * * MON-FRI'`. */
+        readonly cron: string;
+        /** An IANA time zone, such as `'Europe/Paris'`. Default UTC. */
+        readonly timeZone?: string | undefined;
+        readonly every?: undefined;
+      }
+    | { readonly every: Duration; readonly cron?: undefined; readonly timeZone?: undefined }
+  );
+
+export type RepeatingJob = {
+  readonly id: string;
+  /** The planned time of the next occurrence. */
+  readonly next: Date;
+} & ({ readonly cron: string; readonly timeZone: string } | { /** In milliseconds. */ readonly every: number });
+
 export interface Job<Data = unknown> {
-  /** The id that `add` returned. It stays the same across attempts and redrives. */
+  /**
+   * The id that `add` returned. It stays the same across attempts and redrives. An occurrence of a repeating job has the id
+   * `ID:TIME`, with its planned time in Unix milliseconds.
+   */
   readonly id: string;
   readonly data: Data;
   /** The key that the job was added with, or null. */

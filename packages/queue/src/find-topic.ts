@@ -1,6 +1,6 @@
 /** Looks up a queue's topics. They are never auto-created: such a topic would lack the settings that keep jobs safe. */
 import { apis, KafkaError, queueNames, sleepUnlessAborted, type Cluster, type TopicMetadata } from '@jackdaw/client';
-import { ErrorCode } from '@jackdaw/protocol';
+import { dedupWindowKey, ErrorCode } from '@jackdaw/protocol';
 
 /** How many times a missing topic is looked up, because a topic that was just created may not have reached every broker yet. */
 const lookupsOfMissingTopic = 5;
@@ -25,6 +25,20 @@ export async function findScheduleTopic(cluster: Cluster, queue: string): Promis
   if (topic === null) throw new Error(`Delayed jobs need the topic ${name}. Create it with: jackdaw queue create ${queue}`);
   await cluster.retrying(() => expectSchedules(cluster, name), { what });
   return topic;
+}
+
+/** Checks that the topic deduplicates by id. Without that, the brokers would store a job's duplicates without an error. */
+export async function expectDeduplication(cluster: Cluster, queue: string, topicName: string): Promise<void> {
+  const describe = async (): Promise<number> => {
+    const { errorCode, windowMs } = await cluster.callAny(apis.describeDeduplication, { topicName });
+    if (errorCode !== ErrorCode.NONE) throw new KafkaError(errorCode);
+    return windowMs;
+  };
+  if ((await cluster.retrying(describe, { what: `check the id window of ${topicName}` })) > 0) return;
+  throw new Error(
+    `A jobId needs an id window, which the topic ${topicName} lacks. Add it with queue.create() or: jackdaw queue create ${queue}\n` +
+      `If the window was set to 0, run: jackdaw topic config set ${topicName} ${dedupWindowKey}=600000`,
+  );
 }
 
 /**

@@ -4,7 +4,22 @@
  * Everything exported here is a compatibility promise. The declarations of these modules are shipped as they are, so their public
  * types must not refer to other packages (scripts/bundle-queue.mjs).
  */
-export type { AddOptions, CloseOptions, Job, JobHandler, QueueOptions, SaslOptions, WorkerOptions } from './api.ts';
+export type {
+  AddOptions,
+  CloseOptions,
+  CreateOptions,
+  Duration,
+  Job,
+  JobHandler,
+  JobOptions,
+  QueueCounts,
+  QueueOptions,
+  RepeatingJob,
+  RepeatOptions,
+  ReplaceOptions,
+  SaslOptions,
+  WorkerOptions,
+} from './api.ts';
 export { Queue } from './queue.ts';
 export { RejectJobError } from './reject-job-error.ts';
 export { RetryJobError, type RetryJobOptions } from './retry-job-error.ts';

@@ -1,6 +1,8 @@
 /** The record format of a job: the data as JSON in the value, and the id in a header. Any Kafka producer can write one. */
+import { types } from 'node:util';
 import { errorMessageOf } from '@jackdaw/base';
-import type { AcquiredRecord } from '@jackdaw/client';
+import { jobHeaders, jobIdOf, occurrenceHeader, type AcquiredRecord } from '@jackdaw/client';
+import { dedupIdHeader } from '@jackdaw/protocol';
 import { shown } from './check-arguments.ts';
 
 export interface JobHeader {
@@ -14,9 +16,17 @@ export interface DecodedJob {
   readonly headers: Readonly<Record<string, string>>;
 }
 
-const idHeader = 'job-id';
 /** Headers that this library or the brokers interpret. */
-const reservedHeaders = /^(job-id$|deliver-(at|after|to|id)$|__dlq\.)/;
+const reservedHeaders = new RegExp(
+  `^(${jobHeaders.id}$|${dedupIdHeader}$|${occurrenceHeader}$|deliver-(at|after|to|id)$|__dlq\\.)`,
+);
+/** Only a schedule topic interprets these, so a job without a delay may have them as its own. */
+const repeatHeaders = /^deliver-(cron|every|timezone)$/;
+/**
+ * Programs for release 0.4.0 may use these names for their own headers, which follow the id. The library puts its own before the
+ * id, and hides only those from the handler.
+ */
+const policyHeaders: ReadonlySet<string> = new Set([jobHeaders.attempts, jobHeaders.backoffMs, jobHeaders.maxBackoffMs]);
 const lossyClasses = [Map, Set, Promise, ArrayBuffer, Error, Date];
 const strictUtf8 = new TextDecoder('utf-8', { fatal: true });
 const utf8 = new TextDecoder('utf-8', { ignoreBOM: true });
@@ -38,9 +48,7 @@ function rejectLossyValues(this: Readonly<Record<string, unknown>>, key: string,
   // Check the original value if the converted one is null, because `toJSON` has already turned an invalid Date into null.
   const value = converted === null ? this[key] : converted;
   const isLossy =
-    typeof value === 'number'
-      ? !Number.isFinite(value)
-      : typeof value === 'object' && lossyClasses.some((lossyClass) => value instanceof lossyClass);
+    typeof value === 'number' ? !Number.isFinite(value) : typeof value === 'object' && value !== null && isLossyObject(value);
   if (isLossy)
     throw new TypeError(
       `${key === '' ? 'it' : shown(key)} is ${shown(value)}. Convert it to a string, an array or a plain object.`,
@@ -48,30 +56,49 @@ function rejectLossyValues(this: Readonly<Record<string, unknown>>, key: string,
   return converted;
 }
 
-export function encodeHeaders(id: string, headers: unknown = {}): JobHeader[] {
+/**
+ * Whether JSON would drop the object's contents. An instance without enumerable properties keeps them in internal slots or private
+ * fields, unless its class has no methods or getters to reach them with.
+ */
+function isLossyObject(value: object): boolean {
+  if (Array.isArray(value) || Object.getPrototypeOf(value) === Object.prototype) return false;
+  if (lossyClasses.some((lossyClass) => value instanceof lossyClass)) return true;
+  return Object.keys(value).length === 0 && !types.isBoxedPrimitive(value) && inheritsMembers(value);
+}
+
+/** Ignores the last prototype, which is the `Object.prototype` of this or another realm. */
+function inheritsMembers(value: object): boolean {
+  const prototype = Object.getPrototypeOf(value) as object | null;
+  if (prototype === null || Object.getPrototypeOf(prototype) === null) return false;
+  return Reflect.ownKeys(prototype).some((key) => key !== 'constructor') || inheritsMembers(prototype);
+}
+
+/** Returns the headers that the handler's side needs: the job's policy, its id, and the caller's own headers. */
+export function encodeHeaders(id: string, policy: readonly JobHeader[], headers: unknown, isScheduled: boolean): JobHeader[] {
   if (typeof headers !== 'object' || headers === null || Symbol.iterator in headers) {
     throw new TypeError(`headers must be a plain object with string values, not ${shown(headers)}.`);
   }
-  const encoded = [{ key: idHeader, value: id }];
+  const encoded = [...policy, { key: jobHeaders.id, value: id }];
   for (const [key, value] of Object.entries(headers)) {
-    if (reservedHeaders.test(key)) throw new TypeError(`The header name ${shown(key)} is reserved. Use another name.`);
+    if (reservedHeaders.test(key) || (isScheduled && repeatHeaders.test(key)) || (policy.length > 0 && policyHeaders.has(key))) {
+      throw new TypeError(`The header name ${shown(key)} is reserved. Use another name.`);
+    }
     if (typeof value !== 'string') throw new TypeError(`The header ${shown(key)} must be a string, not ${shown(value)}.`);
     encoded.push({ key, value });
   }
   return encoded;
 }
 
-/** Throws if the value is not JSON. A record without an id header is identified by its position. */
+/** Throws if the value is not JSON. */
 export function decodeJob({ record, sharePartition }: AcquiredRecord): DecodedJob {
-  const { partition, offset, value, headers } = record;
+  const { value, headers } = record;
   if (value === null) throw new SyntaxError('the value is null');
   const data: unknown = JSON.parse(strictUtf8.decode(value));
-  let id = '';
+  const idIndex = headers.findIndex(({ key }) => key === jobHeaders.id);
   const entries: [string, string][] = [];
-  for (const header of headers) {
-    const text = header.value === null ? '' : utf8.decode(header.value);
-    if (header.key === idHeader) id = text;
-    else if (!reservedHeaders.test(header.key)) entries.push([header.key, text]);
+  for (const [index, header] of headers.entries()) {
+    if (reservedHeaders.test(header.key) || (index < idIndex && policyHeaders.has(header.key))) continue;
+    entries.push([header.key, header.value === null ? '' : utf8.decode(header.value)]);
   }
-  return { id: id === '' ? `${sharePartition.topicId}:${partition}:${offset}` : id, data, headers: Object.fromEntries(entries) };
+  return { id: jobIdOf(record, sharePartition.topicId), data, headers: Object.fromEntries(entries) };
 }

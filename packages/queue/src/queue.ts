@@ -1,85 +1,149 @@
-/** The producing side of a queue. */
-import { randomUUID } from 'node:crypto';
-import { parseDuration, type Clock } from '@jackdaw/base';
-import { Cluster, KafkaError, Producer, queueNames, type TopicMetadata } from '@jackdaw/client';
-import { ErrorCode } from '@jackdaw/protocol';
-import type { AddOptions, CloseOptions, QueueOptions } from './api.ts';
-import { checkOptionNames, checkQueueName, checkSignal, shown } from './check-arguments.ts';
+/** The producing and managing side of a queue. */
+import {
+  Cluster,
+  createQueue,
+  describeQueue,
+  describeQueueSupport,
+  listRepeatingJobs,
+  parseQueueOptions,
+  Producer,
+  queueNames,
+  setQueuePaused,
+  supportsJobFeatures,
+  throwWithHint,
+  type TopicMetadata,
+} from '@jackdaw/client';
+import type {
+  AddOptions,
+  CloseOptions,
+  CreateOptions,
+  QueueCounts,
+  QueueOptions,
+  RepeatingJob,
+  RepeatOptions,
+  ReplaceOptions,
+} from './api.ts';
+import { CachedCheck } from './cached-check.ts';
+import { checkOptionNames, checkQueueName, checkSignal } from './check-arguments.ts';
 import { connectionOptionNames, toClientOptions } from './client-options.ts';
-import { findJobTopic, findScheduleTopic } from './find-topic.ts';
-import { encodeData, encodeHeaders, type JobHeader } from './job-record.ts';
+import { expectDeduplication, findJobTopic, findScheduleTopic } from './find-topic.ts';
+import { jobToAdd, jobToCancel, jobToRepeat, jobToReplace, type OutgoingJob } from './job-options.ts';
+import { TopicWriter } from './topic-writer.ts';
 import { unlessAborted } from './unless-aborted.ts';
 
-interface EncodedJob {
-  readonly value: string;
-  readonly headers: readonly JobHeader[];
-  readonly isDelayed: boolean;
-}
-
-const addOptionNames: readonly string[] = ['delay', 'headers', 'signal'];
 /** A larger job would not fit in the dead-letter topic that `jackdaw queue create` sets up. The topic's own limit applies too. */
 const maxRequestSizeBytes = 8_000_000;
 const deliveryTimeoutMs = 60_000;
 
-const topicRecheckIntervalMs = 10_000;
-
-/** Adds jobs to a queue. It connects on the first `add`, and keeps the process alive until `close`. */
+/** Adds jobs to a queue, and manages it. It connects on the first call, and keeps the process alive until `close`. */
 export class Queue<Data = unknown> {
   readonly name: string;
+  readonly #topic: string;
   readonly #cluster: Cluster;
   readonly #producer: Producer;
-  readonly #jobTopic: CheckedTopic;
-  readonly #scheduleTopic: CheckedTopic;
+  readonly #jobs: TopicWriter;
+  readonly #scheduledJobs: TopicWriter;
   readonly #disconnecting = new AbortController();
-  /** The `add` calls that `close` must wait for. */
-  readonly #adding = new Set<Promise<void>>();
+  /** The calls that `close` must wait for. */
+  readonly #calls = new Set<Promise<unknown>>();
   #connecting: Promise<void> | undefined;
   #isClosed = false;
 
   constructor(name: string, options: QueueOptions) {
     checkQueueName(name);
     checkOptionNames(options, 'Queue', connectionOptionNames);
-    this.name = name;
+    const { topic, scheduleTopic } = queueNames(name);
     const cluster = Cluster.create(toClientOptions(options));
-    const { clock } = cluster.options.platform;
+    this.name = name;
+    this.#topic = topic;
     this.#cluster = cluster;
-    this.#producer = new Producer(cluster, { maxRequestSizeBytes, deliveryTimeoutMs, autoCreateTopics: false });
-    this.#jobTopic = new CheckedTopic(clock, () => findJobTopic(cluster, name));
-    this.#scheduleTopic = new CheckedTopic(clock, () => findScheduleTopic(cluster, name));
+    this.#producer = new Producer(cluster, {
+      maxRequestSizeBytes,
+      deliveryTimeoutMs,
+      autoCreateTopics: false,
+      isolatesRejections: true,
+    });
+    const { clock } = cluster.options.platform;
+    const jobFeatures = new CachedCheck(clock, () =>
+      cluster.retrying(() => supportsJobFeatures(cluster), { what: 'check the feature level' }),
+    );
+    const writerOf = (topicName: string, find: (cluster: Cluster, queue: string) => Promise<TopicMetadata>): TopicWriter =>
+      new TopicWriter(this.#producer, {
+        topic: new CachedCheck(clock, () => this.#connect().then(() => find(cluster, name))),
+        jobFeatures,
+        deduplication: new CachedCheck(clock, () => expectDeduplication(cluster, name, topicName)),
+      });
+    this.#jobs = writerOf(topic, findJobTopic);
+    this.#scheduledJobs = writerOf(scheduleTopic, findScheduleTopic);
+  }
+
+  /**
+   * Creates the queue, or the parts that it lacks. Every process may call this when it starts. It rejects, and changes nothing, if
+   * an option differs from the existing queue's.
+   */
+  async create(options: CreateOptions = {}): Promise<void> {
+    const settings = parseQueueOptions(options);
+    await this.#manage(async (cluster) => {
+      await createQueue(cluster, this.name, settings);
+      await findJobTopic(cluster, this.name);
+    });
   }
 
   /** Adds a job, and resolves to its id once all in-sync replicas have stored it. Concurrent calls are sent in batches. */
   async add(data: Data, options: AddOptions = {}): Promise<string> {
     if (arguments.length > 2) throw new TypeError('add takes the data and the options. A job has no name; put it in the data.');
-    checkOptionNames(options, 'add', addOptionNames);
-    const { delay = 0, signal } = options;
-    checkSignal(signal);
-    signal?.throwIfAborted();
-    if (this.#isClosed) throw new Error(`The queue ${this.name} is closed. Create a new Queue to add more jobs.`);
-    const id = randomUUID();
-    const headers = encodeHeaders(id, options.headers);
-    const delayMs = toDelayMs(delay);
-    if (delayMs > 0) {
-      headers.push({ key: 'deliver-after', value: String(delayMs) }, { key: 'deliver-to', value: queueNames(this.name).topic });
-    }
-    const adding = unlessAborted(
-      this.#send({ value: encodeData(data), headers, isDelayed: delayMs > 0 }, signal),
-      this.#disconnecting.signal,
-    );
-    this.#adding.add(adding);
-    await unlessAborted(
-      adding.finally(() => this.#adding.delete(adding)),
-      signal,
-    );
-    return id;
+    const job = jobToAdd(this.#topic, data, options);
+    await this.#write(job, options.signal);
+    return job.id;
   }
 
-  /** Waits for the jobs that are being added, and then disconnects. If the signal ends the wait, their `add` calls reject. */
+  /** Replaces the delayed job with this id. If there is none, because it is already due or never existed, it adds one. */
+  async replace(jobId: string, data: Data, options: ReplaceOptions): Promise<void> {
+    await this.#write(jobToReplace(this.#topic, jobId, data, options), options.signal);
+  }
+
+  /** Makes the brokers add a job at each time of a cron expression, or at an interval. It replaces the job with the same id. */
+  async repeat(id: string, data: Data, options: RepeatOptions): Promise<void> {
+    await this.#write(jobToRepeat(this.#topic, id, data, options), options.signal);
+  }
+
+  /** Cancels a delayed job, or stops a repeating one. It has no effect on a job that is already due, or on an unknown id. */
+  async cancel(jobId: string, options: { readonly signal?: AbortSignal | undefined } = {}): Promise<void> {
+    checkOptionNames(options, 'cancel', ['signal']);
+    await this.#write(jobToCancel(jobId), options.signal);
+  }
+
+  /** Lists the repeating jobs, in the order of their next occurrences. */
+  async repeating(): Promise<RepeatingJob[]> {
+    const records = await this.#manage(async (cluster) => {
+      await findScheduleTopic(cluster, this.name);
+      return await listRepeatingJobs(cluster, this.name);
+    });
+    return records.map(({ deliverId, dueMs }) => ({ id: deliverId ?? '', next: new Date(dueMs), every: 0 }));
+  }
+
+  async counts(): Promise<QueueCounts> {
+    const { waiting, inFlight, delayed, repeating, dead, workers, paused } = await this.#manage(async (cluster) =>
+      describeQueue(cluster, this.name, await describeQueueSupport(cluster)),
+    );
+    return { waiting, inFlight, delayed, repeating, dead, workers, paused };
+  }
+
+  /** Stops the delivery of jobs to all workers. Running jobs finish, and jobs can still be added. */
+  async pause(): Promise<void> {
+    await this.#manage((cluster) => setQueuePaused(cluster, this.name, true));
+  }
+
+  async resume(): Promise<void> {
+    await this.#manage((cluster) => setQueuePaused(cluster, this.name, false));
+  }
+
+  /** Waits for the calls in progress, and then disconnects. If the signal ends the wait, those calls reject. */
   async close(options: CloseOptions = {}): Promise<void> {
     checkOptionNames(options, 'close', ['signal']);
     checkSignal(options.signal);
     this.#isClosed = true;
-    await unlessAborted(Promise.allSettled(this.#adding), options.signal).catch(() => undefined);
+    await unlessAborted(Promise.allSettled(this.#calls), options.signal).catch(() => undefined);
     this.#disconnecting.abort(
       new Error(`The queue ${this.name} was closed before the job was confirmed. It may have been added.`),
     );
@@ -87,61 +151,39 @@ export class Queue<Data = unknown> {
     await this.#cluster.close();
   }
 
-  async #send({ value, headers, isDelayed }: EncodedJob, signal: AbortSignal | undefined): Promise<void> {
-    await (this.#connecting ??= this.#connect());
-    const { name: topic } = await (isDelayed ? this.#scheduleTopic : this.#jobTopic).get();
+  #write(job: OutgoingJob, signal: AbortSignal | undefined): Promise<void> {
+    checkSignal(signal);
     signal?.throwIfAborted();
-    try {
-      await this.#producer.send({ topic, value, headers });
-    } catch (error) {
-      if (!(error instanceof KafkaError) || error.code !== ErrorCode.MESSAGE_TOO_LARGE) throw error;
-      const remedy = `Store the data elsewhere and add a reference to it, or raise max.message.bytes of ${topic}, up to 8 MB.`;
-      throw new RangeError(`A job of ${Buffer.byteLength(value)} bytes is too large (${error.message}). ${remedy}`, {
-        cause: error,
-      });
-    }
-  }
-
-  /** The first connection is not retried, so that a wrong address fails at once. The next `add` tries again. */
-  async #connect(): Promise<void> {
-    try {
-      await this.#cluster.fetchMetadata([]);
-    } catch (error) {
-      this.#connecting = undefined;
-      throw error;
-    }
-  }
-}
-
-function toDelayMs(delay: unknown): number {
-  if (typeof delay === 'number' && delay >= 0 && delay <= Number.MAX_SAFE_INTEGER) return Math.ceil(delay);
-  const parsed = typeof delay === 'string' ? parseDuration(delay) : "use 0 or more milliseconds, or a duration such as '10m'";
-  if (typeof parsed === 'string') throw new RangeError(`The delay ${shown(delay)} is not valid: ${parsed}.`);
-  return parsed;
-}
-
-/** A topic to which jobs are added. It is checked before its first use, and again now and then in case it has been replaced. */
-class CheckedTopic {
-  readonly #clock: Clock;
-  readonly #find: () => Promise<TopicMetadata>;
-  #found: Promise<TopicMetadata> | undefined;
-  #recheckAtMs = 0;
-
-  /** `find` looks the topic up, and throws if it is not usable. */
-  constructor(clock: Clock, find: () => Promise<TopicMetadata>) {
-    this.#clock = clock;
-    this.#find = find;
-  }
-
-  /** Concurrent callers share one lookup. A failure is not cached. */
-  get(): Promise<TopicMetadata> {
-    if (this.#found !== undefined && this.#clock.monotonicMs() < this.#recheckAtMs) return this.#found;
-    this.#recheckAtMs = Infinity;
-    this.#found = this.#find();
-    this.#found.then(
-      () => (this.#recheckAtMs = this.#clock.monotonicMs() + topicRecheckIntervalMs),
-      () => (this.#recheckAtMs = 0),
+    const writer = job.isScheduled ? this.#scheduledJobs : this.#jobs;
+    return unlessAborted(
+      this.#track(() => unlessAborted(writer.write(job, signal), this.#disconnecting.signal)),
+      signal,
     );
-    return this.#found;
+  }
+
+  #manage<T>(call: (cluster: Cluster) => Promise<T>): Promise<T> {
+    return this.#track(async () => {
+      await this.#connect();
+      return await call(this.#cluster).catch(throwWithHint);
+    });
+  }
+
+  #track<T>(start: () => Promise<T>): Promise<T> {
+    if (this.#isClosed) throw new Error(`The queue ${this.name} is closed. Create a new Queue to add more jobs.`);
+    const call = start();
+    this.#calls.add(call);
+    return call.finally(() => this.#calls.delete(call));
+  }
+
+  /** The first connection is not retried, so that a wrong address fails at once. The next call tries again. */
+  #connect(): Promise<void> {
+    this.#connecting ??= this.#cluster.fetchMetadata([]).then(
+      () => undefined,
+      (error: unknown) => {
+        this.#connecting = undefined;
+        throw error;
+      },
+    );
+    return this.#connecting;
   }
 }

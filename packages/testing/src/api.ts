@@ -31,6 +31,21 @@ export interface TopicOptions {
   readonly configs?: Readonly<Record<string, string>>;
 }
 
+/** The options of `Queue.create` in `jackdaw/queue`. A duration is in milliseconds, or a string such as `'10m'`. */
+export interface TestQueueOptions {
+  readonly partitions?: number;
+  readonly replicationFactor?: number;
+  readonly attempts?: number;
+  readonly backoff?: number | string;
+  readonly maxBackoff?: number | string;
+  readonly lockDuration?: number | string;
+  /** Defaults to `'forever'`, so that `advanceTime` deletes no job. */
+  readonly retention?: number | string;
+  readonly deadLetterRetention?: number | string;
+  readonly ordered?: boolean;
+  readonly idWindow?: number | string;
+}
+
 /** The credentials that clients need for a cluster started with `secure: true`. */
 export interface ClusterLogin {
   /** The certificate of the CA that signed the brokers' certificates, in PEM format. */
@@ -60,6 +75,8 @@ export interface TestCluster {
   client(): Promise<ClusterClient>;
   /** Creates a topic. Resolves once every partition has a leader. */
   createTopic(name: string, options?: TopicOptions): Promise<void>;
+  /** Creates a job queue, as `jackdaw queue create` does. Resolves once every partition has a leader. */
+  createQueue(name: string, options?: TestQueueOptions): Promise<void>;
   /**
    * Produces records with acks=all, and resolves once all are acknowledged. A string is shorthand for a record with that value.
    */
@@ -71,11 +88,19 @@ export interface TestCluster {
   messages(topic: string, options?: ReadOptions): Promise<ReadRecord[]>;
   /** Like `messages`, but returns only the values, as strings. */
   values(topic: string, options?: ReadOptions): Promise<(string | null)[]>;
-  /** Waits until a consumer group has committed all records that are now in the topic, apart from aborted ones. */
+  /**
+   * Waits until a consumer group has committed all records that are now in the topic, apart from aborted ones. For a share group,
+   * waits until it has no unfinished records there.
+   */
   waitForGroup(group: string, topic: string): Promise<void>;
   /**
-   * Moves the brokers' clock forward by milliseconds or by a duration such as `'10m'`. Delayed and scheduled records that are
-   * then due are delivered within about a second. Retention uses the same clock.
+   * Waits until every job of the queue has completed or become a dead letter. That includes the jobs in their backoff, but not the
+   * delayed and repeating jobs that are not due yet.
+   */
+  waitForQueue(name: string, options?: { readonly timeoutMs?: number }): Promise<void>;
+  /**
+   * Moves the brokers' clock forward by milliseconds or by a duration such as `'10m'`. Delayed, scheduled and repeating records
+   * that are then due, and jobs whose backoff has ended, are delivered within about a second. Retention uses the same clock.
    */
   advanceTime(duration: number | string): void;
   /** Returns the brokers' current time in milliseconds since the Unix epoch, including any `advanceTime`. */

@@ -2,7 +2,16 @@
 import type { ClusterOptions } from './cluster-options.ts';
 import { TestCluster } from './test-cluster.ts';
 
-export type { ClusterClient, ClusterMetadata, NewRecord, ReadOptions, ReadRecord, RunningBroker, TopicMetadata } from './api.ts';
+export type {
+  ClusterClient,
+  ClusterMetadata,
+  NewRecord,
+  ReadOptions,
+  ReadRecord,
+  RunningBroker,
+  TestQueueOptions,
+  TopicMetadata,
+} from './api.ts';
 export { testDefaults, type ClusterBroker, type ClusterOptions, type TopicOptions } from './cluster-options.ts';
 export { freePorts } from './free-ports.ts';
 export { TestCluster } from './test-cluster.ts';

@@ -15,6 +15,7 @@ export type {
   ReadOptions,
   ReadRecord,
   RunningBroker,
+  TestQueueOptions,
   TopicMetadata,
   TopicOptions,
 } from './api.ts';

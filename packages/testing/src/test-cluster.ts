@@ -8,8 +8,18 @@ import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { nodeCodecs } from '@jackdaw/broker';
-import { Cluster, createTopics, type ConsumedRecord, Producer } from '@jackdaw/client';
-import type { ClusterLogin, NewRecord, ReadOptions, TestCluster as AnyTestCluster } from './api.ts';
+import {
+  Cluster,
+  createQueue,
+  createTopics,
+  describeShareGroup,
+  parseQueueOptions,
+  type ConsumedRecord,
+  Producer,
+  throwWithHint,
+  unlimited,
+} from '@jackdaw/client';
+import type { ClusterLogin, NewRecord, ReadOptions, TestCluster as AnyTestCluster, TestQueueOptions } from './api.ts';
 import {
   expectOptions,
   testDefaults,
@@ -23,6 +33,7 @@ import { removeDirectory } from './remove-directory.ts';
 import { LogTail, readable } from './log-tail.ts';
 import { Member, type Image } from './member.ts';
 import { newRecordsOf } from './new-records.ts';
+import { hasNoBacklog, isDrained } from './queue-progress.ts';
 import { securedCluster, type SecuredCluster } from './secured-cluster.ts';
 import { TestClock } from './test-clock.ts';
 import { endOffsets, hasCaughtUp, readTopic } from './topic-reads.ts';
@@ -122,7 +133,18 @@ export class TestCluster implements AnyTestCluster {
     }));
     const results = await createTopics(await this.client(), asked);
     for (const { error } of results) if (error !== undefined) throw error;
-    for (const { name } of asked) {
+    await this.#waitForLeaders(asked);
+  }
+
+  async createQueue(name: string, options: TestQueueOptions = {}): Promise<void> {
+    const settings = parseQueueOptions(options);
+    const retentionMs = settings.retentionMs ?? unlimited;
+    const { resources } = await createQueue(await this.client(), name, { ...settings, retentionMs }).catch(throwWithHint);
+    await this.#waitForLeaders(resources.filter(({ type }) => type === 'topic'));
+  }
+
+  async #waitForLeaders(topics: readonly { readonly name: string }[]): Promise<void> {
+    for (const { name } of topics) {
       await this.waitFor(`leaders for topic ${name}`, async () => {
         const created = [...(this.#settledTopic(name)?.partitions.values() ?? [])];
         return created.length > 0 && created.every(({ leader }) => leader >= 0);
@@ -152,7 +174,14 @@ export class TestCluster implements AnyTestCluster {
   async waitForGroup(group: string, topic: string): Promise<void> {
     const client = await this.client();
     const ends = (await endOffsets(client, topic, 'read_uncommitted')).filter(({ offset }) => offset > 0);
-    await this.waitFor(`group ${group} to catch up on ${topic}`, () => hasCaughtUp(client, group, ends));
+    await this.waitFor(`group ${group} to catch up on ${topic}`, async () =>
+      (await describeShareGroup(client, group)) === null ? hasCaughtUp(client, group, ends) : hasNoBacklog(client, group, topic),
+    );
+  }
+
+  async waitForQueue(name: string, { timeoutMs = defaultTimeoutMs } = {}): Promise<void> {
+    const client = await this.client();
+    await this.waitFor(`queue ${name} to be drained`, () => isDrained(client, name, this.now()), timeoutMs);
   }
 
   now(): number {

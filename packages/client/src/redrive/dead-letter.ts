@@ -2,6 +2,7 @@
  * Interprets the `__dlq.*` headers of a dead letter: where it came from, and whether it holds the whole original record.
  */
 import { utf8Decode } from '@jackdaw/base';
+import { dedupIdHeader } from '@jackdaw/protocol';
 import type { RecordHeader, TopicPartition } from '../records.ts';
 import type { PageRecord } from './page-reader.ts';
 
@@ -14,6 +15,8 @@ export interface DeadLetter extends PageRecord {
   readonly groupId: string | null;
   readonly deliveryCount: number | null;
   readonly reason: string;
+  /** The error that the worker reported for the last attempt, or null. */
+  readonly error: string | null;
   /** What the dead letter holds of the original: everything, the key and value but not the headers, or nothing. */
   readonly content: 'whole' | 'payload' | 'none';
 }
@@ -45,14 +48,22 @@ export function parseDeadLetter(record: PageRecord): DeadLetter | null {
     groupId,
     deliveryCount,
     reason: text('errors.message') ?? '',
+    error: text('jackdaw.error'),
     content: isWhole ? 'whole' : hasPayload ? 'payload' : 'none',
   };
 }
 
-/** Returns the headers to send again. The attempt count is dropped, and so is a schedule that has already run. */
+/**
+ * Returns the headers to send again. It drops the attempt count, a schedule that has already run, and the deduplication id, with
+ * which the record would be rejected as a duplicate of its original.
+ */
 export function headersToRedrive(headers: readonly RecordHeader[], kind: DeadLetter['kind']): RecordHeader[] {
   return headers.filter(
-    ({ key }) => !key.startsWith(prefix) && key !== 'retry-attempt' && (kind === 'share' || !scheduleHeaders.has(key)),
+    ({ key }) =>
+      !key.startsWith(prefix) &&
+      key !== 'retry-attempt' &&
+      key !== dedupIdHeader &&
+      (kind === 'share' || !scheduleHeaders.has(key)),
   );
 }
 

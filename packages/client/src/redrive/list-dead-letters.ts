@@ -15,6 +15,8 @@ export interface ListedDeadLetter {
   readonly groupId: string | null;
   readonly deliveryCount: number | null;
   readonly reason: string;
+  /** The error that the worker reported for the last attempt, or null. */
+  readonly error: string | null;
   /** The start of the value, as text. Null if the dead letter has no value. */
   readonly preview: string | null;
 }
@@ -40,7 +42,7 @@ export async function listDeadLetters(topic: DeadLetterTopic, limit: number): Pr
 
 function toListed(partition: number, record: PageRecord): ListedDeadLetter {
   const { offset, timestamp, value } = record;
-  const { source, groupId = null, deliveryCount = null, reason = '' } = parseDeadLetter(record) ?? {};
+  const { source, groupId = null, deliveryCount = null, reason = '', error = null } = parseDeadLetter(record) ?? {};
   return {
     partition,
     offset,
@@ -49,6 +51,7 @@ function toListed(partition: number, record: PageRecord): ListedDeadLetter {
     groupId,
     deliveryCount,
     reason,
+    error,
     preview: value === null ? null : utf8Decode(value.subarray(0, maxPreviewBytes)),
   };
 }

@@ -115,7 +115,7 @@ function columnsOf(topic: string): readonly Column<Row>[] {
     },
     { id: 'group', title: 'Group', isMinor: true, cell: ({ groupId }) => <Name text={groupId ?? '–'} /> },
     { id: 'attempts', title: 'Attempts', isNumber: true, isMinor: true, cell: ({ deliveryCount }) => deliveryCount ?? '–' },
-    { id: 'reason', title: 'Reason', cell: ({ reason }) => <span class="reason">{visibleLine(reason)}</span> },
+    { id: 'reason', title: 'Reason', cell: ({ error, reason }) => <span class="reason">{visibleLine(error ?? reason)}</span> },
     {
       id: 'value',
       title: 'Start of value',

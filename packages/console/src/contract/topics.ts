@@ -55,6 +55,8 @@ export interface DeadLetterList {
     readonly groupId: string | null;
     readonly deliveryCount: number | null;
     readonly reason: string;
+    /** The error that the worker reported for the last attempt. */
+    readonly error: string | null;
     /** The start of the value, as text. */
     readonly preview: string | null;
   }[];

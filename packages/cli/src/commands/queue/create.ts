@@ -1,15 +1,23 @@
 /**
  * `jackdaw queue create`: creates a queue's topics and configures its share group.
  */
-import { queueNames } from '@jackdaw/client';
+import {
+  checkNewQueueName,
+  createQueue,
+  orderKey,
+  partitionsKey,
+  queueNames,
+  replicationFactorKey,
+  unlimited,
+} from '@jackdaw/client';
+import type { InspectedQueue, QueueResource } from '@jackdaw/client';
+import { dedupWindowKey } from '@jackdaw/protocol';
 import { defineCommand } from '../../command.ts';
 import { UsageError } from '../../failure.ts';
 import { expectTopic } from '../../find-topic.ts';
 import { duration, flag, integer, text } from '../../input/options.ts';
 import { formatBytes, formatDuration, parseDuration } from '../../input/quantities.ts';
 import type { Output } from '../../output/output.ts';
-import { createMissing, inspectQueue, type InspectedQueue, type QueueResource } from '../../queue/create-queue.ts';
-import { checkQueueName, partitionsKey, replicationFactorKey, unlimited } from '../../queue/queue-plan.ts';
 
 /** The CLI accepts any number of attempts. The real bounds depend on the broker's configs, so the broker checks them. */
 const anyAttempts = { min: 0, max: 2 ** 31 - 1 };
@@ -35,10 +43,12 @@ export const command = defineCommand({
       .option('lock-duration', duration('lock-duration', 'How long a worker has to finish or renew a job; default 30s'))
       .option('retention', text('retention', 'How long jobs are kept, finished or not, or "forever"; default 14d'))
       .option('dead-letter-retention', text('dead-letter-retention', 'How long dead letters are kept; default forever'))
+      .option('ordered', flag('Run the jobs of each key one at a time, in order'))
+      .option('id-window', duration('id-window', 'How long a job id prevents duplicates; default 10m, 0 for never'))
       .option('dry-run', flag('Validate without creating')),
   run: async (args, context) => {
     const { name, 'dry-run': isDryRun } = args;
-    checkQueueName(name);
+    checkNewQueueName(name);
     const options = {
       partitions: args.partitions,
       replicationFactor: args['replication-factor'],
@@ -48,11 +58,11 @@ export const command = defineCommand({
       lockMs: rounded(args['lock-duration']),
       retentionMs: parseRetention(args.retention, '--retention'),
       deadLetterRetentionMs: parseRetention(args['dead-letter-retention'], '--dead-letter-retention'),
+      isOrdered: args.ordered ? true : undefined,
+      idWindowMs: rounded(args['id-window']),
     };
     const cluster = await context.connect();
-    const queue = await inspectQueue(cluster, name, options);
-    checkBackoff(queue);
-    await createMissing(cluster, queue.resources, isDryRun);
+    const queue = await createQueue(cluster, name, options, { isDryRun });
     if (!isDryRun) await expectTopic(cluster, queueNames(name).topic);
     const statusOf = ({ exists }: QueueResource): string => (exists ? 'exists' : isDryRun ? 'valid' : 'created');
     await context.out.listing({
@@ -73,7 +83,7 @@ export const command = defineCommand({
         settings: new Map(row.settings.map(({ key }) => [key, row.actual.get(key)])),
       }),
     });
-    printCaveats(context.out, queue);
+    printCaveats(context.out, queue, isDryRun);
   },
 });
 
@@ -90,35 +100,26 @@ function parseRetention(given: string | undefined, option: string): number | und
   throw new UsageError(`${option}: "${given}" is not a positive duration with a unit`, 'for example 12h, 30d or forever');
 }
 
-function checkBackoff({ resources }: InspectedQueue): void {
-  const group = resources.find(({ type, exists }) => type === 'group' && !exists);
-  const firstMs = Number(group?.actual.get('share.release.backoff.ms'));
-  const maxMs = Number(group?.actual.get('share.release.backoff.max.ms'));
-  if (firstMs > maxMs) {
-    throw new UsageError(
-      `the backoff of ${formatDuration(firstMs)} exceeds the maximum backoff of ${formatDuration(maxMs)}`,
-      'lower --backoff, or raise --max-backoff',
-    );
-  }
-}
-
 function summaryOf({ type, role, actual }: QueueResource): string {
   const time = (key: string): string => (Number(actual.get(key)) < 0 ? 'forever' : formatDuration(Number(actual.get(key))));
   if (type === 'topic') {
     const layout = `partitions ${actual.get(partitionsKey)}, replicas ${actual.get(replicationFactorKey)}`;
-    return role === 'jobs' || role === 'dead letters' ? `${layout}, retention ${time('retention.ms')}` : layout;
+    const ids = role === 'jobs' && Number(actual.get(dedupWindowKey)) > 0 ? `, id window ${time(dedupWindowKey)}` : '';
+    return role === 'jobs' || role === 'dead letters' ? `${layout}, retention ${time('retention.ms')}${ids}` : layout;
   }
   const mode = actual.get('share.release.backoff.mode') ?? 'off';
   const upTo = mode === 'exponential' ? ` to ${time('share.release.backoff.max.ms')}` : '';
   const backoff = mode === 'off' ? 'no backoff' : `backoff ${time('share.release.backoff.ms')}${upTo}`;
-  return `attempts ${actual.get('share.delivery.count.limit')}, lock ${time('share.record.lock.duration.ms')}, ${backoff}`;
+  const order = actual.get(orderKey) === 'key' ? ', ordered' : '';
+  return `attempts ${actual.get('share.delivery.count.limit')}, lock ${time('share.record.lock.duration.ms')}, ${backoff}${order}`;
 }
 
-function printCaveats(out: Output, { isJackdaw, resources }: InspectedQueue): void {
+function printCaveats(out: Output, { isJackdaw, resources }: InspectedQueue, isDryRun: boolean): void {
   if (!isJackdaw) {
     out.warn('left out the schedule topic and the backoff, which Apache Kafka lacks: jobs cannot be delayed, and retry at once');
   }
-  for (const { type, name, differences } of resources) {
+  for (const { type, name, differences, additions } of resources) {
+    for (const { key, value } of additions) out.note(`${isDryRun ? 'Would add' : 'Added'} ${key}=${value} to ${type} ${name}.`);
     const kept = differences.map(({ key, actual, value }) => `${key} is ${actual} (default ${value})`);
     if (kept.length > 0) out.warn(`${type} ${name} keeps its settings: ${kept.join(', ')}`);
   }

@@ -28,7 +28,7 @@ export const command = defineCommand({
         { header: 'SOURCE', value: ({ source }) => source && `${source.topic} ${source.partition}:${source.offset}` },
         { header: 'GROUP', value: (row) => row.groupId, wide: true },
         { header: 'ATTEMPTS', align: 'right', value: (row) => row.deliveryCount },
-        { header: 'REASON', value: (row) => row.reason },
+        { header: 'REASON', value: (row) => row.error ?? row.reason },
         { header: 'VALUE', value: (row) => row.preview },
       ],
       name: (row) => `${row.partition}:${row.offset}`,

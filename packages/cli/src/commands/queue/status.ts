@@ -1,17 +1,24 @@
 /**
- * `jackdaw queue status`: shows the waiting, in-flight, delayed and dead jobs of one queue or of all.
+ * `jackdaw queue status`: shows the waiting, in-flight, delayed, repeating and dead jobs of one queue or of all.
  */
 import { pushAll } from '@jackdaw/base';
+import {
+  describeQueue,
+  describeQueueSupport,
+  listQueues,
+  type CountName,
+  type FlagName,
+  type QueueStatus,
+} from '@jackdaw/client';
 import { defineCommand } from '../../command.ts';
 import { exitCodes } from '../../failure.ts';
 import type { Column } from '../../output/table.ts';
-import { describeQueueSupport } from '../../queue/create-queue.ts';
-import { describeQueue, listQueues, type CountName, type QueueStatus } from '../../queue/queue-status.ts';
 
 const headers: ReadonlyMap<CountName, string> = new Map([
   ['waiting', 'WAITING'],
   ['inFlight', 'IN-FLIGHT'],
   ['delayed', 'DELAYED'],
+  ['repeating', 'REPEATING'],
   ['dead', 'DEAD'],
   ['lag', 'LAG'],
   ['workers', 'WORKERS'],
@@ -23,25 +30,26 @@ export const command = defineCommand({
   run: async ({ name }, context) => {
     const { out } = context;
     const cluster = await context.connect({ withCodecs: true });
-    const { isJackdaw } = await describeQueueSupport(cluster);
+    const support = await describeQueueSupport(cluster);
     const names = name === undefined ? await listQueues(cluster) : [name];
     const rows: QueueStatus[] = [];
     for (let start = 0; start < names.length; start += maxConcurrentQueues) {
       const some = names.slice(start, start + maxConcurrentQueues);
-      pushAll(rows, await Promise.all(some.map((one) => describeQueue(cluster, one, isJackdaw))));
+      pushAll(rows, await Promise.all(some.map((one) => describeQueue(cluster, one, support))));
     }
     await out.listing({
       rows,
       columns: [
         { header: 'QUEUE', value: (row) => row.name },
         ...Array.from(headers, ([count, header]) => columnOf(count, header)),
+        { header: 'STATE', value: stateOf, tone: ({ paused }) => (paused === null ? 'dim' : paused ? 'warn' : 'plain') },
       ],
       name: (row) => row.name,
       whenEmpty: 'found no queues, but ACLs can hide them; try `jackdaw queue status NAME`, or `jackdaw queue create NAME`',
     });
     for (const row of rows) {
       for (const { counts, reason, isFailure } of row.unknown) {
-        const text = `${row.name}: ${counts.map((count) => headers.get(count)).join(', ')} unknown: ${reason}`;
+        const text = `${row.name}: ${[...new Set(counts.map(headerOf))].join(', ')} unknown: ${reason}`;
         if (isFailure) out.warn(text);
         else out.note(text);
       }
@@ -49,6 +57,15 @@ export const command = defineCommand({
     return rows.some(({ unknown }) => unknown.some(({ isFailure }) => isFailure)) ? exitCodes.partial : exitCodes.done;
   },
 });
+
+function headerOf(field: CountName | FlagName): string | undefined {
+  return field === 'paused' || field === 'ordered' ? 'STATE' : headers.get(field);
+}
+
+function stateOf({ paused, ordered }: QueueStatus): string {
+  if (paused === null) return 'unknown';
+  return `${paused ? 'paused' : 'active'}${ordered === true ? ', ordered' : ''}`;
+}
 
 function columnOf(count: CountName, header: string): Column<QueueStatus> {
   return {

@@ -1,10 +1,13 @@
 /**
- * Works out the topics and the group config of a queue from the options of `queue create`, and compares them with what exists.
+ * Works out the topics and the group config of a queue from the user's options, and compares them with what exists.
  */
-import { queueNames, redriveLogConfigs, redriveLogOf } from '@jackdaw/client';
-import { UsageError } from '../failure.ts';
+import { formatAmount } from '@jackdaw/base';
+import { dedupWindowKey } from '@jackdaw/protocol';
+import { queueNames } from '../queue-names.ts';
+import { redriveLogConfigs, redriveLogOf } from '../redrive/redrive-log-topic.ts';
+import { needsJobFeatures, QueueError } from './queue-error.ts';
 
-/** The options of `queue create`. Undefined means that the user did not set the option. A retention of -1 is unlimited. */
+/** The options of a new queue. Undefined means that the user did not set the option. A retention of -1 is unlimited. */
 export interface QueueOptions {
   readonly partitions: number | undefined;
   readonly replicationFactor: number | undefined;
@@ -14,6 +17,9 @@ export interface QueueOptions {
   readonly lockMs: number | undefined;
   readonly retentionMs: number | undefined;
   readonly deadLetterRetentionMs: number | undefined;
+  readonly isOrdered: boolean | undefined;
+  /** How long the brokers remember a job's id. 0 disables deduplication. */
+  readonly idWindowMs: number | undefined;
 }
 
 export interface Setting {
@@ -38,6 +44,8 @@ export interface Difference extends Setting {
 export interface PlanContext {
   /** False for Apache Kafka, which has neither schedule topics nor a release backoff. */
   readonly isJackdaw: boolean;
+  /** True from `jackdaw.version` 4, which adds ordered queues and deduplication. */
+  readonly hasJobFeatures: boolean;
   readonly defaultPartitions: number;
   readonly defaultReplicationFactor: number;
 }
@@ -45,8 +53,12 @@ export interface PlanContext {
 export const partitionsKey = 'partitions';
 export const replicationFactorKey = 'replication factor';
 export const deadLetterTopicKey = 'errors.deadletterqueue.topic.name';
+export const orderKey = 'share.delivery.order';
+export const pausedKey = 'share.delivery.paused';
 export const unlimited = -1;
 const defaultRetentionMs = 14 * 86_400_000;
+/** At 1,000 ids per second, this window takes 80 MB of the leaders' memory. */
+const defaultIdWindowMs = 10 * 60_000;
 /**
  * The dead-letter topic's `max.message.bytes`. A dead-letter record is uncompressed and has extra headers, so it can be much
  * larger than the original job.
@@ -55,15 +67,15 @@ const maxDeadLetterBytes = 8 * 1024 * 1024;
 const maxTopicNameLength = 249;
 
 /** Throws unless the name is usable for all of the queue's topics, and cannot collide with those of another queue. */
-export function checkQueueName(name: string): void {
+export function checkNewQueueName(name: string): void {
   const maxLength = maxTopicNameLength - redriveLogOf(queueNames('').deadLetterTopic).length;
   if (!/^[\w.-]+$/.test(name) || name === '.' || name === '..')
-    throw new UsageError(`"${name}" is not a valid queue name`, 'use letters, digits, ".", "_" and "-"');
+    throw usageError(`"${name}" is not a valid queue name`, 'use letters, digits, ".", "_" and "-"');
   if (name.length > maxLength)
-    throw new UsageError(`the queue name has ${name.length} characters, but the limit is ${maxLength}`, 'choose a shorter name');
+    throw usageError(`the queue name has ${name.length} characters, but the limit is ${maxLength}`, 'choose a shorter name');
   const reserved = /^(dlq\.|__)|\.(schedule|redrive)$/.exec(name);
   if (reserved !== null) {
-    throw new UsageError(
+    throw usageError(
       `"${name}" is not a valid queue name, because "${reserved[0]}" is reserved`,
       'choose a name that does not start with "dlq." or "__", or end with ".schedule" or ".redrive"',
     );
@@ -85,6 +97,7 @@ export function planQueue(name: string, options: QueueOptions, context: PlanCont
   const retention = chosen('retention.ms', options.retentionMs, defaultRetentionMs);
   // Require `cleanup.policy=delete`, because compaction would delete a job when a later one has the same key.
   const common = [...replication, required('cleanup.policy', 'delete'), preferred('retention.bytes', unlimited)];
+  const idWindow = idWindowSettings(options, context);
   const deadLetters = [
     preferred(partitionsKey, 1),
     ...common,
@@ -101,6 +114,7 @@ export function planQueue(name: string, options: QueueOptions, context: PlanCont
     partitions,
     ...common,
     retention,
+    ...idWindow,
     required('jackdaw.schedule.enable', true),
     required('jackdaw.schedule.dead.letter.topic', deadLetterTopic),
   ];
@@ -109,7 +123,7 @@ export function planQueue(name: string, options: QueueOptions, context: PlanCont
     { role: 'redrive log', type: 'topic', name: redriveLogOf(deadLetterTopic), settings: redriveLog },
     { role: 'workers', type: 'group', name: groupId, settings: groupSettings(deadLetterTopic, options, context) },
     { role: 'delayed jobs', type: 'topic', name: scheduleTopic, settings: schedule },
-    { role: 'jobs', type: 'topic', name: topic, settings: [partitions, ...common, retention] },
+    { role: 'jobs', type: 'topic', name: topic, settings: [partitions, ...common, retention, ...idWindow] },
   ];
   return resources.filter(({ role }) => context.isJackdaw || role !== 'delayed jobs');
 }
@@ -121,7 +135,25 @@ export function differencesOf(settings: readonly Setting[], actual: ReadonlyMap<
     .filter((setting) => setting.actual !== setting.value);
 }
 
-function groupSettings(deadLetterTopic: string, options: QueueOptions, { isJackdaw }: PlanContext): Setting[] {
+function idWindowSettings({ idWindowMs, retentionMs = unlimited }: QueueOptions, { hasJobFeatures }: PlanContext): Setting[] {
+  if (!hasJobFeatures) {
+    if ((idWindowMs ?? 0) > 0) throw needsJobFeatures('an id window');
+    return [];
+  }
+  // A new leader rebuilds the ids from its log, so it would forget those of deleted jobs.
+  const maxMs = retentionMs === unlimited ? Infinity : retentionMs;
+  if (idWindowMs !== undefined && idWindowMs > maxMs) {
+    throw usageError(
+      `the id window of ${formatAmount(idWindowMs, 'ms')} exceeds the retention of ${formatAmount(maxMs, 'ms')}`,
+      'shorten the id window, or raise the retention',
+    );
+  }
+  return [chosen(dedupWindowKey, idWindowMs, Math.min(defaultIdWindowMs, maxMs))];
+}
+
+function groupSettings(deadLetterTopic: string, options: QueueOptions, { isJackdaw, hasJobFeatures }: PlanContext): Setting[] {
+  const { isOrdered } = options;
+  if (isOrdered === true && !hasJobFeatures) throw needsJobFeatures('an ordered queue');
   const ifChosen = (key: string, value: number | undefined): Setting[] => (value === undefined ? [] : [required(key, value)]);
   const isBackoffChosen = options.backoffMs !== undefined || options.maxBackoffMs !== undefined;
   const backoff = [
@@ -137,6 +169,7 @@ function groupSettings(deadLetterTopic: string, options: QueueOptions, { isJackd
     ...ifChosen('share.delivery.count.limit', options.attempts),
     ...ifChosen('share.record.lock.duration.ms', options.lockMs),
     ...(isJackdaw ? backoff : []),
+    ...(isOrdered === undefined || !hasJobFeatures ? [] : [required(orderKey, isOrdered ? 'key' : 'none')]),
   ];
 }
 
@@ -150,4 +183,8 @@ function preferred(key: string, value: string | number): Setting {
 
 function chosen(key: string, value: number | undefined, fallback: number): Setting {
   return value === undefined ? preferred(key, fallback) : required(key, value);
+}
+
+function usageError(message: string, hint: string): QueueError {
+  return new QueueError('USAGE', message, { hint });
 }

@@ -1,24 +1,24 @@
 /**
- * Creates the missing parts of a queue. Everything is compared and validated before the first change, and an existing resource
+ * Creates the missing parts of a queue. Everything is compared and validated before the first change, and an existing setting
  * is never altered, so running it again after a failure completes the queue.
  */
+import { errorMessageOf, expectDefined, formatAmount } from '@jackdaw/base';
+import { dedupWindowKey, ErrorCode } from '@jackdaw/protocol';
+import { alterConfigs, describeConfigs, type ConfigEntry, type ConfigResource } from '../admin/configs.ts';
+import { describeFeatures } from '../admin/features.ts';
+import { findTopic } from '../admin/find-topic.ts';
+import { describeGroup } from '../admin/groups.ts';
+import type { Outcome } from '../admin/outcome.ts';
+import { describeShareGroup } from '../admin/share-groups.ts';
+import { createTopics } from '../admin/topics.ts';
+import type { Cluster } from '../cluster.ts';
+import { KafkaError } from '../errors.ts';
+import { queueNames } from '../queue-names.ts';
+import { jobFeatureLevel } from '../share-locks.ts';
+import { sleepUnlessAborted } from '../sleep.ts';
+import { QueueError } from './queue-error.ts';
 import {
-  alterConfigs,
-  createTopics,
-  describeConfigs,
-  describeFeatures,
-  describeGroup,
-  describeShareGroup,
-  findTopic,
-  queueNames,
-  type Cluster,
-  type ConfigEntry,
-  type ConfigResource,
-  type Outcome,
-} from '@jackdaw/client';
-import { CommandError, describeFailure, exitCodes } from '../failure.ts';
-import { shellQuote } from '../invocation.ts';
-import {
+  checkNewQueueName,
   differencesOf,
   partitionsKey,
   planQueue,
@@ -26,6 +26,7 @@ import {
   type Difference,
   type PlannedResource,
   type QueueOptions,
+  type Setting,
 } from './queue-plan.ts';
 
 export interface QueueResource extends PlannedResource {
@@ -33,6 +34,14 @@ export interface QueueResource extends PlannedResource {
   /** The resource's effective settings, including the planned ones of a resource that does not exist yet. */
   readonly actual: ReadonlyMap<string, string>;
   readonly differences: readonly Difference[];
+  /** The settings to add to an existing topic, which an older release has created without them. */
+  readonly additions: readonly Setting[];
+}
+
+export interface QueueSupport {
+  readonly isJackdaw: boolean;
+  readonly hasJobFeatures: boolean;
+  readonly shareLevel: number;
 }
 
 export interface InspectedQueue {
@@ -43,46 +52,76 @@ export interface InspectedQueue {
 /** The `share.version` that adds dead-letter topics (KIP-1191). */
 const deadLetterLevel = 2;
 const safeReplicationFactor = 3;
+/** A caller can lose the race for each of the four topics, and then see stale metadata for a while. */
+const maxLostRaces = 20;
+
+/** Returns the queue's parts, each with whether it existed before. Any number of clients may call this at the same time. */
+export async function createQueue(
+  cluster: Cluster,
+  name: string,
+  options: QueueOptions,
+  { isDryRun = false } = {},
+): Promise<InspectedQueue> {
+  checkNewQueueName(name);
+  for (let lostRaces = 0; ; lostRaces++) {
+    try {
+      const queue = await inspectQueue(cluster, name, options);
+      return { ...queue, resources: await createMissing(cluster, queue.resources, isDryRun) };
+    } catch (error) {
+      // Another client has created a topic since it was inspected. Start again, to compare its settings with the plan.
+      if (kafkaCodeOf(error) !== ErrorCode.TOPIC_ALREADY_EXISTS || lostRaces === maxLostRaces) throw error;
+      await sleepUnlessAborted(cluster.options.platform.scheduler, cluster.backoffMs(lostRaces), undefined);
+    }
+  }
+}
+
+function kafkaCodeOf(error: unknown): number | null {
+  if (error instanceof QueueError) return kafkaCodeOf(error.cause);
+  return error instanceof KafkaError ? error.code : null;
+}
 
 /** Plans the queue and compares it with the cluster. Throws if an existing resource conflicts with the plan. */
-export async function inspectQueue(cluster: Cluster, name: string, options: QueueOptions): Promise<InspectedQueue> {
-  const { isJackdaw, shareLevel } = await describeQueueSupport(cluster);
+async function inspectQueue(cluster: Cluster, name: string, options: QueueOptions): Promise<InspectedQueue> {
+  const { isJackdaw, hasJobFeatures, shareLevel } = await describeQueueSupport(cluster);
   if (shareLevel < deadLetterLevel) {
-    throw new CommandError(
+    throw new QueueError(
       'UNSUPPORTED',
       `a queue needs share.version ${deadLetterLevel} for its dead letters, but the cluster is at ${shareLevel}`,
       { hint: 'see `jackdaw cluster features`; Apache Kafka supports this level from version 4.4' },
     );
   }
-  const plan = planQueue(name, options, { isJackdaw, ...(await defaultLayout(cluster, name, options)) });
+  const plan = planQueue(name, options, { isJackdaw, hasJobFeatures, ...(await defaultLayout(cluster, name, options)) });
   const resources = await Promise.all(
     plan.map((resource) => (resource.type === 'topic' ? inspectTopic : inspectGroup)(cluster, resource)),
   );
   expectNoConflicts(resources);
+  checkBackoff(resources);
   return { isJackdaw, resources };
 }
 
-export async function describeQueueSupport(cluster: Cluster): Promise<{ isJackdaw: boolean; shareLevel: number }> {
+export async function describeQueueSupport(cluster: Cluster): Promise<QueueSupport> {
   // Ignore unresponsive brokers, because any broker that responds knows the finalized feature levels.
   const { features } = await describeFeatures(cluster, { onSilent: () => undefined });
   return {
     isJackdaw: features.some(({ name }) => name === 'jackdaw.version'),
+    hasJobFeatures: features.some(({ name, level }) => name === 'jackdaw.version' && level >= jobFeatureLevel),
     shareLevel: features.find(({ name }) => name === 'share.version')?.level ?? 0,
   };
 }
 
 /** Validates the resources that do not exist, and then creates them unless this is a dry run. */
-export async function createMissing(cluster: Cluster, resources: readonly QueueResource[], isDryRun: boolean): Promise<void> {
+async function createMissing(cluster: Cluster, resources: readonly QueueResource[], isDryRun: boolean): Promise<QueueResource[]> {
   const missing = resources.filter(({ exists }) => !exists);
   for (const resource of missing) await create(cluster, resource, true);
-  if (isDryRun) return;
+  const validated = await Promise.all(resources.map((resource) => addSettings(cluster, resource, true)));
+  if (isDryRun) return validated;
   for (const [done, resource] of missing.entries()) {
     await create(cluster, resource, false).catch((error: unknown) => {
-      const { code, message, exitCode } = describeFailure(error);
-      const hint = 'the queue is incomplete; run the same command again to create the rest';
-      throw new CommandError(code, message, { hint, exitCode: done > 0 ? exitCodes.partial : exitCode, cause: error });
+      const hint = 'the queue is incomplete; create it again to add the rest';
+      throw new QueueError('FAILED', errorMessageOf(error), { hint, isPartial: done > 0, cause: error });
     });
   }
+  return await Promise.all(validated.map((resource) => addSettings(cluster, resource, false)));
 }
 
 /**
@@ -114,7 +153,9 @@ async function inspectTopic(cluster: Cluster, resource: PlannedResource): Promis
     .set(partitionsKey, String(topic.partitions.length))
     // Use the smallest replica count, because a partition that is being reassigned has extra replicas.
     .set(replicationFactorKey, String(topic.partitions.reduce((min, { replicas }) => Math.min(min, replicas.length), Infinity)));
-  return { ...resource, exists: true, actual, differences: differencesOf(resource.settings, actual) };
+  const additions = resource.settings.filter(({ key }) => key === dedupWindowKey && !actual.has(key));
+  for (const { key, value } of additions) actual.set(key, value);
+  return { ...resource, exists: true, actual, differences: differencesOf(resource.settings, actual), additions };
 }
 
 /** A group counts as existing once a worker has joined it, or one of the queue's configs is set on it. */
@@ -123,20 +164,20 @@ async function inspectGroup(cluster: Cluster, resource: PlannedResource): Promis
   const entries = await configsOf(cluster, resource);
   const hasJoined = (await describeShareGroup(cluster, name)) !== null;
   if (!hasJoined && ((await describeGroup(cluster, name)).group?.state ?? 'Dead') !== 'Dead') {
-    throw new CommandError('QUEUE_CONFLICT', `group ${name} is a consumer group, but a queue needs a share group of that name`, {
-      hint: `choose another name, or delete the group with \`jackdaw group delete ${shellQuote(name)}\``,
+    throw new QueueError('QUEUE_CONFLICT', `group ${name} is a consumer group, but a queue needs a share group of that name`, {
+      hint: `choose another name, or delete the group with \`jackdaw group delete ${name}\``,
     });
   }
   const isConfigured = entries.some((entry) => entry.source === 'group' && settings.some(({ key }) => key === entry.name));
   if (!hasJoined && !isConfigured) return missingResource(resource, entries);
   const actual = valuesOf(entries);
-  return { ...resource, exists: true, actual, differences: differencesOf(settings, actual) };
+  return { ...resource, exists: true, actual, differences: differencesOf(settings, actual), additions: [] };
 }
 
 function missingResource(resource: PlannedResource, defaults: readonly ConfigEntry[]): QueueResource {
   const actual = valuesOf(defaults);
   for (const { key, value } of resource.settings) actual.set(key, value);
-  return { ...resource, exists: false, actual, differences: [] };
+  return { ...resource, exists: false, actual, differences: [], additions: [] };
 }
 
 async function configsOf(cluster: Cluster, { type, name }: PlannedResource): Promise<readonly ConfigEntry[]> {
@@ -158,17 +199,41 @@ function expectNoConflicts(resources: readonly QueueResource[]): void {
   );
   const commands = resources.flatMap(({ type, name, differences }) => {
     const pairs = differences.filter((one) => one.isRequired && isConfig(one)).map(({ key, value }) => `${key}=${value}`);
-    return pairs.length === 0 ? [] : [`\n  \`jackdaw ${type} config set ${shellQuote(name)} ${pairs.join(' ')}\``];
+    return pairs.length === 0 ? [] : [`\n  \`jackdaw ${type} config set ${name} ${pairs.join(' ')}\``];
   });
   const alternative = commands.length === 0 ? '' : `, or change the configs:${commands.join('')}`;
   const hint = `choose another name or other options${alternative}`;
-  throw new CommandError(
+  throw new QueueError(
     'QUEUE_CONFLICT',
     ['existing settings conflict with this queue; nothing was changed', ...lines].join('\n'),
     {
       hint,
     },
   );
+}
+
+function checkBackoff(resources: readonly QueueResource[]): void {
+  const group = resources.find(({ type, exists }) => type === 'group' && !exists);
+  const firstMs = Number(group?.actual.get('share.release.backoff.ms'));
+  const maxMs = Number(group?.actual.get('share.release.backoff.max.ms'));
+  if (firstMs > maxMs) {
+    const message = `the backoff of ${formatAmount(firstMs, 'ms')} exceeds the maximum backoff of ${formatAmount(maxMs, 'ms')}`;
+    throw new QueueError('USAGE', message, { hint: 'lower the backoff, or raise the maximum backoff' });
+  }
+}
+
+/** Applies the resource's additions. A default that the user may not add is left out, because the queue works without it. */
+async function addSettings(cluster: Cluster, resource: QueueResource, validateOnly: boolean): Promise<QueueResource> {
+  const { type, name, settings, additions } = resource;
+  if (additions.length === 0) return resource;
+  const changes = additions.map(({ key, value }) => ({ key, value, operation: 'set' }) as const);
+  const outcome = await alterConfigs(cluster, { type, name }, changes, { validateOnly });
+  if (outcome.error?.code !== ErrorCode.TOPIC_AUTHORIZATION_FAILED || additions.some(({ isRequired }) => isRequired)) {
+    expectDone(resource, outcome);
+    return resource;
+  }
+  const actual = new Map([...resource.actual, ...additions.map(({ key }) => [key, '0'] as const)]);
+  return { ...resource, actual, differences: differencesOf(settings, actual), additions: [] };
 }
 
 async function create(cluster: Cluster, resource: QueueResource, validateOnly: boolean): Promise<void> {
@@ -193,11 +258,10 @@ function isConfig({ key }: { readonly key: string }): boolean {
 
 /** Throws the outcome's error, with the name of the resource. */
 function expectDone<T extends Outcome>({ type, name }: ConfigResource, outcome: T | undefined): T {
-  if (outcome === undefined) throw new CommandError('UNKNOWN_SERVER_ERROR', `the response has no result for ${type} ${name}`);
-  if (outcome.error === undefined) return outcome;
-  const { code, message, hint: generalHint } = describeFailure(outcome.error);
-  const hint = boundsHint(message) ?? generalHint;
-  throw new CommandError(code, `${type} ${name}: ${message}`, { ...(hint !== undefined && { hint }), cause: outcome.error });
+  const error =
+    outcome === undefined ? new KafkaError(ErrorCode.UNKNOWN_SERVER_ERROR, 'the response has no result') : outcome.error;
+  if (error === undefined) return expectDefined(outcome, 'a missing outcome is an error');
+  throw new QueueError('FAILED', `${type} ${name}: ${error.message}`, { hint: boundsHint(error.message), cause: error });
 }
 
 /** Kafka's error for a group config that is out of range does not name the broker configs that set the range. */

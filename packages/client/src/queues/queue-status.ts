@@ -1,0 +1,161 @@
+/**
+ * Collects a queue's counts and its state. Each has its own source, so one that cannot be read leaves the others intact.
+ */
+import { ErrorCode } from '@jackdaw/protocol';
+import { describeConfigs } from '../admin/configs.ts';
+import { countScheduledRecords } from '../admin/count-scheduled-records.ts';
+import { findTopic } from '../admin/find-topic.ts';
+import { listGroups } from '../admin/groups.ts';
+import { describeShareBacklog } from '../admin/share-backlog.ts';
+import { describeShareGroup } from '../admin/share-groups.ts';
+import { listTopics } from '../admin/topics.ts';
+import type { Cluster } from '../cluster.ts';
+import { ConnectionError, KafkaError, TimeoutError, UnsupportedError } from '../errors.ts';
+import { maxDecompressedBytes } from '../fetched-batches.ts';
+import type { TopicMetadata } from '../metadata.ts';
+import { queueNames } from '../queue-names.ts';
+import { DeadLetterTopic } from '../redrive/dead-letter-topic.ts';
+import { redriveLogOf } from '../redrive/redrive-log-topic.ts';
+import type { QueueSupport } from './create-queue.ts';
+import { unknownQueue } from './queue-error.ts';
+import { deadLetterTopicKey, orderKey, pausedKey } from './queue-plan.ts';
+import { listRepeatingJobs } from './repeating-jobs.ts';
+
+export type CountName = 'waiting' | 'inFlight' | 'delayed' | 'repeating' | 'dead' | 'lag' | 'workers';
+export type FlagName = 'paused' | 'ordered';
+
+export interface UnknownCounts {
+  readonly counts: readonly (CountName | FlagName)[];
+  readonly reason: string;
+  /** False if the cluster works, but does not support these counts, or if only the flags are hidden by ACLs. */
+  readonly isFailure: boolean;
+}
+
+/** A queue's job counts. A count is null if it is unknown. The lag is the sum of the waiting and the in-flight jobs. */
+export interface QueueStatus extends Readonly<Record<CountName, number | null>>, Readonly<Record<FlagName, boolean | null>> {
+  readonly name: string;
+  readonly unknown: readonly UnknownCounts[];
+}
+
+/**
+ * Lists the topics that look like a queue's job topic: they have a matching dead-letter topic, schedule topic or share group. One
+ * of the three is enough, because ACLs may hide the others. A topic is left out if its group is known not to use the queue's
+ * dead-letter topic.
+ */
+export async function listQueues(cluster: Cluster): Promise<string[]> {
+  const topics = new Set((await listTopics(cluster)).map(({ name }) => name));
+  const listed = await listGroups(cluster, { onSilent: () => undefined });
+  const shareGroups = new Set(listed.filter(({ type }) => type.toLowerCase() === 'share').map(({ groupId }) => groupId));
+  const candidates = [...topics].filter((name) => {
+    const { deadLetterTopic, scheduleTopic, groupId } = queueNames(name);
+    return topics.has(deadLetterTopic) || topics.has(scheduleTopic) || shareGroups.has(groupId);
+  });
+  const groups = candidates.map((name) => ({ type: 'group', name: queueNames(name).groupId }) as const);
+  const configs = await describeConfigs(cluster, groups, { keys: [deadLetterTopicKey] });
+  return candidates.filter(
+    (name, i) => configs[i]?.error !== undefined || configs[i]?.entries[0]?.value === queueNames(name).deadLetterTopic,
+  );
+}
+
+export async function describeQueue(cluster: Cluster, name: string, support: QueueSupport): Promise<QueueStatus> {
+  const { topic, deadLetterTopic, groupId } = queueNames(name);
+  const jobs = await findTopic(cluster, topic);
+  if (jobs === null) throw unknownQueue(name);
+  const unknown: UnknownCounts[] = [];
+  const orUnknown = <T>(counts: UnknownCounts['counts'], pending: Promise<T>): Promise<T | null> =>
+    pending.catch((error: unknown) => {
+      if (!(error instanceof Error) || !isClusterError(error)) throw error;
+      const areFlagsHidden = counts.includes('paused') && error instanceof KafkaError && !error.isRetriable;
+      unknown.push({ counts, reason: error.message, isFailure: !(error instanceof UnsupportedError) && !areFlagsHidden });
+      return null;
+    });
+  const [backlog, scheduled, dead, group, flags] = await Promise.all([
+    countBacklog(cluster, groupId, jobs),
+    orUnknown(['delayed', 'repeating'], countScheduled(cluster, name, support)),
+    orUnknown(['dead'], countDead(cluster, deadLetterTopic)),
+    orUnknown(
+      ['workers'],
+      describeShareGroup(cluster, groupId).then((described) => ({ members: described?.members ?? [] })),
+    ),
+    orUnknown(['paused', 'ordered'], readFlags(cluster, groupId, support)),
+  ]);
+  const { lag, inFlight } = backlog;
+  return {
+    name,
+    waiting: lag === null || inFlight === null ? null : lag - inFlight,
+    inFlight,
+    delayed: scheduled?.delayed ?? null,
+    repeating: scheduled?.repeating ?? null,
+    dead,
+    lag,
+    workers: group?.members.length ?? null,
+    paused: flags?.paused ?? null,
+    ordered: flags?.ordered ?? null,
+    unknown: [...backlog.unknown, ...unknown],
+  };
+}
+
+/** False for a bug, which must not be reported as an unknown count. */
+function isClusterError(error: Error): boolean {
+  return [KafkaError, ConnectionError, TimeoutError, UnsupportedError, RangeError].some((one) => error instanceof one);
+}
+
+async function readFlags(cluster: Cluster, groupId: string, support: QueueSupport): Promise<Record<FlagName, boolean>> {
+  if (!support.hasJobFeatures) return { paused: false, ordered: false };
+  const [described] = await describeConfigs(cluster, [{ type: 'group', name: groupId }], { keys: [pausedKey, orderKey] });
+  if (described?.error !== undefined) throw described.error;
+  const valueOf = (key: string): string | undefined => described?.entries.find(({ name }) => name === key)?.value?.toLowerCase();
+  return { paused: valueOf(pausedKey) === 'true', ordered: valueOf(orderKey) === 'key' };
+}
+
+async function countBacklog(
+  cluster: Cluster,
+  groupId: string,
+  { name: topic, partitions }: TopicMetadata,
+): Promise<Pick<QueueStatus, 'lag' | 'inFlight' | 'unknown'>> {
+  const backlog = await describeShareBacklog(
+    cluster,
+    groupId,
+    partitions.map(({ partition }) => ({ topic, partition })),
+  );
+  const lag = sumOf(backlog.map((one) => one.lag));
+  const inFlight = sumOf(backlog.map((one) => one.acquired));
+  if (inFlight !== null) return { lag, inFlight, unknown: [] };
+  const failed = backlog.find(({ error }) => error !== null);
+  const alsoLag = lag === null ? ', or the lag before a worker has fetched' : '';
+  const unsupported = `the brokers do not report acquired records${alsoLag}`;
+  const reason = failed === undefined ? unsupported : `${topic}-${failed.partition}: ${failed.error}`;
+  const counts: CountName[] = lag === null ? ['waiting', 'inFlight', 'lag'] : ['waiting', 'inFlight'];
+  return { lag, inFlight, unknown: [{ counts, reason, isFailure: failed !== undefined }] };
+}
+
+async function countScheduled(
+  cluster: Cluster,
+  queue: string,
+  { isJackdaw, hasJobFeatures }: QueueSupport,
+): Promise<{ delayed: number; repeating: number }> {
+  if (!isJackdaw) throw new UnsupportedError('Apache Kafka has no schedule topics');
+  const topic = await findTopic(cluster, queueNames(queue).scheduleTopic);
+  if (topic === null) return { delayed: 0, repeating: 0 };
+  const pending = await countScheduledRecords(cluster, expectLeaders(topic));
+  const repeating = hasJobFeatures && pending > 0 ? (await listRepeatingJobs(cluster, queue)).length : 0;
+  return { delayed: Math.max(0, pending - repeating), repeating };
+}
+
+async function countDead(cluster: Cluster, name: string): Promise<number> {
+  for (const topic of await Promise.all([name, redriveLogOf(name)].map((one) => findTopic(cluster, one)))) {
+    if (topic !== null) expectLeaders(topic);
+  }
+  return (await DeadLetterTopic.open(cluster, name, { maxBatchBytes: maxDecompressedBytes })).count;
+}
+
+/** Fails at once for an offline partition, which the client would retry until its deadline. */
+function expectLeaders(topic: TopicMetadata): TopicMetadata {
+  const offline = topic.partitions.find(({ leaderId }) => leaderId < 0);
+  if (offline === undefined) return topic;
+  throw new KafkaError(ErrorCode.LEADER_NOT_AVAILABLE, `partition ${topic.name}-${offline.partition} has no leader`);
+}
+
+function sumOf(counts: readonly (number | null)[]): number | null {
+  return counts.reduce((sum, count) => (sum === null || count === null ? null : sum + count), 0);
+}

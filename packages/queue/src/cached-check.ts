@@ -1,0 +1,29 @@
+/** A lookup that must succeed before jobs are sent. It is repeated now and then, in case a topic has been replaced. */
+import type { Clock } from '@jackdaw/base';
+
+const recheckIntervalMs = 10_000;
+
+export class CachedCheck<T> {
+  readonly #clock: Clock;
+  readonly #check: () => Promise<T>;
+  #result: Promise<T> | undefined;
+  #recheckAtMs = 0;
+
+  /** `check` throws if jobs cannot be sent. */
+  constructor(clock: Clock, check: () => Promise<T>) {
+    this.#clock = clock;
+    this.#check = check;
+  }
+
+  /** Concurrent callers share one lookup. A failure is not cached. */
+  get(): Promise<T> {
+    if (this.#result !== undefined && this.#clock.monotonicMs() < this.#recheckAtMs) return this.#result;
+    this.#recheckAtMs = Infinity;
+    this.#result = this.#check();
+    this.#result.then(
+      () => (this.#recheckAtMs = this.#clock.monotonicMs() + recheckIntervalMs),
+      () => (this.#recheckAtMs = 0),
+    );
+    return this.#result;
+  }
+}

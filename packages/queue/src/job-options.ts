@@ -1,0 +1,130 @@
+/** Validates the options of `add`, `replace` and `repeat`, and turns a job into the record to send. */
+import { randomUUID } from 'node:crypto';
+import { limitTable } from '@jackdaw/base';
+import { jobHeaders, maxJobAttempts, toCount, toDurationMs } from '@jackdaw/client';
+import { dedupIdHeader } from '@jackdaw/protocol';
+import type { AddOptions, JobOptions, RepeatOptions, ReplaceOptions } from './api.ts';
+import { checkOptionNames, shown } from './check-arguments.ts';
+import { encodeData, encodeHeaders, type JobHeader } from './job-record.ts';
+
+export interface OutgoingJob {
+  readonly id: string;
+  readonly key: string | null;
+  /** Null cancels the scheduled job with this id. */
+  readonly value: string | null;
+  readonly headers: readonly JobHeader[];
+  /** True for the schedule topic, and false for the job topic. */
+  readonly isScheduled: boolean;
+  readonly isDeduplicated: boolean;
+  /** Names what the job uses of `jackdaw.version` 4, for an error message. Null if it works with older brokers and Kafka. */
+  readonly newFeature: string | null;
+}
+
+const jobOptionNames: readonly string[] = ['key', 'attempts', 'backoff', 'maxBackoff', 'headers', 'signal'];
+const addOptionNames: readonly string[] = ['jobId', 'delay', ...jobOptionNames];
+const maxIdLength = limitTable.deliverIdLength.value;
+/** Workers read a backoff header of up to 15 digits. */
+const maxBackoffHeaderMs = 10 ** 15 - 1;
+
+export function jobToAdd(topic: string, data: unknown, options: AddOptions): OutgoingJob {
+  checkOptionNames(options, 'add', addOptionNames);
+  const { jobId, delay = 0 } = options;
+  if (jobId !== undefined) checkId(jobId, 'jobId');
+  const delayMs = toDurationMs(delay, 'delay');
+  const timing = delayMs > 0 ? [{ key: 'deliver-after', value: String(delayMs) }] : [];
+  const job = encodeJob({ id: jobId ?? randomUUID(), topic, timing }, data, options);
+  if (jobId === undefined) return job;
+  return { ...job, headers: [...job.headers, { key: dedupIdHeader, value: jobId }], isDeduplicated: true, newFeature: 'a jobId' };
+}
+
+export function jobToReplace(topic: string, id: string, data: unknown, options: ReplaceOptions): OutgoingJob {
+  checkId(id, 'The id');
+  checkOptionNames(options, 'replace', ['delay', ...jobOptionNames]);
+  const timing = [{ key: 'deliver-after', value: String(toDurationMs(options.delay, 'delay')) }];
+  return encodeJob({ id, topic, timing }, data, options);
+}
+
+export function jobToRepeat(topic: string, id: string, data: unknown, options: RepeatOptions): OutgoingJob {
+  checkId(id, 'The id');
+  checkOptionNames(options, 'repeat', ['cron', 'timeZone', 'every', ...jobOptionNames]);
+  return { ...encodeJob({ id, topic, timing: repeatHeaders(options) }, data, options), newFeature: 'a repeating job' };
+}
+
+/** The cancellation also releases the id, so that the next `add` with it is not taken for a duplicate. */
+export function jobToCancel(id: string): OutgoingJob {
+  checkId(id, 'The id');
+  const headers = ['deliver-id', dedupIdHeader].map((key) => ({ key, value: id }));
+  return { id, key: null, value: null, headers, isScheduled: true, isDeduplicated: false, newFeature: null };
+}
+
+interface Placement {
+  readonly id: string;
+  /** The queue's job topic. */
+  readonly topic: string;
+  /** The headers that tell the schedule topic when to deliver the job. Empty for a job that runs at once. */
+  readonly timing: readonly JobHeader[];
+}
+
+function encodeJob({ id, topic, timing }: Placement, data: unknown, options: JobOptions): OutgoingJob {
+  const { key, headers: ownHeaders = {} } = options;
+  if (key !== undefined) checkText(key, 'key');
+  const isScheduled = timing.length > 0;
+  const policy = policyHeaders(options);
+  const headers = encodeHeaders(id, policy, ownHeaders, isScheduled);
+  if (isScheduled) headers.push(...timing, { key: 'deliver-to', value: topic }, { key: 'deliver-id', value: id });
+  const newFeature = policy.length > 0 ? 'a job with its own attempts or backoff' : null;
+  return { id, key: key ?? null, value: encodeData(data), headers, isScheduled, isDeduplicated: false, newFeature };
+}
+
+function policyHeaders({ attempts, backoff, maxBackoff }: JobOptions): JobHeader[] {
+  const headers: JobHeader[] = [];
+  const add = (key: string, value: number): void =>
+    void headers.push({ key, value: String(Math.min(value, maxBackoffHeaderMs)) });
+  if (attempts !== undefined) add(jobHeaders.attempts, toCount(attempts, 'attempts', maxJobAttempts));
+  if (backoff === undefined) {
+    if (maxBackoff !== undefined) throw new TypeError("A job's maxBackoff needs a backoff. Pass both, or neither.");
+    return headers;
+  }
+  const backoffMs = toDurationMs(backoff, 'backoff');
+  add(jobHeaders.backoffMs, backoffMs);
+  if (maxBackoff === undefined) return headers;
+  const maxBackoffMs = toDurationMs(maxBackoff, 'maxBackoff');
+  if (backoffMs > maxBackoffMs) {
+    throw new RangeError(
+      `The backoff ${shown(backoff)} exceeds the maxBackoff ${shown(maxBackoff)}. Lower it, or raise maxBackoff.`,
+    );
+  }
+  add(jobHeaders.maxBackoffMs, maxBackoffMs);
+  return headers;
+}
+
+/** The broker validates the cron expression, the time zone and the length of the interval. */
+function repeatHeaders({ cron, timeZone, every }: { cron?: unknown; timeZone?: unknown; every?: unknown }): JobHeader[] {
+  if ((cron === undefined) === (every === undefined)) {
+    throw new TypeError("repeat needs either cron, such as '0 9 * * *', or every, such as '10m', but not both.");
+  }
+  if (cron === undefined) {
+    if (timeZone !== undefined) throw new TypeError('timeZone applies only to cron. Remove it, or use cron instead of every.');
+    return [{ key: 'deliver-every', value: String(toDurationMs(every, 'interval')) }];
+  }
+  checkText(cron, 'cron');
+  if (timeZone === undefined) return [{ key: 'deliver-cron', value: cron }];
+  checkText(timeZone, 'timeZone');
+  return [
+    { key: 'deliver-cron', value: cron },
+    { key: 'deliver-timezone', value: timeZone },
+  ];
+}
+
+function checkId(id: unknown, name: string): void {
+  checkText(id, name);
+  if (id === '' || id.length > maxIdLength) {
+    throw new RangeError(`${name} must have 1 to ${maxIdLength} characters, but ${shown(id)} has ${id.length}.`);
+  }
+}
+
+/** UTF-8 cannot encode half of a surrogate pair, so different strings with one could become the same bytes. */
+function checkText(text: unknown, name: string): asserts text is string {
+  if (typeof text !== 'string') throw new TypeError(`${name} must be a string, not ${shown(text)}.`);
+  if (/\p{Surrogate}/u.test(text)) throw new TypeError(`${name} must be well-formed Unicode, but ${shown(text)} is cut off.`);
+}
