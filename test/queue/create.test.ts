@@ -65,6 +65,7 @@ test('an existing topic keeps its retention, with a warning', async () => {
   assert.equal(code, 0, stderr);
   assert.match(stderr, /topic short keeps its settings: retention.ms is 3600000/);
   assert.match(stderr, /Retention deletes a job after 1h/);
+  assert.match(stderr, /Added jackdaw.dedup.window.ms=600000 to topic short/);
 });
 
 test('nothing is created in a dry run, after a conflict or with an invalid option', async () => {
@@ -78,6 +79,7 @@ test('nothing is created in a dry run, after a conflict or with an invalid optio
     ['once', '--attempts 1', 1, /must be at least 2/],
     ['often', '--attempts 11', 1, /range 2 to 10 .*group.share.max.delivery.count.limit/s],
     ['slow', '--max-backoff 2d', 1, /is 172800000, but the limit is 86400000.*group.share.max.release.backoff.ms/],
+    ['backward', '--backoff 5m', 2, /USAGE: the backoff of 5 min exceeds the maximum/],
     ['unitless', '--retention 7', 2, /with a unit/],
     ['images.schedule', '', 2, /".schedule" is reserved/],
   ] as const;
@@ -89,4 +91,17 @@ test('nothing is created in a dry run, after a conflict or with an invalid optio
       assert.equal(await findTopic(client, `dlq.${name}`), null);
     }),
   );
+});
+
+test('an ordered queue with an id window can be paused and resumed', async () => {
+  const { stdout } = await create('orders --ordered --id-window 1h');
+  assert.match(stdout, /id window 1h.*, ordered/s);
+  for (const topic of ['orders', 'orders.schedule']) {
+    assert.equal((await configsOf('topic', topic))['jackdaw.dedup.window.ms'], '3600000');
+  }
+  for (const [verb, state] of [['pause', 'paused'], ['resume', 'active']]) {
+    assert.equal((await runJackdaw(cluster, `queue ${verb} orders`)).code, 0);
+    assert.match((await runJackdaw(cluster, 'queue status orders')).stdout, new RegExp(`${state}, ordered`));
+  }
+  assert.match((await runJackdaw(cluster, 'queue pause absent')).stderr, /UNKNOWN_QUEUE: queue "absent" does not exist/);
 });

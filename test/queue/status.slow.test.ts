@@ -15,6 +15,8 @@ before(async () => {
 });
 after(() => cluster.stop());
 
+const plain = { repeating: 0, paused: false, ordered: false };
+
 async function statusOf(args: string): Promise<{ code: number | null; counts: object }> {
   const { code, stdout, stderr } = await runJackdaw(cluster, `queue status -o json ${args}`);
   const [{ unknown: _unknown, ...counts } = assert.fail(stderr)] = JSON.parse(stdout) as { unknown: unknown }[];
@@ -45,7 +47,7 @@ test('partitions that no worker has fetched from count toward the lag everywhere
     'images.schedule',
     ['a', 'b'].map((value) => ({ value, headers })),
   );
-  const counts = { name: 'images', waiting: 30, inFlight: 0, delayed: 2, dead: 0, lag: 30, workers: 0 };
+  const counts = { name: 'images', waiting: 30, inFlight: 0, delayed: 2, dead: 0, lag: 30, workers: 0, ...plain };
   assert.deepEqual(await statusOf(''), { code: 0, counts });
 
   // A heartbeat initializes the group's partitions, but only a fetch gives them a start offset.
@@ -81,7 +83,7 @@ test('acquired jobs are in flight, and rejected ones are dead', async () => {
   const jobs = await worker.poll(20_000);
   await worker.acknowledge(jobs.slice(0, 1), 'reject');
   await cluster.waitFor('the job is archived', async () => (await metricLag('mails')) === 4);
-  const counts = { name: 'mails', waiting: 2, inFlight: 2, delayed: 0, dead: 1, lag: 4, workers: 1 };
+  const counts = { name: 'mails', waiting: 2, inFlight: 2, delayed: 0, dead: 1, lag: 4, workers: 1, ...plain };
   assert.deepEqual(await statusOf('mails'), { code: 0, counts });
   await worker.close();
 });
@@ -108,7 +110,7 @@ test('the counts of an offline partition are unknown, and the others are still s
   await alterShareOffsets(await cluster.client(), 'fragile', [{ topic: 'fragile', partition: 0, offset: 0 }]);
   const leader = await cluster.waitForLeader('fragile', 0);
   await cluster.broker(leader).stop();
-  const counts = { name: 'fragile', waiting: null, inFlight: null, delayed: 0, dead: 0, lag: null, workers: 0 };
+  const counts = { name: 'fragile', waiting: null, inFlight: null, delayed: 0, dead: 0, lag: null, workers: 0, ...plain };
   assert.deepEqual(await statusOf('fragile --timeout 2s'), { code: 4, counts });
   const survivor = (leader % 3) + 1;
   await cluster.waitFor('the list names the partition', async () => (await rowOf('fragile', survivor))?.offline === 1);
