@@ -99,7 +99,10 @@ test('an ordered queue with an id window can be paused and resumed', async () =>
   for (const topic of ['orders', 'orders.schedule']) {
     assert.equal((await configsOf('topic', topic))['jackdaw.dedup.window.ms'], '3600000');
   }
-  for (const [verb, state] of [['pause', 'paused'], ['resume', 'active']]) {
+  for (const [verb, state] of [
+    ['pause', 'paused'],
+    ['resume', 'active'],
+  ]) {
     assert.equal((await runJackdaw(cluster, `queue ${verb} orders`)).code, 0);
     assert.match((await runJackdaw(cluster, 'queue status orders')).stdout, new RegExp(`${state}, ordered`));
   }

@@ -280,7 +280,6 @@ export { setQueuePaused } from './queues/pause-queue.ts';
 export { needsJobFeatures, QueueError, throwWithHint } from './queues/queue-error.ts';
 export { checkNewQueueName, orderKey, partitionsKey, replicationFactorKey, unlimited } from './queues/queue-plan.ts';
 export { describeQueue, listQueues, type CountName, type FlagName, type QueueStatus } from './queues/queue-status.ts';
-export { listRepeatingJobs } from './queues/repeating-jobs.ts';
 export { jobIdOf, occurrenceHeader } from './job-id.ts';
 export { TransactionalProducer } from './transactional-producer.ts';
 export { Consumer } from './consumer.ts';

@@ -70,7 +70,7 @@ function encodeJob({ id, topic, timing }: Placement, data: unknown, options: Job
   if (key !== undefined) checkText(key, 'key');
   const isScheduled = timing.length > 0;
   const policy = policyHeaders(options);
-  const headers = encodeHeaders(id, policy, ownHeaders, isScheduled);
+  const headers = encodeHeaders(id, policy, ownHeaders, isScheduled && timing[0]?.key !== 'deliver-after');
   if (isScheduled) headers.push(...timing, { key: 'deliver-to', value: topic }, { key: 'deliver-id', value: id });
   const newFeature = policy.length > 0 ? 'a job with its own attempts or backoff' : null;
   return { id, key: key ?? null, value: encodeData(data), headers, isScheduled, isDeduplicated: false, newFeature };

@@ -20,7 +20,7 @@ export interface DecodedJob {
 const reservedHeaders = new RegExp(
   `^(${jobHeaders.id}$|${dedupIdHeader}$|${occurrenceHeader}$|deliver-(at|after|to|id)$|__dlq\\.)`,
 );
-/** Only a schedule topic interprets these, so a job without a delay may have them as its own. */
+/** The brokers interpret these only for a repeating job, so any other job may have them as its own. */
 const repeatHeaders = /^deliver-(cron|every|timezone)$/;
 /**
  * Programs for release 0.4.0 may use these names for their own headers, which follow the id. The library puts its own before the
@@ -74,13 +74,13 @@ function inheritsMembers(value: object): boolean {
 }
 
 /** Returns the headers that the handler's side needs: the job's policy, its id, and the caller's own headers. */
-export function encodeHeaders(id: string, policy: readonly JobHeader[], headers: unknown, isScheduled: boolean): JobHeader[] {
+export function encodeHeaders(id: string, policy: readonly JobHeader[], headers: unknown, isRepeating: boolean): JobHeader[] {
   if (typeof headers !== 'object' || headers === null || Symbol.iterator in headers) {
     throw new TypeError(`headers must be a plain object with string values, not ${shown(headers)}.`);
   }
   const encoded = [...policy, { key: jobHeaders.id, value: id }];
   for (const [key, value] of Object.entries(headers)) {
-    if (reservedHeaders.test(key) || (isScheduled && repeatHeaders.test(key)) || (policy.length > 0 && policyHeaders.has(key))) {
+    if (reservedHeaders.test(key) || (isRepeating && repeatHeaders.test(key)) || (policy.length > 0 && policyHeaders.has(key))) {
       throw new TypeError(`The header name ${shown(key)} is reserved. Use another name.`);
     }
     if (typeof value !== 'string') throw new TypeError(`The header ${shown(key)} must be a string, not ${shown(value)}.`);

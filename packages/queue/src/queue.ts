@@ -4,7 +4,7 @@ import {
   createQueue,
   describeQueue,
   describeQueueSupport,
-  listRepeatingJobs,
+  listScheduledRecords,
   parseQueueOptions,
   Producer,
   queueNames,
@@ -34,6 +34,7 @@ import { unlessAborted } from './unless-aborted.ts';
 /** A larger job would not fit in the dead-letter topic that `jackdaw queue create` sets up. The topic's own limit applies too. */
 const maxRequestSizeBytes = 8_000_000;
 const deliveryTimeoutMs = 60_000;
+const noListLimit = 2 ** 31 - 1;
 
 /** Adds jobs to a queue, and manages it. It connects on the first call, and keeps the process alive until `close`. */
 export class Queue<Data = unknown> {
@@ -113,13 +114,16 @@ export class Queue<Data = unknown> {
     await this.#write(jobToCancel(jobId), options.signal);
   }
 
-  /** Lists the repeating jobs, in the order of their next occurrences. */
+  /** Lists the repeating jobs, up to 10,000 for each partition, in the order of their next occurrences. */
   async repeating(): Promise<RepeatingJob[]> {
     const records = await this.#manage(async (cluster) => {
-      await findScheduleTopic(cluster, this.name);
-      return await listRepeatingJobs(cluster, this.name);
+      const { name: topic } = await findScheduleTopic(cluster, this.name);
+      return await listScheduledRecords(cluster, { topic, limit: noListLimit, onlyRepeating: true });
     });
-    return records.map(({ deliverId, dueMs }) => ({ id: deliverId ?? '', next: new Date(dueMs), every: 0 }));
+    return records.flatMap(({ deliverId: id, dueMs, repeat }) => {
+      if (id === null || repeat === null) return [];
+      return { id, next: new Date(dueMs), ...('everyMs' in repeat ? { every: repeat.everyMs } : repeat) };
+    });
   }
 
   async counts(): Promise<QueueCounts> {

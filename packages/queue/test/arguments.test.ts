@@ -91,7 +91,16 @@ test('objects that JSON keeps are accepted, also if they are empty or instances 
   class Filter {
     declare limit?: number;
   }
-  const data = [new Point(), new Filter(), {}, Object.create(null), runInNewContext('({})'), new URL('a:b'), Object(2), new Date(0)];
+  const data = [
+    new Point(),
+    new Filter(),
+    {},
+    Object.create(null),
+    runInNewContext('({})'),
+    new URL('a:b'),
+    Object(2),
+    new Date(0),
+  ];
   assert.equal(encodeData(data), '[{"x":1},{},{},{},{},"a:b",2,"1970-01-01T00:00:00.000Z"]');
 });
 
@@ -107,7 +116,7 @@ test('invalid options of add, replace, repeat, cancel and create name the value 
     [() => queue.add(1, { maxBackoff: '1m' }), /needs a backoff/],
     [() => queue.add(1, { backoff: '2m', maxBackoff: '1m' }), /'2m' exceeds the maxBackoff '1m'/],
     [() => queue.add(1, { attempts: 2, headers: { 'job-attempts': '3' } }), /reserved/],
-    [() => queue.add(1, { delay: 1, headers: { 'deliver-every': '1m' } }), /reserved/],
+    [() => queue.repeat('a', 1, { cron: '* * * * *', headers: { 'deliver-every': '1m' } }), /reserved/],
     [() => queue.add(1, { headers: { 'jackdaw-dedup-id': 'a' } }), /reserved/],
     [() => queue.replace('a', 1, {} as never), /The delay undefined is not valid/],
     [() => queue.repeat('a', 1, {} as never), /either cron.* or every/],

@@ -31,7 +31,10 @@ test('many queues may call create at once, and a conflicting option is rejected 
   await Promise.all(numbers(8).map(() => open(t, 'raced').create({ partitions: 2, attempts: 3, ordered: true })));
   const queue = open(t, 'raced');
   await queue.create();
-  await assert.rejects(queue.create({ attempts: 4 }), /is 3, not 4.*jackdaw group config set raced share.delivery.count.limit=4/s);
+  await assert.rejects(
+    queue.create({ attempts: 4 }),
+    /is 3, not 4.*jackdaw group config set raced share.delivery.count.limit=4/s,
+  );
   await assert.rejects(open(t, 'short').create({ retention: '1h', idWindow: '3h' }), /id window of 3 h exceeds the retention/);
   await assert.rejects(open(t, 'missing').counts(), /does not exist.*jackdaw queue create missing/s);
   await assert.rejects(open(t, 'missing').pause(), /does not exist/);
@@ -86,7 +89,10 @@ test('a jobId is rejected on a queue without an id window, until create adds one
   await alterConfigs(await cluster.client(), { type: 'topic', name: 'older' }, [change]);
   const queue = open(t, 'older');
   const results = await Promise.allSettled([queue.add(1), queue.add(2, { jobId: 'a' }), queue.add(3)]);
-  assert.match(results.map((one) => (one.status === 'rejected' ? String(one.reason) : 'ok')).join(), /^ok,.*queue create older.*,ok$/s);
+  assert.match(
+    results.map((one) => (one.status === 'rejected' ? String(one.reason) : 'ok')).join(),
+    /^ok,.*queue create older.*,ok$/s,
+  );
   await queue.create();
   for (const data of [4, 5]) await queue.add(data, { jobId: 'a' });
   assert.deepEqual(await cluster.values('older'), ['1', '3', '4']);
@@ -104,7 +110,10 @@ test('a delayed job can be cancelled, added again and replaced, and an invalid o
   const again = (data: string) => queue.add(data, { jobId: 'again', delay });
   await Promise.all([again('cancelled'), queue.cancel('again'), again('added again'), again('duplicate')]);
   const results = await Promise.allSettled(numbers(20).map((i) => queue.add(i, { delay: i === 7 ? '9999d' : '3000d' })));
-  assert.deepEqual(results.flatMap(({ status }, i) => (status === 'rejected' ? [i] : [])), [7]);
+  assert.deepEqual(
+    results.flatMap(({ status }, i) => (status === 'rejected' ? [i] : [])),
+    [7],
+  );
   for (const expected of [['added again'], ['added again', 'new']]) {
     cluster.advanceTime('61s');
     await cluster.waitForQueue('later');
@@ -130,7 +139,10 @@ test('a job keeps its id, key and headers through a redrive, and its dead letter
   const id = await open(t, 'redriven').add('of 0.4.0', { headers });
   await cluster.waitForQueue('redriven');
   const own = { id: 'a', key: 'k', headers: { trace: 'x' } };
-  assert.deepEqual(jobs.map((job) => ({ id: job.id, key: job.key, headers: job.headers })), [own, own, { id, key: null, headers }]);
+  assert.deepEqual(
+    jobs.map((job) => ({ id: job.id, key: job.key, headers: job.headers })),
+    [own, own, { id, key: null, headers }],
+  );
 });
 
 test('advanceTime ends a backoff', async (t) => {
@@ -153,7 +165,10 @@ test('a repeating job is listed, runs once for each occurrence with an id of its
   await assert.rejects(queue.repeat('bad', 1, { cron: '61 * * * *' }), /cron/);
   await assert.rejects(queue.repeat('bad', 1, { cron: '0 9 * * *', timeZone: 'Mars/Base' }), /Mars\/Base/);
   const [report = assert.fail(), sweep] = await queue.repeating();
-  assert.deepEqual({ ...report, next: report.next.getUTCHours() }, { id: 'report', next: 0, cron: '0 9 * * *', timeZone: 'Asia/Tokyo' });
+  assert.deepEqual(
+    { ...report, next: report.next.getUTCHours() },
+    { id: 'report', next: 0, cron: '0 9 * * *', timeZone: 'Asia/Tokyo' },
+  );
   assert.deepEqual({ ...sweep, next: null }, { id: 'sweep', next: null, every: 86_400_000_000 });
   const { delayed, repeating } = await queue.counts();
   assert.deepEqual([delayed, repeating], [0, 2]);

@@ -74,6 +74,7 @@ export function sizeOf({ key, value, headers = [] }: Pick<RecordToWrite, 'key' |
   return fixedBytes + (key?.length ?? 0) + (value?.length ?? 0) + ofHeaders;
 }
 
+/** A delivered record loses its deduplication id, which applied to the schedule topic. */
 function headersOf(headers: readonly RecordHeader[], { isRetry }: DeadLetterOrigin): RecordHeader[] {
   const kept = headers.filter(
     ({ key }) => !scheduleHeaders.has(key) && key !== dedupIdHeader && (key !== attemptHeader || !isRetry),

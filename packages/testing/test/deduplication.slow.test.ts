@@ -97,7 +97,9 @@ test('a producer that isolates rejections stores all other records once and in o
   await send(cluster, topic, ['taken=first']);
   const client = await cluster.client();
   const producer = new Producer(client, { isolatesRejections: true, batchSizeBytes: 2_000 });
-  const texts = Array.from({ length: 2_000 }, (_, i) => (i % 301 === 300 ? 'x'.repeat(1_000) : i % 97 === 96 ? 'taken=' + i : `${i}`));
+  const texts = Array.from({ length: 2_000 }, (_, i) =>
+    i % 301 === 300 ? 'x'.repeat(1_000) : i % 97 === 96 ? 'taken=' + i : `${i}`,
+  );
   const results = await Promise.allSettled(texts.map((text) => producer.send({ topic, ...recordOf(text) })));
   await producer.close();
   const isValid = (text: string) => /^\d+$/.test(text);
@@ -114,7 +116,9 @@ test('a new leader loads ids and releases from its log, and confirms no duplicat
   t.after(() => three.stop());
   const client = await three.client();
   assert.deepEqual(await send(three, 'moved', ['before=0']), ['NONE']);
-  await alterConfigs(client, { type: 'topic', name: 'moved' }, [{ key: 'jackdaw.dedup.window.ms', operation: 'set', value: '600000' }]);
+  await alterConfigs(client, { type: 'topic', name: 'moved' }, [
+    { key: 'jackdaw.dedup.window.ms', operation: 'set', value: '600000' },
+  ]);
   await three.waitForLeader('moved', 0);
   await three.waitFor('the window', async () => (await send(three, 'moved', ['before=0']))[0] === 'INVALID_RECORD');
   const compressing = new Producer(client, { compression: 'gzip' });

@@ -1,23 +1,35 @@
 /**
- * Counts the pending records of a schedule or retry topic without listing them. Repeating records do not count, because they
- * never run out.
+ * Counts the pending records of a schedule or retry topic without listing them.
  */
 import { apis, ErrorCode } from '@jackdaw/protocol';
 import type { Cluster } from '../cluster.ts';
 import { expectSuccess, UnsupportedError } from '../errors.ts';
 import type { TopicMetadata } from '../metadata.ts';
 
+export interface ScheduleCounts {
+  /** The records that are delivered once. */
+  readonly pending: number;
+  readonly repeating: number;
+}
+
+/** Repeating records do not count, because they never run out. */
+export async function countScheduledRecords(cluster: Cluster, topic: TopicMetadata): Promise<number> {
+  return (await countSchedules(cluster, topic)).pending;
+}
+
 /** Throws UnsupportedError if a partition has pending records and its leader is too old to count them. */
-export async function countScheduledRecords(cluster: Cluster, { name, partitions }: TopicMetadata): Promise<number> {
-  const countOf = async (partition: number, timeoutMs: number): Promise<number> => {
+export async function countSchedules(cluster: Cluster, { name, partitions }: TopicMetadata): Promise<ScheduleCounts> {
+  const countOf = async (partition: number, timeoutMs: number): Promise<ScheduleCounts> => {
     const leader = await cluster.leaderOf(name, partition);
     const draft = { topics: [{ name, partitions: [partition] }], limit: 1, timeoutMs: Math.ceil(timeoutMs) };
     const body = await cluster.callNode(leader, apis.listScheduledRecords, draft);
     expectSuccess(body.errorCode, body.errorMessage);
     const result = body.topics[0]?.partitions[0];
     expectSuccess(result?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR, result?.errorMessage);
-    if (result !== undefined && result.pendingCount >= 0) return result.pendingCount - result.repeatingCount;
-    if (result?.records.length === 0) return 0;
+    if (result !== undefined && result.pendingCount >= 0) {
+      return { pending: result.pendingCount - result.repeatingCount, repeating: result.repeatingCount };
+    }
+    if (result?.records.length === 0) return { pending: 0, repeating: 0 };
     throw new UnsupportedError(`broker ${leader} runs an older release, which does not count pending records`);
   };
   const counts = partitions.map(({ partition }) =>
@@ -25,5 +37,8 @@ export async function countScheduledRecords(cluster: Cluster, { name, partitions
       what: `count the pending records in ${name}-${partition}`,
     }),
   );
-  return (await Promise.all(counts)).reduce((sum, count) => sum + count, 0);
+  return (await Promise.all(counts)).reduce(
+    (sum, one) => ({ pending: sum.pending + one.pending, repeating: sum.repeating + one.repeating }),
+    { pending: 0, repeating: 0 },
+  );
 }

@@ -3,7 +3,7 @@
  */
 import { ErrorCode } from '@jackdaw/protocol';
 import { describeConfigs } from '../admin/configs.ts';
-import { countScheduledRecords } from '../admin/count-scheduled-records.ts';
+import { countSchedules, type ScheduleCounts } from '../admin/count-scheduled-records.ts';
 import { findTopic } from '../admin/find-topic.ts';
 import { listGroups } from '../admin/groups.ts';
 import { describeShareBacklog } from '../admin/share-backlog.ts';
@@ -19,7 +19,6 @@ import { redriveLogOf } from '../redrive/redrive-log-topic.ts';
 import type { QueueSupport } from './create-queue.ts';
 import { unknownQueue } from './queue-error.ts';
 import { deadLetterTopicKey, orderKey, pausedKey } from './queue-plan.ts';
-import { listRepeatingJobs } from './repeating-jobs.ts';
 
 export type CountName = 'waiting' | 'inFlight' | 'delayed' | 'repeating' | 'dead' | 'lag' | 'workers';
 export type FlagName = 'paused' | 'ordered';
@@ -58,7 +57,7 @@ export async function listQueues(cluster: Cluster): Promise<string[]> {
 }
 
 export async function describeQueue(cluster: Cluster, name: string, support: QueueSupport): Promise<QueueStatus> {
-  const { topic, deadLetterTopic, groupId } = queueNames(name);
+  const { topic, scheduleTopic, deadLetterTopic, groupId } = queueNames(name);
   const jobs = await findTopic(cluster, topic);
   if (jobs === null) throw unknownQueue(name);
   const unknown: UnknownCounts[] = [];
@@ -71,7 +70,7 @@ export async function describeQueue(cluster: Cluster, name: string, support: Que
     });
   const [backlog, scheduled, dead, group, flags] = await Promise.all([
     countBacklog(cluster, groupId, jobs),
-    orUnknown(['delayed', 'repeating'], countScheduled(cluster, name, support)),
+    orUnknown(['delayed', 'repeating'], countScheduled(cluster, scheduleTopic, support)),
     orUnknown(['dead'], countDead(cluster, deadLetterTopic)),
     orUnknown(
       ['workers'],
@@ -84,7 +83,7 @@ export async function describeQueue(cluster: Cluster, name: string, support: Que
     name,
     waiting: lag === null || inFlight === null ? null : lag - inFlight,
     inFlight,
-    delayed: scheduled?.delayed ?? null,
+    delayed: scheduled?.pending ?? null,
     repeating: scheduled?.repeating ?? null,
     dead,
     lag,
@@ -129,17 +128,10 @@ async function countBacklog(
   return { lag, inFlight, unknown: [{ counts, reason, isFailure: failed !== undefined }] };
 }
 
-async function countScheduled(
-  cluster: Cluster,
-  queue: string,
-  { isJackdaw, hasJobFeatures }: QueueSupport,
-): Promise<{ delayed: number; repeating: number }> {
+async function countScheduled(cluster: Cluster, name: string, { isJackdaw }: QueueSupport): Promise<ScheduleCounts> {
   if (!isJackdaw) throw new UnsupportedError('Apache Kafka has no schedule topics');
-  const topic = await findTopic(cluster, queueNames(queue).scheduleTopic);
-  if (topic === null) return { delayed: 0, repeating: 0 };
-  const pending = await countScheduledRecords(cluster, expectLeaders(topic));
-  const repeating = hasJobFeatures && pending > 0 ? (await listRepeatingJobs(cluster, queue)).length : 0;
-  return { delayed: Math.max(0, pending - repeating), repeating };
+  const topic = await findTopic(cluster, name);
+  return topic === null ? { pending: 0, repeating: 0 } : await countSchedules(cluster, expectLeaders(topic));
 }
 
 async function countDead(cluster: Cluster, name: string): Promise<number> {
