@@ -79,6 +79,7 @@ import { alterMirrorTopicsHandler, describeMirrorsHandler } from '../../features
 import { alterScheduledRecordsHandler, listScheduledRecordsHandler } from '../../features/schedule/api/scheduled-records.ts';
 import { describeGroupLagHandler, describeLagHistoryHandler } from '../../features/lag/api/group-lag.ts';
 import { describeDeduplicationHandler } from '../../features/dedup/api/describe-deduplication.ts';
+import { updateShareLocksHandler } from '../../features/share/api/update-share-locks.ts';
 import { describeShareBacklogHandler } from '../../features/share/api/share-backlog.ts';
 import { saslHandshakeHandler, saslAuthenticateHandler } from '../17-sasl.ts';
 import type { ApiHandler } from './handler.ts';
@@ -176,6 +177,7 @@ export const handlers: readonly ApiHandler[] = [
   importUsersHandler,
   describeShareBacklogHandler,
   describeDeduplicationHandler,
+  updateShareLocksHandler,
   describeMirrorsHandler,
   alterMirrorTopicsHandler,
   describeMirrorSourceHandler,
