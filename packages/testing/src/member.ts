@@ -44,6 +44,12 @@ export class Member implements ClusterBroker {
     return this.#services?.image() ?? null;
   }
 
+  /** Whether a partition of the schedule topic that this broker leads has due records that have not reached their target. */
+  isDelivering(topic: string): boolean {
+    const partitions = [...(this.#services?.features.schedules.stats() ?? [])];
+    return partitions.some(({ topicName, lateMs }) => topicName === topic && lateMs !== 0);
+  }
+
   async start(): Promise<void> {
     if (this.#broker !== null) return;
     const sets = Object.entries(this.#settings).map(([key, value]) => `${key}=${value}`);

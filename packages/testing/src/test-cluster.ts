@@ -181,7 +181,7 @@ export class TestCluster implements AnyTestCluster {
 
   async waitForQueue(name: string, { timeoutMs = defaultTimeoutMs } = {}): Promise<void> {
     const client = await this.client();
-    await this.waitFor(`queue ${name} to be drained`, () => isDrained(client, name, this.now()), timeoutMs);
+    await this.waitFor(`queue ${name} to be drained`, () => isDrained(client, name, this.#members, this.now()), timeoutMs);
   }
 
   now(): number {
