@@ -1,0 +1,45 @@
+/** Tests `jackdaw/queue` during a rolling upgrade, before the feature level is raised. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { alterConfigs } from '@jackdaw/client';
+import { jackdawVersionFeature, supportedFeatures } from '@jackdaw/metadata';
+import { Queue } from '@jackdaw/queue';
+import { startCluster } from '@jackdaw/testing';
+
+test('below jackdaw.version 4, plain and delayed jobs work, and the new options are rejected with the remedy', async (t) => {
+  // A new cluster starts at the highest level that its brokers support.
+  const feature = supportedFeatures.find(({ name }) => name === jackdawVersionFeature) ?? assert.fail();
+  const original = { ...feature };
+  Object.assign(feature, { maxSupportedVersion: 3 });
+  t.after(() => Object.assign(feature, original));
+  const cluster = await startCluster();
+  const queue = new Queue('jobs', { brokers: cluster.bootstrapServers });
+  t.after(() => queue.close().then(() => cluster.stop()));
+
+  await queue.create();
+  await queue.add(1, { key: 'k' });
+  await queue.add(2, { delay: '1h' });
+  await queue.cancel(await queue.add(3, { delay: '1h' }));
+  for (const call of [
+    () => queue.create({ ordered: true }),
+    () => queue.create({ idWindow: '1h' }),
+    () => queue.add(4, { jobId: 'a' }),
+    () => queue.add(5, { attempts: 3 }),
+    () => queue.repeat('a', 6, { every: '1m' }),
+    () => queue.pause(),
+  ]) {
+    await assert.rejects(call, /needs Jackdaw with jackdaw.version 4.*jackdaw cluster features/s);
+  }
+  const change = { key: 'jackdaw.dedup.window.ms', operation: 'set', value: '1000' } as const;
+  const { error } = await alterConfigs(await cluster.client(), { type: 'topic', name: 'jobs' }, [change]);
+  assert.match(error?.message ?? '', /jackdaw.version.* 4/);
+  assert.deepEqual(await queue.counts(), {
+    waiting: 1,
+    inFlight: 0,
+    delayed: 1,
+    repeating: 0,
+    dead: 0,
+    workers: 0,
+    paused: false,
+  });
+});
