@@ -175,7 +175,7 @@ export class PartitionQueue {
 
   /**
    * Closes the gap that a rejected batch has left, by starting a new epoch in this partition only (KIP-360). The gap has kept all
-   * later batches out of the log, so they can be renumbered. Unlike reusing the sequence numbers, this fences late copies of them.
+   * later batches out of the log, so they can be renumbered. The new epoch also fences late copies of them.
    */
   bumpEpoch(): void {
     assert(this.inFlight.size === 0, 'the epoch changes only while nothing is in flight');

@@ -27,7 +27,7 @@ export interface ProducerOptions {
   /** Whether to let the broker create a missing topic. Default true. */
   readonly autoCreateTopics?: boolean;
   /**
-   * If the broker rejects a batch for some of its records or for its size, only the records at fault fail, and the others are sent
+   * If the broker rejects a batch for some records or for its size, only the records at fault fail, and the others are sent
    * again in order. Requires idempotence. Default false.
    */
   readonly isolatesRejections?: boolean;

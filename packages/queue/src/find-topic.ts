@@ -36,7 +36,7 @@ export async function expectDeduplication(cluster: Cluster, queue: string, topic
   };
   if ((await cluster.retrying(describe, { what: `check the id window of ${topicName}` })) > 0) return;
   throw new Error(
-    `A jobId needs an id window, which the topic ${topicName} lacks. Add it with queue.create() or: jackdaw queue create ${queue}\n` +
+    `A jobId needs an id window, which ${topicName} lacks. Add it with queue.create() or: jackdaw queue create ${queue}\n` +
       `If the window was set to 0, run: jackdaw topic config set ${topicName} ${dedupWindowKey}=600000`,
   );
 }

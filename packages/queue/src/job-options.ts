@@ -1,6 +1,6 @@
 /** Validates the options of `add`, `replace` and `repeat`, and turns a job into the record to send. */
 import { randomUUID } from 'node:crypto';
-import { limitTable } from '@jackdaw/base';
+import { limitTable, pushAll } from '@jackdaw/base';
 import { jobHeaders, maxJobAttempts, toCount, toDurationMs } from '@jackdaw/client';
 import { dedupIdHeader } from '@jackdaw/protocol';
 import type { AddOptions, JobOptions, RepeatOptions, ReplaceOptions } from './api.ts';
@@ -71,7 +71,7 @@ function encodeJob({ id, topic, timing }: Placement, data: unknown, options: Job
   const isScheduled = timing.length > 0;
   const policy = policyHeaders(options);
   const headers = encodeHeaders(id, policy, ownHeaders, isScheduled && timing[0]?.key !== 'deliver-after');
-  if (isScheduled) headers.push(...timing, { key: 'deliver-to', value: topic }, { key: 'deliver-id', value: id });
+  if (isScheduled) pushAll(headers, [...timing, { key: 'deliver-to', value: topic }, { key: 'deliver-id', value: id }]);
   const newFeature = policy.length > 0 ? 'a job with its own attempts or backoff' : null;
   return { id, key: key ?? null, value: encodeData(data), headers, isScheduled, isDeduplicated: false, newFeature };
 }

@@ -57,7 +57,7 @@ function rejectLossyValues(this: Readonly<Record<string, unknown>>, key: string,
 }
 
 /**
- * Whether JSON would drop the object's contents. An instance without enumerable properties keeps them in internal slots or private
+ * Whether JSON would drop the object's contents. An instance without enumerable properties has them in internal slots or private
  * fields, unless its class has no methods or getters to reach them with.
  */
 function isLossyObject(value: object): boolean {

@@ -79,7 +79,7 @@ export class Queue<Data = unknown> {
   }
 
   /**
-   * Creates the queue, or the parts that it lacks. Every process may call this when it starts. It rejects, and changes nothing, if
+   * Creates the queue, or the parts that it lacks. Every process may call this at startup. It rejects, and changes nothing, if
    * an option differs from the existing queue's.
    */
   async create(options: CreateOptions = {}): Promise<void> {

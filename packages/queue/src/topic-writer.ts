@@ -17,7 +17,7 @@ export class TopicWriter {
   /** Resolves once the latest job has been handed to the producer, or has failed its checks. */
   #lastHandedOver: Promise<unknown> = Promise.resolve();
   /**
-   * The unconfirmed jobs with a `jobId`, by partition and id. A second job with the same id shares the result of the first, because
+   * The unconfirmed jobs with a `jobId`, by partition and id. A second job with the same id shares the first's result, because
    * the broker rejects an id that appears twice in a batch.
    */
   readonly #unconfirmed = new Map<string, Promise<void>>();
@@ -30,8 +30,8 @@ export class TopicWriter {
   /** Resolves once the job, or an earlier one with its `jobId`, is committed. */
   async write(job: OutgoingJob, signal: AbortSignal | undefined): Promise<void> {
     const checked = job.newFeature === null ? this.#checks.topic.get() : this.#checkFeatures(job, job.newFeature);
-    // The checks differ between jobs, so each job also waits for its predecessor. The result is wrapped, so that the next job does
-    // not wait for the broker's response.
+    // The checks differ between jobs, so each job also waits for its predecessor. The result is wrapped, so that the next job
+    // does not wait for the broker's response.
     const handedOver = Promise.allSettled([checked, this.#lastHandedOver]).then(([topic]) => {
       if (topic.status === 'rejected') throw topic.reason;
       signal?.throwIfAborted();

@@ -89,12 +89,12 @@ export interface TestCluster {
   /** Like `messages`, but returns only the values, as strings. */
   values(topic: string, options?: ReadOptions): Promise<(string | null)[]>;
   /**
-   * Waits until a consumer group has committed all records that are now in the topic, apart from aborted ones. For a share group,
+   * Waits until a consumer group has committed all records now in the topic, apart from aborted ones. For a share group,
    * waits until it has no unfinished records there.
    */
   waitForGroup(group: string, topic: string): Promise<void>;
   /**
-   * Waits until every job of the queue has completed or become a dead letter. That includes the jobs in their backoff, but not the
+   * Waits until every job of the queue has completed or become a dead letter. That includes jobs in their backoff, but not the
    * delayed and repeating jobs that are not due yet.
    */
   waitForQueue(name: string, options?: { readonly timeoutMs?: number }): Promise<void>;

@@ -1,5 +1,5 @@
 /**
- * DescribeDeduplication: tells a producer whether a topic deduplicates records by id. It needs only DESCRIBE, which WRITE implies,
+ * DescribeDeduplication: says whether a topic deduplicates records by id. It needs only DESCRIBE, which WRITE implies,
  * whereas DescribeConfigs needs another ACL. This is a Jackdaw-specific client API, with a key far above Kafka's.
  */
 import { api } from '../api.ts';

@@ -1,5 +1,5 @@
 /**
- * Deduplicates the batches of one partition for as long as this broker leads it in one epoch. The ids are loaded from the log when
+ * Deduplicates the batches of one partition while this broker leads it in one epoch. The ids are loaded from the log when
  * the first batch with an id arrives, so a partition without ids costs neither reads nor memory.
  */
 import { errorMessageOf, limitTable, type Quota, type Timer } from '@jackdaw/base';

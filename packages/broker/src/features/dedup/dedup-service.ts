@@ -1,6 +1,6 @@
 /**
  * Deduplication by id. In a topic with `jackdaw.dedup.window.ms`, the leader rejects a batch if one of its records has the
- * `jackdaw-dedup-id` of a record that the partition has stored within the window. The record errors (KIP-467) name the duplicates,
+ * `jackdaw-dedup-id` of a record that was stored within the window. The record errors (KIP-467) name the duplicates,
  * so the producer can send the other records again.
  */
 import { Quota } from '@jackdaw/base';

@@ -111,7 +111,8 @@ function summaryOf({ type, role, actual }: QueueResource): string {
   const upTo = mode === 'exponential' ? ` to ${time('share.release.backoff.max.ms')}` : '';
   const backoff = mode === 'off' ? 'no backoff' : `backoff ${time('share.release.backoff.ms')}${upTo}`;
   const order = actual.get(orderKey) === 'key' ? ', ordered' : '';
-  return `attempts ${actual.get('share.delivery.count.limit')}, lock ${time('share.record.lock.duration.ms')}, ${backoff}${order}`;
+  const attempts = actual.get('share.delivery.count.limit');
+  return `attempts ${attempts}, lock ${time('share.record.lock.duration.ms')}, ${backoff}${order}`;
 }
 
 function printCaveats(out: Output, { isJackdaw, resources }: InspectedQueue, isDryRun: boolean): void {

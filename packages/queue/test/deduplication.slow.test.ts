@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { alterConfigs, apis, describeProducers, Producer, TransactionalProducer } from '@jackdaw/client';
 import { encodeBatch, errorName, type BatchToWrite } from '@jackdaw/protocol';
-import { startCluster, type TestCluster } from '../src/index.ts';
+import { startCluster, type TestCluster } from '@jackdaw/testing';
 
 const cluster = await startCluster();
 after(() => cluster.stop());
