@@ -19,7 +19,8 @@ test('below jackdaw.version 4, plain and delayed jobs work, and the new options 
   await queue.create();
   await queue.add(1, { key: 'k' });
   await queue.add(2, { delay: '1h' });
-  await queue.cancel(await queue.add(3, { delay: '1h' }));
+  await queue.replace('cancelled', 3, { delay: '1h' });
+  await queue.cancel('cancelled');
   for (const call of [
     () => queue.create({ ordered: true }),
     () => queue.create({ idWindow: '1h' }),

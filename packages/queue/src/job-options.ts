@@ -25,6 +25,11 @@ const addOptionNames: readonly string[] = ['jobId', 'delay', ...jobOptionNames];
 const maxIdLength = limitTable.deliverIdLength.value;
 /** Workers read a backoff header of up to 15 digits. */
 const maxBackoffHeaderMs = 10 ** 15 - 1;
+/**
+ * The brokers do not index the generated id of a delayed job, because it would take seven times the memory of the job itself.
+ * Such a UUID ends like this, so that `cancel` and `replace` can reject it instead of missing the job.
+ */
+const unindexedSuffix = 'de1a7ed0';
 
 export function jobToAdd(topic: string, data: unknown, options: AddOptions): OutgoingJob {
   checkOptionNames(options, 'add', addOptionNames);
@@ -32,13 +37,14 @@ export function jobToAdd(topic: string, data: unknown, options: AddOptions): Out
   if (jobId !== undefined) checkId(jobId, 'jobId');
   const delayMs = toDurationMs(delay, 'delay');
   const timing = delayMs > 0 ? [{ key: 'deliver-after', value: String(delayMs) }] : [];
-  const job = encodeJob({ id: jobId ?? randomUUID(), topic, timing }, data, options);
+  const id = jobId ?? (delayMs > 0 ? randomUUID().slice(0, -unindexedSuffix.length) + unindexedSuffix : randomUUID());
+  const job = encodeJob({ id, topic, timing, isIndexed: jobId !== undefined }, data, options);
   if (jobId === undefined) return job;
   return { ...job, headers: [...job.headers, { key: dedupIdHeader, value: jobId }], isDeduplicated: true, newFeature: 'a jobId' };
 }
 
 export function jobToReplace(topic: string, id: string, data: unknown, options: ReplaceOptions): OutgoingJob {
-  checkId(id, 'The id');
+  checkIndexedId(id);
   checkOptionNames(options, 'replace', ['delay', ...jobOptionNames]);
   const timing = [{ key: 'deliver-after', value: String(toDurationMs(options.delay, 'delay')) }];
   return encodeJob({ id, topic, timing }, data, options);
@@ -52,7 +58,7 @@ export function jobToRepeat(topic: string, id: string, data: unknown, options: R
 
 /** The cancellation also releases the id, so that the next `add` with it is not taken for a duplicate. */
 export function jobToCancel(id: string): OutgoingJob {
-  checkId(id, 'The id');
+  checkIndexedId(id);
   const headers = ['deliver-id', dedupIdHeader].map((key) => ({ key, value: id }));
   return { id, key: null, value: null, headers, isScheduled: true, isDeduplicated: false, newFeature: null };
 }
@@ -63,15 +69,18 @@ interface Placement {
   readonly topic: string;
   /** The headers that tell the schedule topic when to deliver the job. Empty for a job that runs at once. */
   readonly timing: readonly JobHeader[];
+  /** False if the job need not be found by its id. */
+  readonly isIndexed?: boolean;
 }
 
-function encodeJob({ id, topic, timing }: Placement, data: unknown, options: JobOptions): OutgoingJob {
+function encodeJob({ id, topic, timing, isIndexed = true }: Placement, data: unknown, options: JobOptions): OutgoingJob {
   const { key, headers: ownHeaders = {} } = options;
   if (key !== undefined) checkText(key, 'key');
   const isScheduled = timing.length > 0;
   const policy = policyHeaders(options);
   const headers = encodeHeaders(id, policy, ownHeaders, isScheduled && timing[0]?.key !== 'deliver-after');
-  if (isScheduled) pushAll(headers, [...timing, { key: 'deliver-to', value: topic }, { key: 'deliver-id', value: id }]);
+  if (isScheduled) pushAll(headers, [...timing, { key: 'deliver-to', value: topic }]);
+  if (isScheduled && isIndexed) headers.push({ key: 'deliver-id', value: id });
   const newFeature = policy.length > 0 ? 'a job with its own attempts or backoff' : null;
   return { id, key: key ?? null, value: encodeData(data), headers, isScheduled, isDeduplicated: false, newFeature };
 }
@@ -121,6 +130,14 @@ function checkId(id: unknown, name: string): void {
   if (id === '' || id.length > maxIdLength) {
     throw new RangeError(`${name} must have 1 to ${maxIdLength} characters, but ${shown(id)} has ${id.length}.`);
   }
+}
+
+function checkIndexedId(id: string): void {
+  checkId(id, 'The id');
+  if (!id.endsWith(unindexedSuffix)) return;
+  throw new RangeError(
+    `The id ${shown(id)} was generated, so its job cannot be cancelled or replaced. Add such jobs with a jobId.`,
+  );
 }
 
 /** UTF-8 cannot encode half of a surrogate pair, so different strings with one could become the same bytes. */

@@ -108,7 +108,7 @@ export class Queue<Data = unknown> {
     await this.#write(jobToRepeat(this.#topic, id, data, options), options.signal);
   }
 
-  /** Cancels a delayed job, or stops a repeating one. It has no effect on a job that is already due, or on an unknown id. */
+  /** Cancels a delayed job by its `jobId`, or stops a repeating one. It has no effect if the job is already due or unknown. */
   async cancel(jobId: string, options: { readonly signal?: AbortSignal | undefined } = {}): Promise<void> {
     checkOptionNames(options, 'cancel', ['signal']);
     await this.#write(jobToCancel(jobId), options.signal);

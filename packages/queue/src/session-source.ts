@@ -15,8 +15,8 @@ import { planFetches, shortPollMs } from './plan-fetches.ts';
  */
 const lockCheckIntervalMs = 200;
 const unsupportedRetry =
-  "A job's own attempts, backoff or retry delay need Jackdaw brokers with jackdaw.version 4, so the queue's settings were used. " +
-  'Restart the worker after upgrading the cluster.';
+  "A job's own attempts, backoff or retry delay need Jackdaw brokers with jackdaw.version 4, " +
+  "so the queue's settings were used. Restart the worker after upgrading the cluster.";
 
 export class SessionSource implements JobSource {
   readonly #options: JobSourceOptions;

@@ -103,7 +103,8 @@ test('a delayed job can be cancelled, added again and replaced, and an invalid o
   const [queue, other] = [open(t, 'later'), open(t, 'later')];
   const jobs = work(t, 'later');
   const delay = '1m';
-  await other.cancel(await queue.add('generated', { delay, key: 'k' }));
+  await other.cancel(await queue.add('cancelled', { jobId: 'cancelled', delay, key: 'k' }));
+  await assert.rejects(other.cancel(await queue.add('generated', { delay: '3000d' })), /was generated.*with a jobId/);
   await queue.add('old', { jobId: 'replaced', delay, key: 'k' });
   await other.replace('replaced', 'new', { delay: '2m' });
   await queue.add('duplicate', { jobId: 'replaced', delay });

@@ -141,8 +141,8 @@ export class Dispatcher implements ConnectionHandler {
   }
 
   /**
-   * Produce and small UpdateShareLocks requests are pipelined. They take effect before their first await, so the next one need not
-   * wait for replication.
+   * Produce and small UpdateShareLocks requests are pipelined. They take effect before their first await, so the next one need
+   * not wait for replication.
    */
   mayOverlap(frame: Buffer): boolean {
     const apiKey = frame.readInt16BE(0);
