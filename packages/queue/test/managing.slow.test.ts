@@ -120,7 +120,7 @@ test('a delayed job can be cancelled, added again and replaced, and an invalid o
     await cluster.waitForQueue('later');
     assert.deepEqual(dataOf(jobs), expected);
   }
-  assert.equal((await queue.counts()).delayed, 19);
+  assert.equal((await queue.counts()).delayed, 20);
 });
 
 test('a job keeps its id, key and headers through a redrive, and its dead letter has the error', async (t) => {

@@ -228,8 +228,8 @@ function createShares(dependencies: FeatureDependencies, copier: RecordCopier): 
     onWaitingFull: (group, partition) =>
       log.warnRateLimited(
         { group, partition },
-        `share group ${group} gets no new records from ${partition}, because ${limits.valueOf('waitingShareRecords')} are in their ` +
-          'backoff or wait for their key: fix the failing jobs, or add partitions',
+        `share group ${group} gets no new records from ${partition}, because ${limits.valueOf('waitingShareRecords')} ` +
+          'are in their backoff or wait for their key: fix the failing jobs, or add partitions',
       ),
     pendingDeadLetters: () => coordinators.shareStates.pendingDeadLetters(),
     positions: () => coordinators.shareStates.positions(),
