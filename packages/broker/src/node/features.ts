@@ -2,6 +2,7 @@
  * Creates the broker's optional features, and gives each the few parts of the broker that it declares. To add a feature, add an
  * entry to `createFeatures`.
  */
+import { limitTable } from '@jackdaw/base';
 import { nodeCodecs } from '@jackdaw/codecs';
 import { clientHost, largestConfigBytes, replicasPerBroker } from '@jackdaw/metadata';
 import type { BrokerFeatures, BrokerServices } from '../api/dispatch/broker-services.ts';
@@ -228,7 +229,7 @@ function createShares(dependencies: FeatureDependencies, copier: RecordCopier): 
     onWaitingFull: (group, partition) =>
       log.warnRateLimited(
         { group, partition },
-        `share group ${group} gets no new records from ${partition}, because ${limits.valueOf('waitingShareRecords')} ` +
+        `share group ${group} gets no new records from ${partition}, because ${limitTable.waitingShareRecords.value} ` +
           'are in their backoff or wait for their key: fix the failing jobs, or add partitions',
       ),
     pendingDeadLetters: () => coordinators.shareStates.pendingDeadLetters(),
