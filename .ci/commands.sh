@@ -36,6 +36,12 @@ install_fault_tools() {
 
 install_browser() { command -v chromium >/dev/null || apt_install chromium; }
 
+# with_php COMMAND...: installs PHP if it is missing.
+with_php() {
+  command -v php >/dev/null || apt_install php-cli
+  "$@"
+}
+
 # with_docker COMMAND...: starts a container engine for the command if none is running.
 with_docker() {
   if ! docker info >/dev/null 2>&1 && can_install; then

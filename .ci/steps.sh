@@ -72,6 +72,7 @@ step "fuzz: a live broker" 10 program dist/test/hardening/fuzz-live.js $(sized 1
 suite clients "Kafka's Java tools, and client libraries in several languages and versions"
 turn 2/8 step "Kafka's Java tools" 30 bash test/clients/java/run.sh
 turn 1/4 step "clients in Python" 8 bash test/clients/python/run.sh
+turn 1/4 step "queues over HTTP in PHP" 3 with_php program dist/test/clients/php/main.js
 turn 3/4 step "client telemetry in the console" 10 program dist/test/clients/telemetry.js
 turn 3/4 step "Kafka Streams in a streams group" 10 program dist/test/clients/streams/main.js
 turn 6/8 step "client matrix: a slice" 8 program dist/test/clients/matrix/main.js --slice --minutes 5

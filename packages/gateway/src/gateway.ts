@@ -29,6 +29,8 @@ import { restProblemOf, restCodes, RestError, statusOf } from './http/rest-error
 import { produceRoutes } from './produce/produce-records.ts';
 import { isEndlessPath, streamRoutes } from './produce/produce-stream.ts';
 import { Producers } from './produce/producers.ts';
+import { QueueReceivers } from './queues/queue-receivers.ts';
+import { queueRoutes } from './queues/queue-routes.ts';
 import { PrefetchBuffers } from './records/prefetch-buffers.ts';
 import { partitionReadRoutes } from './records/read-partition.ts';
 import { RecordDecoder } from './records/record-decoder.ts';
@@ -47,6 +49,7 @@ const routes: readonly Route[] = [
   ...partitionReadRoutes,
   ...eventRoutes,
   ...consumerRoutes,
+  ...queueRoutes,
   ...clusterRoutes,
   ...partitionRoutes,
   ...configRoutes,
@@ -56,7 +59,7 @@ const routes: readonly Route[] = [
   ...streamRoutes,
 ];
 
-const firstParts: ReadonlySet<string> = new Set(['topics', 'brokers', 'consumers', 'v3']);
+const firstParts: ReadonlySet<string> = new Set(['topics', 'brokers', 'consumers', 'queues', 'v3']);
 /**
  * How long the connection stays open after an error response if the client is still sending its body. Closing it immediately
  * could discard the response.
@@ -76,13 +79,15 @@ export class Gateway {
     const clients = new UserClients(host, 'jackdaw-http');
     const decoder = new RecordDecoder(host);
     const prefetch = new PrefetchBuffers(decoder, host.limits);
+    const consumerSlots = new FairBudget(host.limits.ledgerOf('httpConsumers'));
     this.#parts = {
       host,
       clients,
       decoder,
       prefetch,
       producers: new Producers(),
-      consumers: new Consumers(host, clients, prefetch),
+      consumers: new Consumers(host, clients, prefetch, consumerSlots),
+      receivers: new QueueReceivers(host, clients, consumerSlots),
       streams: new FairBudget(host.limits.ledgerOf('eventStreams')),
       schemas: new SchemaCodecs(host),
     };
@@ -130,11 +135,13 @@ export class Gateway {
     this.#credentialChanges++;
     this.#scopes.abortUsers(names);
     this.#parts.consumers.endThoseOf(names);
+    this.#parts.receivers.endThoseOf(names);
   }
 
   close(): void {
     this.#scopes.abortAll(unavailable('the broker is stopping'));
     this.#parts.consumers.close();
+    this.#parts.receivers.close();
     this.#parts.clients.close();
   }
 

@@ -82,6 +82,15 @@ export class UserClients {
     }
   }
 
+  /** Returns the user's client, which stays open until it is released. */
+  borrow(user: HttpUser): Promise<{ readonly cluster: Cluster; readonly release: () => void }> {
+    return new Promise((resolve, reject) => {
+      this.with(user, (cluster) => new Promise<void>((release) => resolve({ cluster, release }))).catch((error: unknown) =>
+        reject(error instanceof Error ? error : new Error(String(error))),
+      );
+    });
+  }
+
   /**
    * Like `with`, but tied to an HTTP request: query responses are charged to the request's memory, and no query is sent after the
    * request has ended.

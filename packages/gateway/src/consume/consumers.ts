@@ -7,8 +7,7 @@
  * The number of consumers is limited, and one user may create all of them. At the limit, a user who has less than an equal share
  * can still create one, which evicts the newest consumer of the user who has the most.
  */
-import { FairBudget, formatAmount, limitTable, setRepeating, type Timer } from '@jackdaw/base';
-import type { Cluster } from '@jackdaw/client';
+import { formatAmount, limitTable, setRepeating, type FairBudget, type Timer } from '@jackdaw/base';
 import { ownerOf, unavailable, type HttpUser, type RequestScope, type UserClients } from '@jackdaw/http';
 import { groupDenial } from '../http/authorization.ts';
 import { restCodes, RestError } from '../http/rest-error.ts';
@@ -35,10 +34,10 @@ export class Consumers {
   readonly #entries = new Map<string, Entry | null>();
   #timer: Timer | null = null;
 
-  constructor(host: GatewayHost, clients: UserClients, prefetch: PrefetchBuffers) {
+  constructor(host: GatewayHost, clients: UserClients, prefetch: PrefetchBuffers, slots: FairBudget) {
     this.#prefetch = prefetch;
     this.#host = host;
-    this.#slots = new FairBudget(host.limits.ledgerOf('httpConsumers'));
+    this.#slots = slots;
     this.#clients = clients;
   }
 
@@ -60,7 +59,7 @@ export class Consumers {
     if (!slot.tryGrow(1)) throw this.#tooMany(owner);
     this.#entries.set(key, null);
     try {
-      const { cluster, release: releaseClient } = await this.#borrow(options.user);
+      const { cluster, release: releaseClient } = await this.#clients.borrow(options.user);
       const release = (): void => {
         releaseClient();
         slot.release();
@@ -136,15 +135,6 @@ export class Consumers {
       // Do not wait for the consumer to leave its group.
       if (entry !== null && isOver(entry.instance, entry)) this.delete(entry.instance).catch(() => undefined);
     }
-  }
-
-  /** A Kafka client that stays open until it is released. */
-  #borrow(user: HttpUser): Promise<{ readonly cluster: Cluster; readonly release: () => void }> {
-    return new Promise((resolve, reject) => {
-      this.#clients
-        .with(user, (cluster) => new Promise<void>((release) => resolve({ cluster, release })))
-        .catch((error: unknown) => reject(error instanceof Error ? error : new Error(String(error))));
-    });
   }
 }
 

@@ -29,7 +29,8 @@ export async function eventText(record: ConsumedRecord, id: string, shown: Shown
   return `id: ${id}\ndata: {${parts.join(',')}}\n\n`;
 }
 
-async function dataText(
+/** Returns the JSON member for a key or a value, and one for its error if it is not in the format. */
+export async function dataText(
   name: 'key' | 'value',
   record: ConsumedRecord,
   { format, shown: { slices, schemas } }: { readonly format: DataFormat; readonly shown: ShownFormats },

@@ -17,6 +17,12 @@ export function expectTopicAcl({ host, may, user }: Caller, operation: 'READ' | 
   throw denied(user, 'TOPIC_AUTHORIZATION_FAILED', `${operation} the topic ${topic}`);
 }
 
+/** Throws status 403 unless the user may read the group. */
+export function expectGroupRead({ host, user }: Caller, group: string): void {
+  const denial = groupDenial(host, { user, group, source: { autoCommit: true } });
+  if (denial !== null) throw denial;
+}
+
 export interface GroupAccess {
   readonly user: HttpUser;
   readonly group: string;

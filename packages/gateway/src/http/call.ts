@@ -8,6 +8,7 @@ import type { HttpUser, Method, RequestScope, UserClients } from '@jackdaw/http'
 import type { Consumers } from '../consume/consumers.ts';
 import type { GatewayHost, MayDo } from '../host.ts';
 import type { Producers } from '../produce/producers.ts';
+import type { QueueReceivers } from '../queues/queue-receivers.ts';
 import type { PrefetchBuffers } from '../records/prefetch-buffers.ts';
 import type { RecordDecoder } from '../records/record-decoder.ts';
 import type { SchemaCodecs } from '../records/schema-codecs.ts';
@@ -18,6 +19,7 @@ export interface Parts {
   readonly clients: UserClients;
   readonly producers: Producers;
   readonly consumers: Consumers;
+  readonly receivers: QueueReceivers;
   readonly streams: FairBudget;
   readonly prefetch: PrefetchBuffers;
   readonly decoder: RecordDecoder;

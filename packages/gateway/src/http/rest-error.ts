@@ -17,6 +17,7 @@ export const restCodes = {
   alreadySubscribed: 40901,
   consumerExists: 40902,
   illegalState: 40903,
+  jobLockLost: 40910,
   tooLarge: 413,
   unsupportedMediaType: 415,
   keySchemaMissing: 42201,
