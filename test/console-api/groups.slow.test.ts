@@ -178,3 +178,31 @@ test('a share group shows record owners, delivery counts and its dead-letter top
   await cluster.waitFor('its place among the groups', isSorted);
   await worker.close();
 });
+
+test('a share group shows that it is ordered by key, and can be paused and resumed', async () => {
+  const client = await cluster.client();
+  const groupId = 'packers';
+  await cluster.createTopic('parcels', { partitions: 1 });
+  const settings = { 'share.auto.offset.reset': 'earliest', 'share.delivery.order': 'key' };
+  const changes = Object.entries(settings).map(([key, value]) => ({ key, operation: 'set' as const, value }));
+  await alterConfigs(client, { type: 'group', name: groupId }, changes);
+  const worker = new ShareConsumer(client, { groupId, topics: ['parcels'] });
+  await cluster.waitFor('the assignment', async () => (await worker.poll(50)).length === 0 && worker.assignment.length > 0);
+  const shows = (isPaused: boolean) => async (): Promise<boolean> => {
+    const isListed = (await api.get<Page<GroupRow>>('/groups')).items.some(({ id }) => id === groupId);
+    const { share, rights } = isListed ? await api.get<GroupDetail>(`/groups/${groupId}`) : { share: null, rights: [] };
+    return share?.isPaused === isPaused && share.isOrdered && rights.some((right) => right === 'alter-configs');
+  };
+  await cluster.waitFor('the running group', shows(false));
+  await api.send('PUT', `/groups/${groupId}`, { isPaused: true });
+  await cluster.waitFor('the paused group', shows(true));
+  await cluster.produce('parcels', ['1']);
+  assert.deepEqual(await worker.poll(500), []);
+  await api.send('PUT', `/groups/${groupId}`, { isPaused: false });
+  await cluster.waitFor('the resumed group', shows(false));
+  assert.equal((await worker.poll(20_000)).length, 1);
+  await worker.close();
+  for (const name of ['billing', 'pakers'])
+    assert.equal(await api.errorOf('PUT', `/groups/${name}`, { isPaused: true }), '404 NOT_FOUND');
+  assert.equal(await api.errorOf('PUT', `/groups/${groupId}`, { isPaused: 'yes' }), '400 BAD_REQUEST');
+});

@@ -52,6 +52,7 @@ test('writes need the console header, and a public console without users is read
   });
   assert.equal(without.status, 403);
   assert.equal(await api.errorOf('POST', '/topics', { name: 'x' }), '403 READ_ONLY');
+  assert.equal(await api.errorOf('PUT', '/groups/x', { isPaused: true }), '403 READ_ONLY');
   assert.equal((await api.get<Session>('/session')).isReadOnly, true);
 });
 

@@ -11,11 +11,13 @@ import {
   deleteUser,
   describeConfigs,
   describeGroupLag,
+  describeShareGroup,
   groupLagHistory,
   listGroupLags,
   listTopics,
   listUsers,
   setPassword,
+  ShareConsumer,
 } from '@jackdaw/client';
 import { ErrorCode } from '@jackdaw/protocol';
 import { ApiClient } from '../console-api/api-client.ts';
@@ -182,6 +184,55 @@ export const httpRows: Rows = {
     assert.equal((await blue.http.request('POST', '/consumers/blue.http', create)).status, 200);
     assert.equal((await red.http.request('GET', '/consumers/blue.http/instances/a/records')).status, 404);
     assert.equal((await blue.http.request('DELETE', '/consumers/blue.http/instances/a')).status, 204);
+  },
+
+  'Receive or acknowledge jobs over HTTP': async (tenants) => {
+    const { red, blue, cluster, grant, revoke } = tenants;
+    const topic = await topicOfBlue(tenants, 'blue.jobs');
+    const group = allow('red', 'READ', 'GROUP:blue.jobs');
+    assert.equal(await blue.alter({ type: 'group', name: 'blue.jobs' }, { 'share.auto.offset.reset': 'earliest' }), 'NONE');
+    await tenants.settle();
+    const { jobs } = (await blue.send('POST', '/queues/blue.jobs/receive')).json as { jobs: { receipt: string }[] };
+    const job = { receipt: jobs[0]?.receipt };
+    const statusesOfRed = async (): Promise<number[]> => [
+      (await red.send('POST', '/queues/blue.jobs/receive')).status,
+      ...(await Promise.all(
+        ['acknowledge', 'release', 'reject', 'extend'].map(
+          async (verb) => (await red.send('POST', `/queues/blue.jobs/${verb}`, job)).status,
+        ),
+      )),
+    ];
+    for (const insufficient of [group, topic]) {
+      await grant(insufficient);
+      assert.deepEqual(await statusesOfRed(), [403, 403, 403, 403, 403]);
+      await revoke(insufficient);
+    }
+    assert.equal(await red.createTopic('red.jobs'), 'NONE');
+    await tenants.settle();
+    assert.equal((await red.send('POST', '/queues/red.jobs/acknowledge', job)).status, 400);
+    assert.equal((await blue.send('POST', '/queues/blue.jobs/extend', job)).status, 200);
+    await grant(group, topic);
+    const polling = red.send('POST', '/queues/blue.jobs/receive?timeout=60000');
+    await cluster.waitFor(
+      'the poll of red',
+      async () => (await describeShareGroup(blue.kafka, 'blue.jobs'))?.members.length === 2,
+    );
+    await revoke(group, topic);
+    await blue.produce('blue.jobs', '"after"');
+    assert.equal((await polling).status, 403);
+  },
+
+  'Pause a share group in the console': async ({ red, blue, cluster, grant, revoke, settle }) => {
+    assert.equal(await blue.createTopic('blue.paused'), 'NONE');
+    await settle();
+    const worker = new ShareConsumer(blue.kafka, { groupId: 'blue.paused', topics: ['blue.paused'] });
+    await cluster.waitFor('the group', async () => (await worker.poll(50)).length === 0 && worker.assignment.length > 0);
+    await worker.close();
+    const read = allow('red', 'READ', 'GROUP:blue.paused');
+    await grant(read);
+    assert.equal(await red.console.errorOf('PUT', '/groups/blue.paused', { isPaused: true }), '403 GROUP_AUTHORIZATION_FAILED');
+    await blue.console.send('PUT', '/groups/blue.paused', { isPaused: true });
+    await revoke(read);
   },
 
   'Tail or download a topic in the console': async (tenants) => {

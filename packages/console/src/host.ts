@@ -118,6 +118,8 @@ export interface ConsoleHost {
   readonly shownListener: string | null;
   /** Returns a share group's dead-letter topic, or null if it has none. */
   deadLetterTopicOf(groupId: string): string | null;
+  /** Returns whether a share group is paused, and whether it is ordered by key. */
+  shareDeliveryOf(groupId: string): { readonly isPaused: boolean; readonly isOrdered: boolean };
   /** Returns the topics that accept dead letters. */
   deadLetterTopics(): string[];
   /** Reads the backup's store. Rejects with an ApiError if this broker has no store, or cannot reach it. */

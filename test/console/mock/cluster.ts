@@ -327,6 +327,8 @@ export class MockCluster {
   #shareDetail({ members }: GroupRow): ShareDetail {
     const of = { topic: 'orders', partition: 1 };
     return {
+      isPaused: false,
+      isOrdered: true,
       deadLetters: { topic: 'orders', records: 12, offline: 0 },
       partitions: [{ ...of, handedOut: 1_999_990, acquired: 3, released: 2, archived: 1, archiving: 0, mostDeliveries: 4 }],
       locks: Array.from({ length: Math.min(members, 1) }, () => ({

@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks';
 import type { GroupDetail, ShareDetail } from '../../src/contract.ts';
 import { count, partitionRanges, plural, visibleLine } from '../format.ts';
 import { OffsetResetDialog } from '../parts/offset-reset.tsx';
-import { DeleteDialog } from '../parts/dialog.tsx';
+import { DeleteDialog, useAction } from '../parts/dialog.tsx';
 import { Figure } from '../parts/figure.tsx';
 import { HistoryCharts } from '../parts/history-charts.tsx';
 import { LagSummary, TimeLag } from '../parts/lag.tsx';
@@ -28,6 +28,9 @@ export function Group({ id }: { id: string }) {
   const { data, error, reload } = useApi<GroupDetail>(['groups', id], { everyMs: refreshMs });
   const [open, setOpen] = useState<'reset' | 'delete' | null>(null);
   const close = () => setOpen(null);
+  const { run, isBusy, error: failure } = useAction();
+  const setPaused = (isPaused: boolean): void =>
+    void run(() => call(['groups', id], { method: 'PUT', body: { isPaused } })).then(reload);
   return (
     <>
       <header class="head">
@@ -37,6 +40,7 @@ export function Group({ id }: { id: string }) {
         {data !== null && (
           <p class="summary">
             <Badge tone={groupTone(data.state)}>{data.state}</Badge>
+            {data.share?.isPaused === true && <Badge tone="warn">paused</Badge>}
             <span>
               {data.lag === null ? (
                 'lag unknown'
@@ -47,6 +51,7 @@ export function Group({ id }: { id: string }) {
               )}
             </span>
             {data.isShare && <span title="Each record goes to one member (KIP-932)">share group</span>}
+            {data.share?.isOrdered === true && <span title="A key's next record waits for the previous one">ordered by key</span>}
             {data.streams !== null && <span title="A Kafka Streams application with group.protocol=streams">streams group</span>}
             {data.uncommitted > 0 && (
               <span title="All records in these partitions count as lag, because the group has no committed offset for them">
@@ -66,6 +71,11 @@ export function Group({ id }: { id: string }) {
         )}
         {data !== null && (
           <div class="buttons">
+            {data.share !== null && usable(data.rights).includes('alter-configs') && (
+              <button type="button" disabled={isBusy} onClick={() => setPaused(data.share?.isPaused !== true)}>
+                {data.share.isPaused ? 'Resume' : 'Pause'}
+              </button>
+            )}
             {usable(data.rights).includes('read') && (
               <button type="button" onClick={() => setOpen('reset')}>
                 Reset offsets
@@ -79,6 +89,7 @@ export function Group({ id }: { id: string }) {
           </div>
         )}
       </header>
+      {failure !== null && <Problem text={failure} />}
       {data === null && error !== null ? <Problem text={error} /> : <Contents group={data} />}
       {open === 'reset' && data !== null && <OffsetResetDialog group={data} onClose={close} reload={reload} />}
       {open === 'delete' && (

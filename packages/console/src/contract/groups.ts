@@ -65,7 +65,7 @@ export interface GroupDetail extends GroupRow {
   readonly protocol: string;
   /** The group epoch and the assignment epoch. Null unless the type is `consumer` or `streams`. */
   readonly epochs: { readonly group: number; readonly assignment: number } | null;
-  readonly rights: readonly ('read' | 'delete')[];
+  readonly rights: readonly ('read' | 'delete' | 'alter-configs')[];
   readonly memberList: readonly {
     readonly id: string;
     readonly clientId: string;
@@ -139,6 +139,10 @@ export interface ProcessorNode {
 
 /** A share group's in-flight records. */
 export interface ShareDetail {
+  /** True if the members acquire no records. */
+  readonly isPaused: boolean;
+  /** True if the records of each key are delivered one at a time, in order. */
+  readonly isOrdered: boolean;
   /** The dead-letter topic, which other groups may share. Null if none is configured. */
   readonly deadLetters: { readonly topic: string; readonly records: number; readonly offline: number } | null;
   /**

@@ -50,7 +50,7 @@ export async function shareGroupOf(
 }
 
 /** Summarizes the partitions' in-flight records and acquisition locks. `nowMs` is wall-clock time. */
-export function locksOf(found: readonly SharePartitionStats[], nowMs: number): Omit<ShareDetail, 'deadLetters'> {
+export function locksOf(found: readonly SharePartitionStats[], nowMs: number): Pick<ShareDetail, 'partitions' | 'locks'> {
   const partitions = found.map(({ topic, partition, endOffset, acquired, released, archiving, archived, ranges }) => ({
     topic,
     partition,

@@ -2,11 +2,13 @@
  * Routes for groups: the list with lag (from memory), one group's details (from its coordinator), and offset resets.
  */
 import {
+  alterConfigs,
   applyOffsetReset,
   deleteGroups,
   describeGroup,
   describeGroupActivity,
   describeProcessors,
+  describeShareGroup,
   expectInactive,
   fetchOffsets,
   lagOfTask,
@@ -84,6 +86,7 @@ export const groupRoutes: readonly Route[] = [
       processors: await withClient((cluster) => describeProcessors(cluster, name)),
     }),
   },
+  { method: 'PUT', path: '/groups/:name', fields: ['isPaused'], handle: setPaused },
   {
     method: 'DELETE',
     path: '/groups/:name',
@@ -104,6 +107,23 @@ export const groupRoutes: readonly Route[] = [
     handle: (call) => withRemedy(resetOffsets(call)),
   },
 ];
+
+async function setPaused({ withClient, body, name, stats, rights }: Call): Promise<{ name: string; isPaused: boolean }> {
+  const { isPaused } = fieldsOf(body);
+  if (typeof isPaused !== 'boolean') throw badRequest('isPaused must be true or false');
+  if (!rights.authorize('GROUP', name, 'ALTER_CONFIGS')) {
+    throw new ApiError(403, 'GROUP_AUTHORIZATION_FAILED', `pausing or resuming requires ALTER_CONFIGS on group ${name}`);
+  }
+  // Any name can have group configs, so a misspelled one or a consumer group would otherwise seem to be paused.
+  const isShare = stats.groups.get(name)?.isShare ?? (await withClient((cluster) => describeShareGroup(cluster, name))) !== null;
+  if (!isShare) throw notFound(`share group ${name} not found; only share groups can be paused`);
+  const key = 'share.delivery.paused';
+  const change = isPaused
+    ? ({ key, operation: 'set', value: 'true' } as const)
+    : ({ key, operation: 'delete', value: null } as const);
+  expectSuccess([await withClient((cluster) => alterConfigs(cluster, { type: 'group', name }, [change]))]);
+  return { name, isPaused };
+}
 
 async function resetOffsets(call: Call): Promise<{ changes: OffsetChange[]; topicIds: Record<string, string | undefined> }> {
   const { withClient, body, name, query, rights } = call;
@@ -215,6 +235,7 @@ async function shareDetailOf({ host, stats, rights, name: id }: Call, listed: Vi
   const isShown = topic !== null && rights.on('TOPIC', topic, 'DESCRIBE');
   const partitions = (await stats.sharePartitionsOf(id)).filter((one) => rights.on('TOPIC', one.topic, 'DESCRIBE'));
   return {
+    ...host.shareDeliveryOf(id),
     deadLetters: isShown ? { topic, records: stats.topics.totalsOf(topic).records, offline: listed.offlineIn(topic).size } : null,
     ...locksOf(partitions, host.clock.wallMs()),
   };
@@ -224,6 +245,7 @@ function groupRights(rights: Call['rights'], id: string): GroupDetail['rights'] 
   return [
     ...(rights.on('GROUP', id, 'READ') ? ['read' as const] : []),
     ...(rights.on('GROUP', id, 'DELETE') ? ['delete' as const] : []),
+    ...(rights.on('GROUP', id, 'ALTER_CONFIGS') ? ['alter-configs' as const] : []),
   ];
 }
 

@@ -94,6 +94,10 @@ export function consoleHostOf({ services, core, platform, ...parts }: ConsoleHos
       type === 'topic' ? effectiveTopicConfigText(key, new Map(), view) : (brokerConfigKeys.get(key)?.defaultValue ?? null),
     isSecret: (type, key) => (type === 'topic' ? topicConfigKeys.get(key) : brokerKeyNamed(key))?.sensitive !== false,
     deadLetterTopicOf: (groupId) => services.features.shares.partitions.configOf(groupId).deadLetterTopic,
+    shareDeliveryOf: (groupId) => {
+      const { isPaused, isOrdered } = services.features.shares.partitions.configOf(groupId);
+      return { isPaused, isOrdered };
+    },
     deadLetterTopics: () => {
       const image = services.image();
       return Array.from(image.topicsById.values(), ({ name }) => name).filter((name) => isDeadLetterTopic(name, image));
