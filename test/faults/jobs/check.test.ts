@@ -1,0 +1,53 @@
+/** Tests that the jobs checker finds each kind of violation. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { checkHistory, parseJournal, type History } from './check.ts';
+
+const occurrences = ['by-cron', 'by-interval'].flatMap((key) =>
+  [1_000, 2_000, 3_000].map((time) => ({ id: `${key}:${time}`, key })),
+);
+const [first, second] = [
+  { id: 'job-0', key: 'key-0' },
+  { id: 'job-1', key: 'key-0' },
+];
+const inOrder = 'started job-0 1\ncompleted job-0 1\nstarted job-1 1\ncompleted job-1 1\n';
+
+function check(journal: string, changes: Partial<History> = {}): string {
+  const repeats = occurrences.map(({ id }) => `started ${id} 1\ncompleted ${id} 1\n`).join('');
+  return checkHistory({
+    jobCount: 2,
+    stored: [first, second, ...occurrences],
+    dead: new Set(),
+    journal: parseJournal(journal + repeats),
+    repeated: { fromMs: 500, toMs: 3_500 },
+    ...changes,
+  }).join('\n');
+}
+
+test('a correct run passes, even if a worker that lost its lock finishes late', () => {
+  assert.equal(check(inOrder), '');
+  assert.equal(
+    check('started job-0 1\nstarted job-0 2\ncompleted job-0 2\nstarted job-1 1\ncompleted job-0 1\ncompleted job-1 1\n'),
+    '',
+  );
+});
+
+test('lost, doubled and reordered jobs are reported', () => {
+  assert.match(check(inOrder, { jobCount: 3 }), /job-2 is not stored/);
+  assert.match(check('started job-0 1\ncompleted job-0 1\n'), /job-1, which succeeds, is lost/);
+  assert.match(check(inOrder, { stored: [first, second, second, ...occurrences] }), /job-1 is stored twice/);
+  assert.match(check(inOrder, { stored: [second, first, ...occurrences] }), /job-0 is stored after job 1/);
+  assert.match(check('started job-0 1\nstarted job-1 1\ncompleted job-0 1\ncompleted job-1 1\n'), /job-1 started before job-0/);
+  assert.match(check(`${inOrder}started job-0 2\n`), /job-0 began attempt 2 after/);
+});
+
+test('missed and doubled occurrences are reported', () => {
+  const without = (index: number) => ({ stored: [first, second, ...occurrences.filter((_, i) => i !== index)] });
+  assert.match(check(inOrder, without(0)), /by-cron first fired for 2000/);
+  assert.match(check(inOrder, without(1)), /by-cron fired for 1000 and then for 3000/);
+  assert.match(check(inOrder, without(2)), /by-cron last fired for 2000/);
+  assert.match(
+    check(inOrder, { stored: [first, second, ...occurrences, ...occurrences.slice(-1)] }),
+    /by-interval:3000 is stored twice/,
+  );
+});

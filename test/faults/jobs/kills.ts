@@ -1,0 +1,183 @@
+/**
+ * Runs an ordered queue in worker processes while workers and brokers are killed at random with SIGKILL.
+ *
+ * Every job has a key and an id, and is added again by another client a few seconds later. Some jobs are delayed, fail, are
+ * rejected or kill their worker (behavior.ts), and two repeat every second.
+ */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { fileURLToPath } from 'node:url';
+import { Prng } from '@jackdaw/base';
+import { Consumer, listOffsets, type ConsumedRecord } from '@jackdaw/client';
+import { RestartableProcess, retryUntil } from '@jackdaw/harness';
+import { Queue, type AddOptions } from '@jackdaw/queue';
+import type { FaultCluster } from '../cluster.ts';
+import { behaviorOf, hopelessAttempts, idOf, keyOf, repeatingJobs } from './behavior.ts';
+import { checkHistory, parseJournal, type JournalEvent, type StoredJob } from './check.ts';
+import { createQueue, hasNoLag, timeoutMs, waitForRecovery } from './queue-support.ts';
+
+export interface KillOptions {
+  readonly jobCount: number;
+  readonly workerCount: number;
+  readonly seed: number;
+}
+
+const name = 'images';
+const workerProgram = fileURLToPath(new URL('./worker-program.js', import.meta.url));
+/** Jobs are added at 1,000 per second at most, so that the run sees many kills. */
+const jobsPerStep = 100;
+const stepMs = 100;
+/** Longer than the pause between two broker kills, so that many duplicates meet another leader than the original did. */
+const duplicateAfterMs = 7_000;
+const counts = { brokerKills: 0, workerKills: 0, workerCrashes: 0 };
+
+const journalOf = (cluster: FaultCluster): string => join(cluster.directory, 'workers.journal');
+const readJournal = (cluster: FaultCluster): JournalEvent[] => parseJournal(readFileSync(journalOf(cluster), 'utf8'));
+
+/** A worker process that is restarted whenever it ends by itself, as a supervisor would do. */
+function superviseWorker(cluster: FaultCluster, index: number) {
+  const args = [workerProgram, cluster.bootstrap.join(), name, journalOf(cluster)];
+  const command = { file: process.execPath, args, env: process.env };
+  const worker: RestartableProcess = new RestartableProcess({
+    name: `worker ${index}`,
+    outputFile: join(cluster.directory, `worker-${index}.log`),
+    onCrash: (crash) => {
+      counts.workerCrashes++;
+      // Only a crashing job ends a worker with SIGKILL. Anything else is a bug in the library.
+      if (crash.reason !== 'SIGKILL') cluster.crashes.push(crash);
+      worker.start(command);
+    },
+  });
+  worker.start(command);
+  return { stop: () => worker.stop('SIGTERM'), restart: () => worker.stop('SIGKILL').then(() => worker.start(command)) };
+}
+
+function optionsOf(job: number): AddOptions {
+  const behavior = behaviorOf(job);
+  return {
+    jobId: idOf(job),
+    key: keyOf(job),
+    ...(behavior === 'is delayed' && { delay: job % 3_000 }),
+    ...(behavior === 'fails twice' && { backoff: 50 }),
+    ...(behavior === 'always fails' && { attempts: hopelessAttempts }),
+  };
+}
+
+async function addJobsTwice(queue: Queue, other: Queue, jobCount: number): Promise<void> {
+  const duplicates: Promise<unknown>[] = [];
+  for (let first = 0; first < jobCount; first += jobsPerStep) {
+    const jobs = Array.from({ length: Math.min(jobsPerStep, jobCount - first) }, (_, i) => first + i);
+    const addAll = (through: Queue) => Promise.all(jobs.map((job) => through.add(job, optionsOf(job))));
+    // Every tenth step races with its duplicates.
+    const duplicate = sleep((first / jobsPerStep) % 10 === 9 ? 0 : duplicateAfterMs).then(() => addAll(other));
+    // A failure is reported at the end.
+    duplicate.catch(() => undefined);
+    duplicates.push(duplicate);
+    await Promise.all([addAll(queue), sleep(stepMs)]);
+  }
+  await Promise.all(duplicates);
+}
+
+async function killWorkers(
+  workers: readonly ReturnType<typeof superviseWorker>[],
+  random: Prng,
+  signal: AbortSignal,
+): Promise<void> {
+  for (; !signal.aborted; counts.workerKills++) {
+    await sleep(1_000 + random.float() * 4_000);
+    await workers[Math.floor(random.float() * workers.length)]?.restart();
+  }
+}
+
+async function killBrokers(cluster: FaultCluster, random: Prng, signal: AbortSignal): Promise<void> {
+  for (; !signal.aborted; counts.brokerKills++) {
+    await sleep(1_000 + random.float() * 5_000);
+    const nodeId = 1 + Math.floor(random.float() * cluster.nodeIds.length);
+    await cluster.kill(nodeId);
+    await sleep(random.float() * 2_000);
+    cluster.start(nodeId);
+    await waitForRecovery(cluster, name);
+  }
+}
+
+function toStoredJob({ key, headers }: ConsumedRecord): StoredJob {
+  const parts = ['job-id', 'deliver-occurrence'].flatMap(
+    (wanted) => headers.find((header) => header.key === wanted)?.value ?? [],
+  );
+  return { id: parts.map((bytes) => Buffer.from(bytes).toString()).join(':'), key: Buffer.from(key ?? []).toString() };
+}
+
+/** Reads a topic up to its current end. The last offset of each partition must hold a record. */
+async function readJobs(cluster: FaultCluster, topic: string): Promise<StoredJob[]> {
+  const client = await cluster.client();
+  const partitions = (await cluster.partitions(topic)).map(({ partition }) => ({ topic, partition }));
+  const ends = await listOffsets(
+    client,
+    partitions.map((one) => ({ ...one, at: 'latest' })),
+  );
+  const unread = new Map(ends.filter(({ offset }) => offset > 0).map(({ partition, offset }) => [partition, offset]));
+  const consumer = new Consumer(client);
+  const jobs: StoredJob[] = [];
+  consumer.assign(partitions.map((one) => ({ ...one, start: 'earliest' })));
+  while (unread.size > 0) {
+    const records = await consumer.poll(timeoutMs);
+    if (records.length === 0) throw new Error(`partitions ${[...unread.keys()].join()} of ${topic} cannot be read to their end`);
+    for (const record of records) {
+      jobs.push(toStoredJob(record));
+      if (record.offset + 1 === unread.get(record.partition)) unread.delete(record.partition);
+    }
+  }
+  await consumer.close();
+  return jobs;
+}
+
+/** Cancels the repeating jobs once they have caught up, and returns the time until which they must have fired. */
+async function stopRepeating(queue: Queue): Promise<number> {
+  const toMs = Date.now();
+  const haveFired = async () => (await queue.repeating()).every(({ next }) => next.getTime() > toMs + 1_000);
+  await retryUntil('the repeating jobs have caught up', haveFired, { timeoutMs });
+  for (const id of Object.keys(repeatingJobs)) await queue.cancel(id);
+  return toMs;
+}
+
+/** Waits for as long as jobs keep running, because a slow machine builds up a backlog. */
+async function waitUntilDrained(cluster: FaultCluster, queue: Queue): Promise<void> {
+  const isDrained = async (): Promise<boolean> => (await queue.counts()).delayed === 0 && (await hasNoLag(cluster, name));
+  for (let events = 0; ; await sleep(1_000)) {
+    const before = events;
+    const check = async () => ((await isDrained()) ? 'drained' : (events = readJournal(cluster).length) > before);
+    if ((await retryUntil(`progress after ${before} events`, check, { timeoutMs })) === 'drained') return;
+  }
+}
+
+export async function runKills(cluster: FaultCluster, { jobCount, workerCount, seed }: KillOptions): Promise<string[]> {
+  const random = new Prng(seed);
+  const queue = await createQueue(cluster, name, { ordered: true, backoff: '200ms' });
+  const other = new Queue(name, { brokers: cluster.bootstrap });
+  writeFileSync(journalOf(cluster), '');
+  const workers = Array.from({ length: workerCount }, (_, i) => superviseWorker(cluster, i + 1));
+  for (const [id, timing] of Object.entries(repeatingJobs)) await queue.repeat(id, id, { ...timing, key: id });
+  const fromMs = Date.now();
+  await retryUntil('the first job', () => readJournal(cluster).length > 0, { timeoutMs });
+  const ending = new AbortController();
+  const adding = addJobsTwice(queue, other, jobCount).finally(() => ending.abort());
+  await Promise.all([adding, killWorkers(workers, random, ending.signal), killBrokers(cluster, random, ending.signal)]);
+  const toMs = await stopRepeating(queue);
+  const stalls = await waitUntilDrained(cluster, queue).then(
+    (): string[] => [],
+    (error: unknown) => [String(error)],
+  );
+  await Promise.all([...workers.map(({ stop }) => stop()), queue.close(), other.close()]);
+  const [journal, stored] = [readJournal(cluster), await readJobs(cluster, name)];
+  const dead = new Set((await readJobs(cluster, `dlq.${name}`)).map(({ id }) => id));
+  const runs = journal.filter(({ kind }) => kind === 'completed').map(({ id }) => id);
+  const { size: completed } = new Set(runs);
+  const occurrences = stored.filter(({ id }) => id.includes(':')).length;
+  console.log(`${jobCount} jobs, each added twice, and ${occurrences} occurrences: ${stored.length} stored`);
+  console.log(`${completed} completed (${runs.length - completed} repeats), ${dead.size} dead-lettered`);
+  console.log(
+    `${counts.brokerKills} broker kills, ${counts.workerKills} worker kills, ${counts.workerCrashes} crashes caused by jobs`,
+  );
+  return [...stalls, ...checkHistory({ jobCount, stored, dead, journal, repeated: { fromMs, toMs } })];
+}
