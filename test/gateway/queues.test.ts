@@ -200,6 +200,23 @@ test('a client that hangs up during its poll uses no attempt', async () => {
   assert.equal((await receiveOne(2, 'abandoned')).attempt, 1);
 });
 
+test('a job whose id is a duplicate is refused without failing the jobs in the same batch', async () => {
+  await createQueue('once');
+  const path = `/v3/clusters/${cluster.broker(1).broker?.clusterId}/topics/once/records`;
+  const add = async (...ids: readonly string[]): Promise<string[]> => {
+    const records = ids.map((id) => ({
+      value: { type: 'JSON', data: id },
+      headers: [{ name: 'jackdaw-dedup-id', value: btoa(id) }],
+    }));
+    const body = records.map((record) => JSON.stringify(record)).join('');
+    return (await HttpClient.of(cluster).request('POST', path, { body, type: plainJson })).text.trim().split('\n');
+  };
+  await add('a');
+  const results = await add('b', 'a', 'c');
+  assert.match(results[1] ?? '', /"error_code":400.*duplicate jackdaw-dedup-id/);
+  assert.deepEqual(await cluster.values('once'), ['"a"', '"b"', '"c"']);
+});
+
 test('malformed queue requests are rejected with their reason', async () => {
   await createQueue('strict');
   await createQueue('other');

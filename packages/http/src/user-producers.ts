@@ -23,7 +23,8 @@ export class UserProducers {
     const producers = mayWrite ? this.#idempotent : this.#plain;
     let producer = producers.get(cluster);
     if (producer === undefined) {
-      producer = new Producer(cluster, { ...this.#options, idempotent: mayWrite });
+      const isolatesRejections = mayWrite && this.#options.isolatesRejections === true;
+      producer = new Producer(cluster, { ...this.#options, idempotent: mayWrite, isolatesRejections });
       producers.set(cluster, producer);
     }
     return producer.send(record);

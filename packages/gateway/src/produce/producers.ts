@@ -16,7 +16,8 @@ export function sendCostOf(recordBytes: number): number {
 }
 
 export class Producers {
-  readonly #producers = new UserProducers({ maxRequestSizeBytes, deliveryTimeoutMs });
+  /** A user's requests share batches, so one record that is rejected, such as a duplicate job, must not fail the others. */
+  readonly #producers = new UserProducers({ maxRequestSizeBytes, deliveryTimeoutMs, isolatesRejections: true });
 
   send(cluster: Cluster, may: MayDo, record: ProducerRecord): Promise<Delivery> {
     return this.#producers.send(cluster, record, { mayWrite: may('WRITE', record.topic) });
