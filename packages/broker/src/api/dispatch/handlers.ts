@@ -78,6 +78,7 @@ import { describeMirrorSourceHandler, fetchMirrorSourceHandler } from '../../fea
 import { alterMirrorTopicsHandler, describeMirrorsHandler } from '../../features/mirror/api/mirrors.ts';
 import { alterScheduledRecordsHandler, listScheduledRecordsHandler } from '../../features/schedule/api/scheduled-records.ts';
 import { describeGroupLagHandler, describeLagHistoryHandler } from '../../features/lag/api/group-lag.ts';
+import { updateShareLocksHandler } from '../../features/share/api/update-share-locks.ts';
 import { describeDeduplicationHandler } from '../../features/dedup/api/describe-deduplication.ts';
 import { describeShareBacklogHandler } from '../../features/share/api/share-backlog.ts';
 import { saslHandshakeHandler, saslAuthenticateHandler } from '../17-sasl.ts';
@@ -175,6 +176,7 @@ export const handlers: readonly ApiHandler[] = [
   alterScheduledRecordsHandler,
   importUsersHandler,
   describeShareBacklogHandler,
+  updateShareLocksHandler,
   describeDeduplicationHandler,
   describeMirrorsHandler,
   alterMirrorTopicsHandler,
