@@ -132,9 +132,10 @@ test('values that are not JSON or too large arrive with an error, and can be rej
   await createQueue('mixed');
   const client = await cluster.client();
   const producer = new Producer(client, { compression: 'gzip', maxRequestSizeBytes: 8_000_000 });
-  for (const value of ['{', Uint8Array.of(0xff), null, `"${'x'.repeat(3_000_000)}"`, '12345678901234567890']) {
-    await producer.send({ topic: 'mixed', value });
-  }
+  for (const value of ['{', Uint8Array.of(0xff), null]) await producer.send({ topic: 'mixed', value });
+  await producer.send({ topic: 'mixed', value: '1', headers: Array.from({ length: 10_001 }, () => ({ key: 'h', value: null })) });
+  // A batch of this size is decompressed in a worker thread.
+  await producer.send({ topic: 'mixed', value: `${' '.repeat(1_500_000)}12345678901234567890` });
   await producer.close();
   const jobs: ReceivedJob[] = [];
   let text = '';
@@ -167,7 +168,11 @@ test('200 long polls get one job each through a group of three members, and so d
   const statuses = await Promise.all(jobs.map((job, i) => statusOf(1 + ((i + 1) % 3), 'busy/acknowledge', job)));
   assert.deepEqual([...new Set(statuses)], [204]);
   await drained('busy');
-  await Promise.all(Array.from({ length: 600 }, (_, i) => queue.add(i, { key: 'one partition' })));
+  // These fit in the leader's smallest read.
+  await cluster.produce(
+    'busy',
+    Array.from({ length: 600 }, () => ({ value: '1', partition: 0 })),
+  );
   assert.equal((await receive(1, 'busy', '?max_jobs=500')).length, 500);
 });
 

@@ -40,8 +40,9 @@ async function drained(): Promise<void> {
 
 test('separate PHP processes add, receive, extend and acknowledge a job on different brokers', async () => {
   assert.equal((await php(1, 'add', '{"url":"café.png"}', 'image-1', '3')).body.error_code, 200);
-  const [job] = (await php(2, 'receive')).body.jobs ?? [];
-  assert.ok(job !== undefined);
+  const received = await php(2, 'receive');
+  const [job] = received.body.jobs ?? [];
+  assert.ok(job !== undefined, JSON.stringify(received));
   assert.deepEqual([job.id, job.value], ['image-1', { url: 'café.png' }]);
   assert.equal((await php(3, 'extend', job.receipt)).status, 200);
   for (const brokerId of [1, 3]) assert.equal((await php(brokerId, 'acknowledge', job.receipt)).status, 204);

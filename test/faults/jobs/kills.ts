@@ -4,7 +4,7 @@
  * Every job has a key and an id, and is added again by another client a few seconds later. Some jobs are delayed, fail, are
  * rejected or kill their worker (behavior.ts), and two repeat every second.
  */
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
@@ -79,7 +79,14 @@ async function addJobsTwice(queue: Queue, other: Queue, jobCount: number): Promi
   await Promise.all(duplicates);
 }
 
+/** Waits for the next journal entry. On a slow machine, workers would otherwise be killed faster than they start. */
+async function waitForActivity(cluster: FaultCluster): Promise<void> {
+  const { size } = statSync(journalOf(cluster));
+  await retryUntil('a job runs', () => statSync(journalOf(cluster)).size > size, { timeoutMs });
+}
+
 async function killWorkers(
+  cluster: FaultCluster,
   workers: readonly ReturnType<typeof superviseWorker>[],
   random: Prng,
   signal: AbortSignal,
@@ -87,6 +94,7 @@ async function killWorkers(
   for (; !signal.aborted; counts.workerKills++) {
     await sleep(1_000 + random.float() * 4_000);
     await workers[Math.floor(random.float() * workers.length)]?.restart();
+    await waitForActivity(cluster);
   }
 }
 
@@ -159,10 +167,10 @@ export async function runKills(cluster: FaultCluster, { jobCount, workerCount, s
   const workers = Array.from({ length: workerCount }, (_, i) => superviseWorker(cluster, i + 1));
   for (const [id, timing] of Object.entries(repeatingJobs)) await queue.repeat(id, id, { ...timing, key: id });
   const fromMs = Date.now();
-  await retryUntil('the first job', () => readJournal(cluster).length > 0, { timeoutMs });
+  await waitForActivity(cluster);
   const ending = new AbortController();
   const adding = addJobsTwice(queue, other, jobCount).finally(() => ending.abort());
-  await Promise.all([adding, killWorkers(workers, random, ending.signal), killBrokers(cluster, random, ending.signal)]);
+  await Promise.all([adding, killWorkers(cluster, workers, random, ending.signal), killBrokers(cluster, random, ending.signal)]);
   const toMs = await stopRepeating(queue);
   const stalls = await waitUntilDrained(cluster, queue).then(
     (): string[] => [],

@@ -118,7 +118,11 @@ export class JobSource {
     const parts = response.responses.flatMap((ofTopic) => ofTopic.partitions);
     const withJobs = parts.filter((part) => part.errorCode === ErrorCode.NONE && (isWaitOnly || part.acquiredRecords.length > 0));
     const failed = parts.find(({ errorCode }) => errorCode !== ErrorCode.NONE);
-    if (withJobs.length === 0 && failed !== undefined) throw new KafkaError(failed.errorCode, failed.errorMessage);
+    if (withJobs.length === 0 && failed !== undefined) {
+      // A new group's or partition's state cannot be read until the coordinator has initialized it, which happens shortly.
+      const isUninitialized = failed.errorCode === ErrorCode.INVALID_REQUEST;
+      throw new KafkaError(isUninitialized ? ErrorCode.COORDINATOR_LOAD_IN_PROGRESS : failed.errorCode, failed.errorMessage);
+    }
     return withJobs.map((part) => ({ sharePartition: { topic, topicId, partition: part.partitionIndex }, part }));
   }
 }
