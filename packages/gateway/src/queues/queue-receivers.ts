@@ -5,7 +5,7 @@
  * A user's requests from all addresses share the receiver, so that any number of workers make one member of the share group. The
  * receiver connects with the address of the first, and the route checks the ACLs of each.
  */
-import type { FairBudget, Timer } from '@jackdaw/base';
+import { errorMessageOf, type FairBudget, type Timer } from '@jackdaw/base';
 import { KafkaError } from '@jackdaw/client';
 import { ownerOf, unavailable, type HttpUser, type UserClients } from '@jackdaw/http';
 import type { GatewayHost } from '../host.ts';
@@ -17,7 +17,7 @@ interface Entry {
   readonly receiver: Promise<QueueReceiver>;
   /** Closes the receiver. With a failure, its waiting requests fail too. */
   readonly end: (failure?: unknown) => void;
-  failure: unknown;
+  failure: Error | undefined;
   requests: number;
   idleTimer: Timer | null;
 }
@@ -71,7 +71,7 @@ export class QueueReceivers {
     const end = (failure?: unknown): void => {
       if (this.#entries.get(key) !== entry) return;
       this.#entries.delete(key);
-      entry.failure = failure;
+      if (failure !== undefined) entry.failure = failure instanceof Error ? failure : new Error(errorMessageOf(failure));
       entry.idleTimer?.cancel();
       slot.release();
       // If the client could not connect, the requests have already failed with that error.
