@@ -1,5 +1,5 @@
 /**
- * A worker process for the jobs test. It appends the start and the end of each attempt to a journal that all workers share, so the
+ * A worker process for the jobs test. It appends the start and end of each attempt to a journal that all workers share, so the
  * order of its lines is the order of the events.
  *
  *   node worker-program.js BROKERS QUEUE JOURNAL

@@ -1,7 +1,7 @@
 /**
  * Turns acquired jobs into the response of a receive, and gives back those that cannot be sent.
  *
- * A value that is not in the requested format is sent as text or base64 with a `value_error`, as in an event stream, so the worker
+ * A value that is not in the requested format is sent as text or base64 with a `value_error`, as in event streams, so the worker
  * decides what becomes of it.
  */
 import { errorMessageOf, Slices } from '@jackdaw/base';

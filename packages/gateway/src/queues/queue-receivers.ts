@@ -1,5 +1,5 @@
 /**
- * Keeps one `QueueReceiver` for each user and queue while the user polls it, and for a while afterwards. Each counts as one of the
+ * Keeps one `QueueReceiver` for each user and queue while the user polls it, and a while longer. Each counts as one of the
  * gateway's consumers.
  *
  * A user's requests from all addresses share the receiver, so that any number of workers make one member of the share group. The
@@ -86,7 +86,7 @@ export class QueueReceivers {
   }
 
   #tooMany(owner: string): Error {
-    const usage = `${owner} has ${this.#slots.usedBy(owner)} HTTP consumers, one for each queue that it polled in the last minute`;
+    const usage = `${owner} has ${this.#slots.usedBy(owner)} HTTP consumers, one for each queue polled in the last minute`;
     return unavailable(`${usage}; retry, or use another broker. ${this.#host.limits.explain('httpConsumers')}`);
   }
 }
