@@ -80,6 +80,8 @@ test('a paused queue starts no job until it is resumed', async (t) => {
   await other.queue.add('other');
   await until('the other queue runs', () => runs.length > 0);
   assert.deepEqual(runs, ['other']);
-  await alterConfigs(await cluster.client(), { type: 'group', name }, [{ key: 'share.delivery.paused', operation: 'set', value: 'false' }]);
+  await alterConfigs(await cluster.client(), { type: 'group', name }, [
+    { key: 'share.delivery.paused', operation: 'set', value: 'false' },
+  ]);
   await until('the paused job runs', () => runs.length === 2);
 });
