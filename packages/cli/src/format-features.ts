@@ -14,6 +14,9 @@ const defaultSince: Readonly<Record<string, readonly string[]>> = {
   'streams.version': ['4.2-IV1'],
 };
 
+const elrFeature = 'eligible.leader.replicas.version';
+const minElrRelease = '4.0-IV1';
+
 export interface FeatureArguments {
   readonly release: string | undefined;
   /** Each is `name=level`. */
@@ -33,6 +36,10 @@ export function initialFeatures({ release, features, hasStaticVoters }: FeatureA
   }
   const version = release === undefined ? given.get(metadataVersionFeature) : parseRelease(release);
   if (version === undefined) return given;
+  if (given.get(elrFeature) === 1 && version < parseRelease(minElrRelease)) {
+    const remedy = `choose release ${minElrRelease} or later, or omit this feature`;
+    throw new UsageError(`--feature ${elrFeature}=1 is not supported by release ${metadataVersionName(version)}`, remedy);
+  }
   const defaults = Object.entries(defaultSince).map(([name, releases]): [string, number] => {
     return [name, releases.filter((since) => parseRelease(since) <= version).length];
   });

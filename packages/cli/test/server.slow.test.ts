@@ -109,6 +109,7 @@ test('--release-version and --feature choose the levels of a new cluster, and on
     [['-r', '2.8'], /"2\.8" is not a supported release of Kafka\nhint: use one from 3\.3-IV3 to 4\.4-IV2/],
     [['-f', 'group.version'], /"group\.version" has no level/],
     [['-f', 'group.version=2'], /group\.version has no level 2\nhint: use one from 0 to 1/],
+    [['-r', '3.7', '-f', 'eligible.leader.replicas.version=1'], /not supported by release 3\.7.*\nhint: choose release 4\.0-IV1/],
     [['-f', 'jackdaw.version=1'], /cannot set "jackdaw\.version"/],
     [['-f', 'kraft.version=0', '--standalone'], /needs controller\.quorum\.voters/],
     [['-r', '4.0', '-f', 'metadata.version=25'], /conflicts with --feature metadata\.version/],

@@ -36,10 +36,13 @@ export const command = defineCommand({
         alias: 'S',
       })
       .option('release-version', {
-        ...text('release-version', 'Start a new cluster with the feature levels of this Kafka release, such as 4.1'),
+        ...text('release-version', 'The Kafka release whose feature levels to start with, such as 4.1. Same on every controller'),
         alias: 'r',
       })
-      .option('feature', { ...repeated('The first level of one feature, such as group.version=0'), alias: 'f' })
+      .option('feature', {
+        ...repeated('The first level of one feature, such as group.version=0. Same on every controller'),
+        alias: 'f',
+      })
       .option('standalone', { ...flag('Form a new cluster with this controller as its only voter'), alias: 's' })
       .option('initial-controllers', {
         describe: 'The initial voters, as id@host:port:directory-id,…; must be the same on all nodes',
