@@ -31,6 +31,9 @@ const maxBackoffHeaderMs = 10 ** 15 - 1;
  */
 const unindexedSuffix = 'de1a7ed0';
 
+/** Begins the `deliver-id` of a repeating job, so that it and a delayed job with the same id do not replace each other. */
+export const repeatPrefix = 'repeat:';
+
 export function jobToAdd(topic: string, data: unknown, options: AddOptions): OutgoingJob {
   checkOptionNames(options, 'add', addOptionNames);
   const { jobId, delay = 0 } = options;
@@ -38,7 +41,7 @@ export function jobToAdd(topic: string, data: unknown, options: AddOptions): Out
   const delayMs = toDurationMs(delay, 'delay');
   const timing = delayMs > 0 ? [{ key: 'deliver-after', value: String(delayMs) }] : [];
   const id = jobId ?? (delayMs > 0 ? randomUUID().slice(0, -unindexedSuffix.length) + unindexedSuffix : randomUUID());
-  const job = encodeJob({ id, topic, timing, isIndexed: jobId !== undefined }, data, options);
+  const job = encodeJob({ id, topic, timing, deliverId: jobId ?? null }, data, options);
   if (jobId === undefined) return job;
   return { ...job, headers: [...job.headers, { key: dedupIdHeader, value: jobId }], isDeduplicated: true, newFeature: 'a jobId' };
 }
@@ -47,20 +50,26 @@ export function jobToReplace(topic: string, id: string, data: unknown, options: 
   checkIndexedId(id);
   checkOptionNames(options, 'replace', ['delay', ...jobOptionNames]);
   const timing = [{ key: 'deliver-after', value: String(toDurationMs(options.delay, 'delay')) }];
-  return encodeJob({ id, topic, timing }, data, options);
+  return encodeJob({ id, deliverId: id, topic, timing }, data, options);
 }
 
 export function jobToRepeat(topic: string, id: string, data: unknown, options: RepeatOptions): OutgoingJob {
-  checkId(id, 'The id');
+  checkId(id, 'The id', maxIdLength - repeatPrefix.length);
   checkOptionNames(options, 'repeat', ['cron', 'timeZone', 'every', ...jobOptionNames]);
-  return { ...encodeJob({ id, topic, timing: repeatHeaders(options) }, data, options), newFeature: 'a repeating job' };
+  const placement = { id, deliverId: repeatPrefix + id, topic, timing: repeatHeaders(options) };
+  return { ...encodeJob(placement, data, options), newFeature: 'a repeating job' };
 }
 
-/** The cancellation also releases the id, so that the next `add` with it is not taken for a duplicate. */
-export function jobToCancel(id: string): OutgoingJob {
+/**
+ * Returns the cancellations of the delayed and the repeating job with this id. The first also releases the id, so that the next
+ * `add` with it is not taken for a duplicate.
+ */
+export function jobsToCancel(id: string): OutgoingJob[] {
   checkIndexedId(id);
-  const headers = ['deliver-id', dedupIdHeader].map((key) => ({ key, value: id }));
-  return { id, key: null, value: null, headers, isScheduled: true, isDeduplicated: false, newFeature: null };
+  const cancellation = { id, key: null, value: null, isScheduled: true, isDeduplicated: false, newFeature: null };
+  const delayed = { ...cancellation, headers: ['deliver-id', dedupIdHeader].map((key) => ({ key, value: id })) };
+  const repeating = { ...cancellation, headers: [{ key: 'deliver-id', value: repeatPrefix + id }] };
+  return repeatPrefix.length + id.length > maxIdLength ? [delayed] : [delayed, repeating];
 }
 
 interface Placement {
@@ -69,18 +78,18 @@ interface Placement {
   readonly topic: string;
   /** The headers that tell the schedule topic when to deliver the job. Empty for a job that runs at once. */
   readonly timing: readonly JobHeader[];
-  /** False if the job need not be found by its id. */
-  readonly isIndexed?: boolean;
+  /** The name by which a scheduled job can be cancelled or replaced, or null. */
+  readonly deliverId: string | null;
 }
 
-function encodeJob({ id, topic, timing, isIndexed = true }: Placement, data: unknown, options: JobOptions): OutgoingJob {
+function encodeJob({ id, topic, timing, deliverId }: Placement, data: unknown, options: JobOptions): OutgoingJob {
   const { key, headers: ownHeaders = {} } = options;
   if (key !== undefined) checkText(key, 'key');
   const isScheduled = timing.length > 0;
   const policy = policyHeaders(options);
   const headers = encodeHeaders(id, policy, ownHeaders, isScheduled && timing[0]?.key !== 'deliver-after');
   if (isScheduled) pushAll(headers, [...timing, { key: 'deliver-to', value: topic }]);
-  if (isScheduled && isIndexed) headers.push({ key: 'deliver-id', value: id });
+  if (isScheduled && deliverId !== null) headers.push({ key: 'deliver-id', value: deliverId });
   const newFeature = policy.length > 0 ? 'a job with its own attempts or backoff' : null;
   return { id, key: key ?? null, value: encodeData(data), headers, isScheduled, isDeduplicated: false, newFeature };
 }
@@ -125,10 +134,10 @@ function repeatHeaders({ cron, timeZone, every }: { cron?: unknown; timeZone?: u
   ];
 }
 
-function checkId(id: unknown, name: string): void {
+function checkId(id: unknown, name: string, maxLength = maxIdLength): void {
   checkText(id, name);
-  if (id === '' || id.length > maxIdLength) {
-    throw new RangeError(`${name} must have 1 to ${maxIdLength} characters, but ${shown(id)} has ${id.length}.`);
+  if (id === '' || id.length > maxLength) {
+    throw new RangeError(`${name} must have 1 to ${maxLength} characters, but ${shown(id)} has ${id.length}.`);
   }
 }
 

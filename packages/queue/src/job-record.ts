@@ -17,9 +17,8 @@ export interface DecodedJob {
 }
 
 /** Headers that this library or the brokers interpret. */
-const reservedHeaders = new RegExp(
-  `^(${jobHeaders.id}$|${dedupIdHeader}$|${occurrenceHeader}$|deliver-(at|after|to|id)$|__dlq\\.)`,
-);
+const reservedHeaders: ReadonlySet<string> = new Set([jobHeaders.id, dedupIdHeader, occurrenceHeader]);
+const isReserved = (name: string): boolean => reservedHeaders.has(name) || /^(deliver-(at|after|to|id)$|__dlq\.)/.test(name);
 /** The brokers interpret these only for a repeating job, so any other job may have them as its own. */
 const repeatHeaders = /^deliver-(cron|every|timezone)$/;
 /**
@@ -80,7 +79,7 @@ export function encodeHeaders(id: string, policy: readonly JobHeader[], headers:
   }
   const encoded = [...policy, { key: jobHeaders.id, value: id }];
   for (const [key, value] of Object.entries(headers)) {
-    if (reservedHeaders.test(key) || (isRepeating && repeatHeaders.test(key)) || (policy.length > 0 && policyHeaders.has(key))) {
+    if (isReserved(key) || (isRepeating && repeatHeaders.test(key)) || (policy.length > 0 && policyHeaders.has(key))) {
       throw new TypeError(`The header name ${shown(key)} is reserved. Use another name.`);
     }
     if (typeof value !== 'string') throw new TypeError(`The header ${shown(key)} must be a string, not ${shown(value)}.`);
@@ -97,7 +96,7 @@ export function decodeJob({ record, sharePartition }: AcquiredRecord): DecodedJo
   const idIndex = headers.findIndex(({ key }) => key === jobHeaders.id);
   const entries: [string, string][] = [];
   for (const [index, header] of headers.entries()) {
-    if (reservedHeaders.test(header.key) || (index < idIndex && policyHeaders.has(header.key))) continue;
+    if (isReserved(header.key) || (index < idIndex && policyHeaders.has(header.key))) continue;
     entries.push([header.key, header.value === null ? '' : utf8.decode(header.value)]);
   }
   return { id: jobIdOf(record, sharePartition.topicId), data, headers: Object.fromEntries(entries) };

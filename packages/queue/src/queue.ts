@@ -27,7 +27,7 @@ import { CachedCheck } from './cached-check.ts';
 import { checkOptionNames, checkQueueName, checkSignal } from './check-arguments.ts';
 import { connectionOptionNames, toClientOptions } from './client-options.ts';
 import { expectDeduplication, findJobTopic, findScheduleTopic } from './find-topic.ts';
-import { jobToAdd, jobToCancel, jobToRepeat, jobToReplace, type OutgoingJob } from './job-options.ts';
+import { jobsToCancel, jobToAdd, jobToRepeat, jobToReplace, repeatPrefix, type OutgoingJob } from './job-options.ts';
 import { TopicWriter } from './topic-writer.ts';
 import { unlessAborted } from './unless-aborted.ts';
 
@@ -103,7 +103,7 @@ export class Queue<Data = unknown> {
     await this.#write(jobToReplace(this.#topic, jobId, data, options), options.signal);
   }
 
-  /** Makes the brokers add a job at each time of a cron expression, or at an interval. It replaces the job with the same id. */
+  /** Makes the brokers add a job at each time of a cron expression, or at an interval. Calling it again replaces the job. */
   async repeat(id: string, data: Data, options: RepeatOptions): Promise<void> {
     await this.#write(jobToRepeat(this.#topic, id, data, options), options.signal);
   }
@@ -111,7 +111,7 @@ export class Queue<Data = unknown> {
   /** Cancels a delayed job by its `jobId`, or stops a repeating one. It has no effect if the job is already due or unknown. */
   async cancel(jobId: string, options: { readonly signal?: AbortSignal | undefined } = {}): Promise<void> {
     checkOptionNames(options, 'cancel', ['signal']);
-    await this.#write(jobToCancel(jobId), options.signal);
+    await Promise.all(jobsToCancel(jobId).map((job) => this.#write(job, options.signal)));
   }
 
   /** Lists the repeating jobs, up to 10,000 for each partition, in the order of their next occurrences. */
@@ -120,8 +120,9 @@ export class Queue<Data = unknown> {
       const { name: topic } = await findScheduleTopic(cluster, this.name);
       return await listScheduledRecords(cluster, { topic, limit: noListLimit, onlyRepeating: true });
     });
-    return records.flatMap(({ deliverId: id, dueMs, repeat }) => {
-      if (id === null || repeat === null) return [];
+    return records.flatMap(({ deliverId, dueMs, repeat }) => {
+      if (deliverId === null || repeat === null) return [];
+      const id = deliverId.startsWith(repeatPrefix) ? deliverId.slice(repeatPrefix.length) : deliverId;
       return { id, next: new Date(dueMs), ...('everyMs' in repeat ? { every: repeat.everyMs } : repeat) };
     });
   }

@@ -171,8 +171,9 @@ test('a repeating job is listed, runs once for each occurrence with an id of its
     { id: 'report', next: 0, cron: '0 9 * * *', timeZone: 'Asia/Tokyo' },
   );
   assert.deepEqual({ ...sweep, next: null }, { id: 'sweep', next: null, every: 86_400_000_000 });
+  await queue.add('once', { jobId: 'sweep', delay: '1000d' });
   const { delayed, repeating } = await queue.counts();
-  assert.deepEqual([delayed, repeating], [0, 2]);
+  assert.deepEqual([delayed, repeating], [1, 2]);
   for (let days = 0; days < 2; days++) {
     cluster.advanceTime('1d');
     await cluster.waitForQueue('repeated');

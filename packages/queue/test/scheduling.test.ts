@@ -52,7 +52,7 @@ test('leaders with a backlog get turns in proportion to their partitions', () =>
 });
 
 function jobOnAttempt(deliveryCount: number) {
-  return new HeldJob({ record: { deliveryCount } } as never, { sinceMs: 0, durationMs: 30_000 });
+  return new HeldJob({ record: { deliveryCount }, sharePartition: {} } as never, { sinceMs: 0, durationMs: 30_000 });
 }
 
 test('only the last two attempts pause the worker, until they are acknowledged', () => {
