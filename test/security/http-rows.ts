@@ -188,17 +188,17 @@ export const httpRows: Rows = {
 
   'Receive or acknowledge jobs over HTTP': async (tenants) => {
     const { red, blue, cluster, grant, revoke } = tenants;
-    const topic = await topicOfBlue(tenants, 'blue.jobs');
-    const group = allow('red', 'READ', 'GROUP:blue.jobs');
-    assert.equal(await blue.alter({ type: 'group', name: 'blue.jobs' }, { 'share.auto.offset.reset': 'earliest' }), 'NONE');
+    const topic = await topicOfBlue(tenants, 'blue.polled');
+    const group = allow('red', 'READ', 'GROUP:blue.polled');
+    assert.equal(await blue.alter({ type: 'group', name: 'blue.polled' }, { 'share.auto.offset.reset': 'earliest' }), 'NONE');
     await tenants.settle();
-    const { jobs } = (await blue.send('POST', '/queues/blue.jobs/receive')).json as { jobs: { receipt: string }[] };
+    const { jobs } = (await blue.send('POST', '/queues/blue.polled/receive')).json as { jobs: { receipt: string }[] };
     const job = { receipt: jobs[0]?.receipt };
     const statusesOfRed = async (): Promise<number[]> => [
-      (await red.send('POST', '/queues/blue.jobs/receive')).status,
+      (await red.send('POST', '/queues/blue.polled/receive')).status,
       ...(await Promise.all(
         ['acknowledge', 'release', 'reject', 'extend'].map(
-          async (verb) => (await red.send('POST', `/queues/blue.jobs/${verb}`, job)).status,
+          async (verb) => (await red.send('POST', `/queues/blue.polled/${verb}`, job)).status,
         ),
       )),
     ];
@@ -207,18 +207,18 @@ export const httpRows: Rows = {
       assert.deepEqual(await statusesOfRed(), [403, 403, 403, 403, 403]);
       await revoke(insufficient);
     }
-    assert.equal(await red.createTopic('red.jobs'), 'NONE');
+    assert.equal(await red.createTopic('red.polled'), 'NONE');
     await tenants.settle();
-    assert.equal((await red.send('POST', '/queues/red.jobs/acknowledge', job)).status, 400);
-    assert.equal((await blue.send('POST', '/queues/blue.jobs/extend', job)).status, 200);
+    assert.equal((await red.send('POST', '/queues/red.polled/acknowledge', job)).status, 400);
+    assert.equal((await blue.send('POST', '/queues/blue.polled/extend', job)).status, 200);
     await grant(group, topic);
-    const polling = red.send('POST', '/queues/blue.jobs/receive?timeout=60000');
+    const polling = red.send('POST', '/queues/blue.polled/receive?timeout=60000');
     await cluster.waitFor(
       'the poll of red',
-      async () => (await describeShareGroup(blue.kafka, 'blue.jobs'))?.members.length === 2,
+      async () => (await describeShareGroup(blue.kafka, 'blue.polled'))?.members.length === 2,
     );
     await revoke(group, topic);
-    await blue.produce('blue.jobs', '"after"');
+    await blue.produce('blue.polled', '"after"');
     assert.equal((await polling).status, 403);
   },
 

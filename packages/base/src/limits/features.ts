@@ -72,6 +72,7 @@ export const featureLimits = {
     key: 'jackdaw.dedup.max.bytes',
     value: (memory) => memory / 5,
     memory: 'heap',
+    guaranteedShare: 1 / 128,
     exceeded: '`POLICY_VIOLATION` for a batch with new ids',
   }),
   /** A `jobId` has up to 200 characters, which are at most 600 bytes. */

@@ -176,8 +176,6 @@ export const handlers: readonly ApiHandler[] = [
   alterScheduledRecordsHandler,
   importUsersHandler,
   describeShareBacklogHandler,
-  updateShareLocksHandler,
-  describeDeduplicationHandler,
   describeMirrorsHandler,
   alterMirrorTopicsHandler,
   describeMirrorSourceHandler,
@@ -187,6 +185,8 @@ export const handlers: readonly ApiHandler[] = [
   describeBackupHandler,
   describeClientsHandler,
   describeLimitsHandler,
+  updateShareLocksHandler,
+  describeDeduplicationHandler,
 ];
 
 /** The API keys that ApiVersions advertises. */
