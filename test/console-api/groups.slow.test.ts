@@ -68,7 +68,7 @@ test('a group with members shows their assignments and cannot be reset or delete
   await cluster.waitFor('all records', async () => (read += (await consumer.poll(200)).length) >= 300);
   const { memberList, state, rights } = await api.get<GroupDetail>('/groups/live');
   assert.deepEqual([state, memberList.length, memberList[0]?.partitions.length], ['Stable', 1, 3]);
-  assert.deepEqual(rights, ['read', 'delete']);
+  assert.deepEqual(rights, ['read', 'delete', 'alter-configs']);
   assert.equal(await api.errorOf('POST', '/groups/live/offsets', { to: 'start' }), '409 NON_EMPTY_GROUP');
   assert.equal(await api.errorOf('DELETE', '/groups/live', { name: 'live' }), '409 NON_EMPTY_GROUP');
   await consumer.close();

@@ -29,6 +29,17 @@ const lane = 'job-locks';
 const maxCheckInIntervalMs = 1_000;
 /** With this many requests in flight to a leader, further outcomes wait and are sent together. */
 const maxRequestsInFlight = 4;
+/**
+ * While the worker runs through a backlog, it sends outcomes at most this often, so that very short jobs share a request and a
+ * disk write. A job that takes longer is acknowledged at once.
+ */
+const lingerMs = 2;
+
+export interface LockDispatch {
+  /** False while a fetch may still return jobs that a check-in must list. */
+  readonly mayCheckIn: boolean;
+  readonly hasBacklog: boolean;
+}
 
 export class LockKeeper {
   readonly #options: JobSourceOptions;
@@ -40,6 +51,8 @@ export class LockKeeper {
   readonly #leaders = new Map<number, Leader>();
   #checkInIntervalMs = maxCheckInIntervalMs;
   #expiryCheckedAtMs = 0;
+  /** Until when outcomes may wait for others. */
+  #lingerUntilMs = 0;
   #isClosed = false;
 
   constructor(options: JobSourceOptions) {
@@ -69,15 +82,20 @@ export class LockKeeper {
 
   onFinished(job: HeldJob): void {
     if (this.holds(job)) this.#unsent.add(job);
+    // A redelivered job may be next to one that crashes the worker, and must not lose another attempt with it.
+    if (job.acquired.record.deliveryCount > 1) this.#lingerUntilMs = 0;
   }
 
   checkInSoon(nodeId: number): void {
     this.#leaderOf(nodeId).needsCheckIn = true;
   }
 
-  dispatch(byLeader: PartitionsByLeader, { mayCheckIn }: { readonly mayCheckIn: boolean }, nowMs: number): void {
+  dispatch(byLeader: PartitionsByLeader, { mayCheckIn, hasBacklog }: LockDispatch, nowMs: number): void {
     const { wake } = this.#options;
     this.#expireLocks(nowMs);
+    const isLingering = hasBacklog && nowMs < this.#lingerUntilMs;
+    if (isLingering && this.#unsent.size > 0) wake(this.#lingerUntilMs - nowMs);
+    if (!isLingering && this.#unsent.size > 0) this.#lingerUntilMs = nowMs + lingerMs;
     for (const [nodeId, leader] of this.#leaders) if (!byLeader.has(nodeId)) leader.partitions = [];
     for (const [nodeId, partitions] of byLeader) {
       const leader = this.#leaderOf(nodeId);
@@ -91,7 +109,7 @@ export class LockKeeper {
         Object.assign(leader, { partitions, needsCheckIn: false, checkedInAtMs: nowMs });
         const listed = [...this.#held.values()].filter((job) => this.#sentTo.get(job) !== nodeId);
         void this.#send(nodeId, jobsByPartition(partitions, listed), true);
-      } else if (this.#unsent.size > 0 && leader.requestCount < maxRequestsInFlight) {
+      } else if (!isLingering && this.#unsent.size > 0 && leader.requestCount < maxRequestsInFlight) {
         const finished = jobsByPartition(partitions, this.#unsent).filter(({ jobs }) => jobs.length > 0);
         if (finished.length > 0) void this.#send(nodeId, finished, false);
       }

@@ -54,15 +54,17 @@ export class WatchingSource implements JobSource {
     if (current.size > 0) this.#byLeader = current;
     let reserved = 0;
     let mayCheckIn = true;
-    for (const { nodeId, fetch, fetchedAtMs } of this.#leaders.values()) {
+    let hasBacklog = false;
+    for (const leader of this.#leaders.values()) {
+      const { nodeId, fetch, fetchedAtMs } = leader;
+      hasBacklog ||= leader.hasBacklog;
       if (fetch === null || nowMs >= fetchedAtMs + reservationMs) continue;
       reserved += fetch.maxRecords;
       // A former leader may still return jobs, which the check-in with its successor must list.
       if (fetch.partitions.length > (this.#byLeader.get(nodeId)?.length ?? 0)) mayCheckIn = false;
       this.#options.wake(fetchedAtMs + reservationMs - nowMs);
     }
-    // Outcomes are sent first, so that a crash in the next job cannot lose them.
-    this.#locks.dispatch(this.#byLeader, { mayCheckIn }, nowMs);
+    this.#locks.dispatch(this.#byLeader, { mayCheckIn, hasBacklog }, nowMs);
     let next: { leader: Leader; partitions: readonly SharedPartition[]; urgency: number } | undefined;
     for (const [nodeId, partitions] of this.#byLeader) {
       const leader = this.#leaderOf(nodeId);

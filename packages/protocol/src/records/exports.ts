@@ -48,6 +48,7 @@ export {
 } from './decode.ts';
 export { dedupIdHeader, dedupWindowKey, duplicateIdMessage } from './deduplication.ts';
 export { encodeBatch, type BatchToWrite, type RecordHeader, type RecordToWrite } from './encode.ts';
+export { selectRecords } from './select-records.ts';
 export { filterRecords, type RecordFilter } from './filter-records.ts';
 export {
   batchAttributes,

@@ -6,7 +6,7 @@
  * quota acquires none. Reads return whole log batches, and batches without an acquired record are omitted from the response.
  */
 import { Slices, type EventLoop, type Timers } from '@jackdaw/base';
-import { ErrorCode, isError } from '@jackdaw/protocol';
+import { ErrorCode, isError, selectRecords } from '@jackdaw/protocol';
 import { isDeliveredAlone, logBatches, type AcquiredRecords, type LogBatch } from '@jackdaw/share';
 import { readPartition, type PartitionRead } from '../../core/fetch/read-partition.ts';
 import type { ReadingBroker } from '../../core/fetch/reading-broker.ts';
@@ -281,16 +281,29 @@ function acquireRecords(reads: readonly Read[], params: ShareFetchParams, delive
     );
     for (const { firstOffset, lastOffset } of acquired) left -= lastOffset - firstOffset + 1;
     if (acquired.some(({ deliveryCount }) => isDeliveredAlone(deliveryCount, deliveryCountLimit))) left = 0;
-    if (acquired.length > 0) results.push({ ...topicPartition, errorCode, records: recordsOf(batches, acquired), acquired });
+    if (acquired.length > 0)
+      results.push({ ...topicPartition, errorCode, records: recordsOf(batches, acquired, params), acquired });
   }
   return results;
 }
 
-/** Returns the batches that contain acquired records. Both lists must be in ascending offset order. */
-function recordsOf(batches: readonly LogBatch[], acquired: readonly AcquiredRecords[]): Uint8Array[] {
+/**
+ * Returns the batches that contain acquired records. Both lists must be in ascending offset order. Jackdaw's own workers fetch a
+ * few records at a time, so their batches are cut down to the span that they have acquired.
+ */
+function recordsOf(
+  batches: readonly LogBatch[],
+  acquired: readonly AcquiredRecords[],
+  { keepsLocks }: ShareFetchParams,
+): Uint8Array[] {
   let next = 0;
   return batches.flatMap(({ firstOffset, lastOffset, isHidden, bytes }) => {
     while ((acquired[next]?.lastOffset ?? Infinity) < firstOffset) next++;
-    return !isHidden && (acquired[next]?.firstOffset ?? Infinity) <= lastOffset ? [bytes] : [];
+    const from = acquired[next]?.firstOffset ?? Infinity;
+    if (isHidden || from > lastOffset) return [];
+    let last = next;
+    while ((acquired[last + 1]?.firstOffset ?? Infinity) <= lastOffset) last++;
+    const to = acquired[last]?.lastOffset ?? lastOffset;
+    return [keepsLocks && (from > firstOffset || to < lastOffset) ? selectRecords(bytes, from, to) : bytes];
   });
 }
