@@ -64,7 +64,12 @@ export class WatchingSource implements JobSource {
       if (fetch.partitions.length > (this.#byLeader.get(nodeId)?.length ?? 0)) mayCheckIn = false;
       this.#options.wake(fetchedAtMs + reservationMs - nowMs);
     }
+    this.#fetchOrWait(isSequential && reserved > 0 ? 0 : idleSlots - reserved, nowMs);
+    // The outcomes follow the fetch, so that the leader syncs them while the next jobs run.
     this.#locks.dispatch(this.#byLeader, { mayCheckIn, hasBacklog }, nowMs);
+  }
+
+  #fetchOrWait(freeSlots: number, nowMs: number): void {
     let next: { leader: Leader; partitions: readonly SharedPartition[]; urgency: number } | undefined;
     for (const [nodeId, partitions] of this.#byLeader) {
       const leader = this.#leaderOf(nodeId);
@@ -75,9 +80,9 @@ export class WatchingSource implements JobSource {
       else if (!leader.hasBacklog) void this.#send(leader, partitions, 0);
       else if (urgency > (next?.urgency ?? -1)) next = { leader, partitions, urgency };
     }
-    if (next === undefined || idleSlots <= reserved || (isSequential && reserved > 0)) return;
+    if (next === undefined || freeSlots <= 0) return;
     next.leader.fetchedAtMs = nowMs;
-    void this.#send(next.leader, next.partitions, idleSlots - reserved);
+    void this.#send(next.leader, next.partitions, freeSlots);
     if (this.#byLeader.size > 1) this.#options.wake(reservationMs);
   }
 

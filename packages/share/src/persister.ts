@@ -20,6 +20,8 @@ export interface StateBatch {
   readonly deliveryCount: number;
   /** The wall-clock time at which the backoff of available records ends. Absent or 0 if they have none. */
   readonly dueMs?: number;
+  /** The backoff's length, which bounds the wait if the next leader's clock is behind. */
+  readonly backoffMs?: number;
 }
 
 export interface ShareState {

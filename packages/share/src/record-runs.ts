@@ -24,6 +24,7 @@ export interface Transition {
   readonly state: RecordState;
   /** The wall-clock time until which released records then wait, or 0. */
   readonly dueMs: number;
+  readonly backoffMs?: number;
 }
 
 /** The state that all records in a run share. */

@@ -4,7 +4,7 @@
  */
 import { sometimes, type Offset } from '@jackdaw/base';
 import { shareLockResult, type ShareLockResult } from '@jackdaw/protocol';
-import { acknowledgeType, type AcknowledgementDetails } from './acknowledgements.ts';
+import { acknowledgeType, type Acknowledgement, type AcknowledgementDetails } from './acknowledgements.ts';
 import { newRecords, recordState, type RecordRuns } from './record-runs.ts';
 import type { WaitingRecords } from './waiting-records.ts';
 
@@ -56,4 +56,21 @@ export function regainLock(
   runs.extend(offset, newRecords);
   for (const run of runs.cut(offset, offset)) Object.assign(run, { state: recordState.acquired, deliveryCount, memberId, dueMs });
   return null;
+}
+
+/** Adds an update to ascending ranges. Adjacent acceptances or renewals, which have no details, become one range. */
+export function addRange(ranges: Acknowledgement[], update: LockUpdate): void {
+  const { offset, type, releaseDelayMs, deliveryCountLimit, errorMessage } = update;
+  const last = ranges.at(-1);
+  const isPlain = type === acknowledgeType.accept || type === acknowledgeType.renew;
+  const isNext = isPlain && last?.type === type && last.lastOffset + 1 === offset;
+  if (isNext) ranges.pop();
+  ranges.push({
+    firstOffset: isNext ? last.firstOffset : offset,
+    lastOffset: offset,
+    type,
+    releaseDelayMs,
+    deliveryCountLimit,
+    errorMessage,
+  });
 }

@@ -13,7 +13,7 @@ import { acquireFromBatch, maxBatchRecordsInFlight, type AcquiredRecords, type A
 import type { ShareState, StateBatch } from './persister.ts';
 import type { ParkedRecord } from './parked-records.ts';
 import { finish, isDone, newRecords, RecordRuns, recordState, type RecordState, type Run } from './record-runs.ts';
-import { regainLock, type LockClaim, type LockUpdate } from './regain-lock.ts';
+import { addRange, regainLock, type LockClaim, type LockUpdate } from './regain-lock.ts';
 import { releaseDelayMs, type ShareSettings } from './share-settings.ts';
 import { toStateBatches } from './state-batches.ts';
 import { WaitingRecords, type KeyedRecord } from './waiting-records.ts';
@@ -26,6 +26,8 @@ export interface SharePartitionOptions {
   readonly isOrdered?: boolean;
   /** Returns the wall-clock time minus the monotonic time `nowMs`. Backoffs use the wall clock, because they are persisted. */
   readonly wallOffsetMs?: () => number;
+  /** The monotonic time at which the state is loaded. */
+  readonly nowMs?: number;
 }
 
 /** The keys of all deliverable records in a range of the log. */
@@ -65,6 +67,7 @@ export class SharePartition {
   readonly #waiting: WaitingRecords;
   readonly #isOrdered: boolean;
   readonly #wallOffsetMs: () => number;
+  #maxWallOffsetMs = -Infinity;
   /** The members' errors for the records that are being dead-lettered. */
   readonly #errors = new Map<Offset, string>();
   readonly #unwrittenSkips: StateBatch[] = [];
@@ -81,7 +84,7 @@ export class SharePartition {
    */
   #written: Pick<ShareWrite, 'startOffset' | 'deliveryCompleteCount'>;
 
-  constructor({ state, settings, isOrdered = false, wallOffsetMs = () => 0 }: SharePartitionOptions) {
+  constructor({ state, settings, isOrdered = false, wallOffsetMs = () => 0, nowMs = Infinity }: SharePartitionOptions) {
     this.#settings = settings;
     this.#stateEpoch = state.stateEpoch;
     this.#runs = new RecordRuns(state.startOffset);
@@ -89,13 +92,14 @@ export class SharePartition {
     this.#isOrdered = isOrdered;
     this.#wallOffsetMs = wallOffsetMs;
     const current = settings();
-    for (const batch of state.batches) this.#load(batch, current);
+    for (const batch of state.batches) this.#load(batch, current, nowMs + this.#backoffOffsetMs());
     this.#runs.merge();
     this.#moveStart();
     this.#written = { startOffset: this.#runs.startOffset, deliveryCompleteCount: this.#countDone() };
   }
 
-  #load({ firstOffset, lastOffset, deliveryState, deliveryCount, dueMs = 0 }: StateBatch, settings: ShareSettings): void {
+  #load(batch: StateBatch, settings: ShareSettings, wallMs: number): void {
+    const { firstOffset, lastOffset, deliveryState, deliveryCount, dueMs = 0, backoffMs = 0 } = batch;
     if (lastOffset < this.#runs.startOffset) return;
     // Offsets between the persisted state batches were acquired under the previous leader, and their outcome was not persisted.
     // They become available again.
@@ -111,7 +115,7 @@ export class SharePartition {
     if (state !== recordState.available || !mustWait) return;
     const lastParked = Math.min(lastOffset, firstOffset + 2 * maxBatchRecordsInFlight);
     if (this.#waiting.isOverfull || !Number.isSafeInteger(lastOffset + 1)) return;
-    for (const run of this.#runs.cut(firstOffset, lastParked)) this.#waiting.park(run, dueMs);
+    for (const run of this.#runs.cut(firstOffset, lastParked)) this.#waiting.park(run, Math.min(dueMs, wallMs + backoffMs));
   }
 
   get stateEpoch(): number {
@@ -186,9 +190,14 @@ export class SharePartition {
     return room;
   }
 
+  /** Waiting records follow the wall clock when it jumps forward, but not when it is set back. */
+  #backoffOffsetMs(): number {
+    return (this.#maxWallOffsetMs = Math.max(this.#maxWallOffsetMs, this.#wallOffsetMs()));
+  }
+
   #resumeDue(nowMs: number): void {
     if (this.#waiting.size === 0) return;
-    const wallMs = nowMs + this.#wallOffsetMs();
+    const wallMs = nowMs + this.#backoffOffsetMs();
     if (this.#waiting.nextDueMs > wallMs) return;
     this.#waiting.resumeDue(wallMs, this.#roomForRetries());
     this.#runs.merge();
@@ -208,7 +217,7 @@ export class SharePartition {
   /** The next time at which a lock expires or a release backoff ends, or null if there is none. */
   get nextDueMs(): number | null {
     const { nextDueMs } = this.#waiting;
-    let next = nextDueMs < Infinity && this.#roomForRetries() > 0 ? nextDueMs - this.#wallOffsetMs() : Infinity;
+    let next = nextDueMs < Infinity && this.#roomForRetries() > 0 ? nextDueMs - this.#backoffOffsetMs() : Infinity;
     for (const { state, dueMs, pending } of this.#runs.all) {
       if (state === recordState.acquired && pending === null && dueMs < next) next = dueMs;
     }
@@ -335,7 +344,8 @@ export class SharePartition {
     const write = {};
     const changed: Run[] = [];
     this.#runs.splitAround(ranges);
-    for (const { firstOffset, lastOffset, type, ...details } of ranges) {
+    for (const details of ranges) {
+      const { firstOffset, lastOffset, type } = details;
       for (const run of this.#runs.cut(firstOffset, lastOffset)) {
         assert(run.memberId === memberId, 'a member acknowledges only the records that it holds', run.firstOffset);
         if (type === acknowledgeType.renew) {
@@ -345,7 +355,12 @@ export class SharePartition {
         const state = stateAfter(type, run.deliveryCount, settings, details.deliveryCountLimit);
         const isRetried = state === recordState.available;
         const delayMs = isRetried ? (details.releaseDelayMs ?? releaseDelayMs(settings, run.deliveryCount)) : 0;
-        run.pending = { write, state, dueMs: delayMs === 0 ? 0 : Math.ceil(nowMs + this.#wallOffsetMs() + delayMs) };
+        run.pending = {
+          write,
+          state,
+          dueMs: delayMs === 0 ? 0 : Math.ceil(nowMs + this.#wallOffsetMs() + delayMs),
+          backoffMs: Math.ceil(delayMs),
+        };
         if (state === recordState.archiving && details.errorMessage !== undefined)
           this.#errors.set(firstOffset, details.errorMessage);
         run.isRejected = type === acknowledgeType.reject;
@@ -368,12 +383,19 @@ export class SharePartition {
       return type !== acknowledgeType.renew && run?.memberId === memberId && run.pending !== null;
     };
     if (updates.some(isRepeated)) return ErrorCode.REQUEST_TIMED_OUT;
-    const claim = { ...request, dueMs: nowMs + recordLockDurationMs, mayRegainExpired: isRenewEnabled };
+    const { previousMemberId, maxOffset } = request;
+    const claim = {
+      memberId,
+      previousMemberId,
+      maxOffset,
+      dueMs: nowMs + recordLockDurationMs,
+      mayRegainExpired: isRenewEnabled,
+    };
     const ranges: Acknowledgement[] = [];
     const results = updates.map((update) => {
       const result = regainLock(this.#runs, this.#waiting, update, claim);
       const isAllowed = update.type !== acknowledgeType.renew || isRenewEnabled;
-      if (result === null && isAllowed) ranges.push({ ...update, firstOffset: update.offset, lastOffset: update.offset });
+      if (result === null && isAllowed) addRange(ranges, update);
       return result ?? shareLockResult.applied;
     });
     const write = this.acknowledge(memberId, ranges, nowMs);
@@ -439,13 +461,14 @@ export class SharePartition {
     if (!isWritten) sometimes('share: what became of records could not be written');
     if (isWritten && write.startOffset >= this.#expiredEnd) this.#expiredEnd = 0;
     const done: Run[] = [];
+    const setBackMs = Math.max(0, this.#backoffOffsetMs() - this.#wallOffsetMs());
     for (const run of this.#runs.all) {
       const { pending } = run;
       if (pending === null || pending.write !== write) continue;
       run.pending = null;
       if (!isWritten) continue;
       finish(run, pending.state);
-      if (pending.dueMs > 0) this.#waiting.park(run, pending.dueMs);
+      if (pending.dueMs > 0) this.#waiting.park(run, pending.dueMs + setBackMs);
       else if (isDone(pending.state)) done.push(run);
     }
     for (const { firstOffset, lastOffset } of done) this.#waiting.onDone(firstOffset, lastOffset);

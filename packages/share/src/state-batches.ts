@@ -12,7 +12,14 @@ export function toStateBatches(changed: readonly Run[]): StateBatch[] {
     const last = batches.at(-1);
     const isSame = last?.deliveryState === deliveryState && last.deliveryCount === deliveryCount && (last.dueMs ?? 0) === dueMs;
     if (last !== undefined && isSame && last.lastOffset + 1 === firstOffset) last.lastOffset = lastOffset;
-    else batches.push({ firstOffset, lastOffset, deliveryState, deliveryCount, ...(dueMs > 0 && { dueMs }) });
+    else
+      batches.push({
+        firstOffset,
+        lastOffset,
+        deliveryState,
+        deliveryCount,
+        ...(dueMs > 0 && { dueMs, backoffMs: pending?.backoffMs ?? 0 }),
+      });
   }
   return batches;
 }

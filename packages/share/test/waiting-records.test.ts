@@ -80,6 +80,25 @@ describe('records in their backoff', () => {
     assert.equal(partition.nextOffset(0), 0);
   });
 
+  it('never wait for longer than the backoff, if a clock is set back or the next leader has an earlier time', () => {
+    let wallOffsetMs = 9_000_000;
+    const load = (batches: readonly StateBatch[]) =>
+      new SharePartition({
+        state: { stateEpoch: 1, startOffset: 0, batches },
+        settings: () => ({ ...settings, ...backoff }),
+        wallOffsetMs: () => wallOffsetMs,
+        nowMs: 0,
+      });
+    const partition = load([]);
+    const batches = runThousand(partition, () => release)?.batches ?? [];
+    wallOffsetMs = 1_000_000;
+    runThousand(partition, () => release);
+    for (const leader of [partition, load(batches)]) {
+      assert.notEqual(leader.nextOffset(59_999), 0);
+      assert.deepEqual([leader.nextOffset(60_000), leader.waiting.size], [0, 0]);
+    }
+  });
+
   it('do not let transaction markers behind them fragment the stored state', () => {
     const partition = sharePartition(backoff);
     const log = Array.from({ length: 400 }, (_, offset) => ({

@@ -77,15 +77,15 @@ function extend(
   const last = combined.at(-1);
   const isContinued = last !== undefined && last.lastOffset + 1 === firstOffset && isAlike(last, source);
   // No object spread: it makes larger objects, and the coordinator can hold one batch per record.
-  const { deliveryState, deliveryCount, dueMs } = source;
+  const { deliveryState, deliveryCount, dueMs, backoffMs } = source;
   if (isContinued)
-    combined[combined.length - 1] = { firstOffset: last.firstOffset, lastOffset, deliveryState, deliveryCount, dueMs };
+    combined[combined.length - 1] = { firstOffset: last.firstOffset, lastOffset, deliveryState, deliveryCount, dueMs, backoffMs };
   else if (source.firstOffset === firstOffset && source.lastOffset === lastOffset) combined.push(source);
-  else combined.push({ firstOffset, lastOffset, deliveryState, deliveryCount, dueMs });
+  else combined.push({ firstOffset, lastOffset, deliveryState, deliveryCount, dueMs, backoffMs });
 }
 
 function isAlike(one: StateBatch, other: StateBatch): boolean {
-  return rankOf(one) === rankOf(other) && one.dueMs === other.dueMs;
+  return rankOf(one) === rankOf(other) && one.dueMs === other.dueMs && one.backoffMs === other.backoffMs;
 }
 
 const int8Values = 0x100;

@@ -75,7 +75,7 @@ class World {
     ...batches: readonly number[][]
   ): string {
     const stateBatches = batches.map(([firstOffset = 0, lastOffset = 0, deliveryState = 0, deliveryCount = 0, dueMs = 0]) => {
-      return { firstOffset, lastOffset, deliveryState, deliveryCount, dueMs };
+      return { firstOffset, lastOffset, deliveryState, deliveryCount, dueMs, backoffMs: dueMs / 10 };
     });
     const [leaderEpoch, stateEpoch] = epochs;
     const params = {
@@ -134,7 +134,8 @@ function resultOf(send: (reply: (result: ShareStateResult) => void) => void): st
   let summary = 'nothing yet';
   send((result) => {
     const { errorCode, errorMessage: _, ...rest } = result;
-    summary = errorCode === ErrorCode.NONE ? JSON.stringify(rest).replaceAll(/"|,"dueMs":0/g, '') : errorName(errorCode);
+    summary =
+      errorCode === ErrorCode.NONE ? JSON.stringify(rest).replaceAll(/"|,"(dueMs|backoffMs)":0/g, '') : errorName(errorCode);
   });
   return summary;
 }
@@ -315,7 +316,7 @@ test('due times and lock holders survive a failover and a snapshot', () => {
   world.lockHolders = null;
   world.write([1, 1], 0, [1, 1, 0, 1, 80]);
   const batchAt = (offset: number, dueMs: number) =>
-    `{firstOffset:${offset},lastOffset:${offset},deliveryState:0,deliveryCount:1,dueMs:${dueMs}}`;
+    `{firstOffset:${offset},lastOffset:${offset},deliveryState:0,deliveryCount:1,dueMs:${dueMs},backoffMs:${dueMs / 10}}`;
   const expected = `{stateEpoch:1,startOffset:0,stateBatches:[${batchAt(0, 70)},${batchAt(1, 80)}],lockHolders:[a]}`;
   world.failOver();
   assert.equal(world.read(1), expected);

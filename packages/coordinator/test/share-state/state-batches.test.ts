@@ -12,7 +12,7 @@ const acknowledged = 2;
 function parse(text: string): StateBatch[] {
   return text.split(' ').map((part) => {
     const [firstOffset = 0, lastOffset = 0, deliveryState = 0, deliveryCount = 0] = part.split(/[-:x]/).map(Number);
-    return { firstOffset, lastOffset, deliveryState, deliveryCount, dueMs: 0 };
+    return { firstOffset, lastOffset, deliveryState, deliveryCount, dueMs: 0, backoffMs: 0 };
   });
 }
 
@@ -52,7 +52,7 @@ const batch = fc
     deliveryState: fc.constantFrom(available, acknowledged, 4),
     deliveryCount: fc.integer({ min: -1, max: 4 }),
   })
-  .map(({ length, ...rest }) => ({ ...rest, dueMs: 0, lastOffset: rest.firstOffset + length - 1 }));
+  .map(({ length, ...rest }) => ({ ...rest, dueMs: 0, backoffMs: 0, lastOffset: rest.firstOffset + length - 1 }));
 
 function winnerAt(batches: readonly StateBatch[], offset: number): string | null {
   const there = batches.filter(({ firstOffset, lastOffset }) => firstOffset <= offset && offset <= lastOffset);
@@ -77,7 +77,14 @@ test('each offset gets the winning state, regardless of batch order', () => {
 test('150,000 nested batches in different states are combined', () => {
   const count = 150_000;
   const nested = Array.from({ length: count }, (_, i) => {
-    return { firstOffset: i, lastOffset: 2 * count - i, deliveryState: i % 5, deliveryCount: Math.floor(i / 5), dueMs: 0 };
+    return {
+      firstOffset: i,
+      lastOffset: 2 * count - i,
+      deliveryState: i % 5,
+      deliveryCount: Math.floor(i / 5),
+      dueMs: 0,
+      backoffMs: 0,
+    };
   });
   assert.equal(combineBatches(nested, -1).length, 2 * count - 1);
 });

@@ -41,6 +41,8 @@ export const readShareGroupStateResponse = message(
           deliveryCount: int16,
           /** The wall-clock time at which the backoff of available records ends, or 0. */
           dueMs: tagged(ownTag, withDefault(int64, 0)),
+          /** The backoff's length, which bounds the wait if the next leader's clock is behind. */
+          backoffMs: tagged(ownTag + 1, withDefault(int64, 0)),
         }),
         /** The members that keep their locks across a leader change. Null means none, or in an update, no change. */
         lockHolders: tagged(ownTag, withDefault(nullable(array(string)), null)),

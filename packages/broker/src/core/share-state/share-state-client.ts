@@ -68,7 +68,7 @@ export type ShareSummary = ReadShareGroupStateSummaryResponse['results'][number]
 export interface KnownShareState {
   readonly stateEpoch: number;
   readonly startOffset: number;
-  readonly batches: readonly (Omit<StateBatch, 'dueMs'> & { readonly dueMs?: number })[];
+  readonly batches: readonly (Omit<StateBatch, 'dueMs' | 'backoffMs'> & Partial<StateBatch>)[];
   readonly lockHolders?: readonly string[] | null;
 }
 
@@ -112,7 +112,9 @@ export class ShareStateClient {
 
   async write({ groupId, topicId, partition }: ShareStateKey, { batches, ...state }: WrittenShareState): Promise<ErrorCode> {
     // Release 0.4.0 stores no due times. Its format is kept until the cluster can no longer roll back.
-    const stateBatches = supportsJobFeatures(this.#options.image()) ? batches : batches.map((batch) => ({ ...batch, dueMs: 0 }));
+    const stateBatches = supportsJobFeatures(this.#options.image())
+      ? batches
+      : batches.map((batch) => ({ ...batch, dueMs: 0, backoffMs: 0 }));
     const partitions = [{ ...state, topicId, partition, stateBatches }];
     const [errorCode] = errorsOf(await this.#sendWithRetries({ api: peerApis.writeShareGroupState, groupId, partitions }));
     return errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR;

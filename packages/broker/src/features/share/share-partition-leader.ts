@@ -177,6 +177,7 @@ export class SharePartitionLeader implements LeaderTask {
       state: { ...found, startOffset },
       settings,
       isOrdered: this.#isOrdered,
+      nowMs: clock.monotonicMs(),
       wallOffsetMs: () => clock.wallMs() - clock.monotonicMs(),
     });
     // Queue the pending dead-letter records before applying the log start offset, so that those whose originals retention has
