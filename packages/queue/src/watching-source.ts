@@ -65,7 +65,6 @@ export class WatchingSource implements JobSource {
       this.#options.wake(fetchedAtMs + reservationMs - nowMs);
     }
     this.#fetchOrWait(isSequential && reserved > 0 ? 0 : idleSlots - reserved, nowMs);
-    // The outcomes follow the fetch, so that the leader syncs them while the next jobs run.
     this.#locks.dispatch(this.#byLeader, { mayCheckIn, hasBacklog }, nowMs);
   }
 
