@@ -41,6 +41,15 @@ test('lost, doubled and reordered jobs are reported', () => {
   assert.match(check(`${inOrder}started job-0 2\n`), /job-0 began attempt 2 after/);
 });
 
+test('a dead letter that never started may precede the next job of its key, but must not start afterwards', () => {
+  const stored = [{ id: 'job-250', key: 'k' }, { id: 'job-251', key: 'k' }, ...occurrences];
+  const changes = { stored, dead: new Set(['job-250']) };
+  const journal = 'started job-251 1\ncompleted job-251 1\n';
+  assert.doesNotMatch(check(journal, changes), /started before|began attempt/);
+  assert.match(check(`${journal}started job-250 1\n`, changes), /job-250 began attempt 1 after/);
+  assert.match(check(journal, { stored }), /job-251 started before job-250/);
+});
+
 test('missed and doubled occurrences are reported', () => {
   const without = (index: number) => ({ stored: [first, second, ...occurrences.filter((_, i) => i !== index)] });
   assert.match(check(inOrder, without(0)), /by-cron first fired for 2000/);

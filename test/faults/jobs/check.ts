@@ -99,7 +99,9 @@ function* checkOrder({ stored, dead, journal }: History): Generator<string> {
     if (previous === undefined || overtaken.has(previous)) continue;
     overtaken.add(previous);
     // A job that kills its worker cannot record its end. If it was not dead yet, its next attempt is reported above.
-    const hasCrashed = dead.has(previous) && lastAttempts.has(previous);
+    // A job with few attempts can also lose them all to its neighbors' crashes, before it has started.
+    const hasFewAttempts = behaviorOf(Number(previous.slice('job-'.length))) === 'always fails';
+    const hasCrashed = dead.has(previous) && (lastAttempts.has(previous) || hasFewAttempts);
     if (!finished.has(previous) && !hasCrashed) yield `${id} started before ${previous}, which has the same key, had finished`;
   }
 }
