@@ -25,6 +25,10 @@ export async function main(argv: readonly string[]): Promise<number> {
     const { printCompletions } = await import('./completion/candidates.ts');
     return printCompletions(argv.slice(1));
   }
+  if (first === 'scripts' && argv[1] === 'run' && argv[2]?.startsWith('-') === false) {
+    const { runScript } = await import('./scripts/run-script.ts');
+    return runScript(argv[2], argv.slice(3));
+  }
   const { run } = await import('./run.ts');
   return run(argv);
 }

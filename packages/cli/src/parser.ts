@@ -14,7 +14,7 @@ import { groups, namesOf, singles } from './manifest.ts';
 import { outputFormats } from './output/output.ts';
 
 export interface Selection {
-  readonly command: Command;
+  readonly command: Pick<Command, 'run'>;
   readonly args: GlobalArgs;
   readonly hasGracefulShutdown: boolean;
 }

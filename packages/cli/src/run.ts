@@ -20,12 +20,17 @@ import { ParseFailure, parseCommandLine, type Selection } from './parser.ts';
 import { connectionSettings } from './settings.ts';
 import { exampleHint, explainParseFailure } from './usage-errors.ts';
 
-export async function run(argv: readonly string[]): Promise<number> {
+export function run(argv: readonly string[]): Promise<number> {
+  return runSelected(argv, () => parseCommandLine(argv));
+}
+
+/** Runs the command that `select` finds in the arguments. `select` returns undefined if it has printed help instead. */
+export async function runSelected(argv: readonly string[], select: () => Promise<Selection | undefined>): Promise<number> {
   let args: GlobalArgs | undefined;
   let open: OpenContext | undefined;
   try {
     expectValidEncoding(argv);
-    const selection = await parseCommandLine(argv);
+    const selection = await select();
     if (selection === undefined) return exitCodes.done;
     args = selection.args;
     open = openContext(selection);

@@ -1,0 +1,12 @@
+/**
+ * The scripts by name, without `.sh`. A script's module is loaded only when it runs.
+ */
+import type { KafkaScript } from './script.ts';
+
+type Load = () => Promise<{ readonly script: KafkaScript }>;
+
+export const scripts: ReadonlyMap<string, Load> = new Map<string, Load>([
+  // Scripts that run a node.
+  // Scripts that manage a cluster.
+  // Scripts for records and their consumers.
+]);
