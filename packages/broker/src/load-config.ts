@@ -8,6 +8,7 @@ import { hostname as systemHostname } from 'node:os';
 import { resolve } from 'node:path';
 import { brokerConfigKeys, ConfigView } from '@jackdaw/metadata';
 import { backupSettingsOf } from './runtime/config/backup-config.ts';
+import { applyBitnamiSettings } from './runtime/config/bitnami-settings.ts';
 import { brokerConfigOf, type BrokerConfig } from './runtime/config/broker-config.ts';
 import {
   ConfigDiagnostics,
@@ -20,6 +21,7 @@ import {
 import { cordonedKey, validateCordon } from './runtime/config/cordoned-log-dirs.ts';
 import { checkValues, warnAboutRiskySettings } from './runtime/config/cross-checks.ts';
 import { givenSettings, type GivenOptions } from './runtime/config/given-settings.ts';
+import { applyImageSettings } from './runtime/config/image-settings.ts';
 import { networkConfig } from './runtime/config/network-config.ts';
 import { applyStoreAliases, storeSettingsOf } from './runtime/config/store-config.ts';
 import { checkSecurity } from './core/security/security-checks.ts';
@@ -46,6 +48,8 @@ export function loadConfig(options: LoadOptions): LoadedConfig {
   const failed = (errors: readonly string[]): LoadedConfig => {
     return { ok: false, errors: formatErrors(errors.map((error) => providers.hide(error))) };
   };
+  applyImageSettings(settings, options.env);
+  applyBitnamiSettings(settings, options.env);
   if (settings.errors.length > 0) return failed(settings.errors);
   settings.unifyIds();
   applyStoreAliases(settings);

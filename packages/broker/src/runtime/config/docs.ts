@@ -52,7 +52,7 @@ and add the prefix \`JACKDAW_\` or \`KAFKA_\`. For example, \`KAFKA_LOG_RETENTIO
 - \`CLUSTER_ID\` sets \`cluster.id\`.
 - Keys that start with \`jackdaw.\` need the prefix only once: \`JACKDAW_DURABILITY\`.
 - A variable whose name ends in \`_FILE\` contains the path of a file with the value.
-- An empty variable is treated as unset.
+- An empty variable is treated as unset, except \`KAFKA_SSL_ENDPOINT_IDENTIFICATION_ALGORITHM\`.
 - As in Kafka's images, \`KAFKA_\` values use the escapes of properties files: a trailing backslash continues the line,
   \`\\:\` is a colon, and \`\\\\\` is a backslash. \`JACKDAW_\` values are literal, except for line continuations.
 `;

@@ -61,6 +61,9 @@ export function parseVoters(texts: readonly string[]): Parsed<VoterConfig[]> {
     if (!address.ok) return { ok: false, error: `"${text}": ${address.error}` };
     const id = Number(match[1]);
     if (id > 2 ** 31 - 1) return { ok: false, error: `"${text}": the id must be at most 2147483647` };
+    // Compose files for a single Kafka node often name it by a wildcard address, which Java connects to locally.
+    if (texts.length === 1 && isWildcardHost(address.value.host))
+      return { ok: true, value: [{ id, host: 'localhost', port: address.value.port }] };
     if (isWildcardHost(address.value.host)) {
       return {
         ok: false,

@@ -50,6 +50,9 @@ const loginFileOption = /-Djava\.security\.auth\.login\.config==?(?:"([^"]+)"|'(
 /** Matches the JVM option with Kafka's allow-list of OAuth URLs. */
 const allowedUrlsOption = /-Dorg\.apache\.kafka\.sasl\.oauthbearer\.allowed\.urls=["']?([^\s"']+)/;
 
+/** An empty value turns off host name verification, and is the only reason to set these variables in Kafka's images. */
+const emptyOnPurpose = /^KAFKA_.*SSL_ENDPOINT_IDENTIFICATION_ALGORITHM$/;
+
 /** Variables with these prefixes that are not broker configs. They belong to launchers, images, clients or the CLI. */
 const otherNames: readonly RegExp[] = [
   /^(KAFKA|JACKDAW)_((HEAP|JVM_PERFORMANCE|GC_LOG|JMX)_)?OPTS$/,
@@ -57,7 +60,7 @@ const otherNames: readonly RegExp[] = [
   /^KAFKA_(CREATE_TOPICS|BROKERS?|BOOTSTRAP_SERVERS?|URL|HOST|ENABLE_KRAFT|SKIP_KRAFT_STORAGE_INIT|MOUNTED_CONF_DIR)$/,
   /^KAFKA_(CERTIFICATE|CLIENT|TLS|DAEMON|BASE|VOLUME|DATA|CONF|INITSCRIPTS)_.*$/,
   /^KAFKA_(INTER_BROKER|CONTROLLER|ZOOKEEPER)_(USER|USERS|PASSWORD|PASSWORDS|CLIENT_ID|CLIENT_SECRET|PROTOCOL)$/,
-  /^JACKDAW_(BOOTSTRAP_SERVERS?|SCHEMA_REGISTRY|DEV_DIR|PROFILE|CONFIG|CONFIG_FILE|HOME|VERSION|TEST_.*)$/,
+  /^JACKDAW_(BOOTSTRAP_SERVERS?|SCHEMA_REGISTRY|DEV_DIR|PROFILE|CONFIG|CONFIG_FILE|HOME|IMAGE|VERSION|TEST_.*)$/,
   // Kubernetes and legacy Docker links inject these into every container for a service named "kafka" or "jackdaw…".
   /^(KAFKA|JACKDAW)(_.*)?_(SERVICE_(HOST|PORT)(_.*)?|PORT_\d+_(TCP|UDP)(_.*)?)$/s,
 ];
@@ -84,7 +87,7 @@ export function readEnvironment(env: Readonly<Record<string, string | undefined>
   for (const variable of Object.keys(env).toSorted()) {
     const value = env[variable];
     // Treat an empty value as unset, because Compose produces one for `${UNSET:-}`. Use a file to set an empty value.
-    if (value === undefined || value === '') continue;
+    if (value === undefined || (value === '' && !emptyOnPurpose.test(variable))) continue;
     const rank = rankOf(variable);
     const urls = variable === 'KAFKA_OPTS' ? allowedUrlsOption.exec(value)?.[1] : undefined;
     if (urls !== undefined) {

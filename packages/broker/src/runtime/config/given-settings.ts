@@ -14,6 +14,7 @@ import { brokerKeyNamed, type References } from '@jackdaw/metadata';
 import { shownName, type SettingOrigin } from './diagnostics.ts';
 import { isYamlFile, parseConfigFile, readSmallFile } from './config-file.ts';
 import { environmentName, isApplicationVariable, readEnvironment, variableStem, type EnvironmentEntry } from './environment.ts';
+import { hasImageDirectory } from './image-settings.ts';
 import { Settings } from './settings.ts';
 
 export interface GivenOptions {
@@ -24,6 +25,8 @@ export interface GivenOptions {
   readonly sets?: readonly string[];
   /** Keys set by dedicated flags, such as `node.id` by `--node-id`. */
   readonly flags?: ReadonlyMap<string, string>;
+  /** Makes the file override `KAFKA_` variables. Kafka's own scripts read only the file. */
+  readonly prefersFile?: boolean;
   /** Overrides file system access, for tests. */
   readonly readFile?: (path: string) => string;
 }
@@ -38,7 +41,7 @@ export interface GivenSettings {
 export function givenSettings(options: GivenOptions): GivenSettings {
   const sources = { env: options.env, readFile: options.readFile ?? readSmallFile };
   const file = readConfigFile(options.file, sources);
-  const variables = readEnvironment(options.env);
+  const variables = variablesInEffect(options, file);
   const flags = readFlags(options);
   const written = [...file.entries, ...variables.filter(({ isFile }) => !isFile), ...flags];
   const providerSettings = new Map(written.map(({ name, value }) => [name, value]));
@@ -67,6 +70,15 @@ function readConfigFile(path: string | undefined, { readFile }: ProviderSources)
   if (!text.ok) return { entries: [], error: `configuration file: ${text.error}` };
   const parsed = parseConfigFile(path, text.value);
   return parsed.ok ? { ...parsed, error: null } : { entries: [], error: `configuration file ${path}: ${parsed.error}` };
+}
+
+function variablesInEffect({ env, prefersFile = false }: GivenOptions, file: ConfigFile): EnvironmentEntry[] {
+  const keyOf = (name: string): string => (name === 'broker.id' ? 'node.id' : name);
+  const overridden = new Set(prefersFile ? file.entries.map(({ name }) => keyOf(name)) : []);
+  return readEnvironment(env).filter(({ name, variable }) => {
+    if (variable === 'JACKDAW_LOG_DIRS') return !hasImageDirectory(env);
+    return variable.startsWith('JACKDAW_') || !overridden.has(keyOf(name));
+  });
 }
 
 /** A file with at least this many keys, none of them a broker config, is assumed to belong to another program. */

@@ -1,0 +1,97 @@
+/**
+ * The settings that apply only in the container image, so that it can replace Kafka's images: where the data goes, and the
+ * listeners of a container without any config.
+ */
+import { readdirSync, readFileSync } from 'node:fs';
+import { posix } from 'node:path';
+import type { Settings } from './settings.ts';
+
+type Env = Readonly<Record<string, string | undefined>>;
+
+export interface ContainerFiles {
+  /** The contents of /proc/self/mountinfo. */
+  readonly mountInfo: () => string;
+  /** Returns no names for a directory that cannot be read. */
+  readonly list: (directory: string) => readonly string[];
+}
+
+/** The image declares a volume here, and sets JACKDAW_LOG_DIRS to it. */
+const imageDirectory = '/var/lib/jackdaw';
+/** The default data directories of Confluent's, Bitnami's and Apache's images. */
+const kafkaDirectories = ['/var/lib/kafka/data', '/bitnami/kafka/data', '/tmp/kafka-logs', '/tmp/kraft-combined-logs'];
+/** A mount at one of these is not meant for a broker's data. */
+const generalMounts: ReadonlySet<string> = new Set(['/', '/tmp', '/var', '/var/lib']);
+const networkKeys = [
+  'listeners',
+  'advertised.listeners',
+  'process.roles',
+  'controller.listener.names',
+  'controller.quorum.voters',
+  'controller.quorum.bootstrap.servers',
+];
+
+export function isInImage(env: Env): boolean {
+  return Boolean(env['JACKDAW_IMAGE']);
+}
+
+/** Whether JACKDAW_LOG_DIRS has the image's value, which is only a default. */
+export function hasImageDirectory(env: Env): boolean {
+  return isInImage(env) && env['JACKDAW_LOG_DIRS'] === imageDirectory;
+}
+
+export function applyImageSettings(settings: Settings, env: Env, files: ContainerFiles = systemFiles): void {
+  if (!isInImage(env)) return;
+  if (hasImageDirectory(env) && settings.origins.get('log.dirs')?.source !== 'flag') chooseDirectory(settings, files);
+  if (networkKeys.some((key) => settings.values.has(key))) return;
+  // `docker run -p 9092:9092` cannot reach a listener on the container's loopback address.
+  put(settings, 'listeners', 'PLAINTEXT://:9092,CONTROLLER://localhost:9192');
+  put(settings, 'advertised.listeners', 'PLAINTEXT://localhost:9092');
+}
+
+/**
+ * Keeps the data on a volume: a Compose file for Kafka mounts one at Kafka's directory, and one for Jackdaw at the image's.
+ * Existing data in the image's directory wins, because release 0.4.0 used that directory whatever `log.dirs` said.
+ */
+function chooseDirectory(settings: Settings, files: ContainerFiles): void {
+  const configured = settings.values.get('log.dirs') ?? settings.values.get('log.dir');
+  const isOnVolume = volumeTest(files.mountInfo());
+  const mounted = [configured ?? [], kafkaDirectories].flat().find((dirs) => dirs.split(',').some(isOnVolume));
+  const hasData = files.list(imageDirectory).some((name) => name !== 'lost+found');
+  const chosen = hasData || mounted === undefined ? imageDirectory : mounted;
+  const unused = [...new Set([configured ?? chosen, mounted ?? chosen])].filter((dirs) => dirs !== chosen);
+  if (unused.length > 0) {
+    const reason = mounted === undefined || !hasData ? 'which is not on a volume' : `because ${chosen} already has data`;
+    settings.warn(`the data is in ${chosen} and not in ${unused.join(' or ')}, ${reason}; JACKDAW_LOG_DIRS overrides this`);
+  }
+  if (chosen !== settings.values.get('log.dirs')) put(settings, 'log.dirs', chosen);
+}
+
+/** Returns a test of whether a path is on a mount that outlives the container. */
+function volumeTest(mountInfo: string): (path: string) => boolean {
+  const types = new Map<string, string>();
+  for (const line of mountInfo.split('\n')) {
+    const [mount = '', source = ''] = line.split(' - ');
+    types.set(mount.split(' ')[4]?.replaceAll('\\040', ' ') ?? '', source.split(' ')[0] ?? '');
+  }
+  return (path) => {
+    let mountPoint = posix.resolve('/', path.trim());
+    while (mountPoint !== '/' && !types.has(mountPoint)) mountPoint = posix.dirname(mountPoint);
+    return !generalMounts.has(mountPoint) && types.get(mountPoint) !== 'tmpfs';
+  };
+}
+
+function put(settings: Settings, name: string, value: string): void {
+  settings.values.set(name, value);
+  settings.origins.set(name, { source: 'env', place: name === 'log.dirs' ? 'JACKDAW_LOG_DIRS' : 'JACKDAW_IMAGE' });
+}
+
+const systemFiles: ContainerFiles = {
+  mountInfo: () => readFileSync('/proc/self/mountinfo', 'utf8'),
+  list: (directory) => {
+    try {
+      return readdirSync(directory);
+    } catch {
+      return [];
+    }
+  },
+};
