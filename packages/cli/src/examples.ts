@@ -356,6 +356,8 @@ export const examples: ReadonlyMap<string, readonly Example[]> = new Map<string,
     ],
   ],
   ['log dump', [['log dump 00000000000000000000.log --print-data-log', "print a segment's batches and records"]]],
+  ['scripts install', [['scripts install ./kafka', 'write ./kafka/bin/kafka-topics.sh and the other scripts']]],
+  ['scripts run', [['scripts run kafka-topics', "run one script without installing it; Kafka's options follow its name"]]],
   [
     'produce',
     [

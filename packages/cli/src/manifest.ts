@@ -598,6 +598,22 @@ export const groups: readonly CommandGroup[] = [
       },
     ],
   },
+  {
+    name: 'scripts',
+    describe: "Use Kafka's script names",
+    commands: [
+      {
+        usage: 'install <directory>',
+        describe: 'Write kafka-topics.sh and the other scripts into a directory',
+        load: () => import('./commands/scripts/install.ts'),
+      },
+      {
+        usage: 'run <script> [arguments..]',
+        describe: "Run one script, with Kafka's options",
+        load: () => import('./commands/scripts/run.ts'),
+      },
+    ],
+  },
 ];
 
 export const singles: readonly CommandEntry[] = [

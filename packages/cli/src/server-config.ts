@@ -14,13 +14,15 @@ import { instanceDirectory, instanceSettings, unitSettings } from './server-inst
 
 export interface ServerArgs extends GlobalArgs {
   readonly config: string | undefined;
-  readonly 'node-id': string | undefined;
-  readonly listeners: string | undefined;
-  readonly 'advertised-listeners': string | undefined;
-  readonly 'data-dir': string | undefined;
-  readonly join: string | undefined;
+  readonly 'node-id'?: string | undefined;
+  readonly listeners?: string | undefined;
+  readonly 'advertised-listeners'?: string | undefined;
+  readonly 'data-dir'?: string | undefined;
+  readonly join?: string | undefined;
   readonly set: string[] | undefined;
-  readonly instance: number | undefined;
+  readonly instance?: number | undefined;
+  /** Set by Kafka's scripts, to their installation's directory. The config file then overrides `KAFKA_` variables. */
+  readonly 'kafka-home'?: string | undefined;
 }
 
 export function serverOptions(yargs: Argv<GlobalArgs>): Argv<ServerArgs> {
@@ -66,7 +68,9 @@ export async function loadServerConfig(
   put('log.dirs', args['data-dir']);
   put('controller.quorum.bootstrap.servers', args.join);
   let sets = [...(args.set ?? [])];
-  const load = (): LoadedConfig => loadConfig({ file: args.config, env: context.env, sets, flags, skipsSecurityChecks });
+  const prefersFile = args['kafka-home'] !== undefined;
+  const load = (): LoadedConfig =>
+    loadConfig({ file: args.config, env: context.env, sets, flags, prefersFile, skipsSecurityChecks });
   const instance = unitInstance ?? args.instance;
   if (instance !== undefined && args.config !== undefined) expectRereadable(args.config, unitInstance !== undefined);
   let loaded = load();

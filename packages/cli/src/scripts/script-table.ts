@@ -6,7 +6,10 @@ import type { KafkaScript } from './script.ts';
 type Load = () => Promise<{ readonly script: KafkaScript }>;
 
 export const scripts: ReadonlyMap<string, Load> = new Map<string, Load>([
-  // Scripts that run a node.
+  // Scripts that run a node. `kafka-server-start` is only a launcher (installed-files.ts).
+  ['kafka-server-stop', () => import('./kafka-server-stop.ts')],
+  ['kafka-storage', () => import('./kafka-storage.ts')],
+  ['kafka-metadata-quorum', () => import('./kafka-metadata-quorum.ts')],
   // Scripts that manage a cluster.
   // Scripts for records and their consumers.
 ]);

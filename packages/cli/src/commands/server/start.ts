@@ -8,6 +8,7 @@ import { exitCodes, UsageError } from '../../failure.ts';
 import { integer, text } from '../../input/options.ts';
 import { loadServerConfig, serverOptions } from '../../server-config.ts';
 import { brokersOption } from '../../server/broker-count.ts';
+import { expectNoKafkaData } from '../../server/kafka-data.ts';
 import { runBroker } from '../../server/run-broker.ts';
 import { runSupervised } from '../../server/run-supervised.ts';
 import { runUnit } from '../../server/run-unit.ts';
@@ -21,6 +22,7 @@ export const command: Command = defineCommand({
     serverOptions(yargs)
       .option('brokers', brokersOption)
       .option('supervised', { ...integer('supervised', 'Set by --brokers for its child processes', { min: 1 }), hidden: true })
+      .option('kafka-home', { ...text('kafka-home', 'Set by kafka-server-start'), hidden: true })
       .option('stop-file', text('stop-file', 'Shut down cleanly when this file appears; for Windows, which has no SIGTERM')),
   run: async (args, context) => {
     if (args.supervised !== undefined) {
@@ -28,6 +30,7 @@ export const command: Command = defineCommand({
       return await runSupervised(args, context, args.supervised);
     }
     const loaded = await loadServerConfig(args, context);
+    expectNoKafkaData(loaded.config);
     const plan = await planUnit(args, context, loaded);
     for (const warning of plan?.warnings ?? []) context.out.warn(warning);
     if (plan !== null && plan.brokers.length > 1) {
@@ -40,10 +43,12 @@ export const command: Command = defineCommand({
       onStarted: (broker) => {
         if (plan?.isShrinking === true) saveUnitState(loaded.config, { brokers: 1, voters: [] });
         void broker.whenReady.then(
-          () =>
+          () => {
             context.out.note(
               `broker ${broker.nodeId} is serving on port ${broker.port}, with the admin server on port ${broker.adminPort}`,
-            ),
+            );
+            if (args['kafka-home'] !== undefined || context.env['JACKDAW_IMAGE']) context.out.note(kafkaReadyLine(broker.nodeId));
+          },
           () => undefined,
         );
       },
@@ -51,6 +56,11 @@ export const command: Command = defineCommand({
     return exitCodes.done;
   },
 });
+
+/** Testcontainers and shell scripts wait for one of these phrases in Kafka's log. */
+function kafkaReadyLine(nodeId: number): string {
+  return `for tools that wait for Kafka: [KafkaServer id=${nodeId}] started; Transitioning from RECOVERY to RUNNING; Kafka Server started`;
+}
 
 /** Returns a signal that aborts when the stop file appears. The file is then deleted. */
 function signalOfFile(path: string | undefined): AbortSignal {

@@ -1,0 +1,59 @@
+/** Tests `jackdaw scripts install`, and the scripts that format, start and stop a node. */
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { makeDirectory, until } from '@jackdaw/harness';
+import { freePorts } from '@jackdaw/testing';
+import { jackdaw } from '../jackdaw-process.ts';
+
+const skip = process.platform === 'win32' && 'the launchers are shell scripts';
+
+async function install() {
+  const home = join(makeDirectory('scripts'), "Kafka's home");
+  assert.equal((await jackdaw(['scripts', 'install', home])).code, 0);
+  const run = (script: string, ...args: string[]) => spawnSync(`bin/${script}`, args, { cwd: home, encoding: 'utf8' });
+  return { home, run };
+}
+
+test('a node is formatted, started and stopped with the installed config', { skip }, async (context) => {
+  const [{ home, run }, other] = await Promise.all([install(), install()]);
+  const [port, controllerPort] = (await freePorts(2)).map(String) as [string, string];
+  const config = join(home, 'config/server.properties');
+  const stock = readFileSync(config, 'utf8').replaceAll('9092', port).replaceAll('9093', controllerPort);
+  writeFileSync(config, `${stock.replaceAll('://:', '://localhost:')}log.dirs=data\nadmin.port=-1\n`);
+  const id = run('kafka-storage.sh', 'random-uuid').stdout.trim();
+  const format = ['format', '--standalone', '-g', '-t', id, '-c', config, '-S', 'SCRAM-SHA-256=[name=alice,password=secret]'];
+  assert.match(run('kafka-storage', ...format).stdout, /^Formatting dynamic metadata voter directory .*data with /m);
+
+  context.after(() => run('kafka-server-stop.sh'));
+  assert.equal(run('kafka-server-start.sh', '-daemon', 'config/server.properties', '--override', 'num.partitions=2').status, 0);
+  const log = (): string => readFileSync(join(home, 'logs/kafkaServer.out'), 'utf8');
+  await until('the broker is ready', () => log().includes('Kafka Server started'), { timeoutMs: 60_000, lastSeen: log });
+  assert.equal(run('kafka-storage', ...format).stdout, 'All of the log directories are already formatted.\n');
+
+  const elsewhere = other.run('kafka-server-stop');
+  assert.deepEqual([elsewhere.status, elsewhere.stdout], [1, 'No kafka server to stop\n']);
+  assert.match(run('kafka-server-stop', '--node-id=2').stderr, /no running node has node.id=2/);
+  const quorum = run('kafka-metadata-quorum', '--bootstrap-server', `localhost:${port}`, 'describe', '--status');
+  assert.ok(quorum.stdout.includes(id), quorum.stdout + quorum.stderr);
+  assert.equal(run('kafka-server-stop', '--process-role=broker,controller').status, 0);
+  await until('the broker has shut down', () => existsSync(join(home, 'data/.kafka_cleanshutdown')), { timeoutMs: 60_000 });
+  assert.match(run('zookeeper-server-start.sh', 'config/zookeeper.properties').stdout, /ZooKeeper is not needed/);
+});
+
+test("an installation keeps edited configs, and never replaces Kafka's own scripts", { skip }, async () => {
+  const { home } = await install();
+  writeFileSync(join(home, 'config/server.properties'), 'node.id=5');
+  assert.equal((await jackdaw(['scripts', 'install', home])).code, 0);
+  assert.equal(readFileSync(join(home, 'config/server.properties'), 'utf8'), 'node.id=5');
+
+  const kafka = makeDirectory('kafka');
+  mkdirSync(join(kafka, 'bin'));
+  writeFileSync(join(kafka, 'bin/kafka-storage.sh'), '#!/bin/bash\n');
+  const { code, stderr } = await jackdaw(['scripts', 'install', kafka]);
+  assert.equal(code, 1);
+  assert.match(stderr, /kafka-storage.sh belongs to another program/);
+  assert.deepEqual(readdirSync(kafka, { recursive: true }), ['bin', join('bin', 'kafka-storage.sh')]);
+});
