@@ -57,9 +57,15 @@ LABEL org.opencontainers.image.title="Jackdaw" \
   org.opencontainers.image.licenses="Apache-2.0" \
   org.opencontainers.image.version="$VERSION" \
   org.opencontainers.image.revision="$REVISION"
-# A single glibc malloc arena saves 6 MB per broker and is no slower.
+# Health checks for Kafka often use nc.
+RUN apt-get update -qq \
+  && apt-get install -y -qq --no-install-recommends netcat-openbsd >/dev/null \
+  && rm -rf /var/lib/apt/lists/*
+# A single glibc malloc arena saves 6 MB per broker and is no slower. With JACKDAW_IMAGE, this JACKDAW_LOG_DIRS is only a default
+# (packages/broker/src/runtime/config/image-settings.ts).
 ENV NODE_ENV=production \
   MALLOC_ARENA_MAX=1 \
+  JACKDAW_IMAGE=true \
   JACKDAW_LOG_DIRS=/var/lib/jackdaw \
   JACKDAW_ADMIN_HOST=0.0.0.0
 WORKDIR /app
@@ -67,14 +73,16 @@ COPY --from=build /node /usr/local/bin/node
 COPY --from=build /usr/local/LICENSE /usr/local/share/doc/node/LICENSE
 COPY --from=dependencies /app/node_modules node_modules
 COPY --from=build /package ./
+COPY deploy/image /usr/local/lib/jackdaw
 RUN groupadd --gid 1000 node \
   && useradd --uid 1000 --gid node --create-home node \
   && chmod 755 packages/cli/bin/jackdaw.js \
   && ln -s /app/packages/cli/bin/jackdaw.js /usr/local/bin/jackdaw \
-  && install -d -o node -g node /var/lib/jackdaw
+  && chmod 755 /usr/local/lib/jackdaw/* \
+  && /usr/local/lib/jackdaw/kafka-paths.sh
 USER node
 VOLUME /var/lib/jackdaw
 # The Kafka port and the admin port (metrics and health checks).
 EXPOSE 9092 9644
 HEALTHCHECK --interval=5s --timeout=5s --start-period=30s --retries=3 CMD ["node", "/app/healthcheck.mjs"]
-ENTRYPOINT ["jackdaw", "server", "start"]
+ENTRYPOINT ["/usr/local/lib/jackdaw/entrypoint.sh"]

@@ -11,7 +11,13 @@ import { get as getSecurely } from 'node:https';
 import { resolve } from 'node:path';
 import { adminAddress } from '../packages/broker/dist/src/runtime/config/admin-address.js';
 
-const broker = brokerProcess(process.argv[2]);
+const pids = process.argv[2] === undefined ? readable(() => readdirSync('/proc'), []).filter(isPid) : [process.argv[2]];
+const running = brokerProcess();
+if (running === null && pids.some((pid) => environmentOf(pid).JACKDAW_IMAGE === 'command')) {
+  console.log('this container runs a command instead of a broker');
+  process.exit(0);
+}
+const broker = running ?? { words: [], env: process.env, directory: process.cwd() };
 const address = adminAddress(broker.words, {
   env: broker.env,
   readFile: (path) => readFileSync(resolve(broker.directory, path), 'utf8'),
@@ -34,24 +40,33 @@ function ask({ host, port, isSecure }) {
   });
 }
 
-/**
- * Command line, environment and directory of the broker; where none is found, those of this process tell as much.
- * @param {string | undefined} pid
- */
-function brokerProcess(pid) {
-  const pids = pid === undefined ? readable(() => readdirSync('/proc'), []).filter((name) => /^\d+$/.test(name)) : [pid];
+/** Returns the broker's arguments, environment and directory, or null if no broker runs. */
+function brokerProcess() {
   for (const id of pids.toSorted((a, b) => Number(a) - Number(b))) {
     const words = readable(() => textsIn(`/proc/${id}/cmdline`), []);
     const start = words.findIndex((word, at) => word === 'server' && words[at + 1] === 'start');
     if (start < 0) continue;
-    const entries = readable(() => textsIn(`/proc/${id}/environ`), []).map((text) => text.split(/=(.*)/s, 2));
+    const env = environmentOf(id);
     return {
       words: words.slice(start + 2),
-      env: entries.length === 0 ? process.env : Object.fromEntries(entries),
+      env: Object.keys(env).length === 0 ? process.env : env,
       directory: readable(() => readlinkSync(`/proc/${id}/cwd`), process.cwd()),
     };
   }
-  return { words: [], env: process.env, directory: process.cwd() };
+  return null;
+}
+
+/** @param {string} name */
+function isPid(name) {
+  return /^\d+$/.test(name);
+}
+
+/**
+ * @param {string} pid
+ * @returns {NodeJS.ProcessEnv}
+ */
+function environmentOf(pid) {
+  return Object.fromEntries(readable(() => textsIn(`/proc/${pid}/environ`), []).map((text) => text.split(/=(.*)/s, 2)));
 }
 
 /** @param {string} path */
