@@ -66,6 +66,10 @@ export function installFranzTelemetry(version: string): Promise<Command> {
   return buildDriver(['franz_telemetry.go'], version, [`github.com/twmb/franz-go@v${version}`]);
 }
 
+export function installGoContainers(version: string): Promise<Command> {
+  return buildDriver(['containers.go'], version, [`github.com/testcontainers/testcontainers-go/modules/kafka@v${version}`]);
+}
+
 /** Sarama's module path moved from Shopify to IBM in 2023. */
 function saramaModule(version: string): string {
   return Number(version.split('.')[1]) < 40 ? 'github.com/Shopify/sarama' : 'github.com/IBM/sarama';
