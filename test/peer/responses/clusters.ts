@@ -35,11 +35,11 @@ export interface KafkaBrokers {
   readonly startBroker: (brokerId: number) => Promise<void>;
 }
 
-type Settings = Readonly<Record<string, string>>;
+export type Settings = Readonly<Record<string, string>>;
 
 /** These brokers are not benchmarked, and disabling the C2 compiler halves their startup time. */
 const java = { stdio: 'ignore', env: { ...process.env, JAVA_TOOL_OPTIONS: '-XX:TieredStopAtLevel=1' } } as const;
-const brokerIds = [1, 2, 3];
+const defaultBrokerIds: readonly number[] = [1, 2, 3];
 const startTimeoutMs = 120_000;
 const settings = {
   'group.initial.rebalance.delay.ms': '0',
@@ -77,11 +77,12 @@ function buildExporter(): Promise<string> {
   );
 }
 
-/** Starts three Kafka brokers. They are added to `running` before they start, so that cleanup always covers them. */
+/** Starts Kafka's brokers. They are added to `running` before they start, so that cleanup always covers them. */
 export async function startKafkaBrokers(
   running: RunningSide[],
   more: Settings = {},
   plugins: readonly string[] = [],
+  brokerIds = defaultBrokerIds,
 ): Promise<KafkaBrokers> {
   installJava();
   const directory = mkdtempSync(join(tmpdir(), 'jackdaw-answers-'));
@@ -177,7 +178,7 @@ export async function whenListening(port: number, brokers: readonly ChildProcess
   await until(`Kafka listens on port ${port}`, isListening, { timeoutMs: startTimeoutMs, intervalMs: 200 });
 }
 
-export async function startJackdaw(running: RunningSide[], more: Settings = {}): Promise<Side> {
+export async function startJackdaw(running: RunningSide[], more: Settings = {}, brokerIds = defaultBrokerIds): Promise<Side> {
   const directory = mkdtempSync(join(tmpdir(), 'jackdaw-answers-'));
   const config = { ...settings, ...more, 'group.min.session.timeout.ms': '6000' };
   const cluster = await startCluster({ brokers: brokerIds.length, directory, config });

@@ -1,0 +1,12 @@
+/**
+ * All scenarios, in the order in which they run on their cluster.
+ */
+import type { Scenario } from './scenario.ts';
+import { clusterScenarios } from './scenarios/cluster.ts';
+
+export const scenarios: readonly Scenario[] = [
+  // Scripts that run a node.
+  // Scripts that manage a cluster.
+  ...clusterScenarios,
+  // Scripts for records and their consumers.
+];
