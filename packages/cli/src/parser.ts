@@ -5,6 +5,7 @@
  * selection. The command runs after parsing, so that its failures are not mistaken for usage errors.
  */
 import yargs, { type Argv } from 'yargs';
+import type { ClientOptions, Cluster } from '@jackdaw/client';
 import type { Command, CommandEntry } from './command.ts';
 import { examplesText } from './examples.ts';
 import { UsageError } from './failure.ts';
@@ -17,6 +18,8 @@ export interface Selection {
   readonly command: Pick<Command, 'run'>;
   readonly args: GlobalArgs;
   readonly hasGracefulShutdown: boolean;
+  /** Replaces `Cluster.connect`, which tries each bootstrap server once. */
+  readonly connect?: (options: ClientOptions, properties: ReadonlyMap<string, string>) => Promise<Cluster>;
 }
 
 /** A usage error reported by yargs. The arguments are examined again later to suggest a correction. */

@@ -74,7 +74,7 @@ interface OpenContext {
   readonly close: () => Promise<void>;
 }
 
-function openContext({ args, hasGracefulShutdown }: Selection): OpenContext {
+function openContext({ args, hasGracefulShutdown, connect: connectSelected }: Selection): OpenContext {
   const settings = connectionSettings(args, process.env);
   const timeoutMs = parseDuration(args.timeout, '--timeout');
   if (timeoutMs < 1) throw new UsageError(`--timeout: "${args.timeout}" must be a positive duration`, 'the default is 30s');
@@ -105,15 +105,17 @@ function openContext({ args, hasGracefulShutdown }: Selection): OpenContext {
   }
   let connecting: Promise<Cluster> | undefined;
   const connect = async (options: ConnectOptions): Promise<Cluster> => {
-    const { Cluster: ClusterClass } = await import('@jackdaw/client');
-    return ClusterClass.connect({
+    const clientOptions = {
       ...settings.client,
       clientId: 'jackdaw-cli',
       deadlineMs: timeoutMs,
       requestTimeoutMs: timeoutMs,
       connectTimeoutMs: Math.min(timeoutMs, 10_000),
       ...(options.withCodecs === true ? { codecs: await loadCodecs() } : {}),
-    });
+    };
+    if (connectSelected !== undefined) return connectSelected(clientOptions, settings.properties);
+    const { Cluster: ClusterClass } = await import('@jackdaw/client');
+    return ClusterClass.connect(clientOptions);
   };
   const context: Context = {
     out,

@@ -8,6 +8,7 @@ import type { Selection } from '../parser.ts';
 import { runSelected } from '../run.ts';
 import { readVersion } from '../version.ts';
 import { ScriptArgs, type ScriptOptions } from './script-args.ts';
+import { connectScript } from './script-connect.ts';
 import { scripts } from './script-table.ts';
 import type { KafkaScript } from './script.ts';
 
@@ -49,6 +50,7 @@ async function select(name: string, argv: readonly string[]): Promise<Selection 
     command: { run: (_globals, context) => script.run(args, context) },
     args: { ...defaults, ...script.connection?.(args) },
     hasGracefulShutdown: script.hasGracefulShutdown === true,
+    connect: connectScript,
   };
 }
 

@@ -1,6 +1,6 @@
 /**
  * Parses a command line the way that Kafka's tools do, which differs from the rest of the CLI: an option has one or two dashes,
- * may contain dots, and takes the next argument as its value even if that starts with a dash.
+ * may contain dots, may be abbreviated, and takes the next argument as its value even if that starts with a dash.
  */
 import { UsageError } from '../failure.ts';
 import { nearestName } from '../input/suggest.ts';
@@ -21,6 +21,8 @@ export type ScriptOptions = Readonly<Record<string, ScriptOption>>;
 export class ScriptArgs {
   /** The arguments that belong to no option. */
   readonly operands: readonly string[];
+  /** The names of the given options, in order and with repetitions. */
+  readonly names: string[] = [];
   readonly #values = new Map<string, string[]>();
 
   /** Throws UsageError. */
@@ -72,6 +74,7 @@ export class ScriptArgs {
     const takesNext = option.takes === 'value' || (option.takes === 'optional' && rest[0]?.startsWith('-') === false);
     const value = attached ?? (takesNext ? rest.shift() : undefined);
     if (value === undefined && option.takes === 'value') throw new UsageError(`--${name} requires a value`);
+    this.names.push(name);
     this.#values.set(name, [...this.values(name), ...(value === undefined ? [] : [value])]);
   }
 }
@@ -79,6 +82,8 @@ export class ScriptArgs {
 function findOption(given: string, options: ScriptOptions): readonly [string, ScriptOption] {
   const found = Object.entries(options).find(([name, { aliases }]) => name === given || aliases?.includes(given));
   if (found !== undefined) return found;
+  const [completed, ...others] = Object.entries(options).filter(([name, option]) => name.startsWith(given) && 'takes' in option);
+  if (completed !== undefined && others.length === 0) return completed;
   const nearest = nearestName(given, Object.keys(options));
   throw new UsageError(
     `${given} is not a recognized option`,
