@@ -7,6 +7,7 @@ import { UsageError, type ExitCode } from './failure.ts';
 import { parseConfigs, readableValue } from './input/config-values.ts';
 import { nearestName } from './input/suggest.ts';
 import { printOutcomes } from './outcomes.ts';
+import { isDynamicConfig, kafkaAlteredLine, kafkaConfigLines } from './output/kafka-configs.ts';
 
 const actions = ['get', 'set', 'unset'] as const;
 
@@ -52,10 +53,7 @@ export async function runConfigCommand(
   const outcome = await alterConfigs(cluster, { type, name }, changes);
   return printOutcomes(context.out, [name === '' ? { ...outcome, name: 'default' } : outcome], {
     done: 'altered',
-    kafkaDone: () =>
-      name === ''
-        ? 'Completed updating default config for brokers in the cluster.'
-        : `Completed updating config for ${type} ${name}.`,
+    kafkaDone: () => kafkaAlteredLine(type, name),
     kafkaFailed: (_name, message) => `Error while executing config command with args : ${message}`,
   });
 }
@@ -89,29 +87,12 @@ async function getConfigs(
       },
     ],
     name: (entry) => entry.name,
-    kafka: () => [
-      `${show.withDefaults ? 'All' : 'Dynamic'} configs for ${type} ${name} are:`,
-      ...entries.map(
-        (entry) =>
-          `  ${entry.name}=${entry.value ?? 'null'} sensitive=${entry.isSensitive} synonyms={${kafkaSynonyms(entry.synonyms)}}`,
-      ),
-    ],
+    kafka: () => {
+      const isSelected = show.withDefaults || show.keys.length > 0;
+      const shown = entries.filter((entry) => isSelected || isDynamicConfig({ type, name }, entry));
+      return kafkaConfigLines({ type, name }, shown, show.withDefaults);
+    },
     whenEmpty:
       name === '' ? 'no cluster-wide defaults are set' : `this ${type} has no config overrides; use --all to show the defaults`,
   });
-}
-
-const sourceNames: ReadonlyMap<string, string> = new Map([
-  ['topic', 'DYNAMIC_TOPIC_CONFIG'],
-  ['group', 'DYNAMIC_GROUP_CONFIG'],
-  ['dynamic-broker', 'DYNAMIC_BROKER_CONFIG'],
-  ['dynamic-default', 'DYNAMIC_DEFAULT_BROKER_CONFIG'],
-  ['static', 'STATIC_BROKER_CONFIG'],
-  ['default', 'DEFAULT_CONFIG'],
-]);
-
-function kafkaSynonyms(
-  synonyms: readonly { readonly name: string; readonly value: string | null; readonly source: string }[],
-): string {
-  return synonyms.map((one) => `${sourceNames.get(one.source) ?? 'UNKNOWN'}:${one.name}=${one.value ?? 'null'}`).join(', ');
 }

@@ -113,6 +113,7 @@ export {
   describeQuorum,
   electLeaders,
   unregisterBroker,
+  unregisterController,
   type ClusterDescription,
   type DescribedBroker,
   type LogDirDescription,
@@ -136,6 +137,7 @@ export { aclText, createAcls, deleteAcls, listAcls, type Acl, type AclFilter, ty
 export {
   alterConfigs,
   describeConfigs,
+  listConfigResources,
   type ConfigChange,
   type ConfigEntry,
   type ConfigResource,

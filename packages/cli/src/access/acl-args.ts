@@ -22,7 +22,7 @@ import { nearestName } from '../input/suggest.ts';
 export type Resource = Pick<Acl, 'resourceType' | 'resourceName' | 'patternType'>;
 
 /** Maps each resource option to its ACL resource type. */
-const resourceOptions = {
+export const resourceOptions = {
   topic: 'TOPIC',
   group: 'GROUP',
   'transactional-id': 'TRANSACTIONAL_ID',
@@ -101,7 +101,7 @@ export function principalOf(name: string): string {
 }
 
 /** The operations that kafka-acls grants for `--producer` and `--consumer`. */
-const roles: Readonly<Record<string, Partial<Record<AclResourceName, readonly AclOperationName[]>>>> = {
+export const roles: Readonly<Record<string, Partial<Record<AclResourceName, readonly AclOperationName[]>>>> = {
   produce: { TOPIC: ['WRITE', 'DESCRIBE', 'CREATE'], TRANSACTIONAL_ID: ['WRITE', 'DESCRIBE'], CLUSTER: ['IDEMPOTENT_WRITE'] },
   consume: { TOPIC: ['READ', 'DESCRIBE'], GROUP: ['READ'] },
 };
@@ -117,7 +117,7 @@ export function operationsOf(names: readonly string[], resourceType: AclResource
   return [...new Set(found)];
 }
 
-function operationOf(operationName: string, resourceType: AclResourceName): AclOperationName {
+export function operationOf(operationName: string, resourceType: AclResourceName): AclOperationName {
   const known: readonly AclOperationName[] = ['ALL', ...supportedBy(resourceType)];
   const plain = operationName.replaceAll(/[-_]/g, '').toUpperCase();
   const found = known.find((name) => name.replaceAll('_', '') === plain);

@@ -2,6 +2,7 @@
  * Formats quotas as a table and in the output format of kafka-configs.
  */
 import { quotaEntityText, type EntityQuotas, type QuotaEntity } from '@jackdaw/client';
+import { inHashOrder, stringHash } from '../output/java-hash-order.ts';
 import type { Listing } from '../output/output.ts';
 import { quotaTypes } from './quota-args.ts';
 
@@ -18,9 +19,13 @@ export function quotaListing(quotas: readonly EntityQuotas[], whenEmpty: string)
       })),
     ],
     name: ({ entity }) => quotaEntityText(entity),
-    kafka: () => rows.map(({ entity, values }) => `Quota configs for ${kafkaName(entity)} are ${kafkaValues(values)}`),
+    kafka: () => rows.map(kafkaQuotaLine),
     whenEmpty,
   };
+}
+
+export function kafkaQuotaLine({ entity, values }: EntityQuotas): string {
+  return `Quota configs for ${kafkaName(entity)} are ${kafkaValues(values)}`;
 }
 
 const kafkaTypes = { user: 'user-principal', 'client-id': 'client-id', ip: 'ip' } as const;
@@ -34,7 +39,8 @@ function kafkaName(entity: QuotaEntity): string {
 }
 
 function kafkaValues(values: EntityQuotas['values']): string {
-  return Object.entries(values)
+  const entries = Object.entries(values);
+  return inHashOrder(entries, ([key]) => stringHash(key), entries.length)
     .map(([key, value]) => `${key}=${javaDouble(value)}`)
     .join(', ');
 }

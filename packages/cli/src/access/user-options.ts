@@ -17,13 +17,17 @@ export interface MechanismArgs {
  * each login.
  */
 export const defaultIterations = 4_096;
+export const maxIterations = 16_384;
 
 export function withMechanisms<T>(yargs: Argv<T>): Argv<T & MechanismArgs> {
   return yargs
     .option('mechanism', repeated(`One of ${scramMechanismNames.join(', ')}`))
     .option(
       'iterations',
-      integer('iterations', 'SCRAM iteration count; higher values slow down password guessing', { min: 4_096, max: 16_384 }),
+      integer('iterations', 'SCRAM iteration count; higher values slow down password guessing', {
+        min: defaultIterations,
+        max: maxIterations,
+      }),
     );
 }
 

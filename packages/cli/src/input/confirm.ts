@@ -35,7 +35,8 @@ export async function confirm(context: Context, { warning, answer, withoutTermin
     throw new CommandError('CANCELLED', 'the confirmation did not match; nothing was changed');
 }
 
-async function ask(context: Context, question: string): Promise<string> {
+/** Returns the next line of standard input, without surrounding spaces. */
+export async function ask(context: Context, question: string): Promise<string> {
   const prompt = createInterface({ input: context.stdin, output: process.stderr });
   const cancelled = new CommandError('CANCELLED', 'nothing was changed', { exitCode: exitCodes.interrupted });
   try {

@@ -8,5 +8,10 @@ type Load = () => Promise<{ readonly script: KafkaScript }>;
 export const scripts: ReadonlyMap<string, Load> = new Map<string, Load>([
   // Scripts that run a node.
   // Scripts that manage a cluster.
+  ['kafka-topics', () => import('./kafka-topics.ts')],
+  ['kafka-configs', () => import('./kafka-configs/script.ts')],
+  ['kafka-acls', () => import('./kafka-acls/script.ts')],
+  ['kafka-cluster', () => import('./kafka-cluster.ts')],
+  ['kafka-broker-api-versions', () => import('./kafka-broker-api-versions.ts')],
   // Scripts for records and their consumers.
 ]);

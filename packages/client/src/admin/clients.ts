@@ -17,7 +17,7 @@ import type { Cluster } from '../cluster.ts';
 import { expectSuccess, UnsupportedError } from '../errors.ts';
 import { askBrokers } from './broker-fan-out.ts';
 import { describeCluster } from './cluster-info.ts';
-import { describeConfigs } from './configs.ts';
+import { describeConfigs, listConfigResources } from './configs.ts';
 
 /** The statistics that a client reports through telemetry. Null means that it has not reported the value. */
 export interface ClientStatistics {
@@ -98,8 +98,6 @@ export interface MetricsSubscription {
 /** The prefixes that a subscription needs for the latency, retries and errors of a client. */
 export const summaryMetricPrefixes: readonly string[] = Object.values(summaryMetrics).flat();
 
-const clientMetricsType = 16;
-
 type WireClient = DescribeClientsResponse['clients'][number];
 type OnBroker<T> = T & { readonly brokerId: number };
 type WireInstance = OnBroker<WireClient['instances'][number]>;
@@ -135,12 +133,7 @@ export async function listClients(cluster: Cluster, query: ClientQuery = {}): Pr
 }
 
 export async function listMetricsSubscriptions(cluster: Cluster): Promise<MetricsSubscription[]> {
-  const list = async (): Promise<string[]> => {
-    const body = await cluster.callAny(apis.listConfigResources, { resourceTypes: [clientMetricsType] });
-    expectSuccess(body.errorCode);
-    return body.configResources.map(({ resourceName }) => resourceName).sort();
-  };
-  const names = await cluster.retrying(list, { what: 'list client metrics subscriptions' });
+  const names = await listConfigResources(cluster, 'client-metrics');
   const described = await describeConfigs(
     cluster,
     names.map((name) => ({ type: 'client-metrics', name })),

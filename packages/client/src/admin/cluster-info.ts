@@ -218,6 +218,17 @@ export async function unregisterBroker(cluster: Cluster, brokerId: number): Prom
   );
 }
 
+/** Removes the registration of a controller that has left the quorum. */
+export async function unregisterController(cluster: Cluster, controllerId: number): Promise<void> {
+  await cluster.retrying(
+    async () => {
+      const { errorCode, errorMessage } = await cluster.callAny(apis.unregisterController, { controllerId });
+      expectSuccess(errorCode, errorMessage);
+    },
+    { what: `unregister controller ${controllerId}` },
+  );
+}
+
 /** Triggers preferred or unclean leader elections. Null selects all partitions. */
 export async function electLeaders(
   cluster: Cluster,

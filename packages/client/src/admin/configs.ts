@@ -3,6 +3,7 @@
  */
 import { apis } from '@jackdaw/protocol';
 import type { Cluster } from '../cluster.ts';
+import { expectSuccess } from '../errors.ts';
 import { expectNoRetriable, outcomeOf, type Outcome } from './outcome.ts';
 
 export type ConfigResourceType = 'topic' | 'broker' | 'broker-logger' | 'client-metrics' | 'group' | 'mirror';
@@ -101,6 +102,18 @@ export async function describeConfigs(
     }
   }
   return resources.map((resource) => results.get(resource) as DescribedConfigs);
+}
+
+/** Returns the sorted names of the resources of a type (KIP-1142). Groups are listed only if they have configs. */
+export function listConfigResources(cluster: Cluster, type: ConfigResourceType): Promise<string[]> {
+  return cluster.retrying(
+    async () => {
+      const body = await cluster.callAny(apis.listConfigResources, { resourceTypes: [resourceTypes[type]] });
+      expectSuccess(body.errorCode);
+      return body.configResources.map(({ resourceName }) => resourceName).sort();
+    },
+    { what: `list ${type} resources` },
+  );
 }
 
 interface WireConfig {

@@ -8,7 +8,7 @@ import type { Cluster } from '../cluster.ts';
 import { expectSuccess, KafkaError } from '../errors.ts';
 import type { TopicPartition } from '../records.ts';
 import { askBrokers, type OnUnreachable } from './broker-fan-out.ts';
-import { describeConfigs } from './configs.ts';
+import { describeConfigs, listConfigResources } from './configs.ts';
 import { listTopics } from './topics.ts';
 
 /** The progress of one mirrored partition, as reported by its leader. */
@@ -24,14 +24,10 @@ export interface MirroredPartition extends TopicPartition {
   readonly problem: string | null;
 }
 
-const mirrorResource = 64;
 const denied = ErrorCode.TOPIC_AUTHORIZATION_FAILED;
 
-export async function listMirrors(cluster: Cluster): Promise<string[]> {
-  const draft = { resourceTypes: [mirrorResource] };
-  const body = await cluster.retrying(() => cluster.callAny(apis.listConfigResources, draft), { what: 'list mirrors' });
-  expectSuccess(body.errorCode);
-  return body.configResources.map(({ resourceName }) => resourceName).sort();
+export function listMirrors(cluster: Cluster): Promise<string[]> {
+  return listConfigResources(cluster, 'mirror');
 }
 
 export interface ProgressQuery {

@@ -4,42 +4,27 @@
  * With `--watch`, the output is refreshed every second, in place on a terminal.
  */
 import { pushAll } from '@jackdaw/base';
-import {
-  describeConfigs,
-  describeTopics,
-  listTopics,
-  partitionKey,
-  type Cluster,
-  type ConfigEntry,
-  type PartitionMetadata,
-  type TopicMetadata,
-} from '@jackdaw/client';
+import { listTopics, partitionKey, type Cluster, type ConfigEntry, type PartitionMetadata } from '@jackdaw/client';
 import { defineCommand, type Context } from '../../command.ts';
 import { exitCodes, type ExitCode } from '../../failure.ts';
 import { duration, flag, namesFrom, repeated } from '../../input/options.ts';
 import { readableValue } from '../../input/config-values.ts';
 import { formatBytes } from '../../input/quantities.ts';
-import { addingReplicasOf, missingReplicas, replicationFactor, type AddingReplicas } from '../../moves/adding-replicas.ts';
-import { whileMoving } from '../../moves/moving-topics.ts';
 import { exitCodeOfOutcomes, reportFailures } from '../../outcomes.ts';
 import { readUsage, unknownUsage, type PartitionUsage } from '../../partition-usage.ts';
+import { chosenFilters, readTopicViews, type PartitionView, type TopicView } from '../../topic-view.ts';
 import { noTopics } from './list.ts';
 import { escapeControls, renderTable, type Column } from '../../output/table.ts';
 import type { Paint } from '../../output/style.ts';
+import { kafkaPartitionLine, kafkaTopicLine } from '../../output/kafka-topics.ts';
 import { sheetLines } from '../../output/output.ts';
 import { watch } from '../../output/watch.ts';
 
-interface DescribedTopic {
-  readonly topic: TopicMetadata;
-  readonly configs: readonly ConfigEntry[];
+interface DescribedTopic extends TopicView {
   readonly partitions: readonly DescribedPartition[];
-  readonly replicationFactor: number;
 }
 
-interface DescribedPartition extends PartitionMetadata, PartitionUsage {
-  /** The out-of-sync replicas, excluding those that a reassignment is still adding. */
-  readonly missing: readonly number[];
-}
+type DescribedPartition = PartitionView & PartitionUsage;
 
 export const command = defineCommand({
   build: (yargs) =>
@@ -59,11 +44,11 @@ export const command = defineCommand({
   run: async (args, context) => {
     const cluster = await context.connect();
     const names = namesFrom(args.topics, args.topic);
-    const filters = filtersOf(args);
+    const filters = chosenFilters((option) => args[option]);
     const view: View = {
       names,
       filters,
-      withConfigs: !args.partitions && !filters.hasPartitionFilter,
+      withConfigs: !args.partitions && filters.length === 0,
       withPartitions: !args.configs && !args['topics-with-overrides'],
       withDefaults: args.all,
       usageTimeoutMs: Math.min(args.watch ? 500 : 3_000, context.timeoutMs),
@@ -84,39 +69,20 @@ export const command = defineCommand({
 });
 
 function whenEmpty({ filters, onlyOverridden }: View): string {
-  if (filters.hasPartitionFilter) return 'no matching partitions';
+  if (filters.length > 0) return 'no matching partitions';
   return onlyOverridden ? 'no topic has config overrides' : noTopics;
-}
-
-interface Filters {
-  readonly hasPartitionFilter: boolean;
-  readonly keep: (partition: DescribedPartition, minIsr: number) => boolean;
 }
 
 interface View {
   readonly names: readonly string[];
-  readonly filters: Filters;
+  /** A partition is shown if it passes all of them. */
+  readonly filters: readonly ((partition: PartitionView) => boolean)[];
   readonly withConfigs: boolean;
   readonly withPartitions: boolean;
   readonly withDefaults: boolean;
   readonly onlyOverridden: boolean;
   /** How long to wait for offsets and sizes. */
   readonly usageTimeoutMs: number;
-}
-
-function filtersOf(args: {
-  readonly 'under-replicated-partitions': boolean;
-  readonly 'unavailable-partitions': boolean;
-  readonly 'under-min-isr-partitions': boolean;
-  readonly 'at-min-isr-partitions': boolean;
-}): Filters {
-  const tests: ((partition: DescribedPartition, minIsr: number) => boolean)[] = [];
-  if (args['under-replicated-partitions']) tests.push(({ missing }) => missing.length > 0);
-  if (args['unavailable-partitions']) tests.push((partition) => partition.leaderId < 0);
-  if (args['under-min-isr-partitions'])
-    tests.push((partition, minIsr) => partition.leaderId < 0 || partition.isr.length < minIsr);
-  if (args['at-min-isr-partitions']) tests.push((partition, minIsr) => partition.isr.length === minIsr);
-  return { hasPartitionFilter: tests.length > 0, keep: (partition, minIsr) => tests.every((test) => test(partition, minIsr)) };
 }
 
 async function describeLines(
@@ -128,28 +94,14 @@ async function describeLines(
     view.names.length > 0
       ? view.names
       : (await listTopics(cluster)).filter((topic) => !topic.isInternal).map((topic) => topic.name);
-  let described: Awaited<ReturnType<typeof describeTopics>> = [];
-  const { ongoing, topics: found } = await whileMoving(cluster, async () => {
-    described = await describeTopics(cluster, names);
-    return described.flatMap(({ topic }) => (topic === undefined ? [] : [topic]));
-  });
-  const configs = await describeConfigs(
-    cluster,
-    found.map((topic) => ({ type: 'topic' as const, name: topic.name })),
-  );
-  const arriving = addingReplicasOf(ongoing);
+  const { outcomes: described, views } = await readTopicViews(cluster, names);
   const { out } = to.context;
   const hasUsage = view.withPartitions && out.format !== 'name' && out.format !== 'kafka';
-  const usage = await readUsage(cluster, hasUsage ? found : [], view.usageTimeoutMs);
-  const topics = found
-    .map((topic, i) => ({
-      topic,
-      configs: configs[i]?.entries ?? [],
-      partitions: keptPartitions(topic, { configs: configs[i]?.entries ?? [], view, arriving, usage }),
-      replicationFactor: replicationFactor(topic, arriving),
-    }))
+  const usage = await readUsage(cluster, hasUsage ? views.map(({ topic }) => topic) : [], view.usageTimeoutMs);
+  const topics = views
+    .map((item) => ({ ...item, partitions: keptPartitions(item, view, usage) }))
     .filter((item) => !view.onlyOverridden || item.configs.some((entry) => entry.source === 'topic'))
-    .filter((item) => !view.filters.hasPartitionFilter || item.partitions.length > 0);
+    .filter((item) => view.filters.length === 0 || item.partitions.length > 0);
   reportFailures(out, described);
   const sheet = {
     data: topics.map((item) => toData(item, view)),
@@ -165,22 +117,14 @@ async function describeLines(
   return { lines, code: exitCodeOfOutcomes(described) };
 }
 
-interface TopicDetails {
-  readonly configs: readonly ConfigEntry[];
-  readonly view: View;
-  readonly arriving: AddingReplicas;
-  readonly usage: ReadonlyMap<string, PartitionUsage>;
-}
-
-function keptPartitions(topic: TopicMetadata, { configs, view, arriving, usage }: TopicDetails): DescribedPartition[] {
-  const minIsr = Number(configs.find((entry) => entry.name === 'min.insync.replicas')?.value ?? 1);
-  return topic.partitions
-    .map((partition) => ({
-      ...partition,
-      ...(usage.get(partitionKey(topic.name, partition.partition)) ?? unknownUsage),
-      missing: missingReplicas(topic.name, partition, arriving),
-    }))
-    .filter((partition) => view.filters.keep(partition, minIsr));
+function keptPartitions(
+  { topic, partitions }: TopicView,
+  view: View,
+  usage: ReadonlyMap<string, PartitionUsage>,
+): DescribedPartition[] {
+  return partitions
+    .filter((partition) => view.filters.every((passes) => passes(partition)))
+    .map((partition) => ({ ...partition, ...(usage.get(partitionKey(topic.name, partition.partition)) ?? unknownUsage) }));
 }
 
 function toData({ topic, configs, partitions, replicationFactor: factor }: DescribedTopic, view: View): object {
@@ -251,16 +195,9 @@ function leaderText(one: PartitionMetadata): string {
   return one.leaderId === one.replicas[0] ? `${one.leaderId} ★` : String(one.leaderId);
 }
 
-function kafkaLines({ topic, configs, partitions, replicationFactor: factor }: DescribedTopic, view: View): string[] {
-  const overrides = configs.filter((entry) => !entry.isDefault).map((entry) => `${entry.name}=${entry.value ?? 'null'}`);
-  const counts = `PartitionCount: ${topic.partitions.length}\tReplicationFactor: ${factor}`;
-  const head = `Topic: ${topic.name}\tTopicId: ${topic.topicId}\t${counts}\tConfigs: ${overrides.join(',')}`;
-  const list = (ids: readonly number[] | null): string => (ids === null ? 'N/A' : ids.join(','));
-  const rows = partitions.map((one) => {
-    const leader = one.leaderId < 0 ? 'none' : String(one.leaderId);
-    const elrs = `Elr: ${list(one.elr)}\tLastKnownElr: ${list(one.lastKnownElr)}`;
-    const sets = `Replicas: ${list(one.replicas)}\tIsr: ${list(one.isr)}\t${elrs}`;
-    return `\tTopic: ${topic.name}\tPartition: ${one.partition}\tLeader: ${leader}\t${sets}`;
-  });
-  return [...(view.withConfigs ? [head] : []), ...(view.withPartitions ? rows : [])];
+function kafkaLines(item: DescribedTopic, view: View): string[] {
+  return [
+    ...(view.withConfigs ? [kafkaTopicLine(item)] : []),
+    ...(view.withPartitions ? item.partitions.map((partition) => kafkaPartitionLine(item.topic.name, partition)) : []),
+  ];
 }

@@ -3,6 +3,7 @@
  */
 import { listUsers } from '@jackdaw/client';
 import { defineCommand } from '../../command.ts';
+import { kafkaCredentialsLine } from '../../output/kafka-configs.ts';
 
 export const command = defineCommand({
   build: (yargs) => yargs,
@@ -16,11 +17,7 @@ export const command = defineCommand({
         { header: 'ITERATIONS', value: ({ mechanisms }) => Object.values(mechanisms).join(', '), wide: true },
       ],
       name: ({ name }) => name,
-      kafka: () =>
-        users.map(({ name, mechanisms }) => {
-          const texts = Object.entries(mechanisms).map(([mechanism, iterations]) => `${mechanism}=iterations=${iterations}`);
-          return `SCRAM credential configs for user-principal '${name}' are ${texts.join(', ')}`;
-        }),
+      kafka: () => users.map(kafkaCredentialsLine),
       whenEmpty: 'no users; create one with `jackdaw user create NAME`',
     });
   },
