@@ -11,5 +11,10 @@ export const scripts: ReadonlyMap<string, Load> = new Map<string, Load>([
   ['kafka-storage', () => import('./kafka-storage.ts')],
   ['kafka-metadata-quorum', () => import('./kafka-metadata-quorum.ts')],
   // Scripts that manage a cluster.
+  ['kafka-topics', () => import('./kafka-topics.ts')],
+  ['kafka-configs', () => import('./kafka-configs/script.ts')],
+  ['kafka-acls', () => import('./kafka-acls/script.ts')],
+  ['kafka-cluster', () => import('./kafka-cluster.ts')],
+  ['kafka-broker-api-versions', () => import('./kafka-broker-api-versions.ts')],
   // Scripts for records and their consumers.
 ]);
