@@ -2,6 +2,7 @@
  * Consumer options. The defaults match Kafka's Java consumer.
  */
 import type { FetchedBytes, FetchedRecords } from './fetched-batches.ts';
+import type { TopicMetadata } from './metadata.ts';
 import type { TopicPartition } from './records.ts';
 
 /** Where to start: an offset, either end of the log, or the first record at or after a timestamp (ms since the Unix epoch). */
@@ -38,6 +39,8 @@ export interface Assignment extends TopicPartition {
 export interface GroupConsumerOptions extends ConsumerOptions {
   readonly groupId: string;
   readonly topics: readonly string[];
+  /** Also subscribes to the topics that this function accepts. New topics are found when the metadata expires. */
+  readonly includesTopic?: (topic: TopicMetadata) => boolean;
   /** In order of preference; default range, roundrobin. */
   readonly assignors?: readonly ('range' | 'roundrobin')[];
   /** Static membership (KIP-345). */

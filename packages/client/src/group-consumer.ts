@@ -54,6 +54,10 @@ export class GroupConsumer {
   #lastCommitMs: number;
   /** The metadata behind the current assignment if this member is the group leader, and null otherwise. */
   #assignmentSnapshot: AssignmentSnapshot | null = null;
+  /** The topics of the last JoinGroup request, and when they were last compared with fresh metadata. */
+  #subscription = { topics: [] as readonly string[], comparedMs: 0 };
+  /** For each assigned partition, the last position whose leader epoch is known: that of the record before it. */
+  #epochPositions = new Map<string, { readonly offset: number; readonly leaderEpoch: number }>();
   #failure: Error | undefined;
   #isClosed = false;
 
@@ -98,6 +102,11 @@ export class GroupConsumer {
       await this.#maybeAutoCommit();
       if (this.#needsJoin) continue;
       const records = await this.#consumer.poll(Math.max(0, deadlineMs - this.#nowMs()));
+      for (const [i, { topic, partition, offset, leaderEpoch }] of records.entries()) {
+        const next = records[i + 1];
+        if (next?.partition !== partition || next.topic !== topic)
+          this.#epochPositions.set(partitionKey(topic, partition), { offset: offset + 1, leaderEpoch });
+      }
       if (records.length > 0 || this.#nowMs() >= deadlineMs) return records;
     }
     return [];
@@ -116,7 +125,12 @@ export class GroupConsumer {
       generationId: this.#generationId,
       groupInstanceId: this.#options.groupInstanceId ?? null,
     };
-    const outcomes = await commitOffsets(this.#cluster, this.#options.groupId, { offsets, member, lane: this.#lane });
+    // The leader epoch lets the next consumer detect a truncated log (KIP-320). After a seek or a reset it is unknown.
+    const withEpochs = offsets.map((one) => {
+      const known = this.#epochPositions.get(partitionKey(one.topic, one.partition));
+      return { ...one, leaderEpoch: known?.offset === one.offset ? known.leaderEpoch : -1 };
+    });
+    const outcomes = await commitOffsets(this.#cluster, this.#options.groupId, { offsets: withEpochs, member, lane: this.#lane });
     for (const { error } of outcomes) {
       if (error === undefined) continue;
       this.#onGroupError(error.code);
@@ -200,6 +214,7 @@ export class GroupConsumer {
     this.#assignedMember = { memberId: this.#memberId, generationId: this.#generationId, groupInstanceId };
     const committed = await fetchStableOffsets(this.#cluster, this.#options.groupId, partitions);
     const byPartition = new Map(committed.map((one) => [partitionKey(one.topic, one.partition), one]));
+    this.#epochPositions = new Map(byPartition);
     this.#consumer.assign(
       partitions.map(({ topic, partition }) => {
         const found = byPartition.get(partitionKey(topic, partition));
@@ -242,7 +257,8 @@ export class GroupConsumer {
   async #joinOnce(): Promise<TopicPartition[]> {
     const nodeId = await this.#coordinator();
     const assignors = this.#options.assignors ?? ['range', 'roundrobin'];
-    const metadata = encodeSubscription(this.#options.topics);
+    this.#subscription = { topics: await this.#findSubscribedTopics(), comparedMs: this.#nowMs() };
+    const metadata = encodeSubscription(this.#subscription.topics);
     const draft = {
       groupId: this.#options.groupId,
       sessionTimeoutMs: this.#options.sessionTimeoutMs ?? 45_000,
@@ -324,6 +340,26 @@ export class GroupConsumer {
     if (snapshot.topics.some((name) => counts.get(name) !== snapshot.counts.get(name))) this.#needsJoin = true;
   }
 
+  async #findSubscribedTopics(): Promise<readonly string[]> {
+    const { topics, includesTopic } = this.#options;
+    if (includesTopic === undefined) return topics;
+    const included = (await this.#cluster.fetchMetadata(null)).topics.filter(includesTopic);
+    return [...new Set([...topics, ...included.map(({ name }) => name)])].sort();
+  }
+
+  /**
+   * Triggers a rebalance when `includesTopic` selects other topics than before. An empty subscription is checked at every
+   * heartbeat, and any other when the metadata expires.
+   */
+  async #compareSubscription(): Promise<void> {
+    const subscription = this.#subscription;
+    const isDue = this.#nowMs() - subscription.comparedMs >= this.#cluster.options.metadataMaxAgeMs;
+    if (subscription.topics.length > 0 && !isDue) return;
+    const topics = await this.#findSubscribedTopics();
+    subscription.comparedMs = this.#nowMs();
+    if (this.#subscription === subscription && topics.join() !== subscription.topics.join()) this.#needsJoin = true;
+  }
+
   /** Throws on any error. A lost membership is reset first, so that the retry rejoins. */
   #expectInGroup(errorCode: number): void {
     this.#onGroupError(errorCode);
@@ -366,7 +402,10 @@ export class GroupConsumer {
         groupInstanceId: this.#options.groupInstanceId ?? null,
       };
       const body = await this.#cluster.callNode(await this.#coordinator(), apis.heartbeat, draft, { lane: this.#lane });
-      if (body.errorCode === 0) return await this.#compareTopics();
+      if (body.errorCode === 0) {
+        await this.#compareSubscription();
+        return await this.#compareTopics();
+      }
       this.#onGroupError(body.errorCode);
       const error = new KafkaError(body.errorCode);
       if (!this.#needsJoin && !error.isRetriable) this.#failure = error;
