@@ -19,6 +19,8 @@ import { securityOptions } from './input/security.ts';
 export interface ConnectionSettings {
   readonly bootstrap: string;
   readonly client: Pick<ClientOptions, 'bootstrapServers' | 'tls' | 'sasl'>;
+  /** All client properties, merged from their sources. */
+  readonly properties: ReadonlyMap<string, string>;
   /** The schema registry's URL. If undefined, the cluster's own registry is used. */
   readonly registryUrl: string | undefined;
   /**
@@ -60,6 +62,7 @@ export function connectionSettings(
   return {
     bootstrap,
     client,
+    properties,
     registryUrl,
     registryLogin,
     warnings: [...sources.flatMap((source) => source.warnings), ...warnings],

@@ -18,10 +18,12 @@ import { watchTopics } from '../input/pin-topics.ts';
 import { parsePairs, parsePattern } from '../input/quantities.ts';
 import { acceptedRecords, warningsOfFilters } from '../input/accepted-records.ts';
 import { parseOffsetRanges } from '../input/offset-ranges.ts';
+import { unescapeValues } from '../input/record-reader.ts';
 import { parseOffsetRange, warningsOfRange } from '../input/start-offset.ts';
 import { unknownNames } from '../input/suggest.ts';
 import {
   formatterProperties,
+  formatterSeparators,
   formatWriter,
   jsonWriter,
   kafkaWriter,
@@ -164,7 +166,7 @@ function recordWriter(context: Context, { format, properties, decoder }: WriterC
   if (format !== undefined) return formatWriter(format);
   const given = parsePairs(properties, '--formatter-property');
   for (const warning of unknownNames(given.keys(), formatterProperties, '--formatter-property')) context.out.warn(warning);
-  return kafkaWriter(given);
+  return kafkaWriter(unescapeValues(given, formatterSeparators));
 }
 
 /** With `read_committed`, a partition ends at its last stable offset. */

@@ -55,8 +55,7 @@ export async function printRecords(context: Context, { source, printer, limits, 
         hasReportedWaiting = true;
         out.note(whenWaiting);
       }
-      if (records.length > 0) lastRecordMs = performance.now();
-      else if (performance.now() - lastRecordMs >= limits.timeoutMs) break;
+      if (records.length === 0 && performance.now() - lastRecordMs >= limits.timeoutMs) break;
       const passesFilter = verdictsOf(records, printer.filter);
       for (const [i, record] of records.entries()) {
         if (count >= limits.maxMessages || end.aborted) return count;
@@ -73,6 +72,8 @@ export async function printRecords(context: Context, { source, printer, limits, 
         } else if (source.mustPrintAll === true) throw new Error('a record of a share group cannot be skipped');
         handled.push(record);
       }
+      // The idle time starts after the records are printed, so that a slow reader does not cause a timeout.
+      if (records.length > 0) lastRecordMs = performance.now();
     }
     return count;
   } finally {

@@ -9,6 +9,7 @@ import {
   type Cluster,
   type ConsumedRecord,
   type ConsumerOptions,
+  type GroupConsumerOptions,
   type TopicPartition,
 } from '@jackdaw/client';
 import { ErrorCode } from '@jackdaw/protocol';
@@ -83,9 +84,14 @@ export async function openPartitions({
   const consumer = new Consumer(cluster, { isolationLevel, ...resetWithWarning('earliest', warn) });
   const { assignments, warnings } = await startsOf({ cluster, isolationLevel }, all, range);
   consumer.assign(assignments);
+  return assignedSource(consumer, warnings);
+}
+
+/** Returns a source for a consumer that has been assigned its partitions. */
+export function assignedSource(consumer: Consumer, warnings: readonly string[]): RecordSource {
   return {
     warnings,
-    partitions: all,
+    partitions: consumer.assignment,
     poll: (timeoutMs) => consumer.poll(timeoutMs),
     position: ({ topic, partition }) => consumer.position(topic, partition),
     interrupt: () => consumer.interrupt(),
@@ -106,15 +112,18 @@ export async function openGroup(options: SourceOptions, groupId: string): Promis
   }
   const known = await cluster.fetchMetadata(topics);
   const missing = known.topics.filter((topic) => topic.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
+  return groupSource(
+    cluster,
+    { groupId, topics, isolationLevel, ...resetWithWarning(start, options.warn) },
+    missing.map((topic) => `topic "${topic.name}" does not exist; waiting for it to be created`),
+  );
+}
+
+/** Returns a source that joins the group at its first poll. */
+export function groupSource(cluster: Cluster, options: GroupConsumerOptions, warnings: readonly string[]): RecordSource {
   /** The first offset per partition returned since the last commit. */
   const handedOut = new Map<string, FirstOffset>();
-  const consumer = new GroupConsumer(cluster, {
-    groupId,
-    topics,
-    isolationLevel,
-    ...resetWithWarning(start, options.warn),
-    onCommitted: () => handedOut.clear(),
-  });
+  const consumer = new GroupConsumer(cluster, { ...options, onCommitted: () => handedOut.clear() });
   let lastPolled: ConsumedRecord[] = [];
   const close = async ({ handled, isOutputWhole }: SourceEnd): Promise<void> => {
     const done = new Set(handled);
@@ -125,7 +134,7 @@ export async function openGroup(options: SourceOptions, groupId: string): Promis
     await consumer.close();
   };
   return {
-    warnings: missing.map((topic) => `topic "${topic.name}" does not exist; waiting for it to be created`),
+    warnings,
     partitions: [],
     poll: async (timeoutMs) => {
       lastPolled = [];

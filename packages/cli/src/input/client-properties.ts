@@ -166,6 +166,11 @@ export function effectiveProperties(sources: readonly KnownProperties[], from: P
   return properties;
 }
 
+/** Whether a property tunes Kafka's clients, as opposed to one that selects the cluster, secures the connection or is unknown. */
+export function isTuningProperty(name: string): boolean {
+  return knownNames.has(name) && !/^(bootstrap|config|sasl|security|ssl|schema|basic)\./.test(name);
+}
+
 function wordsOf(text: string): string[] {
   return text.trim().split(/\s+/);
 }

@@ -15,12 +15,18 @@ const maxLineBytes = 100 * 1024 * 1024;
 const lineFeed = 10;
 const carriageReturn = 13;
 
-/** Yields each line until the stream ends or `signal` is aborted. */
-export async function* eachLine(input: Readable, signal: AbortSignal): AsyncGenerator<Buffer, void> {
+type Chunks = AsyncIterable<Buffer>;
+
+/** Yields each line until the stream ends or `signal` is aborted. `convert` prepares the bytes before they are split. */
+export async function* eachLine(
+  input: Readable,
+  signal: AbortSignal,
+  convert: (chunks: Chunks) => Chunks = stripBom,
+): AsyncGenerator<Buffer, void> {
   /** The chunks of the current, unfinished line. */
   let open: Buffer[] = [];
   let openBytes = 0;
-  for await (const chunk of stripBom(chunksOf(input, signal))) {
+  for await (const chunk of convert(chunksOf(input, signal))) {
     let start = 0;
     for (let end = chunk.indexOf(lineFeed); end >= 0; end = chunk.indexOf(lineFeed, start)) {
       const last = chunk.subarray(start, end);
@@ -34,6 +40,16 @@ export async function* eachLine(input: Readable, signal: AbortSignal): AsyncGene
     if (openBytes > maxLineBytes) throw new UsageError(`a line has more than ${maxLineBytes} bytes`);
   }
   if (open.length > 0 && !signal.aborted) yield Buffer.concat(open);
+}
+
+/** Replaces \r\n and a lone \r with \n, so that lines end where Java's `BufferedReader` ends them. Other bytes are unchanged. */
+export async function* withJavaLineEnds(chunks: Chunks): Chunks {
+  let isAfterCarriageReturn = false;
+  for await (const chunk of chunks) {
+    const rest: Buffer = isAfterCarriageReturn && chunk[0] === lineFeed ? chunk.subarray(1) : chunk;
+    isAfterCarriageReturn = rest.at(-1) === carriageReturn;
+    yield rest.includes(carriageReturn) ? Buffer.from(rest.toString('latin1').replaceAll(/\r\n?/g, '\n'), 'latin1') : rest;
+  }
 }
 
 async function* chunksOf(input: Readable, signal: AbortSignal): AsyncGenerator<Buffer, void> {

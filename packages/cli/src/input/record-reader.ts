@@ -19,7 +19,7 @@ export interface LineFormat {
   /** The text that represents a null key or value. */
   readonly nullMarker?: string | undefined;
   readonly headers?: HeadersFormat | undefined;
-  /** Treats a line without the separator as a value instead of failing. */
+  /** Treats a line without the separator as a value, and a header without one as a name, instead of failing. */
   readonly ignoresErrors?: boolean | undefined;
 }
 
@@ -27,6 +27,8 @@ export interface LineFormat {
 export interface HeadersFormat {
   readonly delimiter: string;
   readonly separator: string;
+  /** If set, `separator` is a regular expression. */
+  readonly isSeparatorRegex?: boolean;
   readonly keySeparator: string;
 }
 
@@ -36,6 +38,7 @@ export function lineParser(options: LineFormat): (line: Buffer) => LineRecord {
   if (options.format !== undefined) return formatParser(options.format, toNull);
   const { headers: format, keySeparator, ignoresErrors } = options;
   const keyEnd = keySeparator === undefined ? undefined : Buffer.from(keySeparator);
+  const parseHeaders = format && headersParser(format, toNull, ignoresErrors === true);
   const split = (line: Buffer, end: Buffer, what: string): [Buffer | undefined, Buffer] => {
     const at = line.indexOf(end);
     if (at >= 0) return [line.subarray(0, at), line.subarray(at + end.length)];
@@ -47,25 +50,35 @@ export function lineParser(options: LineFormat): (line: Buffer) => LineRecord {
       format === undefined ? [undefined, line] : split(line, Buffer.from(format.delimiter), 'headers delimiter');
     const [key, value] = keyEnd === undefined ? [undefined, record] : split(record, keyEnd, 'key separator');
     return {
-      headers:
-        format === undefined || headers === undefined || toNull(headers) === null ? [] : parseHeaders(headers, format, toNull),
+      headers: parseHeaders === undefined || headers === undefined || toNull(headers) === null ? [] : parseHeaders(headers),
       key: key === undefined ? null : toNull(key),
       value: toNull(value),
     };
   };
 }
 
-function parseHeaders(text: Buffer, format: HeadersFormat, toNull: (bytes: Buffer) => Buffer | null): LineRecord['headers'] {
-  return text
-    .toString('latin1')
-    .split(binary(format.separator))
-    .map((pair) => {
-      const at = pair.indexOf(binary(format.keySeparator));
-      if (at < 0)
-        throw new UsageError(`no separator "${format.keySeparator}" in a header: ${startOf(Buffer.from(pair, 'latin1'))}`);
-      const value = pair.slice(at + binary(format.keySeparator).length);
-      return { key: Buffer.from(pair.slice(0, at), 'latin1').toString(), value: toNull(Buffer.from(value, 'latin1')) };
+function headersParser(
+  format: HeadersFormat,
+  toNull: (bytes: Buffer) => Buffer | null,
+  ignoresErrors: boolean,
+): (text: Buffer) => LineRecord['headers'] {
+  const separator = new RegExp(
+    format.isSeparatorRegex === true ? binary(format.separator) : literal(binary(format.separator)),
+    'g',
+  );
+  const keyEnd = Buffer.from(format.keySeparator);
+  return (text) => {
+    // A line contains no \n, so it can stand for the separator. Splitting at a pattern would also return the pattern's groups.
+    const pairs = text.toString('latin1').replaceAll(separator, '\n').split('\n');
+    while (text.length > 0 && pairs.at(-1) === '') pairs.pop();
+    return pairs.map((characters) => {
+      const pair = Buffer.from(characters, 'latin1');
+      const at = pair.indexOf(keyEnd);
+      if (at >= 0) return { key: pair.subarray(0, at).toString(), value: toNull(pair.subarray(at + keyEnd.length)) };
+      if (ignoresErrors) return { key: pair.toString(), value: null };
+      throw new UsageError(`no separator "${format.keySeparator}" in a header: ${startOf(pair)}`);
     });
+  };
 }
 
 function formatParser(format: string, toNull: (bytes: Buffer) => Buffer | null): (line: Buffer) => LineRecord {
@@ -110,6 +123,11 @@ export function unescapeText(text: string): string {
     ['0', '\0'],
   ]);
   return text.replace(/\\(.)/gs, (_whole, character: string) => characters.get(character) ?? character);
+}
+
+/** Returns a copy of the properties in which the values of `names` have their escape sequences expanded. */
+export function unescapeValues(properties: ReadonlyMap<string, string>, names: readonly string[]): Map<string, string> {
+  return new Map(Array.from(properties, ([name, value]) => [name, names.includes(name) ? unescapeText(value) : value]));
 }
 
 /** Parses a `-H` argument of the form "name:value". */

@@ -39,43 +39,51 @@ const placeholders: ReadonlyMap<string, Part> = new Map<string, Part>([
   ['%v', (record) => record.value ?? ''],
   ['%s', (record) => record.value ?? ''],
   ['%T', (record) => String(record.timestamp)],
-  ['%h', ({ headers }) => headersText(headers, { equals: '=', separator: ',', nullText: '' })],
+  ['%h', ({ headers }) => headersText(headers, { equals: '=', separator: ',', show: (data) => data ?? '' })],
   ['%K', (record) => String(record.key?.length ?? -1)],
   ['%V', (record) => String(record.value?.length ?? -1)],
   ['%e', (record) => String(record.leaderEpoch)],
   ['%%', () => '%'],
 ]);
 
+export const formatterSeparators = ['key.separator', 'line.separator', 'headers.separator'];
+
 /** The property names that {@link kafkaWriter} reads. */
 export const formatterProperties = [
   ...['timestamp', 'partition', 'offset', 'delivery', 'epoch', 'headers', 'key', 'value'].map((name) => `print.${name}`),
-  'key.separator',
-  'line.separator',
-  'headers.separator',
+  ...formatterSeparators,
   'null.literal',
 ];
 
+/** Converts a key, a value or a header's value for printing. Throws if the bytes are not in the expected format. */
+export type Deserializer = (data: Uint8Array) => string | Uint8Array;
+
+export type Deserializers = Readonly<Partial<Record<'key' | 'value' | 'headers', Deserializer>>>;
+
 /** Returns a writer configured by kafka-console-consumer's --formatter-property settings. */
-export function kafkaWriter(properties: ReadonlyMap<string, string>): RecordWriter {
+export function kafkaWriter(properties: ReadonlyMap<string, string>, deserializers: Deserializers = {}): RecordWriter {
   const isOn = (name: string, fallback = false): boolean =>
     (properties.get(name) ?? String(fallback)).trim().toLowerCase() === 'true';
-  const separator = Buffer.from(unescapeText(properties.get('key.separator') ?? '\t'));
-  const lineSeparator = Buffer.from(unescapeText(properties.get('line.separator') ?? '\n'));
-  const headersSeparator = unescapeText(properties.get('headers.separator') ?? ',');
+  const separator = Buffer.from(properties.get('key.separator') ?? '\t');
+  const lineSeparator = Buffer.from(properties.get('line.separator') ?? '\n');
+  const headersSeparator = properties.get('headers.separator') ?? ',';
   const nullText = properties.get('null.literal') ?? 'null';
+  const shown = (field: keyof Deserializers, data: Uint8Array | null): string | Uint8Array =>
+    data === null ? nullText : (deserializers[field]?.(data) ?? data);
   const parts: Part[] = [];
   if (isOn('print.timestamp'))
     parts.push((record) => (record.timestamp < 0 ? 'NO_TIMESTAMP' : `${record.timestampType}:${record.timestamp}`));
   if (isOn('print.partition')) parts.push((record) => `Partition:${record.partition}`);
   if (isOn('print.offset')) parts.push((record) => `Offset:${record.offset}`);
   if (isOn('print.delivery')) parts.push(({ deliveryCount }) => `Delivery:${deliveryCount ?? 'NOT_PRESENT'}`);
-  if (isOn('print.epoch')) parts.push((record) => `Epoch:${record.leaderEpoch}`);
+  if (isOn('print.epoch')) parts.push(({ leaderEpoch }) => `Epoch:${leaderEpoch < 0 ? 'NOT_PRESENT' : leaderEpoch}`);
   if (isOn('print.headers')) {
-    const marks = { equals: ':', separator: headersSeparator, nullText };
+    const marks = { equals: ':', separator: headersSeparator, show: (data: Uint8Array | null) => shown('headers', data) };
     parts.push(({ headers }) => (headers.length === 0 ? 'NO_HEADERS' : headersText(headers, marks)));
   }
-  if (isOn('print.key')) parts.push((record) => record.key ?? nullText);
-  if (isOn('print.value', true)) parts.push((record) => record.value ?? nullText);
+  if (isOn('print.key')) parts.push((record) => shown('key', record.key));
+  if (isOn('print.value', true)) parts.push((record) => shown('value', record.value));
+  if (parts.length === 0) return () => new Uint8Array(0);
   return (record) =>
     joined([...parts.flatMap((part, i) => (i === 0 ? [part(record)] : [separator, part(record)])), lineSeparator]);
 }
@@ -106,11 +114,11 @@ export function terminalWriter(write: RecordWriter): RecordWriter {
 interface HeaderMarks {
   readonly equals: string;
   readonly separator: string;
-  readonly nullText: string;
+  readonly show: (value: Uint8Array | null) => string | Uint8Array;
 }
 
-function headersText(headers: ConsumedRecord['headers'], { equals, separator, nullText }: HeaderMarks): Uint8Array {
-  return joined(headers.flatMap(({ key, value }, i) => [i === 0 ? '' : separator, key, equals, value ?? nullText]));
+function headersText(headers: ConsumedRecord['headers'], { equals, separator, show }: HeaderMarks): Uint8Array {
+  return joined(headers.flatMap(({ key, value }, i) => [i === 0 ? '' : separator, key, equals, show(value)]));
 }
 
 function joined(parts: readonly (string | Uint8Array)[]): Uint8Array {

@@ -9,4 +9,6 @@ export const scripts: ReadonlyMap<string, Load> = new Map<string, Load>([
   // Scripts that run a node.
   // Scripts that manage a cluster.
   // Scripts for records and their consumers.
+  ['kafka-console-producer', () => import('./console/kafka-console-producer.ts')],
+  ['kafka-console-consumer', () => import('./console/kafka-console-consumer.ts')],
 ]);

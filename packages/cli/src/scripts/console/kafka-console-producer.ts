@@ -1,0 +1,204 @@
+/**
+ * `kafka-console-producer`: produces one record per line of standard input.
+ *
+ * It differs from Kafka's tool in two ways that protect records. Bytes that are not UTF-8 are sent unchanged, where Kafka replaces
+ * them. And if a record is not acknowledged, the exit code is 1 even without --sync.
+ */
+import { errorMessageOf } from '@jackdaw/base';
+import { Producer, type Cluster, type ProducerOptions } from '@jackdaw/client';
+import type { Context } from '../../command.ts';
+import { CommandError, describeFailure, exitCodes, failureLines, UsageError } from '../../failure.ts';
+import { eachLine, withJavaLineEnds } from '../../input/lines.ts';
+import { lineFormatOf, lineProperties } from '../../input/reader-options.ts';
+import { lineParser, type LineRecord } from '../../input/record-reader.ts';
+import type { ScriptArgs } from '../script-args.ts';
+import type { KafkaScript } from '../script.ts';
+import { ClientConfig } from './client-config.ts';
+import {
+  consoleConnection,
+  deprecatedOptions,
+  expectDefaultClass,
+  givenName,
+  mergeProperties,
+  printDeprecations,
+  propertiesOfOptions,
+  warnOfUnknown,
+  type Renames,
+} from './console-args.ts';
+import { waitForCluster } from './wait-for-cluster.ts';
+
+const renames: Renames = new Map([
+  ['command-property', 'producer-property'],
+  ['command-config', 'producer.config'],
+  ['reader-property', 'property'],
+]);
+
+/** The options that set a client property. A later one takes precedence. */
+const propertyOptions = {
+  'request-required-acks': 'acks',
+  timeout: 'linger.ms',
+  'batch-size': 'batch.size',
+  'max-partition-memory-bytes': 'batch.size',
+  'max-memory-bytes': 'buffer.memory',
+  'max-block-ms': 'max.block.ms',
+  'request-timeout-ms': 'request.timeout.ms',
+  'retry-backoff-ms': 'retry.backoff.ms',
+  'metadata-expiry-ms': 'metadata.max.age.ms',
+};
+
+export const script: KafkaScript = {
+  usage: '--bootstrap-server HOST:PORT --topic NAME [OPTION…]',
+  options: {
+    'bootstrap-server': { takes: 'value', describe: "The cluster's bootstrap servers, as host:port,…", aliases: ['broker-list'] },
+    topic: { takes: 'value', describe: 'The topic to write to' },
+    'reader-property': { takes: 'value', describe: `How to parse a line, as name=value: ${lineProperties.join(', ')}` },
+    'reader-config': { takes: 'value', describe: 'A file with reader properties' },
+    'line-reader': { takes: 'value', describe: "Only Kafka's LineMessageReader" },
+    'command-property': { takes: 'value', describe: 'A client property, as name=value' },
+    'command-config': { takes: 'value', describe: 'A file with client properties' },
+    sync: { takes: 'nothing', describe: 'Wait for each acknowledgement, and stop at the first failure' },
+    'compression-codec': { takes: 'optional', describe: 'none, gzip, snappy, lz4 or zstd; gzip without a value' },
+    ...Object.fromEntries(
+      Object.entries(propertyOptions).map(([option, name]) => [option, { takes: 'value', describe: `Sets ${name}` } as const]),
+    ),
+    ...deprecatedOptions(renames),
+    'message-send-max-retries': { alternative: 'limit the retries by time, with --command-property delivery.timeout.ms=…' },
+    'socket-buffer-size': { alternative: 'omit it; the operating system sizes the socket buffers' },
+  },
+  connection: (args) => {
+    const codec = args.has('compression-codec') ? [`compression.type=${args.value('compression-codec') || 'gzip'}`] : [];
+    return consoleConnection(args, renames, [...propertiesOfOptions(args, propertyOptions), ...codec]);
+  },
+  hasGracefulShutdown: true,
+  run: async (args, context) => {
+    const topic = args.required('topic');
+    const parse = parserOf(args, context);
+    printDeprecations(context, args, renames, 'Warning:');
+    if (args.has('max-partition-memory-bytes')) {
+      context.out.line(
+        'Warning: --max-partition-memory-bytes is deprecated and will be removed in Apache Kafka 5.0. Use --batch-size instead.',
+      );
+    }
+    const config = new ClientConfig(context);
+    const options = producerOptionsOf(config);
+    const defaults = { clientId: 'console-producer', deadlineMs: config.durationMs('max.block.ms', 60_000) };
+    await config.withClient(defaults, (cluster) =>
+      sendLines(context, cluster, { topic, parse, options, isSync: args.has('sync') }),
+    );
+    return context.signal.aborted ? exitCodes.interrupted : exitCodes.done;
+  },
+};
+
+function parserOf(args: ScriptArgs, context: Context): (line: Buffer) => LineRecord {
+  expectDefaultClass(
+    args,
+    'line-reader',
+    ['org.apache.kafka.tools.LineMessageReader', 'kafka.tools.ConsoleProducer$LineMessageReader'],
+    'use --reader-property, or `jackdaw produce` with --format or --value-schema',
+  );
+  const option = givenName(args, renames, 'reader-property');
+  const properties = mergeProperties(args.value('reader-config'), args.values(option), `--${option}`);
+  warnOfUnknown(context, properties.keys(), lineProperties, `--${option}`);
+  const format = lineFormatOf(properties);
+  const separators = [format.keySeparator, ...Object.values(format.headers ?? {})];
+  if (format.nullMarker !== undefined && separators.includes(format.nullMarker))
+    throw new UsageError(`--${option}: null.marker "${format.nullMarker}" is also a separator`, 'choose another marker');
+  try {
+    return lineParser({ ...format, headers: format.headers && { ...format.headers, isSeparatorRegex: true } });
+  } catch (error) {
+    throw new UsageError(`--${option}: headers.separator: ${errorMessageOf(error)}`, 'escape special characters with \\');
+  }
+}
+
+type Options = ProducerOptions & { readonly bufferBytes: number };
+
+function producerOptionsOf(config: ClientConfig): Options {
+  config.reject('transactional.id', 'use `jackdaw produce` with --transactional-id');
+  config.reject('partitioner.class', 'Java classes cannot be loaded; use `jackdaw produce` with --partition');
+  if (config.boolean('partitioner.ignore.keys', false))
+    throw new UsageError('partitioner.ignore.keys=true is not supported', 'use `jackdaw produce` with --partition');
+  const acks = ({ all: -1, '-1': -1, '1': 1, '0': 0 } as const)[config.choice('acks', ['all', '-1', '1', '0'])];
+  const idempotent = config.boolean('enable.idempotence', acks === -1);
+  return {
+    acks,
+    idempotent,
+    isolatesRejections: idempotent,
+    compression: config.choice('compression.type', ['none', 'gzip', 'snappy', 'lz4', 'zstd']),
+    // Kafka's tool waits for a second, which only delays the records.
+    lingerMs: config.durationMs('linger.ms', 5),
+    batchSizeBytes: Math.max(1, config.integer('batch.size', 16_384)),
+    bufferBytes: config.integer('buffer.memory', 32 * 1024 * 1024, 1),
+    maxRequestSizeBytes: config.integer('max.request.size', 1024 * 1024),
+    maxInFlight: config.integer('max.in.flight.requests.per.connection', 5, 1),
+    deliveryTimeoutMs: config.durationMs('delivery.timeout.ms', 120_000),
+    requestTimeoutMs: config.durationMs('request.timeout.ms', 30_000),
+  };
+}
+
+interface Sending {
+  readonly topic: string;
+  readonly parse: (line: Buffer) => LineRecord;
+  readonly options: Options;
+  readonly isSync: boolean;
+}
+
+/** The memory that an unacknowledged record takes in addition to its line. */
+const recordOverheadBytes = 1_024;
+
+async function sendLines(context: Context, cluster: Cluster, { topic, parse, options, isSync }: Sending): Promise<void> {
+  const { out, stdin, signal } = context;
+  const producer = new Producer(cluster, options);
+  const prompt = (): void => (stdin.isTTY && out.isTerminal ? out.raw('>') : undefined);
+  const counts = { lines: 0, failures: 0, pendingBytes: 0 };
+  const send = async (record: LineRecord, lineNumber: number, sizeBytes: number): Promise<void> => {
+    counts.pendingBytes += sizeBytes;
+    try {
+      await producer.send({ topic, ...record });
+    } catch (error) {
+      const { code, message } = describeFailure(error);
+      counts.failures++;
+      out.errorLines(failureLines({ code, message: `line ${lineNumber}: ${message}`, hint: undefined, exitCode: 1 }));
+    }
+    counts.pendingBytes -= sizeBytes;
+  };
+  try {
+    prompt();
+    for await (const line of eachLine(stdin, signal, withJavaLineEnds)) {
+      const record = parseLine(parse, line, ++counts.lines);
+      if (counts.lines === 1) await waitForTopic(context, cluster, topic);
+      const sending = send(record, counts.lines, line.length + recordOverheadBytes);
+      if (isSync || counts.pendingBytes >= options.bufferBytes) await Promise.all([sending, producer.flush()]);
+      if (isSync && counts.failures > 0) break;
+      prompt();
+    }
+  } finally {
+    await producer.close();
+  }
+  if (counts.failures > 0)
+    throw new CommandError('NOT_ACKNOWLEDGED', `${counts.failures} of ${counts.lines} record(s) were not acknowledged`);
+}
+
+function parseLine(parse: Sending['parse'], line: Buffer, lineNumber: number): LineRecord {
+  try {
+    return parse(line);
+  } catch (error) {
+    if (!(error instanceof UsageError)) throw error;
+    const hint =
+      'this line and the later ones were not sent; check the separators in --reader-property, or add ignore.error=true';
+    throw new UsageError(`line ${lineNumber}: ${error.message}`, hint);
+  }
+}
+
+/** Waits up to `max.block.ms` for a broker, and as long again for the topic, which the broker may create. */
+async function waitForTopic(context: Context, cluster: Cluster, topic: string): Promise<void> {
+  const { deadlineMs } = cluster.options;
+  if (!(await waitForCluster(context, cluster, deadlineMs))) {
+    throw new CommandError('CANNOT_CONNECT', `no broker at ${context.bootstrap} has responded, so nothing was sent`, {
+      hint: `check --bootstrap-server, or wait for longer than ${deadlineMs} ms with --max-block-ms`,
+    });
+  }
+  await cluster.retrying(() => cluster.topic(topic, { autoCreate: true }), {
+    what: `find topic ${topic}`,
+    signal: context.signal,
+  });
+}
