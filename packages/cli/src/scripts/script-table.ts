@@ -17,4 +17,6 @@ export const scripts: ReadonlyMap<string, Load> = new Map<string, Load>([
   ['kafka-cluster', () => import('./kafka-cluster.ts')],
   ['kafka-broker-api-versions', () => import('./kafka-broker-api-versions.ts')],
   // Scripts for records and their consumers.
+  ['kafka-console-producer', () => import('./console/kafka-console-producer.ts')],
+  ['kafka-console-consumer', () => import('./console/kafka-console-consumer.ts')],
 ]);
