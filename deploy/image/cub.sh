@@ -21,8 +21,7 @@ done
 
 deadline=$((SECONDS + numbers[1]))
 while true; do
-  brokers=$(jackdaw cluster info --timeout "$((deadline > SECONDS ? deadline - SECONDS : 1))s" -o json "${options[@]}" |
-    node -p 'JSON.parse(fs.readFileSync(0, "utf8") || "{}").brokers?.length ?? 0')
+  brokers=$(timeout "$((deadline > SECONDS ? deadline - SECONDS : 1))" kafka-broker-api-versions "${options[@]}" | grep -c ') -> ($')
   ((brokers < numbers[0])) || exit 0
   ((SECONDS < deadline)) || break
   sleep 0.5

@@ -47,7 +47,8 @@ async function runLayout(layout: string, image: string, sasl: SASLOptions | unde
     if ((await compose('config', '--services')).split('\n').includes('init')) {
       assert.equal(await docker('wait', await compose('ps', '-a', '-q', 'init')), '0');
     }
-    const partitions = (): Promise<string> => docker('exec', id, 'bash', '-c', 'ls -d /{var/lib,bitnami}/kafka/data/orders-* || true');
+    const partitions = (): Promise<string> =>
+      docker('exec', id, 'bash', '-c', 'ls -d /{var/lib,bitnami}/kafka/data/orders-* || true');
     await until('the volume has three partitions', async () => (await partitions()).split('\n').length === 3, timeout);
     await writeRecord(address, 'orders', 'from the host', sasl);
     await expectRecords(address, 'orders', ['seed', 'from the host'], sasl);

@@ -47,9 +47,9 @@ export const dockerRunChecks: readonly ImageCheck[] = [
   { name: "docker run: options go to the broker, and the image's volume keeps its data", run: checkExistingData },
 ];
 
-function whenHealthy(id: string): Promise<void> {
+async function whenHealthy(id: string): Promise<void> {
   const isHealthy = async (): Promise<boolean> => (await docker('inspect', '-f', '{{.State.Health.Status}}', id)) === 'healthy';
-  return until('the container is healthy', isHealthy, { timeoutMs: 120_000, intervalMs: 200 });
+  await until('the container is healthy', isHealthy, { timeoutMs: 120_000, intervalMs: 200 });
 }
 
 async function checkKafkaVolume(image: string): Promise<void> {

@@ -21,7 +21,12 @@ export async function writeRecord(address: string, topic: string, value: string,
 }
 
 /** Reads the topic from its beginning in a new consumer group, until all of the values have arrived. */
-export async function expectRecords(address: string, topic: string, values: readonly string[], sasl?: SASLOptions): Promise<void> {
+export async function expectRecords(
+  address: string,
+  topic: string,
+  values: readonly string[],
+  sasl?: SASLOptions,
+): Promise<void> {
   const consumer = clientOf(address, sasl).consumer({ groupId: `reader-${Date.now()}`, maxWaitTimeInMs: 100 });
   const read = new Set<string>();
   try {

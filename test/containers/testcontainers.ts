@@ -66,7 +66,16 @@ async function node(version: string, image: string): Promise<Driver> {
 
 async function python(version: string): Promise<Driver> {
   const packages = await cached(`python/testcontainers-${version}`, (directory) =>
-    install('Testcontainers', ['python3', '-m', 'pip', 'install', '--quiet', '--target', directory, `testcontainers==${version}`]),
+    install('Testcontainers', [
+      'python3',
+      '-m',
+      'pip',
+      'install',
+      '--quiet',
+      '--target',
+      directory,
+      `testcontainers==${version}`,
+    ]),
   );
   return { file: 'python3', args: [join(driverSources, 'containers.py')], env: { PYTHONPATH: packages } };
 }

@@ -41,7 +41,12 @@ const directories: readonly (readonly [string, Container, string, RegExp?])[] = 
   ["a volume above Bitnami's directory", { mounts: { '/bitnami': 'xfs' }, existing: ['lost+found'] }, '/bitnami/kafka/data'],
   ['log.dirs on a volume', { env: { KAFKA_LOG_DIRS: '/my disk/a,/b' }, mounts: { '/my disk': 'ext4' } }, '/my disk/a,/b'],
   ['log.dir on a volume', { env: { KAFKA_LOG_DIR: '/data' }, mounts: { '/data': 'ext4' } }, '/data'],
-  ['log.dirs on no volume', { env: { KAFKA_LOG_DIRS: '/tmp/logs' } }, '/var/lib/jackdaw', /not in \/tmp\/logs, which is not on a/],
+  [
+    'log.dirs on no volume',
+    { env: { KAFKA_LOG_DIRS: '/tmp/logs' } },
+    '/var/lib/jackdaw',
+    /not in \/tmp\/logs, which is not on a/,
+  ],
   ['log.dirs in memory', { env: { KAFKA_LOG_DIRS: '/d' }, mounts: { '/d': 'tmpfs' } }, '/var/lib/jackdaw', /not in \/d,/],
   ["a pod's scratch volume at /tmp", { mounts: { '/tmp': 'ext4' } }, '/var/lib/jackdaw'],
   [
@@ -109,7 +114,9 @@ const bitnami = {
 test("Bitnami's users can log in with each mechanism, and the broker's user only on its listener", () => {
   const { view } = load({ env: bitnami }).config;
   const usersOn = (listener: string) =>
-    saslSettings(new ListenerSettings(view, listener)).map((one) => ('passwords' in one ? Object.fromEntries(one.passwords) : {}));
+    saslSettings(new ListenerSettings(view, listener)).map((one) =>
+      'passwords' in one ? Object.fromEntries(one.passwords) : {},
+    );
   const clients = { alice: 'a"\\${env:X}', bob: 'b' };
   assert.deepEqual(usersOn('CLIENT'), [clients, clients, clients]);
   assert.deepEqual(usersOn('INTERNAL')[0], { ...clients, broker: 'c,d' });
