@@ -5,9 +5,11 @@ import type { Scenario } from './scenario.ts';
 import { clusterScenarios } from './scenarios/cluster.ts';
 import { consoleConsumerScenarios } from './scenarios/console-consumer.ts';
 import { consoleProducerScenarios } from './scenarios/console-producer.ts';
+import { storageScenarios } from './scenarios/storage.ts';
 
 export const scenarios: readonly Scenario[] = [
   // Scripts that run a node.
+  ...storageScenarios,
   // Scripts that manage a cluster.
   ...clusterScenarios,
   // Scripts for records and their consumers.
