@@ -111,7 +111,8 @@ step "upgrade from 0.3.0" 10 bash test/upgrade/run.sh 488844ea
 step "upgrade with TLS and a rollback" 10 bash test/upgrade/run.sh 146f3aeb --tls
 
 suite packaging 'npm packages, the Debian package, the container image and the Helm chart' \
-  '*package.json' package-lock.json bin scripts deploy docker-compose.yml .github test/install packages/{cli/bin,testing/entry}
+  '*package.json' package-lock.json bin scripts deploy docker-compose.yml .github test/{install,containers} \
+  packages/{cli/bin,cli/src/scripts,testing/entry}
 step "installation" 10 bash test/install/run.sh 20 24
 step "installation of the test cluster" 8 bash test/install/testing.sh 20 24
 step "installation of the queue library" 8 bash test/install/queue.sh 20 24
@@ -120,6 +121,7 @@ step "a release from a clean checkout" 30 with_docker with_helm bash test/instal
 step "Debian package" 10 bash test/install/debian.sh
 step "Kubernetes: the chart" 5 with_helm bash test/kubernetes/chart.sh
 step "containers" 12 with_docker bash deploy/smoke-test.sh
+step "the image in place of Kafka's" 25 with_docker program dist/test/containers/main.js
 
 suite kubernetes 'Helm operations under write load, on a real single-node Kubernetes' \
   deploy/Dockerfile deploy/helm deploy/kubernetes test/kubernetes .ci/kubernetes.sh

@@ -44,6 +44,12 @@ export const elsewhere: readonly Elsewhere[] = [
     words: 'compose up -d broker-4',
   },
   { command: /^docker-compose up /, step: 'containers', file: 'deploy/smoke-test.sh', words: 'compose up -d --build' },
+  {
+    command: /^docker build .* -t jackdaw-test:8\.0\.0 /,
+    step: "the image in place of Kafka's",
+    file: 'test/containers/main.ts',
+    words: 'jackdaw-test:8.0.0',
+  },
   { command: /^npm install -g \./, step: 'installation', file: 'test/install/run.sh', words: '--global --prefix' },
   {
     command: /^npm run pack:testing$/,
