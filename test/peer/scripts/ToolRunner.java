@@ -20,7 +20,8 @@ import org.apache.kafka.common.utils.internals.Exit;
  *
  * The argument is the tools' jar, which must not be on the class path. Each invocation loads it again, so that no static field
  * carries over. A request is a line of comma-separated Base64 fields: the main class, standard input, and the arguments. The response
- * is a line with the exit code, and with standard output and standard error in Base64.
+ * is a line with the exit code, and with standard output and standard error in Base64. If the tool calls System.exit, the
+ * response has no code, and the JVM exits with it.
  */
 public final class ToolRunner {
     public static void main(String[] args) throws Exception {
@@ -31,6 +32,7 @@ public final class ToolRunner {
         ByteArrayOutputStream stderr = new ByteArrayOutputStream();
         System.setOut(new PrintStream(stdout, true, StandardCharsets.UTF_8));
         System.setErr(new PrintStream(stderr, true, StandardCharsets.UTF_8));
+        Runtime.getRuntime().addShutdownHook(new Thread(() -> responses.println("," + base64(stdout) + "," + base64(stderr))));
         for (String line = requests.readLine(); line != null; line = requests.readLine()) {
             List<byte[]> fields = Arrays.stream(line.split(",", -1)).map(Base64.getDecoder()::decode).toList();
             String[] toolArgs = fields.stream().skip(2).map(ToolRunner::text).toArray(String[]::new);

@@ -7,7 +7,6 @@ import { delimiter, dirname, join, relative } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Readable, Writable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
-import { adopt } from '@jackdaw/harness';
 import { cached, driverSources, fingerprint } from '../../clients/matrix/cache.ts';
 import { build } from '../../clients/matrix/run-program.ts';
 import { installJava, kafkaLibraries, kafkaVersion } from '../java.ts';
@@ -29,6 +28,7 @@ const javaFlags = ['-Xmx512M', '-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-
 
 interface Runner {
   readonly child: ChildProcessByStdio<Writable, Readable, null>;
+  readonly exitCode: Promise<number>;
   readonly responses: AsyncIterator<string, undefined>;
 }
 
@@ -42,10 +42,10 @@ export class KafkaTools {
     runner.child.stdin.write(`${fields.join(',')}\n`);
     const { value: response } = await runner.responses.next();
     if (response === undefined) throw new Error(`the JVM ended while it ran ${script} ${args.join(' ')}`);
-    this.#idle.push(runner);
     const [code, stdout = '', stderr = ''] = response.split(',');
+    if (code !== '') this.#idle.push(runner);
     return {
-      code: Number(code),
+      code: code === '' ? await runner.exitCode : Number(code),
       stdout: Buffer.from(stdout, 'base64').toString(),
       stderr: Buffer.from(stderr, 'base64').toString(),
     };
@@ -65,8 +65,8 @@ export class KafkaTools {
       .filter((jar) => jar !== toolsJar);
     const args = [...javaFlags, '-cp', [classes, ...otherJars].join(delimiter), 'ToolRunner', toolsJar];
     const child = spawn('java', args, { stdio: ['pipe', 'pipe', 'inherit'] });
-    adopt(child);
-    const runner = { child, responses: createInterface({ input: child.stdout })[Symbol.asyncIterator]() };
+    const exitCode = new Promise<number>((resolve) => child.once('exit', (code) => resolve(code ?? -1)));
+    const runner = { child, exitCode, responses: createInterface({ input: child.stdout })[Symbol.asyncIterator]() };
     this.#all.push(runner);
     return runner;
   }

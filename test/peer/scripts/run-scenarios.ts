@@ -2,7 +2,10 @@
  * Runs scenarios on one side, and records what the scripts print.
  */
 import { execFile } from 'node:child_process';
-import { jackdawBin, makeDirectory, removeDirectory } from '@jackdaw/harness';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { jackdawBin } from '@jackdaw/harness';
 import { clusterId } from '../kafka-node.ts';
 import { startJackdaw, startKafkaBrokers, type RunningSide } from '../responses/clusters.ts';
 import { KafkaTools } from './kafka-tools.ts';
@@ -66,15 +69,20 @@ async function runScenarios(scenarios: readonly Scenario[], running: RunningSide
     const cluster = shape.brokerIds.length === 0 ? { clusterId: '', ports: [] } : await product.start(running, shape);
     for (const scenario of scenarios.filter((one) => one.cluster === shape)) {
       console.log(`${product.title}: ${scenario.name}`);
-      records[scenario.name] = await runScenario(scenario, cluster, product);
+      records[scenario.name] = await runScenario(scenario, cluster, product, running);
     }
     await Promise.all(running.splice(0).map(({ stop }) => stop()));
   }
   return records;
 }
 
-async function runScenario(scenario: Scenario, cluster: Cluster, { title, runScript }: Product): Promise<ScenarioRecord> {
-  const directory = makeDirectory('scripts');
+async function runScenario(
+  scenario: Scenario,
+  cluster: Cluster,
+  { title, runScript }: Product,
+  running: readonly RunningSide[],
+): Promise<ScenarioRecord> {
+  const directory = mkdtempSync(join(tmpdir(), 'jackdaw-scripts-'));
   const addresses = cluster.ports.map((port) => `127.0.0.1:${port}`);
   const invocations: Invocation[] = [];
   const side: ScriptSide = {
@@ -82,6 +90,7 @@ async function runScenario(scenario: Scenario, cluster: Cluster, { title, runScr
     bootstrap: addresses[0] ?? '',
     addresses,
     directory,
+    stopBroker: async (brokerId) => running[0]?.stopBroker(brokerId),
     run: (script, args, { input = '' } = {}) => runScript(script, args, input),
     compare: async (script, args, { input = '', normalize = (stdout: string) => stdout } = {}) => {
       const outcome = await runScript(script, args, input);
@@ -100,7 +109,7 @@ async function runScenario(scenario: Scenario, cluster: Cluster, { title, runScr
   } catch (error) {
     return { invocations, failure: String(error) };
   } finally {
-    removeDirectory(directory);
+    rmSync(directory, { recursive: true, force: true });
   }
 }
 

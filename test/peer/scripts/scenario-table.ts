@@ -2,11 +2,17 @@
  * All scenarios, in the order in which they run on their cluster.
  */
 import type { Scenario } from './scenario.ts';
+import { aclScenarios } from './scenarios/acls.ts';
 import { clusterScenarios } from './scenarios/cluster.ts';
+import { configScenarios } from './scenarios/configs.ts';
+import { topicScenarios } from './scenarios/topics.ts';
 
 export const scenarios: readonly Scenario[] = [
   // Scripts that run a node.
   // Scripts that manage a cluster.
+  ...topicScenarios,
+  ...configScenarios,
+  ...aclScenarios,
   ...clusterScenarios,
   // Scripts for records and their consumers.
 ];

@@ -46,6 +46,8 @@ export interface ScriptSide {
   readonly compare: Invoke;
   /** Runs a script without recording it, for setup and polling. */
   readonly run: Invoke;
+  /** Stops a broker for good, so only the last scenario of a cluster may call it. */
+  readonly stopBroker: (brokerId: number) => Promise<void>;
 }
 
 export interface ClusterShape {
