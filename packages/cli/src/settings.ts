@@ -19,7 +19,7 @@ import { securityOptions } from './input/security.ts';
 export interface ConnectionSettings {
   readonly bootstrap: string;
   readonly client: Pick<ClientOptions, 'bootstrapServers' | 'tls' | 'sasl'>;
-  /** All client properties, merged from their sources. */
+  /** The client properties of all sources, under their Java client names. */
   readonly properties: ReadonlyMap<string, string>;
   /** The schema registry's URL. If undefined, the cluster's own registry is used. */
   readonly registryUrl: string | undefined;
