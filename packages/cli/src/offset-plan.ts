@@ -10,14 +10,41 @@ export function readPlanFile(file: string): Map<string, PartitionOffset> {
   const firstLine = lines.findIndex((line) => !isBlank(line));
   lines.forEach((line, i) => {
     if (isBlank(line) || (i === firstLine && isHeader(line))) return;
-    const match = /^\s*"?([A-Za-z0-9._-]+)"?(?:\s*[,;]|[^\S\t]*\t)\s*"?(\d+)"?(?:\s*[,;]|[^\S\t]*\t)\s*"?(\d+)"?[\s,;]*$/.exec(
-      line,
-    );
-    if (match === null) throw new UsageError(`--from-file: line ${i + 1} is not topic,partition,offset: ${line.slice(0, 80)}`);
-    const row = { topic: match[1] as string, partition: Number(match[2]), offset: Number(match[3]) };
+    const row = parseRow(line);
+    if (row === null) throw new UsageError(`--from-file: line ${i + 1} is not topic,partition,offset: ${line.slice(0, 80)}`);
     plan.set(partitionKey(row.topic, row.partition), row);
   });
   return plan;
+}
+
+/**
+ * Reads a CSV file of group,topic,partition,offset, which kafka-consumer-groups exports for several groups. Returns null if the
+ * first line has another form.
+ */
+export function readGroupPlansFile(file: string): Map<string, PartitionOffset[]> | null {
+  const plans = new Map<string, PartitionOffset[]>();
+  for (const [i, line] of readTextFile(file)
+    .split(/\r\n|\r|\n/)
+    .entries()) {
+    if (isBlank(line)) continue;
+    const [, quoted, plain = '', rest = ''] = /^(?:"((?:[^"]|"")*)"|([^",]*)),(.*)$/.exec(line) ?? [];
+    const row = parseRow(rest);
+    if (row === null && plans.size === 0) return null;
+    if (row === null)
+      throw new UsageError(`--from-file: line ${i + 1} is not group,topic,partition,offset: ${line.slice(0, 80)}`);
+    const groupId = quoted?.replaceAll('""', '"') ?? plain;
+    const plan = plans.get(groupId) ?? [];
+    plan.push(row);
+    plans.set(groupId, plan);
+  }
+  return plans;
+}
+
+function parseRow(line: string): PartitionOffset | null {
+  const match = /^\s*"?([A-Za-z0-9._-]+)"?(?:\s*[,;]|[^\S\t]*\t)\s*"?(\d+)"?(?:\s*[,;]|[^\S\t]*\t)\s*"?(\d+)"?[\s,;]*$/.exec(
+    line,
+  );
+  return match && { topic: match[1] as string, partition: Number(match[2]), offset: Number(match[3]) };
 }
 
 function isBlank(line: string): boolean {

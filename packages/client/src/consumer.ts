@@ -67,6 +67,7 @@ export class Consumer {
   #backgroundTask: Promise<void> | undefined;
   #consecutiveFailures = 0;
   #isClosed = false;
+  readonly #closing = new AbortController();
 
   constructor(cluster: Cluster, options: ConsumerOptions = {}) {
     this.#cluster = cluster;
@@ -154,6 +155,7 @@ export class Consumer {
 
   async close(): Promise<void> {
     this.#isClosed = true;
+    this.#closing.abort();
     this.#cluster.closeLane(this.#lane);
     this.#wake('interrupted');
     await this.#backgroundTask;
@@ -243,17 +245,17 @@ export class Consumer {
       else if (state.start !== undefined) queries.push({ state, at: state.start });
     }
     if (queries.length === 0) return;
-    const { isolationLevel } = this.#options;
+    const options = { isolationLevel: this.#options.isolationLevel, signal: this.#closing.signal };
     const found = await listOffsets(
       this.#cluster,
       queries.map(({ state, at }) => ({ topic: state.topic, partition: state.partition, at })),
-      { isolationLevel },
+      options,
     );
     const afterEnd = queries.filter((_query, i) => found[i]?.offset === -1);
     const ends = await listOffsets(
       this.#cluster,
       afterEnd.map(({ state }) => ({ topic: state.topic, partition: state.partition, at: 'latest' as const })),
-      { isolationLevel },
+      options,
     );
     queries.forEach((query, i) => {
       const offset = found[i]?.offset ?? -1;

@@ -5,6 +5,7 @@ import type { Scenario } from './scenario.ts';
 import { clusterScenarios } from './scenarios/cluster.ts';
 import { consoleConsumerScenarios } from './scenarios/console-consumer.ts';
 import { consoleProducerScenarios } from './scenarios/console-producer.ts';
+import { consumerGroupScenarios } from './scenarios/consumer-groups.ts';
 
 export const scenarios: readonly Scenario[] = [
   // Scripts that run a node.
@@ -13,4 +14,5 @@ export const scenarios: readonly Scenario[] = [
   // Scripts for records and their consumers.
   ...consoleProducerScenarios,
   ...consoleConsumerScenarios,
+  ...consumerGroupScenarios,
 ];

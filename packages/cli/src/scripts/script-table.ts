@@ -16,4 +16,5 @@ export const scripts: ReadonlyMap<string, Load> = new Map<string, Load>([
   // Scripts for records and their consumers.
   ['kafka-console-producer', () => import('./console/kafka-console-producer.ts')],
   ['kafka-console-consumer', () => import('./console/kafka-console-consumer.ts')],
+  ['kafka-consumer-groups', () => import('./groups/kafka-consumer-groups.ts')],
 ]);

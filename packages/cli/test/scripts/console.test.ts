@@ -115,6 +115,13 @@ test('--include finds a topic that is created later', async () => {
   assert.equal((await reading).stdout, 'old\nnew\n');
 });
 
+test('--timeout-ms ends the wait for a partition that does not exist', { timeout: 45_000 }, async () => {
+  await cluster.createTopic('narrow');
+  const { code, stderr } = await consume('--topic narrow --partition 5 --timeout-ms 100');
+  assert.equal(code, 0);
+  assert.match(stderr, /narrow has no partition 5/);
+});
+
 test('without a broker, the producer fails and the consumer times out', async () => {
   const address = `127.0.0.1:${(await freePorts(1))[0]}`;
   const produced = await jackdaw(argsOf('producer', '--topic t --max-block-ms 200', address), { input: 'lost\n' });

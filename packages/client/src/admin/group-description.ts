@@ -23,6 +23,8 @@ export interface AssignedMember {
   readonly subscribedRegex: string | null;
   /** The target assignment, which the member reaches once other members have revoked those partitions. */
   readonly targetPartitions: readonly TopicPartition[];
+  /** Present if a member of a consumer group still uses the classic protocol. */
+  readonly isClassic?: true;
 }
 
 export interface GroupDescription {

@@ -108,6 +108,8 @@ async function describeConsumerGroup(cluster: Cluster, groupId: string): Promise
   }
 }
 
+const classicMemberType = 0;
+
 type WireGroup = ConsumerGroupDescribeResponse['groups'][number];
 
 function assignedGroup(group: WireGroup, coordinatorId: number): GroupDescription {
@@ -132,6 +134,7 @@ function assignedGroup(group: WireGroup, coordinatorId: number): GroupDescriptio
         subscribedTopics: member.subscribedTopicNames,
         subscribedRegex: member.subscribedTopicRegex === '' ? null : member.subscribedTopicRegex,
         targetPartitions: partitionsIn(member.targetAssignment),
+        ...(member.memberType === classicMemberType && { isClassic: true as const }),
       },
     })),
   };

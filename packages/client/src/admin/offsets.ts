@@ -28,6 +28,8 @@ export interface ListOffsetsOptions {
   /** Includes records whose delivery delay has not elapsed. Jackdaw only; requires CLUSTER_ACTION. */
   readonly withDelayed?: boolean;
   readonly deadlineMs?: number;
+  /** Ends the retries. */
+  readonly signal?: AbortSignal;
 }
 
 /** Returns one result per query, in order. Throws if any partition cannot be resolved before the deadline. */
@@ -37,7 +39,8 @@ export async function listOffsets(
   options: ListOffsetsOptions = {},
 ): Promise<FoundOffset[]> {
   const found = new Map<OffsetQuery, FoundOffset>();
-  const retry = options.deadlineMs === undefined ? {} : { deadlineMs: options.deadlineMs };
+  const { deadlineMs, signal } = options;
+  const retry = { ...(deadlineMs !== undefined && { deadlineMs }), ...(signal !== undefined && { signal }) };
   await cluster.retrying(() => queryLeaders(cluster, { queries, found, options }), { what: 'list offsets', ...retry });
   return queries.map((query) => found.get(query) as FoundOffset);
 }

@@ -15,7 +15,8 @@ const hex = (text: string): Buffer => Buffer.from(text, 'hex');
 const doubles = (numbers: number[]): Buffer[] => numbers.map((one) => Buffer.from(Float64Array.of(one).buffer).reverse());
 const floats = (numbers: number[]): Buffer[] => numbers.map((one) => Buffer.from(Float32Array.of(one).buffer).reverse());
 
-const fractions = [0, -0, 1, -1.5, 0.1, 100, 0.001, 0.000_99, 1_234_567, 1e7, 1.25e10, 1 / 3, NaN, Infinity, -Infinity];
+/** Before version 19, Java prints needless digits for some other numbers, such as the float 1.25e10. */
+const fractions = [0, -0, 1, -1.5, 0.1, 100, 0.001, 0.000_99, 1_234_567, 1e7, 1.25e8, 1 / 3, NaN, Infinity, -Infinity];
 
 const samplesByType: Readonly<Record<string, readonly Buffer[]>> = {
   String: [Buffer.from('žluť'), hex('61ff62'), hex('efbbbf61')],

@@ -10,6 +10,7 @@ import type { Context } from '../../command.ts';
 import { printRecords } from '../../consume/print-records.ts';
 import { CommandError, describeFailure, exitCodes, failureLines } from '../../failure.ts';
 import { formatterProperties, kafkaWriter, terminalWriter, type RecordWriter } from '../../output/record-format.ts';
+import { warnOfOperands } from '../option-rules.ts';
 import type { ScriptArgs } from '../script-args.ts';
 import type { KafkaScript } from '../script.ts';
 import { ClientConfig } from './client-config.ts';
@@ -62,6 +63,7 @@ export const script: KafkaScript = {
   connection: (args) => consoleConnection(args, renames, propertiesOfOptions(args, { 'isolation-level': 'isolation.level' })),
   hasGracefulShutdown: true,
   run: async (args, context) => {
+    warnOfOperands(args, context);
     const { out, signal } = context;
     const config = new ClientConfig(context);
     const openSource = chooseSource(args, config, (text) => out.warn(text));

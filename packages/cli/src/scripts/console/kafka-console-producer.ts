@@ -11,6 +11,7 @@ import { CommandError, describeFailure, exitCodes, failureLines, UsageError } fr
 import { eachLine, withJavaLineEnds } from '../../input/lines.ts';
 import { lineFormatOf, lineProperties } from '../../input/reader-options.ts';
 import { lineParser, type LineRecord } from '../../input/record-reader.ts';
+import { warnOfOperands } from '../option-rules.ts';
 import type { ScriptArgs } from '../script-args.ts';
 import type { KafkaScript } from '../script.ts';
 import { ClientConfig } from './client-config.ts';
@@ -71,6 +72,7 @@ export const script: KafkaScript = {
   },
   hasGracefulShutdown: true,
   run: async (args, context) => {
+    warnOfOperands(args, context);
     const topic = args.required('topic');
     const parse = parserOf(args, context);
     printDeprecations(context, args, renames, 'Warning:');
