@@ -4,10 +4,11 @@
 import type { Scenario } from './scenario.ts';
 import { aclScenarios } from './scenarios/acls.ts';
 import { clusterScenarios } from './scenarios/cluster.ts';
+import { configScenarios } from './scenarios/configs.ts';
 import { consoleConsumerScenarios } from './scenarios/console-consumer.ts';
 import { consoleProducerScenarios } from './scenarios/console-producer.ts';
+import { consumerGroupScenarios } from './scenarios/consumer-groups.ts';
 import { storageScenarios } from './scenarios/storage.ts';
-import { configScenarios } from './scenarios/configs.ts';
 import { topicScenarios } from './scenarios/topics.ts';
 
 export const scenarios: readonly Scenario[] = [
@@ -21,4 +22,5 @@ export const scenarios: readonly Scenario[] = [
   // Scripts for records and their consumers.
   ...consoleProducerScenarios,
   ...consoleConsumerScenarios,
+  ...consumerGroupScenarios,
 ];
