@@ -4,22 +4,6 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import {
-  Admin,
-  ConfigResourceTypes,
-  Consumer,
-  type Message,
-  type MessagesStream,
-  MessagesStreamModes,
-  ProduceAcks,
-  Producer,
-  compressionsAlgorithms,
-  IncrementalAlterConfigOperationTypes,
-  ListOffsetTimestamps,
-  type ProduceOptions,
-  stringDeserializers,
-  stringSerializers,
-} from '@platformatic/kafka';
 import { startCluster, type TestCluster } from '@jackdaw/testing';
 import {
   createCompacted,
@@ -30,18 +14,20 @@ import {
   smallFetchBytes,
 } from './compacted-topic.ts';
 import { GroupRecord } from './group-record.ts';
+import { loadPackage } from './matrix/clients/node.ts';
+import type * as api from './platformatic-api.ts';
 
-type Text = Message<string, string, string, string>;
-type TextProducer = Producer<string, string, string, string>;
-type TextConsumer = Consumer<string, string, string, string>;
-type TextStream = MessagesStream<string, string, string, string>;
+const client = await loadPackage<api.Platformatic>('@platformatic/kafka', '1.35.0');
+const { Admin, Consumer, Producer, stringDeserializers, stringSerializers, compressionsAlgorithms } = client;
+const { ConfigResourceTypes, IncrementalAlterConfigOperationTypes } = client;
+const { ListOffsetTimestamps, MessagesStreamModes, ProduceAcks } = client;
 
 const firstMs = 1_700_000_000_000n;
 
 const ascending = (a: number, b: number): number => a - b;
 
 let cluster: TestCluster;
-let admin: Admin;
+let admin: api.Admin;
 
 before(async () => {
   cluster = await startCluster({ brokers: 3, config: quickCleaner });
@@ -128,7 +114,7 @@ test('every codec preserves keys, values, headers and timestamps', async () => {
       headers: { codec: compression, empty: '' },
       timestamp: firstMs + BigInt(number * 1000 + i),
     }));
-    await producer.send({ messages, compression: compression as NonNullable<TextOptions['compression']> });
+    await producer.send({ messages, compression });
     await producer.close();
   }
   const read = await readAll('codecs', 50 * codecs.length);
@@ -205,7 +191,7 @@ test('D5: a group resized to two, three and one members reads every record, with
   await cluster.createTopic(topic, { partitions: 6 });
   const group = new GroupRecord(6);
   const producer = newProducer();
-  const members: TextConsumer[] = [];
+  const members: api.Consumer[] = [];
   const removeLast = async (): Promise<void> => {
     const name = `member ${members.length - 1}`;
     const last = members.pop();
@@ -302,17 +288,15 @@ test('A21: no acknowledged record is lost when the leader is killed under load',
   await cluster.waitForIsr(topic, 3);
 });
 
-function connection(): { clientId: string; bootstrapBrokers: string[]; retries: number; retryDelay: number } {
+function connection(): api.Connection {
   return { clientId: 'platformatic', bootstrapBrokers: cluster.bootstrapServers.split(','), retries: 100, retryDelay: 100 };
 }
 
-type TextOptions = ProduceOptions<string, string, string, string>;
-
-function newProducer(options: TextOptions = {}): TextProducer {
+function newProducer(options: api.ProduceOptions = {}): api.Producer {
   return new Producer({ ...connection(), serializers: stringSerializers, ...options });
 }
 
-function newConsumer(groupId: string, groupInstanceId?: string): TextConsumer {
+function newConsumer(groupId: string, groupInstanceId?: string): api.Consumer {
   return new Consumer({
     ...connection(),
     groupId,
@@ -325,30 +309,37 @@ function newConsumer(groupId: string, groupInstanceId?: string): TextConsumer {
 }
 
 /** Force-closes the consumer, without waiting for its streams to drain. */
-function closed(consumer: TextConsumer): Promise<void> {
+function closed(consumer: api.Consumer): Promise<void> {
   return new Promise((resolve, reject) => {
     consumer.close(true, (error) => (error instanceof Error ? reject(error) : resolve()));
   });
 }
 
 /** Returns the next `count` messages of a stream. */
-async function take(stream: TextStream, count: number): Promise<Text[]> {
+async function take(stream: api.MessageStream, count: number): Promise<api.Message[]> {
   return (await takeUntil(stream, ({ length }) => length >= count)).slice(0, count);
 }
 
-async function takeUntil(stream: TextStream, isEnough: (messages: readonly Text[]) => boolean): Promise<Text[]> {
-  const messages: Text[] = [];
-  stream.on('data', (message: Text) => void messages.push(message));
+async function takeUntil(
+  stream: api.MessageStream,
+  isEnough: (messages: readonly api.Message[]) => boolean,
+): Promise<api.Message[]> {
+  const messages: api.Message[] = [];
+  stream.on('data', (message: api.Message) => void messages.push(message));
   await cluster.waitFor('the messages', async () => isEnough(messages));
   return messages;
 }
 
 /** Reads the first `count` records of a topic with a new consumer, preserving the order within each partition. */
-async function readAll(topic: string, count: number): Promise<Text[]> {
+async function readAll(topic: string, count: number): Promise<api.Message[]> {
   return (await readUntil(topic, ({ length }) => length >= count)).slice(0, count);
 }
 
-async function readUntil(topic: string, isEnough: (messages: readonly Text[]) => boolean, maxBytes = 1_048_576): Promise<Text[]> {
+async function readUntil(
+  topic: string,
+  isEnough: (messages: readonly api.Message[]) => boolean,
+  maxBytes = 1_048_576,
+): Promise<api.Message[]> {
   const consumer = newConsumer(`reader-of-${topic}`);
   const options = { topics: [topic], mode: MessagesStreamModes.EARLIEST, autocommit: false, maxBytes };
   try {
@@ -364,7 +355,7 @@ interface MemberOptions {
   readonly name: string;
 }
 
-async function startMember({ topic, group, name }: MemberOptions): Promise<TextConsumer> {
+async function startMember({ topic, group, name }: MemberOptions): Promise<api.Consumer> {
   const consumer = newConsumer('rebalance');
   consumer.on('consumer:group:rebalance', () => group.onRevoked(name));
   consumer.on('consumer:group:join', ({ assignments = [], generationId }) => {
@@ -375,7 +366,7 @@ async function startMember({ topic, group, name }: MemberOptions): Promise<TextC
     );
   });
   const stream = await consumer.consume({ topics: [topic], mode: MessagesStreamModes.COMMITTED, fallbackMode: 'earliest' });
-  stream.on('data', ({ value }: Text) => group.onRead(value));
+  stream.on('data', ({ value }: api.Message) => group.onRead(value));
   return consumer;
 }
 

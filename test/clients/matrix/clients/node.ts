@@ -1,4 +1,5 @@
 /** The JavaScript clients in the matrix. They run on the current Node.js. */
+import { createRequire } from 'node:module';
 import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { cached } from '../cache.ts';
@@ -69,6 +70,11 @@ export function installConfluentProtobuf(version: string): Promise<Command> {
   return installPackages(`@confluentinc/schemaregistry@${version}`, '../drivers/public-protos.js');
 }
 
+/** Installs a package into the cache, and loads it. For test clients that declare a newer Node.js than `npm ci` may assume. */
+export async function loadPackage<Exports>(name: string, version: string): Promise<Exports> {
+  return createRequire(`${await installIntoCache(`${name}@${version}`)}/`)(name) as Exports;
+}
+
 interface InstallOptions {
   /** Further packages to install. */
   readonly extras?: readonly string[];
@@ -76,14 +82,16 @@ interface InstallOptions {
   readonly env?: readonly string[];
 }
 
-async function installPackages(
-  packageSpec: string,
-  driver: string,
-  { extras = [], env = [] }: InstallOptions = {},
-): Promise<Command> {
+async function installPackages(packageSpec: string, driver: string, options?: InstallOptions): Promise<Command> {
+  const directory = await installIntoCache(packageSpec, options);
+  const program = fileURLToPath(new URL(driver, import.meta.url));
+  return { file: process.execPath, args: [program], cwd: directory, runtime: `Node.js ${process.versions.node.split('.')[0]}` };
+}
+
+function installIntoCache(packageSpec: string, { extras = [], env = [] }: InstallOptions = {}): Promise<string> {
   // The test runner passes NODE_EXTRA_CA_CERTS on under this name.
   const certificates = process.env['TEST_EXTRA_CA_CERTS'];
-  const directory = await cached(`node/${packageSpec.replace('/', '-')}`, (prefix) =>
+  return cached(`node/${packageSpec.replace('/', '-')}`, (prefix) =>
     install(packageSpec, [
       'env',
       ...env,
@@ -99,6 +107,4 @@ async function installPackages(
       ...extras,
     ]),
   );
-  const program = fileURLToPath(new URL(driver, import.meta.url));
-  return { file: process.execPath, args: [program], cwd: directory, runtime: `Node.js ${process.versions.node.split('.')[0]}` };
 }

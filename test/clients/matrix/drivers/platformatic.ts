@@ -1,19 +1,20 @@
 /** The matrix driver for @platformatic/kafka. */
 import { deepEqual, equal, ok } from 'node:assert/strict';
-import type * as platformatic from '@platformatic/kafka';
+import type {
+  Consumer as TextConsumer,
+  Message,
+  MessageToProduce,
+  Platformatic,
+  ProduceOptions,
+} from '../../platformatic-api.ts';
 import { AbsentError, bootstrap, requireClient, tryFeatures, until } from './driver-support.ts';
 
-const client = requireClient('@platformatic/kafka') as typeof platformatic;
+const client = requireClient('@platformatic/kafka') as Platformatic;
 const { Admin, Consumer, ConfigResourceTypes, IncrementalAlterConfigOperationTypes, ListOffsetTimestamps } = client;
 const { MessagesStreamModes, ProduceAcks, Producer, stringDeserializers, stringSerializers } = client;
 const firstMs = 1_700_000_000_000n;
 const connection = { clientId: 'matrix', bootstrapBrokers: [...bootstrap] };
 const admin = new Admin(connection);
-
-type Text = platformatic.Message<string, string, string, string>;
-type TextConsumer = platformatic.Consumer<string, string, string, string>;
-type Options = Partial<platformatic.ProducerOptions<string, string, string, string>>;
-type Messages = platformatic.SendOptions<string, string, string, string>['messages'];
 
 await tryFeatures({
   records: (topic) => roundTrip(topic, {}),
@@ -31,7 +32,7 @@ await tryFeatures({
 });
 process.exit(0);
 
-async function roundTrip(topic: string, options: Options): Promise<void> {
+async function roundTrip(topic: string, options: ProduceOptions): Promise<void> {
   const codec = client.compressionsAlgorithms[options.compression ?? 'none'];
   if (codec !== undefined && !codec.available) throw new AbsentError('not on this version of Node.js');
   await create(topic, 3);
@@ -74,7 +75,7 @@ async function join(topic: string): Promise<Member> {
   });
   const mode = MessagesStreamModes.COMMITTED;
   const stream = await consumer.consume({ topics: [topic], mode, fallbackMode: 'earliest', autocommit: false });
-  stream.on('data', ({ value }: Text) => member.read.add(value));
+  stream.on('data', ({ value }: Message) => member.read.add(value));
   return member;
 }
 
@@ -154,7 +155,7 @@ async function create(topic: string, partitions: number): Promise<void> {
   await admin.createTopics({ topics: [topic], partitions, replicas: 3 });
 }
 
-async function produce(messages: Messages, options: Options = {}): Promise<void> {
+async function produce(messages: readonly MessageToProduce[], options: ProduceOptions = {}): Promise<void> {
   const producer = new Producer({ ...connection, serializers: stringSerializers, ...options });
   await producer.send({ acks: ProduceAcks.ALL, messages });
   await producer.close();
@@ -171,11 +172,11 @@ function closed(consumer: TextConsumer): Promise<void> {
   });
 }
 
-async function readAll(topic: string, count: number): Promise<Text[]> {
+async function readAll(topic: string, count: number): Promise<Message[]> {
   const consumer = newConsumer(`${topic}-reader`);
-  const read: Text[] = [];
+  const read: Message[] = [];
   const stream = await consumer.consume({ topics: [topic], mode: MessagesStreamModes.EARLIEST, autocommit: false });
-  stream.on('data', (message: Text) => read.push(message));
+  stream.on('data', (message: Message) => read.push(message));
   await until(`${count} records`, () => read.length >= count);
   await closed(consumer);
   return read;
