@@ -8,6 +8,7 @@ import { cpSync, existsSync, mkdirSync, readFileSync, realpathSync, rmSync, writ
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { isBundleFresh } from '../packages/cli/bin/bundle.js';
+import { buildWithProgress } from './build-with-progress.mjs';
 import { runNpm } from './run-npm.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
@@ -15,12 +16,8 @@ const isGlobal = process.env.npm_config_global === 'true';
 /** Written by the first of the two runs. */
 const marker = join(root, 'node_modules/.prepared-for-global-install');
 
-/**
- * @param {string[]} args
- * @param {NodeJS.ProcessEnv} [env]
- */
-function npm(args, env) {
-  const exitCode = runNpm(args, env);
+/** @param {number} exitCode */
+function exitOnFailure(exitCode) {
   if (exitCode !== 0) process.exit(exitCode);
 }
 
@@ -56,8 +53,8 @@ if (process.env.npm_command === 'exec' && isBundleFresh()) process.exit();
 if (!existsSync(join(root, 'node_modules/typescript'))) {
   const outerSettings = /^npm_config_(global|location|prefix|omit|include|package|package_lock_only|dry_run)$/i;
   const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !outerSettings.test(name)));
-  npm(['ci', '--include=dev', '--ignore-scripts', '--no-audit', '--no-fund'], env);
+  exitOnFailure(runNpm(['ci', '--include=dev', '--ignore-scripts', '--no-audit', '--no-fund'], env));
 }
-npm(['run', '--silent', 'build']);
+exitOnFailure(await buildWithProgress());
 if (isGlobal && existsSync(marker)) restoreTargetDirectory();
 else if (isGlobal) writeFileSync(marker, '');
