@@ -21,8 +21,9 @@ const withoutUsers: readonly string[] = [
   'docs/build/http-gateway.md',
 ];
 
-/** Pages that a test of the same name follows, because their commands run on several machines. */
+/** Pages that a test of the same name follows, because their commands run on several machines or need other programs. */
 const withOwnTest: readonly string[] = [
+  'docs/build/recipes.md',
   'docs/operate/disaster-recovery.md',
   'docs/operate/backup.md',
   'docs/operate/security.md',
