@@ -1,8 +1,9 @@
-/** Starts the Kafka Connect worker that the Debezium and Iceberg recipes share. */
+/** Starts a Kafka Connect worker as the page describes, for the Debezium and Iceberg recipes. */
 import { symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { HopelessError } from '@jackdaw/harness';
-import { installJava, javaArguments } from '../peer/java.ts';
+import { mavenLibraries } from '../clients/matrix/clients/java.ts';
+import { javaVersion } from '../peer/java.ts';
 import { Section } from './section.ts';
 import { timeoutMs, type Workspace } from './workspace.ts';
 
@@ -13,13 +14,14 @@ export interface Worker {
   expectNoFailure(connector: string): Promise<void>;
 }
 
-export async function startWorker(workspace: Workspace, plugins: string): Promise<Worker> {
-  installJava();
+export async function startWorker(workspace: Workspace, plugins: string, version: string): Promise<Worker> {
+  javaVersion();
+  const libraries = await mavenLibraries(`connect-runtime-${version}`, [`org.apache.kafka:connect-runtime:${version}`]);
   const section = new Section(connectHeading);
   const url = `http://${await workspace.substitutePort(8083)}`;
   symlinkSync(plugins, join(workspace.directory, 'plugins'));
   workspace.save('connect.properties', section.block('properties'));
-  const args = javaArguments('tool', 'org.apache.kafka.connect.cli.ConnectDistributed', []);
+  const args = ['-Xmx1G', '-cp', join(libraries, '*'), 'org.apache.kafka.connect.cli.ConnectDistributed'];
   // Disabling the C2 compiler halves the startup time.
   workspace.provide('connect-distributed.sh', ['java', '-XX:TieredStopAtLevel=1', ...args]);
   const worker = workspace.serve(section.command('connect-distributed.sh'));

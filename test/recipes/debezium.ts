@@ -1,5 +1,6 @@
 /** Debezium delivers a table's snapshot, inserts, updates and deletes, in order for each row, also after a broker is killed. */
 import assert from 'node:assert/strict';
+import { kafkaVersion } from '../peer/java.ts';
 import { startWorker } from './connect.ts';
 import { startPostgres } from './postgres.ts';
 import { installPlugin } from './programs.ts';
@@ -18,7 +19,7 @@ const rowsAroundKill = 200;
 
 export async function followDebezium(section: Section, workspace: Workspace): Promise<string> {
   const plugins = await installPlugin([section.command('mvn'), section.command('tar')]);
-  const [worker, postgres] = [await startWorker(workspace, plugins), await startPostgres(workspace)];
+  const [worker, postgres] = [await startWorker(workspace, plugins, kafkaVersion), await startPostgres(workspace)];
   const sql = (statements: string): Promise<void> => postgres.sql('shop', statements);
   await postgres.sql('postgres', 'CREATE DATABASE shop;');
   await sql(`CREATE TABLE orders (id int PRIMARY KEY, status text); INSERT INTO orders VALUES (1, 'new'), (2, 'new');`);

@@ -11,13 +11,15 @@ interface Click {
   readonly page: string;
 }
 
+/** Iceberg 1.12.0 uses the class AppInfoParser, which Kafka 4.4 has moved. */
+const connectVersion = '4.3.1';
 const clicksPerRound = 500;
 
 export async function followIceberg(section: Section, workspace: Workspace): Promise<string> {
   const files = { 'iceberg.xml': section.block('xml') };
   const plugins = await installPlugin([section.command('mvn')], files);
   const pythonPath = await installPython(['pyiceberg==0.12.0', 'pyarrow==26.0.1']);
-  const worker = await startWorker(workspace, plugins);
+  const worker = await startWorker(workspace, plugins, connectVersion);
   workspace.substitute('/srv/warehouse', join(workspace.directory, 'warehouse'));
   workspace.save('iceberg.json', section.block('json'));
   for (const expected of ['create clicks', 'create control-iceberg', '@iceberg.json', 'jackdaw produce']) {

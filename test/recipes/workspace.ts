@@ -48,7 +48,7 @@ export class Workspace {
     writeFileSync(keystore, server.key + server.certificate);
     const brokers = await FaultCluster.start({
       brokers: brokerCount,
-      settings: [`ssl.keystore.location=${keystore}`],
+      settings: ['min.insync.replicas=2', `ssl.keystore.location=${keystore}`],
       launch: ({ nodeId }, command) => ({
         ...command,
         args: command.args.map((arg) =>
