@@ -247,7 +247,7 @@ test('invalid endpoints and voters are rejected with the reason', () => {
   const voters: [string[], RegExp][] = [
     [['h:1'], /id@host:port/],
     [['1@h:0'], /0 is not between 1/],
-    [['1@0.0.0.0:1'], /cannot connect/],
+    [['1@0.0.0.0:1', '2@h:1'], /cannot connect/],
     [['1@h:1', '1@g:1'], /duplicate id 1/],
     [['1@h:1', '2@h:1'], /duplicate address h:1/],
     [['9999999999@h:1'], /at most 2147483647/],
