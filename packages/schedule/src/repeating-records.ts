@@ -136,7 +136,7 @@ export class RepeatingRecords {
     return entry === undefined || this.#copying.has(entry.record.offset) ? null : this.#claim('moved', entry);
   }
 
-  /** Hands back work that appended no copy. An occurrence is tried again at `retryAtMs`. */
+  /** Hands back work that appended no copy. An occurrence is retried at `retryAtMs`. */
   release({ kind, record: { offset } }: RepeatWork, retryAtMs: number, problem: string | null): void {
     this.#copying.delete(offset);
     const entry = this.#byOffset.get(offset);

@@ -113,7 +113,7 @@ async function runScenario(
   }
 }
 
-/** Replaces the values that each run chooses anew. A port's placeholder has the port's width, so that tables stay aligned. */
+/** Replaces the values that differ between runs. A port's placeholder has the port's width, so that tables stay aligned. */
 function withPlaceholders(text: string, cluster: Cluster, directory: string): string {
   let result = text.replaceAll(directory, 'DIRECTORY');
   if (cluster.clusterId !== '') result = result.replaceAll(cluster.clusterId, 'CLUSTER_ID');

@@ -2,7 +2,7 @@
  * Waits for jobs at one partition leader, and acquires them for an HTTP client.
  *
  * The client's `ShareSession` is not used, because it decodes whole batches at once, which could stall the broker. Each request
- * opens the share session anew, which is harmless because the session passes its locks on before the next request.
+ * opens a new share session, which is harmless because the session passes its locks on before the next request.
  */
 import { apis, KafkaError, queueNames, type Cluster, type SharedPartition } from '@jackdaw/client';
 import { ErrorCode, uuidBytes, uuidOf, type ShareFetchResponse } from '@jackdaw/protocol';

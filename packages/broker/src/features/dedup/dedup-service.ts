@@ -73,7 +73,7 @@ function windowOf({ dedupWindowMs, mirrored }: TopicConfig): number | null {
 
 /**
  * True for an idempotent producer's retry of a stored batch, and for a batch that follows a gap. The log appends neither. It must
- * answer the retry with the original offsets, because the producer would send a rejected batch's other records a second time.
+ * respond to the retry with the original offsets, because the producer would send a rejected batch's other records a second time.
  */
 function isOutOfSequence({ replica, valid: { batches } }: ValidatedBatch): boolean {
   const producerId = batchProducerId(batches, 0);
