@@ -12,10 +12,13 @@ export function report(kafka: Records, jackdaw: Records): number {
     findDifferences(kafka[name], ours).map((difference) => `\n${name}: ${difference}`),
   );
   for (const difference of differences) console.log(difference);
-  const scripts = Object.values(jackdaw).flatMap(({ invocations }) => invocations.map(({ script }) => script));
+  const invocations = Object.values(jackdaw).flatMap((record) => record.invocations);
+  const scripts = invocations.map(({ script }) => script);
   console.log('');
+  for (const { commandLine, differsBecause } of invocations)
+    if (differsBecause !== undefined) console.log(`differs on purpose, because ${differsBecause}: ${commandLine}`);
   for (const script of new Set(scripts.toSorted())) console.log(`${script}: ${scripts.filter((one) => one === script).length}`);
-  console.log(`${scripts.length} invocations compared with Kafka ${kafkaVersion}: ${differences.length} differences`);
+  console.log(`${scripts.length} invocations compared with Kafka ${kafkaVersion}: ${differences.length} unexpected differences`);
   return differences.length;
 }
 
@@ -23,7 +26,10 @@ function findDifferences(theirs: ScenarioRecord | undefined, ours: ScenarioRecor
   if (theirs === undefined) return ["Kafka's side was not recorded"];
   const differences = ours.invocations.flatMap((our, index) => {
     const their = theirs.invocations[index];
-    return their === undefined || (their.code === our.code && their.stdout === our.stdout) ? [] : [describe(their, our)];
+    if (their === undefined) return [];
+    const isEqual = their.code === our.code && their.stdout === our.stdout;
+    if (our.differsBecause === undefined) return isEqual ? [] : [describe(their, our)];
+    return isEqual ? [`${our.commandLine}\n  no longer differs`] : [];
   });
   if (theirs.failure !== null) differences.push(`failed on Kafka: ${theirs.failure}`);
   if (ours.failure !== null) differences.push(`failed on Jackdaw: ${ours.failure}`);

@@ -14,6 +14,7 @@ import type { ClusterShape, Outcome, RunScript, Scenario, ScriptName, ScriptSide
 export interface Invocation extends Outcome {
   readonly script: ScriptName;
   readonly commandLine: string;
+  readonly differsBecause: string | undefined;
 }
 
 export interface ScenarioRecord {
@@ -92,11 +93,12 @@ async function runScenario(
     directory,
     stopBroker: async (brokerId) => running[0]?.stopBroker(brokerId),
     run: (script, args, { input = '' } = {}) => runScript(script, args, input),
-    compare: async (script, args, { input = '', normalize = (stdout: string) => stdout } = {}) => {
+    compare: async (script, args, { input = '', normalize = (stdout: string) => stdout, differsBecause } = {}) => {
       const outcome = await runScript(script, args, input);
       invocations.push({
         ...outcome,
         script,
+        differsBecause,
         commandLine: withPlaceholders([script, ...args].join(' '), cluster, directory),
         stdout: normalize(withPlaceholders(outcome.stdout, cluster, directory)),
       });

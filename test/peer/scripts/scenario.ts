@@ -29,6 +29,8 @@ export interface InvocationOptions {
   readonly input?: string;
   /** Removes what may differ from standard output. The side's ports, directory and cluster id are already replaced. */
   readonly normalize?: (stdout: string) => string;
+  /** Why Jackdaw's result differs on purpose. The comparison then fails if the results are equal. */
+  readonly differsBecause?: string;
 }
 
 type Invoke = (script: ScriptName, args: readonly string[], options?: InvocationOptions) => Promise<Outcome>;

@@ -39,7 +39,8 @@ function kafkaName(entity: QuotaEntity): string {
 }
 
 function kafkaValues(values: EntityQuotas['values']): string {
-  const entries = Object.entries(values);
+  // In a shared bucket, Kafka has request_percentage before producer_byte_rate.
+  const entries = Object.entries(values).sort(([a], [b]) => (a < b ? 1 : -1));
   return inHashOrder(entries, ([key]) => stringHash(key), entries.length)
     .map(([key, value]) => `${key}=${javaDouble(value)}`)
     .join(', ');

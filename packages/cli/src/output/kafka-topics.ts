@@ -6,10 +6,13 @@ import { inHashOrder, stringHash } from './java-hash-order.ts';
 
 /** The capacity of a hash map with all of Kafka's topic configs. */
 const configMapCapacity = 64;
+/** These configs share a bucket of that map with another one, and precede it although their names sort later. */
+const earlyConfigs = ['segment.bytes', 'retention.ms', 'retention.bytes', 'flush.messages', 'max.compaction.lag.ms'];
 
 export function kafkaTopicLine({ topic, configs, replicationFactor }: TopicView): string {
+  const rankOf = (name: string): number => (earlyConfigs.includes(name) ? earlyConfigs.indexOf(name) : earlyConfigs.length);
   const overrides = inHashOrder(
-    configs.filter(({ isDefault }) => !isDefault),
+    configs.filter(({ isDefault }) => !isDefault).sort((a, b) => rankOf(a.name) - rankOf(b.name)),
     ({ name }) => stringHash(name),
     configMapCapacity,
   );

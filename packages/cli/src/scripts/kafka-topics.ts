@@ -81,6 +81,7 @@ function checkOptions(args: ScriptArgs): void {
 
 function kafkaMessage(error: unknown, action: Action): string {
   const { code, message } = describeFailure(error);
+  if (code === 'TOPIC_AUTHORIZATION_FAILED' && action === 'create') return 'Authorization failed.';
   if (code !== 'CANNOT_CONNECT') return message;
   return `Timed out waiting for a node assignment. Call: ${action === 'create' ? 'createTopics' : 'listTopics'}`;
 }
@@ -105,6 +106,8 @@ async function describe(args: ScriptArgs, context: Context): Promise<void> {
   const { outcomes, views } = await readTopicViews(await context.connect(), names);
   expectAllDone(outcomes);
   const filters = chosenFilters((option) => args.has(option));
+  // Kafka's tool describes a topic id with a Metadata request, which has no eligible leader replicas.
+  const omitted = topicId === zeroUuid ? {} : { elr: null, lastKnownElr: null };
   for (const view of views) {
     if (view.configsError !== undefined) throw view.configsError;
     if (args.has('topics-with-overrides')) {
@@ -114,7 +117,7 @@ async function describe(args: ScriptArgs, context: Context): Promise<void> {
     if (filters.length === 0) out.line(kafkaTopicLine(view));
     for (const partition of view.partitions) {
       if (filters.length === 0 || filters.some((matches) => matches(partition)))
-        out.line(kafkaPartitionLine(view.topic.name, partition));
+        out.line(kafkaPartitionLine(view.topic.name, { ...partition, ...omitted }));
     }
   }
 }

@@ -1,6 +1,6 @@
 /**
  * Parses a command line the way that Kafka's tools do, which differs from the rest of the CLI: an option has one or two dashes,
- * may contain dots, may be abbreviated, and takes the next argument as its value even if that starts with a dash.
+ * may contain dots, and takes the next argument as its value even if that starts with a dash.
  */
 import { UsageError } from '../failure.ts';
 import { nearestName } from '../input/suggest.ts';
@@ -82,8 +82,6 @@ export class ScriptArgs {
 function findOption(given: string, options: ScriptOptions): readonly [string, ScriptOption] {
   const found = Object.entries(options).find(([name, { aliases }]) => name === given || aliases?.includes(given));
   if (found !== undefined) return found;
-  const [completed, ...others] = Object.entries(options).filter(([name, option]) => name.startsWith(given) && 'takes' in option);
-  if (completed !== undefined && others.length === 0) return completed;
   const nearest = nearestName(given, Object.keys(options));
   throw new UsageError(
     `${given} is not a recognized option`,

@@ -108,10 +108,10 @@ export const aclScenarios: readonly Scenario[] = [
  * run to run, because it depends on the identity hash codes of enums.
  */
 function normalize(stdout: string): string {
-  return stdout
+  const existing = /^Acl .* already exists\.\n/gm;
+  return (sortedLines(stdout.match(existing)?.join('') ?? '') + stdout.replaceAll(existing, ''))
     .replace(/^(Error while executing ACL command: .*\n)[^]*/m, '$1')
     .replaceAll(/\t\(principal=.*\n(?:\t\(principal=.*\n)*/g, sortedLines)
-    .replaceAll(/(?:^Acl .*\n)+/gm, sortedLines)
     .replaceAll(/(?:^(?:Current|Adding) ACLs .*\n(?:.+\n)+\n)+/gm, (blocks) =>
       blocks
         .split(/(?<=\n\n)/)

@@ -68,6 +68,7 @@ export const clusterScenarios: readonly Scenario[] = [
   },
 ];
 
+/** Drops Jackdaw's own APIs, whose keys start at 20000, and the oldest version of three APIs that it still serves to old clients. */
 function withCommonApis(stdout: string): string {
-  return stdout;
+  return stdout.replaceAll(/,\n\t\w+\(2\d{4}\): .*\]/g, '').replaceAll(/^(\t\w+\([289]\):) \d to/gm, '$1 up to');
 }

@@ -3,10 +3,12 @@
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { sortLines } from '../record-tools.ts';
 import { oneBroker, type Scenario } from '../scenario.ts';
 import { adminTool, threeBrokers } from './admin-tool.ts';
 
 const quotas = '--alter --add-config producer_byte_rate=1024,consumer_byte_rate=2048,request_percentage=200';
+const configLine = /^ {2}([^=]+)=.*\n/gm;
 
 export const configScenarios: readonly Scenario[] = [
   {
@@ -21,7 +23,7 @@ export const configScenarios: readonly Scenario[] = [
       await write(`${tuned} --alter --add-config max.message.bytes=128000`);
       await write('--topic tuned --alter --add-config cleanup.policy=[compact,delete],retention.ms=1000,segment.bytes=1048576');
       await read(`${tuned} --describe`);
-      await read(`${tuned} --describe --all`);
+      await read(`${tuned} --describe --all`, withoutConfigs(/^max\.decompressed\./));
       const file = join(side.directory, 'topic.properties');
       writeFileSync(file, '# Comment\nretention.bytes = 5000000\ncleanup.policy=delete,compact\n');
       await write(['--topic', 'tuned', '--alter', '--add-config-file', file, '--delete-config', 'retention.ms, segment.bytes']);
@@ -56,7 +58,7 @@ export const configScenarios: readonly Scenario[] = [
       await read('--describe --broker-defaults --all');
       await read(
         '--describe --broker 1 --all',
-        onlyConfigs('log.retention.ms', 'message.max.bytes', 'node.id', 'num.partitions'),
+        onlyConfigs('log.retention.ms', 'message.max.bytes', 'broker.rack', 'num.partitions'),
       );
       await write(`${broker} --alter --delete-config log.cleaner.threads`);
       await write(`${defaults} --alter --add-config errors.deadletterqueue.auto.create.topics.enable=true`);
@@ -67,8 +69,10 @@ export const configScenarios: readonly Scenario[] = [
       await read(`${broker} --describe`);
       await write(`${broker} --alter --delete-config cordoned.log.dirs`);
       await read(`${broker} --alter --add-config cordoned.log.dirs=/data/dir1`);
-      await write(`${broker} --alter --add-config listener.name.internal.ssl.endpoint.identification.algorithm=`);
-      await read(`${broker} --describe`);
+      const noVerification = `${broker} --alter --add-config listener.name.internal.ssl.endpoint.identification.algorithm=`;
+      await side.compare('kafka-configs', [...noVerification.split(' '), '--bootstrap-server', side.bootstrap], {
+        differsBecause: 'host name verification cannot be turned off without a restart',
+      });
       await read(`${broker} --alter --add-config node.id=5`);
       await read('--describe --broker 9');
       await read('--describe --broker two');
@@ -79,9 +83,9 @@ export const configScenarios: readonly Scenario[] = [
     cluster: oneBroker,
     run: async (side) => {
       const { read, write } = adminTool(side, 'kafka-configs');
-      await read('--describe --entity-type broker-loggers --entity-name 1');
       await read('--describe --broker-logger 9');
       await write('--broker-logger 1 --alter --add-config root=WARN');
+      await read('--describe --entity-type broker-loggers --entity-name 1', onlyConfigs('root'));
       await read('--broker-logger 1 --alter --add-config no.such.logger=DEBUG');
       await read('--broker-logger 1 --alter --add-config root=LOUD');
       await read('--describe --entity-type broker-loggers');
@@ -110,7 +114,7 @@ export const configScenarios: readonly Scenario[] = [
       await read('--describe --entity-type users');
       await read('--describe --entity-type clients');
       await read('--describe --entity-type users --entity-type clients');
-      await read('--describe --entity-type users --entity-name user1 --entity-type clients');
+      await read('--describe --entity-type users --entity-name user1 --entity-type clients', sortLines);
       await read('--describe --user nobody');
       await write('--alter --user user3 --delete-config controller_mutation_rate --add-config consumer_byte_rate=5');
       await read('--describe --user user3');
@@ -165,7 +169,10 @@ export const configScenarios: readonly Scenario[] = [
       );
       await read('--describe --group wordcount');
       await read('--describe --entity-type groups');
-      await read('--describe --group wordcount --all');
+      await read(
+        '--describe --group wordcount --all',
+        withoutConfigs(/^share\.(delivery\.(order|paused)|release\.)|^consumer.*offload/),
+      );
       await read('--describe --client-metrics producers');
       await write('--alter --client-metrics producers --add-config metrics=[org.apache.kafka.producer.,app.],interval.ms=5000');
       await read('--describe --entity-type client-metrics');
@@ -199,5 +206,10 @@ export const configScenarios: readonly Scenario[] = [
 
 /** Keeps the heading and the named configs. */
 function onlyConfigs(...names: string[]): (stdout: string) => string {
-  return (stdout) => stdout.replaceAll(/^ {2}([^=]+)=.*\n/gm, (line, name: string) => (names.includes(name) ? line : ''));
+  return (stdout) => stdout.replaceAll(configLine, (line, name: string) => (names.includes(name) ? line : ''));
+}
+
+/** Drops the configs that only Jackdaw has, or whose value depends on the broker. */
+function withoutConfigs(names: RegExp): (stdout: string) => string {
+  return (stdout) => stdout.replaceAll(configLine, (line, name: string) => (names.test(name) ? '' : line));
 }

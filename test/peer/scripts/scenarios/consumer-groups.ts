@@ -119,9 +119,9 @@ export const consumerGroupScenarios: readonly Scenario[] = [
       '--reset-offsets --group g --all-topics',
       '--reset-offsets --group g --all-topics --to-latest --to-earliest',
       '--reset-offsets --group g --all-topics --to-latest --dry-run --execute',
-      '--reset-offsets --group g --all-topics --shift-by x',
     ])
       await groups(options);
+    await groups('--reset-offsets --group g --all-topics --shift-by x', { differsBecause: 'an invalid number is a failure' });
     await compare('kafka-consumer-groups', ['--list']);
   }),
   groupScenario('list and describe', async (tools) => {
@@ -178,7 +178,10 @@ export const consumerGroupScenarios: readonly Scenario[] = [
     await fillTopic(tools, 'legacy', 1);
     const classic = new GroupConsumer(client, { groupId: 'modern', topics: ['legacy'], autoCommit: false });
     await until('the classic member has joined', async () => (await classic.poll(100)).length + classic.assignment.length > 0);
-    await groups('--describe --group modern --members --verbose', { normalize: (stdout) => sortLines(normalize(stdout)) });
+    // The classic member's random id is shorter in Kafka, and so is its column.
+    await groups('--describe --group modern --members --verbose', {
+      normalize: (stdout) => sortLines(stdout.replaceAll(/ +/g, ' ').replace(/ [\w-]{22,36} \//, ' ID /')),
+    });
     await classic.close();
     await heartbeat(tools, 'modern', 'modern', -1);
     const share = { groupId: 'shared', memberId: 'sharer', memberEpoch: 0, subscribedTopicNames: ['modern'] };

@@ -49,6 +49,7 @@ export const topicScenarios: readonly Scenario[] = [
       await read('--describe --exclude-internal');
       await read('--describe --topic first|payments');
       await read('--desc --topics-with-overrides');
+      await read('--describe --topics-with-overrides');
       await write('--alter --topic my_topic_name --partitions 40');
       await write('--alter --topic first,payments --partitions 2');
       await read('--describe --topic my_topic_name,first,payments');

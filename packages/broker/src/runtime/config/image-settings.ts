@@ -20,7 +20,7 @@ const imageDirectory = '/var/lib/jackdaw';
 /** The default data directories of Confluent's, Bitnami's and Apache's images. */
 const kafkaDirectories = ['/var/lib/kafka/data', '/bitnami/kafka/data', '/tmp/kafka-logs', '/tmp/kraft-combined-logs'];
 /** A mount at one of these is not meant for a broker's data. */
-const generalMounts: ReadonlySet<string> = new Set(['/', '/tmp', '/var', '/var/lib']);
+const generalMounts: ReadonlySet<string> = new Set(['/', '/dev', '/dev/shm', '/run', '/tmp', '/var', '/var/lib']);
 const networkKeys = [
   'listeners',
   'advertised.listeners',
@@ -66,17 +66,13 @@ function chooseDirectory(settings: Settings, files: ContainerFiles): void {
   if (chosen !== settings.values.get('log.dirs')) put(settings, 'log.dirs', chosen);
 }
 
-/** Returns a test of whether a path is on a mount that outlives the container. */
+/** Returns a test of whether a path is on a mount of its own. A tmpfs counts, because it may be a directory of the host. */
 function volumeTest(mountInfo: string): (path: string) => boolean {
-  const types = new Map<string, string>();
-  for (const line of mountInfo.split('\n')) {
-    const [mount = '', source = ''] = line.split(' - ');
-    types.set(mount.split(' ')[4]?.replaceAll('\\040', ' ') ?? '', source.split(' ')[0] ?? '');
-  }
+  const mountPoints = new Set(mountInfo.split('\n').map((line) => line.split(' ')[4]?.replaceAll('\\040', ' ')));
   return (path) => {
     let mountPoint = posix.resolve('/', path.trim());
-    while (mountPoint !== '/' && !types.has(mountPoint)) mountPoint = posix.dirname(mountPoint);
-    return !generalMounts.has(mountPoint) && types.get(mountPoint) !== 'tmpfs';
+    while (mountPoint !== '/' && !mountPoints.has(mountPoint)) mountPoint = posix.dirname(mountPoint);
+    return !generalMounts.has(mountPoint);
   };
 }
 

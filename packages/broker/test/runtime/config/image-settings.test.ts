@@ -47,7 +47,7 @@ const directories: readonly (readonly [string, Container, string, RegExp?])[] = 
     '/var/lib/jackdaw',
     /not in \/tmp\/logs, which is not on a/,
   ],
-  ['log.dirs in memory', { env: { KAFKA_LOG_DIRS: '/d' }, mounts: { '/d': 'tmpfs' } }, '/var/lib/jackdaw', /not in \/d,/],
+  ["a directory in the host's tmpfs", { mounts: { '/var/lib/kafka/data': 'tmpfs' } }, '/var/lib/kafka/data'],
   ["a pod's scratch volume at /tmp", { mounts: { '/tmp': 'ext4' } }, '/var/lib/jackdaw'],
   [
     "data in the image's directory",

@@ -49,10 +49,12 @@ export const script: KafkaScript = {
     checkOptions(args);
     warnOfOperands(args, context);
     warnOfUnusedOptions(args, context);
-    const selected = action === 'list' ? [] : readResourceAcls(args, (text) => context.out.warn(text));
+    if (action !== 'list' && readResources(args).length === 0)
+      throw new UsageError('no resource', 'add --topic, --group, --transactional-id or --cluster');
     try {
-      if (action === 'list') await list(args, context);
-      for (const one of selected) await (action === 'add' ? add(one, context) : remove(one, args.has('force'), context));
+      if (action === 'list') return await list(args, context);
+      for (const one of readResourceAcls(args, (text) => context.out.warn(text)))
+        await (action === 'add' ? add(one, context) : remove(one, args.has('force'), context));
     } catch (error) {
       context.out.line(`Error while executing ACL command: ${kafkaMessage(error)}`);
       throw error;

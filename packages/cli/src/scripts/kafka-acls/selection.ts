@@ -34,9 +34,7 @@ export function readResources(args: ScriptArgs): Resource[] {
 
 /** Returns the entries to add or remove. The list of a resource is empty if no principal is given. */
 export function readResourceAcls(args: ScriptArgs, warn: (text: string) => void): ResourceAcls[] {
-  const resources = readResources(args);
-  if (resources.length === 0) throw new UsageError('no resource', 'add --topic, --group, --transactional-id or --cluster');
-  return resources.flatMap((resource) => {
+  return readResources(args).flatMap((resource) => {
     const operations = readOperations(args, resource);
     if (operations.length > 0)
       return { resource, acls: [...aclsOf(args, 'allow', resource, operations), ...aclsOf(args, 'deny', resource, operations)] };

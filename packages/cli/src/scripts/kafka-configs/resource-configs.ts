@@ -11,7 +11,9 @@ import {
   type Cluster,
   type ConfigChange,
 } from '@jackdaw/client';
+import { invalidTopicName } from '@jackdaw/metadata';
 import type { Context } from '../../command.ts';
+import { CommandError, UsageError } from '../../failure.ts';
 import { inHashOrder, stringHash } from '../../output/java-hash-order.ts';
 import { isDynamicConfig, kafkaConfigLines, kafkaSingular } from '../../output/kafka-configs.ts';
 import type { Changes } from './changes.ts';
@@ -20,10 +22,13 @@ import type { Entity, EntityType, QuotaType } from './entities.ts';
 type ResourceType = Exclude<EntityType, QuotaType>;
 
 export async function describeResources({ type, name }: Entity<ResourceType>, isAll: boolean, context: Context): Promise<void> {
+  const invalidName = type === 'topic' && name !== undefined ? invalidTopicName(name) : null;
+  if (invalidName !== null) throw new UsageError(invalidName);
   const cluster = await context.connect();
-  if (name !== undefined && !isAll && (await isMissing(cluster, type, name))) {
-    context.out.line(`The ${kafkaSingular(type)} '${name}' doesn't exist and doesn't have dynamic config.`);
-    return;
+  if (name !== undefined && (!isAll || type === 'topic') && (await isMissing(cluster, type, name))) {
+    if (!isAll) return context.out.line(`The ${kafkaSingular(type)} '${name}' doesn't exist and doesn't have dynamic config.`);
+    for (const line of kafkaConfigLines({ type, name }, [], isAll)) context.out.line(line);
+    throw new CommandError('UNKNOWN_TOPIC_OR_PARTITION', `topic "${name}" does not exist`, { hint: 'see kafka-topics --list' });
   }
   const names = name === undefined ? (await listNames(cluster, type)).names : [name];
   const described = await describeConfigs(
@@ -87,7 +92,8 @@ async function listGroupNames(cluster: Cluster): Promise<ResourceNames> {
     stringHash,
   );
   try {
-    return { names: [...new Set([...groupIds, ...(await listConfigResources(cluster, 'group'))])], isComplete: true };
+    const names = new Set([...groupIds, ...(await listConfigResources(cluster, 'group'))]);
+    return { names: inHashOrder([...names], stringHash), isComplete: true };
   } catch (error) {
     if (error instanceof KafkaError && error.codeName === 'CLUSTER_AUTHORIZATION_FAILED')
       return { names: groupIds, isComplete: false };
