@@ -22,8 +22,14 @@ interface Driver {
 }
 
 const roundTrip = [process.execPath, fileURLToPath(new URL('round-trip-main.js', import.meta.url))];
-/** The reaper and the startup checks need images from a registry. Each driver removes its own containers. */
-const withoutRegistry = { TESTCONTAINERS_RYUK_DISABLED: 'true', TESTCONTAINERS_CHECKS_DISABLE: 'true' };
+const libraryEnv = {
+  // The reaper and the startup checks need images from a registry. Each driver removes its own containers.
+  TESTCONTAINERS_RYUK_DISABLED: 'true',
+  TESTCONTAINERS_CHECKS_DISABLE: 'true',
+  // A library that runs in a container would otherwise look for the engine's ports on its gateway.
+  TESTCONTAINERS_HOST_OVERRIDE: 'localhost',
+  TESTCONTAINERS_CONNECTION_MODE: 'docker_host',
+};
 
 export const testcontainersChecks: readonly ImageCheck[] = [
   check('Java 1.21.4', 4, () => java('kafka', '1.21.4')),
@@ -39,7 +45,7 @@ function check(library: string, variants: number, installDriver: (image: string)
     name: `Testcontainers for ${library}`,
     run: async (image) => {
       const { file, args, cwd, env } = await installDriver(image);
-      const options = { cwd, env: { ...env, ...withoutRegistry }, silenceMs: 300_000 };
+      const options = { cwd, env: { ...env, ...libraryEnv }, silenceMs: 300_000 };
       const { code, output, errors } = await runProgram(file, [...args, image, ...roundTrip], options);
       assert.equal(code, 0, output + errors);
       const results = [...output.matchAll(/^(.+)\t(\d+)$/gm)];
