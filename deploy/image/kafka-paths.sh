@@ -42,6 +42,7 @@ ln -s /opt/kafka /opt/bitnami/kafka
 
 # A new named volume gets the owner and the mode of its directory. Group 0 is that of any other user, such as Bitnami's 1001.
 writable=(/var/lib/jackdaw /var/lib/kafka /bitnami /etc/kafka /etc/confluent /mnt/shared /opt/kafka/config /opt/kafka/logs)
-mkdir -p /var/lib/jackdaw /var/lib/kafka/data /bitnami/kafka/data
+writable+=(/tmp/kafka-logs /tmp/kraft-combined-logs)
+mkdir -p "${writable[@]}" /var/lib/kafka/data /bitnami/kafka/data
 chown -R node:root "${writable[@]}"
 chmod -R g+w "${writable[@]}"

@@ -43,6 +43,7 @@ export const dockerRunChecks: readonly ImageCheck[] = [
     name: 'docker run: a container that only runs a command is healthy',
     run: (image) => withContainer(['--health-interval=200ms', image, 'sleep', 'infinity'], whenHealthy),
   },
+  { name: "docker run: the volumes of files for Apache's image", run: checkApacheVolumes },
   { name: "docker run: a volume with Kafka's data is rejected and unchanged", run: checkKafkaVolume },
   { name: "docker run: options go to the broker, and the image's volume keeps its data", run: checkExistingData },
 ];
@@ -50,6 +51,22 @@ export const dockerRunChecks: readonly ImageCheck[] = [
 async function whenHealthy(id: string): Promise<void> {
   const isHealthy = async (): Promise<boolean> => (await docker('inspect', '-f', '{{.State.Health.Status}}', id)) === 'healthy';
   await until('the container is healthy', isHealthy, { timeoutMs: 120_000, intervalMs: 200 });
+}
+
+async function checkApacheVolumes(image: string): Promise<void> {
+  const expectDataIn = (directory: string, volume: string): Promise<void> =>
+    withContainer(['--health-interval=1s', '-v', volume, image], async (id) => {
+      await whenHealthy(id);
+      await docker('exec', id, 'test', '-f', `${directory}/meta.properties`);
+    });
+  await expectDataIn('/tmp/kraft-combined-logs', '/tmp/kraft-combined-logs');
+  const unwritable = makeDirectory('unwritable');
+  try {
+    chmodSync(unwritable, 0o555);
+    await expectDataIn('/var/lib/jackdaw', `${unwritable}:/var/lib/kafka/data`);
+  } finally {
+    removeDirectory(unwritable);
+  }
 }
 
 async function checkKafkaVolume(image: string): Promise<void> {

@@ -12,6 +12,7 @@ import type { GlobalArgs } from './global-args.ts';
 import { chooseBootstrap } from './input/bootstrap-choice.ts';
 import { effectiveProperties, knownProperties, type KnownProperties } from './input/client-properties.ts';
 import { readTextFile } from './input/encoding.ts';
+import { addJaasFileLogin } from './input/jaas-file.ts';
 import { parseProperties } from './input/properties.ts';
 import { parsePairs } from './input/quantities.ts';
 import { securityOptions } from './input/security.ts';
@@ -43,6 +44,7 @@ export function connectionSettings(
   const commandLine = knownProperties(parsePairs(args['command-property'] ?? [], '--command-property'), '--command-property');
   const sources = [profile, configFile, commandLine];
   const properties = effectiveProperties(sources, { env, readFile: readTextFile });
+  addJaasFileLogin(properties, env['KAFKA_OPTS']);
   const { bootstrap, warnings } = chooseBootstrap({
     option: args['bootstrap-server'],
     env,

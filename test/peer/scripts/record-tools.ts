@@ -51,7 +51,11 @@ function toolsOf(side: ScriptSide, client: Cluster): RecordTools {
     },
     send: async (topic, records) => {
       const producer = new Producer(client);
-      await Promise.all(records.map((record) => producer.send({ topic, ...record }))).finally(() => producer.close());
+      try {
+        await Promise.all(records.map((record) => producer.send({ topic, ...record })));
+      } finally {
+        await producer.close();
+      }
     },
   };
 }

@@ -56,7 +56,10 @@ export function explainStart(error: unknown, config: BrokerConfig): unknown {
   const ofQuorum = isOnlyVoter ? damagedOnlyVoter : damagedQuorum;
   const damaged = isDamagedIdentity ? damagedIdentity : basename(path) === 'raft' ? ofQuorum : undefined;
   const known = (kind === 'corrupt' ? damaged : undefined) ?? storageFailures.get(kind);
-  return known === undefined ? error : new CommandError(known.code, message, { hint: known.hint, cause: error });
+  if (known === undefined) return error;
+  const isDenied = error.message.startsWith('EACCES') && process.getuid !== undefined;
+  const hint = isDenied ? `give user ${process.getuid?.()} write access to the directory, for example with chown` : known.hint;
+  return new CommandError(known.code, message, { hint, cause: error });
 }
 
 /** Returns the purpose of a port and the config key that sets it. The key helps because the port may be a default. */

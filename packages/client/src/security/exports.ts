@@ -7,7 +7,7 @@ export { openSslCipher, protocolRange } from './ciphers.ts';
 export { clientSecurity, ClientSecurityError } from './client-security.ts';
 export { ConfigProviders, type ProviderSources } from './config-providers.ts';
 export { HttpError, requestJson, type JsonRequest } from './http-json.ts';
-export { JaasError, parseJaasFile, parseJaasLine, type LoginModule } from './jaas.ts';
+export { formatLoginModule, JaasError, jaasFileIn, parseJaasFile, parseJaasLine, type LoginModule } from './jaas.ts';
 export { expandJavaProperties, javaProperties } from './java-properties.ts';
 export {
   joinedLines,

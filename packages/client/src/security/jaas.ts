@@ -42,6 +42,17 @@ export function parseJaasFile(text: string): Map<string, readonly LoginModule[]>
   return contexts;
 }
 
+/** Returns the path of the JAAS file that JVM options name, such as those in KAFKA_OPTS. */
+export function jaasFileIn(jvmOptions: string): string | undefined {
+  const match = /-Djava\.security\.auth\.login\.config==?(?:"([^"]+)"|'([^']+)'|(\S+))/.exec(jvmOptions);
+  return match?.[1] ?? match?.[2] ?? match?.[3];
+}
+
+/** Formats a login module as a `sasl.jaas.config` value. */
+export function formatLoginModule({ name, options }: LoginModule): string {
+  return `${name} required ${[...options].map(([key, value]) => `${key}=${JSON.stringify(value)}`).join(' ')};`;
+}
+
 function moduleOf(tokens: Tokens): LoginModule {
   const name = tokens.word('a login module');
   if (!flags.has(tokens.word('required, requisite, sufficient or optional').toLowerCase())) {

@@ -75,6 +75,7 @@ export const configScenarios: readonly Scenario[] = [
       });
       await read(`${broker} --alter --add-config node.id=5`);
       await read('--describe --broker 9');
+      await write('--broker 1 --alter --delete-config leader.replication.throttled.rate,message.max.bytes');
       await read('--describe --broker two');
     },
   },

@@ -75,6 +75,8 @@ async function withMembers(
 async function heartbeat({ client }: RecordTools, groupId: string, topic: string, memberEpoch: number): Promise<void> {
   const joining = { rebalanceTimeoutMs: 60_000, subscribedTopicNames: [topic], topicPartitions: [] };
   const request = { groupId, memberId: 'modern-member', memberEpoch, ...(memberEpoch === 0 && joining) };
+  // The first lookup of a coordinator creates the offsets topic.
+  await describeGroup(client, groupId);
   await until('the heartbeat succeeds', async () => {
     const response = await client.callNode(1, apis.consumerGroupHeartbeat, request);
     return response.errorCode === 0;

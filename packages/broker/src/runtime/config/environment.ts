@@ -8,7 +8,7 @@
  * a trailing backslash continues the line. `JACKDAW_` values support only line continuation.
  */
 
-import { joinedLines, parsePropertyValue } from '@jackdaw/client/security';
+import { jaasFileIn, joinedLines, parsePropertyValue } from '@jackdaw/client/security';
 import { brokerConfigKeys, isOpenBrokerKey, parseConfigValue } from '@jackdaw/metadata';
 
 export interface EnvironmentEntry {
@@ -45,8 +45,6 @@ const secretFiles: ReadonlyMap<string, { readonly name: string; readonly isFile:
   ['KAFKA_SSL_KEY_CREDENTIALS', { name: 'ssl.key.password', isFile: true }],
 ]);
 
-/** Matches the JVM option that names the JAAS file. */
-const loginFileOption = /-Djava\.security\.auth\.login\.config==?(?:"([^"]+)"|'([^']+)'|(\S+))/;
 /** Matches the JVM option with Kafka's allow-list of OAuth URLs. */
 const allowedUrlsOption = /-Dorg\.apache\.kafka\.sasl\.oauthbearer\.allowed\.urls=["']?([^\s"']+)/;
 
@@ -118,7 +116,7 @@ function rankOf(variable: string): number {
 function isOtherName(variable: string, value: string): boolean {
   if (value.startsWith('tcp://') && variable.endsWith('_PORT')) return true;
   if (isKnownKey(keyOf(variable)) || secretFiles.has(variable)) return false;
-  if (variable === 'KAFKA_OPTS') return !loginFileOption.test(value);
+  if (variable === 'KAFKA_OPTS') return jaasFileIn(value) === undefined;
   return otherNames.some((pattern) => pattern.test(variable));
 }
 
@@ -127,11 +125,8 @@ function entryOf(variable: string, value: string): EnvironmentEntry {
   if (secret !== undefined) {
     return { ...secret, value: value.startsWith('/') ? value : secretsDirectory + value, variable, isKnown: true };
   }
-  const loginFile = variable === 'KAFKA_OPTS' ? loginFileOption.exec(value) : null;
-  if (loginFile !== null) {
-    const path = loginFile[1] ?? loginFile[2] ?? loginFile[3] ?? '';
-    return { name: 'jackdaw.jaas.file', value: path, isFile: false, variable, isKnown: true };
-  }
+  const loginFile = variable === 'KAFKA_OPTS' ? jaasFileIn(value) : undefined;
+  if (loginFile !== undefined) return { name: 'jackdaw.jaas.file', value: loginFile, isFile: false, variable, isKnown: true };
   const name = keyOf(variable);
   if (isKnownKey(name)) return { name, variable, isFile: false, isKnown: true, ...unescapeValue(variable, value) };
   if (variable.endsWith('_FILE')) {

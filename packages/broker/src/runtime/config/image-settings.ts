@@ -2,7 +2,7 @@
  * The settings that apply only in the container image, so that it can replace Kafka's images: where the data goes, and the
  * listeners of a container without any config.
  */
-import { readdirSync, readFileSync } from 'node:fs';
+import { accessSync, constants, readdirSync, readFileSync } from 'node:fs';
 import { posix } from 'node:path';
 import type { Settings } from './settings.ts';
 
@@ -13,12 +13,14 @@ export interface ContainerFiles {
   readonly mountInfo: () => string;
   /** Returns no names for a directory that cannot be read. */
   readonly list: (directory: string) => readonly string[];
+  readonly isWritable: (directory: string) => boolean;
 }
 
 /** The image declares a volume here, and sets JACKDAW_LOG_DIRS to it. */
 const imageDirectory = '/var/lib/jackdaw';
+const bitnamiDirectory = '/bitnami/kafka/data';
 /** The default data directories of Confluent's, Bitnami's and Apache's images. */
-const kafkaDirectories = ['/var/lib/kafka/data', '/bitnami/kafka/data', '/tmp/kafka-logs', '/tmp/kraft-combined-logs'];
+const kafkaDirectories = ['/var/lib/kafka/data', bitnamiDirectory, '/tmp/kafka-logs', '/tmp/kraft-combined-logs'];
 /** A mount at one of these is not meant for a broker's data. */
 const generalMounts: ReadonlySet<string> = new Set(['/', '/dev', '/dev/shm', '/run', '/tmp', '/var', '/var/lib']);
 const networkKeys = [
@@ -54,8 +56,19 @@ export function applyImageSettings(settings: Settings, env: Env, files: Containe
  */
 function chooseDirectory(settings: Settings, files: ContainerFiles): void {
   const configured = settings.values.get('log.dirs') ?? settings.values.get('log.dir');
-  const isOnVolume = volumeTest(files.mountInfo());
-  const mounted = [configured ?? [], kafkaDirectories].flat().find((dirs) => dirs.split(',').some(isOnVolume));
+  const volumeOf = volumeFinder(files.mountInfo());
+  const isUsable = (dir: string): boolean => {
+    const volume = volumeOf(dir);
+    if (volume === undefined) return false;
+    // A file for Apache's image may mount an unwritable directory that Kafka never uses. Bitnami's image always uses its volume.
+    if (dir === bitnamiDirectory || files.isWritable(volume) || files.list(dir).length > 0) return true;
+    settings.warn(
+      `the volume at ${volume} is not used, because this user cannot write to it; change its owner to keep data there`,
+    );
+    return false;
+  };
+  const isConfiguredOnVolume = configured?.split(',').some((dir) => volumeOf(dir) !== undefined);
+  const mounted = isConfiguredOnVolume === true ? configured : kafkaDirectories.find(isUsable);
   const hasData = files.list(imageDirectory).some((name) => name !== 'lost+found');
   const chosen = hasData || mounted === undefined ? imageDirectory : mounted;
   const unused = [...new Set([configured ?? chosen, mounted ?? chosen])].filter((dirs) => dirs !== chosen);
@@ -66,13 +79,13 @@ function chooseDirectory(settings: Settings, files: ContainerFiles): void {
   if (chosen !== settings.values.get('log.dirs')) put(settings, 'log.dirs', chosen);
 }
 
-/** Returns a test of whether a path is on a mount of its own. A tmpfs counts, because it may be a directory of the host. */
-function volumeTest(mountInfo: string): (path: string) => boolean {
+/** Returns a function that finds a path's volume. A tmpfs counts, because it may be a directory of the host. */
+function volumeFinder(mountInfo: string): (path: string) => string | undefined {
   const mountPoints = new Set(mountInfo.split('\n').map((line) => line.split(' ')[4]?.replaceAll('\\040', ' ')));
   return (path) => {
     let mountPoint = posix.resolve('/', path.trim());
     while (mountPoint !== '/' && !mountPoints.has(mountPoint)) mountPoint = posix.dirname(mountPoint);
-    return !generalMounts.has(mountPoint);
+    return generalMounts.has(mountPoint) ? undefined : mountPoint;
   };
 }
 
@@ -88,6 +101,14 @@ const systemFiles: ContainerFiles = {
       return readdirSync(directory);
     } catch {
       return [];
+    }
+  },
+  isWritable: (directory) => {
+    try {
+      accessSync(directory, constants.W_OK);
+      return true;
+    } catch {
+      return false;
     }
   },
 };

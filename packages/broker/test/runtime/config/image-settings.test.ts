@@ -17,15 +17,16 @@ interface Container {
   /** The file system type by mount point, besides the root and the image's volume. */
   readonly mounts?: Record<string, string>;
   readonly existing?: string[];
+  readonly isWritable?: boolean;
 }
 
-function settingsIn({ env: given, sets = [], mounts, existing = [] }: Container) {
+function settingsIn({ env: given, sets = [], mounts, existing = [], isWritable = true }: Container) {
   const env = { ...image, ...given };
   const { settings } = givenSettings({ env, sets });
   const lines = Object.entries({ '/': 'overlay', '/var/lib/jackdaw': 'ext4', ...mounts }).map(
     ([path, type]) => `1 0 8:1 / ${path.replaceAll(' ', '\\040')} rw master:1 - ${type} /dev/sda rw\n`,
   );
-  applyImageSettings(settings, env, { mountInfo: () => lines.join(''), list: () => existing });
+  applyImageSettings(settings, env, { mountInfo: () => lines.join(''), list: () => existing, isWritable: () => isWritable });
   return settings;
 }
 
@@ -47,6 +48,14 @@ const directories: readonly (readonly [string, Container, string, RegExp?])[] = 
     '/var/lib/jackdaw',
     /not in \/tmp\/logs, which is not on a/,
   ],
+  [
+    "an empty directory of root's, which Apache's image would not use",
+    { mounts: { '/var/lib/kafka/data': 'ext4' }, isWritable: false },
+    '/var/lib/jackdaw',
+    /volume at \/var\/lib\/kafka\/data is not used/,
+  ],
+  ['an unwritable log.dirs', { env: { KAFKA_LOG_DIRS: '/d' }, mounts: { '/d': 'ext4' }, isWritable: false }, '/d'],
+  ["a directory of Bitnami's user", { mounts: { '/bitnami/kafka': 'ext4' }, isWritable: false }, '/bitnami/kafka/data'],
   ["a directory in the host's tmpfs", { mounts: { '/var/lib/kafka/data': 'tmpfs' } }, '/var/lib/kafka/data'],
   ["a pod's scratch volume at /tmp", { mounts: { '/tmp': 'ext4' } }, '/var/lib/jackdaw'],
   [

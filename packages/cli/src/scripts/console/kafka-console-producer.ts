@@ -102,7 +102,7 @@ function parserOf(args: ScriptArgs, context: Context): (line: Buffer) => LineRec
   const properties = mergeProperties(args.value('reader-config'), args.values(option), `--${option}`);
   warnOfUnknown(context, properties.keys(), lineProperties, `--${option}`);
   const format = lineFormatOf(properties);
-  const separators = [format.keySeparator, ...Object.values(format.headers ?? {})];
+  const separators = [format.keySeparator, ...Object.values<unknown>({ ...format.headers })];
   if (format.nullMarker !== undefined && separators.includes(format.nullMarker))
     throw new UsageError(`--${option}: null.marker "${format.nullMarker}" is also a separator`, 'choose another marker');
   try {

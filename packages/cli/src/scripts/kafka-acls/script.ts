@@ -10,7 +10,14 @@ import { adminConnection, connectionOptions } from '../connection-options.ts';
 import { expectOneAction, expectWith, expectWithout, warnOfOperands } from '../option-rules.ts';
 import type { ScriptArgs } from '../script-args.ts';
 import type { KafkaScript } from '../script.ts';
-import { readPatternType, readPrincipals, readResourceAcls, readResources, type ResourceAcls } from './selection.ts';
+import {
+  checkResources,
+  readPatternType,
+  readPrincipals,
+  readResourceAcls,
+  readResources,
+  type ResourceAcls,
+} from './selection.ts';
 
 export const script: KafkaScript = {
   usage: '--bootstrap-server HOST:PORT --list|--add|--remove [OPTION…]',
@@ -49,8 +56,7 @@ export const script: KafkaScript = {
     checkOptions(args);
     warnOfOperands(args, context);
     warnOfUnusedOptions(args, context);
-    if (action !== 'list' && readResources(args).length === 0)
-      throw new UsageError('no resource', 'add --topic, --group, --transactional-id or --cluster');
+    if (action !== 'list') checkResources(args);
     try {
       if (action === 'list') return await list(args, context);
       for (const one of readResourceAcls(args, (text) => context.out.warn(text)))

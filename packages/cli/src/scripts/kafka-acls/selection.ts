@@ -32,6 +32,13 @@ export function readResources(args: ScriptArgs): Resource[] {
   return hasCluster ? [...named, clusterResource] : named;
 }
 
+/** Throws unless there is a resource, and the operations apply to each one. */
+export function checkResources(args: ScriptArgs): void {
+  const resources = readResources(args);
+  if (resources.length === 0) throw new UsageError('no resource', 'add --topic, --group, --transactional-id or --cluster');
+  for (const resource of resources) readOperations(args, resource);
+}
+
 /** Returns the entries to add or remove. The list of a resource is empty if no principal is given. */
 export function readResourceAcls(args: ScriptArgs, warn: (text: string) => void): ResourceAcls[] {
   return readResources(args).flatMap((resource) => {
