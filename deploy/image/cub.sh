@@ -21,7 +21,8 @@ done
 
 deadline=$((SECONDS + numbers[1]))
 while true; do
-  brokers=$(timeout "$((deadline > SECONDS ? deadline - SECONDS : 1))" kafka-broker-api-versions "${options[@]}" | grep -c ') -> ($')
+  remaining=$((deadline > SECONDS ? deadline - SECONDS : 1))
+  brokers=$(timeout "$remaining" kafka-broker-api-versions "${options[@]}" | grep -c ') -> ($')
   ((brokers < numbers[0])) || exit 0
   ((SECONDS < deadline)) || break
   sleep 0.5

@@ -1,8 +1,8 @@
 /**
  * Runs the files in compose/, which are written for Kafka's images, with Jackdaw's image.
  *
- * In each file, the service `kafka` has a health check and a port on the host, and the topic `orders` gets three partitions and the
- * record `seed` without the test's help. The records must survive the removal of the containers.
+ * In each file, the service `kafka` has a health check and a port on the host, and the topic `orders` gets three partitions and
+ * the record `seed` without the test's help. The records must survive the removal of the containers.
  */
 import assert from 'node:assert/strict';
 import { fileURLToPath } from 'node:url';

@@ -21,7 +21,7 @@ interface Driver {
   readonly env?: Record<string, string>;
 }
 
-const roundTrip = [process.execPath, fileURLToPath(new URL('round-trip-main.js', import.meta.url))];
+const roundTrip = [process.execPath, fileURLToPath(new URL('./round-trip-main.js', import.meta.url))];
 const libraryEnv = {
   // The reaper and the startup checks need images from a registry. Each driver removes its own containers.
   TESTCONTAINERS_RYUK_DISABLED: 'true',
@@ -67,7 +67,7 @@ async function node(version: string, image: string): Promise<Driver> {
     await install('Testcontainers', ['npm', 'install', '--ignore-scripts', `@testcontainers/kafka@${version}`], directory);
     await withContainer([image, 'true'], async (id) => void (await docker('cp', `${id}:/usr/local/bin/node`, directory)));
   });
-  return { file: join(cwd, 'node'), args: [fileURLToPath(new URL('node-driver.js', import.meta.url))], cwd };
+  return { file: join(cwd, 'node'), args: [fileURLToPath(new URL('./node-driver.js', import.meta.url))], cwd };
 }
 
 async function python(version: string): Promise<Driver> {

@@ -1,5 +1,5 @@
 /**
- * Runs Kafka's real tools against Kafka and our `kafka-*` scripts against Jackdaw, and compares their standard output and exit codes.
+ * Runs Kafka's real tools against Kafka and our `kafka-*` scripts against Jackdaw, and compares their output and exit codes.
  *
  *     node dist/test/peer/scripts/main.js [WORD…]      only the scenarios whose name contains one of the words
  *     … --record FILE                                  also save Kafka's side; other scenarios in the file are kept

@@ -1,6 +1,7 @@
 /**
  * `kafka-cluster`: prints the cluster's id, endpoints and API versions, and unregisters nodes.
  */
+import { maxOf } from '@jackdaw/base';
 import { describeCluster, unregisterBroker, unregisterController } from '@jackdaw/client';
 import { int32Max } from '@jackdaw/protocol';
 import type { Context } from '../command.ts';
@@ -73,8 +74,8 @@ async function listEndpoints(args: ScriptArgs, context: Context): Promise<void> 
     ({ nodeId }) => nodeId,
   );
   const rackWidths = brokers.flatMap(({ rack }) => rack?.length ?? []);
-  const hostWidth = Math.max(...brokers.map(({ host }) => host.length));
-  const widths = [10, hostWidth, 10, rackWidths.length === 0 ? 10 : Math.max(...rackWidths), 10, 15];
+  const hostWidth = maxOf(brokers.map(({ host }) => host.length));
+  const widths = [10, hostWidth, 10, rackWidths.length === 0 ? 10 : maxOf(rackWidths), 10, 15];
   const rows = brokers.map(({ nodeId, host, port, rack, isFenced }) => [
     nodeId,
     host,

@@ -77,8 +77,9 @@ function formatLines({ config, directories, voters, levels }: FormattedNode): st
   );
   const isVoter = voters?.some(({ id }) => id === config.nodeId);
   const metadataKind = isVoter === undefined ? 'metadata' : isVoter ? 'dynamic metadata voter' : 'dynamic metadata';
+  const fields = `records=[${records.join(', ')}], metadataVersionLevel=${version}, source=format command`;
   return [
-    `Bootstrap metadata: BootstrapMetadata(records=[${records.join(', ')}], metadataVersionLevel=${version}, source=format command)`,
+    `Bootstrap metadata: BootstrapMetadata(${fields})`,
     ...directories
       .filter(({ isNew }) => isNew)
       .map(({ dir }) => {

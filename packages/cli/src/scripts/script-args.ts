@@ -2,6 +2,7 @@
  * Parses a command line the way that Kafka's tools do, which differs from the rest of the CLI: an option has one or two dashes,
  * may contain dots, and takes the next argument as its value even if that starts with a dash.
  */
+import { pushAll } from '@jackdaw/base';
 import { UsageError } from '../failure.ts';
 import { nearestName } from '../input/suggest.ts';
 
@@ -31,7 +32,7 @@ export class ScriptArgs {
     const rest = [...argv];
     for (let arg = rest.shift(); arg !== undefined; arg = rest.shift()) {
       const [, given, attached] = /^--?([^-=][^=]*)(?:=(.*))?$/s.exec(arg) ?? [];
-      if (arg === '--') operands.push(...rest.splice(0));
+      if (arg === '--') pushAll(operands, rest.splice(0));
       else if (given === undefined) operands.push(arg);
       else this.#addOption(findOption(given, options), attached, rest);
     }

@@ -40,6 +40,7 @@ async function expectOutput(commandLine: string, expected: string | RegExp): Pro
     const stdout = await output(commandLine);
     if (typeof expected === 'string') assert.equal(stdout, expected);
     else assert.match(stdout, expected);
+    return true;
   });
 }
 

@@ -1,4 +1,4 @@
-"""Starts the image through Testcontainers for Python. test/containers/testcontainers.ts describes the arguments and the output."""
+"""Starts the image through Testcontainers for Python. test/containers/testcontainers.ts describes its interface."""
 
 import subprocess
 import sys

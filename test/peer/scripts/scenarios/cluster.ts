@@ -68,7 +68,7 @@ export const clusterScenarios: readonly Scenario[] = [
   },
 ];
 
-/** Drops Jackdaw's own APIs, whose keys start at 20000, and the oldest version of three APIs that it still serves to old clients. */
+/** Drops Jackdaw's own APIs, whose keys start at 20000, and the oldest version of three APIs, which is lower. */
 function withCommonApis(stdout: string): string {
   return stdout.replaceAll(/,\n\t\w+\(2\d{4}\): .*\]/g, '').replaceAll(/^(\t\w+\([289]\):) \d to/gm, '$1 up to');
 }

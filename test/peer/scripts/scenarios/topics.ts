@@ -8,8 +8,8 @@ import { noCluster, oneBroker, type Scenario } from '../scenario.ts';
 import { adminTool, threeBrokers, withoutTopicIds } from './admin-tool.ts';
 
 const manyConfigs = `
-cleanup.policy=compact,delete compression.type=lz4 delete.retention.ms=1000 file.delete.delay.ms=1000 flush.messages=1 flush.ms=1000
-index.interval.bytes=8192 max.compaction.lag.ms=100000 max.message.bytes=64000 message.timestamp.type=LogAppendTime
+cleanup.policy=compact,delete compression.type=lz4 delete.retention.ms=1000 file.delete.delay.ms=1000 flush.messages=1
+flush.ms=1000 index.interval.bytes=8192 max.compaction.lag.ms=100000 max.message.bytes=64000 message.timestamp.type=LogAppendTime
 min.cleanable.dirty.ratio=0.1 min.compaction.lag.ms=10 min.insync.replicas=1 preallocate=false retention.bytes=100000000
 retention.ms=3600000 segment.bytes=1048576 segment.index.bytes=1048576 segment.jitter.ms=5 segment.ms=600000
 unclean.leader.election.enable=true local.retention.ms=-2 local.retention.bytes=-2 remote.storage.enable=false
@@ -36,7 +36,8 @@ export const topicScenarios: readonly Scenario[] = [
       await write('--create --if-not-exists --topic my_topic_name --partitions 20 --replication-factor 1');
       await read('--create --if-not-exists --topic my_topic_name');
       await write(
-        '--create --topic my-topic --partitions 1 --replication-factor 1 --config max.message.bytes=64000 --config flush.messages=1',
+        '--create --topic my-topic --partitions 1 --replication-factor 1 ' +
+          '--config max.message.bytes=64000 --config flush.messages=1',
       );
       await write(['--create', '--topic=orders.v1', '--partitions=2', ...manyConfigs.flatMap((pair) => ['--config', pair])]);
       await write(['--create', '--topic', 'payments', '--config', 'retention.ms = -1']);

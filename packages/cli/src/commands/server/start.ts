@@ -59,7 +59,8 @@ export const command: Command = defineCommand({
 
 /** Testcontainers and shell scripts wait for one of these phrases in Kafka's log. */
 function kafkaReadyLine(nodeId: number): string {
-  return `for tools that wait for Kafka: [KafkaServer id=${nodeId}] started; Transitioning from RECOVERY to RUNNING; Kafka Server started`;
+  const phrases = [`[KafkaServer id=${nodeId}] started`, 'Transitioning from RECOVERY to RUNNING', 'Kafka Server started'];
+  return `for tools that wait for Kafka: ${phrases.join('; ')}`;
 }
 
 /** Returns a signal that aborts when the stop file appears. The file is then deleted. */

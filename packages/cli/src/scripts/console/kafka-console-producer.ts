@@ -1,8 +1,8 @@
 /**
  * `kafka-console-producer`: produces one record per line of standard input.
  *
- * It differs from Kafka's tool in two ways that protect records. Bytes that are not UTF-8 are sent unchanged, where Kafka replaces
- * them. And if a record is not acknowledged, the exit code is 1 even without --sync.
+ * It differs from Kafka's tool in two ways that protect records. Bytes that are not UTF-8 are sent unchanged, where Kafka
+ * replaces them. And if a record is not acknowledged, the exit code is 1 even without --sync.
  */
 import { errorMessageOf } from '@jackdaw/base';
 import { Producer, type Cluster, type ProducerOptions } from '@jackdaw/client';
