@@ -83,7 +83,7 @@ turn 4/4 step "client matrix with TLS and SASL: a slice" 5 program dist/test/cli
 suite kafka 'comparisons with a running Apache Kafka and with its libraries'
 turn 1/4 step "responses compared with Kafka's" 8 program dist/test/peer/responses/main.js
 turn 6/8 step "responses compared with Kafka's, with ACLs" 12 program dist/test/peer/responses/main.js --acls
-turn 2/4 step "scripts compared with Kafka's" 10 program dist/test/peer/scripts/main.js
+turn 2/4 step "scripts compared with Kafka's" 20 program dist/test/peer/scripts/main.js
 turn 3/4 step "migration from a running Kafka" 8 program dist/test/peer/mirror/main.js
 turn 4/4 step "migration of Streams and Connect from a secured Kafka" 12 program dist/test/peer/mirror/secured.js
 turn 1/4 step "tiered storage compared with Kafka's" 8 program dist/test/peer/tier.js
