@@ -20,15 +20,13 @@ export const defaultIterations = 4_096;
 export const maxIterations = 16_384;
 
 export function withMechanisms<T>(yargs: Argv<T>): Argv<T & MechanismArgs> {
-  return yargs
-    .option('mechanism', repeated(`One of ${scramMechanismNames.join(', ')}`))
-    .option(
-      'iterations',
-      integer('iterations', 'SCRAM iteration count; higher values slow down password guessing', {
-        min: defaultIterations,
-        max: maxIterations,
-      }),
-    );
+  return yargs.option('mechanism', repeated(`One of ${scramMechanismNames.join(', ')}`)).option(
+    'iterations',
+    integer('iterations', 'SCRAM iteration count; higher values slow down password guessing', {
+      min: defaultIterations,
+      max: maxIterations,
+    }),
+  );
 }
 
 export function mechanismsOf(given: readonly string[] | undefined): ScramMechanismName[] | null {
