@@ -59,7 +59,7 @@ test('ACLs can be created, listed, tested and removed', async () => {
     [
       'acl list alice -o kafka',
       0,
-      /^Current ACLs for resource `ResourcePattern\(resourceType=TOPIC, name=orders-, patternType=PREFIXED\)`:\n\t\(/,
+      /^Current ACLs for resource `ResourcePattern\(resourceType=TOPIC, name=orders-, patternType=PREFIXED\)`: \n/,
     ],
     ['acl remove alice', 0, /2 ACL\(s\) at .* will be deleted/],
     ['acl remove alice', 0, /no matching ACLs/],

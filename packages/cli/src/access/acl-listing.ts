@@ -3,7 +3,7 @@
  */
 import type { Acl } from '@jackdaw/client';
 import type { Listing } from '../output/output.ts';
-import { resourceText, toKebabCase, type Resource } from './acl-args.ts';
+import { resourceText, toKebabCase } from './acl-args.ts';
 
 export function aclListing(acls: readonly Acl[], whenEmpty: string): Listing<Acl> {
   const sorted = acls.toSorted((a, b) => (sortKey(a) < sortKey(b) ? -1 : 1));
@@ -30,30 +30,17 @@ function sortKey({ principal, resourceType, resourceName, permission, operation,
   return JSON.stringify([principal, resourceType, resourceName, permission, operation, host]);
 }
 
-/** Formats ACLs like kafka-acls: for each resource a heading, one line per entry, and an empty line. */
+/** Formats ACLs like kafka-acls: a "Current ACLs for resource" heading per resource, then one line per entry. */
 export function kafkaLines(verb: 'Current' | 'Adding', acls: readonly Acl[]): string[] {
-  const byResource = new Map<string, Acl[]>();
+  const byResource = new Map<string, string[]>();
   for (const acl of acls) {
-    const resource = kafkaResourceText(acl);
-    byResource.set(resource, [...(byResource.get(resource) ?? []), acl]);
+    const { resourceType, resourceName, patternType, principal, host, operation, permission } = acl;
+    const resource = `ResourcePattern(resourceType=${resourceType}, name=${resourceName}, patternType=${patternType})`;
+    const entry = ` \t(principal=${principal}, host=${host}, operation=${operation}, permissionType=${permission})`;
+    byResource.set(resource, [...(byResource.get(resource) ?? []), entry]);
   }
-  const padding = verb === 'Adding' ? ' ' : '';
   return Array.from(byResource).flatMap(([resource, entries]) => [
-    `${verb} ACLs for resource \`${resource}\`:${padding}`,
-    ...kafkaEntryLines(entries, padding),
-    '',
+    `${verb} ACLs for resource \`${resource}\`: `,
+    ...entries.map((entry, i) => (i === entries.length - 1 ? `${entry} ` : entry)),
   ]);
-}
-
-/** Some of Kafka's messages have a space before their first entry, which is passed as `padding`. */
-export function kafkaEntryLines(acls: readonly Acl[], padding: string): string[] {
-  return acls.map((acl, i) => `${i === 0 ? padding : ''}\t${kafkaEntryText(acl)}`);
-}
-
-export function kafkaResourceText({ resourceType, resourceName, patternType }: Resource): string {
-  return `ResourcePattern(resourceType=${resourceType}, name=${resourceName}, patternType=${patternType})`;
-}
-
-export function kafkaEntryText({ principal, host, operation, permission }: Acl): string {
-  return `(principal=${principal}, host=${host}, operation=${operation}, permissionType=${permission})`;
 }

@@ -2,7 +2,6 @@
  * Formats quotas as a table and in the output format of kafka-configs.
  */
 import { quotaEntityText, type EntityQuotas, type QuotaEntity } from '@jackdaw/client';
-import { inHashOrder, stringHash } from '../output/java-hash-order.ts';
 import type { Listing } from '../output/output.ts';
 import { quotaTypes } from './quota-args.ts';
 
@@ -39,9 +38,7 @@ function kafkaName(entity: QuotaEntity): string {
 }
 
 function kafkaValues(values: EntityQuotas['values']): string {
-  // In a shared bucket, Kafka has request_percentage before producer_byte_rate.
-  const entries = Object.entries(values).sort(([a], [b]) => (a < b ? 1 : -1));
-  return inHashOrder(entries, ([key]) => stringHash(key), entries.length)
+  return Object.entries(values)
     .map(([key, value]) => `${key}=${javaDouble(value)}`)
     .join(', ');
 }

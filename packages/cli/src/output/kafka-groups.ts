@@ -1,10 +1,9 @@
 /**
  * Reproduces the output of `kafka-consumer-groups` column for column, for scripts that parse it.
  */
-import { grouped, maxOf } from '@jackdaw/base';
-import type { GroupMember, ListedGroup, TopicPartition } from '@jackdaw/client';
+import { maxOf } from '@jackdaw/base';
+import type { ListedGroup, TopicPartition } from '@jackdaw/client';
 import type { GroupView } from '../group-view.ts';
-import type { Output } from './output.ts';
 
 const missing = '-';
 
@@ -43,92 +42,113 @@ const typeNames: ReadonlyMap<string, string> = new Map([
   ['streams', 'Streams'],
 ]);
 
-export type GroupAspect = 'offsets' | 'members' | 'state';
-
-/** Prints `--describe` for one consumer group. As with Kafka's tool, the note about its state goes to standard error. */
-export function printKafkaGroup(out: Output, view: GroupView, aspect: GroupAspect, isVerbose: boolean): void {
-  const format = { offsets: kafkaGroupOffsets, members: kafkaGroupMembers, state: kafkaGroupState }[aspect];
-  for (const line of kafkaStateNote(view.group)) out.note(line);
-  for (const line of format(view, { isVerbose })) out.line(line);
-}
-
 /** Formats the offsets table: a blank line, the header and the rows, with Kafka's minimum column widths. */
 export function kafkaGroupOffsets({ group, rows: all }: GroupView, options: { readonly isVerbose: boolean }): string[] {
-  // Kafka's tool lists only committed or assigned partitions: by member, starting with the largest assignment, and then the rest.
-  const byMember = grouped(all, ({ consumerId }) => consumerId);
-  const rows = [
-    ...group.members
-      .toSorted((one, other) => other.partitions.length - one.partitions.length)
-      .flatMap(({ memberId }) => byMember.get(memberId) ?? []),
-    ...(byMember.get(null) ?? []).filter(({ currentOffset }) => currentOffset !== null),
+  // Kafka's tool lists only committed or assigned partitions, and shows no lag without a committed offset.
+  const rows = all.filter(({ currentOffset, consumerId }) => currentOffset !== null || consumerId !== null);
+  const text = (value: string | number | null): string => (value === null ? missing : String(value));
+  const note = stateNote(group.groupId, group.state);
+  if (rows.length === 0) return note;
+  const wide = (minimum: number, values: readonly string[]): number =>
+    maxOf(
+      values.map((value) => value.length),
+      minimum,
+    );
+  const widths = [
+    wide(15, [group.groupId]),
+    wide(
+      15,
+      rows.map((row) => row.topic),
+    ),
+    10,
+    ...(options.isVerbose ? [15] : []),
+    15,
+    15,
+    15,
+    wide(
+      15,
+      rows.map((row) => text(row.consumerId)),
+    ),
+    wide(
+      15,
+      rows.map((row) => text(row.host)),
+    ),
   ];
-  if (rows.length === 0) return [];
-  return kafkaTable(rows, [
-    { header: 'GROUP', minWidth: 15, value: (row) => row.group },
-    { header: 'TOPIC', minWidth: 15, value: (row) => row.topic },
-    { header: 'PARTITION', width: 10, value: (row) => row.partition },
-    { header: 'LEADER-EPOCH', width: 15, value: (row) => row.leaderEpoch, isShown: options.isVerbose },
-    { header: 'CURRENT-OFFSET', width: 15, value: (row) => row.currentOffset },
-    { header: 'LOG-END-OFFSET', width: 15, value: (row) => row.logEndOffset },
-    {
-      header: 'LAG',
-      width: 15,
-      // Unlike `row.lag`, this is negative for an offset beyond the end, and unknown without a committed offset.
-      value: (row) => (row.currentOffset === null || row.logEndOffset === null ? null : row.logEndOffset - row.currentOffset),
-    },
-    { header: 'CONSUMER-ID', minWidth: 15, value: (row) => row.consumerId },
-    { header: 'HOST', minWidth: 15, value: (row) => row.host },
-    { header: 'CLIENT-ID', value: (row) => row.clientId },
-  ]);
-}
-
-export function kafkaGroupMembers({ group }: GroupView, { isVerbose }: { readonly isVerbose: boolean }): string[] {
-  const members: readonly GroupMember[] = group.members;
-  const hasInstances = members.some(({ groupInstanceId }) => (groupInstanceId ?? '') !== '');
-  const isMigrating = new Set(members.map(({ assigned }) => assigned?.isClassic)).size > 1;
-  const verbose: KafkaColumn<GroupMember>[] = [
-    { header: 'CURRENT-EPOCH', width: 15, value: ({ assigned }) => assigned?.memberEpoch ?? null },
-    { header: 'CURRENT-ASSIGNMENT', minWidth: 20, value: ({ partitions }) => assignmentText(partitions) },
-    { header: 'TARGET-EPOCH', width: 15, value: () => group.assignmentEpoch },
-    { header: 'TARGET-ASSIGNMENT', minWidth: 20, value: ({ assigned }) => assignmentText(assigned?.targetPartitions ?? []) },
-    { header: 'UPGRADED', value: ({ assigned }) => String(assigned?.isClassic !== true), isShown: isMigrating },
+  const epochHeader = options.isVerbose ? ['LEADER-EPOCH'] : [];
+  const header = [
+    'GROUP',
+    'TOPIC',
+    'PARTITION',
+    ...epochHeader,
+    'CURRENT-OFFSET',
+    'LOG-END-OFFSET',
+    'LAG',
+    'CONSUMER-ID',
+    'HOST',
+    'CLIENT-ID',
   ];
-  return kafkaTable(members, [
-    { header: 'GROUP', minWidth: 15, value: () => group.groupId },
-    { header: 'CONSUMER-ID', minWidth: 15, value: (member) => member.memberId },
-    { header: 'GROUP-INSTANCE-ID', minWidth: 17, value: (member) => member.groupInstanceId ?? '', isShown: hasInstances },
-    { header: 'HOST', minWidth: 15, value: (member) => member.host },
-    { header: 'CLIENT-ID', minWidth: 15, value: (member) => member.clientId },
-    { header: '#PARTITIONS', width: 15, value: (member) => member.partitions.length },
-    // Without --verbose, each line ends with a space.
-    ...(isVerbose ? verbose : [{ header: '', value: () => '' }]),
+  const lines = rows.map((row) => [
+    row.group,
+    row.topic,
+    String(row.partition),
+    ...(options.isVerbose ? [text(row.leaderEpoch)] : []),
+    text(row.currentOffset),
+    text(row.logEndOffset),
+    text(row.currentOffset === null ? null : row.lag),
+    text(row.consumerId),
+    text(row.host),
+    text(row.clientId),
   ]);
+  return [...note, '', ...[header, ...lines].map((cells) => joinCells(cells, widths))];
 }
 
-export interface KafkaColumn<Row> {
-  readonly header: string;
-  /** Null prints a dash. */
-  readonly value: (row: Row) => string | number | null;
-  /** A fixed width, which a longer value exceeds. */
-  readonly width?: number;
-  /** The width unless a value is longer. */
-  readonly minWidth?: number;
-  readonly isShown?: boolean;
+export function kafkaGroupMembers({ group }: GroupView, options: { readonly isVerbose: boolean }): string[] {
+  const note = stateNote(group.groupId, group.state);
+  if (group.members.length === 0) return note;
+  const wide = (minimum: number, values: readonly string[]): number =>
+    maxOf(
+      values.map((value) => value.length),
+      minimum,
+    );
+  const assignments = group.members.map(({ partitions, assigned }) => [
+    String(assigned?.memberEpoch ?? missing),
+    assignmentText(partitions),
+    String(assigned === null ? missing : (group.assignmentEpoch ?? missing)),
+    assigned === null ? missing : assignmentText(assigned.targetPartitions),
+  ]);
+  const widths = [
+    ...[[group.groupId], ...fieldsOf(group.members)].map((values) => wide(15, values)),
+    15,
+    ...(options.isVerbose
+      ? [
+          15,
+          wide(
+            20,
+            assignments.map(([, text = '']) => text),
+          ),
+          15,
+          wide(
+            20,
+            assignments.map((all) => all[3] ?? ''),
+          ),
+        ]
+      : []),
+  ];
+  const more = options.isVerbose ? ['CURRENT-EPOCH', 'CURRENT-ASSIGNMENT', 'TARGET-EPOCH', 'TARGET-ASSIGNMENT'] : [''];
+  const header = ['GROUP', 'CONSUMER-ID', 'HOST', 'CLIENT-ID', '#PARTITIONS', ...more];
+  const rows = group.members.map(({ memberId, host, clientId, partitions }, index) => [
+    group.groupId,
+    memberId,
+    host,
+    clientId,
+    String(partitions.length),
+    ...(options.isVerbose ? (assignments[index] ?? []) : ['']),
+  ]);
+  return [...note, '', ...[header, ...rows].map((cells) => joinCells(cells, widths))];
 }
 
-/** Formats a blank line, the header and the rows. */
-export function kafkaTable<Row>(rows: readonly Row[], all: readonly KafkaColumn<Row>[]): string[] {
-  const columns = all.filter(({ isShown }) => isShown !== false);
-  const lines = rows.map((row) => columns.map(({ value }) => String(value(row) ?? missing)));
-  const widths = columns.map(({ width = 0, minWidth }, i) =>
-    minWidth === undefined
-      ? width
-      : maxOf(
-          lines.map((cells) => cells[i]?.length ?? 0),
-          minWidth,
-        ),
-  );
-  return ['', ...[columns.map(({ header }) => header), ...lines].map((cells) => joinCells(cells, widths))];
+function fieldsOf(members: GroupView['group']['members']): string[][] {
+  return [members.map(({ memberId }) => memberId), members.map(({ host }) => host), members.map(({ clientId }) => clientId)];
 }
 
 /** Formats an assignment like `orders:0,1;payments:2`. */
@@ -163,7 +183,7 @@ export function kafkaGroupState({ group, coordinator: address }: GroupView, opti
 
 const rebalancing: ReadonlySet<string> = new Set(['PreparingRebalance', 'CompletingRebalance', 'Assigning', 'Reconciling']);
 
-export function kafkaStateNote({ groupId, state }: Pick<GroupView['group'], 'groupId' | 'state'>): string[] {
+export function stateNote(groupId: string, state: string): string[] {
   if (state === 'Empty') return ['', `Consumer group '${groupId}' has no active members.`];
   if (rebalancing.has(state)) return ['', `Warning: Consumer group '${groupId}' is rebalancing.`];
   return [];

@@ -9,13 +9,15 @@ const configMapCapacity = 64;
 /** These configs share a bucket of that map with another one, and precede it although their names sort later. */
 const earlyConfigs = ['segment.bytes', 'retention.ms', 'retention.bytes', 'flush.messages', 'max.compaction.lag.ms'];
 
-export function kafkaTopicLine({ topic, configs, replicationFactor }: TopicView): string {
+/** Sorts a topic's configs as Kafka's tool does. */
+export function withConfigsInKafkaOrder(view: TopicView): TopicView {
   const rankOf = (name: string): number => (earlyConfigs.includes(name) ? earlyConfigs.indexOf(name) : earlyConfigs.length);
-  const overrides = inHashOrder(
-    configs.filter(({ isDefault }) => !isDefault).sort((a, b) => rankOf(a.name) - rankOf(b.name)),
-    ({ name }) => stringHash(name),
-    configMapCapacity,
-  );
+  const ranked = view.configs.filter(({ isDefault }) => !isDefault).sort((a, b) => rankOf(a.name) - rankOf(b.name));
+  return { ...view, configs: inHashOrder(ranked, ({ name }) => stringHash(name), configMapCapacity) };
+}
+
+export function kafkaTopicLine({ topic, configs, replicationFactor }: TopicView): string {
+  const overrides = configs.filter(({ isDefault }) => !isDefault);
   return [
     `Topic: ${topic.name}`,
     `TopicId: ${topic.topicId}`,

@@ -83,7 +83,6 @@ export function kafkaWriter(properties: ReadonlyMap<string, string>, deserialize
   }
   if (isOn('print.key')) parts.push((record) => shown('key', record.key));
   if (isOn('print.value', true)) parts.push((record) => shown('value', record.value));
-  if (parts.length === 0) return () => new Uint8Array(0);
   return (record) =>
     joined([...parts.flatMap((part, i) => (i === 0 ? [part(record)] : [separator, part(record)])), lineSeparator]);
 }

@@ -8,7 +8,7 @@ import { parseAssignment } from '../commands/topic/create.ts';
 import { CommandError, describeFailure, UsageError } from '../failure.ts';
 import { parsePattern } from '../input/quantities.ts';
 import { inHashOrder, stringHash } from '../output/java-hash-order.ts';
-import { kafkaPartitionLine, kafkaTopicLine } from '../output/kafka-topics.ts';
+import { kafkaPartitionLine, kafkaTopicLine, withConfigsInKafkaOrder } from '../output/kafka-topics.ts';
 import { chosenFilters, partitionFilters, readTopicViews } from '../topic-view.ts';
 import { adminConnection, connectionOptions } from './connection-options.ts';
 import { expectOneAction, expectWith, expectWithout, warnOfOperands } from './option-rules.ts';
@@ -108,7 +108,7 @@ async function describe(args: ScriptArgs, context: Context): Promise<void> {
   const filters = chosenFilters((option) => args.has(option));
   // Kafka's tool describes a topic id with a Metadata request, which has no eligible leader replicas.
   const omitted = topicId === zeroUuid ? {} : { elr: null, lastKnownElr: null };
-  for (const view of views) {
+  for (const view of views.map(withConfigsInKafkaOrder)) {
     if (view.configsError !== undefined) throw view.configsError;
     if (args.has('topics-with-overrides')) {
       if (view.configs.some(({ isDefault }) => !isDefault)) out.line(kafkaTopicLine(view));

@@ -4,13 +4,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { GroupView } from '../../src/group-view.ts';
-import {
-  kafkaGroupList,
-  kafkaGroupMembers,
-  kafkaGroupOffsets,
-  kafkaGroupState,
-  kafkaStateNote,
-} from '../../src/output/kafka-groups.ts';
+import { kafkaGroupList, kafkaGroupMembers, kafkaGroupOffsets, kafkaGroupState } from '../../src/output/kafka-groups.ts';
 
 const view: GroupView = {
   coverage: { countedPartitions: 3, omittedPartitions: 0 },
@@ -98,7 +92,7 @@ test('the members table, state table and empty-group message match kafka-consume
     'g               h:9092  (2)               range                Stable               1',
   ]);
   const empty = { ...view, group: { ...view.group, state: 'Empty', members: [] } };
-  assert.deepEqual(kafkaStateNote(empty.group), ['', "Consumer group 'g' has no active members."]);
+  assert.equal(kafkaGroupOffsets(empty, { isVerbose: false })[1], "Consumer group 'g' has no active members.");
 });
 
 test('verbose output shows epochs and target assignments for consumer protocol groups', () => {
@@ -114,8 +108,8 @@ test('verbose output shows epochs and target assignments for consumer protocol g
     assignmentEpoch: 5,
     members: [{ ...member, assigned }],
   };
-  const [, header, row] = kafkaGroupMembers({ ...view, group }, { isVerbose: true });
-  assert.equal(kafkaStateNote(group)[1], "Warning: Consumer group 'g' is rebalancing.");
+  const [, warning, , header, row] = kafkaGroupMembers({ ...view, group }, { isVerbose: true });
+  assert.equal(warning, "Warning: Consumer group 'g' is rebalancing.");
   assert.match(header ?? '', /#PARTITIONS {5}CURRENT-EPOCH {3}CURRENT-ASSIGNMENT {3}TARGET-EPOCH {4}TARGET-ASSIGNMENT/);
   assert.match(row ?? '', / 1 {15}4 {15}t:0 {18}5 {15}t:0,2 /);
   assert.match(kafkaGroupState({ ...view, group }, { isVerbose: true })[2] ?? '', /Reconciling {10}6 {15}5 {25}1$/);

@@ -17,7 +17,7 @@ import { viewGroup, type GroupRow, type GroupView } from '../../group-view.ts';
 import { expectNames, flag, repeated } from '../../input/options.ts';
 import { describeLags, stuckAfterOption } from '../../lag/group-lags.ts';
 import { lagFieldsOf, noHistoryWarning, reportWarnings, secondsText, trendSentence } from '../../lag/lag-output.ts';
-import { printKafkaGroup } from '../../output/kafka-groups.ts';
+import { kafkaGroupMembers, kafkaGroupOffsets, kafkaGroupState } from '../../output/kafka-groups.ts';
 import { kafkaShareMembers, kafkaShareOffsets, kafkaShareState } from '../../output/kafka-share-groups.ts';
 import { listingLines, type Listing } from '../../output/output.ts';
 import { printable } from '../../output/printable.ts';
@@ -176,10 +176,11 @@ interface Shown {
 async function printViews(context: Context, views: readonly GroupView[], { aspect, whenEmpty, lags }: Shown): Promise<void> {
   const { out } = context;
   if (out.format === 'kafka') {
+    const write = { offsets: kafkaGroupOffsets, members: kafkaGroupMembers, state: kafkaGroupState }[aspect];
     const writeShared = { offsets: kafkaShareOffsets, members: kafkaShareMembers, state: kafkaShareState }[aspect];
     for (const view of views) {
-      if (view.group.type !== 'share') printKafkaGroup(out, view, aspect, out.isVerbose);
-      else for (const line of writeShared(view, { isVerbose: out.isVerbose })) out.line(line);
+      const lines = (view.group.type === 'share' ? writeShared : write)(view, { isVerbose: out.isVerbose });
+      for (const line of lines) out.line(line);
     }
     return;
   }

@@ -196,8 +196,7 @@ function leaderText(one: PartitionMetadata): string {
 }
 
 function kafkaLines(item: DescribedTopic, view: View): string[] {
-  return [
-    ...(view.withConfigs ? [kafkaTopicLine(item)] : []),
-    ...(view.withPartitions ? item.partitions.map((partition) => kafkaPartitionLine(item.topic.name, partition)) : []),
-  ];
+  // Programs read the fields by position, so a reassignment adds none.
+  const rows = item.partitions.map((one) => kafkaPartitionLine(item.topic.name, { ...one, reassignment: undefined }));
+  return [...(view.withConfigs ? [kafkaTopicLine(item)] : []), ...(view.withPartitions ? rows : [])];
 }

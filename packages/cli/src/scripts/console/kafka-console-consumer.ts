@@ -121,6 +121,10 @@ function writerOf(args: ScriptArgs, context: Context): RecordWriter {
   });
   const properties = mergeProperties(args.value('formatter-config'), [...classes, ...args.values(option)], `--${option}`);
   warnOfUnknown(context, properties.keys(), [...formatterProperties, ...deserializerProperties], `--${option}`);
+  const isOn = (name: string): boolean =>
+    (properties.get(name) ?? String(name === 'print.value')).trim().toLowerCase() === 'true';
+  // Without any field, Kafka's tool omits the line separator too.
+  if (!formatterProperties.some((name) => name.startsWith('print.') && isOn(name))) properties.set('line.separator', '');
   const plain = kafkaWriter(properties, deserializersOf(properties));
   const write = context.out.isTerminal ? terminalWriter(plain) : plain;
   return (record) => {

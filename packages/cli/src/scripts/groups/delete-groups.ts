@@ -5,11 +5,11 @@ import { deleteGroups, deleteOffsets, describeTopics, KafkaError, type TopicPart
 import { ErrorCode } from '@jackdaw/protocol';
 import type { Context } from '../../command.ts';
 import { UsageError } from '../../failure.ts';
-import { kafkaTable } from '../../output/kafka-groups.ts';
 import { inHashOrder, stringHash } from '../../output/java-hash-order.ts';
 import type { ScriptArgs } from '../script-args.ts';
 import { javaExceptionText, javaMessage, printError } from './group-errors.ts';
 import { distinctPartitions, parseTopics, partitionName, selectGroups } from './group-selection.ts';
+import { kafkaTable } from './group-tables.ts';
 
 export async function deleteSelectedGroups(args: ScriptArgs, context: Context): Promise<void> {
   const { out } = context;

@@ -6,10 +6,11 @@ import { ErrorCode } from '@jackdaw/protocol';
 import type { Context } from '../../command.ts';
 import { UsageError } from '../../failure.ts';
 import { viewGroup, type GroupView } from '../../group-view.ts';
-import { kafkaGroupList, printKafkaGroup } from '../../output/kafka-groups.ts';
+import { kafkaGroupList } from '../../output/kafka-groups.ts';
 import type { ScriptArgs } from '../script-args.ts';
 import { GroupCommandFailure, javaExceptionText } from './group-errors.ts';
 import { consumerGroupTypes, listConsumerGroups, selectGroups } from './group-selection.ts';
+import { printKafkaGroup } from './group-tables.ts';
 
 const states = ['PreparingRebalance', 'CompletingRebalance', 'Stable', 'Dead', 'Empty', 'Assigning', 'Reconciling'];
 

@@ -19,11 +19,11 @@ import type { Context } from '../../command.ts';
 import { UsageError } from '../../failure.ts';
 import { parseDuration, parseInteger, parseTimestamp } from '../../input/quantities.ts';
 import { readGroupPlansFile, readPlanFile } from '../../offset-plan.ts';
-import { kafkaTable } from '../../output/kafka-groups.ts';
 import { inHashOrder, stringHash } from '../../output/java-hash-order.ts';
 import type { ScriptArgs, ScriptOptions } from '../script-args.ts';
 import { GroupCommandFailure, javaExceptionText, javaMessage, printError } from './group-errors.ts';
 import { distinctPartitions, parseTopics, partitionName, selectGroups } from './group-selection.ts';
+import { kafkaTable } from './group-tables.ts';
 
 export const scenarioOptions = {
   'to-earliest': { takes: 'nothing', describe: 'Reset to the earliest offset' },

@@ -29,7 +29,7 @@ const wireTypes = { user: 'user', client: 'client-id', ip: 'ip' } as const;
 export async function describeQuotasAndCredentials(entities: QuotaEntities, context: Context): Promise<void> {
   const cluster = await context.connect();
   const quotas = await findQuotas(cluster, entities);
-  for (const one of inHashOrder(quotas, entityHash, quotas.length)) context.out.line(kafkaQuotaLine(one));
+  for (const one of inHashOrder(quotas, entityHash, quotas.length)) context.out.line(kafkaQuotaLine(inKafkaOrder(one)));
   const [first] = entities;
   if (entities.length > 1 || first.type !== 'user' || first.name === '') return;
   const users = await listUsers(cluster, first.name === undefined ? undefined : [first.name]);
@@ -88,6 +88,12 @@ function namedComponents(entities: QuotaEntities): QuotaEntity {
   return Object.fromEntries(
     entities.flatMap(({ type, name }) => (name === undefined ? [] : [[wireTypes[type], name === '' ? null : name]])),
   );
+}
+
+function inKafkaOrder({ entity, values }: EntityQuotas): EntityQuotas {
+  // In a shared bucket, Kafka has request_percentage before producer_byte_rate.
+  const entries = Object.entries(values).sort(([a], [b]) => (a < b ? 1 : -1));
+  return { entity, values: Object.fromEntries(inHashOrder(entries, ([key]) => stringHash(key), entries.length)) };
 }
 
 /** Java's `ClientQuotaEntity.hashCode`. */
