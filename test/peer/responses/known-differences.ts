@@ -52,10 +52,10 @@ export const knownDifferences: readonly KnownDifference[] = [
     path: 'results.configs(consumer.assignor.offload.enable)',
     reason: 'an internal setting of Kafka, which it only tells where it is set, as here',
   },
-  ...['ms', 'max.ms', 'mode'].map((end) => ({
+  ...['release.backoff.ms', 'release.backoff.max.ms', 'release.backoff.mode', 'delivery.order', 'delivery.paused'].map((end) => ({
     api: 'DescribeConfigs',
     label: 'all of a group',
-    path: `results.configs(share.release.backoff.${end})`,
+    path: `results.configs(share.${end})`,
     reason: 'a setting that Kafka does not have',
   })),
   { api: 'DescribeQuorum', label: 'the metadata', path: 'topics.partitions', reason: ownQuorum },
