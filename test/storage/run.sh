@@ -4,7 +4,7 @@
 #   test/storage/run.sh seaweedfs|minio COMMAND...
 #
 # The command gets AWS_ENDPOINT_URL, the other AWS variables, S3_BUCKET and S3_SERVER. The server is installed from conda-forge
-# on first use. It listens on JACKDAW_TEST_S3_PORT (18333), and SeaweedFS also on the seven ports above that.
+# on first use. It listens on JACKDAW_TEST_S3_PORT or a free port, and SeaweedFS also on the seven ports above that.
 set -euo pipefail
 
 case ${1:-} in
@@ -12,7 +12,22 @@ case ${1:-} in
   minio) package=minio-server executable=minio ;;
   *) echo "usage: $0 seaweedfs|minio COMMAND..." >&2 && exit 2 ;;
 esac
-port=${JACKDAW_TEST_S3_PORT:-18333}
+
+# Prints the first of eight free ports. The search starts at a random one, because two servers may start at the same time.
+free_ports() {
+  node --input-type=module -e "
+    import { createServer } from 'node:net';
+    const isFree = (port) => new Promise((resolve) => {
+      const server = createServer().on('error', () => resolve(false));
+      server.listen(port, '127.0.0.1', () => server.close(() => resolve(true)));
+    });
+    let first;
+    do first = 10_000 + 8 * Math.floor(Math.random() * 1_000);
+    while ((await Promise.all(Array.from({ length: 8 }, (_, i) => isFree(first + i)))).includes(false));
+    console.log(String(first));"
+}
+
+port=${JACKDAW_TEST_S3_PORT:-$(free_ports)}
 installation=${XDG_CACHE_HOME:-$HOME/.cache}/jackdaw/$package
 
 # Inherited AWS settings must not redirect a test to a real account.
