@@ -7,6 +7,7 @@ import { text as textOf } from 'node:stream/consumers';
 import { test, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RequestScopes } from '../src/request-scope.ts';
+import { SendProgress } from '../src/send-progress.ts';
 import { limitsWith, scheduler, userNamed } from './scopes.ts';
 
 /** More data than the kernel can buffer for one connection. */
@@ -44,9 +45,12 @@ async function serve(context: TestContext) {
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const { port } = server.address() as AddressInfo;
   const request = () => new Promise<IncomingMessage>((resolve) => void get({ host: '127.0.0.1', port }, resolve));
+  const marks = context.mock.method(SendProgress.prototype, 'markOf').mock;
   const tick = async (): Promise<void> => {
     state.nowMs += 1_000;
     for (const check of [...checks]) if (checks.delete(check)) check();
+    // A check reads the kernel's socket table, and the clock must stand still until it has finished.
+    await marks.calls.at(-1)?.result;
     await sleep(50);
   };
   return { state, request, tick };
