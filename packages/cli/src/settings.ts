@@ -43,8 +43,9 @@ export function connectionSettings(
   const configFile = args['command-config'] === undefined ? nothing : readProperties(args['command-config'], '--command-config');
   const commandLine = knownProperties(parsePairs(args['command-property'] ?? [], '--command-property'), '--command-property');
   const sources = [profile, configFile, commandLine];
-  const properties = effectiveProperties(sources, { env, readFile: readTextFile });
-  addJaasFileLogin(properties, env['KAFKA_OPTS']);
+  const secrets = { env, readFile: readTextFile };
+  const properties = effectiveProperties(sources, secrets);
+  addJaasFileLogin(properties, secrets);
   const { bootstrap, warnings } = chooseBootstrap({
     option: args['bootstrap-server'],
     env,

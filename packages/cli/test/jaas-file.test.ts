@@ -17,13 +17,20 @@ function loginWith(text: string, properties: string[]) {
   const file = join(directory, 'jaas.conf');
   writeFileSync(file, text);
   const args = { 'bootstrap-server': 'h:1', profile: undefined, 'command-config': undefined, 'command-property': properties };
-  return connectionSettings(args, { KAFKA_OPTS: `-Xmx1g -Djava.security.auth.login.config=${file}` }).client.sasl;
+  const env = { KAFKA_OPTS: `-Xmx1g -Dlogin.name=carol -Djava.security.auth.login.config=${file}`, SECRET: 'c"${x}' };
+  return connectionSettings(args, env).client.sasl;
 }
 
 test('the KafkaClient section provides the login', () => {
-  const text = `${server}\nKafkaClient {\n  ${module}\n  username=alice password='a"\\\\ \${x}';\n};`;
-  assert.deepEqual(loginWith(text, plain), { mechanism: 'PLAIN', username: 'alice', password: 'a"\\ ${x}' });
+  const text = `${server}\nKafkaClient {\n  ${module}\n  username=alice password='a"\\\\ $x';\n};`;
+  assert.deepEqual(loginWith(text, plain), { mechanism: 'PLAIN', username: 'alice', password: 'a"\\ $x' });
   assert.throws(() => loginWith(server, plain), /jaas\.conf: there is no KafkaClient section/);
+});
+
+test('system properties and config providers are expanded once, and a missing property is an error', () => {
+  const section = (password: string) => `KafkaClient { ${module} username="\${login.name}" password="${password}"; };`;
+  assert.deepEqual(loginWith(section('${env:SECRET}'), plain), { mechanism: 'PLAIN', username: 'carol', password: 'c"${x}' });
+  assert.throws(() => loginWith(section('${missing}'), plain), /jaas\.conf: the reference in password .* add -DNAME=/);
 });
 
 test("a broker's file in the same container is ignored if the client needs no login, or has its own", () => {
