@@ -3,9 +3,7 @@
  * until a broker responds. Init containers rely on the retries to wait for a broker that is still starting.
  */
 import type { ClientOptions, Cluster } from '@jackdaw/client';
-import { parseInteger } from '../input/quantities.ts';
-
-const maxTimeoutMs = 2 ** 31 - 1;
+import { maxTimerMs, parseInteger } from '../input/quantities.ts';
 
 /** Maps the Java client's durations to the client's options. */
 const durationProperties = {
@@ -21,7 +19,7 @@ export async function connectScript(defaults: ClientOptions, properties: Readonl
   if (clientId !== undefined) options.clientId = clientId;
   for (const [name, option] of Object.entries(durationProperties)) {
     const value = properties.get(name);
-    if (value !== undefined) options[option] = parseInteger(value.trim(), name, { min: 0, max: maxTimeoutMs });
+    if (value !== undefined) options[option] = parseInteger(value.trim(), name, { min: 0, max: maxTimerMs });
   }
   const { Cluster: ClusterClass } = await import('@jackdaw/client');
   const cluster = ClusterClass.create(options);

@@ -7,11 +7,8 @@ import { loadCodecs } from '../../broker-package.ts';
 import type { Context } from '../../command.ts';
 import { UsageError } from '../../failure.ts';
 import { isTuningProperty } from '../../input/client-properties.ts';
-import { parseInteger } from '../../input/quantities.ts';
+import { maxTimerMs, parseInteger } from '../../input/quantities.ts';
 import { connectionSettings, type ConnectionSettings } from '../../settings.ts';
-
-/** The largest delay of a timer, about 25 days. Larger values usually mean "no limit". */
-const maxTimerMs = 2 ** 31 - 1;
 
 export class ClientConfig {
   readonly #context: Context;
@@ -34,6 +31,7 @@ export class ClientConfig {
     return text === undefined ? fallback : parseInteger(text, name, { min });
   }
 
+  /** A value too large for a timer usually means "no limit", so it is capped. */
   durationMs(name: string, fallback: number): number {
     return Math.min(this.integer(name, fallback), maxTimerMs);
   }
