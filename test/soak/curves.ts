@@ -1,7 +1,8 @@
 /** Turns a run's measurements into the curves that must be flat, and sets their tolerances and the warm-up. */
+import { percentile } from '../faults/recorder.ts';
 import type { Resources } from './brokers.ts';
 import type { Curve, Point } from './flatness.ts';
-import type { History, Sample } from './measurements.ts';
+import type { History, RecoveredFault, Sample } from './measurements.ts';
 import { steadyBrokerId } from './plan.ts';
 
 const resources = [
@@ -28,15 +29,27 @@ export function curvesOf({ samples, faults }: History): Curve[] {
       { name: `largest ${name}`, points: largest, endMs, tolerance },
     ];
   });
-  // One point for each fault, so that killing all brokers does not outweigh the other faults.
-  const restartPoints = restarts.map(({ atMs, restartsMs }) => ({ atMs, value: Math.max(...restartsMs) }));
   return [
     ...resourceCurves,
     { name: 'produce p50, ms', points: pointsOf(({ p50Ms }) => p50Ms), endMs, tolerance: { share: 0.5, amount: 5 } },
     { name: 'produce p99, ms', points: pointsOf(({ p99Ms }) => p99Ms), endMs, tolerance: { share: 1, amount: 25 } },
     { name: 'disk, MB', points: pointsOf(({ disk }) => disk.totalBytes / 1e6), endMs, tolerance: { share: 0.1, amount: 50 } },
-    { name: 'restart, ms', points: restartPoints, endMs, tolerance: { share: 0.5, amount: 1_000 } },
+    { name: 'restart, ms', points: restartPointsOf(restarts), endMs, tolerance: { share: 0.5, amount: 1_000 } },
   ];
+}
+
+/**
+ * A clean restart skips log recovery, so it is several times faster than a restart after a kill. Clean restarts are scaled by the
+ * ratio of the two medians, so that a quarter's median does not depend on which kinds of fault it had.
+ */
+function restartPointsOf(restarts: readonly RecoveredFault[]): Point[] {
+  // One point for each fault, so that killing all brokers does not outweigh the other faults.
+  const timeOf = ({ restartsMs }: RecoveredFault): number => Math.max(...restartsMs);
+  const isClean = ({ kind }: RecoveredFault): boolean => kind === 'clean-restart';
+  const medianOf = (faults: readonly RecoveredFault[]): number => percentile(faults.map(timeOf), 0.5);
+  const kills = restarts.filter((fault) => !isClean(fault));
+  const cleanScale = kills.length === 0 ? 1 : medianOf(kills) / medianOf(restarts.filter(isClean));
+  return restarts.map((fault) => ({ atMs: fault.atMs, value: timeOf(fault) * (isClean(fault) ? cleanScale : 1) }));
 }
 
 /** The warm-up is the first tenth of the run. It lasts longer until the tier and the backup have filled and begun to delete. */

@@ -65,6 +65,22 @@ test('growth in another broker, in the latency, on disk or in the restart time f
   assert.deepEqual(failuresOf({ ...flat, faults }), ['not flat: restart, ms']);
 });
 
+test('the mix of clean restarts and kills neither fakes nor hides growth in the restart time', () => {
+  const flat = runOf(120);
+  /** Two of three restarts are clean in one half of the run, and one of three in the other. */
+  const mixed = (cleanerHalf: number, growthOf: (share: number) => number): Outcome => {
+    const faults = flat.faults.map((fault, i): RecoveredFault => {
+      const share = i / flat.faults.length;
+      const isClean = i % 3 < (Math.floor(2 * share) === cleanerHalf ? 2 : 1);
+      const restartsMs = [(isClean ? 1_400 : 4_000) * growthOf(share)];
+      return { ...fault, kind: isClean ? 'clean-restart' : 'kill-leader', restartsMs };
+    });
+    return { ...flat, faults };
+  };
+  assert.deepEqual(failuresOf(mixed(0, () => 1)), []);
+  assert.deepEqual(failuresOf(mixed(1, (share) => 1 + 5 * share)), ['not flat: restart, ms']);
+});
+
 test('a short run, or one with too few restarts, does not claim to be flat', () => {
   assert.match(reportOn(runOf(10), plan).text, /^PASSED: .*too short to judge flatness$/m);
   assert.match(
