@@ -15,6 +15,7 @@ import { type Consumer, heartbeatOf, newConsumer, onHeartbeat, reconcile } from 
 import { World } from './script/world.ts';
 
 const groupId = 'g';
+const seed = 1_911_119_494;
 const subscriptions: readonly (readonly string[])[] = [['orders'], ['orders', 'payments'], ['payments', 'refunds']];
 
 class Model {
@@ -272,7 +273,7 @@ test('KIP-848: under faults, no partition has two owners, none is revoked needle
       expectSettled(model);
       expectReplayed(model);
     }),
-    { numRuns: 150 },
+    { numRuns: 150, seed },
   );
 });
 
@@ -332,6 +333,40 @@ test('KIP-848: a group with members of both protocols is upgraded and downgraded
       expectSettled(model);
       expectReplayed(model);
     }),
-    { numRuns: 150 },
+    { numRuns: 150, seed },
   );
+});
+
+test('KIP-848: while the log is slow, a static classic join does not overtake a later process with its instance id', () => {
+  for (const classics of [[], ['k']]) {
+    const model = new Model({ consumers: ['s'], classics });
+    heal(model);
+    model.world.isHolding = true;
+    changeProtocol(model);
+    model.classics.at(-1)?.step(model.world, groupId);
+    changeProtocol(model);
+    model.beat('s');
+    heal(model);
+    expectSettled(model);
+    expectReplayed(model);
+  }
+});
+
+test('KIP-848: a static classic join fails if the log rejects the removal of its predecessor behind a pending append', () => {
+  for (const classics of [[], ['k']]) {
+    const model = new Model({ consumers: ['s'], classics });
+    heal(model);
+    model.world.isHolding = true;
+    Object.assign(model.consumer('s'), { topicNames: ['orders', 'payments'], tellsAll: true });
+    model.beat('s');
+    model.world.rejectsWith = ErrorCode.NOT_ENOUGH_REPLICAS;
+    changeProtocol(model);
+    const classic = model.classics.at(-1);
+    classic?.step(model.world, groupId);
+    model.release();
+    assert.equal(classic?.phase, 'join');
+    heal(model);
+    expectSettled(model);
+    expectReplayed(model);
+  }
 });

@@ -51,14 +51,18 @@ export function joinConsumerGroup(state: ShardState, group: ConsumerGroup, { cal
     return;
   }
   // This classic member takes over the instance id of the last member that uses the new protocol. Remove that member, which
-  // downgrades the group, and then join the classic group.
+  // downgrades the group, and join the classic group at once. If the join waited for the removal to commit, it could evict a
+  // later process with the same instance id.
+  let isRemoved = false;
   removeMembers(state, group, {
     members: [holder],
     onDone: (appendError) => {
-      if (appendError === ErrorCode.NONE) joinClassic(call);
-      else reply(joinGroupError(appendError, request.memberId));
+      if (appendError !== ErrorCode.NONE && !isRemoved) reply(joinGroupError(appendError, request.memberId));
     },
   });
+  // If the log rejected the removal, it has already been rolled back.
+  isRemoved = state.groups.get(group.groupId) !== group || !group.members.has(holder.memberId);
+  if (isRemoved) joinClassic(call);
 }
 
 /** Whether removing this member leaves only classic members, or none, so that the group can be downgraded. */
