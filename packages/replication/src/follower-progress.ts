@@ -65,6 +65,15 @@ export class FollowerProgress {
     if (this.dueOffset < dueOffset) this.#dueSample ??= { dueOffset, ms: nowMs };
   }
 
+  /**
+   * Stops waiting for the due offset. A follower that left the ISR only for lack of it has nothing more to report, so it may
+   * rejoin without a report.
+   */
+  forgetDueOffset(leaderEndOffset: Offset): void {
+    if (this.#dueSample !== null && this.durableOffset >= leaderEndOffset) this.hasReportedSinceLeft = true;
+    this.#dueSample = null;
+  }
+
   onReport(position: FollowerPosition, leaderEndOffset: Offset, nowMs: number): void {
     this.brokerEpoch = position.brokerEpoch;
     this.hasReportedSinceLeft = true;

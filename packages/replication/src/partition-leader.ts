@@ -237,7 +237,7 @@ export class PartitionLeader {
   delayDelivery(delivery: DelayedDelivery | null, nowMs: number): void {
     this.#delivery = delivery;
     if (delivery !== null) this.#maybeAdvanceVisibleEnd(delivery, nowMs);
-    else for (const progress of this.#followers.values()) progress.expectDueOffset(0, nowMs);
+    else for (const progress of this.#followers.values()) progress.forgetDueOffset(this.#log.logEndOffset);
   }
 
   /**

@@ -56,3 +56,16 @@ test('A16: a follower with all records leaves the ISR if it does not confirm the
   assert.equal(proposed(lagTimeMaxMs), undefined);
   assert.deepEqual(proposed(lagTimeMaxMs + 1), [1, 2]);
 });
+
+test('A16: a follower that left the ISR for its due offset rejoins an idle partition when the delay is removed', () => {
+  const { leader, report, proposed } = withDueRecords();
+  report(2, 5, { dueOffset: 3 });
+  report(3, 5);
+  const nowMs = lagTimeMaxMs + 1;
+  assert.deepEqual(proposed(nowMs), [1, 2]);
+  const { leaderEpoch, partitionEpoch } = leader;
+  leader.onAlterPartitionResponse({ isr: [1, 2], leaderEpoch, partitionEpoch: partitionEpoch + 1 }, nowMs);
+  assert.equal(proposed(nowMs), undefined);
+  leader.delayDelivery(null, nowMs);
+  assert.deepEqual(proposed(nowMs), [1, 2, 3]);
+});
