@@ -3,6 +3,6 @@ name: jackdaw
 description: A Kafka-protocol broker cluster
 type: application
 version: 1.2.0
-appVersion: 0.5.0
+appVersion: 0.6.0
 kubeVersion: '>=1.27.0-0'
 keywords: [kafka, broker, queue, streaming]

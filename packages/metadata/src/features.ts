@@ -33,8 +33,9 @@ export const kraftVersionFeature = 'kraft.version';
  * 2: everything in release 0.3.0 that other brokers must understand.
  * 3: everything that came after 0.3.0 and that other brokers must understand, such as FenceSchedules and mirror records.
  * 4: everything that came after 0.4.0, such as a restored cluster's own folder in the object store.
+ * 5: everything that came after 0.5.0, such as sidelined brokers.
  */
-export const jackdawLevels = { none: 0, elasticAndSecure: 1, guarded: 2, since040: 3, since050: 4 } as const;
+export const jackdawLevels = { none: 0, elasticAndSecure: 1, guarded: 2, since040: 3, since050: 4, since060: 5 } as const;
 
 /** Features and levels that this build can run; a broker sends them when it registers. */
 export const supportedFeatures: readonly BrokerFeature[] = [
@@ -47,7 +48,7 @@ export const supportedFeatures: readonly BrokerFeature[] = [
   { name: streamsVersionFeature, minSupportedVersion: 0, maxSupportedVersion: 1 },
   { name: 'eligible.leader.replicas.version', minSupportedVersion: 0, maxSupportedVersion: 1 },
   { name: kraftVersionFeature, minSupportedVersion: 0, maxSupportedVersion: 1 },
-  { name: jackdawVersionFeature, minSupportedVersion: 0, maxSupportedVersion: jackdawLevels.since050 },
+  { name: jackdawVersionFeature, minSupportedVersion: 0, maxSupportedVersion: jackdawLevels.since060 },
 ];
 
 /** A broker that has a store for tiered topics adds this to the features in its registration. It is never finalized. */
@@ -80,6 +81,11 @@ export function supportsMachines(image: Pick<ImageContents, 'features'>): boolea
 /** Whether all brokers know ordered and paused share groups, UpdateShareLocks, and stored due times and lock holders. */
 export function supportsJobFeatures(image: Pick<ImageContents, 'features'>): boolean {
   return jackdawLevel(image) >= jackdawLevels.since050;
+}
+
+/** Whether all brokers know which brokers are sidelined, and keep them out of ISRs. */
+export function supportsSidelining(image: Pick<ImageContents, 'features'>): boolean {
+  return jackdawLevel(image) >= jackdawLevels.since060;
 }
 
 /** Whether coordinators may write the records of streams groups, which 0.3.0 would skip. */
