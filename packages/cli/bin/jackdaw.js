@@ -7,9 +7,9 @@ if (process.argv[2] === 'server' && process.argv[3] === 'start') require('./heap
 const nodeModule = require('node:module');
 const { isBundleFresh, loadBundle } = require('./bundle.js');
 
-// Fsyncs of one log directory can occupy 4 libuv threads, and a hung disk never releases them. With the default pool of 4, that
-// would block all reads, DNS lookups and metadata commits. libuv reads this variable when the pool is first used.
-if (process.env.UV_THREADPOOL_SIZE === undefined) process.env.UV_THREADPOOL_SIZE = '12';
+// The fsyncs of one log directory may occupy a third of libuv's threads, and so may its reads (see DiskMonitor). The default pool
+// of 4 is too small to divide. libuv reads this variable when the pool is first used.
+if (process.env.UV_THREADPOOL_SIZE === undefined) process.env.UV_THREADPOOL_SIZE = '24';
 
 /**
  * The rest would fail with a stack. So this file keeps to what old versions can read.

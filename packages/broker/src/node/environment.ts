@@ -14,6 +14,7 @@ import { BrokerLog } from '../web/observability/broker-log.ts';
 import { Health } from '../web/observability/health.ts';
 import { RecentRequests } from '../web/observability/recent-requests.ts';
 import { limitsOf } from '../runtime/platform/broker-limits.ts';
+import { DiskMonitor } from '../runtime/platform/disk-monitor.ts';
 import type { Platform } from '../runtime/platform/platform.ts';
 import { systemPlatform } from '../runtime/platform/system-platform.ts';
 import { GenerationFence } from '../core/quorum/generation-fence.ts';
@@ -59,7 +60,8 @@ export class NodeEnvironment {
   readonly limits: Limits;
   readonly security: BrokerSecurity;
   readonly fence = new GenerationFence();
-  /** The platform, with inter-node links secured as configured and labeled with the quorum's generation. */
+  readonly disks: DiskMonitor;
+  /** The platform, with monitored disks, and inter-node links secured as configured and labeled with the quorum's generation. */
   readonly platform: Platform;
   readonly health = new Health();
   readonly traffic = new TrafficCounters();
@@ -83,7 +85,9 @@ export class NodeEnvironment {
     this.log = new BrokerLog(this.loggers, { clock, timers: scheduler, loop: platform.loop });
     this.security = new BrokerSecurity(config, platform, this.log);
     const secured = this.security.platform;
-    this.platform = { ...secured, rpc: this.fence.outgoing(secured.rpc) };
+    this.disks = new DiskMonitor(platform, [...config.logDirs, config.metadataLogDir]);
+    const { fs, openDatabase } = this.disks;
+    this.platform = { ...secured, fs, openDatabase, rpc: this.fence.outgoing(secured.rpc) };
     this.health.whenReady.catch(() => undefined);
   }
 

@@ -367,6 +367,7 @@ export class NodeParts {
     if (config.admin === null) return null;
     return new BrokerMetrics({
       sources: metricSources({
+        disks: this.environment.disks,
         services,
         features: this.features,
         core,

@@ -50,8 +50,11 @@ export interface Fs {
   dataSync(file: FileHandle): Promise<void>;
   /** Like `dataSync`, but blocks the event loop. Use only where the sync must complete before the next operation (B7). */
   dataSyncNow(file: FileHandle): void;
-  /** Makes creations, renames and removals inside `path` durable (B8). */
-  syncDirectory(path: string): Promise<void>;
+  /**
+   * Makes creations, renames and removals inside `path` durable (B8). The directory is opened at once, so it may be renamed
+   * before the sync ends. The sync occupies no thread until `turn` has resolved.
+   */
+  syncDirectory(path: string, turn?: Promise<void>): Promise<void>;
   syncDirectoryNow(path: string): void;
 
   /** Returns null if `path` does not exist. */

@@ -84,10 +84,11 @@ export class NodeFs implements Fs {
     attempt('', () => nodeFs.fdatasyncSync(file));
   }
 
-  async syncDirectory(path: string): Promise<void> {
+  async syncDirectory(path: string, turn?: Promise<void>): Promise<void> {
     const directory = openDirectory(path);
     if (directory === null) return;
     try {
+      if (turn !== undefined) await turn;
       await new Promise<void>((resolve, reject) => {
         nodeFs.fsync(directory, (error) => {
           if (error === null || isSyncDenied(error)) resolve();

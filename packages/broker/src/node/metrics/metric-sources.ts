@@ -10,11 +10,13 @@ import type { Limits } from '@jackdaw/base';
 import type { BrokerServices } from '../../api/dispatch/broker-services.ts';
 import type { FeatureHost } from '../../features/host/feature-host.ts';
 import { gauge, type Family } from '../../runtime/metrics/family.ts';
+import type { DiskMonitor } from '../../runtime/platform/disk-monitor.ts';
 import type { Health } from '../../web/observability/health.ts';
 import type { MetricSources } from '../../web/observability/metrics.ts';
 import type { NodeCore } from '../node-core.ts';
 import type { ReplicaCore } from '../replica-core.ts';
 import { groupFamilies, transactionFamilies } from './coordinator-families.ts';
+import { diskFamilies } from './disk-families.ts';
 import { networkFamilies, type NetworkParts } from './network-families.ts';
 import { partitionFamilies } from './partition-families.ts';
 import { controllerFamilies, raftFamilies } from './quorum-families.ts';
@@ -26,6 +28,7 @@ export interface MetricParts extends NetworkParts {
   readonly core: NodeCore;
   readonly replica: ReplicaCore;
   readonly health: Health;
+  readonly disks: DiskMonitor;
 }
 
 export function metricSources(parts: MetricParts): MetricSources {
@@ -34,6 +37,7 @@ export function metricSources(parts: MetricParts): MetricSources {
     denials: () => services.access.denials,
     *collect() {
       yield { bounded: yield* replicaFamilies(services, replica) };
+      yield { bounded: diskFamilies(parts.disks, services.logManager.failed) };
       yield { bounded: yield* controllerFamilies(core) };
       yield { bounded: raftFamilies(core) };
       yield { bounded: groupFamilies(services, replica.coordinators) };

@@ -24,6 +24,8 @@ export interface Platform {
   readonly loop?: LoopWatch;
   readonly random: Randomness;
   readonly fs: Fs;
+  /** The number of threads that disks, the database, DNS, zlib and crypto share. Absent in the simulator. */
+  readonly threadPoolSize?: number;
   /** Identifies the process that holds a log directory's lock. */
   readonly processes: Processes;
   /** Opens or creates the quorum's database in an existing directory. Rejects with StorageError if it is locked or corrupt. */

@@ -30,6 +30,8 @@ const systemRandom: Randomness = {
   float: () => Math.random(),
 };
 
+/** libuv's default. The `jackdaw` command sets a larger size. */
+const defaultThreadPoolSize = 4;
 const maxDescriptors = descriptorLimit();
 const memoryBytes = memoryLimitBytes();
 fitGarbageCollectorTo(memoryBytes);
@@ -47,6 +49,7 @@ export const systemPlatform: Platform = {
   scheduler: systemScheduler,
   random: systemRandom,
   loop,
+  threadPoolSize: Number(process.env['UV_THREADPOOL_SIZE']) || defaultThreadPoolSize,
   processes: systemProcesses(),
   openDatabase: openLevelDatabase,
   openStore,
