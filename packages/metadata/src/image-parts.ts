@@ -29,6 +29,20 @@ export interface BrokerRegistration extends BrokerLocation {
   readonly inControlledShutdown: boolean;
   readonly logDirs: readonly string[];
   readonly cordonedLogDirs: readonly string[] | null;
+  /** Set while the broker keeps replicating, but leads and joins ISRs only where no other replica can. */
+  readonly sideline: Sideline | null;
+}
+
+export type SidelineReason = 'disk' | 'link' | 'silent' | 'slow' | 'catching-up' | 'operator';
+
+export interface Sideline {
+  readonly reason: SidelineReason;
+  /** A clause for people that names the disk or link, such as "fsyncs in /data take 300 ms". */
+  readonly detail: string;
+  /** The wall-clock time of the verdict. */
+  readonly sinceMs: number;
+  /** How long the broker must keep pace before it is readmitted. */
+  readonly probationMs: number;
 }
 
 export interface ConfigResource {

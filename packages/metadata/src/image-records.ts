@@ -27,7 +27,7 @@ export function* recordsOf(image: ImageContents): Generator<MetadataRecord, void
     yield { type: 'config', ...clusterWide, name: firstUsersEndConfig, value: String(image.firstUsersEnd) };
   }
   if (image.tierFolder !== null) yield { type: 'config', ...clusterWide, name: tierFolderConfig, value: image.tierFolder };
-  for (const broker of image.brokers.values()) yield brokerToRecord(broker);
+  for (const broker of image.brokers.values()) yield* recordsOfBroker(broker);
   for (const { id, name, partitions } of image.topicsById.values()) {
     yield { type: 'topic', name, topicId: id };
     for (const [partitionId, registration] of partitions) yield registrationToRecord(id, partitionId, registration);
@@ -44,6 +44,7 @@ export function* recordsOf(image: ImageContents): Generator<MetadataRecord, void
   yield* image.access.toRecords();
 }
 
-function brokerToRecord(broker: BrokerRegistration): MetadataRecord {
-  return { type: 'registerBroker', isMigratingZkBroker: false, ...broker };
+function* recordsOfBroker({ sideline, ...broker }: BrokerRegistration): Generator<MetadataRecord, void> {
+  yield { type: 'registerBroker', isMigratingZkBroker: false, ...broker };
+  if (sideline !== null) yield { type: 'sideline', brokerId: broker.brokerId, ...sideline };
 }

@@ -9,7 +9,7 @@
 import { assert, expectDefined, type NodeId, type RaftIndex, type Term } from '@jackdaw/base';
 import { AccessImage } from './access/access-image.ts';
 import type { MetadataDelta } from './delta.ts';
-import { configKey, type BrokerRegistration, type ConfigResource, type TopicImage } from './image-parts.ts';
+import { configKey, type BrokerRegistration, type ConfigResource, type SidelineReason, type TopicImage } from './image-parts.ts';
 import { recordsOf } from './image-records.ts';
 import { hasMirrorRecords, mirrorTopicFromConfigs, mirrorTopicKeys } from './mirrors/mirror-configs.ts';
 import { MirrorImage, mirrorTopicFromRecord } from './mirrors/mirror-image.ts';
@@ -137,6 +137,19 @@ export class MetadataImage {
     return broker !== undefined && !broker.fenced && !broker.inControlledShutdown;
   }
 
+  isSidelined(brokerId: NodeId): boolean {
+    return (this.#brokers.get(brokerId)?.sideline ?? null) !== null;
+  }
+
+  /** Whether the broker is active and not sidelined. */
+  isAdmittedBroker(brokerId: NodeId): boolean {
+    return this.isActiveBroker(brokerId) && !this.isSidelined(brokerId);
+  }
+
+  hasOtherAdmittedBroker(brokerId: NodeId): boolean {
+    return [...this.#brokers.keys()].some((id) => id !== brokerId && this.isAdmittedBroker(id));
+  }
+
   /** Whether eligible leader replicas (KIP-966) are enabled. */
   isElrEnabled(): boolean {
     return (this.#features.get('eligible.leader.replicas.version') ?? 0) >= 1;
@@ -177,6 +190,8 @@ export class MetadataImage {
         return this.#replayProducerIds(record, delta);
       case 'brokerRegistrationChange':
         return this.#replayBrokerRegistrationChange(record, delta);
+      case 'sideline':
+        return this.#replaySideline(record, delta);
       case 'noOp':
         return;
       case 'clearElr':
@@ -310,7 +325,15 @@ export class MetadataImage {
 
   #replayRegisterBroker(record: RegisterBrokerRecord, delta: MetadataDelta | undefined): void {
     const { type: _type, isMigratingZkBroker: _zk, ...registration } = record;
-    this.#setBroker(record.brokerId, registration, delta);
+    const sideline = this.#brokers.get(record.brokerId)?.sideline ?? null;
+    this.#setBroker(record.brokerId, { ...registration, sideline }, delta);
+  }
+
+  #replaySideline(record: RecordOf<'sideline'>, delta: MetadataDelta | undefined): void {
+    const { brokerId, reason, detail, sinceMs, probationMs } = record;
+    const before = expectDefined(this.#brokers.get(brokerId), `broker ${brokerId} is not registered`);
+    const sideline = reason === null ? null : { reason: reason as SidelineReason, detail, sinceMs, probationMs };
+    this.#setBroker(brokerId, { ...before, sideline }, delta);
   }
 
   #replayUnregisterBroker(record: UnregisterBrokerRecord, delta: MetadataDelta | undefined): void {

@@ -38,6 +38,7 @@ export {
   supportedFeatures,
   supportsStreamsGroups,
   supportsMachines,
+  supportsSidelining,
   supportsJobFeatures,
   supportsTopicConfig,
   transactionVersionFeature,
@@ -174,3 +175,7 @@ export { brokersAwaitingRestore, isNeverRestored } from './restore-traces.ts';
 export { backupCapability, hasBackupCapability } from './features.ts';
 export { isTierEnabled } from './config/validate-tier.ts';
 export { restoreIncompleteKey } from './config/restore-keys.ts';
+export { sidelineSettings, type SidelineSettings } from './config/sideline-settings.ts';
+export type { HealthReport } from './controller/diagnosis.ts';
+export type { Sideline, SidelineReason } from './image-parts.ts';
+export { canSpare } from './sideline.ts';

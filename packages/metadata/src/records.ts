@@ -29,6 +29,7 @@ import {
   removeMirrorRecord,
   removeTopicRecord,
   removeUserScramCredentialRecord,
+  sidelineRecord,
   tierRecord,
   tierStoreRecord,
   topicRecord,
@@ -93,6 +94,8 @@ export const recordTables = {
   tier: tierRecord,
   tierStore: tierStoreRecord,
   backup: backupRecord,
+  // Requires `jackdaw.version` 5.
+  sideline: sidelineRecord,
 } as const;
 
 export type RecordType = keyof typeof recordTables;

@@ -1,5 +1,5 @@
 /**
- * Broker configs for replication throttling and for fetching from followers.
+ * Broker configs for replication throttling, for fetching from followers and for sidelining sick brokers.
  */
 
 import { readKeyTable } from './key-table.ts';
@@ -23,7 +23,19 @@ jackdaw.fenced.broker.listing.ms long 60000 >=0 cluster low
   transactional producer when a broker restarts (docs/start/clients.md). Other clients see only live brokers. 0 turns it off.
 `;
 
+const sidelining = `
+jackdaw.sideline.enable boolean true - cluster high
+  Whether the controller sidelines a broker that holds up writes: it moves the broker's leaderships and takes it out of the ISRs
+  that can spare it. Setting this to false readmits such brokers. Requires jackdaw.version 5.
+jackdaw.sideline.lag.ms int 250 >=10 cluster medium
+  How much later than the other replicas a broker may keep storing writes before it is sidelined. If its fsyncs are the cause, the
+  limit is 40% of this. Raise it above the round-trip time of a distant broker.
+jackdaw.sideline.probation.ms int 30000 >=0 cluster medium
+  How long a sidelined broker must keep pace before it is readmitted. Each relapse doubles the time, up to ten minutes.
+`;
+
 export const replicaBrokerKeys = [
   ...readKeyTable(throttles, { status: 'honoured', isDynamicOnly: true }),
   ...readKeyTable(reading, { status: 'honoured' }),
+  ...readKeyTable(sidelining, { status: 'honoured' }),
 ];

@@ -32,6 +32,8 @@ import type {
   OperationResult,
 } from './operation.ts';
 import { balanceLeaders, electMissingLeaders, electUncleanLeaders, fenceStaleBrokers, maxElectionsPerRound } from './periodic.ts';
+import { SickBrokers } from './sick-brokers.ts';
+import { judgeBrokers, relieveSidelinedBrokers } from './sideline-changes.ts';
 
 export interface ActiveControllerOptions {
   /** The committed image, up to and including an entry of `term`. It is copied, never changed. */
@@ -49,6 +51,8 @@ export interface ActiveControllerOptions {
   readonly localIncarnationId: string | null;
   /** Monotonic milliseconds. */
   readonly nowMs: number;
+  /** Returns how long a node has not responded to the quorum's heartbeats, or 0 if that is unknown. */
+  readonly silenceMsOf?: (nodeId: NodeId) => number;
   /** The maximum payload size of a Raft entry. Larger atomic changes are rejected (E12). */
   readonly maxEntryBytes?: number;
 }
@@ -81,12 +85,15 @@ export class ActiveController {
   readonly #reports = new BrokerReports();
   readonly #reachability = new BrokerReachability();
   readonly #crashElections: CrashElections;
+  readonly #sickBrokers: SickBrokers;
   readonly #balancer = new Balancer();
   readonly #maxEntryBytes: number;
   /** Incremental operations that are still in progress. */
-  readonly #inProgress: Record<'elections' | 'fencing', Generator<OperationResult<null>, void> | null>;
+  readonly #inProgress: Record<'elections' | 'fencing' | 'sidelining', Generator<OperationResult<null>, void> | null>;
   /** Set when leaderless partitions may have become electable, for example after a broker was unfenced. */
   #needsElections = false;
+  /** The image's index when partitions were last moved off sidelined brokers. */
+  #relievedIndex: RaftIndex = -1;
   #nextBalanceMs: number;
   #nextUncleanElectionMs: number;
   #nextTokenCheckMs: number;
@@ -102,6 +109,7 @@ export class ActiveController {
       brokenStreamGraceMs: view.number('broker.disconnect.fencing.ms'),
     });
     this.#crashElections = new CrashElections(this.#image, this.#heartbeats, view.number('broker.session.timeout.ms'));
+    this.#sickBrokers = new SickBrokers(this.#image, options.controllerId, options.silenceMsOf ?? (() => 0));
     // A new controller has seen no heartbeats yet, so give every unfenced broker a full session timeout.
     for (const { brokerId, brokerEpoch, incarnationId, fenced } of this.#image.brokers.values()) {
       if (fenced) continue;
@@ -111,7 +119,7 @@ export class ActiveController {
       if (isFormerSelf) this.#heartbeats.expire(brokerId);
     }
     const context = this.#context({ nowMs, nextIndex: 0 }, newestVersion);
-    this.#inProgress = { elections: electMissingLeaders(this.#image, context), fencing: null };
+    this.#inProgress = { elections: electMissingLeaders(this.#image, context), fencing: null, sidelining: null };
     this.#nextBalanceMs = nowMs + this.#balanceIntervalMs();
     this.#nextUncleanElectionMs = nowMs + uncleanElectionIntervalMs;
     this.#nextTokenCheckMs = nowMs + this.#tokenCheckIntervalMs();
@@ -185,6 +193,12 @@ export class ActiveController {
     this.#heartbeats.expire(brokerId);
   }
 
+  /** Called when this process has not run for a while. It could not receive heartbeats, so sessions are extended by that time. */
+  onPause(durationMs: number, nowMs: number): void {
+    sometimes('controller: sessions extended after a pause');
+    this.#heartbeats.extend(durationMs, nowMs);
+  }
+
   /** Runs the tasks that are due. Call it at {@link nextDeadlineMs}, and again immediately if the result has `isPart` set. */
   tick(moment: ControllerMoment): ControllerDecision {
     const decisions: ControllerDecision[] = [];
@@ -195,6 +209,7 @@ export class ActiveController {
       if (result.records.length > 0) decisions.push(this.#propose(result, this.#entriesOf(result), at));
       return result;
     };
+    decide((at) => judgeBrokers(this.#image, at));
     const isPart = this.#continueIncrementalWork(moment, decide) || this.#runPeriodicTask(moment.nowMs, decide);
     return {
       entries: decisions.flatMap(({ entries }) => entries),
@@ -204,15 +219,19 @@ export class ActiveController {
     };
   }
 
-  /** Continues fencing brokers and electing missing leaders. Returns true if it reached the per-turn limit on changes. */
+  /** Continues fencing, sidelining and electing missing leaders. Returns true if it reached the per-turn limit on changes. */
   #continueIncrementalWork(moment: ControllerMoment, decide: Decide): boolean {
     this.#inProgress.fencing ??= fenceStaleBrokers(this.#image, this.#context(moment, newestVersion));
     if (this.#needsElections && this.#inProgress.elections === null) {
       this.#needsElections = false;
       this.#inProgress.elections = electMissingLeaders(this.#image, this.#context(moment, newestVersion));
     }
+    if (this.#relievedIndex !== this.#image.appliedIndex && this.#inProgress.sidelining === null) {
+      this.#relievedIndex = this.#image.appliedIndex;
+      this.#inProgress.sidelining = relieveSidelinedBrokers(this.#image, this.#context(moment, newestVersion));
+    }
     let changes = 0;
-    for (const kind of ['fencing', 'elections'] as const) {
+    for (const kind of ['fencing', 'elections', 'sidelining'] as const) {
       for (let step = this.#inProgress[kind]?.next(); step?.done === false; step = this.#inProgress[kind]?.next()) {
         const { value } = step;
         changes += decide(() => value).records.length;
@@ -263,6 +282,7 @@ export class ActiveController {
       reports: this.#reports,
       reachability: this.#reachability,
       crashElections: this.#crashElections,
+      sickBrokers: this.#sickBrokers,
     };
     return { nowMs, nextIndex, apiVersion, prng, newUuid, settings, controllerId, ...tables, principal: '' };
   }

@@ -13,6 +13,7 @@ import type { MetadataImage } from '../image.ts';
 import type { TopicImage } from '../image-parts.ts';
 import { directoryOf, type PartitionRegistration } from '../partition-registration.ts';
 import { leaderRecovered, leaderRecovering } from '../records.ts';
+import { canSpare } from '../sideline.ts';
 import type { ApiError } from './api-error.ts';
 import { checkBrokerEpoch } from './broker-changes.ts';
 import { Decision } from './decision.ts';
@@ -75,6 +76,7 @@ function alterOne(decision: Decision, proposal: Proposal): PartitionResult {
   if (before === null) return failed(partition, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
   const errorCode = checkEpochs(before, proposal) ?? checkProposal(before, proposal) ?? checkMembers(before, proposal);
   if (errorCode !== null) return failed(partition, errorCode);
+  if (addsSpareBroker(decision, before, proposal)) return failed(partition, ErrorCode.INELIGIBLE_REPLICA);
   const changed = decision.changePartition(topic, partition.partitionIndex, {
     isr: isr.map(({ brokerId }) => brokerId),
     leaderRecoveryState: partition.leaderRecoveryState === leaderRecovering ? leaderRecovering : leaderRecovered,
@@ -131,6 +133,16 @@ function checkMembers(before: PartitionRegistration, { image, isr }: Proposal): 
   const hasIneligible = isr.some(isIneligible);
   if (hasIneligible) sometimes('controller: ISR with an ineligible replica rejected');
   return hasIneligible ? ErrorCode.INELIGIBLE_REPLICA : null;
+}
+
+/** Whether the proposal adds a sidelined broker that the partition does not need. */
+function addsSpareBroker(decision: Decision, before: PartitionRegistration, { image, topic, isr }: Proposal): boolean {
+  return isr.some(
+    ({ brokerId }) =>
+      image.isSidelined(brokerId) &&
+      !before.isr.includes(brokerId) &&
+      canSpare(image, before, brokerId, decision.electionConfig(topic).minIsr),
+  );
 }
 
 function failed(partition: AlteredPartition, errorCode: ErrorCode): PartitionResult {

@@ -205,14 +205,14 @@ function resultOf<Result>(steps: Steps<Result>): Result | null {
 function fingerprintOf(image: MetadataImage, settings: BalanceSettings): string {
   const brokers = [...image.brokers.values()].map(
     ({ brokerId, brokerEpoch, machine, fenced, inControlledShutdown, cordonedLogDirs }) =>
-      `${brokerId}:${brokerEpoch}:${machine}:${fenced}:${inControlledShutdown}:${cordonedLogDirs?.length ?? 0}`,
+      `${brokerId}:${brokerEpoch}:${machine}:${fenced}:${image.isSidelined(brokerId)}:${inControlledShutdown}:${cordonedLogDirs?.length ?? 0}`,
   );
   const { mode, isPaused, fill, drain } = settings;
   return [mode, isPaused, [...fill].join(), [...drain].join(), ...brokers].join(' ');
 }
 
-/** Whether a planned move is still valid: the partition still has its replicas, and all target brokers are active. */
+/** Whether a planned move is still valid: the partition still has its replicas, and all target brokers are admitted. */
 function isStillValid(image: MetadataImage, move: PlannedMove, replicas: readonly NodeId[]): boolean {
   const isSame = move.before.every((id) => replicas.includes(id));
-  return isSame && move.targets.every((id) => image.isActiveBroker(id));
+  return isSame && move.targets.every((id) => image.isAdmittedBroker(id));
 }

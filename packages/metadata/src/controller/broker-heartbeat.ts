@@ -24,9 +24,11 @@ import {
   unfenceBroker,
 } from './broker-changes.ts';
 import { Decision } from './decision.ts';
+import { maxMetadataStallMs } from './diagnosis.ts';
 import type { FencingReason } from './events.ts';
 import { changeInParts } from './many-partitions.ts';
 import type { ControllerContext, OperationResult } from './operation.ts';
+import { isInAnyIsr } from './sideline-changes.ts';
 
 type Response = BrokerHeartbeatResponseDraft;
 type BrokerState = 'fenced' | 'unfenced' | 'controlled-shutdown' | 'shutdown-now';
@@ -44,6 +46,7 @@ export function brokerHeartbeat(
   context.heartbeats.touch(brokerId, brokerEpoch, context.nowMs);
   context.crashElections.onHeartbeat(request);
   context.reachability.record(brokerId, request.unreachedBrokers);
+  context.sickBrokers.record(brokerId, request, context.nowMs);
   const next = nextState(image, request, { context, broker });
   changeState(image, decision, broker, next, fencingReason(request, broker));
   context.heartbeats.setMetadataIndex(brokerId, request.currentMetadataOffset);
@@ -70,6 +73,7 @@ export function brokerHeartbeat(
     ...(context.reports.record(request, context.nowMs) && { wantsPartitionSizes: true }),
     ...(wantsLogPositions.length > 0 && { wantsLogPositions }),
     ...(unreachedBy.length > 0 && { unreachedBy }),
+    ...(broker.sideline !== null && { isSidelined: true }),
   });
 }
 
@@ -97,7 +101,7 @@ interface HeartbeatContext {
 }
 
 function nextState(image: MetadataImage, request: BrokerHeartbeatRequest, { context, broker }: HeartbeatContext): BrokerState {
-  const wantFence = request.wantFence || hasLostAllDirectories(request, broker);
+  const wantFence = request.wantFence || hasLostAllDirectories(request, broker) || isStaleAndUnused(image, request, broker);
   if (broker.fenced) {
     if (request.wantShutDown) return 'shutdown-now';
     // A broker that began a controlled shutdown must re-register. If it were unfenced now, it could become a leader while still
@@ -145,16 +149,23 @@ function hasLostAllDirectories({ offlineLogDirs }: BrokerHeartbeatRequest, { log
   return logDirs.length > 0 && logDirs.every((directory) => offlineLogDirs.includes(directory));
 }
 
-function fencingReason(request: BrokerHeartbeatRequest, broker: BrokerRegistration): FencingReason {
-  if (hasLostAllDirectories(request, broker)) return 'log-dirs-offline';
-  return request.wantFence ? 'asked-to' : 'shutdown';
+/** Whether a sidelined broker cannot apply metadata and is in no ISR. Fencing it changes no partition, but hides it from clients. */
+function isStaleAndUnused(image: MetadataImage, request: BrokerHeartbeatRequest, broker: BrokerRegistration): boolean {
+  if (broker.sideline === null || request.metadataStallMs < maxMetadataStallMs) return false;
+  return broker.fenced || !isInAnyIsr(image, broker.brokerId);
 }
 
-/** Returns the lowest metadata index applied by any active broker, or `MAX_SAFE_INTEGER` if none is active. */
+function fencingReason(request: BrokerHeartbeatRequest, broker: BrokerRegistration): FencingReason {
+  if (hasLostAllDirectories(request, broker)) return 'log-dirs-offline';
+  if (request.wantFence) return 'asked-to';
+  return request.wantShutDown || request.metadataStallMs === 0 ? 'shutdown' : 'metadata-stalled';
+}
+
+/** Returns the lowest metadata index applied by any admitted broker, or `MAX_SAFE_INTEGER` if there is none. */
 function lowestActiveIndex(image: MetadataImage, context: ControllerContext): number {
   let lowest = Number.MAX_SAFE_INTEGER;
   for (const { brokerId } of image.brokers.values()) {
-    if (image.isActiveBroker(brokerId)) lowest = Math.min(lowest, context.heartbeats.metadataIndexOf(brokerId));
+    if (image.isAdmittedBroker(brokerId)) lowest = Math.min(lowest, context.heartbeats.metadataIndexOf(brokerId));
   }
   return lowest;
 }

@@ -55,6 +55,15 @@ export class BrokerHeartbeats {
     session.brokenUntilMs = null;
   }
 
+  /** Moves every deadline back by `durationMs`, but not beyond what a session that starts now would get. */
+  extend(durationMs: number, nowMs: number): void {
+    for (const session of this.#sessions.values()) {
+      session.contactMs = Math.min(session.contactMs + durationMs, nowMs);
+      if (session.brokenUntilMs === null) continue;
+      session.brokenUntilMs = Math.min(session.brokenUntilMs + durationMs, nowMs + this.#limits.brokenStreamGraceMs);
+    }
+  }
+
   remove(brokerId: NodeId): void {
     this.#sessions.delete(brokerId);
   }

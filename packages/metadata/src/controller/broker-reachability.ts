@@ -16,22 +16,22 @@ export class BrokerReachability {
     else this.#unreached.delete(reporterId);
   }
 
-  /** False if an active broker reports that it has not reached `brokerId`. */
+  /** False if an admitted broker reports that it has not reached `brokerId`. */
   isReachable(image: MetadataImage, brokerId: NodeId): boolean {
     for (const [reporterId, unreached] of this.#unreached) {
-      if (unreached.includes(brokerId) && image.isActiveBroker(reporterId)) return false;
+      if (unreached.includes(brokerId) && image.isAdmittedBroker(reporterId)) return false;
     }
     return true;
   }
 
   /**
-   * Returns the active brokers that have not connected to `brokerId` yet, including those that have not reported since it
+   * Returns the admitted brokers that have not connected to `brokerId` yet, including those that have not reported since it
    * registered.
    */
   awaitedBy(image: MetadataImage, brokerId: NodeId, heartbeats: BrokerHeartbeats): NodeId[] {
     const brokerEpoch = image.brokers.get(brokerId)?.brokerEpoch ?? -1;
     const hasReached = (id: NodeId): boolean =>
       heartbeats.metadataIndexOf(id) >= brokerEpoch && this.#unreached.get(id)?.includes(brokerId) !== true;
-    return [...image.brokers.keys()].filter((id) => id !== brokerId && image.isActiveBroker(id) && !hasReached(id));
+    return [...image.brokers.keys()].filter((id) => id !== brokerId && image.isAdmittedBroker(id) && !hasReached(id));
   }
 }

@@ -21,6 +21,7 @@ import { changesAfterShutdown, cleanUpAfterShutdown } from './broker-changes.ts'
 import { Decision } from './decision.ts';
 import { changeInParts } from './many-partitions.ts';
 import type { ControllerContext, OperationResult } from './operation.ts';
+import { recordVerdict } from './sideline-changes.ts';
 
 type Response = BrokerRegistrationResponseDraft;
 
@@ -46,6 +47,7 @@ export function brokerRegistration(
     cleanUpAfterShutdown(image, decision, { brokerId: request.brokerId, isClean });
     decision.events.push({ type: 'broker-registered', brokerId: request.brokerId, brokerEpoch, cleanShutdown: isClean });
     context.heartbeats.remove(request.brokerId);
+    context.sickBrokers.forget(request.brokerId);
   }
   const { machine, instance } = supportsMachines(image) ? request : unknownMachine;
   decision.push({
@@ -65,6 +67,9 @@ export function brokerRegistration(
     // Keep directories cordoned until the broker reports otherwise, so that it gets no replicas that would have to move again.
     cordonedLogDirs: existing?.cordonedLogDirs?.filter((directory) => request.logDirs.includes(directory)) ?? null,
   });
+  // A restart is the usual repair, so a new process skips its predecessor's probation.
+  const isOnProbation = image.isSidelined(request.brokerId) && existing?.sideline?.reason !== 'operator';
+  if (isOnProbation && !isAmendment) recordVerdict(decision, { brokerId: request.brokerId, sideline: null }, context);
   if (existing === null) addToFillList(image, decision, request.brokerId);
   return decision.result({ throttleTimeMs: 0, errorCode: 0, brokerEpoch });
 }

@@ -23,7 +23,7 @@ export function layoutOf(
   const reports = context.reports.all;
   const sizes = context.reports.partitionSizes();
   const brokers = [...image.brokers.values()].map((broker) => {
-    const isOpen = image.isActiveBroker(broker.brokerId) && takesNewReplicas(broker, context);
+    const isOpen = image.isAdmittedBroker(broker.brokerId) && takesNewReplicas(broker, context);
     return {
       id: broker.brokerId,
       rack: broker.rack,

@@ -110,7 +110,7 @@ export class Decision {
       ...update,
       ...partition,
       compareLogs: (candidate, isEligible) => crashElections.chooseLeader({ ...partition, candidate, isEligible, wait, nowMs }),
-      isReachable: (id) => reachability.isReachable(this.#image, id),
+      isReachable: (id) => reachability.isReachable(this.#image, id) && !this.#image.isSidelined(id),
       hasLostDirectory: (id) => this.#hasLostDirectory(id, directoryOf(before, id)),
       minIsr: config.minIsr,
       elrEnabled: this.#image.isElrEnabled(),

@@ -35,6 +35,7 @@ import {
   type IncrementalAlterConfigsRequest,
   type RegisterFirstUsersRequest,
   type RenewDelegationTokenRequest,
+  type SidelineBrokerRequest,
   type UnregisterBrokerRequest,
   type UpdateFeaturesRequest,
   type UpdateTiersRequest,
@@ -77,6 +78,7 @@ import {
 } from './large-requests.ts';
 import type { ControllerContext, OperationResult } from './operation.ts';
 import { failedRegisterFirstUsers, registerFirstUsers } from './register-first-users.ts';
+import { describeSickBrokers, failedDescribeSickBrokers, failedSidelineBroker, sidelineBroker } from './sideline-requests.ts';
 import { failedUpdateTiers, updateTiers } from './tiers.ts';
 import { failedUnregisterBroker, prepareUnregistration, unregisterBroker } from './unregister-broker.ts';
 import { failedUpdateFeatures, updateFeatures } from './update-features.ts';
@@ -133,6 +135,8 @@ export const operationByKey: ReadonlyMap<number, Operation> = new Map<number, Op
   [ApiKey.ImportUsers, atomic<ImportUsersRequest>(importUsers, failedImportUsers)],
   [ApiKey.AlterMirrorTopics, divisible<AlterMirrorTopicsRequest>(alterMirrorTopics, failedAlterMirrorTopics)],
   [updateTiersKey, divisible<UpdateTiersRequest>(updateTiers, failedUpdateTiers)],
+  [ApiKey.SidelineBroker, atomic<SidelineBrokerRequest>(sidelineBroker, failedSidelineBroker)],
+  [ApiKey.DescribeSickBrokers, atomic(describeSickBrokers, failedDescribeSickBrokers)],
   [confirmBackupKey, atomic<ConfirmBackupRequest>(confirmBackup, failedConfirmBackup)],
   [ApiKey.AssignReplicasToDirs, divisible<AssignReplicasToDirsRequest>(assignReplicasToDirs, failedAssignReplicasToDirs)],
 ]);

@@ -3,6 +3,7 @@
  */
 
 import type { NodeId } from '@jackdaw/base';
+import type { Sideline } from '../image-parts.ts';
 
 export interface PartitionName {
   readonly topicId: string;
@@ -20,6 +21,8 @@ export type ControllerEvent =
   | { readonly type: 'broker-unregistered'; readonly brokerId: NodeId; readonly brokerEpoch: number }
   | { readonly type: 'broker-fenced'; readonly brokerId: NodeId; readonly brokerEpoch: number; readonly reason: FencingReason }
   | { readonly type: 'broker-unfenced'; readonly brokerId: NodeId; readonly brokerEpoch: number }
+  | ({ readonly type: 'broker-sidelined'; readonly brokerId: NodeId } & Omit<Sideline, 'sinceMs'>)
+  | { readonly type: 'broker-readmitted'; readonly brokerId: NodeId }
   | { readonly type: 'controlled-shutdown'; readonly brokerId: NodeId; readonly brokerEpoch: number }
   | {
       readonly type: 'feature-level-changed';
@@ -65,4 +68,11 @@ export type ControllerEvent =
       readonly previousIsr: readonly NodeId[];
     });
 
-export type FencingReason = 'session-expired' | 'stream-broken' | 'asked-to' | 'shutdown' | 'log-dirs-offline';
+export type FencingReason =
+  | 'session-expired'
+  | 'stream-broken'
+  | 'silent'
+  | 'metadata-stalled'
+  | 'asked-to'
+  | 'shutdown'
+  | 'log-dirs-offline';

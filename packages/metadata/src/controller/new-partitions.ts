@@ -95,7 +95,7 @@ export function newPartitionRecord(
     originalReplicas: [],
     elr: [],
     lastKnownElr: [],
-    leader: isr[0] ?? -1,
+    leader: isr.find((id) => !image.isSidelined(id)) ?? isr[0] ?? -1,
     leaderRecoveryState: leaderRecovered,
     leaderEpoch: 0,
     partitionEpoch: 0,
@@ -105,7 +105,12 @@ export function newPartitionRecord(
 /** Returns the brokers that can receive new replicas: those not stopping, draining or fully cordoned. */
 function usableBrokers(image: MetadataImage, context: PlacementContext): UsableBroker[] {
   const drained = idsIn(context.view, drainKey);
-  return [...image.brokers.values()].filter((broker) => !drained.has(broker.brokerId) && takesNewReplicas(broker, context));
+  const usable = [...image.brokers.values()].filter(
+    (broker) => !drained.has(broker.brokerId) && takesNewReplicas(broker, context),
+  );
+  if (!usable.some(({ brokerId }) => image.isAdmittedBroker(brokerId))) return usable;
+  // Like a fenced broker, a sidelined one gets a replica only if the replication factor requires it.
+  return usable.map((broker) => (broker.sideline === null ? broker : { ...broker, fenced: true }));
 }
 
 export function takesNewReplicas(broker: BrokerRegistration, context: ControllerContext): boolean {

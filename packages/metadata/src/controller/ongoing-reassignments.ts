@@ -59,7 +59,7 @@ export class OngoingReassignments {
       const topic = image.topicsById.get(move.topicId);
       const registration = topic?.partitions.get(move.partitionId);
       if (topic !== undefined && registration !== undefined && isReassigning(registration)) {
-        const isDown = (id: NodeId): boolean => !image.isActiveBroker(id);
+        const isDown = (id: NodeId): boolean => !image.isAdmittedBroker(id);
         move.isStalled = registration.addingReplicas.some(isDown);
         continue;
       }

@@ -14,6 +14,7 @@ import type { BrokerReachability } from './broker-reachability.ts';
 import type { BrokerReports } from './broker-reports.ts';
 import type { CrashElections } from './crash-elections.ts';
 import type { ControllerEvent } from './events.ts';
+import type { SickBrokers } from './sick-brokers.ts';
 
 /** The active controller's startup settings. */
 export interface ControllerSettings {
@@ -51,6 +52,7 @@ export interface ControllerContext {
   readonly settings: ControllerSettings;
   readonly heartbeats: BrokerHeartbeats;
   readonly reachability: BrokerReachability;
+  readonly sickBrokers: SickBrokers;
   /** The brokers' load reports. */
   readonly reports: BrokerReports;
   readonly crashElections: CrashElections;

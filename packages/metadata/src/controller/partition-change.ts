@@ -32,7 +32,7 @@ export interface PartitionChangeInput {
   readonly registration: PartitionRegistration;
   /** Whether the broker is alive and its replica's directory is online. */
   readonly mayLead: (brokerId: NodeId) => boolean;
-  /** False while followers cannot connect to the broker. It is then elected only if no other replica can lead. */
+  /** False if the broker is sidelined or followers cannot connect to it. It is then elected only if no other replica can lead. */
   readonly isReachable?: (brokerId: NodeId) => boolean;
   /** Among the replicas that may take over from the leader, those for which this returns true come first. */
   readonly isGoodSuccessor?: (brokerId: NodeId) => boolean;

@@ -35,6 +35,7 @@ export function unregisterBroker(
   }
   context.heartbeats.remove(brokerId);
   context.reports.remove(brokerId);
+  context.sickBrokers.forget(brokerId);
   context.reachability.record(brokerId, []);
   return decision.result({ throttleTimeMs: 0, errorCode: 0, errorMessage: null });
 }

@@ -37,6 +37,17 @@ export const brokerRecoveryFlags = {
   hasRecreatedLogs: 8,
 } as const;
 
+/** How strong a leader's evidence against a lagging replica is. */
+export const lagLevels = {
+  none: 0,
+  /** The replica is behind, but load or distance may explain it. This counts only if the replica reports a slow disk. */
+  behind: 1,
+  /** Producers keep waiting for the replica, while another follower is fast. */
+  late: 2,
+  /** The replica makes no progress at all. */
+  stalled: 3,
+} as const;
+
 export const brokerHeartbeatRequest = message(
   { name: 'BrokerHeartbeatRequest', key: 63, versions: [0, 2], flexibleFrom: 0 },
   {
@@ -82,6 +93,13 @@ export const brokerHeartbeatRequest = message(
     instance: tagged(ownTag + 7, withDefault(int32, 1)),
     /** The brokers that this one has not been able to connect to since either of them started. */
     unreachedBrokers: tagged(ownTag + 8, array(int32)),
+    /** The replicas that hold up the partitions which this broker leads, including its own. `level` is one of `lagLevels`. */
+    laggingReplicas: tagged(ownTag + 9, array({ brokerId: int32, level: int8, lagMs: int32 })),
+    /** The path of the log directory with the slowest fsyncs, and their recent duration. */
+    slowestLogDir: tagged(ownTag + 10, string),
+    fsyncMs: tagged(ownTag + 11, int32),
+    /** How long the broker has been unable to store metadata that the quorum has committed. */
+    metadataStallMs: tagged(ownTag + 12, int32),
   },
 );
 export type BrokerHeartbeatRequest = Body<typeof brokerHeartbeatRequest>;
@@ -101,6 +119,8 @@ export const brokerHeartbeatResponse = message(
     wantsLogPositions: tagged(ownTag + 1, array({ topicId: uuid, partition: int32 })),
     /** The brokers that are not known to have connected to this one since it registered. */
     unreachedBy: tagged(ownTag + 2, array(int32)),
+    /** A broker whose disk hangs cannot learn this from the metadata. */
+    isSidelined: tagged(ownTag + 3, withDefault(boolean, false)),
   },
 );
 export type BrokerHeartbeatResponse = Body<typeof brokerHeartbeatResponse>;

@@ -99,6 +99,7 @@ export * from './own-scheduled-records.ts';
 export * from './own-schema-registry.ts';
 export * from './own-share-backlog.ts';
 export * from './own-share-locks.ts';
+export * from './own-sidelining.ts';
 export * from './own-tiers.ts';
 export * from './consumer-group-records.ts';
 export * from './consumer-protocol.ts';

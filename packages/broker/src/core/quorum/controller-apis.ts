@@ -75,6 +75,9 @@ export const controllerApis = {
   alterMirrorTopics: ofKafka(apis.alterMirrorTopics),
   updateTiers: api(updateTiersKey, updateTiersRequest, updateTiersResponse),
   confirmBackup: api(confirmBackupKey, confirmBackupRequest, confirmBackupResponse),
+  /** This and the next require `jackdaw.version` 5. */
+  sidelineBroker: ofKafka(apis.sidelineBroker),
+  describeSickBrokers: ofKafka(apis.describeSickBrokers),
   /** Voter changes are handled by the quorum leader, and require `kraft.version` 1. */
   addRaftVoter: ofKafka(apis.addRaftVoter),
   removeRaftVoter: ofKafka(apis.removeRaftVoter),

@@ -20,6 +20,8 @@ const sinceLaterLevels = new Set([
   'allocateNodeId',
   'registerFirstUsers',
   'importUsers',
+  'sidelineBroker',
+  'describeSickBrokers',
   'alterMirrorTopics',
   'updateTiers',
   'confirmBackup',

@@ -1,0 +1,120 @@
+/**
+ * Finds the broker that holds up writes, from the lagging replicas and disk latencies that heartbeats report.
+ *
+ * All evidence is relative. A disk is at fault only if most others are much faster, and any other lag only if one broker or
+ * machine is common to all reports. So nobody is blamed when the whole cluster is slow.
+ */
+
+import { maxOf, type NodeId } from '@jackdaw/base';
+import { lagLevels, type BrokerHeartbeatRequest } from '@jackdaw/protocol';
+import type { MetadataImage } from '../image.ts';
+import type { Sideline } from '../image-parts.ts';
+
+export type HealthReport = Pick<BrokerHeartbeatRequest, 'laggingReplicas' | 'slowestLogDir' | 'fsyncMs' | 'metadataStallMs'>;
+
+export interface Diagnosis extends Pick<Sideline, 'reason' | 'detail'> {
+  /** False if other brokers are just as suspect. */
+  readonly isConclusive: boolean;
+}
+
+export interface Evidence {
+  /** The latest report of each active broker that is responding. */
+  readonly reports: ReadonlyMap<NodeId, HealthReport>;
+  readonly diskLagMs: number;
+  readonly controllerId: NodeId;
+}
+
+type Lag = HealthReport['laggingReplicas'][number] & { readonly leaderId: NodeId };
+
+/** A broker that cannot store committed metadata for this long can no longer follow leader changes. */
+export const maxMetadataStallMs = 3_000;
+/** How many times slower than its peers a disk must be. */
+const slowDiskFactor = 5;
+const hungFsyncMs = 2_000;
+
+export function diagnose(image: MetadataImage, evidence: Evidence): Map<NodeId, Diagnosis> {
+  const { reports, diskLagMs } = evidence;
+  const lags = [...reports]
+    .flatMap(([leaderId, { laggingReplicas }]) => laggingReplicas.map((lag) => ({ ...lag, leaderId })))
+    .filter(({ brokerId, leaderId }) => reports.has(brokerId) && !image.isSidelined(leaderId));
+  const found = new Map<NodeId, Diagnosis>();
+  for (const [id, report] of reports) {
+    const isLagging = lags.some(({ brokerId }) => brokerId === id);
+    const detail = describeDisk(report, isLagging || image.isSidelined(id) ? diskLagMs : Infinity);
+    if (detail === null) continue;
+    const isConclusive = Math.max(report.fsyncMs, report.metadataStallMs) > slowDiskFactor * typicalFsyncMs(reports, id);
+    if (isConclusive || report.fsyncMs >= hungFsyncMs) found.set(id, { reason: 'disk', detail, isConclusive });
+  }
+  const unexplained = lags.filter(
+    ({ brokerId, level }) => level >= lagLevels.late && !found.has(brokerId) && !isSlowDisk(evidence, brokerId),
+  );
+  const open = unexplained.filter(({ brokerId }) => !image.isSidelined(brokerId));
+  const culprits = commonBrokers(image, open, evidence.controllerId);
+  const named = unexplained.map(({ brokerId }) => brokerId).filter((id) => culprits.length === 0 || image.isSidelined(id));
+  for (const id of new Set([...culprits, ...named])) {
+    if (!found.has(id)) found.set(id, { ...describeLag(id, unexplained), isConclusive: culprits.includes(id) });
+  }
+  return found;
+}
+
+function isSlowDisk({ reports, diskLagMs }: Evidence, brokerId: NodeId): boolean {
+  return (reports.get(brokerId)?.fsyncMs ?? 0) >= diskLagMs;
+}
+
+function describeDisk({ slowestLogDir, fsyncMs, metadataStallMs }: HealthReport, limitMs: number): string | null {
+  if (fsyncMs >= limitMs) return `fsyncs in ${slowestLogDir} ${fsyncMs >= hungFsyncMs ? 'hang' : `take ${fsyncMs} ms`}`;
+  return metadataStallMs >= maxMetadataStallMs ? 'writes to its metadata log directory hang' : null;
+}
+
+/** Returns the upper median of the other brokers' fsync times. */
+function typicalFsyncMs(reports: Evidence['reports'], except: NodeId): number {
+  const times = [...reports].filter(([id]) => id !== except).map(([, { fsyncMs }]) => fsyncMs);
+  return times.sort((a, b) => a - b)[times.length >> 1] ?? Infinity;
+}
+
+/** Returns the broker that is at one end of every lag, or else the brokers of such a machine. */
+function commonBrokers(image: MetadataImage, lags: readonly Lag[], controllerId: NodeId): NodeId[] {
+  const involved = [...new Set(lags.flatMap(({ brokerId, leaderId }) => [brokerId, leaderId]))];
+  const isLagging = (id: NodeId): boolean => lags.some(({ brokerId }) => brokerId === id);
+  // A leader whose followers are merely late may just be busy. It is suspect only if it is cut off from them, or lags too.
+  const explainsAll = (ids: readonly NodeId[]): boolean =>
+    lags.every(
+      ({ brokerId, leaderId, level }) =>
+        ids.includes(brokerId) || (ids.includes(leaderId) && (level === lagLevels.stalled || isLagging(leaderId))),
+    );
+  const machineOf = (id: NodeId): unknown => image.brokers.get(id)?.machine ?? id;
+  const machines = involved.map((id) => involved.filter((other) => machineOf(other) === machineOf(id)));
+  const brokers = involved.map((id) => [id]).filter(explainsAll);
+  const candidates = brokers.length > 0 ? brokers : machines.filter((ids) => ids.length < involved.length && explainsAll(ids));
+  // Either end of a broken link will do. Prefer a follower, whose recovery the leader can observe, and then the smaller change.
+  const [best = []] = candidates.sort(
+    (a, b) =>
+      Number(b.some(isLagging)) - Number(a.some(isLagging)) ||
+      Number(a.includes(controllerId)) - Number(b.includes(controllerId)) ||
+      countLeaderships(image, a) - countLeaderships(image, b) ||
+      maxOf(b) - maxOf(a),
+  );
+  return best;
+}
+
+function countLeaderships(image: MetadataImage, brokerIds: readonly NodeId[]): number {
+  let count = 0;
+  for (const { partitions } of image.topicsById.values()) {
+    for (const { leader } of partitions.values()) if (brokerIds.includes(leader)) count++;
+  }
+  return count;
+}
+
+function describeLag(id: NodeId, all: readonly Lag[]): Pick<Diagnosis, 'reason' | 'detail'> {
+  const lags = all.filter(({ brokerId, leaderId }) => brokerId === id || leaderId === id);
+  const peers = [...new Set(lags.flatMap(({ brokerId, leaderId }) => [brokerId, leaderId]))].filter((peer) => peer !== id);
+  const names = `broker${peers.length > 1 ? 's' : ''} ${peers.sort((a, b) => a - b).join(', ')}`;
+  if (peers.length > 0 && lags.some(({ level }) => level === lagLevels.stalled)) {
+    return { reason: 'link', detail: `replication between it and ${names} has stopped` };
+  }
+  const lagMs = maxOf(lags.map((lag) => lag.lagMs));
+  return {
+    reason: 'slow',
+    detail: `it stores writes ${peers.length > 0 ? `from ${names} ` : ''}${lagMs} ms after other replicas`,
+  };
+}

@@ -1,0 +1,177 @@
+/**
+ * The active controller's view of which brokers are sick, and its verdicts: when to sideline a broker and when to readmit it.
+ *
+ * Only the verdicts are replicated. A new controller gets the evidence with the next heartbeats, and restarts every probation.
+ * All times are monotonic.
+ */
+
+import { buggify, sometimes, type NodeId, type Prng } from '@jackdaw/base';
+import type { SidelineSettings } from '../config/sideline-settings.ts';
+import type { MetadataImage } from '../image.ts';
+import type { Sideline } from '../image-parts.ts';
+import { diagnose, type Diagnosis, type HealthReport } from './diagnosis.ts';
+
+export interface Suspicion extends Diagnosis {
+  readonly sinceMs: number;
+}
+
+export interface Verdict {
+  readonly brokerId: NodeId;
+  /** Null readmits the broker. */
+  readonly sideline: Omit<Sideline, 'sinceMs'> | null;
+}
+
+/** Brokers report every second while anything is wrong, so an older report describes no current fault. */
+const reportLifetimeMs = 4_000;
+/** How long leaders may still report the lag of a broker that was silent and is responding again. */
+const lagAfterSilenceMs = 4_000;
+/** The probation of a broker that was only busy copying, and of one that is needed to replace a sicker broker. */
+const shortProbationMs = 2_000;
+/** Each relapse doubles the probation up to this limit. A broker that stays well for as long starts afresh. */
+const maxProbationMs = 600_000;
+const noFaults: HealthReport = { laggingReplicas: [], slowestLogDir: '', fsyncMs: 0, metadataStallMs: 0 };
+
+export class SickBrokers {
+  readonly #image: MetadataImage;
+  readonly #controllerId: NodeId;
+  readonly #silenceMsOf: (brokerId: NodeId) => number;
+  readonly #reports = new Map<NodeId, { readonly report: HealthReport; readonly atMs: number }>();
+  readonly #lastSilentMs = new Map<NodeId, number>();
+  /** When each sidelined broker last began to keep pace. */
+  readonly #wellSinceMs = new Map<NodeId, number>();
+  readonly #lastProbations = new Map<NodeId, { readonly durationMs: number; readonly endMs: number }>();
+  #suspicions = new Map<NodeId, Suspicion>();
+  /** The last time at which half of the brokers were quiet together. Silence before then is not held against any of them. */
+  #commonSilenceMs = Number.NEGATIVE_INFINITY;
+
+  constructor(image: MetadataImage, controllerId: NodeId, silenceMsOf: (brokerId: NodeId) => number) {
+    this.#image = image;
+    this.#controllerId = controllerId;
+    this.#silenceMsOf = silenceMsOf;
+  }
+
+  get suspicions(): ReadonlyMap<NodeId, Suspicion> {
+    return this.#suspicions;
+  }
+
+  record(brokerId: NodeId, { laggingReplicas, slowestLogDir, fsyncMs, metadataStallMs }: HealthReport, nowMs: number): void {
+    this.#reports.set(brokerId, { report: { laggingReplicas, slowestLogDir, fsyncMs, metadataStallMs }, atMs: nowMs });
+  }
+
+  /** Drops a broker's history, because its process is gone or an operator has readmitted it. */
+  forget(brokerId: NodeId): void {
+    for (const table of [this.#reports, this.#lastSilentMs, this.#wellSinceMs, this.#lastProbations, this.#suspicions]) {
+      table.delete(brokerId);
+    }
+  }
+
+  /** Reassesses every broker. */
+  examine(settings: SidelineSettings, nowMs: number): void {
+    const image = this.#image;
+    const active = [...image.brokers.keys()].filter((id) => image.isActiveBroker(id));
+    const suspicions = this.#findSilent(active, settings, nowMs);
+    const reports = new Map<NodeId, HealthReport>();
+    for (const id of active) {
+      if (nowMs - (this.#lastSilentMs.get(id) ?? -Infinity) < lagAfterSilenceMs) continue;
+      const last = this.#reports.get(id);
+      reports.set(id, last !== undefined && nowMs - last.atMs < reportLifetimeMs ? last.report : noFaults);
+    }
+    for (const [id, diagnosis] of diagnose(image, { reports, diskLagMs: settings.diskLagMs, controllerId: this.#controllerId })) {
+      const before = this.#suspicions.get(id);
+      // When a common fault ends, one broker is the last to report that. So the time starts again once a broker stands out.
+      suspicions.set(id, { ...diagnosis, sinceMs: before?.isConclusive === diagnosis.isConclusive ? before.sinceMs : nowMs });
+    }
+    this.#suspicions = suspicions;
+    for (const id of image.brokers.keys()) {
+      if (!image.isSidelined(id) || !image.isActiveBroker(id) || suspicions.has(id)) this.#wellSinceMs.delete(id);
+      else if (!this.#wellSinceMs.has(id)) this.#wellSinceMs.set(id, nowMs);
+    }
+  }
+
+  /** Returns a verdict that is due, or null. The caller must apply it to the image before asking for another. */
+  nextVerdict(settings: SidelineSettings, nowMs: number, prng: Prng): Verdict | null {
+    const due = [...this.#suspicions].filter(([id, { reason, sinceMs, isConclusive }]) => {
+      const limitMs = reason === 'silent' ? settings.silenceVerdictMs : settings.lagVerdictMs;
+      return isConclusive && nowMs - sinceMs >= limitMs && !this.#image.isSidelined(id);
+    });
+    for (const { brokerId, sideline } of this.#image.brokers.values()) {
+      if (sideline === null || sideline.reason === 'operator') continue;
+      const probationMs = due.length > 0 ? Math.min(shortProbationMs, sideline.probationMs) : sideline.probationMs;
+      if (settings.isAutomatic && nowMs - (this.#wellSinceMs.get(brokerId) ?? Infinity) < probationMs) continue;
+      sometimes('controller: broker readmitted');
+      this.#lastProbations.set(brokerId, { durationMs: sideline.probationMs, endMs: nowMs });
+      return { brokerId, sideline: null };
+    }
+    if (!settings.isAutomatic) return null;
+    const culprit = due.find(([id]) => this.#hasRoomFor(id));
+    if (culprit !== undefined) return this.#sentence(...culprit, settings, nowMs);
+    return buggify('controller: wrong verdict') ? this.#randomVerdict(prng) : null;
+  }
+
+  /** Returns why a suspect broker is not sidelined, or null if the evidence is too recent to tell. */
+  obstacleFor(brokerId: NodeId, settings: SidelineSettings, nowMs: number): string | null {
+    const suspicion = this.#suspicions.get(brokerId);
+    if (suspicion === undefined || nowMs - suspicion.sinceMs < settings.silenceMs) return null;
+    if (!settings.isAutomatic) return 'jackdaw.sideline.enable is false';
+    if (!suspicion.isConclusive) return 'other brokers are slow too';
+    if (!this.#hasRoomFor(brokerId)) return 'a third of the brokers is already sidelined';
+    const keys =
+      suspicion.reason === 'silent' ? 'broker.session.timeout.ms or broker.disconnect.fencing.ms' : 'replica.lag.time.max.ms';
+    return `the configured ${keys} has not elapsed`;
+  }
+
+  /** Returns the rest of a sidelined broker's probation, or null if none is running. */
+  probationLeftMs(brokerId: NodeId, { reason, probationMs }: Sideline, nowMs: number): number | null {
+    const wellSinceMs = this.#wellSinceMs.get(brokerId);
+    return wellSinceMs === undefined || reason === 'operator' ? null : Math.max(0, Math.ceil(wellSinceMs + probationMs - nowMs));
+  }
+
+  #findSilent(active: readonly NodeId[], { silenceMs: limitMs }: SidelineSettings, nowMs: number): Map<NodeId, Suspicion> {
+    const silenceOf = (id: NodeId): number => Math.min(this.#silenceMsOf(id), nowMs - (this.#reports.get(id)?.atMs ?? -Infinity));
+    const quiet = active.filter((id) => silenceOf(id) >= limitMs / 2);
+    if (2 * quiet.length >= active.length) this.#commonSilenceMs = nowMs;
+    const silent = new Map<NodeId, Suspicion>();
+    for (const id of quiet) {
+      if (silenceOf(id) >= limitMs) this.#lastSilentMs.set(id, nowMs);
+      const sinceMs = Math.max(nowMs - silenceOf(id), this.#commonSilenceMs);
+      if (nowMs - sinceMs < limitMs) continue;
+      const detail = `it stopped responding to controller ${this.#controllerId}`;
+      silent.set(id, { reason: 'silent', detail, isConclusive: true, sinceMs });
+    }
+    return silent;
+  }
+
+  /** Limits verdicts to a third of the brokers, because each one adds to the load of the others. */
+  #hasRoomFor(brokerId: NodeId): boolean {
+    const brokers = [...this.#image.brokers.values()];
+    const sidelined = brokers.filter(({ sideline, fenced }) => sideline !== null && !fenced && sideline.reason !== 'operator');
+    return sidelined.length < Math.ceil(brokers.length / 3) && this.#image.hasOtherAdmittedBroker(brokerId);
+  }
+
+  #sentence(brokerId: NodeId, { reason, detail }: Suspicion, settings: SidelineSettings, nowMs: number): Verdict {
+    sometimes('controller: broker sidelined');
+    const last = this.#lastProbations.get(brokerId);
+    const relapseMs =
+      last !== undefined && nowMs - last.endMs < maxProbationMs ? Math.min(2 * last.durationMs, maxProbationMs) : 0;
+    const isCopying = (reason === 'slow' || reason === 'disk') && this.#hasReplicaOutOfSync(brokerId);
+    const probationMs = Math.max(relapseMs, Math.min(settings.probationMs, isCopying ? shortProbationMs : Infinity));
+    return { brokerId, sideline: { reason: isCopying && reason === 'slow' ? 'catching-up' : reason, detail, probationMs } };
+  }
+
+  #hasReplicaOutOfSync(brokerId: NodeId): boolean {
+    for (const { partitions } of this.#image.topicsById.values()) {
+      for (const { replicas, isr } of partitions.values())
+        if (replicas.includes(brokerId) && !isr.includes(brokerId)) return true;
+    }
+    return false;
+  }
+
+  /** For the simulator: safety must not depend on a verdict being right. */
+  #randomVerdict(prng: Prng): Verdict | null {
+    const admitted = [...this.#image.brokers.keys()].filter((id) => this.#image.isAdmittedBroker(id));
+    const brokerId = admitted[prng.below(admitted.length + 1)];
+    const reason = (['silent', 'disk', 'link'] as const)[prng.below(3)];
+    if (brokerId === undefined || reason === undefined) return null;
+    return { brokerId, sideline: { reason, detail: 'it was picked at random', probationMs: prng.below(shortProbationMs) } };
+  }
+}
