@@ -132,6 +132,7 @@ export {
 } from './admin/clients.ts';
 export { assessHealth, type HealthFinding } from './admin/health.ts';
 export { findNearLimits, nearLimitWarning, type BrokerLimit } from './admin/limits.ts';
+export { describeSickBrokers, readmitBroker, sidelineBroker, type BrokerFault, type SickBroker } from './admin/sick-brokers.ts';
 export { BrokerFanOut, type OnUnreachable } from './admin/broker-fan-out.ts';
 export { aclText, createAcls, deleteAcls, listAcls, type Acl, type AclFilter, type AclOptions } from './admin/acls.ts';
 export {
