@@ -95,6 +95,7 @@ export interface TestControllerOptions {
 /** An active controller with a fake clock, and a log whose entries are committed immediately or held back. */
 export class TestController {
   readonly committed = new MetadataImage();
+  readonly silences = new Map<number, number>();
   nowMs = 0;
   term = 1;
   /** Whether entries are applied to the committed image as soon as they are proposed. */
@@ -249,6 +250,7 @@ export class TestController {
       },
       prng: this.#prng,
       newUuid: () => testUuid('T', ++this.#lastUuid),
+      silences: () => this.silences,
       localIncarnationId: this.localIncarnationId,
       nowMs: this.nowMs,
       ...(maxEntryBytes === undefined ? {} : { maxEntryBytes }),

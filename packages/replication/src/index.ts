@@ -21,3 +21,4 @@ export type { BrokerState, PartitionState, ReplicationConfig } from './partition
 export { replicaInRack, type ReadableReplica } from './read-replica.ts';
 export { ReplicationThrottle } from './replication-throttle.ts';
 export type { EpochEndOffset, ReplicaLog } from './replica-log.ts';
+export { LagMonitor, lagWindowMs } from './lag-monitor.ts';

@@ -13,8 +13,10 @@ import { ErrorCode } from '@jackdaw/protocol';
 import { AppendWaiters, type AppendWaiter } from './append-waiters.ts';
 import { FollowerProgress, type FollowerPosition } from './follower-progress.ts';
 import { IsrState } from './isr-state.ts';
+import type { LagMonitor, WriteSample } from './lag-monitor.ts';
 import type { PartitionState, ReplicationConfig } from './partition-state.ts';
 import type { EpochEndOffset, ReplicaLog } from './replica-log.ts';
+import { WriteSampler } from './write-sampler.ts';
 
 export interface PartitionLeaderOptions {
   readonly nodeId: NodeId;
@@ -33,6 +35,8 @@ export interface PartitionLeaderOptions {
   readonly onHighWatermark?: (highWatermark: Offset) => void;
   /** Called when an idle partition needs periodic ISR checks again; see `maybeSettle`. */
   readonly onUnsettled?: () => void;
+  /** Receives the times that the replicas take to store appends. */
+  readonly lagMonitor?: LagMonitor;
 }
 
 /** The leader's state for a partition with a delivery delay (A28). */
@@ -86,6 +90,9 @@ export class PartitionLeader {
    */
   readonly #commits = new AppendWaiters();
   readonly #followers = new Map<NodeId, FollowerProgress>();
+  readonly #lagMonitor: LagMonitor | null;
+  /** Null until the first append that has a follower, so that idle partitions need no memory for it. */
+  #sampler: WriteSampler | null = null;
   #replicas: readonly NodeId[];
   /** The replicas that an ongoing reassignment is adding. */
   #adding: readonly NodeId[];
@@ -109,6 +116,7 @@ export class PartitionLeader {
     this.#config = options.config;
     this.#onHighWatermark = options.onHighWatermark ?? (() => undefined);
     this.#onUnsettled = options.onUnsettled ?? (() => undefined);
+    this.#lagMonitor = options.lagMonitor ?? null;
     this.leaderEpoch = state.leaderEpoch;
     this.leaderEpochStartOffset = log.logEndOffset;
     log.assignEpochStartOffset(state.leaderEpoch, log.logEndOffset);
@@ -219,6 +227,7 @@ export class PartitionLeader {
       complete(this.#releaseError());
       return null;
     }
+    this.#sampler?.onWaiter();
     return this.#waiters.add(requiredOffset, complete);
   }
 
@@ -228,6 +237,7 @@ export class PartitionLeader {
    */
   whenCommitted(requiredOffset: Offset, complete: (error: ErrorCode) => void): AppendWaiter | null {
     const known = this.#resignedWith ?? (requiredOffset <= this.#highWatermark ? ErrorCode.NONE : null);
+    this.#sampler?.onWaiter();
     if (known === null) return this.#commits.add(requiredOffset, complete);
     complete(known);
     return null;
@@ -258,7 +268,27 @@ export class PartitionLeader {
   /** Called when the local log end offset, durable offset or due offset has advanced. */
   onLocalProgress(nowMs: number): void {
     if (this.#settledEndOffset !== null && this.#log.logEndOffset !== this.#settledEndOffset) this.#unsettle(nowMs);
+    this.#sampler ??= this.#maybeCreateSampler();
+    this.#sampler?.onLogEnd(this.#log.logEndOffset, nowMs);
+    this.#sampler?.onDurable(this.#nodeId, this.#log.durableOffset, nowMs);
     this.maybeAdvanceHighWatermark(nowMs);
+  }
+
+  #maybeCreateSampler(): WriteSampler | null {
+    if (this.#lagMonitor === null || this.#followers.size === 0 || this.#log.logEndOffset === this.leaderEpochStartOffset)
+      return null;
+    const replicas = (): { brokerId: NodeId; durableOffset: Offset; disk: string }[] =>
+      [this.#nodeId, ...this.#followers.keys()].map((brokerId) => {
+        const broker = this.#config.broker(brokerId);
+        const { durableOffset } = this.#followers.get(brokerId) ?? this.#log;
+        return { brokerId, durableOffset, disk: `${brokerId} ${broker?.brokerEpoch} ${broker?.directoryId}` };
+      });
+    const roleOf: WriteSample['roleOf'] = (brokerId, nowMs) => {
+      if (this.#resignedWith !== null) return 'none';
+      if (this.isAwaited(brokerId, nowMs)) return 'awaited';
+      return this.#isOnProbation(brokerId) ? 'sidelined' : 'none';
+    };
+    return new WriteSampler(this.#lagMonitor, { replicas, roleOf }, this.leaderEpochStartOffset);
   }
 
   /**
@@ -332,6 +362,8 @@ export class PartitionLeader {
     assert(position.durableOffset <= position.fetchOffset, 'durable is not beyond the end');
     if (position.fetchOffset > this.#log.logEndOffset || this.#isFromReplacedProcess(progress, position)) return;
     if (position.durableOffset < progress.durableOffset) this.#unsettle(nowMs);
+    if (!progress.hasReported) this.#lagMonitor?.onFetchOpened(brokerId);
+    this.#sampler?.onDurable(brokerId, position.durableOffset, nowMs);
     progress.onReport(position, this.#log.logEndOffset, nowMs);
     this.maybeAdvanceHighWatermark(nowMs);
   }
@@ -349,6 +381,7 @@ export class PartitionLeader {
 
   /** Returns the ISR change to send to the controller, or null. At most one change is in flight. */
   maybeProposeIsr(nowMs: number, options: { isRecovering?: boolean } = {}): IsrProposal | null {
+    this.#sampler?.checkLastAppend(this.#highWatermark, nowMs);
     for (const progress of this.#followers.values()) progress.observe(this.#log.logEndOffset, nowMs);
     if (this.#isr.hasPendingChange || this.#resignedWith !== null) return null;
     if (buggify('replication: ISR change put off')) return null;
@@ -430,6 +463,23 @@ export class PartitionLeader {
     if (this.#isr.maximal.has(brokerId)) return true;
     const progress = this.#followers.get(brokerId);
     return progress !== undefined && this.#isAboutToJoin(progress, nowMs);
+  }
+
+  /**
+   * Whether the follower gets new records at once and unthrottled. That includes a sidelined follower that is not far behind,
+   * which could otherwise never show that it keeps pace.
+   */
+  isFollowingClosely(brokerId: NodeId, nowMs: number): boolean {
+    if (this.isAwaited(brokerId, nowMs)) return true;
+    const isCaughtUp = this.#followers
+      .get(brokerId)
+      ?.isCaughtUp(this.#log.logEndOffset, nowMs, this.#config.replicaLagTimeMaxMs());
+    return isCaughtUp === true && this.#isOnProbation(brokerId);
+  }
+
+  #isOnProbation(brokerId: NodeId): boolean {
+    const broker = this.#config.broker(brokerId);
+    return broker?.isSpared === true && !broker.isFenced && broker.isOffline !== true && !this.#adding.includes(brokerId);
   }
 
   /** Fails all waiting produce requests without giving up leadership. Their records may still be committed. */
@@ -547,6 +597,7 @@ export class PartitionLeader {
   #isEligible(progress: FollowerProgress): boolean {
     const broker = this.#config.broker(progress.brokerId);
     if (broker === undefined || broker.isFenced || broker.isShuttingDown || broker.isOffline === true) return false;
+    if (broker.isSpared === true) return false;
     return broker.brokerEpoch === progress.brokerEpoch;
   }
 

@@ -22,6 +22,10 @@ export interface BrokerState {
   readonly isShuttingDown: boolean;
   /** True if the broker's replica of this partition is in a failed or lost log directory. */
   readonly isOffline?: boolean;
+  /** True if the broker is sidelined, and this partition's ISR can spare it (A31). */
+  readonly isSpared?: boolean;
+  /** The log directory of the broker's replica. */
+  readonly directoryId?: string | null;
 }
 
 export interface ReplicationConfig {

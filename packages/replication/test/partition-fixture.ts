@@ -3,7 +3,7 @@
  * specify only what they need.
  */
 import { PartitionFollower, PartitionLeader } from '../src/index.ts';
-import type { BrokerState, FetchStartResult, PartitionState } from '../src/index.ts';
+import type { BrokerState, FetchStartResult, LagMonitor, PartitionState } from '../src/index.ts';
 import { MemoryLog } from './memory-log.ts';
 
 export const lagTimeMaxMs = 30_000;
@@ -35,6 +35,7 @@ export interface LeaderFixtureOptions {
   readonly highWatermark?: number;
   readonly minInsyncReplicas?: number;
   readonly nowMs?: number;
+  readonly lagMonitor?: LagMonitor;
   readonly predecessor?: PartitionLeader;
 }
 
@@ -59,6 +60,7 @@ export function leaderFixture(options: LeaderFixtureOptions = {}): LeaderFixture
     },
     nowMs: options.nowMs ?? 0,
     predecessor: options.predecessor ?? null,
+    ...(options.lagMonitor && { lagMonitor: options.lagMonitor }),
     onHighWatermark: (highWatermark) => highWatermarks.push(highWatermark),
     onUnsettled: () => void timesUnsettled++,
   });

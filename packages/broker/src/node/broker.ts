@@ -124,6 +124,7 @@ class RunningNode implements Broker {
       ownVote?.start();
     });
     maintenance.start();
+    this.#parts.sickness.start();
     log.info(
       {
         clusterId: this.clusterId,
@@ -168,6 +169,7 @@ class RunningNode implements Broker {
     const { core, membership, ownVote, ports, web, logManager, maintenance, metrics, environment } = this.#parts;
     environment.health.onStopping(new Error('the broker was stopped before it became ready'));
     membership.stop();
+    this.#parts.sickness.close();
     ownVote?.close();
     this.#foreignQuorum.close();
     this.#parts.passwordResets.close();

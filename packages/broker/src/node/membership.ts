@@ -21,7 +21,7 @@ import type { ControllerClient } from '../core/quorum/controller-client.ts';
 import { NodeIdGuard } from '../core/quorum/node-id-guard.ts';
 import { maxProbeMs, PeerProbe } from '../core/quorum/peer-probe.ts';
 
-export interface MembershipOptions extends Pick<BrokerLifecycleOptions, 'recovery' | 'logPosition'> {
+export interface MembershipOptions extends Pick<BrokerLifecycleOptions, 'recovery' | 'logPosition' | 'sickness'> {
   readonly config: BrokerConfig;
   readonly platform: Platform;
   readonly core: NodeCore;
@@ -85,6 +85,7 @@ export class Membership {
         return isMissing ? { machine: config.machine, instance: config.instance } : null;
       },
       unreachedBrokers: () => this.#peers.unreached,
+      sickness: this.#options.sickness,
       recovery: this.#options.recovery,
       logPosition: this.#options.logPosition,
       nodeId: config.nodeId,
@@ -123,7 +124,7 @@ export class Membership {
       rpc: platform.rpc,
       clock: platform.clock,
       timers: platform.scheduler,
-      onChange: () => this.lifecycle.onPeersChanged(),
+      onChange: () => this.lifecycle.reportNow(),
       onGivenUp: (broker, address) =>
         log.warn(
           { broker, address },

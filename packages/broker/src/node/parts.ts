@@ -47,6 +47,7 @@ import type { LocalRegistration } from './local-registration.ts';
 import { PasswordResets } from './password-resets.ts';
 import { Ports } from './ports.ts';
 import { ReplicaCore } from './replica-core.ts';
+import { SicknessWatch } from './sickness-watch.ts';
 import type { NodeStorage } from './storage.ts';
 import { WebCore } from '../web/api-port/web-core.ts';
 
@@ -64,6 +65,7 @@ export class NodeParts {
   readonly controller: ControllerClient;
   readonly peers: PeerClient;
   readonly replica: ReplicaCore;
+  readonly sickness: SicknessWatch;
   readonly membership: Membership;
   readonly validationPool: ValidationPool;
   readonly services: BrokerServices;
@@ -91,6 +93,14 @@ export class NodeParts {
     this.controller = this.#newControllerClient();
     this.peers = this.#newPeerClient();
     this.replica = this.#newReplicaCore();
+    this.sickness = new SicknessWatch({
+      environment,
+      core: this.core,
+      logManager: this.logManager,
+      lagMonitor: this.replica.replicas.lagMonitor,
+      listeners: this.ports.listeners,
+      lifecycle: () => this.membership.lifecycle,
+    });
     this.membership = this.#newMembership();
     this.validationPool = newValidationPool(environment);
     this.services = this.#newServices();
@@ -200,6 +210,7 @@ export class NodeParts {
       image: () => core.metadata.image,
       brokerEpoch: () => this.membership.lifecycle.brokerEpoch,
       mayAppend: () => this.membership.lifecycle.writeRejectionReason === null,
+      recentPauseMs: () => this.sickness.recentPauseMs,
       nextProducerId: () => this.services.producerIds.next(),
       createTopic: (name) => this.services.topicCreation.create([name]),
       produceP99: () => requests.produce.p99(),
@@ -222,6 +233,7 @@ export class NodeParts {
       registration: () => registration.request(ports.bound),
       load: (withSizes) => loadReport({ broker: this.services, fs: platform.fs, produceLatency: requests.produce }, withSizes),
       directories: () => directoryStates(config, logManager),
+      sickness: this.sickness,
       recovery: {
         flags: () => registration.recoveryFlags(replica.replicas.hasRecreatedLogs),
         hasJustRestarted: () => registration.hasJustRestarted,

@@ -3,7 +3,7 @@
  */
 import type { Limits, NodeId } from '@jackdaw/base';
 import type { LogManager, PartitionLog } from '@jackdaw/log';
-import { directoryOf, haveReassignmentsPriority, isDirectoryOnline, type MetadataImage } from '@jackdaw/metadata';
+import { canSpare, directoryOf, haveReassignmentsPriority, isDirectoryOnline, type MetadataImage } from '@jackdaw/metadata';
 import type { Codecs } from '@jackdaw/protocol';
 import type { BrokerConfig } from '../runtime/config/broker-config.ts';
 import { choosesByRack } from '../core/fetch/nearest-replica.ts';
@@ -42,6 +42,8 @@ export interface ReplicaCoreOptions {
   readonly brokerEpoch: () => number;
   /** Whether this broker believes that it is still a cluster member, and so may accept writes. */
   readonly mayAppend: () => boolean;
+  /** The length of a pause of this process that has just ended, or 0. Followers could not catch up meanwhile. */
+  readonly recentPauseMs: () => number;
   readonly peers: PeerClient;
   readonly nextProducerId: () => Promise<number>;
   readonly createTopic: (name: string) => Promise<void>;
@@ -192,10 +194,10 @@ export class ReplicaCore {
       deliveryDelayMs: (topicName) => this.topicConfigs.of(topicName).deliveryDelayMs,
       logConfig: (topicName) => this.topicConfigs.logConfigOf(topicName),
       minInsyncReplicas: (topicName) => this.topicConfigs.of(topicName).minInsyncReplicas,
-      replicaLagTimeMaxMs: () => config.view.number('replica.lag.time.max.ms'),
+      replicaLagTimeMaxMs: () => config.view.number('replica.lag.time.max.ms') + this.#options.recentPauseMs(),
       haveReassignmentsPriority: () => haveReassignmentsPriority(config.view),
       mayAppend: this.#options.mayAppend,
-      broker: (id, replica) => replicaBrokerStateOf(image(), id, replica),
+      broker: (id, replica) => replicaBrokerStateOf(image(), id, replica, this.topicConfigs),
       follow: (partition, follower) => this.replication.follow(partition, follower),
       unfollow: (partition) => this.replication.unfollow(partition),
       followerDurable: (partition) => this.replication.onDurable(partition),
@@ -260,14 +262,25 @@ export class ReplicaCore {
 }
 
 /** Returns the broker's state as far as it affects its replica of the partition. */
-function replicaBrokerStateOf(image: MetadataImage, id: NodeId, { topicId, partition }: Partition): BrokerState | undefined {
+function replicaBrokerStateOf(
+  image: MetadataImage,
+  id: NodeId,
+  { topicId, topicName, partition }: Partition,
+  configs: TopicConfigs,
+): BrokerState | undefined {
   const broker = image.brokers.get(id);
   const registration = image.partition(topicId, partition);
   if (broker === undefined) return undefined;
+  const directoryId = registration && directoryOf(registration, id);
   return {
     brokerEpoch: broker.brokerEpoch,
     isFenced: broker.fenced,
     isShuttingDown: broker.inControlledShutdown,
-    isOffline: registration !== null && !isDirectoryOnline(broker, directoryOf(registration, id)),
+    isOffline: registration !== null && !isDirectoryOnline(broker, directoryId),
+    isSpared:
+      broker.sideline !== null &&
+      registration !== null &&
+      canSpare(image, registration, id, configs.of(topicName).minInsyncReplicas),
+    directoryId,
   };
 }

@@ -51,8 +51,8 @@ export interface ActiveControllerOptions {
   readonly localIncarnationId: string | null;
   /** Monotonic milliseconds. */
   readonly nowMs: number;
-  /** Returns how long a node has not responded to the quorum's heartbeats, or 0 if that is unknown. */
-  readonly silenceMsOf?: (nodeId: NodeId) => number;
+  /** Returns the milliseconds for which each node has not responded to the quorum's heartbeats. */
+  readonly silences?: () => ReadonlyMap<NodeId, number>;
   /** The maximum payload size of a Raft entry. Larger atomic changes are rejected (E12). */
   readonly maxEntryBytes?: number;
 }
@@ -109,7 +109,7 @@ export class ActiveController {
       brokenStreamGraceMs: view.number('broker.disconnect.fencing.ms'),
     });
     this.#crashElections = new CrashElections(this.#image, this.#heartbeats, view.number('broker.session.timeout.ms'));
-    this.#sickBrokers = new SickBrokers(this.#image, options.controllerId, options.silenceMsOf ?? (() => 0));
+    this.#sickBrokers = new SickBrokers(this.#image, options.controllerId, options.silences ?? (() => new Map()));
     // A new controller has seen no heartbeats yet, so give every unfenced broker a full session timeout.
     for (const { brokerId, brokerEpoch, incarnationId, fenced } of this.#image.brokers.values()) {
       if (fenced) continue;
@@ -197,6 +197,7 @@ export class ActiveController {
   onPause(durationMs: number, nowMs: number): void {
     sometimes('controller: sessions extended after a pause');
     this.#heartbeats.extend(durationMs, nowMs);
+    this.#sickBrokers.onPause(durationMs);
   }
 
   /** Runs the tasks that are due. Call it at {@link nextDeadlineMs}, and again immediately if the result has `isPart` set. */

@@ -21,7 +21,7 @@ export interface Verdict {
   readonly sideline: Omit<Sideline, 'sinceMs'> | null;
 }
 
-/** Brokers report every second while anything is wrong, so an older report describes no current fault. */
+/** Brokers report every second while anything is wrong, so an older lag may be over. */
 const reportLifetimeMs = 4_000;
 /** How long leaders may still report the lag of a broker that was silent and is responding again. */
 const lagAfterSilenceMs = 4_000;
@@ -34,7 +34,7 @@ const noFaults: HealthReport = { laggingReplicas: [], slowestLogDir: '', fsyncMs
 export class SickBrokers {
   readonly #image: MetadataImage;
   readonly #controllerId: NodeId;
-  readonly #silenceMsOf: (brokerId: NodeId) => number;
+  readonly #silences: () => ReadonlyMap<NodeId, number>;
   readonly #reports = new Map<NodeId, { readonly report: HealthReport; readonly atMs: number }>();
   readonly #lastSilentMs = new Map<NodeId, number>();
   /** When each sidelined broker last began to keep pace. */
@@ -44,10 +44,10 @@ export class SickBrokers {
   /** The last time at which half of the brokers were quiet together. Silence before then is not held against any of them. */
   #commonSilenceMs = Number.NEGATIVE_INFINITY;
 
-  constructor(image: MetadataImage, controllerId: NodeId, silenceMsOf: (brokerId: NodeId) => number) {
+  constructor(image: MetadataImage, controllerId: NodeId, silences: () => ReadonlyMap<NodeId, number>) {
     this.#image = image;
     this.#controllerId = controllerId;
-    this.#silenceMsOf = silenceMsOf;
+    this.#silences = silences;
   }
 
   get suspicions(): ReadonlyMap<NodeId, Suspicion> {
@@ -65,6 +65,12 @@ export class SickBrokers {
     }
   }
 
+  /** Discounts a pause of this process, during which no suspicion could have been withdrawn. */
+  onPause(durationMs: number): void {
+    for (const [id, suspicion] of this.#suspicions)
+      this.#suspicions.set(id, { ...suspicion, sinceMs: suspicion.sinceMs + durationMs });
+  }
+
   /** Reassesses every broker. */
   examine(settings: SidelineSettings, nowMs: number): void {
     const image = this.#image;
@@ -73,8 +79,8 @@ export class SickBrokers {
     const reports = new Map<NodeId, HealthReport>();
     for (const id of active) {
       if (nowMs - (this.#lastSilentMs.get(id) ?? -Infinity) < lagAfterSilenceMs) continue;
-      const last = this.#reports.get(id);
-      reports.set(id, last !== undefined && nowMs - last.atMs < reportLifetimeMs ? last.report : noFaults);
+      const { report = noFaults, atMs = nowMs } = this.#reports.get(id) ?? {};
+      reports.set(id, nowMs - atMs < reportLifetimeMs ? report : { ...report, laggingReplicas: [] });
     }
     for (const [id, diagnosis] of diagnose(image, { reports, diskLagMs: settings.diskLagMs, controllerId: this.#controllerId })) {
       const before = this.#suspicions.get(id);
@@ -127,7 +133,8 @@ export class SickBrokers {
   }
 
   #findSilent(active: readonly NodeId[], { silenceMs: limitMs }: SidelineSettings, nowMs: number): Map<NodeId, Suspicion> {
-    const silenceOf = (id: NodeId): number => Math.min(this.#silenceMsOf(id), nowMs - (this.#reports.get(id)?.atMs ?? -Infinity));
+    const silences = this.#silences();
+    const silenceOf = (id: NodeId): number => Math.min(silences.get(id) ?? 0, nowMs - (this.#reports.get(id)?.atMs ?? -Infinity));
     const quiet = active.filter((id) => silenceOf(id) >= limitMs / 2);
     if (2 * quiet.length >= active.length) this.#commonSilenceMs = nowMs;
     const silent = new Map<NodeId, Suspicion>();

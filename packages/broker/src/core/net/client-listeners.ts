@@ -74,6 +74,14 @@ export class ClientListeners {
     for (const { listener } of this.#running) listener.open();
   }
 
+  suspend(reason: string): void {
+    for (const { listener } of this.#running) listener.suspend(reason);
+  }
+
+  resume(): void {
+    for (const { listener } of this.#running) listener.resume();
+  }
+
   async close(): Promise<void> {
     await Promise.all(this.#running.map(({ listener }) => listener.close()));
   }

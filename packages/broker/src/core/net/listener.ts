@@ -2,6 +2,7 @@
  * A Kafka listener. It accepts connections, and closes those that are idle or do not authenticate in time.
  */
 import {
+  errorMessageOf,
   Ledger,
   setRepeating,
   sometimes,
@@ -41,10 +42,11 @@ export interface ListenerOptions {
 const idleCheckMs = 5_000;
 /** How often to check for connections that have not authenticated in time. */
 const loginCheckMs = 1_000;
+const rebindBackoffMs = 1_000;
 
 export class Listener {
   readonly #options: ListenerOptions;
-  /** Null until the port is bound. */
+  /** Null while the port is not bound. */
   #server: BoundServer | null = null;
   readonly #connections = new Set<Connection>();
   /** Unauthenticated clients and when their current phase began. Keyed by socket during the TLS handshake, then by connection. */
@@ -57,6 +59,11 @@ export class Listener {
   #idleTimer: Timer | undefined;
   #isOpen = false;
   #isClosed = false;
+  #isSuspended = false;
+  /** Zero until the port has been bound. */
+  #boundPort = 0;
+  /** Serializes the attempts to bind the port again after a suspension. */
+  #rebinding: Promise<void> = Promise.resolve();
 
   constructor(options: ListenerOptions) {
     this.#options = options;
@@ -81,7 +88,7 @@ export class Listener {
 
   /** The bound port, which differs from the configured one if that was 0. */
   get port(): number {
-    return this.#server?.port ?? this.#options.port;
+    return this.#boundPort || this.#options.port;
   }
 
   /** Starts serving connections. Until then, the port is bound but every connection is rejected. */
@@ -91,31 +98,60 @@ export class Listener {
 
   /** Binds the port. Rejects with the system's error (EADDRINUSE, EACCES, …). */
   async listen(): Promise<void> {
-    const { network, host, port, backlog, scheduler, onRejected } = this.#options;
-    const server = await network.listen({
-      host,
-      port,
-      backlog,
-      onSocket: (socket) => this.#onSocket(socket),
-      onAcceptError: (error) => onRejected('-', `accept failed: ${error.message}`),
-    });
-    this.#server = server;
-    // Release the port if the node was stopped during the bind.
-    if (this.#isClosed) await server.close();
-    else {
-      this.#idleTimer = setRepeating(scheduler, idleCheckMs, () => this.#reapIdle());
-      if (this.#options.guard !== null)
-        this.#loginTimer = setRepeating(scheduler, loginCheckMs, () => this.#reapUnauthenticated());
-    }
+    const { scheduler, guard } = this.#options;
+    await this.#bind();
+    if (this.#isClosed) return;
+    this.#idleTimer = setRepeating(scheduler, idleCheckMs, () => this.#reapIdle());
+    if (guard !== null) this.#loginTimer = setRepeating(scheduler, loginCheckMs, () => this.#reapUnauthenticated());
+  }
+
+  /** Closes the port and its connections until `resume`. Every client knows how to avoid a broker that refuses connections. */
+  suspend(reason: string): void {
+    this.#isSuspended = true;
+    this.#unbind(reason).catch(() => undefined);
+  }
+
+  resume(): void {
+    this.#isSuspended = false;
+    this.#rebind();
   }
 
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#idleTimer?.cancel();
     this.#loginTimer?.cancel();
+    await this.#unbind('the broker is shutting down');
+  }
+
+  async #bind(): Promise<void> {
+    const { network, host, backlog, onRejected } = this.#options;
+    const server = await network.listen({
+      host,
+      port: this.port,
+      backlog,
+      onSocket: (socket) => this.#onSocket(socket),
+      onAcceptError: (error) => onRejected('-', `accept failed: ${error.message}`),
+    });
+    this.#boundPort = server.port;
+    // Release the port if the listener was stopped during the bind.
+    if (this.#isClosed || this.#isSuspended) await server.close();
+    else this.#server = server;
+  }
+
+  #rebind(): void {
+    this.#rebinding = this.#rebinding
+      .then(() => (this.#isClosed || this.#isSuspended || this.#server !== null ? undefined : this.#bind()))
+      .catch((error: unknown) => {
+        this.#options.onRejected('-', `failed to reopen port ${this.port}, will retry: ${errorMessageOf(error)}`);
+        this.#options.scheduler.setTimer(rebindBackoffMs, () => this.#rebind());
+      });
+  }
+
+  async #unbind(reason: string): Promise<void> {
     const closed = this.#server?.close();
+    this.#server = null;
     for (const client of this.#unauthenticated.keys()) if (!(client instanceof Connection)) (client as ClientSocket).destroy();
-    for (const connection of this.#connections) connection.close('the broker is shutting down');
+    for (const connection of this.#connections) connection.close(reason);
     await closed;
   }
 

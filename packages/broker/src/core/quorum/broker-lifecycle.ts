@@ -11,7 +11,7 @@
  */
 import { buggify, sometimes } from '@jackdaw/base';
 import type { Clock, NodeId, Timer, Timers } from '@jackdaw/base';
-import type { MachineInstance } from '@jackdaw/metadata';
+import type { HealthReport, MachineInstance } from '@jackdaw/metadata';
 import {
   ErrorCode,
   errorName,
@@ -42,7 +42,19 @@ export interface DirectoryStates {
   readonly cordoned: readonly string[];
 }
 
+/** What a broker knows about its own health and that of its followers. */
+export interface Sickness {
+  readonly report: Partial<HealthReport>;
+  /** Whether the disk keeps this node from applying committed metadata. */
+  readonly isMetadataStale: boolean;
+  /** Whether this node has known no quorum leader for so long that a controller may have sidelined it. */
+  readonly isCutOff: boolean;
+  /** Whether this process has just been paused, after the monotonic time `sinceMs`, for long enough to be sidelined. */
+  wasSilentSince(sinceMs: number): boolean;
+}
+
 export interface BrokerLifecycleOptions {
+  readonly sickness: Sickness;
   readonly nodeId: NodeId;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -104,7 +116,7 @@ export class BrokerLifecycle {
   /** The monotonic send time of the last heartbeat that got a response, or null if none has. */
   #lastAckedHeartbeatMs: number | null = null;
   #unreachedBy: readonly NodeId[] | null = null;
-  #hasPeerNews = false;
+  #hasNews = false;
   #endShutDown: ((outcome: ShutDownOutcome) => void) | null = null;
   /** The directory states that the controller has acknowledged. */
   #reportedDirectories: DirectoryStates = { offline: [], cordoned: [] };
@@ -118,6 +130,8 @@ export class BrokerLifecycle {
   /** True while the controller has fenced this process or dropped its registration. */
   #isOut = false;
   #isIdTaken = false;
+  /** The verdict in the last heartbeat response. */
+  #isSidelined = false;
   readonly #stallMs: number;
   /** The monotonic time of the next heartbeat, or null if none is scheduled. */
   #nextHeartbeatMs: number | null = null;
@@ -158,7 +172,26 @@ export class BrokerLifecycle {
    */
   get isOutOfTouch(): boolean {
     if (this.#lastAckedHeartbeatMs === null) return false;
+    if (this.hasMissedVerdict) return true;
     return this.#options.clock.monotonicMs() - this.#lastAckedHeartbeatMs > this.#options.sessionTimeoutMs;
+  }
+
+  get isCutOff(): boolean {
+    return this.#options.sickness.isCutOff;
+  }
+
+  get isMetadataStale(): boolean {
+    return this.#options.sickness.isMetadataStale;
+  }
+
+  /** Whether this broker is sidelined and cannot apply metadata, so that it does not know which partitions it still leads. */
+  get hasMissedVerdict(): boolean {
+    return this.#isSidelined && this.isMetadataStale;
+  }
+
+  /** Whether a pause may have cost this broker its leaderships, and no controller has responded since. */
+  get mayBeDeposed(): boolean {
+    return this.#options.sickness.wasSilentSince(this.#isSidelined ? -Infinity : (this.#lastAckedHeartbeatMs ?? -Infinity));
   }
 
   /** Whether the broker is registered and not fenced. */
@@ -170,6 +203,7 @@ export class BrokerLifecycle {
   get writeRejectionReason(): string | null {
     if (this.#isIdTaken) return `another process has taken over broker id ${this.#options.nodeId}`;
     if (this.#isOut) return 'the controller has fenced or unregistered this broker';
+    if (this.hasMissedVerdict) return 'this broker is sidelined, and its disk hangs';
     const nowMs = this.#options.clock.monotonicMs();
     const isStalled = this.#isLate(nowMs);
     return isStalled || nowMs < this.#unconfirmedUntilMs ? 'this process was paused and may have been replaced' : null;
@@ -191,9 +225,9 @@ export class BrokerLifecycle {
     if (this.#phase === 'registered' || this.#phase === 'active') this.#schedule(fastHeartbeatMs);
   }
 
-  /** Reports the unreached brokers to the controller immediately. */
-  onPeersChanged(): void {
-    this.#hasPeerNews = true;
+  /** Sends a heartbeat immediately, because it has news of unreached or sick brokers. */
+  reportNow(): void {
+    this.#hasNews = true;
     this.onDirectoriesChanged();
   }
 
@@ -206,7 +240,7 @@ export class BrokerLifecycle {
   }
 
   #hasChanges(): boolean {
-    return this.#hasPeerNews || !isSameState(this.#reportedDirectories, this.#directories());
+    return this.#hasNews || !isSameState(this.#reportedDirectories, this.#directories());
   }
 
   /**
@@ -339,7 +373,7 @@ export class BrokerLifecycle {
     const sentMs = this.#options.clock.monotonicMs();
     this.#checkForPause(sentMs);
     const states = this.#directories();
-    this.#hasPeerNews = false;
+    this.#hasNews = false;
     try {
       const response = await this.#options.controller.call(
         controllerApis.brokerHeartbeat,
@@ -356,6 +390,7 @@ export class BrokerLifecycle {
           logPositions: this.#requestedPositions.flatMap((partition) => this.#options.logPosition(partition) ?? []),
           ...this.#options.load(this.#wantsSizes),
           ...this.#options.unregisteredMachine(),
+          ...this.#options.sickness.report,
         },
         Math.max(this.#options.sessionTimeoutMs / 2, this.#options.heartbeatIntervalMs),
       );
@@ -389,6 +424,7 @@ export class BrokerLifecycle {
   }
 
   #onHeartbeatResponse(response: BrokerHeartbeatResponse): void {
+    this.#isSidelined = response.isSidelined;
     this.#wantsSizes = response.wantsPartitionSizes;
     this.#requestedPositions = response.wantsLogPositions;
     if (response.errorCode === ErrorCode.STALE_BROKER_EPOCH || response.errorCode === ErrorCode.BROKER_ID_NOT_REGISTERED) {
@@ -420,6 +456,7 @@ export class BrokerLifecycle {
   #nextHeartbeatDelayMs(): number {
     const { heartbeatIntervalMs, recovery } = this.#options;
     if (this.#hasChanges()) return 0;
+    if (this.#phase === 'registered' && this.hasMissedVerdict) return Math.min(heartbeatIntervalMs, recoveryIntervalMs);
     if (this.#phase !== 'active' || this.#wantsSizes || this.#requestedPositions.length > 0) return fastHeartbeatMs;
     const isUrgent = recovery.hasJustRestarted() || this.unreachedBy.length > 0;
     return isUrgent ? Math.min(heartbeatIntervalMs, recoveryIntervalMs) : heartbeatIntervalMs;

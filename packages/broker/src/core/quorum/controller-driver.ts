@@ -25,6 +25,7 @@ import {
 import { ActiveController, type ControllerDecision, type ControllerEvent, type ControllerSettings } from '@jackdaw/metadata';
 import { apiDefinitions, ErrorCode, uuidBytes, uuidOf } from '@jackdaw/protocol';
 import type { SoftState } from '@jackdaw/raft';
+import { PauseWatch } from '../../runtime/time/pause-watch.ts';
 import { isUserRequest } from './client-requests.ts';
 import { LeadershipLostError, type QuorumDriver } from './quorum-driver.ts';
 import type { MetadataState } from './metadata-state.ts';
@@ -85,6 +86,7 @@ export class ControllerDriver {
   #isRebuilding = false;
   #isTickPlanned = false;
   #timer: Timer | null = null;
+  #pauses: PauseWatch | null = null;
   #isClosed = false;
 
   constructor(options: ControllerDriverOptions) {
@@ -212,8 +214,11 @@ export class ControllerDriver {
       prng,
       newUuid: () => uuidOf(random.bytes(uuidBytes)),
       settings,
+      silences: () => this.#options.quorum().silences(),
       nowMs: clock.monotonicMs(),
     });
+    this.#pauses = new PauseWatch(clock, tickMs);
+    this.#pauses.tick();
     this.#timer = setRepeating(scheduler, tickMs, () => during('controller tick', () => this.#tick()));
     this.#options.onActive(true);
     this.#start();
@@ -236,6 +241,8 @@ export class ControllerDriver {
   }
 
   #tick(): void {
+    const pauseMs = this.#pauses?.tick() ?? 0;
+    if (pauseMs > 0) this.#active?.onPause(pauseMs, this.#options.clock.monotonicMs());
     const controller = this.#leadingController();
     if (controller === null) return;
     const decision = controller.tick(this.#moment());
@@ -297,7 +304,7 @@ export class ControllerDriver {
       broken?.failoversMs.push(nowMs - broken.sinceMs);
     }
     for (const fenced of events) {
-      if (fenced.type !== 'broker-fenced' || fenced.reason !== 'stream-broken') continue;
+      if (fenced.type !== 'broker-fenced' || (fenced.reason !== 'stream-broken' && fenced.reason !== 'silent')) continue;
       for (const durationMs of this.#broken.get(fenced.brokerId)?.failoversMs ?? [])
         this.#options.onPartitionFailover(durationMs);
       this.#broken.delete(fenced.brokerId);

@@ -85,6 +85,8 @@ export class LeadershipLostError extends Error {
 
 const ticksInElectionTimeout = 20;
 const ticksInHeartbeat = 3;
+/** A new leader waits this long for its predecessor's first response before it counts the earlier silence. */
+const predecessorGraceTicks = 4;
 const kiB = 1024;
 /** The default sample windows of Kafka's metrics. */
 const rateWindows = { count: 2, lengthMs: 30_000 };
@@ -120,6 +122,12 @@ export class QuorumDriver {
   /** Completes a pending leadership transfer. Set only while one is being awaited. */
   #endHandOver: ((isDone: boolean) => void) | null = null;
   #finished: Promise<void> = Promise.resolve();
+  /** When the database write in progress began. */
+  #writingSinceMs: number | null = null;
+  /** True while the soft state is published without waiting for the disk. */
+  #isSoftStateLive = false;
+  /** The last leader that this node heard from, and the ticks since any message from it. */
+  #lastLeader: { readonly id: NodeId; silentTicks: number } | null = null;
 
   constructor(options: QuorumOptions) {
     this.#options = options;
@@ -146,7 +154,16 @@ export class QuorumDriver {
       maxEntryBytes: 8 * 1024 * kiB,
     });
     const { clock, scheduler: timers } = options;
-    this.#ticker = new QuorumTicker({ node: this.#node, tickMs: this.#tickMs, clock, timers, onTicks: () => this.#run() });
+    this.#ticker = new QuorumTicker({
+      node: this.#node,
+      tickMs: this.#tickMs,
+      clock,
+      timers,
+      onTick: () => {
+        if (this.#lastLeader !== null) this.#lastLeader.silentTicks++;
+      },
+      onTicks: () => this.#run(),
+    });
     this.#termAtStart = this.#node.status().term;
     this.#lastIndexAtStart = this.#node.status().lastIndex;
     this.#voterChanges = new PendingVoterChanges(options.scheduler);
@@ -185,6 +202,26 @@ export class QuorumDriver {
     return this.#tickMs;
   }
 
+  /** The age of the database write in progress, or 0 if there is none. */
+  get writingMs(): number {
+    return this.#writingSinceMs === null ? 0 : this.#options.clock.monotonicMs() - this.#writingSinceMs;
+  }
+
+  /**
+   * On the leader, returns how long each voter and observer has not responded. Only ticks count, so a pause of this process does
+   * not. The previous leader's time includes the silence that caused the election.
+   */
+  silences(): Map<NodeId, number> {
+    const { peers, observers } = this.#node.status();
+    const silences = new Map<NodeId, number>();
+    for (const { id, lastContactTicks } of [...observers, ...peers]) {
+      const inheritedTicks =
+        id === this.#lastLeader?.id && lastContactTicks >= predecessorGraceTicks ? this.#lastLeader.silentTicks : 0;
+      silences.set(id, Math.max(lastContactTicks, inheritedTicks) * this.#tickMs);
+    }
+    return silences;
+  }
+
   start(transport: RaftTransport): void {
     this.#transport = transport;
     this.#ticker.start();
@@ -197,6 +234,8 @@ export class QuorumDriver {
   step(message: RaftMessage): void {
     if (this.#isClosed || this.divergence !== null) return;
     this.#ticker.catchUp();
+    if (message.kind === 'heartbeat' || message.from === this.#lastLeader?.id)
+      this.#lastLeader = { id: message.from, silentTicks: 0 };
     this.#node.step(message);
     if (this.#node.divergence !== null) this.#options.onDiverged(this.#node.divergence);
     this.#run();
@@ -292,6 +331,20 @@ export class QuorumDriver {
     return isDone;
   }
 
+  /** Starts a leadership transfer to a suitable voter that has every committed entry. Returns its id, or null if there is none. */
+  stepAside(isSuitable: (id: NodeId) => boolean): NodeId | null {
+    if (this.#isClosed) return null;
+    this.#ticker.catchUp();
+    const { peers, commitIndex } = this.#node.status();
+    const successor = peers.find(
+      ({ id, isCounted, matchIndex, lastContactTicks }) =>
+        isCounted && matchIndex >= commitIndex && lastContactTicks <= 2 * ticksInHeartbeat && isSuitable(id),
+    );
+    const isOrdered = successor !== undefined && this.#node.transferLeadership(successor.id);
+    this.#run();
+    return isOrdered ? successor.id : null;
+  }
+
   /** Abandons a leadership transfer, because at least half of the voters refuse connections. */
   onQuorumGone(): void {
     this.#endHandOver?.(false);
@@ -319,6 +372,8 @@ export class QuorumDriver {
     if (this.#isRunning) {
       // A Ready is being persisted. Send the messages that do not depend on it now.
       for (const message of this.#node.takeMessages()) this.#transport?.send(message);
+      this.#isSoftStateLive ||= this.writingMs >= this.#options.electionTimeoutMs;
+      if (this.#isSoftStateLive) this.#publishLiveSoftState();
       return;
     }
     if (this.#isClosed || !(this.#node.hasReady() || this.#isSnapshotDue())) return;
@@ -343,11 +398,14 @@ export class QuorumDriver {
       const { logVerification } = this.#options;
       if (logVerification?.isPending === true && !this.#node.isLogUnverified) await logVerification.complete();
     }
+    this.#isSoftStateLive = false;
   }
 
   async #handle(ready: Ready): Promise<void> {
     for (const message of ready.messages) this.#transport?.send(message);
+    this.#writingSinceMs = this.#options.clock.monotonicMs();
     await this.#options.store.persist(ready);
+    this.#writingSinceMs = null;
     if (ready.snapshot !== null) {
       sometimes('broker: metadata restored from the leader of the quorum');
       const { index, term } = ready.snapshot.metadata;
@@ -360,7 +418,8 @@ export class QuorumDriver {
     this.#node.advance(ready);
     this.#publishVoters();
     for (const state of ready.voterChanges) this.#voterChanges.onUpdate(state);
-    if (ready.softState !== null) this.#onSoftState(ready.softState);
+    if (this.#isSoftStateLive) this.#publishLiveSoftState();
+    else if (ready.softState !== null) this.#onSoftState(ready.softState);
     if (ready.committedEntries.length > 0 || ready.snapshot !== null) this.#options.onApplied();
   }
 
@@ -399,6 +458,17 @@ export class QuorumDriver {
     rate.record(records, this.#options.clock.monotonicMs());
   }
 
+  /**
+   * Publishes the role and the leader while the disk hangs, so that the broker's heartbeats still find the controller. Neither is
+   * a promise to another node, so neither has to be durable.
+   */
+  #publishLiveSoftState(): void {
+    const { role, term, leaderId } = this.#node.status();
+    const last = this.#softState;
+    if (this.#isClosed || (role === last.role && term === last.term && leaderId === last.leaderId)) return;
+    this.#onSoftState({ role, term, leaderId });
+  }
+
   #onSoftState(state: SoftState): void {
     const wasLeader = this.#softState.role === 'leader';
     const termChanged = this.#softState.term !== state.term;
@@ -435,7 +505,9 @@ export class QuorumDriver {
     if (snapshot === null) return;
     sometimes('broker: metadata snapshot written');
     const kept = buggify('broker: no entries kept behind a snapshot') ? 0 : keptEntries;
+    this.#writingSinceMs = this.#options.clock.monotonicMs();
     await this.#options.store.saveSnapshot(snapshot, appliedIndex - kept);
+    this.#writingSinceMs = null;
     // Fault injection: leadership may move to another voter at any time.
     if (buggify('broker: quorum handed over')) this.#orderHandOver();
   }

@@ -12,6 +12,8 @@ export interface TickerOptions {
   readonly tickMs: number;
   readonly clock: Clock;
   readonly timers: Timers;
+  /** Called for each tick that the node gets. */
+  readonly onTick?: () => void;
   /** Called after the timer has delivered ticks. */
   readonly onTicks: () => void;
 }
@@ -89,6 +91,7 @@ export class QuorumTicker {
       this.#lastTickMs += this.#options.tickMs;
       this.#plannedTicks = Math.max(1, this.#plannedTicks - 1);
       this.#options.node.tick();
+      this.#options.onTick?.();
     }
   }
 }

@@ -331,13 +331,13 @@ export class FollowerStream {
 
   #markDirty(fetch: Fetch): void {
     if (this.#isClosed) return;
-    if (this.#isAwaited(fetch)) this.#dirty.add(fetch);
+    if (this.#isFollowingClosely(fetch)) this.#dirty.add(fetch);
     else if (!this.#throttled.has(fetch)) this.#behind.add(fetch);
     this.#scheduleFlush();
   }
 
-  #isAwaited({ leader }: Fetch): boolean {
-    return leader.isAwaited(this.#brokerId, this.#options.clock.monotonicMs());
+  #isFollowingClosely({ leader }: Fetch): boolean {
+    return leader.isFollowingClosely(this.#brokerId, this.#options.clock.monotonicMs());
   }
 
   /**

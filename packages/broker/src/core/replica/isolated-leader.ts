@@ -2,8 +2,9 @@
  * Handles a leader that is isolated from both the controller and its followers, and so may already have been replaced (A26).
  *
  * In Kafka, its producers wait for their whole timeout and its consumers wait forever. Here, once the controller has been
- * silent for a session, the broker redirects the producers that it cannot acknowledge and the consumers that have read
- * everything, so that they look up the leader again. Losing only the controller stops no client that can still be served.
+ * silent for long enough to have moved the leadership, the broker redirects the producers that it cannot acknowledge and the
+ * consumers that have read everything, so that they look up the leader again. Losing only the controller stops no client that can
+ * still be served.
  */
 import { Slices, type EventLoop } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
@@ -16,9 +17,18 @@ interface Services extends Pick<EventLoop, 'clock'> {
   readonly replicas: ReplicaManager;
 }
 
+/** How long a leader that knows no controller waits for a follower. That outlasts an election in a healthy quorum. */
+const cutOffLagMs = 3_000;
+
 /** Whether no append to this partition can be acknowledged until the controller is reachable again. */
 export function cannotAcknowledge({ clock, lifecycle }: Services, leader: PartitionLeader): boolean {
+  if (lifecycle.hasMissedVerdict || (lifecycle.isCutOff && leader.isHeldUp(clock.monotonicMs(), cutOffLagMs))) return true;
   return lifecycle.isOutOfTouch && leader.isHeldUp(clock.monotonicMs(), lifecycle.sessionTimeoutMs);
+}
+
+/** Whether an `acks=1` write would be lost if the pause that has just ended has moved the leadership. */
+export function mayHaveSuccessor({ lifecycle }: Services, leader: PartitionLeader): boolean {
+  return leader.maximalIsr.size > 1 && lifecycle.mayBeDeposed;
 }
 
 /** Whether a newer leader may have records that this one does not. */
@@ -31,7 +41,7 @@ export function mayMissRecords({ lifecycle }: Services, leader: PartitionLeader)
  * partitions.
  */
 export async function failIsolatedProducers(services: Services & EventLoop): Promise<void> {
-  if (!services.lifecycle.isOutOfTouch) return;
+  if (!services.lifecycle.isOutOfTouch && !services.lifecycle.isCutOff) return;
   const slices = new Slices('producers of a broker that is cut off', services);
   for (const { leader } of services.replicas.partitions()) {
     if (slices.isOver) await new Promise<void>(slices.next);

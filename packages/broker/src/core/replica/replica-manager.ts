@@ -11,7 +11,7 @@ import type { Clock, EventLoop, NodeId, Offset, Timers } from '@jackdaw/base';
 import { appendReplicated, isTransientError, StorageError, TopicIdMismatchError } from '@jackdaw/log';
 import type { LogConfig, LogDirectory, LogManager, PartitionLog } from '@jackdaw/log';
 import { spansRecovery } from '@jackdaw/metadata';
-import { PartitionFollower, PartitionLeader, type PartitionState, type BrokerState } from '@jackdaw/replication';
+import { LagMonitor, PartitionFollower, PartitionLeader, type PartitionState, type BrokerState } from '@jackdaw/replication';
 import { IncomingReplicaLimiter } from './incoming-replicas.ts';
 import { DeliveryDelay, type DeliveryDelayOptions } from './delivery-delay.ts';
 import { DueOffsets } from './due-offsets.ts';
@@ -67,6 +67,7 @@ export interface ReplicaManagerOptions {
 const reopenMs = 1_000;
 
 export class ReplicaManager implements PartitionHost {
+  readonly lagMonitor = new LagMonitor();
   readonly #options: ReplicaManagerOptions;
   readonly #slices: Slices;
   /** By topic id, then partition. */
@@ -611,6 +612,7 @@ export class ReplicaManager implements PartitionHost {
       },
       nowMs: this.#options.clock.monotonicMs(),
       predecessor: localReplica.leader,
+      lagMonitor: this.lagMonitor,
       onHighWatermark: () => localReplica.notifyHighWatermark(),
       onUnsettled: () => this.#options.isrUnsettled(localReplica),
     });
@@ -625,6 +627,8 @@ export class ReplicaManager implements PartitionHost {
     if (localReplica.role.kind === 'follower') {
       const { leaderEpoch, leader } = localReplica.role.follower;
       const isSame = leaderEpoch === state.leaderEpoch && leader === state.leader;
+      // A follower rejoins the ISR only after a new report, which an idle partition would never cause.
+      if (isSame && !state.isr.includes(this.#options.nodeId)) this.#options.followerDurable(localReplica);
       if (isSame && (!localReplica.desired.isLost || localReplica.isRefetching)) return;
     }
     this.#options.unfollow(localReplica);

@@ -52,6 +52,11 @@ export class DiskMonitor {
     return Math.max(syncs.pendingMs, databaseWrites.pendingMs);
   }
 
+  /** Returns how long the directory's fsyncs have taken since the last call, or null if there were none. */
+  takeSyncMs(directory: string): number | null {
+    return this.#queuesOf(directory).syncs.takeMeanMs();
+  }
+
   /** How long operations in the directory have been pending without progress. */
   stalledMs(directory: string): number {
     const { syncs, others, databaseWrites } = this.#queuesOf(directory);

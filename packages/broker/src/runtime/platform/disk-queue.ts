@@ -11,6 +11,8 @@ export class DiskQueue {
   readonly #pending = new Set<{ readonly sinceMs: number }>();
   readonly #waiting: (() => void)[] = [];
   #running = 0;
+  #finishedCount = 0;
+  #finishedTotalMs = 0;
   #lastFinishedMs = Number.NEGATIVE_INFINITY;
 
   constructor(clock: Clock, maxRunning: number) {
@@ -29,6 +31,15 @@ export class DiskQueue {
     return Math.min(this.pendingMs, this.#clock.monotonicMs() - this.#lastFinishedMs);
   }
 
+  /** Returns the mean duration of the operations since the last call, or `stalledMs` if that is longer. Null if there were none. */
+  takeMeanMs(): number | null {
+    const meanMs = this.#finishedTotalMs / Math.max(1, this.#finishedCount);
+    const isIdle = this.#finishedCount + this.#pending.size === 0;
+    this.#finishedCount = 0;
+    this.#finishedTotalMs = 0;
+    return isIdle ? null : Math.max(meanMs, this.stalledMs);
+  }
+
   /** Starts the operation now if a thread is available to it, and otherwise when one is. */
   run<T>(operation: () => Promise<T>): Promise<T> {
     return this.prepare((turn) => (turn === undefined ? operation() : turn.then(operation)));
@@ -45,6 +56,8 @@ export class DiskQueue {
     this.#pending.add(entry);
     const onSettled = (): void => {
       this.#pending.delete(entry);
+      this.#finishedCount++;
+      this.#finishedTotalMs += this.#clock.monotonicMs() - entry.sinceMs;
       // An operation may fail before its turn, and has no thread to pass on until then.
       if (turn === undefined) this.#startNext();
       else void turn.then(() => this.#startNext());

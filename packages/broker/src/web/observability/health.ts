@@ -14,6 +14,8 @@ export class Health {
   #reasons: string[] = ['the broker is joining the cluster'];
   /** The error message while another process has this node's id, and otherwise null. */
   #idTaken: string | null = null;
+  /** The error message while this broker turns clients away because its metadata is stale. */
+  #stale: string | null = null;
 
   constructor() {
     this.whenReady = new Promise((resolve, reject) => {
@@ -37,6 +39,10 @@ export class Health {
     this.#idTaken = message;
   }
 
+  onStale(message: string | null): void {
+    this.#stale = message;
+  }
+
   onStopping(error: Error): void {
     this.#reasons = ['the broker is stopping'];
     this.#rejectReady(error);
@@ -52,7 +58,8 @@ export class Health {
     ofFeatures: readonly string[] = [],
   ): HealthReport {
     const warnings = [...failed.map(({ path, error }) => `log directory ${path} failed: ${error.message}`), ...ofFeatures];
-    if (this.#idTaken !== null) return { isOk: false, reasons: [this.#idTaken], warnings };
+    const problem = this.#idTaken ?? this.#stale;
+    if (problem !== null) return { isOk: false, reasons: [problem], warnings };
     if (this.#reasons.length === 0) return { isOk: true, reasons: [], warnings };
     const voters = unreached.map(({ peer, address, list }) => `voter ${peer} of ${list} is not reached at ${address}`);
     return { isOk: false, reasons: [...this.#reasons, ...voters], warnings };

@@ -38,6 +38,7 @@ function startController(): { driver: ControllerDriver; quorum: Quorum; metadata
     },
     /** The last published soft state, which the step-down test never updates. */
     softState: { role: 'leader', term: 1, leaderId: 1 },
+    silences: () => new Map(),
     propose(data: Uint8Array) {
       const rejection = quorum.role !== 'leader' ? 'notLeader' : quorum.transferringTo === null ? null : 'busy';
       if (rejection !== null) return { result: { kind: rejection }, committed: Promise.resolve() };

@@ -1,0 +1,161 @@
+/**
+ * This node's part in sidelining. It collects the evidence that heartbeats carry to the controller, and steps aside when it is
+ * the sick one: it gives up the quorum's leadership, and turns clients away while it cannot learn of new partition leaders.
+ */
+import { during, setRepeating, sometimes, type Timer } from '@jackdaw/base';
+import type { LogManager } from '@jackdaw/log';
+import { sidelineSettings, supportsSidelining, type HealthReport, type SidelineSettings } from '@jackdaw/metadata';
+import { lagWindowMs, type LagMonitor } from '@jackdaw/replication';
+import type { ClientListeners } from '../core/net/client-listeners.ts';
+import type { BrokerLifecycle, Sickness } from '../core/quorum/broker-lifecycle.ts';
+import { MetadataStall } from '../core/quorum/metadata-stall.ts';
+import { FsyncTimes } from '../core/storage/fsync-times.ts';
+import { PauseWatch } from '../runtime/time/pause-watch.ts';
+import type { NodeEnvironment } from './environment.ts';
+import type { NodeCore } from './node-core.ts';
+
+export interface SicknessWatchOptions {
+  readonly environment: NodeEnvironment;
+  readonly core: NodeCore;
+  readonly logManager: LogManager;
+  readonly lagMonitor: LagMonitor;
+  readonly listeners: ClientListeners;
+  readonly lifecycle: () => BrokerLifecycle;
+}
+
+const tickMs = 250;
+/** After this long without storing committed metadata, a node no longer acts on its image. */
+const staleAfterMs = 1_000;
+/** A pause of this length, plus the intervals of the timers that measure it, can make the controller find this broker silent. */
+const deposingPauseMs = 1_000;
+/** How long the peers have to catch up, and the controller to respond, after this process was paused. */
+const afterPauseMs = 3_000;
+/** A leadership transfer blocks metadata changes for up to an election timeout, so a failed one is not repeated at once. */
+const handOverBackoffMs = 3_000;
+const overloadedShare = 0.8;
+
+export class SicknessWatch implements Sickness {
+  readonly #options: SicknessWatchOptions;
+  readonly #pauses: PauseWatch;
+  readonly #fsyncTimes: FsyncTimes;
+  readonly #stall = new MetadataStall();
+  #report: HealthReport = { laggingReplicas: [], slowestLogDir: '', fsyncMs: 0, metadataStallMs: 0 };
+  #hadFindings = false;
+  #stalledMs = 0;
+  #leaderlessTicks = 0;
+  #ticks = 0;
+  #lastLoad = { loopBusyMs: 0, loopIdleMs: 0 };
+  #handedOverMs = Number.NEGATIVE_INFINITY;
+  #isSuspended = false;
+  /** Whether the controller sidelines brokers by itself. */
+  #isEnabled = false;
+  #silenceVerdictMs = Number.POSITIVE_INFINITY;
+  #timer: Timer | null = null;
+
+  constructor(options: SicknessWatchOptions) {
+    this.#options = options;
+    this.#pauses = new PauseWatch(options.environment.platform.clock, tickMs);
+    this.#fsyncTimes = new FsyncTimes(options.environment.disks);
+  }
+
+  get report(): Partial<HealthReport> {
+    if (!supportsSidelining(this.#options.core.metadata.image)) return {};
+    return { ...this.#report, metadataStallMs: Math.min(Math.round(this.#stalledMs), 2 ** 31 - 1) };
+  }
+
+  get isMetadataStale(): boolean {
+    return this.#stalledMs >= staleAfterMs;
+  }
+
+  get isCutOff(): boolean {
+    return this.#isEnabled && this.#leaderlessTicks * tickMs >= this.#silenceVerdictMs;
+  }
+
+  /** The length of a pause that has just ended, or 0. */
+  get recentPauseMs(): number {
+    return this.#pauses.longestSince(this.#nowMs() - afterPauseMs);
+  }
+
+  wasSilentSince(sinceMs: number): boolean {
+    return this.#isEnabled && this.#pauses.longestSince(Math.max(sinceMs, this.#nowMs() - afterPauseMs)) >= deposingPauseMs;
+  }
+
+  start(): void {
+    const { scheduler } = this.#options.environment.platform;
+    this.#timer = setRepeating(scheduler, tickMs, () => during('sickness check', () => this.#tick()));
+  }
+
+  close(): void {
+    this.#timer?.cancel();
+    this.#isEnabled = false;
+  }
+
+  #nowMs(): number {
+    return this.#options.environment.platform.clock.monotonicMs();
+  }
+
+  #tick(): void {
+    const { environment, core, lagMonitor, lifecycle } = this.#options;
+    const { lastIndex, commitIndex, appliedIndex, leaderId } = core.quorum.status;
+    const settings = sidelineSettings(environment.config.view);
+    this.#isEnabled = settings.isAutomatic && supportsSidelining(core.metadata.image);
+    this.#silenceVerdictMs = settings.silenceVerdictMs;
+    this.#leaderlessTicks = leaderId === null ? this.#leaderlessTicks + 1 : 0;
+    const pauseMs = this.#pauses.tick();
+    if (pauseMs > 0) lagMonitor.discardWindow();
+    if (pauseMs >= deposingPauseMs) lifecycle().reportNow();
+    // After a pause, a write that has long finished may still be waiting for its callback.
+    if (pauseMs === 0) {
+      const { writingMs } = core.quorum;
+      this.#stalledMs = this.#stall.measure({ lastIndex, commitIndex, appliedIndex, writingMs }, this.#nowMs());
+    }
+    if (++this.#ticks % (lagWindowMs / tickMs) === 0) this.#closeWindow(settings);
+    if (leaderId === environment.config.nodeId) this.#maybeHandOver(settings);
+    this.#updateListeners();
+  }
+
+  #closeWindow({ lagMs, diskLagMs }: SidelineSettings): void {
+    const { environment, logManager, lagMonitor, lifecycle } = this.#options;
+    const load = environment.platform.loop?.load() ?? this.#lastLoad;
+    const busyMs = load.loopBusyMs - this.#lastLoad.loopBusyMs;
+    const isOverloaded = busyMs > overloadedShare * (busyMs + load.loopIdleMs - this.#lastLoad.loopIdleMs);
+    this.#lastLoad = load;
+    const laggingReplicas = lagMonitor.closeWindow({ nowMs: this.#nowMs(), lagMs, diskLagMs, isOverloaded });
+    const directories = logManager.directories.filter(({ isOffline }) => !isOffline).map(({ path }) => path);
+    this.#report = { ...this.#report, ...this.#fsyncTimes.closeWindow(directories), laggingReplicas };
+    const hasFindings = laggingReplicas.length > 0 || this.#report.fsyncMs >= diskLagMs || this.isMetadataStale;
+    if (hasFindings || this.#hadFindings) lifecycle().reportNow();
+    this.#hadFindings = hasFindings;
+  }
+
+  #maybeHandOver({ isAutomatic }: SidelineSettings): void {
+    const { core, environment } = this.#options;
+    const { image } = core.metadata;
+    const isSick = image.isSidelined(environment.config.nodeId) || (isAutomatic && this.isMetadataStale);
+    if (!isSick || this.#nowMs() - this.#handedOverMs < handOverBackoffMs) return;
+    const successor = core.quorum.stepAside((id) => this.isMetadataStale || !image.isSidelined(id));
+    if (successor === null) return;
+    sometimes('broker: sick controller hands over');
+    this.#handedOverMs = this.#nowMs();
+    const cause = this.isMetadataStale ? `writes to ${environment.config.metadataLogDir} hang` : 'this broker is sidelined';
+    environment.log.warn({ successor }, `transferring the quorum's leadership to node ${successor}, because ${cause}`);
+  }
+
+  #updateListeners(): void {
+    const { environment, listeners, lifecycle } = this.#options;
+    const { log, health, config } = environment;
+    const { hasMissedVerdict } = lifecycle();
+    if (hasMissedVerdict === this.#isSuspended) return;
+    this.#isSuspended = hasMissedVerdict;
+    const problem = `this broker is sidelined, and serves no clients while writes to ${config.metadataLogDir} hang`;
+    health.onStale(hasMissedVerdict ? problem : null);
+    if (hasMissedVerdict) {
+      sometimes('broker: clients turned away while the metadata is stale');
+      log.warn({}, problem);
+      listeners.suspend(problem);
+    } else {
+      log.info({}, 'the metadata is being stored again: clients are served');
+      listeners.resume();
+    }
+  }
+}

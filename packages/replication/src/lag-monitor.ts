@@ -1,0 +1,187 @@
+/**
+ * Finds the replicas that hold up the partitions which one broker leads, including that broker's own.
+ *
+ * Leaders time a sample of their appends on every replica. A replica is compared only with the others that store the same write,
+ * so neither load nor a cluster of slow disks counts against it. The samples are judged in windows, for each broker and log
+ * directory, so that one bad disk shows among several good ones.
+ */
+import { minOf, type NodeId, type Offset } from '@jackdaw/base';
+import { lagLevels } from '@jackdaw/protocol';
+
+export interface SampledReplica {
+  readonly brokerId: NodeId;
+  /** Identifies the broker's process and the log directory. */
+  readonly disk: string;
+  durableOffset: Offset;
+  /** How long the replica took to store the write, or null while it has not. */
+  waitMs: number | null;
+}
+
+/** One append that is being timed. */
+export interface WriteSample {
+  readonly endOffset: Offset;
+  readonly startMs: number;
+  /** The leader comes first. */
+  readonly replicas: readonly SampledReplica[];
+  /** `awaited`: the high watermark waits for the replica. `sidelined`: the replica is timed only to see whether it recovers. */
+  readonly roleOf: (brokerId: NodeId, nowMs: number) => 'awaited' | 'sidelined' | 'none';
+  /** Whether a client waits for the commit. With `acks=1`, nothing stops a producer from outrunning a healthy follower. */
+  hasWaiter: boolean;
+}
+
+export interface LaggingReplica {
+  readonly brokerId: NodeId;
+  /** One of `lagLevels`. */
+  readonly level: number;
+  readonly lagMs: number;
+}
+
+export interface LagWindow {
+  readonly nowMs: number;
+  /** The lag from which a replica is `late`, and the one from which it is `behind`. */
+  readonly lagMs: number;
+  readonly diskLagMs: number;
+  /** Whether the leader's event loop was saturated. Writes then queue at whichever replica is marginally the slowest. */
+  readonly isOverloaded: boolean;
+}
+
+interface DiskHistory {
+  /** The levels of the latest windows that had samples, oldest first. */
+  readonly levels: number[];
+  latest: LaggingReplica;
+  idleWindows: number;
+}
+
+export const lagWindowMs = 1_000;
+const samplesPerWindow = 200;
+/** How many times longer than the other replicas a lagging one takes. */
+const lagFactor = 4;
+/** A lag is reported if it is steady or keeps recurring. */
+const rules = [
+  { windows: 5, minLagging: 3 },
+  { windows: 30, minLagging: 10 },
+] as const;
+const keptWindows = 30;
+/** A report outlasts this many windows without writes, so that the controller can act on it. */
+const maxIdleWindows = 2;
+/** Stepping by an irrational number keeps the sampling from falling in step with a regular pattern of appends. */
+const goldenRatio = 0.618_033_988_75;
+
+export class LagMonitor {
+  /** At most one per partition. */
+  readonly #open = new Set<WriteSample>();
+  #finished: WriteSample[] = [];
+  readonly #progressedDisks = new Set<string>();
+  readonly #openingBrokers = new Set<NodeId>();
+  readonly #histories = new Map<string, DiskHistory>();
+  #offers = 0;
+  #sampledShare = 1;
+  #phase = 0;
+
+  /** Whether the caller should time its latest append. */
+  wantsSample(): boolean {
+    this.#offers++;
+    this.#phase = (this.#phase + goldenRatio) % 1;
+    return this.#phase < this.#sampledShare;
+  }
+
+  begin(sample: WriteSample): void {
+    this.#open.add(sample);
+  }
+
+  isOpen(sample: WriteSample): boolean {
+    return this.#open.has(sample);
+  }
+
+  onDurable(sample: WriteSample, brokerId: NodeId, durableOffset: Offset, nowMs: number): void {
+    const replica = sample.replicas.find((one) => one.brokerId === brokerId);
+    if (replica === undefined || durableOffset <= replica.durableOffset) return;
+    replica.durableOffset = durableOffset;
+    this.#progressedDisks.add(replica.disk);
+    if (durableOffset >= sample.endOffset) replica.waitMs ??= nowMs - sample.startMs;
+    if (sample.replicas.every(({ waitMs }) => waitMs !== null) && this.#open.delete(sample)) this.#finished.push(sample);
+  }
+
+  /** Called when a follower starts to fetch a partition. It may be opening thousands, so its lag in the others proves little. */
+  onFetchOpened(brokerId: NodeId): void {
+    this.#openingBrokers.add(brokerId);
+  }
+
+  /** Drops the current samples, because this process was paused while they were timed. */
+  discardWindow(): void {
+    this.#open.clear();
+    this.#finished = [];
+  }
+
+  /** Ends a window, and returns the worst lag of each broker that keeps lagging. Call it every {@link lagWindowMs}. */
+  closeWindow(window: LagWindow): LaggingReplica[] {
+    for (const [disk, history] of this.#histories) if (++history.idleWindows > keptWindows) this.#histories.delete(disk);
+    for (const [disk, lags] of this.#judgeSamples(window)) {
+      const latest = lags.sort((a, b) => a.level - b.level || a.lagMs - b.lagMs)[(lags.length - 1) >> 1];
+      if (latest === undefined) continue;
+      const levels = [...(this.#histories.get(disk)?.levels ?? []), latest.level].slice(-keptWindows);
+      this.#histories.set(disk, { levels, latest, idleWindows: 0 });
+    }
+    this.#finished = [];
+    this.#progressedDisks.clear();
+    this.#openingBrokers.clear();
+    this.#sampledShare = samplesPerWindow / Math.max(1, this.#offers);
+    this.#offers = 0;
+    const worst = new Map<NodeId, LaggingReplica>();
+    for (const { levels, latest, idleWindows } of this.#histories.values()) {
+      const level = idleWindows > maxIdleWindows ? lagLevels.none : sustainedLevel(levels);
+      if (level > (worst.get(latest.brokerId)?.level ?? lagLevels.none)) worst.set(latest.brokerId, { ...latest, level });
+    }
+    return [...worst.values()];
+  }
+
+  #judgeSamples(window: LagWindow): Map<string, LaggingReplica[]> {
+    const { nowMs } = window;
+    const byDisk = new Map<string, LaggingReplica[]>();
+    for (const sample of [...this.#finished, ...this.#open]) {
+      let isAwaited = false;
+      for (const replica of sample.replicas) {
+        const role = sample.roleOf(replica.brokerId, nowMs);
+        isAwaited ||= role === 'awaited' && replica.waitMs === null;
+        // A replica that stored the write in an earlier window has been judged for it.
+        const isJudged = replica.waitMs !== null && sample.startMs + replica.waitMs < nowMs - 1.5 * lagWindowMs;
+        const lag = role === 'none' || isJudged ? null : this.#judge(sample, replica, window);
+        if (lag === null) continue;
+        const lags = byDisk.get(replica.disk) ?? [];
+        lags.push(lag);
+        byDisk.set(replica.disk, lags);
+      }
+      if (!isAwaited && nowMs - sample.startMs >= lagWindowMs) this.#open.delete(sample);
+    }
+    return byDisk;
+  }
+
+  /** Returns null if the replica has not stored the write, but is not overdue either. */
+  #judge(sample: WriteSample, replica: SampledReplica, window: LagWindow): LaggingReplica | null {
+    const { brokerId, disk } = replica;
+    const waitMs = replica.waitMs ?? window.nowMs - sample.startMs;
+    const exceeds = (otherMs: number, limitMs: number): boolean => waitMs - otherMs >= limitMs && waitMs > lagFactor * otherMs;
+    const [leaderMs = Infinity, ...followersMs] = sample.replicas.map((one) => (one === replica ? null : one.waitMs) ?? Infinity);
+    const followerMs = minOf(followersMs, Infinity);
+    const fastestMs = Math.min(leaderMs, followerMs);
+    if (!exceeds(fastestMs, window.diskLagMs))
+      return replica.waitMs === null ? null : { brokerId, level: lagLevels.none, lagMs: 0 };
+    const lag = { brokerId, lagMs: Math.min(Math.round(waitMs - fastestMs), 2 ** 31 - 1) };
+    if (this.#openingBrokers.has(brokerId)) return { ...lag, level: lagLevels.behind };
+    if (!this.#progressedDisks.has(disk) && replica.waitMs === null && exceeds(fastestMs, window.lagMs)) {
+      return { ...lag, level: lagLevels.stalled };
+    }
+    // Only another follower shows what the leader's network and event loop can deliver.
+    const isLate = sample.hasWaiter && !window.isOverloaded && exceeds(followerMs, window.lagMs);
+    return { ...lag, level: isLate ? lagLevels.late : lagLevels.behind };
+  }
+}
+
+/** Returns the highest level that the latest window has reached, and that satisfies a rule. */
+function sustainedLevel(levels: readonly number[]): number {
+  const isSustained = (level: number): boolean =>
+    rules.some(({ windows, minLagging }) => levels.slice(-windows).filter((one) => one >= level).length >= minLagging);
+  let level = levels.at(-1) ?? lagLevels.none;
+  while (level > lagLevels.none && !isSustained(level)) level--;
+  return level;
+}
