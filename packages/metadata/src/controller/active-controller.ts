@@ -197,7 +197,7 @@ export class ActiveController {
   onPause(durationMs: number, nowMs: number): void {
     sometimes('controller: sessions extended after a pause');
     this.#heartbeats.extend(durationMs, nowMs);
-    this.#sickBrokers.onPause(durationMs);
+    this.#sickBrokers.onPause(durationMs, nowMs);
   }
 
   /** Runs the tasks that are due. Call it at {@link nextDeadlineMs}, and again immediately if the result has `isPart` set. */

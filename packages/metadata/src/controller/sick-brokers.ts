@@ -29,6 +29,9 @@ const lagAfterSilenceMs = 4_000;
 const shortProbationMs = 2_000;
 /** Each relapse doubles the probation up to this limit. A broker that stays well for as long starts afresh. */
 const maxProbationMs = 600_000;
+/** How long a pause of the controller counts as a sign of overload, and the most that this adds to the limit on silence. */
+const overloadMemoryMs = 5_000;
+const maxOverloadGraceMs = 3_000;
 const noFaults: HealthReport = { laggingReplicas: [], slowestLogDir: '', fsyncMs: 0, metadataStallMs: 0 };
 
 export class SickBrokers {
@@ -43,6 +46,8 @@ export class SickBrokers {
   #suspicions = new Map<NodeId, Suspicion>();
   /** The last time at which half of the brokers were quiet together. Silence before then is not held against any of them. */
   #commonSilenceMs = Number.NEGATIVE_INFINITY;
+  /** Brokers that share the controller's overload respond late, so they may be silent for longer until `untilMs`. */
+  #overload = { graceMs: 0, untilMs: Number.NEGATIVE_INFINITY };
 
   constructor(image: MetadataImage, controllerId: NodeId, silences: () => ReadonlyMap<NodeId, number>) {
     this.#image = image;
@@ -66,7 +71,9 @@ export class SickBrokers {
   }
 
   /** Discounts a pause of this process, during which no suspicion could have been withdrawn. */
-  onPause(durationMs: number): void {
+  onPause(durationMs: number, nowMs: number): void {
+    const graceMs = Math.min(maxOverloadGraceMs, this.#overloadGraceMs(nowMs) + 2 * durationMs);
+    this.#overload = { graceMs, untilMs: nowMs + overloadMemoryMs };
     for (const [id, suspicion] of this.#suspicions)
       this.#suspicions.set(id, { ...suspicion, sinceMs: suspicion.sinceMs + durationMs });
   }
@@ -141,11 +148,15 @@ export class SickBrokers {
     for (const id of quiet) {
       if (silenceOf(id) >= limitMs) this.#lastSilentMs.set(id, nowMs);
       const sinceMs = Math.max(nowMs - silenceOf(id), this.#commonSilenceMs);
-      if (nowMs - sinceMs < limitMs) continue;
+      if (nowMs - sinceMs < limitMs + this.#overloadGraceMs(nowMs)) continue;
       const detail = `it stopped responding to controller ${this.#controllerId}`;
       silent.set(id, { reason: 'silent', detail, isConclusive: true, sinceMs });
     }
     return silent;
+  }
+
+  #overloadGraceMs(nowMs: number): number {
+    return nowMs < this.#overload.untilMs ? this.#overload.graceMs : 0;
   }
 
   /** Limits verdicts to a third of the brokers, because each one adds to the load of the others. */

@@ -210,3 +210,10 @@ test("the controller's own pause does not count toward sessions", () => {
   cluster.nowMs += 9_001;
   assert.equal(cluster.tick().events.filter(({ type }) => type === 'broker-fenced').length, 3);
 });
+
+test('a controller that is overloaded itself waits longer for a silent broker', () => {
+  const cluster = newCluster();
+  cluster.controller.onPause(500, cluster.nowMs);
+  assert.equal(run(cluster, 2, { 3: 'silent' }), '');
+  assert.equal(run(cluster, 1, { 3: 'silent' }), '3 silent');
+});

@@ -22,7 +22,7 @@ class FakePartition {
     committedIsr: new Set<number>(),
     checkFetchStart: () => ({ kind: 'accepted' }),
     onFollowerPosition: () => undefined,
-    isAwaited: () => this.isAwaited,
+    isFollowingClosely: () => this.isAwaited,
   };
   readonly log = {
     logStartOffset: 0,
