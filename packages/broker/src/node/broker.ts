@@ -21,6 +21,7 @@ import { NodeParts } from './parts.ts';
 import type { PortsOptions } from './ports.ts';
 import { settledNode } from './settled-node.ts';
 import { settledReport } from './settled-report.ts';
+import { ShutdownWatch } from './shutdown-watch.ts';
 import type { Broker, StartOptions } from './started-broker.ts';
 import { openStorage } from './storage.ts';
 
@@ -56,6 +57,7 @@ export async function startBroker(config: BrokerConfig, options: StartOptions = 
 class RunningNode implements Broker {
   readonly nodeId: number;
   readonly whenReady: Promise<void>;
+  readonly hungDirectories: string[] = [];
   readonly #parts: NodeParts;
   readonly #foreignQuorum: ForeignQuorumCheck;
   #closing: Promise<void> | null = null;
@@ -107,6 +109,11 @@ class RunningNode implements Broker {
 
   get controllerTerm(): number | null {
     return this.#parts.core.controllerDriver.activeTerm;
+  }
+
+  get diskStallMs(): number {
+    const { disks } = this.#parts.environment;
+    return disks.directories.reduce((longestMs, directory) => Math.max(longestMs, disks.stalledMs(directory)), 0);
   }
 
   /** Opens the ports and joins the cluster. `startedMs` is the monotonic time just before the storage was opened. */
@@ -181,15 +188,34 @@ class RunningNode implements Broker {
     await ports.closeClients();
     this.#parts.features.close();
     this.#parts.validationPool.close();
-    await maintenance.close();
-    if (leaving === null) {
-      this.#leaveReplication();
-      await this.#closeLogs();
-    } else logManager.abandon();
-    await (leaving ?? core.close());
+    const watch = this.#watchDisks();
+    await watch.untilHung(maintenance.close());
+    if (leaving === null) this.#leaveReplication();
+    // Let the jobs on the healthy disks finish. Those disks cannot become idle until replication has stopped.
+    if (this.hungDirectories.length > 0) await watch.untilStuck(maintenance.close());
+    if (leaving === null) await this.#closeLogs(watch);
+    else logManager.abandon();
+    await watch.untilStuck(leaving ?? core.close());
     await ports.closeRest();
     metrics?.close();
     environment.close();
+  }
+
+  #watchDisks(): ShutdownWatch {
+    const { logManager, environment } = this.#parts;
+    const { config, disks, platform, log } = environment;
+    const timeoutMs = config.view.number('jackdaw.shutdown.disk.timeout.ms');
+    const onHung = (directory: string): void => {
+      this.hungDirectories.push(directory);
+      logManager.directories.find(({ path }) => path === directory)?.markHung();
+      const fields = { directory, stalledMs: Math.round(disks.stalledMs(directory)) };
+      log.error(
+        undefined,
+        'a disk is hung; stopping without it, and its directory will be recovered at the next startup',
+        fields,
+      );
+    };
+    return new ShutdownWatch({ disks, timers: platform.scheduler, timeoutMs, onHung });
   }
 
   #leaveReplication(): void {
@@ -206,11 +232,11 @@ class RunningNode implements Broker {
   }
 
   /** Marks the logs as cleanly shut down, under the broker epoch that the controller knows (A18). */
-  async #closeLogs(): Promise<void> {
+  async #closeLogs(watch: ShutdownWatch): Promise<void> {
     const { logManager, services, registration, environment } = this.#parts;
     try {
-      await logManager.checkpointHighWatermarks((log) => highWatermark(services, log));
-      await logManager.shutdown({ brokerEpoch: registration.brokerEpoch });
+      await watch.untilStuck(logManager.checkpointHighWatermarks((log) => highWatermark(services, log)));
+      await watch.untilStuck(logManager.shutdown({ brokerEpoch: registration.brokerEpoch }));
     } catch (error) {
       environment.log.error(error, 'failed to close the logs cleanly; they will be recovered at the next startup');
     }

@@ -58,6 +58,10 @@ export interface Broker {
   readonly controllerTerm: number | null;
   /** Resolves when the node starts serving clients. Rejects if it stops before that. */
   readonly whenReady: Promise<void>;
+  /** The longest time for which one of the node's disks has finished none of its pending operations. */
+  readonly diskStallMs: number;
+  /** The directories that the shutdown gave up on after `jackdaw.shutdown.disk.timeout.ms`. */
+  readonly hungDirectories: readonly string[];
   /** Transfers leaderships, flushes the logs and stops. Idempotent. */
   close(): Promise<void>;
   /** Stops immediately, like a crash, without transferring leaderships or marking the logs clean. For tests. */

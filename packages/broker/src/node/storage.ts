@@ -39,6 +39,7 @@ export async function openStorage(environment: NodeEnvironment): Promise<NodeSto
     platform,
     log,
     producerState: environment.limits.ledgerOf('producerState'),
+    stalledMs: (directory) => environment.disks.stalledMs(directory),
     onDurable: (partitionLog) => void events.emit('durable', partitionLog),
     onCorrupt: (partitionLog) => void events.emit('corrupt', partitionLog),
     onSynced: (durationMs) => void events.emit('synced', durationMs),

@@ -22,6 +22,15 @@ export function explainFatal(error: unknown, config: BrokerConfig): unknown {
   return new CommandError('STORAGE', `${error.message}: ${error.cause.message}`, { hint, cause: error });
 }
 
+export function explainHungDisks(directories: readonly string[], { view }: BrokerConfig): CommandError {
+  const key = 'jackdaw.shutdown.disk.timeout.ms';
+  const paths = directories.join(' and ');
+  const message = `the disk of ${paths} made no progress for ${view.number(key)} ms, so the shutdown was unclean`;
+  return new CommandError('DISK_HUNG', message, {
+    hint: `check the disk before you restart the broker, which will recover its data. If the disk is only slow, raise ${key}`,
+  });
+}
+
 /** Converts common startup failures, such as a port in use or an unusable directory, into a CommandError with a hint. */
 export function explainStart(error: unknown, config: BrokerConfig): unknown {
   if (!(error instanceof Error) || error instanceof CommandError) return error;

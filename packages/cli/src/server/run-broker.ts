@@ -8,7 +8,7 @@ import { CrashLoop } from '../commands/server/crash-loop.ts';
 import { CommandError } from '../failure.ts';
 import { tuneHeap } from '../heap/tune-heap.ts';
 import type { GoodConfig } from '../server-config.ts';
-import { explainFatal, explainStart, idTaken } from './explain-failure.ts';
+import { explainFatal, explainHungDisks, explainStart, idTaken } from './explain-failure.ts';
 
 export interface RunOptions {
   /** Stops the broker, even while it is starting. */
@@ -21,6 +21,8 @@ export interface RunOptions {
 
 /** The maximum time that the process stays alive after the broker has closed. */
 const lingerMs = 1_000;
+/** An exiting process does not wait for a disk that has made no progress for this long. */
+const maxExitStallMs = 1_000;
 
 export async function runBroker({ config, warnings }: GoodConfig, options: RunOptions): Promise<void> {
   const { signal } = options;
@@ -44,12 +46,16 @@ export async function runBroker({ config, warnings }: GoodConfig, options: RunOp
     throw explainStart(error, config);
   });
   if (broker === null) return;
+  process.once('exit', () => {
+    if (broker.diskStallMs >= maxExitStallMs) killSelf();
+  });
   options.onStarted(broker);
   const end = AbortSignal.any([signal, fatal.signal, options.stopSignal?.() ?? signal]);
   if (!end.aborted) await once(end, 'abort');
   await broker.close();
   // Connection attempts to unreachable peers can outlive the broker by minutes and would keep the process alive.
   setTimeout(() => process.exit(), lingerMs).unref();
+  if (broker.hungDirectories.length > 0) throw explainHungDisks(broker.hungDirectories, config);
   if (fatal.signal.aborted) {
     const error = explainFatal(fatal.signal.reason, config);
     // A node id conflict is not counted as a crash, because restarting until the other process exits is the right response.
@@ -57,4 +63,11 @@ export async function runBroker({ config, warnings }: GoodConfig, options: RunOp
     throw error;
   }
   crashLoop.reset();
+}
+
+/** A normal exit joins libuv's threads, and would wait forever for one that is stuck in an fsync. */
+function killSelf(): void {
+  process.kill(process.pid, 'SIGKILL');
+  // The first process of a container is immune to its own SIGKILL.
+  process.abort();
 }

@@ -54,6 +54,8 @@ const joinTimeoutMs = 30_000;
 const votersWaitMs = 15_000;
 /** Brokers that are still running after this time are killed. It is below `TimeoutStopSec` in jackdaw.service. */
 const stopTimeoutMs = 60_000;
+/** How long the supervisor waits for killed brokers. The kernel keeps a process for as long as it waits for a hung disk. */
+const killTimeoutMs = 5_000;
 
 export class Supervisor {
   readonly #options: SupervisorOptions;
@@ -142,6 +144,7 @@ export class Supervisor {
     const message = `${running.map(nameOf).join(', ')} did not stop within ${stopTimeoutMs / 1_000} s and had to be killed`;
     this.#failure ??= new CommandError('STOP_TIMEOUT', message, { hint: 'the logs will be recovered at the next start' });
     for (const { child } of running) child?.kill();
+    this.#stopTimers.push(this.#options.timers.setTimer(killTimeoutMs, () => this.#onEnd(this.#failure)));
   }
 
   #spawn(member: Member): void {

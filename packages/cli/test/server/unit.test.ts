@@ -156,6 +156,16 @@ test('a hung broker delays the voter for 15 s, and is killed after 60 s', async 
   await assert.rejects(ended, { code: 'STOP_TIMEOUT' });
 });
 
+test('the supervisor does not wait for a killed broker that the kernel keeps', async () => {
+  const { supervisor, startAll, exit, advance, ended } = supervise([1, 2]);
+  startAll();
+  supervisor.stop();
+  exit(1);
+  advance(60_000);
+  advance(5_000);
+  await assert.rejects(ended, { code: 'STOP_TIMEOUT' });
+});
+
 test('--brokers accepts auto and 1 to 64', () => {
   assert.deepEqual(['auto', '1', '64'].map(brokersOption.coerce), ['auto', 1, 64]);
   for (const value of ['0', '-1', '65', '2.5', '1e1', 'many', '']) {

@@ -41,7 +41,7 @@ import { CompactedTransactions } from './compacted-transactions.ts';
 import { groupSegments, type CompactionRange } from './compaction-range.ts';
 import { abortedTransactions, readSegments, type ReadableLog } from '../reading/log-read.ts';
 import { OffsetMap } from './offset-map.ts';
-import { replaceSegments, type SwappedLog } from './segment-swap.ts';
+import { SegmentSwap, type SwappedLog } from './segment-swap.ts';
 import type { Segment } from '../segment/segment.ts';
 
 export interface CompactableLog extends RewrittenLog, SwappedLog, Pick<ReadableLog, 'readEnds'> {
@@ -245,8 +245,7 @@ class Compaction {
 
   /** Replaces `group` with one compacted segment and returns that segment's size. */
   async #rewrite(group: readonly Segment[]): Promise<number> {
-    const { segments } = this.#log;
-    const { fs, directory } = segments.context;
+    const { segments, status } = this.#log;
     const first = group[0] as Segment;
     const end = segments.at(segments.indexFor(first.baseOffset) + group.length)?.baseOffset ?? this.#range.end;
     const file = new CompactedFile(this.#log, first.baseOffset);
@@ -259,15 +258,14 @@ class Compaction {
       });
       await file.finish(end);
       if (this.isOver) throw new CompactionAborted(interrupted);
-      replaceSegments(this.#log, group, file);
+      await new SegmentSwap(this.#log, group, file).finish();
+      // The swap itself counts as one deletion. Any other means that the log was changed during its syncs.
+      this.#truncations++;
+      if (segments.truncations !== this.#truncations || status.isOver) throw new CompactionAborted(interrupted);
     } catch (error) {
       file.discard();
       throw error;
     }
-    this.#truncations = segments.truncations;
-    // Sync the directory before compacting the next group. Recovery distrusts a `.swap` file that it finds next to an unfinished
-    // `.cleaned` file.
-    await fs.syncDirectory(directory.path);
     return file.sizeBytes;
   }
 

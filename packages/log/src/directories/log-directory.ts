@@ -37,6 +37,7 @@ import type { RecoveryPoint } from '../flush/recovery-point.ts';
 import type { StartCheckpoint } from '../flush/start-checkpoint.ts';
 import type { PartitionLog } from '../partition/partition-log.ts';
 import { SpaceGuard } from './space-guard.ts';
+import type { StallDetection } from './stall-guard.ts';
 import { SyncJournal } from '../journal/sync-journal.ts';
 
 export interface LogDirectoryOptions {
@@ -66,7 +67,12 @@ export interface LogDirectoryOptions {
   onCopyDurable: (name: string) => void;
   onFailure: (directory: LogDirectory, error: StorageError) => void;
   onDamagedFile?: DamageListener | undefined;
+  /** Without this, the directory never counts as stalled. */
+  stalls?: StallDetection;
 }
+
+/** A directory is stalled once none of its pending operations has finished for this long. */
+export const stallMs = 1_000;
 
 /** The consequence of ignoring each checkpoint file if it is corrupt. */
 const withoutCheckpoint = {
@@ -130,6 +136,7 @@ export class LogDirectory {
   /** The number of recovery point checkpoint writes started so far. */
   #recoveryPointWrites = 0;
   #failure: StorageError | null = null;
+  #isHung = false;
 
   /**
    * Locks the directory, formats it if new, verifies its cluster and node ids, and consumes the clean shutdown marker. Throws
@@ -268,6 +275,24 @@ export class LogDirectory {
 
   get isOffline(): boolean {
     return this.#failure !== null;
+  }
+
+  get isStalled(): boolean {
+    return (this.#options.stalls?.stalledMs(this.path) ?? 0) >= stallMs;
+  }
+
+  get isHung(): boolean {
+    return this.#isHung;
+  }
+
+  /**
+   * Gives up on the directory during a shutdown. Unlike `goOffline`, this leaves the files open and writes nothing, because any
+   * call to the disk may block the event loop.
+   */
+  markHung(): void {
+    this.#isHung = true;
+    this.#failure ??= new StorageError('io', this.path, `the disk of ${this.path} does not respond`);
+    for (const log of this.#all()) log.goOffline(this.#failure);
   }
 
   get failure(): StorageError | null {
@@ -517,11 +542,11 @@ export class LogDirectory {
   }
 
   /** Writes the clean shutdown marker. Call this after every log has been closed. */
-  markCleanShutdown(brokerEpoch: number): void {
+  async markCleanShutdown(brokerEpoch: number): Promise<void> {
     if (this.#failure !== null) return;
     try {
       this.journal.remove();
-      writeShutdownMarker(this.#options.fs, this.path, brokerEpoch);
+      await writeShutdownMarker(this.#options.fs, this.path, brokerEpoch);
     } catch (error) {
       if (!(error instanceof StorageError)) throw error;
       this.goOffline(error);

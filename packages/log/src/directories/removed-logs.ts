@@ -94,11 +94,11 @@ export class RemovedLogs {
     return nameOf(parsed.topicName, parsed.partition, uniqueSuffix(this.#options.newUuid));
   }
 
-  /** Deletes the renamed directories whose delay has expired. */
-  async removeDue(nowMs: number): Promise<void> {
+  /** Deletes the renamed logs in `directories` whose delay has expired. */
+  async removeDue(nowMs: number, directories: readonly LogDirectory[]): Promise<void> {
     const pending = this.#pendingDeletes.filter(({ directory }) => !directory.isOffline);
-    const isDue = ({ dueMs }: PendingDelete, index: number): boolean =>
-      dueMs <= nowMs || index < pending.length - maxPendingDeletes;
+    const isDue = ({ directory, dueMs }: PendingDelete, index: number): boolean =>
+      directories.includes(directory) && (dueMs <= nowMs || index < pending.length - maxPendingDeletes);
     const due = pending.filter(isDue);
     this.#pendingDeletes = pending.filter((entry, index) => !isDue(entry, index));
     // Update the checkpoints first. Otherwise the next startup would report the deleted logs as missing.

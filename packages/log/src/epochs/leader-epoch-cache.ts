@@ -32,10 +32,17 @@ export class LeaderEpochCache {
   /** The number of changes so far, and the number that the checkpoint file is known to include. */
   #changes = 0;
   #changesInFile = 0;
+  /** The lowest offset whose epoch may differ in the checkpoint file. */
+  #unsavedFrom: Offset = Infinity;
 
   /** Whether the checkpoint file has the epoch of every record in the log. It may also cover deleted records. */
   get isInFile(): boolean {
     return this.#changesInFile === this.#changes;
+  }
+
+  /** Like `isInFile`, for the records below `offset` only. */
+  isInFileBelow(offset: Offset): boolean {
+    return this.isInFile || offset <= this.#unsavedFrom;
   }
 
   get changes(): number {
@@ -53,7 +60,8 @@ export class LeaderEpochCache {
     this.#change();
   }
 
-  #change(): void {
+  #change(fromOffset: Offset = 0): void {
+    this.#unsavedFrom = this.isInFile ? fromOffset : Math.min(this.#unsavedFrom, fromOffset);
     this.#changes++;
     this.isDirty = true;
   }
@@ -76,7 +84,7 @@ export class LeaderEpochCache {
     if (last !== undefined && last.epoch === epoch && startOffset >= last.startOffset) return;
     this.#removeFromEndWhile((entry) => entry.epoch >= epoch || entry.startOffset >= startOffset);
     this.#entries.push({ epoch, startOffset });
-    this.#change();
+    this.#change(startOffset);
   }
 
   /**
@@ -141,7 +149,7 @@ export class LeaderEpochCache {
   #removeFromEndWhile(matches: (entry: EpochEntry) => boolean): void {
     for (let last = this.#entries.at(-1); last !== undefined && matches(last); last = this.#entries.at(-1)) {
       this.#entries.pop();
-      this.#change();
+      this.#change(last.startOffset);
     }
   }
 }

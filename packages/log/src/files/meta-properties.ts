@@ -6,7 +6,7 @@
 import { utf8Decode, utf8Encode } from '@jackdaw/base';
 import { isUuid } from '@jackdaw/protocol';
 import { join } from 'node:path';
-import { replaceFileNow } from './checkpoint-file.ts';
+import { replaceFile, replaceFileNow } from './checkpoint-file.ts';
 import { cleanShutdownFile, metaPropertiesFile } from './file-names.ts';
 import { readSmallFile, StorageError, type Fs } from '../disk/fs.ts';
 
@@ -106,7 +106,7 @@ export function takeShutdownMarker(fs: Fs, directory: string): ShutdownMarker {
   return { isClean: true, brokerEpoch: brokerEpoch !== null && Number.isSafeInteger(brokerEpoch) ? brokerEpoch : null };
 }
 
-export function writeShutdownMarker(fs: Fs, directory: string, brokerEpoch: number): void {
+export function writeShutdownMarker(fs: Fs, directory: string, brokerEpoch: number): Promise<void> {
   const content = JSON.stringify({ version: 0, brokerEpoch });
-  replaceFileNow(fs, join(directory, cleanShutdownFile), utf8Encode(content));
+  return replaceFile(fs, join(directory, cleanShutdownFile), utf8Encode(content));
 }

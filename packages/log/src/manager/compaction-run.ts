@@ -22,6 +22,8 @@ export interface CompactionRound extends CompactionRun {
   readonly logs: () => readonly PartitionLog[];
   readonly nowMs: () => number;
   readonly loop: EventLoop;
+  /** Runs one log's compaction. Resolves to null instead of waiting for a disk that hangs. */
+  readonly guard: <T>(log: PartitionLog, work: () => Promise<T>) => Promise<T | null>;
 }
 
 /**
@@ -92,8 +94,12 @@ async function dueLogs(run: CompactionRound): Promise<PartitionLog[]> {
   return due.sort((a, b) => b.dirtyRatio - a.dirtyRatio).map(({ log }) => log);
 }
 
-/** Resolves to null if there was nothing to do, or if the disk failed. */
-async function compact(log: PartitionLog, run: CompactionRound): Promise<CompactionResult | null> {
+/** Resolves to null if there was nothing to do, or if the disk failed or hangs. */
+function compact(log: PartitionLog, run: CompactionRound): Promise<CompactionResult | null> {
+  return run.guard(log, () => compactRange(log, run));
+}
+
+async function compactRange(log: PartitionLog, run: CompactionRound): Promise<CompactionResult | null> {
   const nowMs = run.nowMs();
   // Recompute the range, because the log may have changed while others were compacted.
   const range = run.shouldContinue() ? log.upkeep.compactionRange(nowMs, run.cleanupLimitOf(log)) : null;

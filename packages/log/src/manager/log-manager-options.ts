@@ -5,6 +5,7 @@ import type { Clock, EventLoop, Offset } from '@jackdaw/base';
 import type { Codecs } from '@jackdaw/protocol';
 import type { LogDirectory } from '../directories/log-directory.ts';
 import type { Processes } from '../directories/directory-lock.ts';
+import type { StallDetection } from '../directories/stall-guard.ts';
 import type { Fs, StorageError } from '../disk/fs.ts';
 import type { DamageListener } from '../files/damaged-file.ts';
 import type { LogConfig } from '../log-config.ts';
@@ -38,6 +39,8 @@ export interface LogManagerOptions {
   openSegments?: OpenSegmentsLimits;
   codecs?: Codecs;
   processes: Processes;
+  /** Without this, no directory ever counts as stalled. */
+  stalls?: StallDetection;
   /** Generates a random UUID in Kafka's string format. */
   newUuid: () => string;
   onDurable: (log: PartitionLog) => void;

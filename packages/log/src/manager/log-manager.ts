@@ -2,13 +2,16 @@
  * Manages all of a broker's partition logs across one or more log directories (Kafka's LogManager).
  *
  * It opens, creates and removes logs, writes the checkpoints, and shuts down cleanly so that the next startup is fast. It has
- * no timers: the broker schedules `runRetention`, `runFlush` and the `checkpoint…` methods. A partition directory that the
- * metadata does not list is renamed as a stray, never deleted (B16).
+ * no timers: the broker schedules `runRetention`, `runFlush` and the `checkpoint…` methods, separately for each directory
+ * so that a hung disk delays no other. A partition directory that the metadata does not list is renamed as a stray, never
+ * deleted (B16).
  */
 
 import { Slices, sometimes, type EventLoop, type Offset } from '@jackdaw/base';
-import { LogDirectory, type LogDirectoryOptions } from '../directories/log-directory.ts';
+import { dirname } from 'node:path';
+import { LogDirectory, stallMs, type LogDirectoryOptions } from '../directories/log-directory.ts';
 import { RemovedLogs } from '../directories/removed-logs.ts';
+import { StallGuard } from '../directories/stall-guard.ts';
 import { StorageError } from '../disk/fs.ts';
 import type { DamagedFile, DamageListener } from '../files/damaged-file.ts';
 import { partitionDirectoryName } from '../files/file-names.ts';
@@ -32,6 +35,8 @@ type SharedOptions = LogManagerOptions & Pick<LogDirectoryOptions, 'loop'> & { r
  * `file.delete.delay.ms`, which may be unlimited.
  */
 const maxPendingRemovals = 100_000;
+/** Compaction moves on from a stalled directory only after this time, because the compaction left there keeps its memory. */
+const compactionStallMs = 10_000;
 
 export class LogManager {
   readonly #options: SharedOptions;
@@ -44,6 +49,8 @@ export class LogManager {
   readonly #found: FoundLogs;
   readonly #new: NewLogs;
   readonly #strays: StrayLogs;
+  readonly #compactionGuard: StallGuard;
+  readonly #dueOffsetGuard: StallGuard;
   /** Moves logs between log directories. */
   readonly moves: LogMoves;
 
@@ -61,6 +68,9 @@ export class LogManager {
     this.#found = new FoundLogs(options, parts);
     this.#new = new NewLogs(options, directories, parts);
     this.moves = moves;
+    const stalls = directories.length > 1 ? options.stalls : undefined;
+    this.#compactionGuard = new StallGuard(stalls, compactionStallMs);
+    this.#dueOffsetGuard = new StallGuard(stalls, stallMs);
     this.#retentionClock = new RetentionClock(options.clock.wallMs(), options.clock.monotonicMs());
   }
 
@@ -195,9 +205,9 @@ export class LogManager {
     return this.#directories.find((directory) => directory.logs.get(log.name) === log);
   }
 
-  /** Iterates over the logs in all online directories. */
-  *logs(): Generator<PartitionLog, void> {
-    for (const directory of this.#online) yield* directory.logs.values();
+  /** Iterates over the logs in the online directories. */
+  *logs(directories = this.#directories): Generator<PartitionLog, void> {
+    for (const directory of directories) if (!directory.isOffline) yield* directory.logs.values();
   }
 
   /**
@@ -258,10 +268,14 @@ export class LogManager {
   }
 
   /** Applies retention to every log, yielding to the event loop between logs, and then removes expired deleted files. */
-  async runRetention(nowMs: number, cleanupLimitOf: (log: PartitionLog) => Offset): Promise<void> {
+  async runRetention(
+    nowMs: number,
+    cleanupLimitOf: (log: PartitionLog) => Offset,
+    directories = this.#directories,
+  ): Promise<void> {
     const trustedMs = this.trustedWallMs(nowMs);
     const nextTurn = (): Promise<void> => new Promise((resolve) => this.#options.defer(resolve));
-    for (const log of [...this.logs()]) {
+    for (const log of [...this.logs(directories)]) {
       const expiry = log.current.producers.expireInSteps(trustedMs);
       while (expiry.next().done !== true) await nextTurn();
       // The topic may have been deleted since this loop started.
@@ -274,16 +288,15 @@ export class LogManager {
       }
       await nextTurn();
     }
-    await this.removeDueFiles(nowMs);
+    await this.removeDueFiles(nowMs, directories);
   }
 
   /** Removes the segments and logs that were marked as deleted at least `file.delete.delay.ms` ago. */
-  async removeDueFiles(nowMs: number): Promise<void> {
+  async removeDueFiles(nowMs: number, directories = this.#directories): Promise<void> {
     const slices = new Slices('removal of deleted files', this.#loop);
     const logs = [...this.logs()];
-    const waiting = logs.filter((log) => log.upkeep.pendingRemovals > 0);
-    const isFull = waiting.reduce((sum, log) => sum + log.upkeep.pendingRemovals, 0) > maxPendingRemovals;
-    for (const log of waiting) {
+    const isFull = logs.reduce((sum, log) => sum + log.upkeep.pendingRemovals, 0) > maxPendingRemovals;
+    for (const log of [...this.logs(directories)].filter(({ upkeep }) => upkeep.pendingRemovals > 0)) {
       if (slices.isOver) await new Promise<void>(slices.next);
       const isEarly = isFull && log.upkeep.pendingRemovals > maxPendingRemovals / logs.length;
       try {
@@ -292,7 +305,7 @@ export class LogManager {
         if (!(error instanceof StorageError)) throw error;
       }
     }
-    await this.#removed.removeDue(nowMs);
+    await this.#removed.removeDue(nowMs, directories);
   }
 
   /** Compacts the eligible logs, highest dirty ratio first. */
@@ -302,8 +315,11 @@ export class LogManager {
       logs: () => [...this.logs()],
       nowMs: () => this.trustedWallMs(),
       loop: this.#loop,
+      guard: (log, work) => this.#compactionGuard.run(dirname(log.directory), work),
     });
-    if (hasCompacted) for (const directory of this.#directories) await directory.checkpointCompactedOffsets();
+    if (!hasCompacted) return;
+    for (const directory of this.#directories)
+      await this.#compactionGuard.run(directory.path, () => directory.checkpointCompactedOffsets());
   }
 
   /** Flushes the page-cache-mode logs whose `flush.ms` has elapsed. */
@@ -325,7 +341,7 @@ export class LogManager {
   }
 
   async checkpointHighWatermarks(highWatermarkOf: (log: PartitionLog) => Offset): Promise<void> {
-    for (const directory of this.#directories) await directory.checkpointHighWatermarks(highWatermarkOf);
+    await Promise.all(this.#directories.map((directory) => directory.checkpointHighWatermarks(highWatermarkOf)));
   }
 
   /** Returns the due offsets read at startup. If directories disagree, the highest offset wins. */
@@ -337,39 +353,51 @@ export class LogManager {
     return offsets;
   }
 
-  /** Writes due offsets, keyed by `<topic id>-<partition>`, to every directory. Returns whether at least one write succeeded. */
+  /**
+   * Writes due offsets, keyed by `<topic id>-<partition>`, to every directory. Returns whether at least one write succeeded.
+   * Waits for a stalled directory only if no other has stored them.
+   */
   async checkpointDueOffsets(offsets: Map<string, Offset>): Promise<boolean> {
-    const written = await Promise.all(this.#directories.map((directory) => directory.checkpointDueOffsets(offsets)));
-    return written.includes(true);
+    const writes: Promise<boolean>[] = [];
+    const writeTo = (directory: LogDirectory): Promise<boolean> => {
+      const write = directory.checkpointDueOffsets(offsets);
+      writes.push(write);
+      return write;
+    };
+    const written = await Promise.all(
+      this.#directories.map((directory) => this.#dueOffsetGuard.run(directory.path, () => writeTo(directory))),
+    );
+    return written.includes(true) || (await Promise.all(writes)).includes(true);
   }
 
   /** Closes every log and writes the checkpoints. Each healthy directory gets a clean shutdown marker with the broker epoch. */
   async shutdown(options: { brokerEpoch: number }): Promise<void> {
     await this.moves.close();
-    for (const directory of this.#directories) {
-      await visitAll(
-        [...directory.logs.values(), ...directory.copies.values()],
-        this.#options.maxConcurrency ?? defaultConcurrency,
-        async (log) => {
-          try {
-            await log.close();
-          } catch (error) {
-            if (!(error instanceof StorageError)) throw error;
-            if (error.kind !== 'offline') directory.goOffline(error);
-          }
-        },
-      );
-      await directory.checkpointRecoveryPoints();
-      await directory.checkpointLogStartOffsets();
-      await directory.dueOffsetsSettled();
-      directory.markCleanShutdown(options.brokerEpoch);
-      directory.unlock();
-    }
+    const directories = this.#directories.filter(({ isHung }) => !isHung);
+    await visitAll(directories, directories.length, (directory) => this.#shutDownDirectory(directory, options.brokerEpoch));
+  }
+
+  async #shutDownDirectory(directory: LogDirectory, brokerEpoch: number): Promise<void> {
+    const logs = [...directory.logs.values(), ...directory.copies.values()];
+    await visitAll(logs, this.#options.maxConcurrency ?? defaultConcurrency, async (log) => {
+      try {
+        await log.close();
+      } catch (error) {
+        if (!(error instanceof StorageError)) throw error;
+        if (error.kind !== 'offline') directory.goOffline(error);
+      }
+    });
+    await directory.checkpointRecoveryPoints();
+    await directory.checkpointLogStartOffsets();
+    await directory.dueOffsetsSettled();
+    await directory.markCleanShutdown(brokerEpoch);
+    directory.unlock();
   }
 
   /** Releases all files and locks without flushing or writing a shutdown marker, as a crash would. */
   abandon(): void {
     for (const directory of this.#directories) {
+      if (directory.isHung) continue;
       for (const log of [...directory.logs.values(), ...directory.copies.values()]) void log.abandon();
       directory.unlock();
     }

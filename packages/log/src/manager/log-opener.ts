@@ -80,6 +80,7 @@ export class LogOpener {
           const opened = directory.logs.get(name);
           if (opened !== undefined) this.#options.onCorrupt?.(opened);
         }),
+      isDiskStalled: () => directory.isStalled,
       onFull: () => directory.space.onFull(),
       expectRoom: (bytes, isUpkeep) => {
         // Journal replay is exempt, because these records already passed the space check before the crash.

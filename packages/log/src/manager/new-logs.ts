@@ -97,7 +97,9 @@ export class NewLogs {
     if (preferred?.isOffline === false) return preferred;
     const online = this.#directories.filter((directory) => !directory.isOffline);
     const open = online.filter(({ path }) => this.#options.isCordoned?.(path) !== true);
-    return chooseDirectory(open.length > 0 ? open : online, this.#options.fs);
+    const allowed = open.length > 0 ? open : online;
+    const responsive = allowed.filter(({ isStalled }) => !isStalled);
+    return chooseDirectory(responsive.length > 0 ? responsive : allowed, this.#options.fs);
   }
 
   async #create(key: PartitionKey, name: string, config: LogConfig): Promise<PartitionLog> {

@@ -30,7 +30,8 @@ interface Retained {
   readonly deletedSegments: number;
   /**
    * Set if retention must wait before it can delete the segments below this offset, because the producer snapshot and the leader
-   * epochs are not durable yet. Recovery could not rebuild them once the records are gone (C1, B5, B6).
+   * epochs are not durable yet. Recovery could not rebuild them once the records are gone (C1, B5, B6). It also waits for
+   * the name of the segment at this offset (`hasDurableName`).
    */
   readonly awaitedStart: Offset | null;
 }
@@ -61,12 +62,32 @@ async function retainOnce(log: RetainedLog, limits: RetentionLimits, isOver: () 
     }
     if (isOver()) return 0;
   }
-  const { deletedSegments, awaitedStart } = deleteOldSegments(log, limits);
-  producers.removeExpired(limits.nowMs);
-  if (awaitedStart === null) return deletedSegments;
-  if (!epochs.isInFile) await writeLeaderEpochs(epochs, segments.context.directory);
-  if (!producers.isDurableAt(awaitedStart)) await producers.snapshots.sync(awaitedStart);
-  return isOver() ? deletedSegments : deletedSegments + deleteOldSegments(log, limits).deletedSegments;
+  const { fs, directory } = segments.context;
+  let deletedSegments = 0;
+  for (let syncedStart = -1; ;) {
+    while (segments.swap !== null) await segments.swap.finish();
+    if (isOver()) return deletedSegments;
+    const { deletedSegments: count, awaitedStart } = deleteOldSegments(log, limits);
+    deletedSegments += count;
+    if (syncedStart < 0) producers.removeExpired(limits.nowMs);
+    if (awaitedStart === null || awaitedStart <= syncedStart) return deletedSegments;
+    if (!epochs.isInFile) await writeLeaderEpochs(epochs, directory);
+    if (!producers.isDurableAt(awaitedStart)) await producers.snapshots.sync(awaitedStart);
+    if (!isOver() && !hasDurableName(log, awaitedStart)) {
+      const existing = [...segments.all];
+      await fs.syncDirectory(directory.path);
+      for (const segment of existing) segment.isNameSynced = true;
+    }
+    syncedStart = awaitedStart;
+  }
+}
+
+/**
+ * Whether the directory entry of the segment at `baseOffset` is durable. If the earlier segments were deleted before that, a
+ * crash could leave no segment, and thus a log that ends at offset 0 (B8).
+ */
+function hasDurableName({ segments, durable }: RetainedLog, baseOffset: Offset): boolean {
+  return baseOffset < durable.syncedOffset || segments.at(segments.indexFor(baseOffset))?.isNameSynced === true;
 }
 
 /**
@@ -116,7 +137,6 @@ function deleteWhile(
   isDeletable: (segment: Segment, next: Segment | undefined) => boolean,
 ): Retained {
   const { segments, epochs, producers } = log;
-  const { directory } = segments.context;
   let count = 0;
   for (; count < segments.count; count++) {
     const segment = segments.at(count);
@@ -144,11 +164,9 @@ function deleteWhile(
     sometimes('log: retention waits for the leader epochs');
     return { deletedSegments: 0, awaitedStart: newStart };
   }
+  if (!hasDurableName(log, newStart)) return { deletedSegments: 0, awaitedStart: newStart };
   sometimes('log: segments deleted by retention');
   raiseLogStart(log, newStart);
-  // Sync the directory if the remaining segment's entry may not be durable yet. Otherwise a crash could leave no segment, and
-  // thus a log that ends at offset 0 (B8).
-  if (newStart >= log.durable.syncedOffset) directory.syncNow();
   const removed = segments.removeFirst(count);
   segments.markFirst();
   segments.deleteFiles(removed, log.clock.wallMs() + log.config.fileDeleteDelayMs);

@@ -51,6 +51,7 @@ export function truncateLog(log: TruncatedLog, offset: Offset): void {
     log.copy?.onTruncated(segments.endOffset);
     return;
   }
+  segments.swap?.finishNow();
   if (offset < segments.first.baseOffset) {
     truncateWholeLog(log, offset);
     return;
@@ -83,6 +84,7 @@ export function truncateLog(log: TruncatedLog, offset: Offset): void {
 export function truncateWholeLog(log: TruncatedLog, offset: Offset, snapshot: Uint8Array | null = null): void {
   const { segments, durable } = log;
   const { context } = segments;
+  segments.swap?.finishNow();
   const recoveryPoint = Math.min(offset, segments.startOffset);
   log.recoveryPoint.lower(recoveryPoint);
   log.startCheckpoint.lower(offset);

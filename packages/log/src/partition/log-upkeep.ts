@@ -62,9 +62,9 @@ export class LogUpkeep {
     return compactionRange(this.#log.current, nowMs, Math.min(stableOffset, durable.syncedOffset));
   }
 
-  /** Compacts `range`. The caller must run only one compaction at a time. Rejects with StorageError. */
+  /** Compacts `range`, unless a compaction or repair is in progress. Rejects with StorageError. */
   async compact(range: CompactionRange, options: CompactionOptions): Promise<CompactionResult> {
-    if (this.#repairing !== null) return { kind: 'interrupted' };
+    if (this.#repairing !== null || this.#compacting !== null) return { kind: 'interrupted' };
     const { current } = this.#log;
     const { status } = current;
     const shouldContinue = (): boolean => !status.isOver && !status.isClosing && !current.isMoving && options.shouldContinue();

@@ -52,6 +52,7 @@ export class OpenLog {
   /** The flusher shared by all logs in the log directory. */
   readonly flusher: SharedFlusher;
   readonly expectRoom: (bytes: number, isUpkeep?: boolean) => void;
+  readonly isDiskStalled: () => boolean;
   readonly lowerHighWatermark: (limit: Offset) => void;
   readonly lowerCompactedOffset: (limit: Offset) => void;
   readonly readEnds = new ReadEnds();
@@ -138,6 +139,7 @@ export class OpenLog {
       segments.compactedOffset = Math.min(segments.compactedOffset, limit);
     };
     this.commits = new GroupCommit(this, options.onSynced);
+    this.isDiskStalled = () => options.isDiskStalled?.() === true;
     this.expectRoom = (bytes, isUpkeep = false) => options.expectRoom?.(bytes, isUpkeep);
   }
 

@@ -50,6 +50,7 @@ export interface PartitionLogOptions {
   codecs?: Codecs;
   /** Throws a `noSpace` StorageError if the disk lacks room for `bytes`. By default no space is reserved. */
   expectRoom?: (bytes: number, isUpkeep: boolean) => void;
+  isDiskStalled?: () => boolean;
   /** Called when a write fails because the disk is full. */
   onFull?: () => void;
   /** Synchronously checkpoints a lowered recovery point. */

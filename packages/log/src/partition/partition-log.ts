@@ -471,6 +471,11 @@ export class PartitionLog implements Flushable {
     return this.current.status.isOffline;
   }
 
+  /** Whether the disk has stopped finishing its pending operations. */
+  get isDiskStalled(): boolean {
+    return this.current.isDiskStalled();
+  }
+
   /** Marks the log as offline because of a failure elsewhere in its log directory. */
   goOffline(error: StorageError): void {
     this.current.status.onDirectoryFailed(error);

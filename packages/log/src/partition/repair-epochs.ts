@@ -31,6 +31,7 @@ export interface RepairedLog {
  */
 export function repairEpochs(log: RepairedLog, offset: Offset, epoch: LeaderEpoch): void {
   const { segments } = log;
+  segments.swap?.finishNow();
   log.recoveryPoint.lower(offset);
   segments.truncations++;
   log.durable.lowerTo(offset);

@@ -78,8 +78,9 @@ export function rollAt(log: RollingLog, baseOffset: Offset, nowMs: number): void
   sometimes('log: segment rolled');
   // If the epoch checkpoint is out of date, keep the recovery point inside the old segment, so that recovery scans that segment
   // (B6, A4). Recovery rebuilds epochs only from the batches that it scans, and after a truncation the log may have grown back to
-  // the checkpointed recovery point with different epochs.
-  log.recoveryPoint.lower(epochs.isInFile ? undefined : baseOffset - 1);
+  // the checkpointed recovery point with different epochs. A new leader's epoch that starts in the new segment does not count,
+  // so the first append after an election needs no synchronous checkpoint.
+  log.recoveryPoint.lower(epochs.isInFileBelow(baseOffset) ? undefined : baseOffset - 1);
   // Snapshot the producers at each segment's base offset, so that recovery can start there.
   producers.endOffset = baseOffset;
   producers.takeSnapshot();

@@ -8,7 +8,7 @@
 import type { Offset } from '@jackdaw/base';
 import { batchBaseOffset, batchLastOffset, leaderEpochPosition, noLeaderEpoch } from '@jackdaw/protocol';
 import { CompactedFile } from '../compaction/compacted-file.ts';
-import { replaceSegments } from '../compaction/segment-swap.ts';
+import { SegmentSwap } from '../compaction/segment-swap.ts';
 import { isTransientError, readSmallFile, StorageError, writeFully } from '../disk/fs.ts';
 import { damagedSuffix, offsetIndexSuffix } from '../files/file-names.ts';
 import type { ActiveProducer } from '../producers/producer-state.ts';
@@ -57,7 +57,7 @@ export async function repairSegment(
     // right after the replacement.
     announce?.({ lost });
     for (const { range, open } of undecided) reportUnknownOutcomes(segments.context, open, range);
-    replaceSegments(log, [segment], file);
+    new SegmentSwap(log, [segment], file).finishNow();
     keepDamagedBytes(segment, keptBefore === null ? unusable : [keptBefore, ...unusable]);
     segments.corruptOffset = null;
     // Unless other damage remains, treat the producer state as complete again. No replica has the lost batches, so no later

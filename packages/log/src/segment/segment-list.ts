@@ -25,6 +25,14 @@ export interface SegmentSummary extends SegmentTime {
   readonly maxTimestamp: number;
 }
 
+/** The replacement of some segments by their compacted file (`compaction/segment-swap.ts`). */
+export interface PendingSwap {
+  /** Resolves when the swap has ended. Rejects with StorageError. */
+  finish(): Promise<void>;
+  /** Completes the swap with synchronous fsyncs. Throws StorageError. */
+  finishNow(): void;
+}
+
 export class SegmentList {
   readonly context: SegmentContext;
   readonly firstMarker: FirstSegmentMarker;
@@ -48,6 +56,8 @@ export class SegmentList {
   corruptOffset: Offset | null = null;
   /** Counts truncations and segment deletions. If it changes during a read, the result may be stale. */
   truncations = 0;
+  /** While this is set, nothing but the swap may change or remove a sealed segment. */
+  swap: PendingSwap | null = null;
   /** Sorted by base offset. */
   #segments: Segment[] = [];
 
@@ -125,11 +135,13 @@ export class SegmentList {
 
   /** Removes and returns the first `count` segments. */
   removeFirst(count: number): Segment[] {
+    assert(this.swap === null, 'segments are deleted during a swap');
     return this.#segments.splice(0, count);
   }
 
   /** Removes and returns the segments from `index` onward. */
   removeFrom(index: number): Segment[] {
+    assert(this.swap === null, 'a log is truncated during a swap');
     return this.#segments.splice(index);
   }
 

@@ -56,6 +56,10 @@ export class Segment {
   /** Transactions that were aborted by a marker in this segment, in order. */
   readonly aborted: TransactionIndex;
   isActive = false;
+  /** The suffix of the file with the batches. A compacted segment is read from its `.swap` file until that is renamed. */
+  fileSuffix: string = logSuffix;
+  /** True once retention has synced the segment's directory entry. */
+  isNameSynced = false;
   /** True while the index files are out of date. The indexes stay in memory until they are saved. */
   hasUnsavedIndexes = false;
   /** True if the file has an unsynced truncation, which a crash could undo. */
@@ -335,7 +339,7 @@ export class Segment {
   file(): FileHandle {
     if (this.#file !== null) return this.#file;
     const { fs, openSegments } = this.context;
-    const file = fs.open(this.path(logSuffix), this.#isDeleted ? 'read' : 'write');
+    const file = fs.open(this.path(this.fileSuffix), this.#isDeleted ? 'read' : 'write');
     this.#file = file;
     if (this.isActive) openSegments.addActive(this, file);
     else if (!this.#isDeleted) openSegments.touch(this);

@@ -22,6 +22,7 @@ import type { CompactionOptions, CompactionResult } from '../../src/compaction/c
 import type { Fs } from '../../src/disk/fs.ts';
 import { MemoryFs } from '../../src/disk/memory-fs.ts';
 import type { PartitionLog } from '../../src/partition/partition-log.ts';
+import { nextTurn } from '../directory-support.ts';
 import { append, flipByte, openTestLog, readAll, startMs, type TestLog, type TestLogOptions } from '../support.ts';
 
 const codecs: Codecs = {
@@ -338,6 +339,76 @@ test('B15: a truncation interrupts a compaction in progress', async () => {
   });
   assert.deepEqual(result, { kind: 'interrupted' });
   assert.deepEqual(await stateOf(log), new Map([['k', 'v4']]));
+});
+
+/** What may happen to a log while a swap waits for the disk. */
+const duringSwap: Record<string, (log: PartitionLog) => unknown> = {
+  'an append and a roll': (log) => {
+    append(log, pairs([['late', 'x']]));
+    log.roll(startMs);
+  },
+  'a truncation': (log) => {
+    log.truncateTo(5);
+    append(log, pairs([['late', 'x']]), 1);
+  },
+  'a full truncation': (log) => log.truncateFullyAndStartAt(100),
+  retention: (log) => {
+    log.advanceLogStartOffset(40, 40);
+    return log.upkeep.retain(startMs, 40);
+  },
+};
+
+for (const [name, act] of Object.entries(duringSwap)) {
+  test(`B15: reads work at every sync of a swap, and ${name} at that time survives a power loss`, async () => {
+    for (let seed = 0; seed < 30; seed++) {
+      const disk = new MemoryFs();
+      const opened = await openTestLog(disk, { ...cold, isNew: true });
+      const { log } = opened;
+      const { segments } = log.current;
+      disk.syncDirectoryNow('/');
+      for (let i = 0; i < 40; i++) append(log, pairs([[`k${i % 30}`, `v${i}`]]));
+      await seal(opened);
+      const before = await stateOf(log);
+      disk.holdSyncs = true;
+      const compacting = compact(opened);
+      for (let syncs = 0; syncs <= seed % 3; syncs += segments.swap === null ? 0 : 1) {
+        disk.releaseSyncs();
+        await nextTurn();
+      }
+      // Only the swap's current sync stays on hold.
+      disk.holdSyncs = false;
+      for (const segment of segments.all) segment.closeIfUnpinned();
+      assert.deepEqual(await stateOf(log), before);
+      const acting = act(log);
+      if (seed % 2 === 0 || acting !== undefined) {
+        await nextTurn();
+        disk.releaseSyncs();
+        await Promise.all([compacting, acting]);
+        disk.syncDirectoryNow(log.directory);
+      }
+      await log.flush();
+      const expected = [await stateOf(log), log.logEndOffset, false];
+      assert.deepEqual(opened.failures, []);
+      const { recoveryPoint } = log;
+      const abandoning = log.abandon();
+      disk.crash('random', new Prng(seed));
+      await Promise.allSettled([compacting, abandoning]);
+      const again = (await openTestLog(disk, { ...cold, hadCleanShutdown: false, recoveryPoint })).log;
+      assert.deepEqual([await stateOf(again), again.logEndOffset, again.recovery.lostDurableRecords], expected, `seed ${seed}`);
+    }
+  });
+}
+
+test('B15, B9: a failure of any sync of a swap takes the log offline', async () => {
+  for (const syncs of [1, 2, 3]) {
+    const disk = new MemoryFs();
+    const opened = await openTestLog(disk, cold);
+    append(opened.log, pairs([['k', 'v']]));
+    await seal(opened);
+    disk.failSyncAfter = syncs;
+    await compact(opened).catch(() => null);
+    assert.match(String(opened.failures), /failed to replace the old segments/);
+  }
 });
 
 /** Wraps a file system so that every call fails after the first `calls`, as if the process had died. */

@@ -22,6 +22,7 @@ test('small logs are compacted during a slow compaction, and other slow logs are
     logs: () => logs,
     nowMs: () => 0,
     loop: { clock: { monotonicMs: () => 0 }, scheduler: { defer: () => undefined } },
+    guard: (_log: unknown, work: () => unknown) => work(),
     maxKeys: 10,
     throttle: () => Promise.resolve(),
     cleanupLimitOf: () => 0,

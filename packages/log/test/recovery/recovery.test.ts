@@ -69,11 +69,13 @@ test('B8: retention deletes the last records only after syncing the directory en
   const { log, flusher } = await openTestLog(fs, { ...cold, settings: { ...settings, retentionMs: 1_000 }, isNew: true });
   append(log, batchOfSize(1_000));
   await flusher.whenIdle();
+  await log.upkeep.writeLeaderEpochs();
   const calls: string[] = [];
-  const syncDirectoryNow = fs.syncDirectoryNow.bind(fs);
-  fs.syncDirectoryNow = (path) => {
-    calls.push('sync');
-    syncDirectoryNow(path);
+  const syncDirectory = fs.syncDirectory.bind(fs);
+  fs.syncDirectory = async (path) => {
+    const hasRolled = log.segmentCount > 1;
+    await syncDirectory(path);
+    if (hasRolled) calls.push('sync');
   };
   const rename = fs.rename.bind(fs);
   fs.rename = (from, to) => {

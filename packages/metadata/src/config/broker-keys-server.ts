@@ -270,6 +270,9 @@ jackdaw.machine string null @machine ro medium
 jackdaw.ready.settled.timeout.ms int 0 >=0 ro medium
   How long /health/ready waits after startup for /health/settled to succeed. This keeps an orchestrator from restarting the next
   broker too early. 0 disables the wait.
+jackdaw.shutdown.disk.timeout.ms int 20000 >=1000 ro low
+  A stopping broker gives up on a disk that has finished none of its pending operations for this long, and recovers that directory
+  at the next start. A slow disk that makes progress has no time limit.
 jackdaw.log.min.free.bytes long 268435456 >=0 ro medium
   Writes are rejected while a log directory has less free space than this, or than 5% of the disk if that is smaller. This leaves
   room for metadata, checkpoints and deletion. 0 lets records fill the disk.

@@ -74,6 +74,7 @@ const own = new Set([
   'jackdaw.plaintext.brokers.allowed',
   'jackdaw.ready.settled.timeout.ms',
   'jackdaw.replication.transport',
+  'jackdaw.shutdown.disk.timeout.ms',
   'jackdaw.validation.threads',
   'log.format',
   'log.level',

@@ -287,6 +287,8 @@ export class LeaderLink {
   #truncate(fetch: Fetch, plan: Truncation | null, producers: Uint8Array | null = null): void {
     if (plan === null) return this.#reopenLater(fetch);
     if (!this.#options.mayTruncate(fetch.partition, plan)) return;
+    // A truncation needs synchronous fsyncs, which would freeze the whole broker for as long as the disk hangs.
+    if (fetch.partition.log?.isDiskStalled === true) return this.#reopenLater(fetch);
     const formerEndOffset = fetch.follower.position().fetchOffset;
     fetch.follower.truncate(plan, producers);
     fetch.partition.visibility.onTruncated();

@@ -1,9 +1,9 @@
 /**
  * The broker's periodic jobs, such as ISR checks, retention and checkpoints. Each has its own timer, and never overlaps with
- * its previous run.
+ * its previous run. A job that waits for a disk is scheduled for each log directory, so that a hung disk delays no other.
  */
 import { during, settleWork, type Timer, type Timers } from '@jackdaw/base';
-import type { PartitionLog } from '@jackdaw/log';
+import type { LogDirectory, PartitionLog } from '@jackdaw/log';
 import type { MaintainedBroker } from './maintained-broker.ts';
 import { failIsolatedProducers } from '../replica/isolated-leader.ts';
 import type { IsrUpdater } from '../replica/isr-updater.ts';
@@ -24,6 +24,10 @@ interface Job {
   readonly run: () => Promise<void> | void;
 }
 
+interface DirectoryJob extends Omit<Job, 'run'> {
+  readonly run: (directory: LogDirectory) => Promise<void>;
+}
+
 /** The minimum interval of any job, whatever is configured. */
 const minIntervalMs = 10;
 /** The maximum delay of a Node timer. Longer intervals, which mean "never", are capped at it. */
@@ -35,8 +39,8 @@ const defaultFlushIntervalMs = 1_000;
 
 export class Maintenance {
   readonly #options: MaintenanceOptions;
-  readonly #pending = new Map<string, Timer>();
-  readonly #running = new Map<string, Promise<void>>();
+  readonly #pending = new Map<Job, Timer>();
+  readonly #running = new Map<Job, Promise<void>>();
   #isClosed = false;
 
   constructor(options: MaintenanceOptions) {
@@ -61,6 +65,8 @@ export class Maintenance {
     const cleanupLimitOf = (log: PartitionLog): number => broker.replicas.ofLog(log)?.bounds.cleanupLimit ?? 0;
     const compactionLimitOf = (log: PartitionLog): number =>
       Math.min(cleanupLimitOf(log), broker.replicas.ofLog(log)?.compactionLimit ?? 0);
+    const inEachDirectory = ({ run, ...job }: DirectoryJob): Job[] =>
+      broker.logManager.directories.map((directory) => ({ ...job, run: () => run(directory) }));
     return [
       {
         name: 'ISR check',
@@ -73,42 +79,42 @@ export class Maintenance {
           return failIsolatedProducers(broker);
         },
       },
-      {
+      ...inEachDirectory({
         name: 'retention',
         intervalMs: () => view.number('log.retention.check.interval.ms'),
-        run: () => broker.logManager.runRetention(broker.clock.wallMs(), cleanupLimitOf),
-      },
-      {
+        run: (directory) => broker.logManager.runRetention(broker.clock.wallMs(), cleanupLimitOf, [directory]),
+      }),
+      ...inEachDirectory({
         name: 'removal of deleted files',
         intervalMs: () => Math.min(view.number('log.segment.delete.delay.ms') / 10, maxRemovalIntervalMs),
-        run: () => broker.logManager.removeDueFiles(broker.clock.wallMs()),
-      },
+        run: (directory) => broker.logManager.removeDueFiles(broker.clock.wallMs(), [directory]),
+      }),
       {
         name: 'compaction',
         intervalMs: () => view.number('log.cleaner.backoff.ms'),
         run: () =>
           cleanLogs(broker, { cleanupLimitOf: compactionLimitOf, events, waitForMemory, shouldContinue: () => !this.#isClosed }),
       },
-      {
+      ...inEachDirectory({
         name: 'high watermark checkpoint',
         intervalMs: () => view.number('replica.high.watermark.checkpoint.interval.ms'),
-        run: () => broker.logManager.checkpointHighWatermarks(highWatermarkOf),
-      },
-      {
+        run: (directory) => directory.checkpointHighWatermarks(highWatermarkOf),
+      }),
+      ...inEachDirectory({
         name: 'recovery point checkpoint',
         intervalMs: () => view.number('log.flush.offset.checkpoint.interval.ms'),
-        run: () => broker.logManager.checkpointRecoveryPoints(),
-      },
+        run: (directory) => directory.checkpointRecoveryPoints(),
+      }),
       {
         name: 'flush',
         intervalMs: () => flushIntervalMs(broker),
         run: () => broker.logManager.runFlush(broker.clock.monotonicMs()),
       },
-      {
+      ...inEachDirectory({
         name: 'log start offset checkpoint',
         intervalMs: () => view.number('log.flush.start.offset.checkpoint.interval.ms'),
-        run: () => broker.logManager.checkpointLogStartOffsets(),
-      },
+        run: (directory) => directory.checkpointLogStartOffsets(),
+      }),
     ];
   }
 
@@ -121,12 +127,12 @@ export class Maintenance {
         .catch((error: unknown) => this.#options.onError(job.name, error))
         .finally(() => {
           settleWork(job.name);
-          this.#running.delete(job.name);
+          this.#running.delete(job);
           this.#schedule(job);
         });
-      this.#running.set(job.name, run);
+      this.#running.set(job, run);
     });
-    this.#pending.set(job.name, timer);
+    this.#pending.set(job, timer);
   }
 }
 

@@ -34,6 +34,8 @@ export interface OpenLogsOptions {
   readonly log: Notices;
   /** The pool that counts the state of producers. A restore has none. */
   readonly producerState?: Ledger;
+  /** See `DiskMonitor.stalledMs`. A restore does not monitor its disks. */
+  readonly stalledMs?: (directory: string) => number;
   readonly onDurable: (log: PartitionLog) => void;
   readonly onCorrupt: (log: PartitionLog) => void;
   /** Called with the duration of each group commit. */
@@ -121,6 +123,11 @@ async function openDirectories(config: BrokerConfig, options: OpenLogsOptions): 
         'a directory cannot be moved while another program has one of its files open: waiting for the file to be closed',
       ),
     onDirectoryOffline: options.onOffline,
+    stalls: {
+      timers: scheduler,
+      stalledMs: options.stalledMs ?? (() => 0),
+      onError: (error) => options.log.error(error, 'background work in a log directory failed'),
+    },
     indispensable: config.metadataLogDir,
     isCordoned: (path) => cordonedPaths(config.view, config.logDirs).includes(path),
   });

@@ -63,6 +63,12 @@ export class DiskMonitor {
     return Math.max(syncs.stalledMs, others.stalledMs, databaseWrites.stalledMs);
   }
 
+  /** How long no operation has been pending in the directory, apart from those of the quorum's database. */
+  idleMs(directory: string): number {
+    const { syncs, others } = this.#queuesOf(directory);
+    return Math.min(syncs.idleMs, others.idleMs);
+  }
+
   /** Replaces the platform's `openDatabase`. */
   readonly openDatabase: Platform['openDatabase'] = async (directory, onDamagedFile): Promise<Database> => {
     const database = await this.#platform.openDatabase(directory, onDamagedFile);

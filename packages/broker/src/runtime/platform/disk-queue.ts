@@ -40,6 +40,11 @@ export class DiskQueue {
     return isIdle ? null : Math.max(meanMs, this.stalledMs);
   }
 
+  /** How long the queue has been empty. */
+  get idleMs(): number {
+    return this.#pending.size > 0 ? 0 : this.#clock.monotonicMs() - this.#lastFinishedMs;
+  }
+
   /** Starts the operation now if a thread is available to it, and otherwise when one is. */
   run<T>(operation: () => Promise<T>): Promise<T> {
     return this.prepare((turn) => (turn === undefined ? operation() : turn.then(operation)));

@@ -58,7 +58,7 @@ function newLink(partitions: number) {
   };
   turn();
   written.length = 0;
-  return { link, localReplicas: replicas, state, written, timers, turn, fire, connections, wrongStarts };
+  return { link, follower, localReplicas: replicas, state, written, timers, turn, fire, connections, wrongStarts };
 }
 
 /** Returns the handles whose positions each message reported. */
@@ -129,5 +129,22 @@ test("an unconfirmed log start offset is wrong if it is above the leader's, and 
       { handle: 1, error: ErrorCode.NONE, ...bounds, diverging: null, batches: [], producers: null, delivery: null },
     ]);
     assert.deepEqual([wrongStarts, log.hasUnconfirmedStart], leaderStartOffset === 0 ? [[0], true] : [[], false]);
+  }
+});
+
+test('a truncation is postponed while the disk is stalled', () => {
+  const { follower, localReplicas: replicas, connections, fire, turn } = newLink(1);
+  let truncations = 0;
+  Object.assign(follower, { planTruncation: () => ({ offset: 0 }), truncate: () => truncations++ });
+  const bounds = { logStartOffset: 0, highWatermark: 0, logEndOffset: 0 };
+  const diverging = { leaderEpoch: 0, endOffset: 0 };
+  for (const handle of [1, 2]) {
+    Object.assign(replicas[0] as Partition, { log: { isDiskStalled: handle === 1 } });
+    connections[0]?.onPush([
+      { handle, error: ErrorCode.NONE, ...bounds, diverging, batches: [], producers: null, delivery: null },
+    ]);
+    assert.equal(truncations, handle - 1);
+    fire();
+    turn();
   }
 });
