@@ -16,6 +16,8 @@ export class ClusterState {
   readonly unresponsive = new Set<string>();
   /** For each address, the sequence number of the last any-broker request that it served. Used to rotate among the brokers. */
   readonly lastUsed = new Map<string, number>();
+  /** The metadata refreshes that overdue requests are waiting for, keyed by the slow broker and the topics. */
+  readonly overdueRefreshes = new Map<string, Promise<void>>();
   requestCount = 0;
   readonly topics: TopicCache;
   brokers: ReadonlyMap<number, Address & { readonly rack: string | null }> = new Map();

@@ -24,6 +24,9 @@ const maxCachedCoordinators = 10_000;
 /** The maximum retry backoff, as a multiple of the initial one. */
 const backoffLimitFactor = 10;
 
+/** The watch for a request that only its broker can handle, for as long as that broker is in the cluster. */
+const fencingOnly: LeaderWatch = { topics: [], hasMoved: () => false };
+
 export interface NodeCallOptions extends CallOptions {
   /** Selects a separate connection for requests that may block. Default "main". */
   readonly lane?: string;
@@ -195,46 +198,24 @@ export class Cluster {
     this.#state.coordinators.delete(`${kind}/${key}`);
   }
 
-  /** Sends one request to one broker, without retries. */
+  /** Sends one request to one broker, without retries. Fails early, like `callLeader`, if the cluster fences that broker. */
   async callNode<Draft, Body>(nodeId: number, api: Api<Draft, Body>, draft: Draft, options: NodeCallOptions = {}): Promise<Body> {
     if (this.#gate !== undefined && isQuery(api)) {
       return this.#gate(nodeId, (admit) => this.ungated.callNode(nodeId, api, draft, { ...options, admit }));
     }
-    const address = this.#state.brokers.get(nodeId);
-    const call = async (): Promise<Body> => (await this.connectionTo(nodeId, options.lane)).call(api, draft, options);
-    return address === undefined ? call() : this.#trackReachability(formatAddress(address), call);
+    return this.#callWatched(nodeId, options.lane, fencingOnly, (connection) => connection.call(api, draft, options));
   }
 
   /**
    * Sends one request to a partition leader, without retries. While the response is overdue, the client refreshes metadata from
-   * other brokers. If all of the request's partitions have a new leader, it closes the connection, and the request fails with a
-   * retriable ConnectionError. As after any disconnect, the request may still have been applied.
+   * other brokers. If the broker has been fenced, or all of the request's partitions have a new leader, it closes the connection,
+   * and the request fails with a retriable ConnectionError. As after any disconnect, the request may still have been applied.
    */
   async callLeader<Draft, Body>(nodeId: number, api: Api<Draft, Body>, draft: Draft, options: LeaderCallOptions): Promise<Body> {
     if (this.#gate !== undefined && isQuery(api)) {
       return this.#gate(nodeId, (admit) => this.ungated.callLeader(nodeId, api, draft, { ...options, admit }));
     }
-    const { watch, lane, ...callOptions } = options;
-    const connection = await this.connectionTo(nodeId, lane);
-    const stop = whileOverdue({
-      scheduler: this.options.platform.scheduler,
-      firstMs: overdueAfterMs + (watch.maxWaitMs ?? 0),
-      check: async (isOver) => {
-        this.#state.unresponsive.add(connection.address);
-        // Ignore a failed refresh. If no broker responds, the original request's own timeout ends the wait.
-        await this.fetchMetadata(watch.topics).catch(() => undefined);
-        // The response arrived during the refresh. Keep the connection open for other requests.
-        if (isOver()) return false;
-        if (!watch.hasMoved()) return !connection.isClosed;
-        connection.close();
-        return false;
-      },
-    });
-    try {
-      return await this.#trackReachability(connection.address, () => connection.call(api, draft, callOptions));
-    } finally {
-      stop();
-    }
+    return this.#callWatched(nodeId, options.lane, options.watch, (connection) => connection.call(api, draft, options));
   }
 
   /**
@@ -254,7 +235,10 @@ export class Cluster {
     if (this.#gate !== undefined && isQuery(api)) {
       return this.#gate(null, (admit) => this.ungated.callAny(api, draft, { ...options, admit }));
     }
-    return this.#sendToAny((connection) => connection.call(api, draft, options), { isReadOnly: isReadOnly(api) });
+    return this.#sendToAny((connection) => connection.call(api, draft, options), {
+      isReadOnly: isReadOnly(api),
+      candidates: this.#candidates('main'),
+    });
   }
 
   /** Returns the open connection to a broker, connecting first if necessary. */
@@ -364,6 +348,76 @@ export class Cluster {
     return this.#open(key, address);
   }
 
+  /** Connects to a broker and sends a request. Abandons both once other brokers report that the wait is pointless. */
+  #callWatched<T>(
+    nodeId: number,
+    lane: string | undefined,
+    watch: LeaderWatch,
+    send: (connection: Connection) => Promise<T>,
+  ): Promise<T> {
+    const known = this.#state.brokers.get(nodeId);
+    const address = known === undefined ? `broker ${nodeId}` : formatAddress(known);
+    const opening = this.connectionTo(nodeId, lane);
+    return new Promise((resolve, reject) => {
+      let abandonedBy: Error | undefined;
+      const stop = whileOverdue({
+        scheduler: this.options.platform.scheduler,
+        firstMs: overdueAfterMs + (watch.maxWaitMs ?? 0),
+        check: async (isOver) => {
+          this.#state.unresponsive.add(address);
+          await this.#refreshWithout(nodeId, watch.topics);
+          // If the response arrived during the refresh, the connection stays open for other requests.
+          if (isOver() || (this.#state.brokers.has(nodeId) && !watch.hasMoved())) return true;
+          const error = new ConnectionError(
+            address,
+            `the connection to ${address} was closed: broker ${nodeId} did not respond, and has been replaced`,
+          );
+          abandonedBy = error;
+          opening.then(
+            (connection) => connection.abort(error),
+            () => undefined,
+          );
+          reject(error);
+          return false;
+        },
+      });
+      const call = async (): Promise<T> => {
+        try {
+          const connection = await opening;
+          if (abandonedBy !== undefined) throw abandonedBy;
+          return await send(connection);
+        } finally {
+          stop();
+        }
+      };
+      this.#trackReachability(address, call).then(resolve, reject);
+    });
+  }
+
+  /**
+   * Refreshes the metadata from any broker but this one, on a lane that no slow request blocks. Failures are ignored: if no broker
+   * responds, the overdue request's own timeout ends the wait.
+   */
+  #refreshWithout(nodeId: number, topics: readonly string[]): Promise<void> {
+    const { overdueRefreshes } = this.#state;
+    const key = `${nodeId}/${topics.join()}`;
+    const refresh = async (): Promise<void> => {
+      const draft = { topics: topics.map((name) => ({ name })), allowAutoTopicCreation: false };
+      const candidates = this.#candidates('watch').filter((candidate) => candidate.nodeId !== nodeId);
+      if (candidates.length === 0) return;
+      const body = await this.#sendToAny((connection) => connection.call(apis.metadata, draft), { isReadOnly: true, candidates });
+      expectSuccess(body.errorCode);
+      this.#updateMetadata(toMetadata(body));
+    };
+    const running =
+      overdueRefreshes.get(key) ??
+      refresh()
+        .catch(() => undefined)
+        .finally(() => overdueRefreshes.delete(key));
+    overdueRefreshes.set(key, running);
+    return running;
+  }
+
   /** Runs `call` and records whether the address responded. */
   async #trackReachability<T>(address: string, call: () => Promise<T>): Promise<T> {
     try {
@@ -379,12 +433,14 @@ export class Cluster {
   /**
    * Tries the brokers in least-recently-used order, with unresponsive ones last. Rotating matters because a partitioned broker
    * keeps serving stale metadata (A26). A read-only request moves on to the next broker when its response is overdue; a
-   * mutating request waits, so that it is not applied twice.
+   * mutating request waits unless its broker is fenced, so that a slow broker does not cause it to be applied twice.
    */
-  async #sendToAny<T>(ask: (connection: Connection) => Promise<T>, { isReadOnly: mayRepeat }: SendOptions): Promise<T> {
+  async #sendToAny<T>(
+    ask: (connection: Connection) => Promise<T>,
+    { isReadOnly: mayRepeat, candidates }: SendOptions,
+  ): Promise<T> {
     const failures: ConnectionError[] = [];
-    const candidates = [...this.#candidates()];
-    for (const [i, [key, address]] of candidates.entries()) {
+    for (const [i, { key, address, nodeId }] of candidates.entries()) {
       const name = formatAddress(address);
       // The last candidate gets the full request timeout.
       const withTimeout = <R>(response: Promise<R>): Promise<R> =>
@@ -392,7 +448,8 @@ export class Cluster {
       try {
         const response = await this.#trackReachability(name, async () => {
           const connection = await withTimeout(this.#open(key, address));
-          return mayRepeat ? withTimeout(ask(connection)) : ask(connection);
+          if (mayRepeat) return withTimeout(ask(connection));
+          return nodeId === null ? ask(connection) : this.#callWatched(nodeId, 'main', fencingOnly, ask);
         });
         this.#state.lastUsed.set(name, ++this.#state.requestCount);
         return response;
@@ -418,18 +475,23 @@ export class Cluster {
     });
   }
 
-  #candidates(): Map<string, Address> {
-    const candidates = new Map<string, Address>();
-    for (const [nodeId, address] of this.#state.brokers) candidates.set(`${nodeId}/main`, address);
+  #candidates(lane: string): Candidate[] {
+    const candidates = [...this.#state.brokers].map(([nodeId, address]): Candidate => ({
+      key: `${nodeId}/${lane}`,
+      address,
+      nodeId,
+    }));
     const known = new Set([...this.#state.brokers.values()].map(formatAddress));
     for (const address of this.options.bootstrap) {
-      if (!known.has(formatAddress(address))) candidates.set(`bootstrap:${formatAddress(address)}/main`, address);
+      const key = `bootstrap:${formatAddress(address)}/${lane}`;
+      if (!known.has(formatAddress(address)) && !candidates.some((other) => other.key === key))
+        candidates.push({ key, address, nodeId: null });
     }
     const rankOf = (address: string): number => {
       if (this.#state.unresponsive.has(address)) return Number.MAX_SAFE_INTEGER;
       return known.has(address) ? (this.#state.lastUsed.get(address) ?? 0) : Number.MAX_SAFE_INTEGER - 1;
     };
-    return new Map([...candidates].sort(([, a], [, b]) => rankOf(formatAddress(a)) - rankOf(formatAddress(b))));
+    return candidates.sort((a, b) => rankOf(formatAddress(a.address)) - rankOf(formatAddress(b.address)));
   }
 
   #updateMetadata(metadata: ClusterMetadata): void {
@@ -447,7 +509,16 @@ export class Cluster {
   }
 }
 
+interface Candidate {
+  /** The key of the connection in the pool. */
+  readonly key: string;
+  readonly address: Address;
+  /** Null for a bootstrap server that is not among the known brokers. */
+  readonly nodeId: number | null;
+}
+
 interface SendOptions {
+  readonly candidates: readonly Candidate[];
   /** True if the request has no side effects and may be sent to several brokers. */
   readonly isReadOnly: boolean;
 }

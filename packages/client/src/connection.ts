@@ -224,6 +224,11 @@ export class Connection {
     this.#end(new ConnectionError(this.address, `the connection to ${this.address} was closed`));
   }
 
+  /** Fails the in-flight requests with this error, and destroys the socket. A silent broker would never let it flush. */
+  abort(error: Error): void {
+    this.#end(error);
+  }
+
   #expectVersion(api: AnyApi, maxVersion: number | undefined): number {
     const version = this.versionFor(api, maxVersion);
     if (version !== undefined) return version;

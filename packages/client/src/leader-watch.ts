@@ -1,13 +1,16 @@
 /**
- * Detects that a request with an overdue response was sent to a broker that is no longer the leader.
+ * Detects that a request with an overdue response was sent to a broker that has been fenced or is no longer the leader.
  *
  * A paused or partitioned machine keeps its connections open, so the client would otherwise wait for the full request timeout,
- * long after failover. The check costs one Metadata request for every two seconds of delay.
+ * long after failover. Each check costs at most one Metadata request.
  */
 import type { Scheduler, Timer } from '@jackdaw/base';
 
-/** The delay after which a response counts as overdue, and the interval between checks. */
+/** The delay after which a response counts as overdue, and the interval between later checks. */
 export const overdueAfterMs = 2_000;
+/** The interval between the first checks, which fall into the time when the cluster replaces a silent broker. */
+export const recheckAfterMs = 500;
+const earlyChecks = 8;
 
 export interface LeaderWatch {
   /** How long the broker may legitimately delay its response, as with a long-poll fetch. Default 0. */
@@ -29,8 +32,10 @@ export interface Overdue {
 export function whileOverdue({ scheduler, firstMs, check }: Overdue): () => void {
   let isOver = false;
   let timer: Timer;
+  let checks = 0;
   const ask = async (): Promise<void> => {
-    if ((await check(() => isOver)) && !isOver) timer = scheduler.setTimer(overdueAfterMs, () => void ask());
+    const intervalMs = ++checks < earlyChecks ? recheckAfterMs : overdueAfterMs;
+    if ((await check(() => isOver)) && !isOver) timer = scheduler.setTimer(intervalMs, () => void ask());
   };
   timer = scheduler.setTimer(firstMs, () => void ask());
   return () => {

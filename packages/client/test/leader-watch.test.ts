@@ -8,7 +8,7 @@ import { ApiKey } from '@jackdaw/protocol';
 import { apis } from '@jackdaw/protocol';
 import { Cluster } from '../src/cluster.ts';
 import { ConnectionError } from '../src/errors.ts';
-import { overdueAfterMs } from '../src/leader-watch.ts';
+import { overdueAfterMs, recheckAfterMs } from '../src/leader-watch.ts';
 import { systemClientPlatform } from '../src/system-client-platform.ts';
 import { startFakeBroker, type FakeRequest } from './fake-broker.ts';
 
@@ -17,13 +17,18 @@ const fastPlatform = {
   ...systemClientPlatform,
   scheduler: {
     ...scheduler,
-    setTimer: (delayMs: number, callback: () => void) => scheduler.setTimer(delayMs === overdueAfterMs ? 5 : delayMs, callback),
+    setTimer: (delayMs: number, callback: () => void) =>
+      scheduler.setTimer([overdueAfterMs, recheckAfterMs].includes(delayMs) ? 5 : delayMs, callback),
   },
 };
 
 interface FakeState {
   /** The leader of partition t-0 that both brokers report. */
   leader: { id: number; epoch: number };
+  /** Whether Metadata omits broker 1. */
+  isFenced?: boolean;
+  /** Whether broker 1 ignores every request, including those that open a connection. */
+  isFrozen?: boolean;
   metadataRequests: number;
   /** The request that broker 1 has received but not responded to. */
   waiting: FakeRequest | undefined;
@@ -45,13 +50,15 @@ async function startTwo(context: TestContext): Promise<{ cluster: Cluster; led: 
     const of = { partitionIndex: 0, leaderId: led.leader.id, leaderEpoch: led.leader.epoch };
     const partition = { ...of, replicaNodes: [1, 2], isrNodes: [1, 2], offlineReplicas: [] };
     request.respond({
-      brokers: [first, second].map(({ port }, i) => ({ nodeId: i + 1, host: '127.0.0.1', port })),
+      brokers: [first, second]
+        .map(({ port }, i) => ({ nodeId: i + 1, host: '127.0.0.1', port }))
+        .slice(led.isFenced === true ? 1 : 0),
       clusterId: 'fake',
       controllerId: 1,
       topics: [{ name: 't', topicId: 'AAAAAAAAAAAAAAAAAAAAAQ', errorCode: 0, partitions: [partition] }],
     });
   };
-  const first = await startFakeBroker(handler);
+  const first = await startFakeBroker((request) => led.isFrozen === true || handler(request));
   const second = await startFakeBroker(handler);
   const cluster = await Cluster.connect({ bootstrapServers: [first.address, second.address], platform: fastPlatform });
   await cluster.topic('t');
@@ -104,3 +111,15 @@ test('the connection stays open if the response arrives during the metadata refr
   await new Promise((resolve) => setImmediate(resolve));
   assert.equal(connection.isClosed, false);
 });
+
+for (const phase of ['connecting', 'waiting for the response']) {
+  test(`a request to a silent coordinator fails once that broker is fenced, while the client is ${phase}`, async (context) => {
+    const { cluster, led } = await startTwo(context);
+    if (phase !== 'connecting') await cluster.connectionTo(1, 'test');
+    led.isFrozen = true;
+    const call = cluster.callNode(1, apis.describeLogDirs, { topics: null }, { lane: 'test' });
+    await untilAskedTwice(led);
+    led.isFenced = true;
+    await assert.rejects(call, (error) => error instanceof ConnectionError && /has been replaced/.test(error.message));
+  });
+}
