@@ -1,4 +1,6 @@
-"""Kills a leader with SIGKILL under load. With both clients, acknowledged records must survive exactly once and in order."""
+"""Kills or freezes a leader under load. With both clients, acknowledged records must survive exactly once and in order."""
+import contextlib
+import itertools
 import threading
 import unittest
 
@@ -9,7 +11,7 @@ from confluent_kafka import TopicPartition as RdPartition
 from confluent_kafka.admin import AdminClient, NewTopic
 from kafka import KafkaProducer
 
-from support import bootstrap, dev, fresh, patience_s, wait_until
+from support import bootstrap, dev, fresh, patience_s, wait_until, wait_until_known
 
 
 class Failover(unittest.TestCase):
@@ -122,6 +124,88 @@ class Failover(unittest.TestCase):
                 return None
 
         self.assertEqual(wait_until("the group coordinator", committed)[0].offset, 2)
+
+    def test_send_offsets_to_transaction_survives_a_silent_group_coordinator(self):
+        """A silent broker does disappear from Metadata, so the transaction coordinator must end the hang."""
+        group = fresh("group")
+        consumer = RdConsumer({"bootstrap.servers": bootstrap, "group.id": group})
+        self.addCleanup(consumer.close)
+        producer = RdProducer({"bootstrap.servers": bootstrap, "transactional.id": fresh("app")})
+        producer.init_transactions(patience_s)
+        committed = []
+
+        def commit(offset):
+            producer.begin_transaction()
+            offsets = [RdPartition(self.topic, 0, offset)]
+            producer.send_offsets_to_transaction(offsets, consumer.consumer_group_metadata(), patience_s)
+            producer.commit_transaction(patience_s)
+            committed.append(offset)
+
+        def is_omitted():
+            try:
+                return coordinator not in producer.list_topics(self.topic, timeout=1).brokers
+            except KafkaException:
+                return False  # The request went to the silent broker.
+
+        commit(1)
+        # Connect to every broker, so that the producer has another one to ask for metadata.
+        topic = self.topic_led_by_each_broker()
+        producer.begin_transaction()
+        for partition in range(3):
+            producer.produce(topic, b"", partition=partition)
+        producer.commit_transaction(patience_s)
+        coordinator = self.admin.describe_consumer_groups([group])[group].result(patience_s).coordinator.id
+        with self.frozen(coordinator):
+            wait_until("the broker to be omitted", is_omitted)
+        threading.Thread(target=commit, args=(2,), daemon=True).start()
+        wait_until("the second commit", lambda: 2 in committed)
+
+    def test_a_producer_leaves_a_silent_leader_without_disturbing_its_other_partitions(self):
+        topic = self.topic_led_by_each_broker()
+        offsets, errors = [[], [], []], []
+        # With this timeout, only the brokers can make the producer move on in time.
+        producer = RdProducer({"bootstrap.servers": bootstrap, "socket.timeout.ms": 300000, "error_cb": errors.append})
+        sequence = itertools.count()
+
+        def note(error, message):
+            if error:
+                errors.append(error)
+            else:
+                offsets[message.partition()].append((int(message.value()), message.offset()))
+
+        def send_until_acknowledged(count):
+            def send():
+                for _ in range(10):
+                    value = b"%d" % next(sequence)
+                    for partition in range(3):
+                        producer.produce(topic, value, partition=partition, on_delivery=note)
+                    producer.poll(0.002)
+                return all(len(acknowledged) > count for acknowledged in offsets)
+
+            wait_until("%d records in each partition" % count, send)
+
+        send_until_acknowledged(100)
+        with self.frozen(3):
+            send_until_acknowledged(len(offsets[2]) + 1000)
+            self.assertEqual(producer.flush(patience_s), 0)
+        self.assertEqual(errors, [])
+        for acknowledged in offsets[:2]:
+            self.assertEqual([(value, offset) for value, offset in acknowledged if value != offset], [])
+
+    def topic_led_by_each_broker(self):
+        topic = fresh("spread")
+        self.admin.create_topics([NewTopic(topic, 3, replica_assignment=[[1, 2, 3], [2, 3, 1], [3, 1, 2]])])[topic].result(patience_s)
+        wait_until_known(topic, 3)
+        return topic
+
+    @contextlib.contextmanager
+    def frozen(self, broker):
+        dev("pause", str(broker))
+        try:
+            yield
+        finally:
+            dev("resume", str(broker))
+        wait_until("a full ISR again", self.is_isr_full)
 
     def test_kafka_python_loses_and_repeats_nothing(self):
         acknowledged, failed = [], []

@@ -25,6 +25,8 @@ export const produceHandler = defineHandler({
   begin: (broker, { body: request, context: { connection }, proceed }) =>
     whenLeaderReady(broker, { request, connection, proceed }),
   handle: (broker, request, { version, connection, access }) => {
+    const rejection = request.acks === 0 ? null : broker.recentlyFenced.maybeRejectProduce(connection);
+    if (rejection !== null) return rejection.then(() => toErrorResponse(request, ErrorCode.NOT_LEADER_OR_FOLLOWER, null));
     const respond = (topics: readonly TopicResult[]): HandlerResponse<ProduceResponseDraft> => {
       if (request.acks === 0) return topics.some(hasError) ? closeConnection : noResponse;
       return toResponse(topics, broker.image(), connection.listenerName);
@@ -32,17 +34,19 @@ export const produceHandler = defineHandler({
     const appended = broker.appender.append(request, version, { kind: 'client', connection, access });
     return appended instanceof Promise ? appended.then(respond) : respond(appended);
   },
-  errorResponse: ({ acks, topicData }, { errorCode, errorMessage }) => {
-    if (acks === 0) return closeConnection;
-    const failure = { errorCode, errorMessage, baseOffset: -1, logAppendTimeMs: -1, logStartOffset: -1, recordErrors: [] };
-    const responses = topicData.map(({ name, topicId, partitionData }) => ({
-      name,
-      topicId,
-      partitionResponses: partitionData.map(({ index }) => ({ index, ...failure })),
-    }));
-    return { responses };
-  },
+  errorResponse: (request, { errorCode, errorMessage }) =>
+    request.acks === 0 ? closeConnection : toErrorResponse(request, errorCode, errorMessage),
 });
+
+function toErrorResponse({ topicData }: ProduceRequest, errorCode: ErrorCode, errorMessage: string | null): ProduceResponseDraft {
+  const failure = { errorCode, errorMessage, baseOffset: -1, logAppendTimeMs: -1, logStartOffset: -1, recordErrors: [] };
+  const responses = topicData.map(({ name, topicId, partitionData }) => ({
+    name,
+    topicId,
+    partitionResponses: partitionData.map(({ index }) => ({ index, ...failure })),
+  }));
+  return { responses };
+}
 
 /** Handles a Produce request from another broker. Its records are validated like a client's, and always use acks=all. */
 export async function produceForBroker(

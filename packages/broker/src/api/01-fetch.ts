@@ -74,6 +74,10 @@ function handleFetch(
   context: RequestContext,
 ): HandlerResponse<FetchResponseDraft> | Promise<HandlerResponse<FetchResponseDraft>> {
   if (request.replicaId >= 0 || request.replicaState.replicaId >= 0) return closeConnection;
+  if (request.sessionId === 0 && broker.recentlyFenced.shouldRejectFetch(context.connection)) {
+    const responses = errorsFor(request, ErrorCode.NOT_LEADER_OR_FOLLOWER, context.version);
+    return { throttleTimeMs: 0, errorCode: ErrorCode.NONE, responses };
+  }
   const plan = broker.fetchSessions.plan(request, context.version >= firstVersionWithTopicIds, context.connection.owner);
   if ('error' in plan) return { throttleTimeMs: 0, errorCode: plan.error, responses: [] };
   return fetchUntilEnough(broker, { request, context, plan });

@@ -80,7 +80,7 @@ async function handleMetadata(
         findOrFail(image, requested, { describe, access, uncreatable }),
       );
   const aliveIds = [...image.brokers.values()].filter(({ fenced }) => !fenced).map(({ brokerId }) => brokerId);
-  const listedIds = [...aliveIds, ...broker.recentlyFenced.listedFor(context.connection.clientSoftware)];
+  const listedIds = [...aliveIds, ...broker.recentlyFenced.listedFor(context.connection)];
   return {
     throttleTimeMs: 0,
     brokers: endpointsOf(image, listedIds, context.connection.listenerName),

@@ -17,7 +17,7 @@ export const addOffsetsToTxnHandler = defineHandler({
       requires(to('WRITE', 'TRANSACTIONAL_ID'), ({ transactionalId }) => transactionalId),
       requires(to('READ', 'GROUP'), ({ groupId }) => groupId),
     ),
-  handle: async (broker, { transactionalId, producerId, producerEpoch, groupId }, { version }) => {
+  handle: async (broker, { transactionalId, producerId, producerEpoch, groupId }, { version, connection }) => {
     const shard = broker.transactions.shardOf(transactionalId);
     if (isError(shard)) return toResponse(shard);
     // Create the offsets topic if it is missing, which is the case until some client has looked up a group coordinator.
@@ -29,6 +29,7 @@ export const addOffsetsToTxnHandler = defineHandler({
     const errors = await new Promise<readonly ErrorCode[]>((resolve) => {
       shard.addPartitions(request, broker.transactions.now(), resolve);
     });
+    if (errors[0] === ErrorCode.NONE) broker.recentlyFenced.onOffsetsAdded(connection);
     return toResponse(fencedFor(errors[0] ?? ErrorCode.NONE, { version, firstVersion: firstVersionWithFenced }));
   },
   errorResponse: (_request, { errorCode }) => toResponse(errorCode),

@@ -31,6 +31,7 @@ import { PeerClient } from '../core/peers/peer-client.ts';
 import type { PeerService } from '../core/peers/peer-service.ts';
 import { ControllerClient } from '../core/quorum/controller-client.ts';
 import { VoterMembership } from '../core/quorum/voter-membership.ts';
+import { pingNode } from '../core/quorum/ping-node.ts';
 import { rpcAddressOf } from '../core/quorum/rpc-address.ts';
 import { newSecurity } from '../core/security/security-core.ts';
 import { DirectoryFailures, directoryStates } from '../core/storage/directory-failures.ts';
@@ -346,12 +347,28 @@ export class NodeParts {
         largeBatches: appendQueues.largeBatches,
         maxRecordBytes: () => topicConfigs.decompressionCeilingBytes,
       }),
-      recentlyFenced: new RecentlyFencedBrokers(clock, () => config.view.number('jackdaw.fenced.broker.listing.ms')),
+      recentlyFenced: this.#newRecentlyFenced(),
       producerIds,
       topicCreation,
       ...security,
       identityOf: (listener) => environment.security.identityOf(listener),
     };
+  }
+
+  #newRecentlyFenced(): RecentlyFencedBrokers {
+    const { config, platform, timers } = this.environment;
+    return new RecentlyFencedBrokers({
+      nodeId: config.nodeId,
+      clock: platform.clock,
+      timers,
+      listingMs: () => config.view.number('jackdaw.fenced.broker.listing.ms'),
+      connections: () => this.ports.listeners.named.flatMap(({ listener }) => [...listener.connections]),
+      isUnreachable: async (brokerId, timeoutMs) => {
+        const address = rpcAddressOf(this.core.metadata.image, brokerId, config.controllerListener.name);
+        const { clusterId } = this.logManager;
+        return address !== undefined && (await pingNode(platform.rpc, address, { clusterId, timeoutMs })) === 'failed';
+      },
+    });
   }
 
   #newSecurity(services: () => BrokerServices): Omit<ReturnType<typeof newSecurity>, 'publish'> {

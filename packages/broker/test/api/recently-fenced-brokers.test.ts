@@ -1,20 +1,55 @@
-/** Tests which fenced brokers Metadata still lists, for which clients and for how long. */
+/** Tests which fenced brokers Metadata still lists, and how librdkafka clients are made to move on from a silent one. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { MetadataDelta } from '@jackdaw/metadata';
 import { RecentlyFencedBrokers } from '../../src/api/shared/recently-fenced-brokers.ts';
 
-const librdkafka = 'librdkafka 2.16.0';
-const states = { live: { fenced: false }, fenced: { fenced: true }, unregistered: null };
+const librdkafka = connectionOf('librdkafka 2.16.0');
+const states = {
+  live: { fenced: false },
+  stopping: { fenced: false, inControlledShutdown: true },
+  fenced: { fenced: true },
+  unregistered: null,
+};
 
-function setUp() {
+function connectionOf(clientSoftware: string) {
+  const connection = { clientSoftware, requestCount: 0, closes: 0, closeGracefully: (): void => void connection.closes++ };
+  return connection;
+}
+
+function setUp({ failedPings = 0 } = {}) {
   const time = { nowMs: 0 };
-  const brokers = new RecentlyFencedBrokers({ monotonicMs: () => time.nowMs, wallMs: () => 0 }, () => 60_000);
+  const callbacks: (() => void)[] = [];
+  const client = connectionOf('librdkafka 2.16.0');
+  const java = connectionOf('apache-kafka-java 4.4.0');
+  let pings = 0;
+  const brokers = new RecentlyFencedBrokers({
+    nodeId: 1,
+    clock: { monotonicMs: () => time.nowMs, wallMs: () => 0 },
+    timers: {
+      setTimer: (_delayMs, callback) => {
+        callbacks.push(callback);
+        return { cancel: () => undefined };
+      },
+    },
+    listingMs: () => 60_000,
+    connections: () => [client, java],
+    isUnreachable: () => Promise.resolve(pings++ < failedPings),
+  });
   const change = (before: keyof typeof states, after: keyof typeof states): void => {
     const changedBrokers = new Map([[2, { brokerId: 2, before: states[before], after: states[after] }]]);
     brokers.onMetadata({ changedBrokers } as unknown as MetadataDelta);
   };
-  return { time, brokers, change };
+  const fireTimers = (): void => callbacks.splice(0).forEach((callback) => callback());
+  return { time, brokers, change, client, java, fireTimers };
+}
+
+async function withSilentBroker() {
+  const parts = setUp({ failedPings: Infinity });
+  parts.change('live', 'fenced');
+  await nextTurn();
+  return parts;
 }
 
 test('a fenced broker is listed until the grace period ends, even if it registers again meanwhile', () => {
@@ -31,10 +66,10 @@ test('only clients built on librdkafka see fenced brokers', () => {
   const { brokers, change } = setUp();
   change('live', 'fenced');
   for (const software of ['confluent-kafka-python 2.16.0-rdkafka-2.16.0', 'confluent-kafka-dotnet 2.6.1', 'node-rdkafka 3.6.1']) {
-    assert.deepEqual(brokers.listedFor(software), [2], software);
+    assert.deepEqual(brokers.listedFor(connectionOf(software)), [2], software);
   }
   for (const software of ['apache-kafka-java 4.4.0', 'jackdaw 0.3.0', 'unknown']) {
-    assert.deepEqual(brokers.listedFor(software), [], software);
+    assert.deepEqual(brokers.listedFor(connectionOf(software)), [], software);
   }
 });
 
@@ -45,4 +80,53 @@ test('a broker that is unregistered, or has never served clients, is not listed'
   change('live', 'fenced');
   change('fenced', 'unregistered');
   assert.deepEqual(brokers.listedFor(librdkafka), []);
+});
+
+test('a silent broker is not listed, and a client that has seen the new list is left alone', async () => {
+  const { brokers, client, java } = await withSilentBroker();
+  assert.deepEqual(brokers.listedFor(client), []);
+  for (const connection of [client, java]) {
+    assert.equal(brokers.shouldRejectFetch(connection), false);
+    assert.equal(brokers.maybeRejectProduce(connection), null);
+  }
+});
+
+test('a broker that shut down, or failed only one ping, is not silent', async () => {
+  for (const [before, failedPings] of [
+    ['stopping', Infinity],
+    ['live', 1],
+  ] as const) {
+    const { brokers, change, client } = setUp({ failedPings });
+    change(before, 'fenced');
+    await nextTurn();
+    assert.equal(brokers.shouldRejectFetch(client), false);
+    assert.deepEqual(brokers.listedFor(client), [2]);
+  }
+});
+
+test('a consumer with stale metadata has one fetch rejected, and keeps its connection', async () => {
+  const { brokers, client } = await withSilentBroker();
+  assert.deepEqual([brokers.shouldRejectFetch(client), brokers.shouldRejectFetch(client), client.closes], [true, false, 0]);
+});
+
+test('no write overtakes a rejected one, even if the silent broker returns', async () => {
+  const { brokers, change, client } = await withSilentBroker();
+  assert.notEqual(brokers.maybeRejectProduce(client), null);
+  change('fenced', 'live');
+  assert.notEqual(brokers.maybeRejectProduce(client), null);
+  assert.equal(client.closes, 1);
+});
+
+test('a producer that stalls after AddOffsetsToTxn is disconnected only while it may have cached a silent broker', async () => {
+  const { time, brokers, client, fireTimers } = await withSilentBroker();
+  const closesAfter = (laterRequests: number): number => {
+    client.closes = 0;
+    brokers.onOffsetsAdded(client);
+    client.requestCount += laterRequests;
+    fireTimers();
+    return client.closes;
+  };
+  assert.deepEqual([closesAfter(1), closesAfter(0)], [0, 1]);
+  time.nowMs = 3_600_000;
+  assert.equal(closesAfter(0), 0);
 });

@@ -165,6 +165,7 @@ export class Connection {
   readonly #onAuthenticated: () => void;
   /** If set, the connection closes with this reason once all responses are sent. */
   #endReason: string | null = null;
+  #isClosingGracefully = false;
 
   constructor(socket: ClientSocket, options: ConnectionOptions) {
     this.#socket = socket;
@@ -239,6 +240,15 @@ export class Connection {
     if (this.#slots.length === 0 && !this.#isClosed) this.#closeAfterWrites(reason);
   }
 
+  /**
+   * Like `closeAfterResponses`, but then waits for the client to close its side. Otherwise a request that is still on its way
+   * would cause a TCP reset, which can discard responses that the client has not read.
+   */
+  closeGracefully(reason: string): void {
+    this.#isClosingGracefully = true;
+    this.closeAfterResponses(reason);
+  }
+
   get openRequests(): number {
     return this.#slots.length;
   }
@@ -306,7 +316,8 @@ export class Connection {
   /** Flushes the responses that were already written, then closes the socket. */
   #closeAfterWrites(reason: string): void {
     this.#socket.uncork();
-    this.#socket.destroySoon();
+    if (this.#isClosingGracefully) this.#socket.end(() => this.#socket.resume());
+    else this.#socket.destroySoon();
     // The socket no longer counts toward any limit, so time out a peer that keeps it open by not reading.
     this.#socket.setTimeout(closingGraceMs, () => this.#socket.destroy());
     this.#slots.length = 0;

@@ -29,6 +29,8 @@ export interface ClientSocket {
   destroy(): unknown;
   /** Writes what is queued, then closes. */
   destroySoon(): void;
+  /** Writes what is queued, then closes only the sending side. */
+  end(ended: () => void): unknown;
 }
 
 export interface ListenOptions {
