@@ -8,7 +8,15 @@
 import { cpSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { apis, Cluster, createTopics, describeQuorum, type ClientOptions, type PartitionMetadata } from '@jackdaw/client';
+import {
+  apis,
+  Cluster,
+  createTopics,
+  describeQuorum,
+  type ClientOptions,
+  type NewTopic,
+  type PartitionMetadata,
+} from '@jackdaw/client';
 import { cleanUpOnExit, HopelessError, RestartableProcess, retryUntil, type Crash, type LaunchCommand } from '@jackdaw/harness';
 import { openNetwork } from './network/open-network.ts';
 import type { ClusterNetwork, NetworkKind } from './network/network.ts';
@@ -168,6 +176,14 @@ export class FaultCluster {
     await Promise.all(nodeIds.map((nodeId) => this.#process(nodeId).stop('SIGKILL')));
   }
 
+  /** Gives a stopped broker an empty disk. */
+  wipe(nodeId: number): void {
+    const { dataDir } = this.#layout(nodeId);
+    rmSync(dataDir, { recursive: true });
+    mkdirSync(dataDir);
+    this.#side.prepare(this.#planOf(nodeId));
+  }
+
   /** Sends SIGTERM and waits for the broker to shut down. */
   async terminate(nodeId: number): Promise<void> {
     await this.#process(nodeId).stop('SIGTERM');
@@ -205,10 +221,18 @@ export class FaultCluster {
   }
 
   async createTopic(name: string, options: { partitions: number; configs?: Readonly<Record<string, string>> }): Promise<void> {
-    const replicationFactor = this.brokers.length;
-    const created = await createTopics(await this.client(), [{ name, replicationFactor, ...options }]);
-    if (created[0]?.error !== undefined) throw created[0].error;
-    await this.waitForIsrFull(name);
+    await this.#create({ name, replicationFactor: this.brokers.length, ...options });
+  }
+
+  /** Creates a topic with these replicas for each partition, and a minimum ISR of two. */
+  async createAssignedTopic(name: string, assignments: number[][]): Promise<void> {
+    await this.#create({ name, assignments, configs: { 'min.insync.replicas': '2' } });
+  }
+
+  async #create(topic: NewTopic): Promise<void> {
+    const [created] = await createTopics(await this.client(), [topic]);
+    if (created?.error !== undefined) throw created.error;
+    await this.waitForIsrFull(topic.name);
   }
 
   async partitions(topic: string): Promise<readonly PartitionMetadata[]> {

@@ -395,7 +395,7 @@ export class Cluster {
   }
 
   /**
-   * Refreshes the metadata from any broker but this one, on a lane that no slow request blocks. Failures are ignored: if no broker
+   * Refreshes metadata from any broker but this one, on a lane that no slow request blocks. Failures are ignored: if no broker
    * responds, the overdue request's own timeout ends the wait.
    */
   #refreshWithout(nodeId: number, topics: readonly string[]): Promise<void> {

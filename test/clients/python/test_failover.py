@@ -130,7 +130,7 @@ class Failover(unittest.TestCase):
         group = fresh("group")
         consumer = RdConsumer({"bootstrap.servers": bootstrap, "group.id": group})
         self.addCleanup(consumer.close)
-        producer = RdProducer({"bootstrap.servers": bootstrap, "transactional.id": fresh("app")})
+        producer = RdProducer({"bootstrap.servers": bootstrap, "transactional.id": fresh("app"), "socket.timeout.ms": 5000})
         producer.init_transactions(patience_s)
         committed = []
 
@@ -194,7 +194,8 @@ class Failover(unittest.TestCase):
 
     def topic_led_by_each_broker(self):
         topic = fresh("spread")
-        self.admin.create_topics([NewTopic(topic, 3, replica_assignment=[[1, 2, 3], [2, 3, 1], [3, 1, 2]])])[topic].result(patience_s)
+        created = self.admin.create_topics([NewTopic(topic, 3, replica_assignment=[[1, 2, 3], [2, 3, 1], [3, 1, 2]])])
+        created[topic].result(patience_s)
         wait_until_known(topic, 3)
         return topic
 

@@ -88,6 +88,12 @@ export class Namespaces implements ClusterNetwork {
     spawnSync('ip', ['link', 'delete', this.#wire]);
   }
 
+  /** Limits the traffic to a broker for the life of the network. Excess packets queue for up to half a second. */
+  limitRate(nodeId: number, bytesPerSecond: number): void {
+    const bucket = ['tbf', 'rate', `${bytesPerSecond}bps`, 'burst', '128k', 'latency', '500ms'];
+    ip('netns', 'exec', this.#hub, 'tc', 'qdisc', 'replace', 'dev', `broker${nodeId}`, 'root', ...bucket);
+  }
+
   /** Runs iptables in a broker's namespace. */
   filter(nodeId: number, args: readonly string[]): void {
     ip('netns', 'exec', this.#name(nodeId), 'iptables', '-w', ...args);

@@ -113,7 +113,12 @@ static int misbehave(int fd, enum call call) {
     atomic_fetch_add(&rule->struck, 1);
     uint32_t delay_us = rule->least_us;
     if (rule->most_us > rule->least_us) delay_us += draw() % (rule->most_us - rule->least_us);
-    if (delay_us > 0) usleep(delay_us);
+    /* Sleep in slices, so that removing the rule releases a call that hangs. */
+    while (delay_us > 0 && atomic_load(&rule->call) == call) {
+      uint32_t slice_us = delay_us < 50000 ? delay_us : 50000;
+      usleep(slice_us);
+      delay_us -= slice_us;
+    }
     if (rule->error != 0) return rule->error;
   }
   return 0;

@@ -26,6 +26,9 @@ export interface Rule {
   readonly part?: string;
 }
 
+/** Blocks every sync until the rule is removed. */
+export const hangingSyncs: Rule = { call: 'sync', delayMs: [3_600_000, 3_600_000] };
+
 // The layout of the control file, which must match misbehave.c.
 const magic = 0x3130454256414853n;
 const calls = { write: 1, sync: 2, read: 3 } as const;

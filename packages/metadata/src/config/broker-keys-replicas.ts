@@ -19,7 +19,7 @@ replica.selector.class string null - ro medium
   Set to rack-aware, or org.apache.kafka.common.replica.RackAwareReplicaSelector, to let a consumer fetch from an in-sync replica
   whose broker.rack matches its client.rack. If unset, consumers fetch from the leader.
 jackdaw.fenced.broker.listing.ms long 60000 >=0 cluster low
-  How long Metadata responses to librdkafka clients still list a stopped broker (not a silent one). This avoids a hang in librdkafka's
+  How long Metadata responses to librdkafka clients still list a broker after it has stopped. This avoids a hang in librdkafka's
   transactional producer when a broker restarts (docs/start/clients.md). Other clients see only live brokers. 0 turns it off.
 `;
 

@@ -66,6 +66,10 @@ export function installFranzTelemetry(version: string): Promise<Command> {
   return buildDriver(['franz_telemetry.go'], version, [`github.com/twmb/franz-go@v${version}`]);
 }
 
+export function installFranzPauses(version: string): Promise<Command> {
+  return buildDriver(['franz_pauses.go'], version, [`github.com/twmb/franz-go@v${version}`]);
+}
+
 export function installGoContainers(version: string): Promise<Command> {
   return buildDriver(['containers.go'], version, [`github.com/testcontainers/testcontainers-go/modules/kafka@v${version}`]);
 }

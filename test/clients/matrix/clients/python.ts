@@ -89,6 +89,10 @@ export function installConfluentTelemetry(version: string): Promise<Command> {
   return installPackages({ name: 'confluent-kafka', version, driver: 'telemetry.py' });
 }
 
+export function installConfluentPauses(version: string): Promise<Command> {
+  return installPackages({ name: 'confluent-kafka', version, driver: 'pauses.py' });
+}
+
 interface PackageSpec {
   readonly name: string;
   readonly version: string;
