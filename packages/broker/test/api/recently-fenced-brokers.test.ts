@@ -7,7 +7,8 @@ import { RecentlyFencedBrokers } from '../../src/api/shared/recently-fenced-brok
 
 const librdkafka = connectionOf('librdkafka 2.16.0');
 const states = {
-  live: { fenced: false },
+  live: { fenced: false, sideline: null },
+  silent: { fenced: true, sideline: { reason: 'silent' } },
   stopping: { fenced: false, inControlledShutdown: true },
   fenced: { fenced: true },
   unregistered: null,
@@ -129,4 +130,10 @@ test('a producer that stalls after AddOffsetsToTxn is disconnected only while it
   assert.deepEqual([closesAfter(1), closesAfter(0)], [0, 1]);
   time.nowMs = 3_600_000;
   assert.equal(closesAfter(0), 0);
+});
+
+test('a broker that the controller found silent is omitted without a ping', () => {
+  const { brokers, change } = setUp();
+  change('live', 'silent');
+  assert.deepEqual(brokers.listedFor(librdkafka), []);
 });

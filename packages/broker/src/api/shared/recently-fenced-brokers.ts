@@ -67,7 +67,10 @@ export class RecentlyFencedBrokers {
       } else if (before?.fenced === false) {
         const fencing = { atMs: this.#options.clock.monotonicMs(), isSilent: false };
         this.#fencings.set(brokerId, fencing);
-        if (brokerId !== this.#options.nodeId && !before.inControlledShutdown) void this.#checkSilence(brokerId, fencing);
+        if (brokerId === this.#options.nodeId || before.inControlledShutdown) continue;
+        // An older verdict says nothing about this fencing: the broker may have been killed during its probation.
+        if (before.sideline === null && after.sideline?.reason === 'silent') this.#markSilent(fencing);
+        else void this.#checkSilence(brokerId, fencing);
       }
     }
   }
@@ -113,11 +116,16 @@ export class RecentlyFencedBrokers {
   }
 
   async #checkSilence(brokerId: NodeId, fencing: Fencing): Promise<void> {
-    const { isUnreachable, clock, connections } = this.#options;
+    const { isUnreachable } = this.#options;
     // Ping twice, because a process that is exiting may reset one connection before its port refuses the next.
     for (let attempt = 0; attempt < 2; attempt++) {
       if (!(await isUnreachable(brokerId, pingTimeoutMs)) || this.#fencings.get(brokerId) !== fencing) return;
     }
+    this.#markSilent(fencing);
+  }
+
+  #markSilent(fencing: Fencing): void {
+    const { clock, connections } = this.#options;
     fencing.isSilent = true;
     this.#lastSilenceMs = clock.monotonicMs();
     this.#staleConnections = new WeakSet(connections().filter(isLibrdkafka));
