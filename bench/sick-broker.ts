@@ -25,6 +25,8 @@ import { faults, type Fault } from './sick-broker/faults.ts';
 import { measure } from './sick-broker/measure.ts';
 import { formatProgress, formatTables, type Result } from './sick-broker/tables.ts';
 
+/** Small internal topics shorten the setup. */
+const brokerSettings = ['offsets.topic.num.partitions=6', 'transaction.state.log.num.partitions=6'];
 const text = { type: 'string' } as const;
 const { values } = parseArgs({ options: { only: text, sides: text, clients: text, out: text } });
 const outputFile = values.out ?? 'tmp/sick-broker.md';
@@ -52,7 +54,13 @@ async function runSide(side: Side): Promise<void> {
   for (const [i, fault] of chosenFaults.entries()) {
     const print = (line: string): void => console.log(`[${Math.round(process.uptime())} s] ${side.name}, ${fault.name}: ${line}`);
     try {
-      cluster ??= await FaultCluster.start({ side, launch, brokers: fault.brokers ?? 3, network: 'namespaces' });
+      cluster ??= await FaultCluster.start({
+        side,
+        launch,
+        settings: brokerSettings,
+        brokers: fault.brokers ?? 3,
+        network: 'namespaces',
+      });
       const measurement = await measure(cluster, fault, driversFor(fault));
       if (cluster.crashes.length > 0)
         throw new Error(cluster.crashes.map(({ name, reason }) => `${name} ended: ${reason}`).join());
@@ -99,7 +107,7 @@ async function installDrivers(): Promise<Driver[]> {
 }
 
 function driversFor({ clients }: Fault): Driver[] {
-  return clients === undefined ? [] : drivers.filter(({ settings }) => clients !== 'default' || settings.length === 0);
+  return drivers.filter(({ settings }) => clients === (settings.length === 0 ? 'default' : 'tuned'));
 }
 
 function choose<T extends { readonly name: string }>(option: 'only' | 'sides' | 'clients', all: readonly T[]): T[] {

@@ -4,7 +4,7 @@
  * A driver takes the arguments BOOTSTRAP SOURCE TARGET GROUP TRANSACTIONAL_ID [SETTING=VALUE…], and plays three roles with a
  * separate client for each:
  *
- * - `produce` sends "GROUP produce N" to each partition of TARGET every 200 ms, without waiting for earlier records;
+ * - `produce` sends "GROUP produce N" to each partition of TARGET every 500 ms, without waiting for earlier records;
  * - `consume` reads SOURCE as the only member of GROUP, with the library's default offset commits;
  * - `transact` commits "GROUP transact N" to all partitions of TARGET, and starts a new producer after an error.
  *

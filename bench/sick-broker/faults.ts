@@ -23,7 +23,7 @@ export interface Fault {
   /** With four brokers, the active controller is the one without a replica. Defaults to 3. */
   readonly brokers?: number;
   /** The client libraries that run besides the probe. */
-  readonly clients?: 'default' | 'default and tuned';
+  readonly clients?: 'default' | 'tuned';
   /** The least and the most time for which the fault is watched. In between, it ends once all loads have recovered. */
   readonly watchSeconds: readonly [number, number];
   /** Whether the result is the number of stalls, instead of the end of the last one. */
@@ -59,8 +59,15 @@ export const faults: readonly Fault[] = [
   {
     name: 'silent',
     title: 'the machine goes silent',
-    clients: 'default and tuned',
+    clients: 'default',
     watchSeconds: [10, 70],
+    inject: (scene) => cutLinks(scene, [...scene.others, 'clients']),
+  },
+  {
+    name: 'silent-tuned',
+    title: 'the machine goes silent',
+    clients: 'tuned',
+    watchSeconds: [15, 35],
     inject: (scene) => cutLinks(scene, [...scene.others, 'clients']),
   },
   {

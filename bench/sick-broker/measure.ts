@@ -48,6 +48,8 @@ export async function measure(cluster: FaultCluster, fault: Fault, drivers: read
       const groupId = await keyHostedByVictim(scene, 'group', `${source}-${i}`);
       const transactionalId = await keyHostedByVictim(scene, 'transaction', `${source}-${i}`);
       loads.push(new ClientLoad(driver, { bootstrap: cluster.bootstrap.join(), source, target, groupId, transactionalId }));
+      // Starting all runtimes at once can starve the brokers of a small machine.
+      await sleep(700);
     }
     const watched = await watch(scene, fault, probe, loads);
     await stopLoads();

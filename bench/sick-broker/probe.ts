@@ -8,8 +8,9 @@ import { batchOf } from '../../test/hardening/broker-probe.ts';
 import type { Interval } from './pauses.ts';
 
 export const partitions = [0, 1, 2];
-const periodMs = 100;
-const retryBackoffMs = 20;
+const periodMs = 200;
+const retryBackoffMs = 50;
+const metadataIntervalMs = 150;
 
 export class Probe {
   /** "PARTITION VALUE" of each acknowledged record. */
@@ -39,7 +40,7 @@ export class Probe {
   async #watchLeaders(from: number): Promise<void> {
     while (!this.#client.isClosed) {
       await this.#client.fetchMetadata([this.#topic], { from }).catch(() => undefined);
-      await sleep(periodMs);
+      await sleep(metadataIntervalMs);
     }
   }
 

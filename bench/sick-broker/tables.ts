@@ -22,7 +22,8 @@ export function formatTables(results: readonly Result[]): string {
   const tunings = new Set<string>();
   for (const { side, fault, measurement } of results) {
     const set = (rows: Rows, key: string, cell: string): void => void rows.set(key, { ...rows.get(key), [side]: cell });
-    set(faultRows, fault.title, measurement === null ? 'not measured' : formatRecovery(fault, measurement));
+    if (fault.clients !== 'tuned')
+      set(faultRows, fault.title, measurement === null ? 'not measured' : formatRecovery(fault, measurement));
     if (measurement === null) continue;
     for (const client of measurement.clients) {
       const { name, settings } = client.driver;
@@ -45,7 +46,7 @@ once. A stall is a second or more of writes that take over ${slowWriteMs} ms.
 ${formatTable(['fault on one of three replicas'], sides, faultRows)}
 
 The longest pause when producing / consuming in a group / committing transactions. The sick broker leads one of three partitions,
-and hosts both coordinators. Errors are those that reach the application.
+and hosts both coordinators. Clients send every 0.5 s. Errors are those that reach the application.
 
 ${formatTable(['fault', 'client'], sides, clientRows)}
 

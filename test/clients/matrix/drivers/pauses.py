@@ -9,7 +9,7 @@ from confluent_kafka import Consumer, KafkaException, Producer
 
 bootstrap, source, target, group, transactional_id, *settings = sys.argv[1:]
 config = {"bootstrap.servers": bootstrap, **dict(setting.split("=") for setting in settings)}
-partitions, period_s = range(3), 0.2
+partitions, period_s = range(3), 0.5
 
 
 def report(*fields):

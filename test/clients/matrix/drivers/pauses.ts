@@ -17,7 +17,7 @@ interface Library {
 
 const [name, bootstrap = '', source = '', topic = '', groupId = '', transactionalId = '', ...settings] = process.argv.slice(2);
 const partitions = [0, 1, 2];
-const periodMs = 200;
+const periodMs = 500;
 const library = name === 'kafkajs' ? kafkajsLibrary() : jackdawLibrary();
 await Promise.all([produce(), library.consume(), transact()]);
 

@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-const partitions, period = 3, 200 * time.Millisecond
+const partitions, period = 3, 500 * time.Millisecond
 
 var (
 	ctx                                    = context.Background()

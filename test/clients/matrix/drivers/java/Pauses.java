@@ -13,7 +13,7 @@ import org.apache.kafka.common.serialization.StringSerializer;
 
 public class Pauses {
   static final int PARTITIONS = 3;
-  static final long PERIOD_NS = 200_000_000;
+  static final long PERIOD_NS = 500_000_000;
   static final Map<String, Object> config = new HashMap<>();
 
   public static void main(String[] args) {
