@@ -1,5 +1,6 @@
 /** Measures one fault on a running cluster, and checks afterwards that every acknowledged record can be read. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { nodeCodecs } from '@jackdaw/broker';
 import { Cluster, Consumer } from '@jackdaw/client';
 import { retryUntil, until } from '@jackdaw/harness';
 import type { FaultCluster } from '../../test/faults/cluster.ts';
@@ -144,7 +145,7 @@ async function keyHostedByVictim({ cluster, victim }: Scene, kind: 'group' | 'tr
 
 async function countLost(cluster: FaultCluster, topic: string, acknowledged: readonly string[]): Promise<number> {
   const missing = new Set(acknowledged);
-  const client = Cluster.create({ bootstrapServers: cluster.bootstrap });
+  const client = Cluster.create({ bootstrapServers: cluster.bootstrap, codecs: nodeCodecs });
   // The killed clients have left transactions open, which would hide later records from a read_committed consumer.
   const consumer = new Consumer(client, { isolationLevel: 'read_uncommitted' });
   try {
