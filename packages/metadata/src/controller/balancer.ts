@@ -205,7 +205,15 @@ function resultOf<Result>(steps: Steps<Result>): Result | null {
 function fingerprintOf(image: MetadataImage, settings: BalanceSettings): string {
   const brokers = [...image.brokers.values()].map(
     ({ brokerId, brokerEpoch, machine, fenced, inControlledShutdown, cordonedLogDirs }) =>
-      `${brokerId}:${brokerEpoch}:${machine}:${fenced}:${image.isSidelined(brokerId)}:${inControlledShutdown}:${cordonedLogDirs?.length ?? 0}`,
+      [
+        brokerId,
+        brokerEpoch,
+        machine,
+        fenced,
+        image.isSidelined(brokerId),
+        inControlledShutdown,
+        cordonedLogDirs?.length ?? 0,
+      ].join(),
   );
   const { mode, isPaused, fill, drain } = settings;
   return [mode, isPaused, [...fill].join(), [...drain].join(), ...brokers].join(' ');

@@ -149,7 +149,7 @@ function hasLostAllDirectories({ offlineLogDirs }: BrokerHeartbeatRequest, { log
   return logDirs.length > 0 && logDirs.every((directory) => offlineLogDirs.includes(directory));
 }
 
-/** Whether a sidelined broker cannot apply metadata and is in no ISR. Fencing it changes no partition, but hides it from clients. */
+/** Whether a sidelined broker cannot apply metadata and is in no ISR. Fencing it then only hides it from clients. */
 function isStaleAndUnused(image: MetadataImage, request: BrokerHeartbeatRequest, broker: BrokerRegistration): boolean {
   if (broker.sideline === null || request.metadataStallMs < maxMetadataStallMs) return false;
   return broker.fenced || !isInAnyIsr(image, broker.brokerId);

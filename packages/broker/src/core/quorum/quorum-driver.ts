@@ -331,7 +331,7 @@ export class QuorumDriver {
     return isDone;
   }
 
-  /** Starts a leadership transfer to a suitable voter that has every committed entry. Returns its id, or null if there is none. */
+  /** Starts a leadership transfer to a suitable voter that has every committed entry. Returns its id, if any. */
   stepAside(isSuitable: (id: NodeId) => boolean): NodeId | null {
     if (this.#isClosed) return null;
     this.#ticker.catchUp();

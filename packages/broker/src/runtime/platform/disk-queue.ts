@@ -31,7 +31,7 @@ export class DiskQueue {
     return Math.min(this.pendingMs, this.#clock.monotonicMs() - this.#lastFinishedMs);
   }
 
-  /** Returns the mean duration of the operations since the last call, or `stalledMs` if that is longer. Null if there were none. */
+  /** Returns the mean duration of the operations since the last call, but at least `stalledMs`. Null if there were none. */
   takeMeanMs(): number | null {
     const meanMs = this.#finishedTotalMs / Math.max(1, this.#finishedCount);
     const isIdle = this.#finishedCount + this.#pending.size === 0;
