@@ -56,20 +56,22 @@ function rejectLossyValues(this: Readonly<Record<string, unknown>>, key: string,
 }
 
 /**
- * Whether JSON would drop the object's contents. An instance without enumerable properties has them in internal slots or private
- * fields, unless its class has no methods or getters to reach them with.
+ * Whether JSON would drop the object's contents. An instance without enumerable properties may have them in the internal slots
+ * of a built-in class, or in private fields. Any other instance is merely empty.
  */
 function isLossyObject(value: object): boolean {
   if (Array.isArray(value) || Object.getPrototypeOf(value) === Object.prototype) return false;
   if (lossyClasses.some((lossyClass) => value instanceof lossyClass)) return true;
-  return Object.keys(value).length === 0 && !types.isBoxedPrimitive(value) && inheritsMembers(value);
+  if (Object.keys(value).length > 0 || types.isBoxedPrimitive(value)) return false;
+  // A collection loses nothing if it is empty. An iterator cannot be tested without consuming it.
+  if (Symbol.iterator in value && !('next' in value)) return (value as Iterable<unknown>)[Symbol.iterator]().next().done !== true;
+  return Object.prototype.toString.call(value) !== '[object Object]' || hasPrivateFields(value);
 }
 
-/** Ignores the last prototype, which is the `Object.prototype` of this or another realm. */
-function inheritsMembers(value: object): boolean {
+/** Private fields are invisible to reflection, so this searches the source of the object's classes for a use of one. */
+function hasPrivateFields(value: object): boolean {
   const prototype = Object.getPrototypeOf(value) as object | null;
-  if (prototype === null || Object.getPrototypeOf(prototype) === null) return false;
-  return Reflect.ownKeys(prototype).some((key) => key !== 'constructor') || inheritsMembers(prototype);
+  return prototype !== null && (/\bthis\.#[\w$]+(?![\w$(])/.test(String(prototype.constructor)) || hasPrivateFields(prototype));
 }
 
 /** Returns the headers that the handler's side needs: the job's policy, its id, and the caller's own headers. */

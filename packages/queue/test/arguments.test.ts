@@ -90,6 +90,12 @@ test('objects that JSON keeps are accepted, also if they are empty or instances 
   }
   class Filter {
     declare limit?: number;
+    get isEmpty() {
+      return !this.#has('limit');
+    }
+    #has(field: string) {
+      return field in this;
+    }
   }
   const data = [
     new Point(),
@@ -102,6 +108,7 @@ test('objects that JSON keeps are accepted, also if they are empty or instances 
     new Date(0),
   ];
   assert.equal(encodeData(data), '[{"x":1},{},{},{},{},"a:b",2,"1970-01-01T00:00:00.000Z"]');
+  assert.equal(encodeData([new URLSearchParams(), new Uint8Array(0)]), '[{},{}]');
 });
 
 test('invalid options of add, replace, repeat, cancel and create name the value and the limit', async () => {
