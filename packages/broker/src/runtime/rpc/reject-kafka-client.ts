@@ -27,6 +27,12 @@ const remedy =
 const maxReceivedBytes = 4096;
 const sizeFieldBytes = 4;
 
+/**
+ * Only clients with one of these software names get the list of APIs, because they keep a list for each connection. Others, such
+ * as kafka-python, would apply this port's list to the whole cluster.
+ */
+const softwareNames = ['apache-kafka-java', 'jackdaw'];
+
 /** Metadata is listed although it gets no response, because Java clients treat its absence as fatal. */
 const apiKeys = [apis.apiVersions, apis.metadata, apis.saslHandshake, apis.describeCluster].map(
   ({ key, minVersion, maxVersion }) => {
@@ -46,8 +52,9 @@ export function rejectKafkaClient(socket: Socket): void {
       const end = start + received.readUInt32BE(position);
       if (end > received.length) return;
       position = end;
-      const header = headerOf(received.subarray(start, end));
-      const response = header === null ? null : responseTo(header);
+      const request = new Reader(received.subarray(start, end));
+      const header = headerOf(request);
+      const response = header === null ? null : responseTo(header, received.subarray(end - request.remaining, end));
       if (response === null) return void socket.destroy();
       socket.write(Buffer.concat(response));
     }
@@ -56,9 +63,9 @@ export function rejectKafkaClient(socket: Socket): void {
 }
 
 /** Returns null if the header is malformed. */
-function headerOf(request: Buffer): RequestHeader | null {
+function headerOf(request: Reader): RequestHeader | null {
   try {
-    return readRequestHeader(new Reader(request));
+    return readRequestHeader(request);
   } catch (error) {
     if (error instanceof ProtocolError) return null;
     throw error;
@@ -66,9 +73,10 @@ function headerOf(request: Buffer): RequestHeader | null {
 }
 
 /** Returns null if the connection should be closed. */
-function responseTo(header: RequestHeader): Uint8Array[] | null {
+function responseTo(header: RequestHeader, requestBody: Buffer): Uint8Array[] | null {
   const isSupported = isSupportedVersion(header.apiKey, header.apiVersion);
   if (header.apiKey === ApiKey.ApiVersions) {
+    if (!softwareNames.some((name) => requestBody.includes(name))) return null;
     // A newer client gets a v0 response, and retries with a version from it (KIP-511).
     const body = { errorCode: isSupported ? ErrorCode.NONE : ErrorCode.UNSUPPORTED_VERSION, apiKeys };
     return encodeResponseFrame({

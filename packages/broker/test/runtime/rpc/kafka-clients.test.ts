@@ -11,7 +11,7 @@ import { freePorts } from '@jackdaw/testing';
 import { authority, certificateOf, loopback, startSecured, tlsSettings } from '../../core/security/secured-brokers.ts';
 
 const remedy = /Use --bootstrap-server .* with a broker's address/;
-const software = { clientSoftwareName: 'test', clientSoftwareVersion: '1' };
+const software = { clientSoftwareName: 'apache-kafka-java', clientSoftwareVersion: '1' };
 const describeControllers = { includeClusterAuthorizedOperations: false, endpointType: 2 };
 
 const protections: Readonly<Record<string, () => Record<string, string>>> = {
@@ -54,7 +54,7 @@ test('Kafka clients on the wrong port', async (context) => {
   });
 
   await context.test('other clients are disconnected, so that they try their next bootstrap server', async () => {
-    const oversized = frameOf(apis.apiVersions, { ...software, clientSoftwareName: 'a'.repeat(5_000) });
+    const oversized = frameOf(apis.apiVersions, { ...software, clientSoftwareVersion: 'a'.repeat(5_000) });
     const deletion = frameOf(apis.deleteTopics, { topics: [], timeoutMs: 1_000 });
     const metadata = frameOf(apis.metadata, {
       topics: [],
@@ -62,7 +62,8 @@ test('Kafka clients on the wrong port', async (context) => {
       includeTopicAuthorizedOperations: false,
     });
     const login = frameOf(apis.saslHandshake, { mechanism: 'PLAIN' }, 'producer-1');
-    for (const bytes of [metadata, login, deletion, Buffer.from([0, 0, 0, 1, 0]), Buffer.alloc(4), oversized]) {
+    const python = frameOf(apis.apiVersions, { ...software, clientSoftwareName: 'kafka-python' }, 'jackdaw-importer');
+    for (const bytes of [python, metadata, login, deletion, Buffer.from([0, 0, 0, 1, 0]), Buffer.alloc(4), oversized]) {
       const socket = connect(controllerPort, '127.0.0.1').on('error', () => undefined);
       socket.resume().write(bytes);
       await new Promise((resolve) => socket.once('close', resolve));
