@@ -75,6 +75,7 @@ turn 1/4 step "clients in Python" 8 bash test/clients/python/run.sh
 turn 1/4 step "queues over HTTP in PHP" 3 with_php program dist/test/clients/php/main.js
 turn 3/4 step "client telemetry in the console" 10 program dist/test/clients/telemetry.js
 turn 3/4 step "Kafka Streams in a streams group" 10 program dist/test/clients/streams/main.js
+turn 2/4 step "added partitions with Java, librdkafka and kafkajs" 5 program dist/test/clients/added-partitions/main.js
 turn 5/8 step "recipes: Debezium, Iceberg, rsyslog and Prometheus" 20 program dist/test/recipes/main.js
 turn 6/8 step "client matrix: a slice" 8 program dist/test/clients/matrix/main.js --slice --minutes 5
 turn 4/4 step "client matrix with TLS and SASL: a slice" 5 program dist/test/clients/matrix/main.js --secure --slice --quick \

@@ -4,7 +4,6 @@
  * A shard goes from loading to active to resigned, once. It returns COORDINATOR_LOAD_IN_PROGRESS while loading and
  * NOT_COORDINATOR after resigning. A broker that regains leadership creates a new shard.
  */
-import type { PartitionOffsets } from './offsets/offset-store.ts';
 import { assert, Limits, ManualClock, pushAll, sometimes } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
 import { AppendQueue } from './append-queue.ts';
@@ -29,6 +28,7 @@ import { onGroupsLoaded, replayMarker, replayRecord } from './loading.ts';
 import { describeGroupError } from './modern/describe.ts';
 import { heartbeatError } from './modern/heartbeat.ts';
 import { TopicHashes } from './modern/metadata-hash.ts';
+import { backfillPartitionCounts, visibleOffsets, type VisibleOffsets } from './offsets/added-partitions.ts';
 import { offsetCommit } from './offsets/offset-commit.ts';
 import { offsetFetch } from './offsets/offset-fetch.ts';
 import { OffsetStore } from './offsets/offset-store.ts';
@@ -81,6 +81,8 @@ type Phase = 'loading' | 'active' | 'resigned';
  */
 const maxChangedWhileLoading = 128;
 
+const backfillRetryMs = 10_000;
+
 /** A default share state port whose operations never complete. */
 const noShareStates: ShareStatePort = { initialize: () => {}, delete: () => {} };
 
@@ -92,6 +94,8 @@ export class GroupShard implements GroupShardApi {
   readonly #deletedTopics: DeletedTopic[] = [];
   #phase: Phase = 'loading';
   #nextSettleMs = 0;
+  /** When to search for offsets without a partition count. Infinity once a search has left none. */
+  #nextBackfillMs = 0;
 
   constructor({ config, consumerConfigOf, newUuid, append, topics, onEvent, ...rest }: GroupShardOptions) {
     const deadlines = new Deadlines();
@@ -102,6 +106,7 @@ export class GroupShard implements GroupShardApi {
     const tables = { groups, offsets, transactions };
     this.#state = {
       config,
+      addedPartitions: rest.addedPartitions ?? (() => 'untracked'),
       limits: rest.limits ?? new Limits({ clock: new ManualClock(0) }),
       consumerConfigOf: consumerConfigOf ?? (() => defaultConsumerGroupConfig),
       shareConfigOf: rest.shareConfigOf ?? (() => defaultShareGroupConfig),
@@ -328,6 +333,7 @@ export class GroupShard implements GroupShardApi {
     if (this.#enter(now) !== ErrorCode.NONE) return;
     const { deadlines, groups } = this.#state;
     deadlines.runDue();
+    this.#maybeBackfill();
     if (groups.changedCount === 0 || deadlines.nowMs < this.#nextSettleMs) return;
     this.#nextSettleMs = deadlines.nowMs + settleIntervalMs;
     this.#tasks.start('settle', settleGroups(this.#state));
@@ -406,9 +412,9 @@ export class GroupShard implements GroupShardApi {
     return this.#phase === 'active' ? this.#state.offsets.groupIds() : [];
   }
 
-  /** Returns a read-only view of a group's committed and pending offsets. */
-  offsetsByTopic(groupId: string): ReadonlyMap<string, PartitionOffsets> {
-    return this.#state.offsets.topicsOf(groupId) ?? new Map();
+  /** Returns a read-only view of a group's committed, pending and implied offsets. */
+  offsetsByTopic(groupId: string): ReadonlyMap<string, VisibleOffsets> {
+    return new Map(visibleOffsets(this.#state, groupId));
   }
 
   /** False while the shard is loading and after it has resigned. */
@@ -495,6 +501,14 @@ export class GroupShard implements GroupShardApi {
       offsets: offsets.committedCount,
       pendingAppends: appends.size,
     };
+  }
+
+  #maybeBackfill(): void {
+    const { deadlines, addedPartitions } = this.#state;
+    if (deadlines.nowMs < this.#nextBackfillMs || this.#tasks.isRunning('backfill') || addedPartitions() === 'untracked') return;
+    this.#nextBackfillMs = Infinity;
+    const retryLater = (): void => void (this.#nextBackfillMs = deadlines.nowMs + backfillRetryMs);
+    this.#tasks.start('backfill', backfillPartitionCounts(this.#state, retryLater));
   }
 
   #settleNow(): void {

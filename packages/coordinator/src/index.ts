@@ -5,6 +5,7 @@
  * They do no I/O. Their inputs are requests, time and append results, and their outputs are responses, appends and events.
  */
 export type { AssignorInput, AssignorMember, AssignorTopic, Partitions } from './consumer/assignors/input.ts';
+export type { AddedPartitionsMode } from './types.ts';
 export type { DescribedConsumerGroup, DescribedShareGroup, OffsetFetchOfGroup } from './messages.ts';
 export { partitionFor } from './partition-for.ts';
 export {
@@ -41,7 +42,7 @@ export {
 export type { GroupShardApi, Reply } from './shard-api.ts';
 export { memoryFullError, StateMemory } from './state-memory.ts';
 export { GroupShard } from './group-shard.ts';
-export { offsetFetchGroupsOf, offsetFetchResponseOf } from './offsets/offset-fetch.ts';
+export { isImpliedOffset, offsetFetchGroupsOf, offsetFetchResponseOf } from './offsets/offset-fetch.ts';
 export { assignors, type Assignor } from './consumer/assignor.ts';
 export { maxStepsPerCall, PatternMatcher } from './consumer/pattern-matcher.ts';
 export { compilePattern, type SubscriptionPattern } from './consumer/subscription-pattern.ts';

@@ -33,7 +33,7 @@ import type { CoordinatorRecord } from './types.ts';
 const recordTypes = { legacyOffsetCommit: 0, offsetCommit: 1, groupMetadata: 2 } as const;
 const groupMetadataVersion = 3;
 const offsetCommitVersion = 4;
-/** The only value version with an explicit expiry time. Used for old requests that specify a retention. */
+/** Kafka's only value version with an explicit expiry time. Used for old requests that specify a retention. */
 const expiringOffsetCommitVersion = 1;
 const prefixBytes = 2;
 
@@ -43,7 +43,8 @@ export function offsetCommitRecord(key: OffsetKey, value: CommittedOffset | null
     encodeBody(offsetCommitKey, 0, { group: key.groupId, topic: key.topic, partition: key.partition }),
   );
   if (value === null) return { key: encodedKey, value: null };
-  const version = value.expireTimestampMs === -1 ? offsetCommitVersion : expiringOffsetCommitVersion;
+  const isOldFormat = value.expireTimestampMs !== -1 && value.initialPartitionCount === 0;
+  const version = isOldFormat ? expiringOffsetCommitVersion : offsetCommitVersion;
   const body = encodeBody(offsetCommitValue, version, {
     offset: value.offset,
     leaderEpoch: value.leaderEpoch,
@@ -51,6 +52,8 @@ export function offsetCommitRecord(key: OffsetKey, value: CommittedOffset | null
     commitTimestamp: value.commitTimestampMs,
     expireTimestamp: value.expireTimestampMs,
     topicId: value.topicId,
+    initialPartitionCount: value.initialPartitionCount,
+    explicitExpireTimestamp: value.expireTimestampMs,
   });
   return { key: encodedKey, value: withPrefix(version, body) };
 }
@@ -149,6 +152,7 @@ function legacyOffsetOf(bytes: Uint8Array): CommittedOffset {
     commitTimestampMs: value.commitTimestamp,
     expireTimestampMs: -1,
     topicId: zeroUuid,
+    initialPartitionCount: 0,
   };
 }
 
@@ -159,8 +163,9 @@ function offsetOf(bytes: Uint8Array): CommittedOffset {
     leaderEpoch: value.leaderEpoch,
     metadata: value.metadata,
     commitTimestampMs: value.commitTimestamp,
-    expireTimestampMs: value.expireTimestamp,
+    expireTimestampMs: value.expireTimestamp === -1 ? value.explicitExpireTimestamp : value.expireTimestamp,
     topicId: value.topicId,
+    initialPartitionCount: value.initialPartitionCount,
   };
 }
 

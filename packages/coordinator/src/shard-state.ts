@@ -16,6 +16,7 @@ import type { OffsetStore } from './offsets/offset-store.ts';
 import type { TransactionalOffsets } from './offsets/transactional-offsets.ts';
 import type { Reply } from './shard-api.ts';
 import type {
+  AddedPartitionsMode,
   ConsumerGroupConfig,
   GroupConfig,
   GroupEvent,
@@ -28,6 +29,7 @@ import type {
 
 export interface ShardState {
   readonly config: GroupConfig;
+  readonly addedPartitions: () => AddedPartitionsMode;
   readonly limits: Limits;
   readonly consumerConfigOf: (groupId: string) => ConsumerGroupConfig;
   readonly shareConfigOf: (groupId: string) => ShareGroupConfig;

@@ -276,8 +276,16 @@ export type GroupEvent =
   | { readonly kind: 'clock-stalled'; readonly latenessMs: number }
   | { readonly kind: 'limit-reached'; readonly limit: string; readonly groupId: string };
 
+/**
+ * Where a group starts in a partition that was added after its first commit for the topic. With `from-reset`, the consumer's
+ * `auto.offset.reset` decides, as in Kafka. So it does with `untracked`, where offsets are also stored without partition counts.
+ */
+export type AddedPartitionsMode = 'from-start' | 'from-reset' | 'untracked';
+
 export interface GroupShardOptions {
   readonly config: GroupConfig;
+  /** Returns the current mode. The default is `untracked`. */
+  readonly addedPartitions?: (() => AddedPartitionsMode) | undefined;
   /** Returns a group's current config. If omitted, Kafka's defaults apply. */
   readonly consumerConfigOf?: (groupId: string) => ConsumerGroupConfig;
   readonly shareConfigOf?: (groupId: string) => ShareGroupConfig;

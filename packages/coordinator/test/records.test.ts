@@ -9,7 +9,15 @@ import { Deadlines } from '../src/deadlines.ts';
 import { decodeRecord, groupTombstone, newGroupRecord, offsetCommitRecord } from '../src/records.ts';
 
 const key = { groupId: 'g', topic: 'tp', partition: 3 };
-const value = { offset: 5, leaderEpoch: 2, metadata: 'm', commitTimestampMs: 256, expireTimestampMs: -1, topicId: zeroUuid };
+const value = {
+  offset: 5,
+  leaderEpoch: 2,
+  metadata: 'm',
+  commitTimestampMs: 256,
+  expireTimestampMs: -1,
+  topicId: zeroUuid,
+  initialPartitionCount: 0,
+};
 
 const hex = (bytes: Uint8Array | null): string => (bytes === null ? 'null' : Buffer.from(bytes).toString('hex'));
 

@@ -80,7 +80,7 @@ export function writeProgram(language: Language, directory: string, bootstrap: r
  * Sets up a virtual environment and returns its interpreter. CLIENTS_VENV and CLIENTS_PYTHON work as in
  * test/clients/python/run.sh.
  */
-function installPython(directory: string): string {
+export function installPython(directory: string): string {
   const venv = process.env['CLIENTS_VENV'] ?? join(directory, 'venv');
   const python = join(venv, 'bin', 'python');
   if (!existsSync(python)) expectSuccess(process.env['CLIENTS_PYTHON'] ?? 'python3', ['-m', 'venv', venv]);

@@ -5,10 +5,11 @@
  * treat COORDINATOR_NOT_AVAILABLE as fatal here, so it is mapped to NOT_COORDINATOR, as in Kafka.
  */
 import { pushAll, Slices } from '@jackdaw/base';
-import { offsetFetchGroupsOf, offsetFetchResponseOf, type OffsetFetchOfGroup } from '@jackdaw/coordinator';
+import { isImpliedOffset, offsetFetchGroupsOf, offsetFetchResponseOf, type OffsetFetchOfGroup } from '@jackdaw/coordinator';
 import { apis, ErrorCode, isError, type OffsetFetchRequest, type OffsetFetchResponse } from '@jackdaw/protocol';
 import type { BrokerServices } from './dispatch/broker-services.ts';
 import { coordinatorContext, type Requester } from './shared/group-requests.ts';
+import { leaderOffsetKey, leaderOffsetsOf } from './shared/leader-offsets.ts';
 import { to } from '../core/security/access-guard.ts';
 import { defineHandler, type RequestContext } from './dispatch/handler.ts';
 import { topicNameOf } from '../core/replica/topic-lookup.ts';
@@ -28,6 +29,8 @@ const maxConcurrentGroups = 256;
  */
 const offsetBytes = 250;
 const minOffsetsPerResponse = 250_000;
+/** Short, because a consumer's heartbeats wait behind its OffsetFetch on the same connection. */
+const logStartTimeoutMs = 1_000;
 
 export const offsetFetchHandler = defineHandler({
   api: apis.offsetFetch,
@@ -77,7 +80,25 @@ async function fetchGroups(
       }
     }
   }
+  await advanceImpliedOffsets(broker, results);
   return results;
+}
+
+/**
+ * Raises the implied offsets of added partitions from 0 to the log start offset, if the leader responds. Once retention has
+ * deleted a partition's first records, 0 is out of range, and the consumer would skip the remaining ones too.
+ */
+async function advanceImpliedOffsets(broker: BrokerServices, groups: readonly GroupResponse[]): Promise<void> {
+  const implied = groups.flatMap(({ topics }) =>
+    topics.flatMap(({ name, partitions }) =>
+      partitions.filter(isImpliedOffset).map((result) => ({ topicName: name, partition: result.partitionIndex, result })),
+    ),
+  );
+  if (implied.length === 0) return;
+  const distinct = new Map(implied.map((one) => [leaderOffsetKey(one.topicName, one.partition), one]));
+  const starts = await leaderOffsetsOf(broker, [...distinct.values()], 'start', logStartTimeoutMs);
+  for (const { topicName, partition, result } of implied)
+    result.committedOffset = starts.get(leaderOffsetKey(topicName, partition)) ?? 0;
 }
 
 /** Returns the offsets that a mirror compares with its source's. */

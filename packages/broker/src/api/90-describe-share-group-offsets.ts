@@ -11,7 +11,7 @@ import { to } from '../core/security/access-guard.ts';
 import { naming } from './dispatch/access-rules.ts';
 import type { BrokerServices } from './dispatch/broker-services.ts';
 import { describeTopic } from './shared/described-groups.ts';
-import { endOffsetsOf, endOffsetKey } from './shared/end-offsets.ts';
+import { leaderOffsetsOf, leaderOffsetKey } from './shared/leader-offsets.ts';
 import { coordinatorContext, withoutRepeatedListings } from './shared/group-requests.ts';
 import { defineHandler, type RequestContext } from './dispatch/handler.ts';
 
@@ -107,7 +107,7 @@ async function describeTopics(
     const summary = summaries[i];
     return typeof summary === 'object' && summary.startOffset !== -1 && summary.deliveryCompleteCount !== -1;
   });
-  const ends = await endOffsetsOf(broker, begun);
+  const ends = await leaderOffsetsOf(broker, begun, 'end');
   const described = new Map<string, Partition>();
   for (const [i, { topicName, partition: partitionIndex }] of partitions.entries()) {
     const summary = summaries[i];
@@ -115,7 +115,7 @@ async function describeTopics(
     const { startOffset, leaderEpoch, deliveryCompleteCount } = isKnown
       ? summary
       : { startOffset: -1, leaderEpoch: 0, deliveryCompleteCount: -1 };
-    const key = endOffsetKey(topicName, partitionIndex);
+    const key = leaderOffsetKey(topicName, partitionIndex);
     const end = ends.get(key);
     const lag = end === undefined ? -1 : end - startOffset - deliveryCompleteCount;
     described.set(key, { partitionIndex, startOffset, leaderEpoch, lag, errorCode: ErrorCode.NONE });
@@ -125,7 +125,7 @@ async function describeTopics(
     topicId: ids.get(topicName) ?? zeroUuid,
     partitions: ofTopic.map((partitionIndex) => {
       const unknown = { partitionIndex, startOffset: -1, leaderEpoch: 0, errorCode: ErrorCode.NONE };
-      return described.get(endOffsetKey(topicName, partitionIndex)) ?? unknown;
+      return described.get(leaderOffsetKey(topicName, partitionIndex)) ?? unknown;
     }),
   }));
 }

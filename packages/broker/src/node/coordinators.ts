@@ -12,7 +12,7 @@ import type { Coordinator } from '../core/coordinators/coordinator.ts';
 import type { CoordinatorRuntimeOptions, CoordinatorShard } from '../core/coordinators/coordinator-runtime.ts';
 import { LoadTimes } from '../core/coordinators/load-times.ts';
 import { consumerGroupConfigOf } from '../core/groups/consumer-groups.ts';
-import { groupConfigOf, GroupService } from '../core/groups/group-service.ts';
+import { addedPartitionsModeOf, groupConfigOf, GroupService } from '../core/groups/group-service.ts';
 import { shareMembershipConfigOf } from '../core/groups/share-groups.ts';
 import { streamsGroupConfigOf } from '../core/groups/streams-groups.ts';
 import type { BrokerLog } from '../web/observability/broker-log.ts';
@@ -74,6 +74,7 @@ export class Coordinators implements Coordinator {
       limits: options.limits,
       memory,
       config: groupConfigOf(config.view),
+      addedPartitions: () => addedPartitionsModeOf(image(), config.view),
       consumerConfigOf: (groupId) => consumerGroupConfigOf(groupId, image(), config.view),
       shareConfigOf: (groupId) => shareMembershipConfigOf(groupId, image(), config.view),
       streamsConfigOf: (groupId) => streamsGroupConfigOf(groupId, image(), config.view),

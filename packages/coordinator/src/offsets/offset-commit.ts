@@ -12,6 +12,7 @@ import { maxPendingAppends } from '../limits.ts';
 import type { OffsetCommitRequest, OffsetCommitRequestTopic, OffsetCommitResponse } from '../messages.ts';
 import { offsetCommitRecord } from '../records.ts';
 import { type Call, createGroup, type ShardState } from '../shard-state.ts';
+import { initialPartitionCounts } from './added-partitions.ts';
 import type { CommittedOffset, OffsetKey } from './offset-store.ts';
 
 export type CommitCall = Call<OffsetCommitRequest, OffsetCommitResponse>;
@@ -117,6 +118,7 @@ function writesOf(state: ShardState, accepted: readonly Accepted[], request: Off
   const { groupId } = request;
   const writes = new Map<string, OffsetWrite>();
   const expireTimestampMs = request.retentionTimeMs === -1 ? -1 : state.wallMs + request.retentionTimeMs;
+  const initialCountOf = initialPartitionCounts(state);
   let room = state.offsets.roomOf(groupId, state.limits);
   for (const { topic, topicId, partition, result } of accepted) {
     const metadata = partition.committedMetadata ?? '';
@@ -131,7 +133,8 @@ function writesOf(state: ShardState, accepted: readonly Accepted[], request: Off
       const { committedOffset: offset, committedLeaderEpoch: leaderEpoch, commitTimestamp } = partition;
       // Only version 1 can carry a commit timestamp.
       const commitTimestampMs = commitTimestamp === -1 ? state.wallMs : commitTimestamp;
-      const value = { offset, leaderEpoch, metadata, commitTimestampMs, expireTimestampMs, topicId };
+      const initialPartitionCount = initialCountOf(key, topicId);
+      const value = { offset, leaderEpoch, metadata, commitTimestampMs, expireTimestampMs, topicId, initialPartitionCount };
       writes.set(name, { key, value });
     }
   }

@@ -17,7 +17,15 @@ import type {
 } from '../messages.ts';
 import { noOffset, offsetFetchError } from '../responses.ts';
 import type { Call, ShardState } from '../shard-state.ts';
-import type { CommittedOffset, PartitionOffsets } from './offset-store.ts';
+import {
+  impliedOffset,
+  impliedOffsetTest,
+  isPlaceholder,
+  visibleOffsets,
+  type VisibleOffset,
+  type VisibleOffsets,
+} from './added-partitions.ts';
+import type { CommittedOffset } from './offset-store.ts';
 
 export type FetchCall = Call<OffsetFetchOfGroup, OffsetFetchResponseGroup>;
 
@@ -74,7 +82,7 @@ function withoutUnstable(state: ShardState, response: OffsetFetchResponseGroup):
 
 function allTopics(state: ShardState, groupId: string, apiVersion: number): OffsetFetchResponseTopic[] {
   const topics: OffsetFetchResponseTopic[] = [];
-  for (const [name, offsets] of state.offsets.topicsOf(groupId) ?? []) {
+  for (const [name, offsets] of visibleOffsets(state, groupId)) {
     const topicId = apiVersion >= topicIdVersion ? state.topics.topicIdOf(name) : zeroUuid;
     const partitions = committedPartitions(offsets);
     // Skip deleted topics if the response identifies topics by id.
@@ -83,7 +91,7 @@ function allTopics(state: ShardState, groupId: string, apiVersion: number): Offs
   return topics;
 }
 
-function committedPartitions(offsets: PartitionOffsets): OffsetFetchResponsePartition[] {
+function committedPartitions(offsets: VisibleOffsets): OffsetFetchResponsePartition[] {
   const partitions: OffsetFetchResponsePartition[] = [];
   for (const [partition, { committed }] of offsets)
     if (committed !== null) partitions.push(partitionResult(partition, committed));
@@ -92,6 +100,7 @@ function committedPartitions(offsets: PartitionOffsets): OffsetFetchResponsePart
 
 function someTopics(state: ShardState, group: OffsetFetchRequestGroup, apiVersion: number): OffsetFetchResponseTopic[] {
   const stored = state.offsets.topicsOf(group.groupId);
+  const hasImpliedOffset = impliedOffsetTest(state, group.groupId);
   const known: OffsetFetchResponseTopic[] = [];
   const unknown: OffsetFetchResponseTopic[] = [];
   // Version 0 reports a missing offset with this error.
@@ -109,7 +118,9 @@ function someTopics(state: ShardState, group: OffsetFetchRequestGroup, apiVersio
     const offsets = stored?.get(name);
     const partitions = partitionIndexes.map((index) => {
       const committed = offsets?.get(index)?.committed ?? null;
-      const isPresent = committed !== null && !isOfAnotherTopic(committed, topicId);
+      if (committed === null && hasImpliedOffset(name, index))
+        return { ...partitionResult(index, impliedOffset), isImplied: true };
+      const isPresent = committed !== null && !isPlaceholder(committed) && !isOfAnotherTopic(committed, topicId);
       return isPresent ? partitionResult(index, committed) : noOffset(index, missing);
     });
     known.push({ name, topicId, partitions });
@@ -117,12 +128,17 @@ function someTopics(state: ShardState, group: OffsetFetchRequestGroup, apiVersio
   return [...known, ...unknown];
 }
 
+/** Whether a requested partition got offset 0 because it was added to its topic, and not because the group committed it. */
+export function isImpliedOffset(result: OffsetFetchResponsePartition): boolean {
+  return 'isImplied' in result;
+}
+
 /** Whether the offset belongs to a deleted topic of the same name. */
 function isOfAnotherTopic(committed: CommittedOffset, topicId: string): boolean {
   return committed.topicId !== zeroUuid && topicId !== zeroUuid && committed.topicId !== topicId;
 }
 
-function partitionResult(partitionIndex: number, committed: CommittedOffset): OffsetFetchResponsePartition {
+function partitionResult(partitionIndex: number, committed: VisibleOffset): OffsetFetchResponsePartition {
   const { offset, leaderEpoch, metadata } = committed;
   return { partitionIndex, committedOffset: offset, committedLeaderEpoch: leaderEpoch, metadata, errorCode: ErrorCode.NONE };
 }

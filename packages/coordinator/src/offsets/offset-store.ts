@@ -22,6 +22,8 @@ export interface CommittedOffset {
   readonly expireTimestampMs: number;
   /** The zero UUID if the offset was written without a topic id. */
   readonly topicId: string;
+  /** The topic's partition count at the group's first commit for it, or 0 if unknown. See added-partitions.ts. */
+  readonly initialPartitionCount: number;
 }
 
 export interface OffsetKey {
@@ -266,6 +268,7 @@ function packOffsets({ topics }: GroupOffsets): string {
       packer.number(value.commitTimestampMs === previous?.commitTimestampMs ? 0 : 1);
       if (value.commitTimestampMs !== previous?.commitTimestampMs) packer.number(value.commitTimestampMs);
       packer.number(value.expireTimestampMs).text(value.topicId === previous?.topicId ? '' : value.topicId);
+      packer.number(value.initialPartitionCount);
       previous = value;
     }
   }
@@ -288,7 +291,8 @@ function unpackOffsets(packed: string): GroupOffsets {
       if (from.number() === 1) commitTimestampMs = from.number();
       const expireTimestampMs = from.number();
       topicId = from.text() || topicId;
-      const value = { offset, leaderEpoch, metadata, commitTimestampMs, expireTimestampMs, topicId };
+      const initialPartitionCount = from.number();
+      const value = { offset, leaderEpoch, metadata, commitTimestampMs, expireTimestampMs, topicId, initialPartitionCount };
       partitions.set(partition, {
         committed: value,
         latest: value,

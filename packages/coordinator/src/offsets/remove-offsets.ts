@@ -14,10 +14,11 @@ import type { DeletableGroupResult, OffsetDeleteRequest, OffsetDeleteResponse } 
 import { offsetCommitRecord } from '../records.ts';
 import { type Call, createGroup, dropGroup, type ShardState } from '../shard-state.ts';
 import type { DeletedTopic } from '../types.ts';
+import { planRemoval, type RemovedOffset } from './added-partitions.ts';
 import { offsetWeight, type CommittedOffset, type OffsetKey } from './offset-store.ts';
 
 interface Removal {
-  readonly offsets: readonly OffsetKey[];
+  readonly offsets: readonly RemovedOffset[];
   readonly groups: readonly Group[];
 }
 
@@ -41,16 +42,16 @@ function submitRemoval(state: ShardState, { offsets, groups }: Removal, onDone: 
 }
 
 function submitBatch(state: ShardState, { offsets, groups }: Removal, onDone: (appendError: ErrorCode) => void): void {
-  const tombstones = offsets.map((key) => offsetCommitRecord(key, null));
+  const tombstones = offsets.map((key) => offsetCommitRecord(key, key.placeholder ?? null));
   // Encode first, so that an encoding error leaves no write pending.
   const records = [...tombstones, ...groups.flatMap((group) => group.tombstones())];
-  const writes = offsets.map((key) => state.offsets.beginWrite(key, null));
+  const writes = offsets.map((key) => state.offsets.beginWrite(key, key.placeholder ?? null));
   state.appends.submit({
     records,
     onCommitted: () => {
       for (const write of writes) {
         state.offsets.endWrite(write, { isCommitted: true });
-        state.transactions.forget(write);
+        if (write.value === null) state.transactions.forget(write);
       }
       for (const group of groups) onGroupRemoved(state, group);
     },
@@ -82,12 +83,12 @@ export function offsetDelete(state: ShardState, { request, reply }: DeleteOffset
     return;
   }
   const response: OffsetDeleteResponse = { errorCode: ErrorCode.NONE, throttleTimeMs: 0, topics: [] };
-  const offsets: OffsetKey[] = [];
+  const keys: OffsetKey[] = [];
   for (const { name, partitions } of request.topics) {
     const results = partitions.map(({ partitionIndex }) => {
       const key = { groupId: request.groupId, topic: name, partition: partitionIndex };
       const errorCode = offsetDeleteError(state, group, key);
-      if (errorCode === ErrorCode.NONE && (hasOffset(state, key) || state.transactions.isOpen(key))) offsets.push(key);
+      if (errorCode === ErrorCode.NONE) keys.push(key);
       return { partitionIndex, errorCode };
     });
     response.topics.push({ name, partitions: results });
@@ -95,6 +96,7 @@ export function offsetDelete(state: ShardState, { request, reply }: DeleteOffset
     // as the group's lag.
     if (results.some(({ errorCode }) => errorCode === ErrorCode.NONE)) group.lastSubscribedTopics?.delete(name);
   }
+  const offsets = planRemoval(state, request.groupId, keys);
   if (offsets.length === 0) {
     reply(response);
     return;
@@ -232,9 +234,11 @@ function expireOffsetsOf(state: ShardState, groupId: string, cleanup: Cleanup): 
   // For an idle group, `group` is a temporary copy. Store it in the table, so that the table's entry is the one that is marked
   // Dead during the removal.
   if (isUnused) state.groups.set(groupId, group);
-  cleanup.submit({ offsets: expired.map(({ key }) => key), groups: isUnused ? [group] : [] });
-  if (expired.length > 0) state.onEvent({ kind: 'offsets-expired', count: expired.length });
-  return expired.length;
+  const expiredKeys = expired.map(({ key }) => key);
+  const offsets = planRemoval(state, groupId, expiredKeys);
+  cleanup.submit({ offsets, groups: isUnused ? [group] : [] });
+  if (offsets.length > 0) state.onEvent({ kind: 'offsets-expired', count: offsets.length });
+  return offsets.length;
 }
 
 /** Submits the tombstones of a background task, and bounds those in flight. */

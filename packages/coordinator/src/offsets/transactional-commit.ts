@@ -14,6 +14,7 @@ import { offsetCommitRecord } from '../records.ts';
 import type { Reply } from '../shard-api.ts';
 import { type Call, createGroup, type ShardState } from '../shard-state.ts';
 import type { EndOfTransaction } from '../types.ts';
+import { initialPartitionCounts } from './added-partitions.ts';
 import type { CommittedOffset, OffsetKey } from './offset-store.ts';
 import { lastInLog, type OpenTransaction, type TransactionalOffset } from './transactional-offsets.ts';
 
@@ -35,7 +36,8 @@ interface Accepted {
 export function transactionalCommit(state: ShardState, call: TransactionalCommitCall, shardError: ErrorCode): void {
   const { request, reply } = call;
   const response: TxnOffsetCommitResponse = { throttleTimeMs: 0, topics: [] };
-  const accepted = request.topics.flatMap((topic) => acceptTopic(state, topic, call, response));
+  const initialCountOf = initialPartitionCounts(state);
+  const accepted = request.topics.flatMap((topic) => acceptTopic(state, topic, call, response, initialCountOf));
   const error = shardError === ErrorCode.NONE ? validate(state, call, accepted) : shardError;
   for (const { result } of accepted) result.errorCode = error;
   const writes = error === ErrorCode.NONE ? rejectAboveLimit(state, request.groupId, accepted) : [];
@@ -57,6 +59,7 @@ function acceptTopic(
   topic: TxnOffsetCommitRequest['topics'][number],
   call: TransactionalCommitCall,
   response: TxnOffsetCommitResponse,
+  initialCountOf: (key: OffsetKey, topicId: string) => number,
 ): Accepted[] {
   const byId = call.context.apiVersion >= topicIdVersion;
   const name = byId ? state.topics.topicNameOf(topic.topicId) : topic.name;
@@ -75,16 +78,21 @@ function acceptTopic(
       result.errorCode = ErrorCode.OFFSET_METADATA_TOO_LARGE;
     } else {
       const key = { groupId, topic: name, partition: partition.partitionIndex };
-      accepted.push({ key, value: valueOf(state, partition, topicId), result });
+      accepted.push({ key, value: valueOf(state, partition, topicId, initialCountOf(key, topicId)), result });
     }
   }
   return accepted;
 }
 
-function valueOf({ wallMs }: ShardState, partition: RequestPartition, topicId: string): CommittedOffset {
+function valueOf(
+  { wallMs }: ShardState,
+  partition: RequestPartition,
+  topicId: string,
+  initialPartitionCount: number,
+): CommittedOffset {
   const { committedOffset: offset, committedLeaderEpoch: leaderEpoch, committedMetadata } = partition;
   const metadata = committedMetadata ?? '';
-  return { offset, leaderEpoch, metadata, commitTimestampMs: wallMs, expireTimestampMs: -1, topicId };
+  return { offset, leaderEpoch, metadata, commitTimestampMs: wallMs, expireTimestampMs: -1, topicId, initialPartitionCount };
 }
 
 /** Returns 0, or an error that applies to the whole commit. */

@@ -8,6 +8,7 @@ import type { Limits } from '@jackdaw/base';
 import { utf8Decode } from '@jackdaw/base';
 import { errorName, type ErrorCode } from '@jackdaw/protocol';
 import {
+  type AddedPartitionsMode,
   type ConsumerGroupConfig,
   defaultConsumerGroupConfig,
   defaultGroupConfig,
@@ -44,6 +45,7 @@ export interface Client {
 
 export class World {
   config: GroupConfig = { ...defaultGroupConfig };
+  addedPartitions: AddedPartitionsMode = 'from-start';
   limits: Limits | undefined;
   memory: StateMemory | undefined;
   readonly topicIds = new Map<string, string>();
@@ -87,6 +89,7 @@ export class World {
   newShard(): GroupShard {
     this.#shard = new GroupShard({
       config: this.config,
+      addedPartitions: () => this.addedPartitions,
       limits: this.limits,
       memory: this.memory,
       consumerConfigOf: () => this.consumerConfig,

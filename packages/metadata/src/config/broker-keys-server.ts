@@ -173,6 +173,9 @@ offsets.commit.timeout.ms int 5000 >=1 ro high
   How long an offset commit waits to be replicated.
 offsets.load.buffer.size int 5242880 >=1 ro high
   Read size, in bytes, when a coordinator loads a partition of __consumer_offsets.
+jackdaw.group.added.partitions.from.start boolean true - cluster medium
+  Whether a group that has committed offsets for a topic reads the partitions that are added later from their start. If false,
+  auto.offset.reset applies to them, as in Kafka, and latest skips their first records. Takes effect at jackdaw.version 5.
 offsets.retention.check.interval.ms long 600000 >=1 ro high
   How often expired offsets are removed.
 offsets.retention.minutes int 10080 >=1 ro high
@@ -227,6 +230,9 @@ admin.port int 9644 -1..65535 ro medium
 jackdaw.coordinator.max.bytes long -1 >=-1 cluster medium
   Limit on the estimated memory for the groups, members, committed offsets and transactional IDs that this broker coordinates.
   At the limit, new groups and IDs get a retriable error, and existing ones keep working. -1 means 1/4 of the broker's memory.
+jackdaw.memory.bytes long -1 134217728..1125899906842624|-1 ro medium
+  The memory from which this broker sizes its pools and limits. Set it if the broker shares its machine or container. With
+  --brokers, it applies to each broker. -1 means all the memory that the broker detects, which also caps any other value.
 jackdaw.max.batch.bytes int -1 1..2147483639|-1 cluster medium
   Upper limit for every topic's max.message.bytes and max.decompressed.message.bytes. -1 means a tenth of the broker's memory, at
   most 256 MiB, or the broker's message.max.bytes or max.decompressed.message.bytes if one of them is set higher.

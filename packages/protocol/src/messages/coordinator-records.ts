@@ -6,7 +6,22 @@
  * than tagged fields would break downgrades (KIP-915).
  */
 import type { Body } from '../schema.ts';
-import { array, between, bytes, int16, int32, int64, int8, message, nullable, since, string, tagged, uuid } from '../schema.ts';
+import {
+  array,
+  between,
+  bytes,
+  int16,
+  int32,
+  int64,
+  int8,
+  message,
+  nullable,
+  ownTag,
+  since,
+  string,
+  tagged,
+  uuid,
+} from '../schema.ts';
 
 export const legacyOffsetCommitKey = message(
   { name: 'LegacyOffsetCommitKey', key: 0, versions: [0, 0], flexibleFrom: null },
@@ -49,6 +64,10 @@ export const offsetCommitValue = message(
     /** Present only in v1. Later versions use the broker's offset retention. */
     expireTimestamp: between([1, 1], int64, -1),
     topicId: tagged(0, since(4, uuid)),
+    /** The topic's partition count at the group's first commit for it. Written from `jackdaw.version` 5. */
+    initialPartitionCount: tagged(ownTag, since(4, int32)),
+    /** Takes the place of `expireTimestamp` in a record that has a partition count. */
+    explicitExpireTimestamp: tagged(ownTag + 1, since(4, int64, -1)),
   },
 );
 export type OffsetCommitValue = Body<typeof offsetCommitValue>;

@@ -5,7 +5,7 @@
  * A partition without a committed offset is one that the consumer will read from its reset position, or has not reached yet.
  * Lag calculations must not treat it as fully consumed.
  *
- * Groups may fill the coordinator's memory, so nothing here copies their state. A caller may yield to the event loop while it
+ * Groups may fill the coordinator's memory, so they are read one at a time. A caller may yield to the event loop while it
  * iterates, and then sees later changes.
  */
 import type { GroupShard, GroupView } from '@jackdaw/coordinator';

@@ -5,6 +5,7 @@
 import { buggify, type Limits, type Randomness } from '@jackdaw/base';
 import { defaultGroupConfig, GroupShard, partitionFor, type GroupConfig, type GroupEvent } from '@jackdaw/coordinator';
 import type {
+  AddedPartitionsMode,
   ConsumerGroupConfig,
   DeletedTopic,
   EndOfTransaction,
@@ -14,7 +15,14 @@ import type {
   StateMemory,
   StreamsGroupConfig,
 } from '@jackdaw/coordinator';
-import type { MetadataDelta, MetadataImage, NumberKey } from '@jackdaw/metadata';
+import {
+  jackdawLevel,
+  jackdawLevels,
+  type ConfigView,
+  type MetadataDelta,
+  type MetadataImage,
+  type NumberKey,
+} from '@jackdaw/metadata';
 import { consumerGroupMetadataKey, ErrorCode, streamsGroupMetadataKey } from '@jackdaw/protocol';
 import type { PartitionLeader } from '@jackdaw/replication';
 import type { Coordinator } from '../coordinators/coordinator.ts';
@@ -32,6 +40,7 @@ type RuntimeOptions = Omit<CoordinatorRuntimeOptions<GroupShard>, 'topicName' | 
 export interface GroupServiceOptions extends RuntimeOptions {
   readonly random: Randomness;
   readonly config: GroupConfig;
+  readonly addedPartitions?: () => AddedPartitionsMode;
   /** If omitted, the default limits apply. */
   readonly limits?: Limits;
   /** If omitted, memory is not limited. */
@@ -144,6 +153,7 @@ export class GroupService implements Coordinator {
         append(records, ...rest);
       },
       config,
+      addedPartitions: this.#options.addedPartitions,
       limits: this.#options.limits,
       memory: this.#options.memory,
       consumerConfigOf,
@@ -169,6 +179,11 @@ function memberUuid(random: Randomness): string {
   return Buffer.from(bytes)
     .toString('hex')
     .replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-');
+}
+
+export function addedPartitionsModeOf(image: MetadataImage, view: ConfigView): AddedPartitionsMode {
+  if (jackdawLevel(image) < jackdawLevels.since060) return 'untracked';
+  return view.boolean('jackdaw.group.added.partitions.from.start') ? 'from-start' : 'from-reset';
 }
 
 /** The coordinator's settings from the broker's configuration. */

@@ -2,7 +2,7 @@
  * Decides which partitions count toward a share group's lag: all partitions of the topics in which it has state. The coordinator
  * initializes an added partition only when a member sends a heartbeat, so a group without members has no state for it.
  */
-import type { GroupShard } from '@jackdaw/coordinator';
+import type { GroupShard, GroupView } from '@jackdaw/coordinator';
 import type { MetadataImage } from '@jackdaw/metadata';
 import { isError } from '@jackdaw/protocol';
 import type { GroupService } from './group-service.ts';
@@ -46,12 +46,19 @@ export function* uninitializedSharePartitions(
   image: Topics,
 ): Generator<ShareGroupPartition & { readonly groupId: string }> {
   for (const shard of groups.shards()) {
-    for (const { groupId, protocolType, members } of shard.groups()) {
-      // Skip groups with members, because their next heartbeat initializes any missing partition.
-      if (protocolType !== 'share' || members.size > 0) continue;
-      for (const one of shareGroupPartitions(groups, shard, groupId, image) ?? []) {
-        if (!one.isInitialized) yield { ...one, groupId };
-      }
+    for (const group of shard.groups()) {
+      for (const one of uninitializedPartitionsOf(groups, shard, group, image)) yield { ...one, groupId: group.groupId };
     }
   }
+}
+
+/** Returns none for a group with members, because their next heartbeat initializes any missing partition. */
+export function uninitializedPartitionsOf(
+  groups: Pick<GroupService, 'now'>,
+  shard: GroupShard,
+  { groupId, protocolType, members }: GroupView,
+  image: Topics,
+): ShareGroupPartition[] {
+  if (protocolType !== 'share' || members.size > 0) return [];
+  return [...(shareGroupPartitions(groups, shard, groupId, image) ?? [])].filter(({ isInitialized }) => !isInitialized);
 }

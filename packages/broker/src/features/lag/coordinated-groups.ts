@@ -96,7 +96,8 @@ function sharePositions(
   const positions: Position[] = [];
   for (const { topicId, topic, partition, isInitialized } of partitions) {
     const { startOffset = isInitialized ? Number.NaN : -1, deliveryCompleteCount = 0 } = storedAt(topicId, partition) ?? {};
-    const offset = startOffset < 0 ? initialOffset : startOffset;
+    // The coordinator will initialize an added partition at its start, whatever the group's reset strategy.
+    const offset = startOffset < 0 && isInitialized ? initialOffset : startOffset;
     if (positions.push({ topic, partition, offset, finished: Math.max(0, deliveryCompleteCount) }) > room) return null;
   }
   return positions;

@@ -103,7 +103,8 @@ export class ShareService implements BrokerFeature {
       yield position;
     }
     for (const key of uninitialized(image())) {
-      if (!stored.has(keyOf(key))) yield { ...key, startOffset: -1, deliveryCompleteCount: 0 };
+      // An added partition will be initialized at its start, whatever the group's reset strategy.
+      if (!stored.has(keyOf(key))) yield { ...key, startOffset: 0, deliveryCompleteCount: 0 };
     }
   }
 

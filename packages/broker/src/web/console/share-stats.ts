@@ -6,6 +6,7 @@ import type { Slices } from '@jackdaw/base';
 import type { ShareGroupStats, SharePartitionStats } from '@jackdaw/console';
 import { jackdawLevel, jackdawLevels } from '@jackdaw/metadata';
 import { recordState } from '@jackdaw/share';
+import { uninitializedPartitionsOf } from '../../core/groups/share-group-partitions.ts';
 import type { ConsoleBroker } from './console-broker.ts';
 import { groupIdFilter, positionsFingerprint, topicsPerGroup } from './group-report-limits.ts';
 import { Handover } from './handover.ts';
@@ -27,27 +28,37 @@ type Progress = Map<string, Map<string, TopicProgress>>;
 
 /** Returns the progress by group and topic. A position is the start offset plus the number of finished records after it. */
 export async function shareProgress(
-  { shareStates, image, features }: Pick<ConsoleBroker, 'shareStates' | 'image' | 'features'>,
+  { shareStates, groups: coordinator, image, features }: Pick<ConsoleBroker, 'shareStates' | 'groups' | 'image' | 'features'>,
   slices: Slices,
 ): Promise<Progress> {
   const groups = new Map<string, Map<string, TopicProgress>>();
   const canReportWhole = jackdawLevel(image()) >= jackdawLevels.guarded;
+  const add = (groupId: string, topic: string, partition: number, position: number | null): void => {
+    const topics = groups.get(groupId) ?? new Map<string, TopicProgress>();
+    groups.set(groupId, topics);
+    const progress = topics.get(topic) ?? {
+      partitions: [],
+      offsets: [],
+      isWhole: canReportWhole && features.shares.partitions.configOf(groupId).autoOffsetReset.toLowerCase() !== 'latest',
+    };
+    topics.set(topic, progress);
+    if (position === null) return;
+    progress.partitions.push(partition);
+    progress.offsets.push(position);
+  };
   for (const shard of shareStates.shards()) {
     for (const { groupId, topicId, partition, startOffset, deliveryCompleteCount } of shard.positions()) {
       if (slices.isOver) await new Promise<void>(slices.next);
       const topic = image().topicsById.get(topicId);
-      if (topic === undefined) continue;
-      const topics = groups.get(groupId) ?? new Map<string, TopicProgress>();
-      groups.set(groupId, topics);
-      const progress = topics.get(topic.name) ?? {
-        partitions: [],
-        offsets: [],
-        isWhole: canReportWhole && features.shares.partitions.configOf(groupId).autoOffsetReset.toLowerCase() !== 'latest',
-      };
-      topics.set(topic.name, progress);
-      if (startOffset < 0) continue;
-      progress.partitions.push(partition);
-      progress.offsets.push(startOffset + deliveryCompleteCount);
+      if (topic !== undefined) add(groupId, topic.name, partition, startOffset < 0 ? null : startOffset + deliveryCompleteCount);
+    }
+  }
+  // Only the group coordinator knows of the partitions that were added while a group had no members.
+  for (const shard of coordinator.shards()) {
+    for (const group of shard.groups()) {
+      if (slices.isOver) await new Promise<void>(slices.next);
+      for (const { topic, partition } of uninitializedPartitionsOf(coordinator, shard, group, image()))
+        add(group.groupId, topic, partition, 0);
     }
   }
   return groups;

@@ -12,7 +12,12 @@ test('the positions of a shard that has moved are withdrawn only after the hando
   const shards = [shardOf(0), shardOf(1)];
   const image = { features: new Map(), topicsById: new Map([['id', { name: 'jobs' }]]) };
   let nowMs = 0;
-  const broker = { shareStates: { shards: () => shards }, image: () => image, clock: { monotonicMs: () => nowMs } };
+  const broker = {
+    groups: { shards: () => [] },
+    shareStates: { shards: () => shards },
+    image: () => image,
+    clock: { monotonicMs: () => nowMs },
+  };
   const reporter = new ShareProgressReporter();
   const report = async () => {
     const changed = await reporter.changed(broker as unknown as ConsoleBroker, { isOver: false } as Slices);

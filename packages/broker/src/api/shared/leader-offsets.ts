@@ -1,5 +1,5 @@
 /**
- * Looks up the end offsets of partitions by sending ListOffsets to their leaders.
+ * Looks up the start or end offsets of partitions by sending ListOffsets to their leaders.
  */
 import type { NodeId } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
@@ -12,18 +12,20 @@ interface NamedPartition {
   readonly partition: number;
 }
 
-/** The ListOffsets timestamp that requests the end of what consumers can read. */
-const latest = -1;
+/** The ListOffsets timestamps that request the bounds of what consumers can read. */
+const timestamps = { start: -2, end: -1 };
 const consumer = -1;
 
-export function endOffsetKey(topicName: string, partition: number): string {
+export function leaderOffsetKey(topicName: string, partition: number): string {
   return `${partition}:${topicName}`;
 }
 
-/** Returns the end offsets by `endOffsetKey`. Partitions whose lookup failed are omitted. */
-export async function endOffsetsOf(
+/** Returns the offsets by `leaderOffsetKey`. Partitions whose lookup failed are omitted. */
+export async function leaderOffsetsOf(
   broker: BrokerServices,
   partitions: readonly NamedPartition[],
+  bound: keyof typeof timestamps,
+  timeoutMs = broker.config.view.number('request.timeout.ms'),
 ): Promise<ReadonlyMap<string, number>> {
   const byLeader = new Map<NodeId, Map<string, number[]>>();
   for (const { topicName, partition } of partitions) {
@@ -35,24 +37,23 @@ export async function endOffsetsOf(
     ofTopic.push(partition);
     byLeader.set(leader, topics);
   }
-  const ends = new Map<string, number>();
+  const offsets = new Map<string, number>();
   const lookups = Array.from(byLeader, async ([leader, byTopic]) => {
     const topics = Array.from(byTopic, ([name, indexes]) => ({
       name,
-      partitions: indexes.map((partitionIndex) => ({ partitionIndex, timestamp: latest })),
+      partitions: indexes.map((partitionIndex) => ({ partitionIndex, timestamp: timestamps[bound] })),
     }));
     const request = { replicaId: consumer, isolationLevel: 0, topics };
-    const timeoutMs = broker.config.view.number('request.timeout.ms');
     const response = await broker.peers.call(leader, peerApis.listOffsets, { request, timeoutMs }).catch((error: unknown) => {
       if (error instanceof PeerError) return { topics: [] };
       throw error;
     });
     for (const { name, partitions: ofTopic } of response.topics) {
       for (const { partitionIndex, errorCode, offset } of ofTopic) {
-        if (errorCode === ErrorCode.NONE) ends.set(endOffsetKey(name, partitionIndex), offset);
+        if (errorCode === ErrorCode.NONE) offsets.set(leaderOffsetKey(name, partitionIndex), offset);
       }
     }
   });
   await Promise.all(lookups);
-  return ends;
+  return offsets;
 }
