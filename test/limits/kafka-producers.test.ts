@@ -7,7 +7,7 @@ import { CappedBroker, mebibyte, skipUnlessLinux } from './capped-broker.ts';
 
 const timeoutMs = 240_000;
 /** Room for 280,000 producers. Filling the default pool through one partition would take minutes. */
-const poolBytes = 48 * mebibyte;
+const poolBytes = 28 * mebibyte;
 const perRequest = 10_000;
 
 /** Sends the first batch of each of `count` producers. */

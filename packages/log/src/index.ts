@@ -47,7 +47,7 @@ export type {
 export { LogManager } from './manager/log-manager.ts';
 export type { AbortedTransaction } from './segment/transaction-index-file.ts';
 export { everyProducerId } from './producers/producer-entry.ts';
-export { bytesPerProducer, bytesPerTransaction, ProducerMemory } from './producers/producer-memory.ts';
+export { bytesPerExtension, bytesPerProducer, bytesPerTransaction, ProducerMemory } from './producers/producer-memory.ts';
 export type { ActiveProducer } from './producers/producer-state.ts';
 export type { AppendOrigin } from './producers/producer-append.ts';
 export type { AppendResult, LeaderAppendOptions } from './partition/leader-append.ts';

@@ -2,8 +2,8 @@
 import { fixed, kafka, mebibyte, pool } from './limit.ts';
 
 export const producerLimits = {
-  // A producer costs 180 bytes in each partition, and an open transaction 1 KiB more. So 1 GiB has room for 1.49 million pairs
-  // of producer and partition, such as 1,000 producers on 1,000 partitions, or for 220,000 open transactions.
+  // A producer costs 104 bytes in each partition, 180 from its second batch on, and an open transaction 1 KiB more. So 1 GiB has
+  // room for 2.58 million pairs of producer and partition with one batch, 1.49 million with more, or 220,000 open transactions.
   producerState: pool({
     what: 'memory for the state of idempotent and transactional producers',
     unit: 'bytes',

@@ -24,14 +24,14 @@ export const produceHandler = defineHandler({
     allOf(producesInTransaction, requiresOfEach('topicData', 'responses', naming(to('WRITE', 'TOPIC'), topicNameOf))),
   begin: (broker, { body: request, context: { connection }, proceed }) =>
     whenLeaderReady(broker, { request, connection, proceed }),
-  handle: (broker, request, { version, connection, access }) => {
+  handle: (broker, request, { version, connection, access, clientId }) => {
     const rejection = request.acks === 0 ? null : broker.recentlyFenced.maybeRejectProduce(connection);
     if (rejection !== null) return rejection.then(() => toErrorResponse(request, ErrorCode.NOT_LEADER_OR_FOLLOWER, null));
     const respond = (topics: readonly TopicResult[]): HandlerResponse<ProduceResponseDraft> => {
       if (request.acks === 0) return topics.some(hasError) ? closeConnection : noResponse;
       return toResponse(topics, broker.image(), connection.listenerName);
     };
-    const appended = broker.appender.append(request, version, { kind: 'client', connection, access });
+    const appended = broker.appender.append(request, version, { kind: 'client', connection, clientId, access });
     return appended instanceof Promise ? appended.then(respond) : respond(appended);
   },
   errorResponse: (request, { errorCode, errorMessage }) =>

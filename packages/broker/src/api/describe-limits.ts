@@ -12,7 +12,8 @@ export const describeLimitsHandler = defineHandler({
     errorCode: ErrorCode.NONE,
     limits: broker.limits.usage().map(({ name, key, used, limit }) => {
       const { what: description, unit } = limitTable[name];
-      return { key, description, unit, used: Math.round(used), limit: Math.min(limit, Number.MAX_SAFE_INTEGER) };
+      const cause = name === 'producerState' ? broker.producerAdmission.creators.describe() : '';
+      return { key, description, unit, used: Math.round(used), limit: Math.min(limit, Number.MAX_SAFE_INTEGER), cause };
     }),
   }),
   errorResponse: (_request, { errorCode }) => ({ throttleTimeMs: 0, errorCode, limits: [] }),

@@ -120,7 +120,7 @@ class RunningNode implements Broker {
   async start(startedMs: number): Promise<void> {
     const { core, services, ports, web, membership, maintenance, ownVote, environment } = this.#parts;
     const { config, platform, log, options } = environment;
-    const memoryWarning = memoryWarningOf(environment.limits);
+    const memoryWarning = memoryWarningOf(environment.limits, config.view.number('jackdaw.memory.bytes'));
     if (memoryWarning !== null) log.warn({}, memoryWarning);
     options.onAssembled?.(services);
     await this.#foreignQuorum.start();

@@ -26,11 +26,16 @@ export function clientLimits(
   };
 }
 
-export function producerAdmissionOf({ limits, platform, log }: NodeEnvironment, logManager: LogManager): ProducerAdmission {
+export function producerAdmissionOf(
+  { limits, producerMemory, platform, log }: NodeEnvironment,
+  logManager: LogManager,
+): ProducerAdmission {
   return new ProducerAdmission({
     limits,
+    memory: producerMemory,
     clock: platform.clock,
     logs: () => logManager.logs(),
+    onNearlyFull: (reason) => log.warn({ reason }, 'the memory for producer state is nearly full'),
     onRejected: (owner, reason) => log.warnRateLimited({ owner, reason }, 'a producer was rejected: its state does not fit'),
   });
 }

@@ -4,7 +4,7 @@
  */
 import { EventEmitter } from 'node:events';
 import type { Limits } from '@jackdaw/base';
-import type { LogDirectory, PartitionLog } from '@jackdaw/log';
+import { ProducerMemory, type LogDirectory, type PartitionLog } from '@jackdaw/log';
 import { uuidBytes, uuidOf } from '@jackdaw/protocol';
 import type { SoftState } from '@jackdaw/raft';
 import type { BrokerConfig } from '../runtime/config/broker-config.ts';
@@ -16,7 +16,7 @@ import { RecentRequests } from '../web/observability/recent-requests.ts';
 import { limitsOf } from '../runtime/platform/broker-limits.ts';
 import { DiskMonitor } from '../runtime/platform/disk-monitor.ts';
 import type { Platform } from '../runtime/platform/platform.ts';
-import { systemPlatform } from '../runtime/platform/system-platform.ts';
+import { systemPlatform, withMemoryLimit } from '../runtime/platform/system-platform.ts';
 import { GenerationFence } from '../core/quorum/generation-fence.ts';
 import type { SettledNode } from '../core/quorum/join-cluster.ts';
 import { TrafficCounters } from '../core/replica/traffic-counters.ts';
@@ -58,6 +58,7 @@ export class NodeEnvironment {
   readonly log: BrokerLog;
   readonly timers: TimerWheel;
   readonly limits: Limits;
+  readonly producerMemory: ProducerMemory;
   readonly security: BrokerSecurity;
   readonly fence = new GenerationFence();
   readonly disks: DiskMonitor;
@@ -70,7 +71,7 @@ export class NodeEnvironment {
 
   constructor(settled: SettledNode, options: StartOptions) {
     const { config } = settled;
-    const platform = options.platform ?? systemPlatform;
+    const platform = withMemoryLimit(options.platform ?? systemPlatform, config.view.number('jackdaw.memory.bytes'));
     const { clock, scheduler, random } = platform;
     this.config = config;
     this.settled = settled;
@@ -78,7 +79,8 @@ export class NodeEnvironment {
     this.loggers = new Loggers(options.logger ?? createLogger({ nodeId: config.nodeId, ...config.log }));
     this.timers = new TimerWheel(clock, scheduler);
     this.limits = limitsOf(config.view, platform);
-    const stateLedgers = [this.limits.ledgerOf('producerState'), this.limits.ledgerOf('scheduledRecords')];
+    this.producerMemory = new ProducerMemory(this.limits.ledgerOf('producerState'));
+    const stateLedgers = [this.producerMemory.ledger, this.limits.ledgerOf('scheduledRecords')];
     platform.batchMemory?.exclude(() => stateLedgers.reduce((sum, { used }) => sum + used, 0));
     this.requests = new RecentRequests(clock);
     this.incarnationId = uuidOf(random.bytes(uuidBytes));

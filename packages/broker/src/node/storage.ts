@@ -38,7 +38,7 @@ export async function openStorage(environment: NodeEnvironment): Promise<NodeSto
   const logManager = await openLogs(config, {
     platform,
     log,
-    producerState: environment.limits.ledgerOf('producerState'),
+    producerMemory: environment.producerMemory,
     stalledMs: (directory) => environment.disks.stalledMs(directory),
     onDurable: (partitionLog) => void events.emit('durable', partitionLog),
     onCorrupt: (partitionLog) => void events.emit('corrupt', partitionLog),

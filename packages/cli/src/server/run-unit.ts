@@ -26,7 +26,9 @@ const timers: Timers = {
 /** Resolves when `signal` has stopped the brokers. Rejects with the error of a broker that could not start. */
 export async function runUnit({ config, brokers }: UnitPlan, context: Context, signal: AbortSignal): Promise<void> {
   const log = (await fromBroker('createLogger'))({ nodeId: null, ...config.log });
-  const { memoryLimitBytes } = (await fromBroker('platformForOneOf'))(brokers.length);
+  const { memoryLimitBytes: shareBytes = Infinity } = (await fromBroker('platformForOneOf'))(brokers.length);
+  const configuredBytes = config.view.number('jackdaw.memory.bytes');
+  const memoryLimitBytes = configuredBytes < 0 ? shareBytes : Math.min(shareBytes, configuredBytes);
   const endpoints = unitEndpoints(() => supervisor);
   const supervisor: Supervisor = new Supervisor({
     brokers,

@@ -13,6 +13,8 @@ export interface BrokerLimit {
   readonly unit: string;
   readonly used: number;
   readonly limit: number;
+  /** A sentence that names the clients that use the most, or empty if the broker does not know them. */
+  readonly cause: string;
 }
 
 /** A limit counts as nearly reached from this fraction on. */
@@ -37,7 +39,8 @@ export async function findNearLimits(cluster: Cluster, brokerIds: readonly numbe
   return found.length === 0 && silent.length > 0 ? null : found;
 }
 
-export function nearLimitWarning({ brokerId, key, description, unit, used, limit }: BrokerLimit): string {
+export function nearLimitWarning({ brokerId, key, description, unit, used, limit, cause }: BrokerLimit): string {
   const [usedText, limitText] = [used, limit].map((amount) => formatAmount(amount, unit as LimitUnit));
-  return `broker ${brokerId}, ${description}: ${usedText} of ${limitText}. Raise ${key} to allow more`;
+  const warning = `broker ${brokerId}, ${description}: ${usedText} of ${limitText}. Raise ${key} to allow more`;
+  return cause === '' ? warning : `${warning}. ${cause}`;
 }

@@ -6,9 +6,12 @@
 import { Ledger, noOwner } from '@jackdaw/base';
 
 /**
- * The memory charged per producer: a `ProducerTable` row, plus its part of the hash index and page overhead. A row never grows.
+ * The memory charged per producer: a `ProducerTable` row, its part of the hash index and page overhead, and 20 bytes toward its
+ * extension. An extension is never rejected, so this advance limits how far a pool that is full of rows can still grow.
  */
-export const bytesPerProducer = 180;
+export const bytesPerProducer = 104;
+/** The further memory charged once a producer has more than one batch in a partition. */
+export const bytesPerExtension = 76;
 /**
  * The memory charged for an open transaction in one partition, or for its pending verification. Includes the memory that its
  * marker will need.
@@ -27,9 +30,18 @@ export class ProducerMemory {
   readonly #owners = [noOwner];
   readonly #ownerIds = new Map([[noOwner, 0]]);
   readonly #freeOwnerIds: number[] = [];
+  #extensionBytes = 0;
 
   constructor(ledger = new Ledger(Number.POSITIVE_INFINITY)) {
     this.ledger = ledger;
+  }
+
+  /**
+   * The usage that counts against known producers. It omits extensions, which the number of rows already bounds, so that the
+   * second batches of some producers cannot lock the others out.
+   */
+  get usedWithoutExtensions(): number {
+    return this.ledger.used - this.#extensionBytes;
   }
 
   /**
@@ -37,7 +49,7 @@ export class ProducerMemory {
    * only from a marker.
    */
   get isExhausted(): boolean {
-    return this.ledger.used > this.ledger.capacity * exhaustedMultiple;
+    return this.usedWithoutExtensions > this.ledger.capacity * exhaustedMultiple;
   }
 
   /** Charges `owner`, and returns the id to pass to `release`. */
@@ -50,6 +62,12 @@ export class ProducerMemory {
       this.#ownerIds.set(owner, ownerId);
     }
     return ownerId;
+  }
+
+  /** Charges the owner of some rows for their extensions, or releases them if `count` is negative. */
+  addExtensions(ownerId: number, count: number): void {
+    this.#extensionBytes += count * bytesPerExtension;
+    this.ledger.add(this.#owners[ownerId] as string, count * bytesPerExtension);
   }
 
   release(ownerId: number, bytes: number): void {

@@ -1,14 +1,15 @@
 /**
  * The producers of one partition, in fixed-size rows outside the JavaScript heap.
  *
- * A row has room for all five batches, so a producer that is in the table never needs more memory. Rows are numbered from 0
- * without gaps: removing one moves the last row into its place. They are stored in small pages, so that growing never copies
- * more than one page. A chained hash index finds a producer's row.
+ * A row has room for one batch, which is all that a short-lived producer writes. With its second batch, a producer gets an
+ * extension for the other four, and keeps it until it expires. Rows are numbered from 0 without gaps: removing one moves the last
+ * row into its place. A chained hash index finds a producer's row.
  */
 import { noOwner, type Offset } from '@jackdaw/base';
 import { randomInt } from 'node:crypto';
 import { batchesPerProducer, type ProducerBatch, type ProducerEntry } from './producer-entry.ts';
 import { bytesPerProducer, type ProducerMemory } from './producer-memory.ts';
+import { RowPages } from './row-pages.ts';
 
 /** The positions of the fields in a row. */
 const producerIdAt = 0;
@@ -21,19 +22,21 @@ const nextRowAt = 32;
 const producerEpochAt = 36;
 const batchCountAt = 38;
 const ownerIdAt = 40;
-const batchesAt = 44;
+/** The number of the row's extension, or `noRow`. */
+const extensionAt = 44;
+const firstBatchAt = 48;
 /** The positions of the fields in a batch. */
 const lastOffsetAt = 0;
 const timestampAt = 8;
 const lastSequenceAt = 16;
 const offsetDeltaAt = 20;
 const batchBytes = 24;
-const rowBytes = batchesAt + batchesPerProducer * batchBytes;
+const rowBytes = firstBatchAt + batchBytes;
+/** The positions of the fields in an extension: the row that it belongs to, and the batches after the first. */
+const extendedRowAt = 0;
+const laterBatchesAt = 4;
+const extensionBytes = laterBatchesAt + (batchesPerProducer - 1) * batchBytes;
 
-const pageShift = 5;
-const rowsPerPage = 1 << pageShift;
-/** The first pages start with one row and double, so that a partition with few producers stays small. */
-const growingPages = 8;
 const minBuckets = 8;
 const noBuckets = new Int32Array(0);
 
@@ -44,10 +47,10 @@ const hashSeed = randomInt(2 ** 31);
 
 export class ProducerTable {
   #memory: ProducerMemory | null;
-  #pages: DataView[] = [];
+  readonly #rows = new RowPages(rowBytes);
+  readonly #extensions = new RowPages(extensionBytes);
   /** The first row of each hash bucket. The length is a power of two, and at least the number of rows. */
   #buckets = noBuckets;
-  #size = 0;
 
   /** The rows are charged to `memory`, unless it is null. */
   constructor(memory: ProducerMemory | null = null) {
@@ -55,50 +58,52 @@ export class ProducerTable {
   }
 
   get size(): number {
-    return this.#size;
+    return this.#rows.size;
   }
 
   /** Returns the producer's row, or `noRow`. The number is valid until the next removal. */
   find(producerId: number): number {
-    if (this.#size === 0) return noRow;
+    if (this.size === 0) return noRow;
     let row = this.#buckets[this.#bucketOf(producerId)] as number;
     while (row !== noRow && this.producerIdOf(row) !== producerId) row = this.#nextOf(row);
     return row;
   }
 
   producerIdOf(row: number): number {
-    return this.#pageOf(row).getFloat64(startOf(row) + producerIdAt, true);
+    return this.#rows.pageOf(row).getFloat64(this.#rows.startOf(row) + producerIdAt, true);
   }
 
   producerEpochOf(row: number): number {
-    return this.#pageOf(row).getInt16(startOf(row) + producerEpochAt, true);
+    return this.#rows.pageOf(row).getInt16(this.#rows.startOf(row) + producerEpochAt, true);
   }
 
   lastTimestampOf(row: number): number {
-    return this.#pageOf(row).getFloat64(startOf(row) + lastTimestampAt, true);
+    return this.#rows.pageOf(row).getFloat64(this.#rows.startOf(row) + lastTimestampAt, true);
   }
 
   txnFirstOffsetOf(row: number): Offset {
-    return this.#pageOf(row).getFloat64(startOf(row) + txnFirstOffsetAt, true);
+    return this.#rows.pageOf(row).getFloat64(this.#rows.startOf(row) + txnFirstOffsetAt, true);
   }
 
   coordinatorEpochOf(row: number): number {
-    return this.#pageOf(row).getInt32(startOf(row) + coordinatorEpochAt, true);
+    return this.#rows.pageOf(row).getInt32(this.#rows.startOf(row) + coordinatorEpochAt, true);
   }
 
   startSequenceOf(row: number): number {
-    return this.#pageOf(row).getInt32(startOf(row) + startSequenceAt, true);
+    return this.#rows.pageOf(row).getInt32(this.#rows.startOf(row) + startSequenceAt, true);
   }
 
   batchCountOf(row: number): number {
-    return this.#pageOf(row).getUint8(startOf(row) + batchCountAt);
+    return this.#rows.pageOf(row).getUint8(this.#rows.startOf(row) + batchCountAt);
   }
 
   /** Returns the index of the row's batch that ends with this sequence number and has this offset delta, or −1. */
   findBatch(row: number, lastSequence: number, offsetDelta: number): number {
-    const page = this.#pageOf(row);
     const count = this.batchCountOf(row);
-    for (let index = 0, at = startOf(row) + batchesAt; index < count; index++, at += batchBytes) {
+    const extension = this.#extensionOf(row);
+    for (let index = 0; index < count; index++) {
+      const page = this.#batchPageOf(row, extension, index);
+      const at = this.#batchStartOf(row, extension, index);
       if (page.getInt32(at + lastSequenceAt, true) !== lastSequence) continue;
       if (page.getInt32(at + offsetDeltaAt, true) === offsetDelta) return index;
     }
@@ -107,8 +112,9 @@ export class ProducerTable {
 
   /** Copies one of the row's batches into `batch`, and returns it. The oldest has index 0. */
   readBatch(row: number, index: number, batch: ProducerBatch): ProducerBatch {
-    const page = this.#pageOf(row);
-    const at = startOf(row) + batchesAt + index * batchBytes;
+    const extension = this.#extensionOf(row);
+    const page = this.#batchPageOf(row, extension, index);
+    const at = this.#batchStartOf(row, extension, index);
     batch.lastSequence = page.getInt32(at + lastSequenceAt, true);
     batch.lastOffset = page.getFloat64(at + lastOffsetAt, true);
     batch.offsetDelta = page.getInt32(at + offsetDeltaAt, true);
@@ -141,45 +147,48 @@ export class ProducerTable {
 
   /** Overwrites the row with an entry of the same producer. */
   write(row: number, entry: ProducerEntry): void {
-    const page = this.#pageOf(row);
-    const start = startOf(row);
+    const page = this.#rows.pageOf(row);
+    const start = this.#rows.startOf(row);
     page.setFloat64(start + lastTimestampAt, entry.lastTimestamp, true);
     page.setFloat64(start + txnFirstOffsetAt, entry.currentTxnFirstOffset, true);
     page.setInt32(start + coordinatorEpochAt, entry.coordinatorEpoch, true);
     page.setInt32(start + startSequenceAt, entry.startSequence, true);
     page.setInt16(start + producerEpochAt, entry.producerEpoch, true);
     page.setUint8(start + batchCountAt, entry.batches.length);
-    let at = start + batchesAt;
-    for (const batch of entry.batches) {
-      page.setFloat64(at + lastOffsetAt, batch.lastOffset, true);
-      page.setFloat64(at + timestampAt, batch.timestamp, true);
-      page.setInt32(at + lastSequenceAt, batch.lastSequence, true);
-      page.setInt32(at + offsetDeltaAt, batch.offsetDelta, true);
-      at += batchBytes;
+    let extension = this.#extensionOf(row);
+    if (extension === noRow && entry.batches.length > 1) extension = this.#extend(row);
+    for (let index = 0; index < entry.batches.length; index++) {
+      const batch = entry.batches[index] as ProducerBatch;
+      const batchPage = this.#batchPageOf(row, extension, index);
+      const at = this.#batchStartOf(row, extension, index);
+      batchPage.setFloat64(at + lastOffsetAt, batch.lastOffset, true);
+      batchPage.setFloat64(at + timestampAt, batch.timestamp, true);
+      batchPage.setInt32(at + lastSequenceAt, batch.lastSequence, true);
+      batchPage.setInt32(at + offsetDeltaAt, batch.offsetDelta, true);
     }
   }
 
   /** Removes a row. The last row takes its number, so a loop that removes rows must count down. */
   remove(row: number): void {
+    this.#removeExtension(row);
     this.#memory?.release(this.#ownerIdOf(row), bytesPerProducer);
     this.#unlink(row);
-    const last = --this.#size;
+    const last = this.size - 1;
+    if (row !== last) this.#unlink(last);
+    this.#rows.remove(row);
     if (row !== last) {
-      this.#unlink(last);
-      const [from, to] = [this.#pageOf(last), this.#pageOf(row)];
-      for (let at = 0; at < rowBytes; at += 4) to.setInt32(startOf(row) + at, from.getInt32(startOf(last) + at, true), true);
       this.#link(row);
+      this.#setExtension(row, this.#extensionOf(row));
     }
-    if (startOf(last) === 0) this.#pages.pop();
     if (last === 0) this.#buckets = noBuckets;
     else if (this.#buckets.length > minBuckets && last * 4 < this.#buckets.length) this.#rehash(this.#buckets.length / 2);
   }
 
   clear(): void {
     this.#releaseRows();
-    this.#pages = [];
+    this.#rows.clear();
+    this.#extensions.clear();
     this.#buckets = noBuckets;
-    this.#size = 0;
   }
 
   /** Stops charging the table's memory. The rows stay readable. */
@@ -195,36 +204,69 @@ export class ProducerTable {
 
   #releaseRows(): void {
     if (this.#memory === null) return;
-    for (let first = 0, row = 1; row <= this.#size; row++) {
-      if (row < this.#size && this.#ownerIdOf(row) === this.#ownerIdOf(first)) continue;
+    for (let first = 0, extensions = 0, row = 1; row <= this.size; row++) {
+      if (this.#extensionOf(row - 1) !== noRow) extensions++;
+      if (row < this.size && this.#ownerIdOf(row) === this.#ownerIdOf(first)) continue;
+      this.#memory.addExtensions(this.#ownerIdOf(first), -extensions);
       this.#memory.release(this.#ownerIdOf(first), (row - first) * bytesPerProducer);
       first = row;
+      extensions = 0;
     }
   }
 
   #add(producerId: number, owner: string): number {
-    const row = this.#size;
-    this.reserve(row + 1);
-    const pageIndex = row >> pageShift;
-    const start = startOf(row);
-    if (start === 0) {
-      this.#pages.push(new DataView(new ArrayBuffer(pageIndex < growingPages ? rowBytes : rowsPerPage * rowBytes)));
-    } else if (start === this.#pageOf(row).byteLength) {
-      const grown = new Uint8Array(2 * start);
-      grown.set(new Uint8Array(this.#pageOf(row).buffer));
-      this.#pages[pageIndex] = new DataView(grown.buffer);
-    }
-    const page = this.#pageOf(row);
+    this.reserve(this.size + 1);
+    const row = this.#rows.add();
+    const page = this.#rows.pageOf(row);
+    const start = this.#rows.startOf(row);
     page.setFloat64(start + producerIdAt, producerId, true);
     page.setInt32(start + ownerIdAt, this.#memory?.charge(owner, bytesPerProducer) ?? 0, true);
-    this.#size++;
+    this.#setExtension(row, noRow);
     this.#link(row);
     return row;
   }
 
+  #extend(row: number): number {
+    const extension = this.#extensions.add();
+    this.#setExtension(row, extension);
+    this.#memory?.addExtensions(this.#ownerIdOf(row), 1);
+    return extension;
+  }
+
+  #removeExtension(row: number): void {
+    const extension = this.#extensionOf(row);
+    if (extension === noRow) return;
+    this.#memory?.addExtensions(this.#ownerIdOf(row), -1);
+    const extensions = this.#extensions;
+    extensions.remove(extension);
+    if (extension === extensions.size) return;
+    // The last extension has taken this number, so its row must point here.
+    this.#setExtension(extensions.pageOf(extension).getInt32(extensions.startOf(extension) + extendedRowAt, true), extension);
+  }
+
+  #extensionOf(row: number): number {
+    return this.#rows.pageOf(row).getInt32(this.#rows.startOf(row) + extensionAt, true);
+  }
+
+  /** Makes a row and its extension point at each other. */
+  #setExtension(row: number, extension: number): void {
+    this.#rows.pageOf(row).setInt32(this.#rows.startOf(row) + extensionAt, extension, true);
+    if (extension === noRow) return;
+    this.#extensions.pageOf(extension).setInt32(this.#extensions.startOf(extension) + extendedRowAt, row, true);
+  }
+
+  #batchPageOf(row: number, extension: number, index: number): DataView {
+    return index === 0 ? this.#rows.pageOf(row) : this.#extensions.pageOf(extension);
+  }
+
+  #batchStartOf(row: number, extension: number, index: number): number {
+    if (index === 0) return this.#rows.startOf(row) + firstBatchAt;
+    return this.#extensions.startOf(extension) + laterBatchesAt + (index - 1) * batchBytes;
+  }
+
   #rehash(bucketCount: number): void {
     this.#buckets = new Int32Array(bucketCount).fill(noRow);
-    for (let row = 0; row < this.#size; row++) this.#link(row);
+    for (let row = 0; row < this.size; row++) this.#link(row);
   }
 
   #link(row: number): void {
@@ -249,29 +291,20 @@ export class ProducerTable {
   }
 
   #nextOf(row: number): number {
-    return this.#pageOf(row).getInt32(startOf(row) + nextRowAt, true);
+    return this.#rows.pageOf(row).getInt32(this.#rows.startOf(row) + nextRowAt, true);
   }
 
   #setNext(row: number, next: number): void {
-    this.#pageOf(row).setInt32(startOf(row) + nextRowAt, next, true);
+    this.#rows.pageOf(row).setInt32(this.#rows.startOf(row) + nextRowAt, next, true);
   }
 
   #ownerIdOf(row: number): number {
-    return this.#pageOf(row).getInt32(startOf(row) + ownerIdAt, true);
-  }
-
-  #pageOf(row: number): DataView {
-    return this.#pages[row >> pageShift] as DataView;
+    return this.#rows.pageOf(row).getInt32(this.#rows.startOf(row) + ownerIdAt, true);
   }
 }
 
 export function emptyBatch(): ProducerBatch {
   return { lastSequence: -1, lastOffset: -1, offsetDelta: 0, timestamp: -1 };
-}
-
-/** Returns the position of a row in its page. */
-function startOf(row: number): number {
-  return (row & (rowsPerPage - 1)) * rowBytes;
 }
 
 /** The finalizer of MurmurHash3. */

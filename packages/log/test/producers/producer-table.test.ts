@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { Prng } from '@jackdaw/base';
 import { crc32c, decodeBody, producerSnapshot, Reader } from '@jackdaw/protocol';
 import { emptyProducerEntry, firstSequenceOf, type ProducerEntry } from '../../src/producers/producer-entry.ts';
-import { bytesPerProducer, ProducerMemory } from '../../src/producers/producer-memory.ts';
+import { bytesPerExtension, bytesPerProducer, ProducerMemory } from '../../src/producers/producer-memory.ts';
 import { noRow, ProducerTable } from '../../src/producers/producer-table.ts';
 import { decodeEntries, encodeEntries, entriesOf } from './snapshot-support.ts';
 
@@ -37,7 +37,7 @@ test('a producer table behaves like a map while it grows and shrinks, and charge
     const prng = new Prng(seed);
     const memory = new ProducerMemory();
     const table = new ProducerTable(memory);
-    const model = new Map<number, { entry: ProducerEntry; owner: string }>();
+    const model = new Map<number, { entry: ProducerEntry; owner: string; isExtended: boolean }>();
     const idCount = [3, 40, 200, 700][seed % 4] as number;
     const reused = emptyProducerEntry(-1);
     for (let step = 1; step <= 6_000; step++) {
@@ -49,16 +49,23 @@ test('a producer table behaves like a map while it grows and shrinks, and charge
       if (prng.chance(step % 3_000 < 1_200 ? 0.9 : 0.03)) {
         const [entry, owner] = [randomEntry(prng, producerId), `user-${prng.below(8)}`];
         table.set(entry, owner);
-        model.set(producerId, { entry, owner: known?.owner ?? owner });
+        model.set(producerId, {
+          entry,
+          owner: known?.owner ?? owner,
+          isExtended: known?.isExtended === true || entry.batches.length > 1,
+        });
       } else if (model.delete(producerId)) table.remove(row);
       if (step % 600 !== 0) continue;
       assert.deepEqual(byId(entriesOf(table)), byId([...model.values()].map(({ entry }) => entry)));
       const charges = new Map<string, number>();
-      for (const { owner } of model.values()) charges.set(owner, (charges.get(owner) ?? 0) + bytesPerProducer);
+      for (const { owner, isExtended } of model.values()) {
+        charges.set(owner, (charges.get(owner) ?? 0) + bytesPerProducer + (isExtended ? bytesPerExtension : 0));
+      }
+      assert.equal(memory.usedWithoutExtensions, model.size * bytesPerProducer);
       assert.deepEqual(memory.ledger.usedByOwner, charges);
     }
     table.clear();
-    assert.deepEqual([table.size, memory.ledger.usedByOwner.size], [0, 0]);
+    assert.deepEqual([table.size, memory.ledger.usedByOwner.size, memory.usedWithoutExtensions], [0, 0, 0]);
   }
 });
 

@@ -4,7 +4,7 @@
  */
 import { api } from '../api.ts';
 import type { Body } from '../schema.ts';
-import { array, int16, int32, int64, message, string } from '../schema.ts';
+import { array, int16, int32, int64, message, string, tagged } from '../schema.ts';
 
 const key = 20_050;
 
@@ -28,6 +28,8 @@ export const describeLimitsResponse = message(
        */
       used: int64,
       limit: int64,
+      /** A sentence that names the clients that use the most, if the broker tracks them for this limit. */
+      cause: tagged(0, string),
     }),
   },
 );

@@ -49,7 +49,7 @@ export function appendBatch(request: AppendRequest, batch: PartitionBatch, async
   if (valid.error !== null) return reject(request, batch, rejected(valid.error, valid.message, valid.recordErrors));
 
   if (origin.kind === 'client') {
-    const message = broker.producerAdmission.checkBatch(request, origin.connection, leaderPartition.producers, valid.batches);
+    const message = broker.producerAdmission.checkBatch(request, origin, leaderPartition.producers, valid.batches);
     if (message !== null) return result.fail(producerStateFull, message);
   }
 

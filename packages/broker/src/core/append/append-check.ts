@@ -16,6 +16,7 @@ export type AppendOrigin =
   | {
       readonly kind: 'client';
       readonly connection: ClientPresence & Pick<Connection, 'owner' | 'isClosed' | 'principal' | 'remoteAddress'>;
+      readonly clientId: string;
       readonly access: AccessGuard;
     }
   | { readonly kind: 'broker' };

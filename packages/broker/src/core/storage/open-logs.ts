@@ -8,7 +8,7 @@ import {
   LogManager,
   makeDirectoryDurable,
   parsePartitionDirectory,
-  ProducerMemory,
+  type ProducerMemory,
   readMetaProperties,
   StorageError,
   type Fs,
@@ -16,7 +16,7 @@ import {
   type LogDirectory,
   type PartitionLog,
 } from '@jackdaw/log';
-import { buggify, type Ledger } from '@jackdaw/base';
+import { buggify } from '@jackdaw/base';
 import { effectiveTopicConfig } from '@jackdaw/metadata';
 import { uuidBytes, uuidOf } from '@jackdaw/protocol';
 import type { BrokerConfig } from '../../runtime/config/broker-config.ts';
@@ -33,7 +33,7 @@ export interface OpenLogsOptions {
   readonly platform: Platform;
   readonly log: Notices;
   /** The pool that counts the state of producers. A restore has none. */
-  readonly producerState?: Ledger;
+  readonly producerMemory?: ProducerMemory;
   /** See `DiskMonitor.stalledMs`. A restore does not monitor its disks. */
   readonly stalledMs?: (directory: string) => number;
   readonly onDurable: (log: PartitionLog) => void;
@@ -91,7 +91,7 @@ async function openDirectories(config: BrokerConfig, options: OpenLogsOptions): 
     nodeId: config.nodeId,
     configOf: configsAtStart(config, !wasRegisteredHere(fs, config.logDirs)),
     maxProducerIdExpirationMs: () => config.view.number('producer.id.expiration.ms'),
-    producerMemory: new ProducerMemory(options.producerState),
+    producerMemory: options.producerMemory,
     openSegments: {
       ...defaultOpenSegmentsLimits,
       ...activeSegmentLimits(options.platform.maxDescriptors),

@@ -16,11 +16,17 @@ export function limitsOf(view: ConfigView, platform: Pick<Platform, 'clock' | 'm
   return new Limits({ clock, memoryBytes, heapBytes, setting: view.limitSetting });
 }
 
-/** Returns a warning if the broker has too little memory for its settings, and otherwise null. */
-export function memoryWarningOf(limits: Limits): string | null {
+/**
+ * Returns a warning if the broker has too little memory for its settings, and otherwise null.
+ * `configuredBytes` is `jackdaw.memory.bytes`.
+ */
+export function memoryWarningOf(limits: Limits, configuredBytes = -1): string | null {
   const size = (bytes: number): string => formatAmount(bytes, 'bytes');
   const has = `the broker may use ${size(limits.memoryBytes)} of memory`;
-  const remedy = "raise the container's limit or ulimit -d";
+  const remedy =
+    configuredBytes === limits.memoryBytes ? 'raise jackdaw.memory.bytes' : "raise the container's limit or ulimit -d";
+  if (configuredBytes > limits.memoryBytes)
+    return `${has}, but jackdaw.memory.bytes is ${size(configuredBytes)}: lower it, or ${remedy}`;
   if (limits.memoryBytes < minMemoryBytes) return `${has}, but needs at least ${size(minMemoryBytes)} under load: ${remedy}`;
   const ceilingBytes = limits.valueOf('batchBytes');
   const neededBytes = ceilingBytes * memoryPerBatchByte;

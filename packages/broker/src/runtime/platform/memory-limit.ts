@@ -18,7 +18,28 @@ export function memoryLimitBytes(brokers = 1): number {
 
 /** Returns the machine's memory, or the container's limit if that is lower. */
 export function machineMemoryBytes(): number {
-  return Math.min(totalmem(), process.constrainedMemory() || Infinity);
+  return Math.min(totalmem(), process.constrainedMemory() || Infinity, cgroupLimitBytes());
+}
+
+/**
+ * Returns the lowest memory limit of this process's cgroup and its ancestors. Node reads only the cgroup's own limit, but a
+ * systemd slice or a Fargate task sets it on a parent.
+ */
+export function cgroupLimitBytes(read: (path: string) => string = readOrEmpty): number {
+  const membership = read('/proc/self/cgroup');
+  const v1Path = /^\d+:(?:\w+,)*memory(?:,\w+)*:(.*)$/m.exec(membership)?.[1];
+  const names = (v1Path ?? /^0::(.*)$/m.exec(membership)?.[1] ?? '').split('/').filter((name) => name !== '');
+  let limitBytes = Infinity;
+  for (let depth = 0; depth <= names.length; depth++) {
+    const path = ['', ...names.slice(0, depth)].join('/');
+    // In cgroup v1, the hierarchical limit includes the ancestors that a container cannot see.
+    const limit =
+      v1Path === undefined
+        ? /^(\d+)/.exec(read(`/sys/fs/cgroup${path}/memory.max`))
+        : /^hierarchical_memory_limit (\d+)/m.exec(read(`/sys/fs/cgroup/memory${path}/memory.stat`));
+    limitBytes = Math.min(limitBytes, Number(limit?.[1]) || Infinity);
+  }
+  return limitBytes;
 }
 
 /**
@@ -36,9 +57,13 @@ export function allowHeapGrowth(percent: number): void {
 }
 
 function dataLimitBytes(): number {
+  return Number(/^Max data size\s+(\d+)/m.exec(readOrEmpty('/proc/self/limits'))?.[1] ?? Infinity);
+}
+
+function readOrEmpty(path: string): string {
   try {
-    return Number(/^Max data size\s+(\d+)/m.exec(readFileSync('/proc/self/limits', 'utf8'))?.[1] ?? Infinity);
+    return readFileSync(path, 'utf8');
   } catch {
-    return Infinity;
+    return '';
   }
 }

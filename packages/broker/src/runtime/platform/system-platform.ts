@@ -19,7 +19,7 @@ import { collectGarbage } from './collect-garbage.ts';
 import { descriptorLimit } from './descriptors.ts';
 import { LoopWatch } from './loop-watch.ts';
 import { fitGarbageCollectorTo, memoryLimitBytes } from './memory-limit.ts';
-import type { Platform } from './platform.ts';
+import { memoryLimitOf, type Platform } from './platform.ts';
 import { systemClock } from '../time/system-clock.ts';
 import { systemScheduler } from '../time/system-scheduler.ts';
 import { timedFs } from './timed-fs.ts';
@@ -37,7 +37,7 @@ const memoryBytes = memoryLimitBytes();
 fitGarbageCollectorTo(memoryBytes);
 const loop = new LoopWatch();
 const sendProgress = new SendProgress(systemClock);
-const fs = timedFs(new NodeFs(), (durationMs) => loop.onDisk(durationMs));
+const systemFs = timedFs(new NodeFs(), (durationMs) => loop.onDisk(durationMs));
 
 /** Calls the callback every 40 ms while the process is busy, and occasionally while it is idle. It adds no wake-ups. */
 export function whileBusy(callback: () => void): void {
@@ -55,7 +55,7 @@ export const systemPlatform: Platform = {
   openStore,
   rpc: createGrpcNetwork(),
   maxDescriptors,
-  ...partsSizedFor(memoryBytes),
+  ...partsSizedFor(memoryBytes, systemFs),
   heapLimitBytes: getHeapStatistics().heap_size_limit,
   decompressGzip: decompressGzipAsync,
   cores: availableParallelism(),
@@ -67,12 +67,19 @@ export const systemPlatform: Platform = {
 
 /** Returns the platform for one of several broker processes, which divide the machine's memory equally. */
 export function platformForOneOf(brokers: number): Platform {
-  const shareBytes = memoryLimitBytes(brokers);
-  fitGarbageCollectorTo(shareBytes);
-  return { ...systemPlatform, ...partsSizedFor(shareBytes) };
+  return withMemoryLimit(systemPlatform, memoryLimitBytes(brokers));
 }
 
-function partsSizedFor(limitBytes: number): Pick<Platform, 'memoryLimitBytes' | 'batchMemory' | 'fs'> {
+/** Returns the platform with at most this much memory. −1 means no further limit. */
+export function withMemoryLimit(platform: Platform, limitBytes: number): Platform {
+  if (limitBytes < 0 || limitBytes >= memoryLimitOf(platform)) return platform;
+  // A simulated platform has no real memory to manage.
+  if (platform.batchMemory === undefined) return { ...platform, memoryLimitBytes: limitBytes };
+  fitGarbageCollectorTo(limitBytes);
+  return { ...platform, ...partsSizedFor(limitBytes, platform.fs) };
+}
+
+function partsSizedFor(limitBytes: number, fs: Platform['fs']): Pick<Platform, 'memoryLimitBytes' | 'batchMemory' | 'fs'> {
   const batchMemory = new BatchMemory({
     clock: systemClock,
     timers: systemScheduler,

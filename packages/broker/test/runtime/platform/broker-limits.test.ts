@@ -34,6 +34,7 @@ test('queued.max.request.bytes=0 means the default, and no value is below the si
 
 test('a broker warns if its memory is too small, or too small for its batch ceiling', () => {
   assert.equal(memoryWarningOf(limitsWith(256)), null);
+  assert.match(memoryWarningOf(limitsWith(256), 512 * mebibyte) ?? '', /256 MiB.*jackdaw\.memory\.bytes is 512 MiB/);
   assert.match(memoryWarningOf(limitsWith(200)) ?? '', /200 MiB.*at least 256 MiB/);
   assert.match(memoryWarningOf(limitsWith(1_024, { 'jackdaw.max.batch.bytes': 200 })) ?? '', /1 GiB.*can need 2 GiB/);
 });
