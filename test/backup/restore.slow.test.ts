@@ -217,6 +217,22 @@ test('restoring a node warns of topics that have expired since the point, and th
   assert.deepEqual(await restored.values('brief'), ['one']);
 });
 
+test("restoring a node warns of records that the new config's defaults will delete", async (t) => {
+  const topics = { ledger: {}, pinned: { configs: { 'retention.ms': '-1' } }, recent: {} };
+  const cluster = await BackedUpCluster.start(t, { topics, config: { 'log.retention.hours': -1 } });
+  for (const topic of ['ledger', 'pinned'])
+    await cluster.jackdaw.produce(topic, [{ value: 'old', timestamp: Date.now() - 30 * 86_400_000 }]);
+  await cluster.jackdaw.produce('recent', ['new']);
+  await cluster.nextPoint();
+  await cluster.jackdaw.stop();
+  const restore = `restore ${source} --data-dir restored/1 --broker-ids 1`;
+  await cluster.expect(`${restore} --dry-run --set log.retention.hours=-1`, 0, /^(?!.*will delete)/s);
+  await cluster.expect(`${restore} --dry-run --set log.retention.bytes=1`, 0, /retention.bytes=1 will delete/);
+  await cluster.expect(`${restore} --dry-run --set log.cleanup.policy=compact`, 0, /cleanup.policy=compact will delete/);
+  for (const line of [`${restore} --dry-run`, restore])
+    await cluster.expect(line, 0, /retention.ms=604800000 will delete restored records of ledger\./);
+});
+
 test('an overdue point is reported although nothing has failed', async (t) => {
   const config = { 'jackdaw.backup.max.bytes.per.second': 1024 };
   const cluster = await BackedUpCluster.start(t, { topics: { orders: { partitions: 1 } }, config });

@@ -231,8 +231,8 @@ test('each step needs its ACL, and the overview names only what the user may see
   assert.equal(await anna.errorOf('GET', '/backup/points'), '403 CLUSTER_AUTHORIZATION_FAILED');
 });
 
-test('a shift is rejected for a partition without a committed offset', async () => {
+test('a shift starts from the end of a partition without a committed offset', async () => {
   await prepare('shifted', 3, 1);
-  assert.equal(await api.errorOf('POST', '/groups/fresh/offsets', { topic: 'shifted', to: '-1' }), '409 NO_OFFSET');
-  assert.deepEqual(await committed('fresh'), []);
+  await api.send('POST', '/groups/fresh/offsets', { topic: 'shifted', to: '-1' });
+  assert.deepEqual(await committed('fresh'), [2, 2]);
 });

@@ -1,5 +1,6 @@
 /** Tests the console's dialogs for everyday administration in a browser, against a real broker. */
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { commitOffsets, deleteTopics, describeConfigs, fetchOffsets, setPassword } from '@jackdaw/client';
 import { startCluster } from '@jackdaw/testing';
@@ -66,6 +67,8 @@ test('an administrator trims a topic, changes configs and passwords, and elects 
     await cluster.produce('growing', ['later']);
     await confirm('Reset 1 offset');
     assert.equal((await fetchOffsets(client, 'readers'))[0]?.offset, 1);
+    const [download] = await Promise.all([page.waitForEvent('download'), page.getByText('download the old offsets').click()]);
+    assert.equal(readFileSync(await download.path(), 'utf8'), 'growing,0,0\n');
 
     await page.goto(`${url}#/topics/growing/partitions`);
     await click('Delete records');
@@ -97,6 +100,30 @@ test('an administrator trims a topic, changes configs and passwords, and elects 
     await click('Change log.retention.ms');
     await confirm('Remove this cluster-wide value');
     assert.ok((await defaults()).every(({ name }) => name !== 'log.retention.ms'));
+  });
+
+  await t.test('shorter retention needs a confirmation, and is rejected once the topic is protected', async () => {
+    await cluster.createTopic('ledger');
+    await cluster.produce('ledger', [{ value: 'old', timestamp: Date.now() - 7_200_000 }, 'new']);
+    const retention = async () =>
+      (await describeConfigs(client, [{ type: 'topic', name: 'ledger' }], { keys: ['retention.ms'] }))[0]?.entries[0]?.value;
+    const save = async (key: string, value: string): Promise<void> => {
+      await click(`Change ${key}`);
+      await dialog.getByRole('textbox').fill(value);
+      await click('Save');
+    };
+    await page.goto(`${url}#/topics/ledger/configuration`);
+    await save('retention.ms', '1h');
+    await dialog.getByText(/about 1 of the 2 record/).waitFor();
+    assert.ok(await dialogButton('Save anyway').isDisabled());
+    assert.equal(await retention(), '604800000');
+    await dialog.getByLabel('Delete these records').check();
+    await confirm('Save anyway');
+    assert.equal(await retention(), '3600000');
+    await save('jackdaw.protected', 'true');
+    await save('retention.ms', '7');
+    await dialog.getByText(/Topic ledger is protected/).waitFor();
+    await confirm('Cancel');
   });
 
   await t.test('an election shows its result', async () => {

@@ -5,9 +5,10 @@ import { alterConfigs, describeConfigs, type Cluster, type ConfigChange } from '
 import type { Context } from './command.ts';
 import { UsageError, type ExitCode } from './failure.ts';
 import { parseConfigs, readableValue } from './input/config-values.ts';
+import { confirmConfigChange } from './input/confirm-configs.ts';
 import { nearestName } from './input/suggest.ts';
 import { printOutcomes } from './outcomes.ts';
-import { isDynamicConfig, kafkaAlteredLine, kafkaConfigLines } from './output/kafka-configs.ts';
+import { kafkaAlteredLine, kafkaConfigLines } from './output/kafka-configs.ts';
 
 const actions = ['get', 'set', 'unset'] as const;
 
@@ -50,6 +51,7 @@ export async function runConfigCommand(
   const { type, name } = resource;
   const cluster = await context.connect();
   await resource.expect(cluster);
+  await confirmConfigChange(context, cluster, { type, name }, changes);
   const outcome = await alterConfigs(cluster, { type, name }, changes);
   return printOutcomes(context.out, [name === '' ? { ...outcome, name: 'default' } : outcome], {
     done: 'altered',
@@ -87,11 +89,7 @@ async function getConfigs(
       },
     ],
     name: (entry) => entry.name,
-    kafka: () => {
-      const isSelected = show.withDefaults || show.keys.length > 0;
-      const shown = entries.filter((entry) => isSelected || isDynamicConfig({ type, name }, entry));
-      return kafkaConfigLines({ type, name }, shown, show.withDefaults);
-    },
+    kafka: () => kafkaConfigLines({ type, name }, entries, show.withDefaults),
     whenEmpty:
       name === '' ? 'no cluster-wide defaults are set' : `this ${type} has no config overrides; use --all to show the defaults`,
   });

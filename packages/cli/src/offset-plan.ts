@@ -1,43 +1,58 @@
-/** Reads the file of `jackdaw group reset-offsets --from-file`. */
+/** Reads the file of `reset-offsets --from-file`, which may be a pipe and is therefore read only once. */
 import { partitionKey, type PartitionOffset } from '@jackdaw/client';
 import { UsageError } from './failure.ts';
 import { readTextFile } from './input/encoding.ts';
 
-/** Reads a CSV file of topic,partition,offset, as written by `--export`, kafka-consumer-groups or a spreadsheet. */
-export function readPlanFile(file: string): Map<string, PartitionOffset> {
-  const plan = new Map<string, PartitionOffset>();
-  const lines = readTextFile(file).split(/\r\n|\r|\n/);
-  const firstLine = lines.findIndex((line) => !isBlank(line));
-  lines.forEach((line, i) => {
-    if (isBlank(line) || (i === firstLine && isHeader(line))) return;
-    const row = parseRow(line);
-    if (row === null) throw new UsageError(`--from-file: line ${i + 1} is not topic,partition,offset: ${line.slice(0, 80)}`);
-    plan.set(partitionKey(row.topic, row.partition), row);
-  });
-  return plan;
+interface Line {
+  readonly number: number;
+  readonly text: string;
 }
 
-/**
- * Reads a CSV file of group,topic,partition,offset, which kafka-consumer-groups exports for several groups. Returns null if the
- * first line has another form.
- */
-export function readGroupPlansFile(file: string): Map<string, PartitionOffset[]> | null {
+/** Reads a CSV file of topic,partition,offset, as written by `--export`, kafka-consumer-groups or a spreadsheet. */
+export function readPlanFile(file: string): Map<string, PartitionOffset> {
+  return parsePlan(readLines(file));
+}
+
+/** Also accepts group,topic,partition,offset, as kafka-consumer-groups exports it, and returns that by group. */
+export function readGroupPlansFile(file: string): Map<string, PartitionOffset[]> | PartitionOffset[] {
+  const lines = readLines(file);
   const plans = new Map<string, PartitionOffset[]>();
-  for (const [i, line] of readTextFile(file)
-    .split(/\r\n|\r|\n/)
-    .entries()) {
-    if (isBlank(line)) continue;
-    const [, quoted, plain = '', rest = ''] = /^(?:"((?:[^"]|"")*)"|([^",]*)),(.*)$/.exec(line) ?? [];
+  for (const [i, { number, text }] of lines.entries()) {
+    // A group id may contain the separators that the file does not use.
+    const [, quoted, plain = '', rest = ''] =
+      groupColumns.map((column) => column.exec(text)).find((match) => match && parseRow(match[3] ?? '')) ?? [];
     const row = parseRow(rest);
-    if (row === null && plans.size === 0) return null;
+    if (row === null && i === 0 && /^\W*group/i.test(text) && isHeader(text.replace(/^[^,;\t]*./, ''))) continue;
+    if (row === null && i === 0) return [...parsePlan(lines).values()];
     if (row === null)
-      throw new UsageError(`--from-file: line ${i + 1} is not group,topic,partition,offset: ${line.slice(0, 80)}`);
+      throw new UsageError(`--from-file: line ${number} is not group,topic,partition,offset: ${text.slice(0, 80)}`);
     const groupId = quoted?.replaceAll('""', '"') ?? plain;
     const plan = plans.get(groupId) ?? [];
     plan.push(row);
     plans.set(groupId, plan);
   }
   return plans;
+}
+
+const groupColumns = [',', ';', '\t'].map(
+  (separator) => new RegExp(`^(?:"((?:[^"]|"")*)"|([^"${separator}]*))${separator}(.*)$`),
+);
+
+/** Returns the lines that are not blank. */
+function readLines(file: string): Line[] {
+  const lines = readTextFile(file).split(/\r\n|\r|\n/);
+  return lines.map((text, i) => ({ number: i + 1, text })).filter(({ text }) => !isBlank(text));
+}
+
+function parsePlan(lines: readonly Line[]): Map<string, PartitionOffset> {
+  const plan = new Map<string, PartitionOffset>();
+  for (const [i, { number, text }] of lines.entries()) {
+    if (i === 0 && isHeader(text)) continue;
+    const row = parseRow(text);
+    if (row === null) throw new UsageError(`--from-file: line ${number} is not topic,partition,offset: ${text.slice(0, 80)}`);
+    plan.set(partitionKey(row.topic, row.partition), row);
+  }
+  return plan;
 }
 
 function parseRow(line: string): PartitionOffset | null {

@@ -9,7 +9,7 @@ import type { Listing, Output } from './output/output.ts';
 
 export interface OutcomeTexts {
   /** The status shown for a success, such as "created" or "deleted". */
-  readonly done: string;
+  readonly done: string | ((name: string) => string);
   /** Formats the `-o kafka` line for a success. If omitted, nothing is printed. */
   readonly kafkaDone?: (name: string) => string;
   /** Formats the `-o kafka` line for a failure. */
@@ -21,7 +21,11 @@ export async function printOutcomes(out: Output, outcomes: readonly Outcome[], t
     rows: outcomes,
     columns: [
       { header: 'NAME', value: (row) => row.name },
-      { header: 'STATUS', value: () => texts.done, tone: () => 'good' },
+      {
+        header: 'STATUS',
+        value: ({ name }) => (typeof texts.done === 'string' ? texts.done : texts.done(name)),
+        tone: () => 'good',
+      },
     ],
     name: (row) => row.name,
     data: ({ name, error }) => ({

@@ -125,7 +125,10 @@ export class Cluster {
   async topic(name: string, options: { isFresh?: boolean; autoCreate?: boolean } = {}): Promise<TopicMetadata> {
     const cached = options.isFresh === true ? undefined : this.#state.topics.getYoungerThan(this.options.metadataMaxAgeMs, name);
     if (cached !== undefined) return cached;
-    const metadata = await this.fetchMetadata([name], { autoCreate: options.autoCreate ?? false });
+    let metadata = await this.fetchMetadata([name], { autoCreate: options.autoCreate ?? false });
+    // A topic that was just created through the admin broker may not have reached the other brokers.
+    const from = metadata.topics[0]?.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION ? this.#adminBrokerId() : undefined;
+    if (from !== undefined) metadata = await this.fetchMetadata([name], { from });
     const topic = metadata.topics.find((candidate) => candidate.name === name);
     const errorCode = topic === undefined ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION : topic.errorCode;
     if (topic === undefined || errorCode !== 0) throw new KafkaError(errorCode, `topic "${name}": ${errorText(errorCode)}`);
@@ -223,6 +226,8 @@ export class Cluster {
    * changes.
    */
   async callController<Draft, Body>(api: Api<Draft, Body>, draft: Draft, options: CallOptions = {}): Promise<Body> {
+    const adminId = this.#adminBrokerId();
+    if (adminId !== undefined) return this.callNode(adminId, api, draft, { ...options, lane: adminLaneOf(api) });
     const nodeId = await this.controllerNode();
     return this.callLeader(nodeId, api, draft, {
       ...options,
@@ -232,6 +237,9 @@ export class Cluster {
 
   /** Sends one request to any reachable broker. */
   async callAny<Draft, Body>(api: Api<Draft, Body>, draft: Draft, options: CallOptions = {}): Promise<Body> {
+    // Leaders and coordinators are always looked up in rotation, because one broker's metadata can stay stale (A26).
+    const adminId = /^(Metadata|FindCoordinator)$/.test(apiNameOf(api)) ? undefined : this.#adminBrokerId();
+    if (adminId !== undefined) return this.callNode(adminId, api, draft, { ...options, lane: adminLaneOf(api) });
     if (this.#gate !== undefined && isQuery(api)) {
       return this.#gate(null, (admit) => this.ungated.callAny(api, draft, { ...options, admit }));
     }
@@ -475,6 +483,11 @@ export class Cluster {
     });
   }
 
+  #adminBrokerId(): number | undefined {
+    const { adminBrokerId } = this.options;
+    return adminBrokerId !== undefined && this.#state.brokers.has(adminBrokerId) ? adminBrokerId : undefined;
+  }
+
   #candidates(lane: string): Candidate[] {
     const candidates = [...this.#state.brokers].map(([nodeId, address]): Candidate => ({
       key: `${nodeId}/${lane}`,
@@ -525,4 +538,9 @@ interface SendOptions {
 
 function isReadOnly(api: AnyApi): boolean {
   return /^(ApiVersions|Describe|FindCoordinator|List|Metadata)/.test(apiNameOf(api));
+}
+
+/** A request that waits for the controller gets its own connection, so that it does not block queries. */
+function adminLaneOf(api: AnyApi): string {
+  return isReadOnly(api) && apiNameOf(api) !== 'DescribeQuorum' ? 'main' : 'controller';
 }

@@ -100,6 +100,7 @@ export {
   type UnreadRecords,
 } from './admin/unread-records.ts';
 export { PageReader } from './redrive/page-reader.ts';
+export { previewConfigChange, type ConfigPreview } from './admin/config-preview.ts';
 export { applyTrim, hasDeliveryDelay, planTrims, epochTimeProblem, type Trim, type TrimBoundary } from './admin/trim.ts';
 export { apiNameOf, type AnyApi, type Api } from './wire.ts';
 export {
@@ -137,6 +138,7 @@ export { BrokerFanOut, type OnUnreachable } from './admin/broker-fan-out.ts';
 export { aclText, createAcls, deleteAcls, listAcls, type Acl, type AclFilter, type AclOptions } from './admin/acls.ts';
 export {
   alterConfigs,
+  isDynamicConfig,
   describeConfigs,
   listConfigResources,
   type ConfigChange,

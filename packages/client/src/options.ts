@@ -31,6 +31,8 @@ export interface ClientOptions {
   readonly bootstrapServers: string | readonly string[];
   /** Sent with every request; default "jackdaw". */
   readonly clientId?: string;
+  /** The broker that gets all admin requests while it is live, so that this client and that broker see each change at once. */
+  readonly adminBrokerId?: number;
   /** The timeout for establishing a TCP or TLS connection. Default 10 s. */
   readonly connectTimeoutMs?: number;
   /** The timeout for one response. Default 30 s. */
@@ -54,6 +56,7 @@ export interface ClientOptions {
 export interface ResolvedOptions {
   readonly bootstrap: readonly Address[];
   readonly clientId: string;
+  readonly adminBrokerId: number | undefined;
   readonly connectTimeoutMs: number;
   readonly requestTimeoutMs: number;
   readonly deadlineMs: number;
@@ -70,6 +73,7 @@ export function resolveOptions(options: ClientOptions): ResolvedOptions {
   return {
     bootstrap: parseBootstrap(options.bootstrapServers),
     clientId: options.clientId ?? 'jackdaw',
+    adminBrokerId: options.adminBrokerId,
     connectTimeoutMs: options.connectTimeoutMs ?? 10_000,
     requestTimeoutMs: options.requestTimeoutMs ?? 30_000,
     deadlineMs: options.deadlineMs ?? 60_000,

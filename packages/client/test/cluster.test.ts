@@ -3,7 +3,7 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ApiKey, ErrorCode } from '@jackdaw/protocol';
+import { ApiKey, apis, ErrorCode } from '@jackdaw/protocol';
 import { Cluster } from '../src/cluster.ts';
 import { KafkaError } from '../src/errors.ts';
 import { findPartition } from '../src/metadata.ts';
@@ -187,4 +187,25 @@ test('a partition is found by its index even if an earlier one is missing', () =
     [0, 1, 2, 3, 4].map((partition) => findPartition(topic, partition)?.leaderId),
     [10, 11, undefined, 13, undefined],
   );
+});
+
+test('the admin broker gets all admin requests, and is asked about a topic that a lagging broker lacks', async (t) => {
+  const start = (errorCode: number) =>
+    startFakeBroker(({ header, respond }) => {
+      const brokers = ports.map((port, i) => ({ nodeId: i + 1, host: '127.0.0.1', port }));
+      const topics = [{ name: 'new', errorCode, partitions: [] }];
+      if (header.apiKey === ApiKey.Metadata) respond({ brokers, clusterId: 'fake', controllerId: 1, topics });
+      if (header.apiKey === ApiKey.DescribeLogDirs) respond({ results: [] });
+      return header.apiKey !== ApiKey.ApiVersions;
+    });
+  const [lagging, admin] = [await start(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION), await start(ErrorCode.NONE)];
+  const ports: number[] = [lagging.port, admin.port];
+  const cluster = await Cluster.connect({ bootstrapServers: lagging.address, adminBrokerId: 2, ...quick });
+  t.after(() => Promise.all([cluster.close(), lagging.close(), admin.close()]));
+  for (let round = 0; round < 3; round++) {
+    await cluster.callController(apis.describeLogDirs, { topics: null });
+    await cluster.callAny(apis.describeLogDirs, { topics: null });
+    assert.equal((await cluster.topic('new', { isFresh: true })).name, 'new');
+  }
+  assert.ok(!lagging.seen.includes(ApiKey.DescribeLogDirs));
 });

@@ -43,7 +43,7 @@ import { consumerGroupRoutes } from './v3/consumer-groups.ts';
 import { consumerLagRoutes } from './v3/consumer-lags.ts';
 import { partitionRoutes } from './v3/partitions.ts';
 
-const routes: readonly Route[] = [
+export const routes: readonly Route[] = [
   ...topicRoutes,
   ...produceRoutes,
   ...partitionReadRoutes,

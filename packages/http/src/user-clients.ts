@@ -137,6 +137,7 @@ export class UserClients {
     return Cluster.connect({
       bootstrapServers: `broker-${nodeId}:1`,
       clientId: this.#clientId,
+      adminBrokerId: nodeId,
       platform,
       codecs,
       requestTimeoutMs,

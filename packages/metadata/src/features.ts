@@ -7,6 +7,7 @@
  */
 
 import { dedupWindowKey } from '@jackdaw/protocol';
+import { protectedKey } from './config/protection-keys.ts';
 import { restoreIncompleteKey } from './config/restore-keys.ts';
 import { schemaContextKey } from './config/schema-context.ts';
 import type { ValidationError } from '@jackdaw/base';
@@ -101,6 +102,7 @@ export function requiredJackdawLevel(feature: string): number {
 
 /** Returns the lowest `jackdaw.version` at which every broker knows a topic config that was added after 0.3.0. */
 export function topicConfigLevel(name: string): number {
+  if (name === protectedKey) return jackdawLevels.since060;
   if (name === dedupWindowKey) return jackdawLevels.since050;
   return name === schemaContextKey || name === restoreIncompleteKey ? jackdawLevels.since040 : jackdawLevels.none;
 }

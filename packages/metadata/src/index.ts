@@ -179,3 +179,5 @@ export { sidelineSettings, type SidelineSettings } from './config/sideline-setti
 export type { HealthReport } from './controller/diagnosis.ts';
 export type { Sideline, SidelineReason } from './image-parts.ts';
 export { canSpare } from './sideline.ts';
+export { incrementalChanges, replacingChanges } from './controller/alter-configs.ts';
+export { isRepartitionTopic, protectionError, TopicProtection } from './controller/topic-protection.ts';

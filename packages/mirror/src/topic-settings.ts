@@ -1,10 +1,12 @@
 /**
  * Selects the topic configs to copy from the source. Configs for the minimum ISR, leader election, replication throttles, tiered
- * storage and mirroring are not copied, because they depend on the cluster. Neither are those that this cluster does not accept.
+ * storage, protection and mirroring are not copied, because they depend on the cluster. Neither are those that this cluster does
+ * not accept.
  */
 import type { ConfigEntry } from '@jackdaw/client';
 
-const clusterSpecific = /^(mirror|remote|local|leader|follower)\.|^(min\.insync\.replicas|unclean\.leader\.election\.enable)$/;
+const clusterSpecific =
+  /^(mirror|remote|local|leader|follower)\.|^(min\.insync\.replicas|unclean\.leader\.election\.enable|jackdaw\.protected)$/;
 
 /** Configs that get an override if the source's brokers set them, so that a later change of the local default has no effect. */
 const pinned: ReadonlySet<string> = new Set(['max.message.bytes', 'message.timestamp.type', 'retention.bytes', 'retention.ms']);

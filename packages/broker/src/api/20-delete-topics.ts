@@ -22,6 +22,7 @@ import { forwardInParts } from './shared/forward-in-parts.ts';
 import { defineHandler } from './dispatch/handler.ts';
 import { boundedTimeoutMs, waitForImageWhileConnected } from './shared/image-waits.ts';
 import { quotaExceeded, chargeMutationQuota } from './shared/mutation-quota.ts';
+import { findProtected } from './shared/protected-topics.ts';
 import { findTopic, topicNameOf } from '../core/replica/topic-lookup.ts';
 
 const deleteTopic = to('DELETE', 'TOPIC');
@@ -29,7 +30,7 @@ const deleteInCluster = to('DELETE', 'CLUSTER');
 const describeTopic = to('DESCRIBE', 'TOPIC');
 
 type Targets = DeleteTopicsRequest['topics'];
-type RejectedTarget = Targets[number] & { readonly errorCode: ErrorCode; readonly errorMessage?: string };
+type RejectedTarget = Targets[number] & { readonly errorCode: ErrorCode; readonly errorMessage?: string | null };
 
 /** Clients understand TOPIC_DELETION_DISABLED from this version on. */
 const deletionDisabledVersion = 3;
@@ -41,7 +42,12 @@ export const deleteTopicsHandler = defineHandler({
     const { version, access } = context;
     const deadlineMs = broker.clock.monotonicMs() + boundedTimeoutMs(request.timeoutMs);
     const { allowed, rejected } = permitted(broker, targetsOf(request), access);
-    const quotaResult = chargeMutationQuota(context, { changes: allowed, partitionsOf: partitionsOf(broker), strictSince: 5 });
+    const protectionErrors = await findProtected(broker, allowed, (protection, { name, topicId }) =>
+      protection.checkDeletion(topicNameOf({ name: name ?? '', topicId }, broker) ?? ''),
+    );
+    for (const [target, error] of protectionErrors) rejected.push({ ...target, ...error });
+    const changes = allowed.filter((target) => !protectionErrors.has(target));
+    const quotaResult = chargeMutationQuota(context, { changes, partitionsOf: partitionsOf(broker), strictSince: 5 });
     for (const target of quotaResult.rejected) rejected.push({ ...target, ...quotaExceeded });
     if (quotaResult.allowed.length === 0 && rejected.length > 0)
       return { throttleTimeMs: quotaResult.throttleTimeMs(), responses: rejected };

@@ -7,8 +7,8 @@
  * member that is elected before it learns of the deletion still has the records. Followers report their log start offset along
  * with their position, which this handler polls. In a tiered topic, the manifest must have the new offset first.
  *
- * Internal topics are rejected, and so are compact-only topics (POLICY_VIOLATION). A feature may reject a deletion or lower its
- * offset, in which case the response's low watermark is below the requested offset.
+ * Internal topics are rejected, and so are compact-only and protected topics (POLICY_VIOLATION). A feature may reject a deletion
+ * or lower its offset, in which case the response's low watermark is below the requested offset.
  */
 import { Slices } from '@jackdaw/base';
 import { isInternalTopic } from '@jackdaw/metadata';
@@ -19,6 +19,7 @@ import { naming } from './dispatch/access-rules.ts';
 import { to } from '../core/security/access-guard.ts';
 import { defineHandler, type RequestContext } from './dispatch/handler.ts';
 import { boundedTimeoutMs } from './shared/image-waits.ts';
+import { findProtected } from './shared/protected-topics.ts';
 import { findLeaderPartition, findTopic, type LeaderPartition } from '../core/replica/topic-lookup.ts';
 
 type RequestedPartition = DeleteRecordsRequest['topics'][number]['partitions'][number];
@@ -37,6 +38,8 @@ export const deleteRecordsHandler = defineHandler({
     ),
   handle: async (broker, request, { connection }) => {
     const deadlineMs = broker.clock.monotonicMs() + boundedTimeoutMs(request.timeoutMs);
+    const names = request.topics.map(({ name }) => name);
+    const protectionErrors = await findProtected(broker, names, (protection, name) => protection.checkDeleteRecords(name));
     // Advance all log start offsets before waiting for any of them.
     const slices = new Slices('DeleteRecords', broker, { owner: connection.owner });
     const topics: { name: string; partitions: (Deletion | Result)[] }[] = [];
@@ -45,7 +48,8 @@ export const deleteRecordsHandler = defineHandler({
       topics.push({ name, partitions: deletions });
       for (const requested of partitions) {
         if (slices.isOver) await new Promise<void>(slices.next);
-        deletions.push(await deleteBefore(broker, name, requested, deadlineMs));
+        if (protectionErrors.has(name)) deletions.push(failed(requested.partitionIndex, ErrorCode.POLICY_VIOLATION));
+        else deletions.push(await deleteBefore(broker, name, requested, deadlineMs));
       }
     }
     const results = topics.map(async ({ name, partitions }) => ({

@@ -4,12 +4,14 @@
  * A per-broker resource is accepted only by that broker. The controller validates and stores the changes (Kafka's
  * `ConfigAdminManager`).
  */
+import { replacingChanges } from '@jackdaw/metadata';
 import { apis } from '@jackdaw/protocol';
 import { controllerApis } from '../core/quorum/controller-apis.ts';
 import { alterResources, checkResource, rejectAlterations } from './shared/config-alterations.ts';
 import { configAccess } from './shared/config-alterations.ts';
 import { checkDeadLetterChange, writeTopic } from '../features/share/api/dead-letter-access.ts';
 import { forwardAlterations } from './shared/forward-in-parts.ts';
+import { checkProtectedConfigs } from './shared/protected-topics.ts';
 import { defineHandler } from './dispatch/handler.ts';
 import { checkListenerChanges } from './shared/listener-changes.ts';
 import { alterCluster, checkMirrorChange } from '../features/mirror/api/mirror-access.ts';
@@ -23,10 +25,12 @@ export const alterConfigsHandler = defineHandler({
   handle: async (broker, request, context) => {
     const { access } = context;
     const subscriptionErrors = await checkSubscriptionChanges(broker, request.resources, context);
+    const protectionErrors = await checkProtectedConfigs(broker, request.resources, replacingChanges);
     const responses = await alterResources(request.resources, {
       handleLocally: (resource) =>
         checkResource(broker.nodeId, resource) ??
         subscriptionErrors.get(resource) ??
+        protectionErrors.get(resource) ??
         checkDeadLetterChange(broker, resource, access) ??
         checkMirrorChange(broker, resource, { access, replacesAll: true }) ??
         checkListenerChanges(broker, resource),

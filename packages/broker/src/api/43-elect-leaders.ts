@@ -12,6 +12,7 @@ import { controllerApis } from '../core/quorum/controller-apis.ts';
 import { to } from '../core/security/access-guard.ts';
 import { defineHandler, type RequestError } from './dispatch/handler.ts';
 import { boundedTimeoutMs } from './shared/image-waits.ts';
+import { syncMetadata } from './shared/metadata-sync.ts';
 
 /** The election types are 0 (preferred) and 1 (unclean). */
 const lastElectionType = 1;
@@ -19,7 +20,7 @@ const lastElectionType = 1;
 export const electLeadersHandler = defineHandler({
   api: apis.electLeaders,
   access: ({ requires }) => requires(to('ALTER', 'CLUSTER')),
-  handle: (broker, request) => {
+  handle: async (broker, request) => {
     const { electionType, timeoutMs } = request;
     if (electionType < 0 || electionType > lastElectionType) {
       return errorResponse(request, {
@@ -27,7 +28,9 @@ export const electLeadersHandler = defineHandler({
         errorMessage: `Unknown election type ${electionType}`,
       });
     }
-    return electInParts(broker, request, broker.clock.monotonicMs() + boundedTimeoutMs(timeoutMs));
+    const response = await electInParts(broker, request, broker.clock.monotonicMs() + boundedTimeoutMs(timeoutMs));
+    await syncMetadata(broker);
+    return response;
   },
   errorResponse,
 });

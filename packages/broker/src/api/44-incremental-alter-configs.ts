@@ -4,7 +4,7 @@
  * A per-broker resource is accepted only by that broker, and log levels are applied locally. The controller validates and
  * stores everything else (Kafka's `ConfigAdminManager`).
  */
-import { configResourceTypes, type ApiError } from '@jackdaw/metadata';
+import { configResourceTypes, incrementalChanges, type ApiError } from '@jackdaw/metadata';
 import { apis } from '@jackdaw/protocol';
 import type { IncrementalAlterConfigsRequest } from '@jackdaw/protocol';
 import type { BrokerServices } from './dispatch/broker-services.ts';
@@ -20,6 +20,7 @@ import {
 } from './shared/config-alterations.ts';
 import { checkDeadLetterChange, writeTopic } from '../features/share/api/dead-letter-access.ts';
 import { forwardAlterations } from './shared/forward-in-parts.ts';
+import { checkProtectedConfigs } from './shared/protected-topics.ts';
 import { defineHandler } from './dispatch/handler.ts';
 import { checkListenerChanges } from './shared/listener-changes.ts';
 import { alterCluster, checkMirrorChange } from '../features/mirror/api/mirror-access.ts';
@@ -35,10 +36,12 @@ export const incrementalAlterConfigsHandler = defineHandler({
   handle: async (broker, request, context) => {
     const { access } = context;
     const subscriptionErrors = await checkSubscriptionChanges(broker, request.resources, context);
+    const protectionErrors = await checkProtectedConfigs(broker, request.resources, incrementalChanges);
     const responses = await alterResources(request.resources, {
       handleLocally: (resource) =>
         handleLocally(broker, resource, request) ??
         subscriptionErrors.get(resource) ??
+        protectionErrors.get(resource) ??
         checkDeadLetterChange(broker, resource, access) ??
         checkMirrorChange(broker, resource, { access, replacesAll: false }),
       forward: (left) =>

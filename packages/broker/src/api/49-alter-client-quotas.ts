@@ -9,14 +9,17 @@ import { to } from '../core/security/access-guard.ts';
 import { checkFeatureLevel } from '../core/quorum/feature-level.ts';
 import { defineHandler, type RequestError } from './dispatch/handler.ts';
 import { controllerTimeoutMs } from './shared/image-waits.ts';
+import { syncMetadata } from './shared/metadata-sync.ts';
 
 export const alterClientQuotasHandler = defineHandler({
   api: apis.alterClientQuotas,
   access: ({ requires }) => requires(to('ALTER_CONFIGS', 'CLUSTER')),
-  handle: (broker, request) => {
+  handle: async (broker, request) => {
     const error = checkFeatureLevel(jackdawLevels.elasticAndSecure, broker.image(), 'changing quotas');
     if (error !== null) return errorResponse(request, error);
-    return broker.controller.call(controllerApis.alterClientQuotas, request, controllerTimeoutMs(broker));
+    const response = await broker.controller.call(controllerApis.alterClientQuotas, request, controllerTimeoutMs(broker));
+    await syncMetadata(broker);
+    return response;
   },
   errorResponse,
 });

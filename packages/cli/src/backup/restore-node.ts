@@ -11,7 +11,7 @@ import { expectOwner } from '../server/offline-command.ts';
 import { pointDataOf, pointFactsOf, withPoint, type PointArgs } from './backup-source.ts';
 import { byteProgress } from './byte-progress.ts';
 import { warnOfMissing } from './missing-records.ts';
-import { warnOfExpiry } from './retention-check.ts';
+import { warnOfDefaults, warnOfExpiry } from './retention-check.ts';
 
 export interface NodeRestoreArgs extends ServerArgs, PointArgs {
   readonly 'broker-ids': string | undefined;
@@ -31,16 +31,21 @@ export async function restoreNode(args: NodeRestoreArgs, context: Context): Prom
   const options = { brokerIds: brokerIds ?? null, keepsTier: !args['without-tier'], skipsDamaged: args['skip-damaged'] };
   const restorePoint = async (point: OpenPoint): Promise<void> => {
     const restore = prepareRestore(config, platform, point, options);
-    const { plan } = restore;
+    const { plan, retention } = restore;
     // Machine-readable output is a single document that must include the missing records. Print the plan after the restore in
     // that case, once they are known.
     const isPlanLast = options.skipsDamaged && !args['dry-run'] && !out.isHumanReadable;
     if (!isPlanLast) await showPlan(context, config, point, plan);
-    warnOfExpiry(out, restore.expiredTopics);
-    if (args['dry-run']) return out.note('nothing was changed');
+    warnOfExpiry(out, retention.expiredTopics);
+    if (args['dry-run']) {
+      await retention.readOldestRecords();
+      warnOfDefaults(out, retention.topicsByDefault);
+      return out.note('nothing was changed');
+    }
     const missing = await restore.run(byteProgress(out, 'restored', plan.sizeBytes));
     if (isPlanLast) await showPlan(context, config, point, plan, missing);
     warnOfMissing(out, missing);
+    warnOfDefaults(out, retention.topicsByDefault);
     const restored = missing.length === 0 ? 'restored' : `restored without ${missing.length} range(s) of records`;
     const same = `${plan.sameOptions}${options.skipsDamaged ? ' --skip-damaged' : ''}`;
     out.note(`node ${config.nodeId} is ${restored}. Restore every other node with ${same}`);

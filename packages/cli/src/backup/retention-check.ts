@@ -27,12 +27,26 @@ export async function openRetentionCheck(
 const maxNamedTopics = 5;
 
 /** Warns before a node is restored from a point that is older than the retention of these topics. */
-export function warnOfExpiry(out: Output, topics: readonly string[]): void {
-  if (topics.length === 0) return;
-  const others = topics.length > maxNamedTopics ? ` and ${topics.length - maxNamedTopics} more` : '';
+export function warnOfExpiry(out: Output, topics: ReadonlySet<string>): void {
+  if (topics.size === 0) return;
   out.warn(
-    `the point is older than the retention.ms of ${topics.slice(0, maxNamedTopics).join(', ')}${others}, so retention will ` +
+    `the point is older than the retention.ms of ${listOf(topics)}, so retention will ` +
       'delete all their records. To keep them, start every node with --set log.retention.check.interval.ms=3600000, ' +
       'and raise retention.ms with `jackdaw topic alter` within that hour',
   );
+}
+
+/** Warns of the topics that lose restored records to a default, given as `name=value`. */
+export function warnOfDefaults(out: Output, topicsByDefault: ReadonlyMap<string, ReadonlySet<string>>): void {
+  for (const [setting, topics] of topicsByDefault) {
+    out.warn(
+      `with this node's defaults, ${setting} will delete restored records of ${listOf(topics)}. A backup has no config files: ` +
+        'to keep what the source kept, copy its log.retention.* and log.cleanup.policy to every node before you start it',
+    );
+  }
+}
+
+function listOf(topics: ReadonlySet<string>): string {
+  const others = topics.size > maxNamedTopics ? ` and ${topics.size - maxNamedTopics} more` : '';
+  return `${[...topics].sort().slice(0, maxNamedTopics).join(', ')}${others}`;
 }

@@ -25,7 +25,7 @@ export interface Question {
 
 /** Resolves if the operation is confirmed, and throws otherwise. */
 export async function confirm(context: Context, { warning, answer, withoutTerminal }: Question): Promise<void> {
-  const canAsk = context.stdin.isTTY && context.out.stderr.isTTY === true;
+  const canAsk = hasTerminal(context);
   if (!context.globals.yes && !canAsk && withoutTerminal === 'refuse') {
     throw new UsageError(`${warning}; this requires confirmation, but there is no terminal`, 'add --yes to confirm');
   }
@@ -33,6 +33,10 @@ export async function confirm(context: Context, { warning, answer, withoutTermin
   if (context.globals.yes || !canAsk) return lines.forEach((line) => context.out.note(line));
   if ((await ask(context, `${lines.join('\n')}.\nType "${printable(answer)}" to confirm: `)) !== answer)
     throw new CommandError('CANCELLED', 'the confirmation did not match; nothing was changed');
+}
+
+export function hasTerminal({ stdin, out }: Context): boolean {
+  return stdin.isTTY && out.stderr.isTTY === true;
 }
 
 /** Returns the next line of standard input, without surrounding spaces. */

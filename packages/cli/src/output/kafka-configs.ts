@@ -14,12 +14,6 @@ const sourceNames: ReadonlyMap<ConfigSource, string> = new Map([
   ['default', 'DEFAULT_CONFIG'],
 ]);
 
-/** Whether the config is set on the resource itself, and not inherited. */
-export function isDynamicConfig({ type, name }: ConfigResource, { source }: ConfigEntry): boolean {
-  if (type === 'broker') return source === (name === '' ? 'dynamic-default' : 'dynamic-broker');
-  return source === (type === 'broker-logger' ? 'logger' : type);
-}
-
 export function kafkaConfigLines({ type, name }: ConfigResource, entries: readonly ConfigEntry[], isAll: boolean): string[] {
   const heading =
     name === ''

@@ -104,6 +104,12 @@ export async function describeConfigs(
   return resources.map((resource) => results.get(resource) as DescribedConfigs);
 }
 
+/** Whether the config is set on the resource itself, and not inherited. */
+export function isDynamicConfig({ type, name }: ConfigResource, { source }: ConfigEntry): boolean {
+  if (type === 'broker') return source === (name === '' ? 'dynamic-default' : 'dynamic-broker');
+  return source === (type === 'broker-logger' ? 'logger' : type);
+}
+
 /** Returns the sorted names of the resources of a type (KIP-1142). Groups are listed only if they have configs. */
 export function listConfigResources(cluster: Cluster, type: ConfigResourceType): Promise<string[]> {
   return cluster.retrying(

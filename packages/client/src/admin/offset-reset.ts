@@ -14,7 +14,8 @@ import { alterShareOffsets, describeShareGroup, fetchGroupPositions } from './sh
 export type ResetTarget =
   | { readonly kind: 'earliest' | 'latest' | 'current' }
   | { readonly kind: 'offset'; readonly offset: number }
-  | { readonly kind: 'shift'; readonly by: number }
+  /** A partition without a committed offset fails the reset, or is shifted from its end if `defaultsToEnd` is set. */
+  | { readonly kind: 'shift'; readonly by: number; readonly defaultsToEnd?: boolean }
   | { readonly kind: 'timestamp'; readonly timestamp: number }
   /**
    * Explicit offsets. `previewed` ones come from an earlier plan. If one of those is beyond the log end, the log has changed
@@ -150,9 +151,9 @@ export function newOffsetOf(target: ResetTarget, { name, current, earliest, late
     case 'offset':
       return within(target.offset);
     case 'shift':
-      if (current === undefined)
+      if (current === undefined && target.defaultsToEnd !== true)
         throw new OffsetChangeError('NO_OFFSET', `cannot shift: the group has no committed offset for ${name}`);
-      return within(current + target.by);
+      return within((current ?? latest) + target.by);
     case 'timestamp':
       return pointed === undefined || pointed < 0 ? latest : within(pointed);
     case 'offsets':

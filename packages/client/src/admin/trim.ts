@@ -1,6 +1,7 @@
 /**
  * Plans and applies the deletion of a partition's oldest records.
  */
+import { isRepartitionTopic, protectedKey, protectionError } from '@jackdaw/metadata';
 import { apis, ErrorCode, isInternalTopic } from '@jackdaw/protocol';
 import type { Cluster } from '../cluster.ts';
 import { KafkaError } from '../errors.ts';
@@ -86,7 +87,13 @@ async function expectDeletable(cluster: Cluster, topic: string): Promise<void> {
   }
   // If the user lacks DESCRIBE_CONFIGS, no entries are returned and this check passes. A compacted topic is then rejected only by
   // the deletion itself.
-  const [described] = await describeConfigs(cluster, [{ type: 'topic', name: topic }], { keys: ['cleanup.policy'] });
+  const [described] = await describeConfigs(cluster, [{ type: 'topic', name: topic }], {
+    keys: ['cleanup.policy', protectedKey],
+  });
+  const protection = described?.entries.find(({ name }) => name === protectedKey);
+  if (protection?.value === 'true' && (protection.source === 'topic' || !isRepartitionTopic(topic))) {
+    throw new KafkaError(ErrorCode.POLICY_VIOLATION, protectionError(topic, 'delete records').errorMessage);
+  }
   const policy = described?.entries.find(({ name }) => name === 'cleanup.policy')?.value ?? '';
   if (!policy.includes('compact') || policy.includes('delete')) return;
   const message = `${topic} has cleanup.policy=${policy}; records can be deleted only if cleanup.policy includes delete`;
@@ -104,8 +111,8 @@ export async function applyTrim(cluster: Cluster, { topic, partition, newStartOf
     // Supply an explanation, because a DeleteRecords response has no error message.
     return new KafkaError(
       error.code,
-      "records can be deleted only if the topic's cleanup.policy includes delete, and only up to the first pending record of a " +
-        'schedule topic',
+      "records can be deleted only if the topic's cleanup.policy includes delete and it is not protected, and only up to the " +
+        'first pending record of a schedule topic',
     );
   }
 }

@@ -1,10 +1,10 @@
 // The config table of a topic or broker, with each key's value, source and default.
 import { useState } from 'preact/hooks';
-import type { ConfigEntry, ConfigPatch } from '../../src/contract.ts';
+import type { ConfigEntry, ConfigPatch, ConfigPatchResult } from '../../src/contract.ts';
 import { bytes, count, duration, visibleLine } from '../format.ts';
 import { call } from '../state/api.ts';
 import { useApi } from '../state/query.ts';
-import { Dialog, useAction } from './dialog.tsx';
+import { Dialog, stayOpen, useAction } from './dialog.tsx';
 import { Field, Select } from './fields.tsx';
 import { Table, type Column } from './table.tsx';
 import { Badge, Problem } from './texts.tsx';
@@ -17,12 +17,25 @@ const sources: Readonly<Record<ConfigEntry['source'], string>> = {
   topic: 'this topic',
 };
 
+/** Brokers list this config only once it is set, so the table adds it. */
+const unprotected: ConfigEntry = {
+  name: 'jackdaw.protected',
+  value: 'false',
+  defaultValue: 'false',
+  source: 'default',
+  isReadOnly: false,
+  documentation: 'Whether brokers reject requests that would delete the topic or its records.',
+  type: 'boolean',
+};
+
 export function ConfigTable({ path, mayChange }: { path: readonly string[]; mayChange: boolean }) {
   const { data, error, reload } = useApi<{ entries: readonly ConfigEntry[] }>(path);
   const [search, setSearch] = useState('');
   const [isChangedOnly, setIsChangedOnly] = useState(false);
   const [edited, setEdited] = useState<ConfigEntry | null>(null);
-  const entries = data?.entries ?? null;
+  const listed = data?.entries ?? null;
+  const lacksProtection = path[0] === 'topics' && listed?.every(({ name }) => name !== unprotected.name) === true;
+  const entries = lacksProtection ? [...listed, unprotected].sort((a, b) => (a.name < b.name ? -1 : 1)) : listed;
   const searchText = search.toLowerCase();
   const found = entries?.filter(
     (entry) =>
@@ -141,10 +154,17 @@ function EditDialog({ entry, path, reload, onClose }: EditProps) {
   const isBroker = path[0] === 'brokers';
   const [value, setValue] = useState(entry.value ?? '');
   const [scope, setScope] = useState<string>(isBroker ? (source === 'cluster' ? 'cluster' : 'broker') : 'topic');
-  async function patch(body: ConfigPatch): Promise<void> {
-    await call(scope === 'cluster' ? ['brokers', 'default', 'config'] : path, { method: 'PATCH', body });
-    reload();
+  const [unconfirmed, setUnconfirmed] = useState<UnconfirmedChange | null>(null);
+  /** Applies a change at once, unless its dry run has warnings. */
+  async function patch(body: ConfigPatch): Promise<typeof stayOpen | void> {
+    const target = scope === 'cluster' ? ['brokers', 'default', 'config'] : path;
+    const apply = () => call(target, { method: 'PATCH', body }).then(reload);
+    const preview = await call<ConfigPatchResult>(target, { method: 'PATCH', body, query: { dryRun: true } });
+    if (preview.warnings.length === 0) return await apply();
+    setUnconfirmed({ ...preview, apply });
+    return stayOpen;
   }
+  if (unconfirmed !== null) return <WarningDialog name={name} change={unconfirmed} onClose={onClose} />;
   return (
     <Dialog
       title={name}
@@ -168,10 +188,33 @@ function EditDialog({ entry, path, reload, onClose }: EditProps) {
         <ResetButton
           text={scope === 'cluster' ? 'Remove this cluster-wide value' : 'Remove this override and use the cluster default'}
           reset={async () => {
-            await patch({ reset: [name] });
-            onClose();
+            if ((await patch({ reset: [name] })) !== stayOpen) onClose();
           }}
         />
+      )}
+    </Dialog>
+  );
+}
+
+interface UnconfirmedChange extends ConfigPatchResult {
+  readonly apply: () => Promise<void>;
+}
+
+function WarningDialog({ name, change, onClose }: { name: string; change: UnconfirmedChange; onClose: () => void }) {
+  const { deletesRecords, warnings, apply } = change;
+  const [isAccepted, setIsAccepted] = useState(!deletesRecords);
+  return (
+    <Dialog title={`Change ${name}?`} action="Save anyway" isDangerous isReady={isAccepted} onConfirm={apply} onClose={onClose}>
+      {warnings.map((warning) => (
+        <p key={warning} class="note warn">
+          Warning: {warning}.
+        </p>
+      ))}
+      {deletesRecords && (
+        <label class="check">
+          <input type="checkbox" checked={isAccepted} onChange={(event) => setIsAccepted(event.currentTarget.checked)} />
+          Delete these records
+        </label>
       )}
     </Dialog>
   );

@@ -5,6 +5,9 @@ import { useEffect, useId, useRef, useState } from 'preact/hooks';
 import { messageOf } from '../state/api.ts';
 import { Problem } from './texts.tsx';
 
+/** `onConfirm` resolves to this if the dialog has more to show. */
+export const stayOpen = Symbol('stay open');
+
 export interface DialogProps {
   readonly title: string;
   readonly action: string;
@@ -28,9 +31,8 @@ export function Dialog({ title, action, isDangerous = false, isReady = true, onC
     // Ignore the second submit of a double click, which can arrive before the next render has disabled the button.
     if (isSubmitting.current) return;
     isSubmitting.current = true;
-    void run(onConfirm).then((isDone) => {
+    void run(async () => (await onConfirm()) === stayOpen || onClose()).finally(() => {
       isSubmitting.current = false;
-      return isDone && onClose();
     });
   }
   return (

@@ -3,10 +3,11 @@ import { useState } from 'preact/hooks';
 import type { GroupDetail, OffsetChange, OffsetReset } from '../../src/contract.ts';
 import { count, plural, visibleLine } from '../format.ts';
 import { call, messageOf } from '../state/api.ts';
+import { clusterCommand, quoted } from '../state/command.ts';
 import { Dialog } from './dialog.tsx';
 import { Field, Select } from './fields.tsx';
 import { Table, type Column } from './table.tsx';
-import { Problem } from './texts.tsx';
+import { Command, Problem } from './texts.tsx';
 
 const strategies = [
   { value: 'start', text: 'Earliest offset' },
@@ -25,10 +26,11 @@ interface Plan {
 interface ResetProps {
   readonly group: GroupDetail;
   readonly onClose: () => void;
+  readonly onReset: (changes: readonly OffsetChange[]) => void;
   readonly reload: () => void;
 }
 
-export function OffsetResetDialog({ group, onClose, reload }: ResetProps) {
+export function OffsetResetDialog({ group, onClose, onReset, reload }: ResetProps) {
   const [strategy, setStrategy] = useState('start');
   const [detail, setDetail] = useState('');
   const topics = [...new Set(group.offsets.map((one) => one.topic))];
@@ -75,7 +77,11 @@ export function OffsetResetDialog({ group, onClose, reload }: ResetProps) {
       isDangerous
       isReady={changes !== null && changes.length > 0}
       onClose={onClose}
-      onConfirm={() => send({ offsets: offsetsOf(changes ?? []), topicIds: preview?.topicIds }, false).finally(reload)}
+      onConfirm={() =>
+        send({ offsets: offsetsOf(changes ?? []), topicIds: preview?.topicIds }, false)
+          .then((applied) => onReset(applied.changes))
+          .finally(reload)
+      }
     >
       {group.members > 0 && (
         <p class="note warn">
@@ -113,7 +119,26 @@ export function OffsetResetDialog({ group, onClose, reload }: ResetProps) {
       </p>
       {error !== null && <Problem text={error} />}
       {changes !== null && <Preview changes={changes} />}
+      {changes !== null && <UndoOffer groupId={group.id} changes={changes} />}
     </Dialog>
+  );
+}
+
+/** Offers the offsets from before a reset as a file for `--from-file`. */
+export function UndoOffer({ groupId, changes }: { groupId: string; changes: readonly OffsetChange[] }) {
+  const lines = changes.flatMap(({ topic, partition, before }) => (before === null ? [] : `${topic},${partition},${before}\n`));
+  if (lines.length === 0) return null;
+  return (
+    <div class="note">
+      <p>
+        To undo the reset,{' '}
+        <a href={`data:text/csv,${encodeURIComponent(lines.join(''))}`} download="old-offsets.csv">
+          download the old offsets
+        </a>{' '}
+        and run:
+      </p>
+      <Command text={clusterCommand(`group reset-offsets ${quoted(groupId)} --from-file old-offsets.csv --execute`)} />
+    </div>
   );
 }
 

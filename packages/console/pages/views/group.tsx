@@ -1,8 +1,8 @@
 // The page for one group: lag by partition, member assignments and offset resets.
 import { useState } from 'preact/hooks';
-import type { GroupDetail, ShareDetail } from '../../src/contract.ts';
+import type { GroupDetail, OffsetChange, ShareDetail } from '../../src/contract.ts';
 import { count, partitionRanges, plural, visibleLine } from '../format.ts';
-import { OffsetResetDialog } from '../parts/offset-reset.tsx';
+import { OffsetResetDialog, UndoOffer } from '../parts/offset-reset.tsx';
 import { DeleteDialog, useAction } from '../parts/dialog.tsx';
 import { Figure } from '../parts/figure.tsx';
 import { HistoryCharts } from '../parts/history-charts.tsx';
@@ -27,6 +27,7 @@ const refreshMs = 2000;
 export function Group({ id }: { id: string }) {
   const { data, error, reload } = useApi<GroupDetail>(['groups', id], { everyMs: refreshMs });
   const [open, setOpen] = useState<'reset' | 'delete' | null>(null);
+  const [lastReset, setLastReset] = useState<{ groupId: string; changes: readonly OffsetChange[] } | null>(null);
   const close = () => setOpen(null);
   const { run, isBusy, error: failure } = useAction();
   const setPaused = (isPaused: boolean): void =>
@@ -89,9 +90,17 @@ export function Group({ id }: { id: string }) {
           </div>
         )}
       </header>
+      {lastReset?.groupId === id && <UndoOffer {...lastReset} />}
       {failure !== null && <Problem text={failure} />}
       {data === null && error !== null ? <Problem text={error} /> : <Contents group={data} />}
-      {open === 'reset' && data !== null && <OffsetResetDialog group={data} onClose={close} reload={reload} />}
+      {open === 'reset' && data !== null && (
+        <OffsetResetDialog
+          group={data}
+          onClose={close}
+          onReset={(changes) => setLastReset({ groupId: id, changes })}
+          reload={reload}
+        />
+      )}
       {open === 'delete' && (
         <DeleteDialog
           noun="group"

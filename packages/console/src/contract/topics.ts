@@ -146,6 +146,13 @@ export interface ConfigEntry {
   readonly type: string;
 }
 
+export interface ConfigPatchResult {
+  readonly entries: readonly ConfigEntry[];
+  /** True if the change deletes records, or may do so. The warnings say how many. */
+  readonly deletesRecords: boolean;
+  readonly warnings: readonly string[];
+}
+
 export interface ConfigPatch {
   readonly set?: Readonly<Record<string, string>>;
   readonly reset?: readonly string[];

@@ -64,7 +64,7 @@ function targetOf(to: string): ResetTarget {
   if (to === 'start') return { kind: 'earliest' };
   if (to === 'end') return { kind: 'latest' };
   if (/^\d{1,15}$/.test(to)) return { kind: 'offset', offset: Number(to) };
-  if (/^[+-]\d{1,15}$/.test(to)) return { kind: 'shift', by: Number(to) };
+  if (/^[+-]\d{1,15}$/.test(to)) return { kind: 'shift', by: Number(to), defaultsToEnd: true };
   if (to.startsWith('@')) return { kind: 'timestamp', timestamp: timeOf(to) };
   throw badRequest(`invalid reset target "${to.slice(0, 60)}"; use start, end, an offset, +N, -N, or @ followed by a time`);
 }

@@ -1,9 +1,16 @@
 /**
  * Routes that describe and alter topic and broker configs. The broker `default` stands for the cluster-wide dynamic defaults.
  */
-import { alterConfigs, describeConfigs, type ConfigChange, type ConfigResource, type ConfigSource } from '@jackdaw/client';
+import {
+  alterConfigs,
+  describeConfigs,
+  previewConfigChange,
+  type ConfigChange,
+  type ConfigResource,
+  type ConfigSource,
+} from '@jackdaw/client';
 import { ApiError, badRequest, fieldsOf, isOn, notFound } from '@jackdaw/http';
-import type { ConfigEntry } from '../contract.ts';
+import type { ConfigEntry, ConfigPatchResult } from '../contract.ts';
 import type { Call, Route } from '../http/call.ts';
 import { configName, configsOf } from './config-units.ts';
 import { expectSuccess } from './topics.ts';
@@ -75,7 +82,7 @@ const sources: Readonly<Record<ConfigSource, ConfigEntry['source']>> = {
 };
 
 /** Applies the changes and returns the updated config. */
-async function change(call: Call, resource: ConfigResource): Promise<{ entries: ConfigEntry[] }> {
+async function change(call: Call, resource: ConfigResource): Promise<ConfigPatchResult> {
   const fields = fieldsOf(call.body);
   const { reset = [] } = fields;
   if (!Array.isArray(reset) || !reset.every((name): name is string => typeof name === 'string')) {
@@ -87,6 +94,8 @@ async function change(call: Call, resource: ConfigResource): Promise<{ entries: 
   ];
   if (changes.length === 0) throw badRequest('set and reset are both empty; nothing was changed');
   const validateOnly = isOn(call.query, 'dryRun');
+  const preview = await call.withClient((cluster) => previewConfigChange(cluster, resource, changes));
+  call.scope.signal.throwIfAborted();
   expectSuccess([await call.withClient((cluster) => alterConfigs(cluster, resource, changes, { validateOnly }))]);
-  return await read(call, resource);
+  return { ...(await read(call, resource)), ...preview };
 }

@@ -103,7 +103,9 @@ interface OverriddenTable extends DescribeOptions {
 }
 
 function describeTable(table: ConfigTable, options: OverriddenTable): ConfigEntry[] {
-  const keys = keysOf(table, options).filter((key) => !key.isDynamicOnly || options.overrides.has(key.name));
+  const isSet = (key: ConfigKey): boolean =>
+    options.overrides.has(key.name) || key.synonyms.some(({ name }) => options.view.isSetByName(name));
+  const keys = keysOf(table, options).filter((key) => !key.isDynamicOnly || isSet(key));
   return keys.map((key) => {
     const value = effectiveConfigText(table, key.name, { overrides: options.overrides, view: options.view });
     const first = key.synonyms[0];

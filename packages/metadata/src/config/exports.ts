@@ -71,3 +71,5 @@ export {
   validateTopicConfigs,
   type BrokerConfigChange,
 } from './validate.ts';
+export { protectedKey } from './protection-keys.ts';
+export { brokerRetentionKeys, retentionOf, topicRetentionKeys, withChanges, type Retention } from './retention.ts';

@@ -8,6 +8,7 @@ import type { ValidationError } from '@jackdaw/base';
 import type { ConfigSynonym, ConfigTable, ConfigValue } from './config-key.ts';
 import { readKeyTable, tableOf, type CustomRule } from './key-table.ts';
 import { mirroredTopicKeys } from './mirror-keys.ts';
+import { protectionKeys } from './protection-keys.ts';
 import { restoreKeys } from './restore-keys.ts';
 import { scheduleTopicKeys } from './schedule-keys.ts';
 import { checkSchemaContext, schemaContextKey } from './schema-context.ts';
@@ -210,6 +211,7 @@ export const topicConfigKeys: ConfigTable = tableOf(
   readKeyTable(schemas, { status: 'honoured', synonyms, rules, isDynamicOnly: true }),
   readKeyTable(accepted, { status: 'accepted', synonyms, rules }),
   deliveryKeys,
+  protectionKeys,
   restoreKeys,
   mirroredTopicKeys,
   scheduleTopicKeys,

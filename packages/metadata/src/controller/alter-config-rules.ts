@@ -12,6 +12,7 @@ import { checkGroupLimits } from '../config/group-config.ts';
 import { clientMetricsConfigKeys, groupConfigKeys } from '../config/group-keys.ts';
 import { mirrorConfigKeys, mirrorDestinationKeys, promotionIdleKey, transmittedMirrorSecrets } from '../config/mirror-keys.ts';
 import { maxConfigValueLength } from '../config/parse-value.ts';
+import { protectedDefaultKey, protectedKey } from '../config/protection-keys.ts';
 import { isScheduleKey, unworkableScheduleProblem } from '../config/schedule-keys.ts';
 import { topicConfigKeys } from '../config/topic-keys.ts';
 import {
@@ -190,6 +191,9 @@ function checkBrokerResource(
     // Always allow removal, so that values accepted by an older version can be cleaned up.
     const message = value === null ? null : validateBrokerConfigChange({ name, value, scope });
     if (message !== null) return apiError('INVALID_REQUEST', message);
+    if (name !== protectedDefaultKey || value === null) continue;
+    if (scope === 'broker') return apiError('INVALID_REQUEST', `${name} can be set only as the default of all brokers.`);
+    if (!supportsTopicConfig(image, protectedKey)) return featureLevelError(name, topicConfigLevel(protectedKey));
   }
   return null;
 }

@@ -12,7 +12,10 @@ import type {
   IncrementalAlterConfigsRequest,
   IncrementalAlterConfigsResponseDraft,
 } from '@jackdaw/protocol';
+import { protectedDefaultKey, protectedKey } from '../config/protection-keys.ts';
+import { withChanges } from '../config/retention.ts';
 import { storedTopicConfigValue } from '../config/schedule-keys.ts';
+import { isTrue } from '../config/validate-tier.ts';
 import type { MetadataImage } from '../image.ts';
 import { configKey, type ConfigResource } from '../image-parts.ts';
 import { describedOverrides } from '../mirrors/mirror-configs.ts';
@@ -24,6 +27,7 @@ import { MetadataLimits } from './metadata-limits.ts';
 import { recordsOfConfigChange } from './mirror-config-changes.ts';
 import type { ControllerContext, OperationResult } from './operation.ts';
 import { tierRecordsOf } from './tiers.ts';
+import { TopicProtection } from './topic-protection.ts';
 
 type IncrementalResource = IncrementalAlterConfigsRequest['resources'][number];
 type Alteration = IncrementalResource['configs'][number];
@@ -80,13 +84,14 @@ function alterResources<R extends ConfigResource & { readonly configs: readonly 
     counts.set(key, (counts.get(key) ?? 0) + 1);
   }
   const limits = new MetadataLimits(image, decision.view, context.settings);
+  const protection = new TopicProtection(image, context.settings.staticConfig);
   const records: MetadataRecord[] = [];
   const responses = request.resources.map((resource) => {
     const { resourceType, resourceName } = resource;
     const isRepeated = counts.get(configKey(resourceType, resourceName)) !== 1;
     const outcome = isRepeated
       ? apiError('INVALID_REQUEST', 'Each resource must appear at most once.')
-      : alterOne(resource, alteration, limits);
+      : alterOne(resource, alteration, limits, protection);
     if (Array.isArray(outcome)) pushAll(records, outcome);
     return { ...(Array.isArray(outcome) ? noError : outcome), resourceType, resourceName };
   });
@@ -98,6 +103,7 @@ function alterOne<R extends ConfigResource & { readonly configs: readonly NamedC
   resource: R,
   { image, context, changesOf }: AlterationContext<R>,
   limits: MetadataLimits,
+  protection: TopicProtection,
 ): MetadataRecord[] | ApiError {
   const { resourceType, resourceName, configs } = resource;
   if (new Set(configs.map(({ name }) => name)).size !== configs.length) {
@@ -106,13 +112,11 @@ function alterOne<R extends ConfigResource & { readonly configs: readonly NamedC
   const changes = changesOf(resource);
   if ('errorCode' in changes) return changes;
   const before = describedOverrides(image, resourceType, resourceName);
-  const overrides = new Map(before);
-  for (const [name, value] of changes) {
-    if (value === null) overrides.delete(name);
-    else overrides.set(name, value);
-  }
+  const overrides = withChanges(before, changes);
   const change = { resourceType, resourceName, overrides, changes };
-  const error = checkConfigChange(image, change, context);
+  // Protection applies to clients. A broker's own request copies a mirrored topic's configs, or reverts a failed change.
+  const isFromClient = context.principal !== '';
+  const error = checkConfigChange(image, change, context) ?? (isFromClient ? protection.checkChange(resource, changes) : null);
   if (error !== null) return error;
   // Write broker configs even if unchanged, because the broker may need to reload a file that they name (KAFKA-14136).
   const needsRecord = (name: string, value: string | null): boolean =>
@@ -126,18 +130,20 @@ function alterOne<R extends ConfigResource & { readonly configs: readonly NamedC
   return [...outcome, ...tierRecordsOf(image, topicId, overrides, context)];
 }
 
-function replacingChanges(image: MetadataImage, resource: ReplacedResource): Changes | ApiError {
+/** Removes the overrides that the request omits. Protection stays, because a tool that does not know it would lift it. */
+export function replacingChanges(image: MetadataImage, resource: ReplacedResource): Changes | ApiError {
   const nulls = resource.configs.filter(({ value }) => value === null).map(({ name }) => name);
   if (nulls.length > 0) return apiError('INVALID_REQUEST', `Null value not supported for : ${nulls.join(', ')}`);
   const changes = new Map<string, string | null>();
   for (const { name, value } of resource.configs) changes.set(name, storedValue(resource.resourceType, name, value));
-  for (const name of describedOverrides(image, resource.resourceType, resource.resourceName).keys()) {
-    if (!changes.has(name)) changes.set(name, null);
+  for (const [name, value] of describedOverrides(image, resource.resourceType, resource.resourceName)) {
+    const isProtecting = (name === protectedKey || name === protectedDefaultKey) && isTrue(value);
+    if (!changes.has(name) && !isProtecting) changes.set(name, null);
   }
   return changes;
 }
 
-function incrementalChanges(image: MetadataImage, resource: IncrementalResource): Changes | ApiError {
+export function incrementalChanges(image: MetadataImage, resource: IncrementalResource): Changes | ApiError {
   const nulls = resource.configs.filter((it) => it.value === null && it.configOperation !== operations.delete);
   if (nulls.length > 0) {
     return apiError('INVALID_REQUEST', `Null value not supported for : ${nulls.map(({ name }) => name).join(', ')}`);

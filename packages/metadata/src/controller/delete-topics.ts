@@ -9,6 +9,7 @@ import type { MetadataImage } from '../image.ts';
 import { apiError, noError, type ApiError } from './api-error.ts';
 import { Decision } from './decision.ts';
 import type { ControllerContext, OperationResult } from './operation.ts';
+import { TopicProtection } from './topic-protection.ts';
 
 type Response = DeleteTopicsResponseDraft;
 type TopicResult = Response['responses'][number];
@@ -50,11 +51,14 @@ export function deleteTopics(
       deleted.set(topicId, name);
     }
   }
+  const protection = new TopicProtection(image, context.settings.staticConfig);
   for (const [topicId, name] of deleted) {
+    const error = protection.checkDeletion(name);
+    responses.push({ name, topicId, ...(error ?? noError) });
+    if (error !== null) continue;
     sometimes('controller: topic deleted');
     decision.push({ type: 'removeTopic', topicId });
     decision.events.push({ type: 'topic-deleted', topicId, topicName: name });
-    responses.push({ name, topicId, ...noError });
   }
   return decision.result({ throttleTimeMs: 0, responses });
 }

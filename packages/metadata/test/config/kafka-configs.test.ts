@@ -74,6 +74,7 @@ const own = new Set([
   'jackdaw.max.logins.per.ip',
   'jackdaw.memory.bytes',
   'jackdaw.plaintext.brokers.allowed',
+  'jackdaw.protected.default',
   'jackdaw.ready.settled.timeout.ms',
   'jackdaw.replication.transport',
   'jackdaw.shutdown.disk.timeout.ms',

@@ -5,7 +5,7 @@ import { schemaRoutes } from './schemas.ts';
 import { settingRoutes } from './settings.ts';
 import { subjectRoutes } from './subjects.ts';
 
-const routes: readonly Route[] = [
+export const routes: readonly Route[] = [
   { method: 'GET', path: '/', read: () => ({}) },
   { method: 'POST', path: '/', read: () => ({}) },
   ...subjectRoutes,

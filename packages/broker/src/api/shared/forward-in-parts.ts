@@ -11,6 +11,7 @@ import { ControllerError } from '../../core/quorum/controller-driver.ts';
 import type { BrokerServices } from '../dispatch/broker-services.ts';
 import type { RequestContext } from '../dispatch/handler.ts';
 import { controllerTimeoutMs } from './image-waits.ts';
+import { syncMetadata } from './metadata-sync.ts';
 
 export interface Forwarding<Draft, Request extends Draft, Response> {
   readonly api: ControllerApi<Draft, Response>;
@@ -42,7 +43,7 @@ export async function forwardInParts<Draft, Request extends Draft, Response>(
   return responses;
 }
 
-/** Forwards AlterConfigs or IncrementalAlterConfigs. The results are in the order of the resources. */
+/** Forwards AlterConfigs or IncrementalAlterConfigs, and waits until this broker has the changes. Results keep their order. */
 export async function forwardAlterations<Draft, Request extends Draft & AlterConfigsRequest>(
   broker: BrokerServices,
   context: RequestContext,
@@ -52,5 +53,7 @@ export async function forwardAlterations<Draft, Request extends Draft & AlterCon
   // The splitter keeps the fields that only IncrementalAlterConfigs has.
   const splitter = alterationInParts as unknown as RequestSplitter<Request, AlterConfigsResponseDraft>;
   const deadlineMs = broker.clock.monotonicMs() + controllerTimeoutMs(broker);
-  return splitter.join(await forwardInParts(broker, context, { api, splitter, request, deadlineMs }), request).responses;
+  const parts = await forwardInParts(broker, context, { api, splitter, request, deadlineMs });
+  if (!request.validateOnly) await syncMetadata(broker);
+  return splitter.join(parts, request).responses;
 }

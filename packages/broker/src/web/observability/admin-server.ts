@@ -90,7 +90,7 @@ interface Reply {
 
 type Route = (options: AdminServerOptions) => Promise<Reply> | Reply;
 
-const routes: ReadonlyMap<string, Route> = new Map<string, Route>([
+export const routes: ReadonlyMap<string, Route> = new Map<string, Route>([
   ['/metrics', async ({ metrics }) => ({ status: 200, contentType: metrics.contentType, body: await metrics.page() })],
   ['/health/live', () => json(200, { status: 'ok' })],
   ['/health/ready', async ({ isReady }) => healthReply(await isReady())],

@@ -22,6 +22,7 @@ import { flag, integer, repeated, text } from '../../input/options.ts';
 import { reportFailures } from '../../outcomes.ts';
 import { expectWritten } from '../../output/stdout.ts';
 import { readPlanFile } from '../../offset-plan.ts';
+import { offerUndo, warnOfPlan } from '../../reset-notes.ts';
 import { parseDuration, parseTimestamp } from '../../input/quantities.ts';
 
 export const command = defineCommand({
@@ -55,9 +56,8 @@ export const command = defineCommand({
     expectInactive(activity);
     const partitions = await partitionsOf(cluster, { ...args, group }, target);
     const plan = await planOffsetReset(cluster, group, partitions, target);
-    if (plan.length === 0 && target.kind === 'group') {
-      context.out.warn(`group "${target.groupId}" has no committed offsets in the selected partitions`);
-    } else if (activity.state === 'Dead' && !args.export && plan.length > 0)
+    warnOfPlan(context.out, group, target, plan);
+    if (activity.state === 'Dead' && !args.export && plan.length > 0)
       context.out.warn(`group "${group}" does not exist; ${args.execute ? 'it is being' : 'it would be'} created`);
     const uncommitted = plan.filter((row) => row.currentOffset === null).length;
     if (target.kind === 'current' && uncommitted > 0)
@@ -75,17 +75,19 @@ export const command = defineCommand({
           { header: 'NEW-OFFSET', align: 'right', value: (row) => row.newOffset, tone: () => 'accent' },
         ],
         name: (row) => `${row.topic}-${row.partition}`,
-        whenEmpty: 'nothing to reset',
+        whenEmpty: 'nothing was changed',
       });
     }
+    if (plan.length === 0) return exitCodes.done;
     if (!args.execute) {
       if (!args.export) context.out.note('nothing was changed; add --execute to apply the reset');
       return exitCodes.done;
     }
-    // Make sure that the printed plan has been written before changing anything, because it is the only record of the old
-    // offsets.
+    // Make sure that the printed plan has been written before changing anything, because a script may keep it as its record
+    // of the old offsets.
     await context.out.flush();
     expectWritten(context.out.failure);
+    offerUndo(context.out, group, plan);
     const outcomes = await applyOffsetReset(cluster, activity, plan);
     const failed = outcomes.filter(({ error }) => error !== undefined);
     reportFailures(context.out, failed);

@@ -32,6 +32,7 @@ import { duration, flag, text } from '../../input/options.ts';
 import { shellQuote } from '../../invocation.ts';
 import type { Output } from '../../output/output.ts';
 import { withSender } from '../../record-sender.ts';
+import { offerUndo } from '../../reset-notes.ts';
 import { registryOption } from '../../schema/registry-client.ts';
 import { SchemaDecoder } from '../../schema/schema-decoder.ts';
 import { unreadRecordData, unreadRecordLines } from '../../unread-output.ts';
@@ -109,6 +110,7 @@ export const command = defineCommand({
       return out.note(`${groupId} is already at offset ${position.committedOffset} of ${name}; nothing was changed`);
     }
     if (copyTo !== undefined && copies.length < records.length) out.warn('aborted records are not copied');
+    if (execute && !isCopyOnly) offerUndo(out, groupId, [{ ...source, currentOffset: position.committedOffset }]);
     if (execute)
       return isCopyOnly ? undefined : out.note(`start the consumers of ${groupId}: they continue at offset ${newOffset}`);
     if (!isCopyOnly && records.length > 1) out.warn(`the consumers may not have processed the records before offset ${last}`);

@@ -3,6 +3,7 @@
  */
 import { alterConfigs, createPartitions, describeTopics, type Cluster, type ConfigChange, type Outcome } from '@jackdaw/client';
 import { parseConfigs } from '../../input/config-values.ts';
+import { confirmConfigChange } from '../../input/confirm-configs.ts';
 import { defineCommand } from '../../command.ts';
 import { UsageError } from '../../failure.ts';
 import { expectNames, flag, integer, repeated } from '../../input/options.ts';
@@ -28,6 +29,10 @@ export const command = defineCommand({
     }
     const cluster = await context.connect();
     const validateOnly = args['validate-only'];
+    for (const { name, error } of changes.length === 0 ? [] : await describeTopics(cluster, names)) {
+      if (error?.codeName === 'UNKNOWN_TOPIC_OR_PARTITION') continue;
+      await confirmConfigChange(context, cluster, { type: 'topic', name }, changes, { mayAsk: !validateOnly });
+    }
     const outcomes: Outcome[] = [];
     for (const name of names) {
       const change = { name, validateOnly, changes, ...(args.partitions === undefined ? {} : { partitions: args.partitions }) };

@@ -27,7 +27,7 @@ export const command = defineCommand({
     const deleted = present.length === 0 ? [] : await deleteTopics(cluster, present);
     const absent = missing.map(({ name, error }) => ({ name, error: args['if-exists'] ? undefined : error }));
     return printOutcomes(context.out, [...deleted, ...absent], {
-      done: 'deleted',
+      done: (name) => (present.includes(name) ? 'deleted' : 'did not exist'),
       kafkaFailed: (name, message) =>
         absent.some((topic) => topic.name === name)
           ? `Error while executing topic command : Topic '${name}' does not exist as expected`

@@ -14,6 +14,7 @@ import { kafkaTable } from './group-tables.ts';
 export async function deleteSelectedGroups(args: ScriptArgs, context: Context): Promise<void> {
   const { out } = context;
   const groupIds = await selectGroups(args, context);
+  if (groupIds.length === 0) out.warn('there are no groups to delete');
   const outcomes = await deleteGroups(await context.connect(), groupIds);
   const inOrder = (isDeleted: boolean): typeof outcomes =>
     inHashOrder(

@@ -18,8 +18,9 @@ import {
 import type { Context } from '../../command.ts';
 import { UsageError } from '../../failure.ts';
 import { parseDuration, parseInteger, parseTimestamp } from '../../input/quantities.ts';
-import { readGroupPlansFile, readPlanFile } from '../../offset-plan.ts';
+import { readGroupPlansFile } from '../../offset-plan.ts';
 import { inHashOrder, stringHash } from '../../output/java-hash-order.ts';
+import { offerUndo, warnOfPlan } from '../../reset-notes.ts';
 import type { ScriptArgs, ScriptOptions } from '../script-args.ts';
 import { GroupCommandFailure, javaExceptionText, javaMessage, printError } from './group-errors.ts';
 import { distinctPartitions, parseTopics, partitionName, selectGroups } from './group-selection.ts';
@@ -95,10 +96,10 @@ function parseTarget(name: Exclude<keyof typeof scenarioOptions, 'from-file'>, t
 
 function readTargets(file: string, isOneGroup: boolean): TargetOf {
   const plans = readGroupPlansFile(file);
-  if (plans === null && !isOneGroup)
+  if (Array.isArray(plans) && !isOneGroup)
     throw new UsageError(`--from-file: the lines of ${file} are not group,topic,partition,offset`, 'give exactly one --group');
   return (groupId) => {
-    const offsets = plans === null ? [...readPlanFile(file).values()] : plans.get(groupId);
+    const offsets = Array.isArray(plans) ? plans : plans.get(groupId);
     return offsets && { kind: 'offsets', offsets };
   };
 }
@@ -128,7 +129,9 @@ async function resetGroup(
     // Kafka's tool keeps a current offset even if it is outside the log.
     target.kind === 'current' ? { ...row, newOffset: row.currentOffset ?? row.newOffset } : row,
   );
+  warnOfPlan(context.out, groupId, target, plan);
   if (!args.has('execute') || plan.length === 0) return plan;
+  offerUndo(context.out, groupId, plan);
   const error = (await applyOffsetReset(cluster, activity, plan)).find((outcome) => outcome.error !== undefined)?.error;
   if (error !== undefined) throw new GroupCommandFailure(javaMessage(error));
   return plan;

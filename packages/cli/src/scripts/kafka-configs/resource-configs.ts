@@ -4,6 +4,7 @@
 import {
   alterConfigs,
   describeConfigs,
+  isDynamicConfig,
   KafkaError,
   listConfigResources,
   listGroups,
@@ -14,8 +15,9 @@ import {
 import { invalidTopicName } from '@jackdaw/metadata';
 import type { Context } from '../../command.ts';
 import { CommandError, UsageError } from '../../failure.ts';
+import { confirmConfigChange } from '../../input/confirm-configs.ts';
 import { inHashOrder, stringHash } from '../../output/java-hash-order.ts';
-import { isDynamicConfig, kafkaConfigLines, kafkaSingular } from '../../output/kafka-configs.ts';
+import { kafkaConfigLines, kafkaSingular } from '../../output/kafka-configs.ts';
 import type { Changes } from './changes.ts';
 import type { Entity, EntityType, QuotaType } from './entities.ts';
 
@@ -50,10 +52,14 @@ export async function alterResource(
   changes: Changes,
   context: Context,
 ): Promise<void> {
-  const { error } = await alterConfigs(await context.connect(), { type, name }, [
+  const cluster = await context.connect();
+  const operations = [
     ...changes.deleted.map((key): ConfigChange => ({ key, operation: 'delete', value: null })),
     ...[...changes.added].map(([key, value]): ConfigChange => ({ key, operation: 'set', value })),
-  ]);
+  ];
+  // Kafka's tool never prompts, and scripts often run it on a terminal, as with `docker exec -it`.
+  await confirmConfigChange(context, cluster, { type, name }, operations, { mayAsk: false });
+  const { error } = await alterConfigs(cluster, { type, name }, operations);
   if (error !== undefined) throw error;
 }
 

@@ -6,7 +6,6 @@ import { pushAll } from '@jackdaw/base';
 import { installNodeRsCrc32c } from '@jackdaw/codecs';
 import { makeDirectoryDurable, type LogManager } from '@jackdaw/log';
 import { encodeSnapshot } from '@jackdaw/metadata';
-import { isInternalTopic } from '@jackdaw/protocol';
 import type { BrokerConfig } from '../../../runtime/config/broker-config.ts';
 import type { Notices } from '../../../runtime/logging/notices.ts';
 import { limitsOf } from '../../../runtime/platform/broker-limits.ts';
@@ -17,19 +16,18 @@ import { markRestored } from '../../../core/quorum/origin.ts';
 import { RaftStore } from '../../../core/quorum/raft-store.ts';
 import { TopicConfigs } from '../../../core/replica/topic-configs.ts';
 import { openLogs } from '../../../core/storage/open-logs.ts';
-import type { PartitionBackup } from '../points/catalog.ts';
 import { abortOpenTransactions, LogRestorer } from './restore-log.ts';
 import type { OpenPoint } from './find-point.ts';
 import { compareMissingRecords, missingRecordsOf, type MissingRecords } from './missing-records.ts';
 import { forEachPartition, readExtents } from './read-extents.ts';
 import { beginRestore, expectRoom } from './restore-directories.ts';
 import { dataDirectoriesOf, unmark } from './restore-marker.ts';
-import { planRestore, type RestoreOptions, type RestorePlan } from './restore-plan.ts';
+import { planRestore, type LocalReplica, type RestoreOptions, type RestorePlan } from './restore-plan.ts';
+import { RestoredRetention } from './restored-retention.ts';
 
 export interface NodeRestore {
   readonly plan: RestorePlan;
-  /** The topics whose `retention.ms` has passed since the point. Retention deletes all their records once the node runs. */
-  readonly expiredTopics: readonly string[];
+  readonly retention: RestoredRetention;
   /**
    * Resolves to the records that were skipped. Rejects with BackupError, StoreError or StorageError. `onProgress` gets the size
    * of each part that has been written.
@@ -58,6 +56,7 @@ export function prepareRestore(given: BrokerConfig, platform: Platform, point: O
     durability: 'page-cache',
     limits: limitsOf(config.view, platform),
   });
+  const retention = new RestoredRetention(config, point, plan, platform.clock.wallMs());
   const run = async (onProgress: (sizeBytes: number) => void = ignore): Promise<MissingRecords[]> => {
     installNodeRsCrc32c();
     beginRestore(platform, config);
@@ -67,6 +66,7 @@ export function prepareRestore(given: BrokerConfig, platform: Platform, point: O
     try {
       expectHealthy(logs);
       missing = await restoreLogs({
+        retention,
         configs,
         point,
         plan,
@@ -87,18 +87,11 @@ export function prepareRestore(given: BrokerConfig, platform: Platform, point: O
     for (const directory of dataDirectoriesOf(config)) unmark(platform.fs, directory);
     return missing;
   };
-  return { plan, expiredTopics: expiredTopicsOf(plan, configs, platform.clock.wallMs() - point.header.timeMs), run };
-}
-
-function expiredTopicsOf({ replicas }: RestorePlan, configs: TopicConfigs, pointAgeMs: number): string[] {
-  const withRecords = new Set(replicas.filter(({ extents }) => extents.length > 0).map(({ topicName }) => topicName));
-  return [...withRecords].sort().filter((name) => {
-    const { isDeleting, retentionMs } = configs.of(name);
-    return isDeleting && retentionMs >= 0 && retentionMs <= pointAgeMs && !isInternalTopic(name);
-  });
+  return { plan, retention, run };
 }
 
 interface LogsRestore {
+  readonly retention: RestoredRetention;
   readonly configs: TopicConfigs;
   readonly point: OpenPoint;
   readonly plan: RestorePlan;
@@ -107,13 +100,14 @@ interface LogsRestore {
   readonly onProgress: (sizeBytes: number) => void;
 }
 
-async function restoreLogs({ configs, point, plan, logs, skipsDamaged, onProgress }: LogsRestore): Promise<MissingRecords[]> {
+async function restoreLogs(restore: LogsRestore): Promise<MissingRecords[]> {
+  const { retention, configs, point, plan, logs, skipsDamaged, onProgress } = restore;
   const missing: MissingRecords[] = [];
   await forEachPartition(plan.replicas, async (replica, hasFailed) => {
     const { topicName, topicId, partition } = replica;
     const log = await logs.getOrCreate({ topicName, topicId, partition }, configs.logConfigOf(topicName));
     const restorer = new LogRestorer(log, point.header.timeMs);
-    pushAll(missing, await restorePartition(restorer, point, replica, { skipsDamaged, onProgress, hasFailed }));
+    pushAll(missing, await restorePartition(restorer, point, replica, { retention, skipsDamaged, onProgress, hasFailed }));
     if (hasFailed()) return;
     // Leave a mirrored topic's transactions open. The mirror resumes at the same offset and gets their markers from its source.
     if (configs.of(topicName).mirrored === null) abortOpenTransactions(log, replica, point.header.timeMs);
@@ -152,6 +146,7 @@ function expectHealthy({ failed: [first] }: LogManager): void {
 }
 
 interface PartitionRestore {
+  readonly retention: RestoredRetention;
   readonly skipsDamaged: boolean;
   readonly onProgress: (sizeBytes: number) => void;
   /** If it returns true, the log is left incomplete. */
@@ -165,14 +160,15 @@ interface PartitionRestore {
 async function restorePartition(
   log: LogRestorer,
   point: OpenPoint,
-  backup: PartitionBackup,
-  { skipsDamaged, onProgress, hasFailed }: PartitionRestore,
+  backup: LocalReplica,
+  { retention, skipsDamaged, onProgress, hasFailed }: PartitionRestore,
 ): Promise<MissingRecords[]> {
   const missing: MissingRecords[] = [];
   for await (const read of readExtents(point.folder, backup.extents, { skipsDamaged })) {
     if (hasFailed()) return missing;
     const { extent, batches } = read;
     if (batches === null) missing.push(missingRecordsOf(point, backup, read, log.skip(extent)));
+    else retention.onBatches(backup, batches);
     const endOffset = batches && log.append(batches);
     if (endOffset !== null) {
       const displaced = { extent: { ...extent, endOffset }, problem: 'abort markers have displaced records' };

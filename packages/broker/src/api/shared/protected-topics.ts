@@ -1,0 +1,41 @@
+/** Checks topic protection with this broker's metadata and static config. */
+import { Slices } from '@jackdaw/base';
+import { TopicProtection, type ApiError, type MetadataImage } from '@jackdaw/metadata';
+import type { BrokerServices } from '../dispatch/broker-services.ts';
+import { checkResource, type AlteredResource } from './config-alterations.ts';
+import { syncMetadata } from './metadata-sync.ts';
+
+/** Returns the errors of the rejected items. They are confirmed on current metadata, as protection may just have been lifted. */
+export async function findProtected<Item>(
+  broker: BrokerServices,
+  items: readonly Item[],
+  check: (protection: TopicProtection, item: Item) => ApiError | null,
+): Promise<Map<Item, ApiError>> {
+  const checkAll = async (): Promise<Map<Item, ApiError>> => {
+    const protection = new TopicProtection(broker.image(), broker.config.view.layers.staticBroker);
+    const slices = new Slices('topic protection', broker);
+    const errors = new Map<Item, ApiError>();
+    for (const item of items) {
+      if (slices.isOver) await new Promise<void>(slices.next);
+      const error = check(protection, item);
+      if (error !== null) errors.set(item, error);
+    }
+    return errors;
+  };
+  const errors = await checkAll();
+  if (errors.size === 0) return errors;
+  await syncMetadata(broker);
+  return await checkAll();
+}
+
+/** Checks the resources of AlterConfigs or IncrementalAlterConfigs. Invalid ones are left to the other checks. */
+export function checkProtectedConfigs<R extends AlteredResource>(
+  broker: BrokerServices,
+  resources: readonly R[],
+  changesOf: (image: MetadataImage, resource: R) => ReadonlyMap<string, string | null> | ApiError,
+): Promise<Map<R, ApiError>> {
+  return findProtected(broker, resources, (protection, resource) => {
+    const changes = checkResource(broker.nodeId, resource) ?? changesOf(broker.image(), resource);
+    return 'errorCode' in changes ? null : protection.checkChange(resource, changes);
+  });
+}

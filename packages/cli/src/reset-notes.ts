@@ -1,0 +1,34 @@
+/** The messages that accompany a change of a group's offsets. They go to standard error, in every output format. */
+import { partitionKey, type PlannedReset, type ResetTarget } from '@jackdaw/client';
+import { shellQuote } from './invocation.ts';
+import type { Output } from './output/output.ts';
+
+/** Prints the current offsets in the form that `--from-file` reads. Call it before they are changed. */
+export function offerUndo(out: Output, groupId: string, rows: readonly Omit<PlannedReset, 'newOffset'>[]): void {
+  const committed = rows.filter(({ currentOffset }) => currentOffset !== null);
+  if (committed.length === 0) return;
+  const command = `jackdaw group reset-offsets ${shellQuote(groupId)} --from-file old-offsets.csv --execute`;
+  out.note(`to undo this, save the old offsets below as old-offsets.csv, and run \`${command}\``);
+  for (const { topic, partition, currentOffset } of committed) out.note(`${topic},${partition},${currentOffset}`);
+  const others = rows.length - committed.length;
+  if (others > 0) out.note(`${others} other partition(s) had no committed offset, and would keep their new one`);
+}
+
+/** Warns if a plan does nothing, or cannot use the offsets that the user has given. */
+export function warnOfPlan(out: Output, groupId: string, target: ResetTarget, plan: readonly PlannedReset[]): void {
+  if (plan.length === 0) return out.warn(`nothing to reset: ${whyEmpty(groupId, target)}`);
+  const given = new Map(
+    'offsets' in target ? target.offsets.map((one) => [partitionKey(one.topic, one.partition), one.offset]) : [],
+  );
+  const clamped = plan.flatMap(({ topic, partition, newOffset }) => {
+    const offset = target.kind === 'offset' ? target.offset : (given.get(partitionKey(topic, partition)) ?? newOffset);
+    return offset === newOffset ? [] : [`${topic}-${partition} has no offset ${offset}, so it gets the nearest, ${newOffset}`];
+  });
+  const others = clamped.length > 1 ? `; the same applies to ${clamped.length - 1} more partition(s)` : '';
+  if (clamped.length > 0) out.warn(`${clamped[0]}${others}`);
+}
+
+function whyEmpty(groupId: string, target: ResetTarget): string {
+  if (target.kind === 'offsets') return 'the file has no offsets for the selected partitions';
+  return `group "${target.kind === 'group' ? target.groupId : groupId}" has no committed offsets in the selected partitions`;
+}

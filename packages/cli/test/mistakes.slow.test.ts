@@ -1,0 +1,132 @@
+/** Tests the warnings before a config change deletes records, protected topics, and undoing an offset reset. */
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { PassThrough } from 'node:stream';
+import { after, before, test } from 'node:test';
+import { promisify } from 'node:util';
+import { deleteRecords, fetchOffsets } from '@jackdaw/client';
+import { jackdawBin } from '@jackdaw/harness';
+import { startCluster, type TestCluster } from '@jackdaw/testing';
+import type { Context } from '../src/command.ts';
+import { confirmConfigChange } from '../src/input/confirm-configs.ts';
+import { jackdaw } from './warm-jackdaw.ts';
+
+let cluster: TestCluster;
+before(async () => {
+  cluster = await startCluster({ config: { 'log.retention.hours': 72, 'log.retention.check.interval.ms': 3_600_000 } });
+});
+after(() => cluster.stop());
+
+const argsOf = (line: string): string[] => [...line.split(' '), '--bootstrap-server', cluster.bootstrapServers];
+const committed = async (group: string) => (await fetchOffsets(await cluster.client(), group)).map(({ offset }) => offset);
+
+async function stderrOf(line: string, expectedCode = 0): Promise<string> {
+  const { code, stderr } = await jackdaw(argsOf(line));
+  assert.equal(code, expectedCode, stderr);
+  return stderr;
+}
+
+/** Creates a topic whose four records are 10, 5, 2 and 0 days old. */
+async function fill(topic: string, configs: Record<string, string> = {}): Promise<void> {
+  await cluster.createTopic(topic, { configs });
+  const records = [10, 5, 2, 0].map((days) => ({
+    key: 'k',
+    value: 'x'.repeat(1_000),
+    timestamp: Date.now() - days * 86_400_000,
+  }));
+  await cluster.produce(topic, records);
+}
+
+test('a script is told how many records a topic config deletes, and succeeds', async () => {
+  await fill('aged', { 'retention.ms': '-1' });
+  const preview = (options: string) => stderrOf(`topic alter aged --dry-run ${options}`);
+  assert.match(await preview('-c retention.ms=7d'), /about 1 of the 4 record.* older than 7 days/);
+  assert.match(await preview('--delete-config retention.ms'), /about 2 of the 4 record.* older than 3 days/);
+  assert.match(await preview('-c retention.bytes=1500'), /about 3 of the 4 record.* beyond 1.5 KiB/);
+  assert.match(await preview('-c cleanup.policy=compact'), /up to 4 of the 4 record.* latest record of each key/);
+  assert.equal(await preview('-c retention.ms=30d -c retention.bytes=1GB'), '');
+  assert.match(await stderrOf('scripts run kafka-configs --alter --topic aged --add-config retention.ms=86400000'), /about 3 of/);
+  assert.match(await stderrOf('topic config set aged retention.ms=7 -q -y'), /about 4 of the 4 .*\n.*counts milliseconds/);
+  assert.match(await stderrOf('topic config unset aged retention.m'), /has no override of retention.m,/);
+  await fill('table', { 'cleanup.policy': 'compact' });
+  assert.match(await stderrOf('topic alter table --dry-run --delete-config cleanup.policy'), /about 2 of the 4/);
+});
+
+test('a change of a broker default names the topics that inherit it', async () => {
+  await fill('inheriting');
+  await fill('overriding', { 'retention.ms': '-1' });
+  for (const id of ['default', '1']) {
+    const warnings = await stderrOf(`broker config set ${id} log.retention.ms=1d`);
+    assert.match(warnings, /about 3 of the 4 record\(s\) of topic "inheriting"/);
+    assert.doesNotMatch(warnings, /overriding/);
+    assert.equal(await stderrOf(`broker config set ${id} log.retention.ms=-1`), '');
+    assert.match(await stderrOf(`broker config unset ${id} log.retention.ms`), /about 2 of the 4 .* "inheriting"/);
+  }
+});
+
+test("on a terminal, a change that deletes records needs the topic's name", async () => {
+  await fill('asked', { 'retention.ms': '-1' });
+  const change = async (value: string, typed: string): Promise<void> => {
+    const stdin = Object.assign(new PassThrough().end(typed), { isTTY: true });
+    const context = { stdin, out: { stderr: { isTTY: true }, warn: () => undefined }, globals: {} } as unknown as Context;
+    const changes = [{ key: 'retention.ms', operation: 'set', value }] as const;
+    await confirmConfigChange(context, await cluster.client(), { type: 'topic', name: 'asked' }, changes);
+  };
+  await assert.rejects(change('7', 'no\n'), /nothing was changed/);
+  await change('7', 'asked\n');
+  await change('9000000000', '');
+});
+
+test('the protection default rejects deletions, but lets Kafka Streams purge its repartition topics', async (t) => {
+  const purged = ['app-words-repartition', 'app-KTABLE-FK-JOIN-SUBSCRIPTION-RESPONSE-0000000014-topic'];
+  for (const topic of ['ledger', ...purged]) await fill(topic);
+  await fill('kept-repartition', { 'jackdaw.protected': 'true', 'retention.ms': '-1' });
+  await stderrOf('broker config set default jackdaw.protected.default=true');
+  t.after(() => stderrOf('broker config unset default jackdaw.protected.default'));
+  for (const line of ['delete ledger -y', 'trim ledger --all --dry-run', 'config set ledger retention.ms=7'])
+    assert.match(await stderrOf(`topic ${line}`, 1), /POLICY_VIOLATION: Topic ledger is protected.* jackdaw.protected=false/);
+  const purge = async (topic: string) => deleteRecords(await cluster.client(), [{ topic, partition: 0, beforeOffset: 4 }]);
+  for (const topic of ['ledger', 'kept-repartition']) await assert.rejects(purge(topic), { codeName: 'POLICY_VIOLATION' });
+  for (const topic of purged) assert.equal((await purge(topic))[0]?.logStartOffset, 4);
+  await stderrOf('topic config set ledger jackdaw.protected=false');
+  await stderrOf('topic delete ledger -y');
+});
+
+test('the old offsets that a reset or a skip prints undo it', async () => {
+  await fill('read');
+  const file = join(cluster.directory, 'old-offsets.csv');
+  await stderrOf('group reset-offsets undone -t read --to-offset 1 --execute');
+  for (const line of [
+    'group reset-offsets undone -t read --to-latest',
+    'group skip undone -t read --offset 1-3',
+    'scripts run kafka-consumer-groups --reset-offsets --group undone --topic read --to-latest',
+  ]) {
+    writeFileSync(file, /--from-file old-offsets.csv.*\n(.*)/.exec(await stderrOf(`${line} --execute`))?.[1] ?? '');
+    assert.deepEqual(await committed('undone'), [4]);
+    await stderrOf(`group reset-offsets undone --from-file ${file} --execute`);
+    assert.deepEqual(await committed('undone'), [1]);
+  }
+});
+
+test('a command that does nothing, or uses another offset, says so', async () => {
+  await fill('short');
+  assert.match(await stderrOf('group reset-offsets typo --all-topics --to-earliest --execute -q'), /warning: nothing to reset/);
+  assert.match(await stderrOf('group reset-offsets far -t short --to-offset 40'), /short-0 has no offset 40, .* nearest, 4/);
+  assert.match((await jackdaw(argsOf('topic delete typo --if-exists'))).stdout, /typo +did not exist/);
+});
+
+test('kafka-consumer-groups reads every form of plan from a pipe', { skip: process.platform === 'win32' }, async () => {
+  await fill('piped');
+  const args = argsOf('scripts run kafka-consumer-groups --reset-offsets --group a;b --execute --from-file /dev/stdin');
+  const plans = ['piped,0,0', 'a;b,piped,0,1', 'group;topic;partition;offset\n"a;b";piped;0;2', 'a;b\tpiped\t0\t3'];
+  for (const [offset, plan] of plans.entries()) {
+    await promisify(execFile)('sh', ['-c', 'echo "$0" | "$@"', plan, process.execPath, jackdawBin, ...args]);
+    assert.deepEqual(await committed('a;b'), [offset]);
+  }
+});
+
+test('config get -o kafka includes static configs', async () => {
+  assert.match((await jackdaw(argsOf('broker config get 1 -o kafka'))).stdout, /^ {2}log.retention.hours=72 /m);
+});
