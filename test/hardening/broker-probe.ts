@@ -91,13 +91,13 @@ export function metadata(connection: RawConnection, names: readonly string[] | n
 /** Produces the batches to one partition, and returns that partition's response. */
 export async function produce(
   connection: RawConnection,
-  { topic, partition = 0, records, acks = -1, version = 9 }: ProduceOptions,
+  { topic, partition = 0, records, acks = -1, version = 9, timeoutMs = 10_000 }: ProduceOptions,
 ) {
   const response = await connection.request({
     request: produceRequest,
     response: produceResponse,
     version,
-    body: { acks, timeoutMs: 10_000, topicData: [{ name: topic, partitionData: [{ index: partition, records }] }] },
+    body: { acks, timeoutMs, topicData: [{ name: topic, partitionData: [{ index: partition, records }] }] },
   });
   const outcome = response.responses[0]?.partitionResponses[0];
   assert.ok(outcome !== undefined, 'a partition in the response');
@@ -109,6 +109,7 @@ export interface ProduceOptions {
   readonly partition?: number;
   readonly records: Uint8Array | null;
   readonly acks?: number;
+  readonly timeoutMs?: number;
   readonly version?: number;
 }
 

@@ -32,9 +32,15 @@ test('a hung disk blocks neither reads from other disks nor new topics', { skip:
     await createTopic(port, 'busy', { partitions });
     const connection = await RawConnection.open(port);
     misbehave(layout, [{ call: 'sync', delayMs: [60_000, 60_000], part: '/hung/busy' }]);
-    // With acks=1, the write is acknowledged before the fsync that each partition then starts.
+    // With acks=1, the write is acknowledged at the request's timeout even if its fsync has not finished.
     for (let partition = 0; partition < partitions; partition++) {
-      const written = await produce(connection, { topic: 'busy', partition, records: batchOf(`${partition}`), acks: 1 });
+      const written = await produce(connection, {
+        topic: 'busy',
+        partition,
+        records: batchOf(`${partition}`),
+        acks: 1,
+        timeoutMs: 1,
+      });
       assert.equal(written.errorCode, ErrorCode.NONE);
     }
     connection.close();

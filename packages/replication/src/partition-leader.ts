@@ -89,6 +89,8 @@ export class PartitionLeader {
    * shrinks below the minimum.
    */
   readonly #commits = new AppendWaiters();
+  /** The acks=1 requests that are waiting for the local durable offset. */
+  readonly #localWaiters = new AppendWaiters();
   readonly #followers = new Map<NodeId, FollowerProgress>();
   readonly #lagMonitor: LagMonitor | null;
   /** Null until the first append that has a follower, so that idle partitions need no memory for it. */
@@ -200,6 +202,7 @@ export class PartitionLeader {
     if (predecessor.#waiters.size > 0) sometimes('replication: producers wait on in the next epoch of their leader');
     this.#waiters.takeOver(predecessor.#waiters);
     this.#commits.takeOver(predecessor.#commits);
+    this.#localWaiters.takeOver(predecessor.#localWaiters);
     predecessor.resign();
     this.#release();
     this.#onIsrChanged(nowMs);
@@ -243,6 +246,14 @@ export class PartitionLeader {
     return null;
   }
 
+  /** Like `whenCommitted`, but waits only for this replica's disk, and never for a follower. */
+  whenDurable(requiredOffset: Offset, complete: (error: ErrorCode) => void): AppendWaiter | null {
+    const known = this.#resignedWith ?? (requiredOffset <= this.#log.durableOffset ? ErrorCode.NONE : null);
+    if (known === null) return this.#localWaiters.add(requiredOffset, complete);
+    complete(known);
+    return null;
+  }
+
   /** Enables the delivery delay, or disables it if `delivery` is null. */
   delayDelivery(delivery: DelayedDelivery | null, nowMs: number): void {
     this.#delivery = delivery;
@@ -272,6 +283,7 @@ export class PartitionLeader {
     this.#sampler?.onLogEnd(this.#log.logEndOffset, nowMs);
     this.#sampler?.onDurable(this.#nodeId, this.#log.durableOffset, nowMs);
     this.maybeAdvanceHighWatermark(nowMs);
+    if (this.#localWaiters.size > 0) this.#localWaiters.releaseUpTo(this.#log.durableOffset, ErrorCode.NONE);
   }
 
   #maybeCreateSampler(): WriteSampler | null {
@@ -493,6 +505,7 @@ export class PartitionLeader {
     this.#resignedWith ??= error;
     this.#waiters.failAll(error);
     this.#commits.failAll(error);
+    this.#localWaiters.failAll(error);
   }
 
   /**

@@ -288,6 +288,16 @@ test("D2: a coordinator's write keeps waiting below min ISR, until it commits or
   assert.deepEqual(results, ['first:0', 'again:0', `second:${over}`, `late:${over}`]);
 });
 
+test('a wait for the local disk ignores the followers, and ends when the leader resigns', () => {
+  const { leader, append } = leaderFixture();
+  const results: ErrorCode[] = [];
+  for (const offset of [1, 2]) leader.whenDurable(offset, (error) => results.push(error));
+  append(1);
+  assert.deepEqual([results, leader.highWatermark], [[ErrorCode.NONE], 0]);
+  leader.resign(ErrorCode.KAFKA_STORAGE_ERROR);
+  assert.deepEqual(results, [ErrorCode.NONE, ErrorCode.KAFKA_STORAGE_ERROR]);
+});
+
 test('A22: each pending produce request completes exactly once, unless it was cancelled', () => {
   const { leader, append, report } = leaderFixture();
   const results: string[] = [];

@@ -33,7 +33,7 @@ export interface AppendRequest {
   readonly version: number;
   readonly origin: AppendOrigin;
   readonly work: AppendWork;
-  /** The appended batches that acks=all has to wait for. */
+  /** The appended batches that the response has to wait for. */
   readonly waits: ReplicationWait[];
   /** The batches that are waiting for verification by their transaction coordinator. */
   readonly firstBatches: FirstBatch[];

@@ -7,6 +7,7 @@ import type { LeaderPartition } from '../replica/topic-lookup.ts';
 import type { AppendOrigin } from './append-check.ts';
 import { acksAll, type AppendRequest } from './append-request.ts';
 import type { PartitionResult } from './append-result.ts';
+import type { ReplicationWait } from './when-replicated.ts';
 
 /** A batch that has passed validation and the topic's checks. */
 export interface CheckedBatch {
@@ -40,6 +41,22 @@ export function writeBatch(
   result.logAppendTimeMs = appended.kind === 'duplicate' ? appended.timestamp : valid.logAppendTimeMs;
   result.logStartOffset = replica.remote === null ? appended.logStartOffset : replica.bounds.reportedLogStartOffset;
   if (body.acks === acksAll) waits.push({ leader, requiredOffset: appended.lastOffset + 1, onSettled: failOnError(result) });
+  else if (body.acks === 1 && leader.maximalIsr.size === 1 && !leader.isUnderMinIsr) waits.push(localWait(leader, result));
+}
+
+/**
+ * In Kafka, a leader that is the only in-sync replica shows a record to consumers once it has acknowledged it. Here the high
+ * watermark waits for the fsync, so the acknowledgement must too. As in Kafka, neither a timeout nor a leader change fails an
+ * acks=1 batch that has been appended.
+ */
+function localWait(leader: LeaderPartition['leader'], result: PartitionResult): ReplicationWait {
+  return {
+    leader: { whenReplicated: (offset, complete) => leader.whenDurable(offset, complete) },
+    requiredOffset: result.lastOffset + 1,
+    onSettled: (error) => {
+      if (error === ErrorCode.KAFKA_STORAGE_ERROR) result.fail(error);
+    },
+  };
 }
 
 /** The user who is charged for the producer state that a batch creates. */
