@@ -46,6 +46,10 @@ sed -i.orig -E 's|"build": "tsc -b[^&]*|"build": "tsc -b --noCheck packages/*/ts
   { tail -n 5 "$work/install.log" && echo "FAIL  $release cannot be installed" && exit 1; } >&2
 old=$work/old/packages/cli/bin/jackdaw.js
 new=$root/packages/cli/bin/jackdaw.js
+# Releases since 0.5.0 can also be upgraded and rolled back right after a power cut.
+if git -C "$root" merge-base --is-ancestor ac2dc172 "$release"; then
+  node "$root/dist/test/upgrade/power-cut.js" "$work/old" 10
+fi
 port=$((10000 + RANDOM % 500 * 20))
 bootstrap=127.0.0.1:$port,127.0.0.1:$((port + 1)),127.0.0.1:$((port + 2))
 export JACKDAW_BOOTSTRAP_SERVER=$bootstrap

@@ -84,6 +84,11 @@ export function supportsJobFeatures(image: Pick<ImageContents, 'features'>): boo
   return jackdawLevel(image) >= jackdawLevels.since050;
 }
 
+/** Whether every release that may open a log directory replays its journal without reading it into memory. */
+export function supportsLargeJournal(image: Pick<ImageContents, 'features'>): boolean {
+  return jackdawLevel(image) >= jackdawLevels.since060;
+}
+
 /** Whether all brokers know which brokers are sidelined, and keep them out of ISRs. */
 export function supportsSidelining(image: Pick<ImageContents, 'features'>): boolean {
   return jackdawLevel(image) >= jackdawLevels.since060;

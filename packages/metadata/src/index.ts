@@ -40,6 +40,7 @@ export {
   supportsMachines,
   supportsSidelining,
   supportsJobFeatures,
+  supportsLargeJournal,
   supportsTopicConfig,
   transactionVersionFeature,
 } from './features.ts';

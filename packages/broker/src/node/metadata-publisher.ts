@@ -13,6 +13,7 @@ import {
   directoryIds,
   directoryOf,
   leaderRecovering,
+  supportsLargeJournal,
   type MetadataDelta,
   type MetadataImage,
   type PartitionChange,
@@ -69,6 +70,7 @@ export class MetadataPublisher {
     if (delta.clusterIdChanged) this.#expectOwnCluster(image.clusterId);
     this.#options.broker.groups.onMetadata(delta);
     this.#publishConfigs(delta, image);
+    for (const { journal } of this.#options.broker.logManager.directories) journal.allowLargeFiles(supportsLargeJournal(image));
     this.#publishDeletions(delta);
     if (this.#isRegistered) this.#options.broker.recentlyFenced.onMetadata(delta);
     this.#checkRegistration(image);

@@ -51,8 +51,10 @@ export interface LogDirectoryOptions {
   /** Generates a random UUID in Kafka's string format. */
   newUuid: () => string;
   maxParallelSyncs?: number;
-  /** The maximum size of each of the journal's two files. Default: 32 MiB. */
+  /** The maximum size of each of the journal's two files. Default: see `journal-pacing.ts`. */
   maxJournalBytes?: number;
+  /** Called with the duration of each sync of the journal. */
+  onSynced?: (durationMs: number) => void;
   /** Returns `jackdaw.log.min.free.bytes`. By default no space is reserved. */
   minFreeBytes?: () => number;
   /** Runs a callback after the current turn of the event loop. */
@@ -177,6 +179,8 @@ export class LogDirectory {
     this.space = new SpaceGuard({ fs, path, minFreeBytes: options.minFreeBytes ?? (() => 0) });
     this.journal = new SyncJournal({
       fs,
+      clock: options.clock,
+      onSynced: options.onSynced,
       directory: path,
       secret: options.newUuid(),
       maxFileBytes: options.maxJournalBytes,

@@ -7,7 +7,7 @@
  * The journal is deleted afterwards. Batches that cannot be appended because their log is corrupt or unreadable are first saved
  * in that log's directory (`files/salvage-files.ts`).
  */
-import { sometimes } from '@jackdaw/base';
+import { sometimes, type Offset } from '@jackdaw/base';
 import { batchBaseOffset, batchLastOffset, batchLeaderEpoch, endOfBatch, isValidCrc } from '@jackdaw/protocol';
 import { join } from 'node:path';
 import type { Fs } from '../disk/fs.ts';
@@ -29,46 +29,93 @@ export interface RestoreOptions {
 
 /** The number of logs that are flushed concurrently. */
 const logsAtOnce = 8;
+/** The most that is held in memory of the batches that cannot be appended. */
+const maxUnsavedBytes = 16 << 20;
+
+/** The first of a log's entries that should continue it but cannot. */
+interface Unapplied {
+  /** The entry's index among all entries of the journal. */
+  readonly index: number;
+  readonly topicId: string;
+  readonly from: Offset;
+}
 
 /** Appends the journaled batches that the logs are missing, then flushes the logs. Rejects with StorageError. */
-export async function restoreLogs({ path, logs, journaled }: LogDirectory, options: RestoreOptions): Promise<void> {
-  const { fs, onDamage, onDamagedFile } = options;
-  const restored: PartitionLog[] = [];
-  for (const [name, entries] of journaled.entries) {
-    const log = logs.get(name);
-    const directory = join(path, name);
-    const isKnown = log !== undefined && log.topicId !== '';
-    if (isKnown) restored.push(log);
-    const unapplied = isKnown ? restore(log, entries) : entries.filter(({ topicId }) => topicId === entries.at(-1)?.topicId);
-    // If the partition's directory no longer exists, the partition was deleted or has moved, and its entries are not needed.
-    if (unapplied.length === 0 || fs.stat(directory) === null) continue;
+export async function restoreLogs(logDirectory: LogDirectory, { fs, onDamage, onDamagedFile }: RestoreOptions): Promise<void> {
+  const { path, logs, journaled } = logDirectory;
+  // If a partition's directory no longer exists, the partition was deleted or has moved, and its entries are not needed.
+  const unapplied = new Map([...replay(logDirectory)].filter(([name]) => fs.stat(join(path, name)) !== null));
+  if (unapplied.size > 0) {
     sometimes('log: batches of the journal set aside');
     onDamage?.();
-    if (log !== undefined) log.recovery.wasCutInTheMiddle = true;
-    const batches = unapplied.map((entry) => entry.batches);
-    await saveJournalBatches(fs, directory, batches);
-    if (log !== undefined) log.current.hasSalvage = true;
+    await saveUnapplied(fs, logDirectory, unapplied);
+  }
+  for (const [name, { from }] of unapplied) {
+    const log = logs.get(name);
+    if (log !== undefined) {
+      log.recovery.wasCutInTheMiddle = true;
+      log.current.hasSalvage = true;
+    }
     onDamagedFile?.({
-      path: directory,
-      problem: `the journal's records from offset ${unapplied[0]?.from} on cannot be appended to this log`,
+      path: join(path, name),
+      problem: `the journal's records from offset ${from} on cannot be appended to this log`,
       consequence: `they are kept in ${journalSalvageFile}, and appended if no other replica has them`,
     });
   }
-  await visitAll(restored, logsAtOnce, (log) => log.flush());
+  const restored = [...journaled.ranges.keys()].flatMap((name) => logs.get(name) ?? []);
+  await visitAll(restored, logsAtOnce, async (log) => {
+    // First wait for any sync that the flusher has started, which may leave nothing to flush.
+    await log.current.commits.settled();
+    await log.flush();
+  });
 }
 
-/** Returns the entries that should continue the log but cannot. */
-function restore(log: PartitionLog, entries: readonly JournalEntry[]): JournalEntry[] {
-  let unapplied: JournalEntry[] = [];
-  for (const entry of entries) {
-    if (entry.topicId !== log.topicId) continue;
-    const isContiguous = entry.from <= log.logEndOffset && !followsUnconfirmedEpoch(log, entry);
-    if (isContiguous) appendMissing(log, entry.batches);
+function replay({ logs, journaled }: LogDirectory): Map<string, Unapplied> {
+  const unapplied = new Map<string, Unapplied>();
+  let index = -1;
+  for (const entry of journaled.entries()) {
+    index++;
+    const { name, topicId, from } = entry;
+    const log = logs.get(name);
+    const isKnown = log !== undefined && log.topicId !== '';
+    if (topicId !== (isKnown ? log.topicId : [...(journaled.ranges.get(name)?.keys() ?? [])].at(-1))) continue;
     // If this entry continues the log, the earlier unapplied entries were truncated before the crash.
-    if (isContiguous) unapplied = [];
-    else unapplied.push(entry);
+    if (isKnown && apply(log, entry)) unapplied.delete(name);
+    else if (!unapplied.has(name)) unapplied.set(name, { index, topicId, from });
   }
   return unapplied;
+}
+
+/** Returns false if the entry does not continue the log. */
+function apply(log: PartitionLog, entry: JournalEntry): boolean {
+  const isContiguous = entry.from <= log.logEndOffset && !followsUnconfirmedEpoch(log, entry);
+  if (isContiguous) appendMissing(log, entry.batches);
+  return isContiguous;
+}
+
+async function saveUnapplied(
+  fs: Fs,
+  { path, journaled }: LogDirectory,
+  unapplied: ReadonlyMap<string, Unapplied>,
+): Promise<void> {
+  const unsaved = new Map([...unapplied.keys()].map((name): [string, Uint8Array[]] => [name, []]));
+  let unsavedBytes = 0;
+  const save = async (): Promise<void> => {
+    for (const [name, batches] of unsaved)
+      if (batches.length > 0) await saveJournalBatches(fs, join(path, name), batches.splice(0));
+    unsavedBytes = 0;
+  };
+  let index = -1;
+  for (const { name, topicId, batches } of journaled.entries()) {
+    index++;
+    const first = unapplied.get(name);
+    if (first?.topicId !== topicId || index < first.index) continue;
+    // Copy the batches, which are a view into a much larger read buffer.
+    unsaved.get(name)?.push(Buffer.from(batches));
+    unsavedBytes += batches.length;
+    if (unsavedBytes > maxUnsavedBytes) await save();
+  }
+  await save();
 }
 
 /**

@@ -38,6 +38,7 @@ export class DurableEnd {
   #filePosition: { readonly segment: Segment; readonly position: BytePosition } | null = null;
   /** Counts truncations and in-place changes. Each one invalidates the `LogEnd` snapshots taken before it. */
   #changes = 0;
+  #journaledBytes = 0;
   readonly #recent = new RecentAppends(maxTailBytes);
 
   constructor(segments: SegmentList, syncedOffset: Offset) {
@@ -59,6 +60,17 @@ export class DurableEnd {
   /** Whether the journal has records that the segments' files may lack. */
   get needsJournal(): boolean {
     return this.#safeOffset > this.#syncedOffset;
+  }
+
+  /** The size of the data beyond the durable end, or Infinity if only a sync of the log's files can make it durable. */
+  get tailBytes(): number {
+    const { active } = this.#segments;
+    return this.#filePosition?.segment === active ? active.sizeBytes - this.#filePosition.position : Infinity;
+  }
+
+  /** The amount that has been journaled since the last sync of the log's files began. */
+  get journaledBytes(): number {
+    return this.#journaledBytes;
   }
 
   /**
@@ -96,6 +108,7 @@ export class DurableEnd {
 
   /** Takes a snapshot of the log end. Call this before syncing the files, and pass the result to `onSynced` afterwards. */
   beginSync(): LogEnd {
+    this.#journaledBytes = 0;
     this.#syncTarget = this.#segments.endOffset;
     return this.#logEnd();
   }
@@ -129,10 +142,9 @@ export class DurableEnd {
    */
   unsyncedTail(maxBytes: number): Omit<JournalTail, 'name' | 'topicId'> | null {
     const { active } = this.#segments;
-    if (this.#filePosition?.segment !== active) return null;
-    const { position } = this.#filePosition;
-    const sizeBytes = active.sizeBytes - position;
+    const sizeBytes = this.tailBytes;
     if (sizeBytes === 0 || sizeBytes > maxBytes) return null;
+    const position = active.sizeBytes - sizeBytes;
     const end = this.#logEnd();
     return {
       sizeBytes,
@@ -141,7 +153,10 @@ export class DurableEnd {
       copyTo: (target) => {
         if (!this.#recent.copyTo(target, position)) readNow(active, target, position);
       },
-      confirm: () => this.#raise(end),
+      confirm: () => {
+        this.#journaledBytes += sizeBytes;
+        return this.#raise(end);
+      },
     };
   }
 }

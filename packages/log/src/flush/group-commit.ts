@@ -8,7 +8,7 @@ import { StorageError } from '../disk/fs.ts';
 import type { LogConfig } from '../log-config.ts';
 import type { DurableEnd } from './durable-end.ts';
 import type { LogStatus } from './log-status.ts';
-import { syncFiles, type StoredLog } from './log-sync.ts';
+import { hasOnlyGrown, syncFiles, type StoredLog } from './log-sync.ts';
 
 /** The parts of a log that a sync reads and updates. */
 export interface SyncedLog extends StoredLog {
@@ -37,6 +37,11 @@ export class GroupCommit {
   get isNeeded(): boolean {
     const { status, durable, segments } = this.#log;
     return !status.isOffline && durable.syncedOffset < segments.endOffset;
+  }
+
+  /** Whether a sync would start at once and need only one fsync. */
+  get isCheap(): boolean {
+    return this.#syncing === null && this.#hold === null && hasOnlyGrown(this.#log, this.#log.durable.syncedOffset);
   }
 
   /** Whether the log has unsynced data and `flush.ms` has elapsed. */

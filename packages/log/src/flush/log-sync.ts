@@ -27,7 +27,7 @@ export function syncFiles(log: StoredLog, syncedOffset: number): Promise<void> {
 }
 
 /** Whether appends to the active segment are the only change since the last sync, as they are for nearly every sync. */
-function hasOnlyGrown({ segments, producers }: StoredLog, syncedOffset: number): boolean {
+export function hasOnlyGrown({ segments, producers }: StoredLog, syncedOffset: number): boolean {
   if (syncedOffset < segments.active.baseOffset || segments.context.directory.hasUnsyncedNames) return false;
   if (producers.snapshots.hasUnsynced) return false;
   for (const { isActive, hasUnsavedIndexes, hasUnsavedSize, hasUnsyncedTruncation } of segments.all) {

@@ -1,13 +1,15 @@
 /**
- * Reads the journal left by a crash, and groups its entries by log in write order. `restore-logs.ts` then replays them.
+ * Reads the journal left by a crash, and finds the entries that the logs may still need. `restore-logs.ts` then replays them.
+ * The files are read several times, so that only a few offsets per log stay in memory.
  */
 import { sometimes, type Offset } from '@jackdaw/base';
 import { join } from 'node:path';
-import { readSmallFile, type Fs } from '../disk/fs.ts';
+import type { Fs } from '../disk/fs.ts';
 import { journalFiles } from '../files/file-names.ts';
 import type { DamageListener } from '../files/damaged-file.ts';
-import { readJournalFile, type JournalFileContent } from './journal-file.ts';
-import { everyLog, secretOf, settledMark, truncatedMark, type JournalEntry, type JournalFrame } from './journal-frames.ts';
+import { FileWindow } from './file-window.ts';
+import { readJournalFile, type FrameRun, type JournalFileContent } from './journal-file.ts';
+import { firstFramePosition, secretOf, settledMark, truncatedMark, type JournalEntry } from './journal-frames.ts';
 
 /** The last contiguous offset range that the journal holds for one log. */
 export interface JournaledRange {
@@ -16,31 +18,30 @@ export interface JournaledRange {
 }
 
 export interface FoundJournal {
-  /** The entries of each log in write order, keyed by log name. */
-  readonly entries: ReadonlyMap<string, readonly JournalEntry[]>;
+  /** The ranges of each log name that has entries, keyed by topic id. The topic that was written last comes last. */
+  readonly ranges: ReadonlyMap<string, ReadonlyMap<string, JournaledRange>>;
+  /** Reads the entries of all logs in write order. Throws StorageError. */
+  readonly entries: () => Iterable<JournalEntry>;
   /** True if synced frames are corrupt or missing, so that any log may have lost records. */
   readonly isDamaged: boolean;
 }
 
-export const noJournal: FoundJournal = { entries: new Map(), isDamaged: false };
+export const noJournal: FoundJournal = { ranges: new Map(), entries: () => [], isDamaged: false };
 
 /** Throws StorageError. */
 export function readJournal(fs: Fs, directory: string, onDamagedFile?: DamageListener): FoundJournal {
   const sources = journalFiles.flatMap((name) => {
     const path = join(directory, name);
-    const bytes = readSmallFile(fs, path);
-    return bytes === null ? [] : [{ path, bytes: Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length) }];
+    const stat = fs.stat(path);
+    return stat === null ? [] : [new FileWindow(fs, path, stat.sizeBytes)];
   });
-  const files = sources.map((source, i) => {
-    const other = sources[1 - i];
-    return readJournalFile({ ...source, otherSecret: other === undefined ? null : secretOf(other.bytes), onDamagedFile });
-  });
+  const secrets = sources.map((file) => secretOf(file.read(0, firstFramePosition)));
+  const files = sources.map((file, i) => readJournalFile({ file, otherSecret: secrets[1 - i] ?? null, onDamagedFile }));
   const [newer, older] = files.toSorted((a, b) => b.generation - a.generation);
   if (newer === undefined) return noJournal;
   // A release entry in the newer file allows the older file to be overwritten, so a crash may have left that half written.
   // Without such an entry, the older file must be intact.
-  const isReleased = newer.frames.some(({ entries }) => entries.some(({ name }) => name === everyLog));
-  const isOlderNeeded = older !== undefined && newer.generation > 0 && !isReleased && !isOverwritten(older, newer);
+  const isOlderNeeded = older !== undefined && newer.generation > 0 && !newer.hasRelease && !isOverwritten(older, newer);
   const found = [...(isOlderNeeded ? [framesOfOlder(older, newer)] : []), framesOfNewer(newer)];
   // Also check the file without a valid frame. It may hold the next generation, whose only frame is damaged.
   if (older !== undefined && newer.generation === 0) found.push(framesOfNewer(older));
@@ -49,14 +50,16 @@ export function readJournal(fs: Fs, directory: string, onDamagedFile?: DamageLis
     const consequence = 'its intact batches are restored; this broker must catch up from other replicas before it may lead';
     onDamagedFile?.({ path, problem: 'frames are damaged or missing, and acknowledged records may be lost', consequence });
   }
-  const frames = found.flatMap((file) => file.frames).sort((a, b) => a.number - b.number);
-  if (frames.length > 0) sometimes('log: journal found after a crash');
-  return { entries: byLog(frames), isDamaged: damaged.length > 0 };
+  const runs = found.flatMap((file) => file.runs).sort((a, b) => a.firstNumber - b.firstNumber);
+  if (runs.length > 0) sometimes('log: journal found after a crash');
+  const marks = readMarks(runs);
+  const entries = (): Iterable<JournalEntry> => neededEntries(runs, marks);
+  return { ranges: rangesOf(entries()), entries, isDamaged: damaged.length > 0 };
 }
 
 interface UsableFrames {
   readonly path: string;
-  readonly frames: readonly JournalFrame[];
+  readonly runs: readonly FrameRun[];
   readonly hasGap: boolean;
 }
 
@@ -68,60 +71,68 @@ function isOverwritten({ partialFrames, firstGeneration }: JournalFileContent, n
   return partialFrames.length > 0 && firstGeneration === newer.generation + 1;
 }
 
-function framesOfNewer({ path, frames, partialFrames, lastInvalid, isUnreadable }: JournalFileContent): UsableFrames {
-  const last = frames.at(-1);
-  const isLastDamaged = lastInvalid?.mayBeTorn === false && (last === undefined || lastInvalid.number === last.number + 1);
+function framesOfNewer({ path, runs, partialFrames, lastInvalid, isUnreadable }: JournalFileContent): UsableFrames {
+  const last = runs.at(-1);
+  const isLastDamaged =
+    lastInvalid?.mayBeTorn === false && (last === undefined || lastInvalid.firstNumber === last.lastNumber + 1);
   const partial = isLastDamaged ? [...partialFrames, lastInvalid] : partialFrames;
-  return { path, frames: [...frames, ...partial], hasGap: partial.length > 0 || isUnreadable || !areConsecutive(frames) };
+  return { path, runs: [...runs, ...partial], hasGap: partial.length > 0 || isUnreadable || runs.length > 1 };
 }
 
 function framesOfOlder(older: JournalFileContent, newer: JournalFileContent): UsableFrames {
-  const { path, frames, partialFrames, lastInvalid, generation } = older;
-  if (generation !== newer.generation - 1) return { path, frames: [], hasGap: true };
-  const lastNumber = ((newer.partialFrames[0] ?? newer.frames[0]) as JournalFrame).number - 1;
-  const isEndMissing = newer.partialFrames.length === 0 && frames.at(-1)?.number !== lastNumber;
+  const { path, runs, partialFrames, lastInvalid, generation } = older;
+  if (generation !== newer.generation - 1) return { path, runs: [], hasGap: true };
+  const lastNumber = (newer.runs[0] as FrameRun).firstNumber - 1;
+  const isEndMissing = newer.partialFrames.length === 0 && runs.at(-1)?.lastNumber !== lastNumber;
   const partial = isEndMissing && lastInvalid?.generation === generation ? [...partialFrames, lastInvalid] : partialFrames;
-  return { path, frames: [...frames, ...partial], hasGap: isEndMissing || partial.length > 0 || !areConsecutive(frames) };
+  return { path, runs: [...runs, ...partial], hasGap: isEndMissing || partial.length > 0 || runs.length > 1 };
 }
 
-function areConsecutive(frames: readonly JournalFrame[]): boolean {
-  return frames.every(({ number }, i) => i === 0 || number === (frames[i - 1] as JournalFrame).number + 1);
+/** What the control entries say about one log. */
+interface LogMarks {
+  /** The log does not need the frames numbered below this. */
+  settled: number;
+  /** Each truncation invalidates the entries that start at or above `offset` in the frames numbered below `number`. */
+  truncations: { readonly number: number; readonly offset: Offset }[];
 }
 
-function byLog(frames: readonly JournalFrame[]): Map<string, JournalEntry[]> {
-  const found = new Map<string, { readonly number: number; readonly entry: JournalEntry }[]>();
-  for (const { number, entries } of frames) {
-    for (const entry of entries) {
-      const known = found.get(entry.name);
-      if (entry.from === settledMark)
-        found.set(
-          entry.name,
-          (known ?? []).filter((one) => one.number >= entry.to),
-        );
-      else if (entry.from === truncatedMark)
-        found.set(
-          entry.name,
-          (known ?? []).filter((one) => one.entry.from < entry.to),
-        );
-      else if (known === undefined) found.set(entry.name, [{ number, entry }]);
-      else known.push({ number, entry });
+function* framesIn(runs: readonly FrameRun[]): ReturnType<FrameRun['read']> {
+  for (const run of runs) yield* run.read();
+}
+
+function readMarks(runs: readonly FrameRun[]): Map<string, LogMarks> {
+  const byLog = new Map<string, LogMarks>();
+  for (const { number, entries } of framesIn(runs)) {
+    for (const { name, from, to } of entries) {
+      if (from !== settledMark && from !== truncatedMark) continue;
+      const marks = byLog.get(name) ?? { settled: 0, truncations: [] };
+      byLog.set(name, marks);
+      if (from === settledMark) marks.settled = Math.max(marks.settled, to);
+      else marks.truncations.push({ number, offset: to });
+      marks.truncations = marks.truncations.filter((truncation) => truncation.number > marks.settled);
     }
   }
-  return new Map([...found].map(([name, all]) => [name, all.map(({ entry }) => entry)]));
+  return byLog;
 }
 
-/** Returns the log's last contiguous range in the journal, or undefined if it has no entries. */
-export function rangeOf(
-  { entries }: FoundJournal,
-  { name, topicId }: Pick<JournalEntry, 'name' | 'topicId'>,
-): JournaledRange | undefined {
-  const own = (entries.get(name) ?? []).filter((entry) => entry.topicId === topicId);
-  const last = own.at(-1);
-  if (last === undefined) return undefined;
-  let { from } = last;
-  for (const entry of own.toReversed().slice(1)) {
-    if (entry.to !== from) break;
-    ({ from } = entry);
+function* neededEntries(runs: readonly FrameRun[], byLog: ReadonlyMap<string, LogMarks>): Generator<JournalEntry, void> {
+  for (const { number, entries } of framesIn(runs)) {
+    for (const entry of entries) {
+      if (entry.from === settledMark || entry.from === truncatedMark) continue;
+      const { settled = 0, truncations = [] } = byLog.get(entry.name) ?? {};
+      const isTruncated = truncations.some((truncation) => truncation.number > number && entry.from >= truncation.offset);
+      if (number >= settled && !isTruncated) yield entry;
+    }
   }
-  return { from, to: last.to };
+}
+
+function rangesOf(entries: Iterable<JournalEntry>): FoundJournal['ranges'] {
+  const ranges = new Map<string, Map<string, JournaledRange>>();
+  for (const { name, topicId, from, to } of entries) {
+    const byTopic = ranges.get(name) ?? new Map<string, JournaledRange>();
+    const last = byTopic.get(topicId);
+    byTopic.delete(topicId);
+    ranges.set(name, byTopic.set(topicId, { from: last?.to === from ? last.from : from, to }));
+  }
+  return ranges;
 }

@@ -9,7 +9,7 @@
  * Files are reused from the start, so old frames follow the new ones. The search for the next frame after a corrupt one passes
  * through record data, which clients control. The secret prevents clients from forging a frame there.
  */
-import { utf8Decode, utf8Encode, type BytePosition, type Offset } from '@jackdaw/base';
+import { utf8Decode, utf8Encode, type Offset } from '@jackdaw/base';
 import { crc32c } from '@jackdaw/protocol';
 
 const signature = utf8Encode('jackdaw journal 1\n');
@@ -51,8 +51,7 @@ export interface EntryToWrite extends Omit<JournalEntry, 'batches'> {
 }
 
 export interface JournalFrame {
-  /** The frame's byte position in its file. */
-  readonly position: BytePosition;
+  readonly sizeBytes: number;
   /** Incremented each time the journal switches files. */
   readonly generation: number;
   /** The frame's sequence number, consecutive across both files. */
@@ -108,49 +107,31 @@ function writeEntry(bytes: Buffer, start: number, { name, topicId, from, to, siz
   return at + sizeBytes;
 }
 
-/** Returns all valid frames in file order, including those of earlier generations. */
-export function readFrames(file: Buffer, secret: string): JournalFrame[] {
-  const frames: JournalFrame[] = [];
-  const search = Buffer.alloc(4);
-  search.writeUInt32BE(frameMagic);
-  for (let at = firstFramePosition; at >= 0 && at + frameHeaderBytes <= file.length;) {
-    const frame = readFrame(file, at, secret);
-    if (frame === null) at = file.indexOf(search, at + 1);
-    else {
-      frames.push(frame);
-      at += file.readUInt32BE(at + 4);
-    }
-  }
-  return frames;
-}
-
-/** Parses a frame header without verifying the CRC. Returns null if no frame starts at this position. */
-export function readFrameHeader(
-  file: Buffer,
-  start: BytePosition,
-): (Pick<JournalFrame, 'generation' | 'number'> & { readonly secret: string; readonly end: BytePosition }) | null {
-  if (start + frameHeaderBytes > file.length || file.readUInt32BE(start) !== frameMagic) return null;
+/** Parses the frame header at the start of `bytes` without verifying the CRC. Returns null if there is none. */
+export function readFrameHeader(bytes: Buffer): (Omit<JournalFrame, 'entries'> & { readonly secret: string }) | null {
+  if (bytes.length < frameHeaderBytes || bytes.readUInt32BE(0) !== frameMagic) return null;
   return {
-    secret: file.toString('latin1', start + 12, start + 12 + idBytes),
-    generation: file.readUInt32BE(start + 12 + idBytes),
-    number: file.readDoubleBE(start + 16 + idBytes),
-    end: start + file.readUInt32BE(start + 4),
+    secret: bytes.toString('latin1', 12, 12 + idBytes),
+    generation: bytes.readUInt32BE(12 + idBytes),
+    number: bytes.readDoubleBE(16 + idBytes),
+    sizeBytes: bytes.readUInt32BE(4),
   };
 }
 
-function readFrame(file: Buffer, start: number, secret: string): JournalFrame | null {
-  const header = readFrameHeader(file, start);
+/** Returns the frame at the start of `bytes`, or null if it is invalid. */
+export function readFrame(bytes: Buffer, secret: string): JournalFrame | null {
+  const header = readFrameHeader(bytes);
   if (header?.secret !== secret) return null;
-  const { generation, number, end } = header;
-  if (end < start + frameHeaderBytes || end > file.length) return null;
-  if (file.readUInt32BE(start + 8) !== crc32c(file, start + 12, end)) return null;
+  const { generation, number, sizeBytes } = header;
+  if (sizeBytes < frameHeaderBytes || sizeBytes > bytes.length) return null;
+  if (bytes.readUInt32BE(8) !== crc32c(bytes, 12, sizeBytes)) return null;
   const entries: JournalEntry[] = [];
-  for (let at = start + frameHeaderBytes; at < end;) {
-    const { entry, next } = readEntry(file, at);
+  for (let at = frameHeaderBytes; at < sizeBytes;) {
+    const { entry, next } = readEntry(bytes, at);
     entries.push(entry);
     at = next;
   }
-  return { position: start, generation, number, entries };
+  return { sizeBytes, generation, number, entries };
 }
 
 /** The entry's header must lie inside `file`. */

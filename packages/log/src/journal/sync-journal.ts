@@ -2,13 +2,13 @@
  * A shared write-ahead journal that makes the tails of many logs durable with one fsync. The segments are synced later.
  *
  * The journal alternates between two files. While one is written, the logs with data in the other are synced individually
- * ("settled"), after which that file can be reused. After an unclean shutdown, startup replays the journal into the logs
- * (`restore-logs.ts`). A clean shutdown syncs all logs and removes the journal.
+ * ("settled"), after which that file can be reused. `journal-pacing.ts` sets the file size and the pace. After an unclean
+ * shutdown, startup replays the journal into the logs (`restore-logs.ts`). A clean shutdown syncs all logs and removes it.
  */
-import { buggify, pushAll, sometimes, type BytePosition, type Offset } from '@jackdaw/base';
+import { buggify, sometimes, type BytePosition, type Clock, type Offset } from '@jackdaw/base';
 import { join } from 'node:path';
 import { journalFiles } from '../files/file-names.ts';
-import { StorageError, writeFully, type FileHandle, type Fs } from '../disk/fs.ts';
+import { isTransientError, StorageError, writeFully, type FileHandle, type Fs } from '../disk/fs.ts';
 import {
   truncatedMark,
   encodeFrame,
@@ -19,6 +19,14 @@ import {
   sizeOfEntry,
   type EntryToWrite,
 } from './journal-frames.ts';
+import {
+  journalFileLimits,
+  maxFileBytesOn,
+  minEntryBytes,
+  settlingPace,
+  targetFileBytes,
+  type SettlingPace,
+} from './journal-pacing.ts';
 
 /** The unsynced tail of a log, about to be journaled. */
 export interface JournalTail extends EntryToWrite {
@@ -28,12 +36,14 @@ export interface JournalTail extends EntryToWrite {
 
 export interface Journaled {
   readonly name: string;
+  readonly isOffline: boolean;
   /** Returns the log's unsynced tail, or null if it exceeds `maxBytes` or the log's own files must be synced. */
   journalTail(maxBytes: number): JournalTail | null;
 }
 
 export interface SyncJournalOptions {
   readonly fs: Fs;
+  readonly clock: Clock;
   /** The log directory. */
   readonly directory: string;
   /** A random UUID in Kafka's string format, unknown to clients. */
@@ -41,11 +51,14 @@ export interface SyncJournalOptions {
   /** Throws a `noSpace` StorageError if the disk lacks room for `bytes`. */
   readonly expectRoom: (bytes: number) => void;
   readonly onFailure: (error: StorageError) => void;
+  /** Called with the duration of each successful sync of a frame. */
+  readonly onSynced?: ((durationMs: number) => void) | undefined;
   readonly maxFileBytes?: number | undefined;
 }
 
 export interface JournalRound<Log> {
-  readonly logs: ReadonlySet<Log>;
+  /** The logs that this round has considered. The others did not fit into the frame. */
+  readonly logs: readonly Log[];
   /** Resolves to the logs whose journaled tails are now durable. The set is empty if the disk failed. */
   readonly done: Promise<ReadonlySet<Log>>;
 }
@@ -59,30 +72,32 @@ interface JournalFile<Log> {
   sizeBytes: BytePosition;
   /** The sequence number of the first frame in this generation. */
   firstNumber: number;
-  /** The logs with data in this file that may not be synced in their segments yet. */
-  readonly pending: Set<Log>;
+  /** The size of this generation for pacing, in which each entry counts as at least `minEntryBytes`. */
+  usedBytes: number;
+  /** The logs with data in this file that may not be synced in their segments yet, each with the number of its last frame. */
+  readonly pending: Map<Log, number>;
 }
 
-/** The default size limit per file. Crash recovery reads both files into memory. */
-const defaultMaxFileBytes = 32 << 20;
 /**
  * The largest unsynced tail that is journaled. A larger one is synced in its segment, because writing it twice is not worth the
  * saved fsync.
  */
 export const maxTailBytes = 64 << 10;
-const maxFrameBytes = 8 << 20;
+const maxFrameBytes = 4 << 20;
+const zeroPage = new Uint8Array(4096);
 /** An upper bound on the size of a frame header plus the control entry that allows the other journal file to be overwritten. */
 const frameMarginBytes = 100;
-/** The number of rounds for which the journal is skipped after a disk-full error. */
+/** The number of rounds for which the journal is skipped after a transient error, such as a full disk. */
 const pauseAfterFull = 1_000;
 
 export class SyncJournal<Log extends Journaled> {
   readonly #options: SyncJournalOptions;
-  readonly #maxFileBytes: number;
+  #limitBytes: number = journalFileLimits.maxCompatibleBytes;
+  #diskBytes = Number.POSITIVE_INFINITY;
   readonly #files: readonly [JournalFile<Log>, JournalFile<Log>];
   #current: JournalFile<Log>;
   #state: 'closed' | 'new' | 'preparing' | 'ready' = 'closed';
-  #isBusy = false;
+  #busy: Promise<unknown> | null = null;
   #pause = 0;
   #nextNumber = 1;
   /** True if the other file may be overwritten, because it is empty or a frame in the current file has released it. */
@@ -94,17 +109,17 @@ export class SyncJournal<Log extends Journaled> {
   readonly #lastNumbers = new Map<string, number>();
   /** The pending control entries (settled or truncated) for the next frame, keyed by log name. */
   readonly #pendingUpdates = new Map<string, LogUpdate>();
-  readonly #idleWaiters: (() => void)[] = [];
-  /** The logs that must be synced before the full file can be reused. */
-  #unsettled: Log[] = [];
+  /** The log names whose control entries are in the frame that is being synced. */
+  readonly #syncingUpdates = new Set<string>();
+  /** The number of unsettled logs in the other file when it became full. */
+  #logsToSettle = 0;
 
   constructor(options: SyncJournalOptions) {
     this.#options = options;
-    this.#maxFileBytes = options.maxFileBytes ?? defaultMaxFileBytes;
     const [first, second] = journalFiles.map((name): JournalFile<Log> => {
       const path = join(options.directory, name);
-      const state = { generation: 0, endPosition: firstFramePosition, sizeBytes: 0, firstNumber: 1 };
-      return { path, handle: null, ...state, pending: new Set<Log>() };
+      const state = { generation: 0, endPosition: firstFramePosition, sizeBytes: 0, usedBytes: 0, firstNumber: 1 };
+      return { path, handle: null, ...state, pending: new Map<Log, number>() };
     }) as [JournalFile<Log>, JournalFile<Log>];
     this.#files = [first, second];
     this.#current = first;
@@ -119,46 +134,72 @@ export class SyncJournal<Log extends Journaled> {
     this.#state = 'new';
   }
 
-  /** Journals the unsynced tails of these logs and starts a sync. Returns null if all of them must be synced individually. */
-  begin(logs: Iterable<Log>): JournalRound<Log> | null {
-    if (this.#state === 'closed' || this.#isBusy) return null;
-    const entries: JournalTail[] = [];
-    const taken = new Set<Log>();
-    let sizeBytes = 0;
-    for (const log of logs) {
-      const tail = log.journalTail(maxTailBytes);
-      if (tail === null) continue;
-      if (sizeBytes + sizeOfEntry(tail) > maxFrameBytes) break;
-      sizeBytes += sizeOfEntry(tail);
-      entries.push(tail);
-      taken.add(log);
-    }
-    if (taken.size === 0 || !this.#isReady()) return null;
-    const file = this.#write(entries);
-    if (file === null) return null;
-    for (const log of taken) file.pending.add(log);
-    return { logs: taken, done: this.#sync(file).then((isSynced) => confirmed(taken, isSynced ? entries : [])) };
+  /** Sets whether the files may grow beyond the size that is safe for a rollback to release 0.5.0. */
+  allowLargeFiles(isAllowed: boolean): void {
+    this.#limitBytes = isAllowed ? journalFileLimits.maxBytes : journalFileLimits.maxCompatibleBytes;
   }
 
-  /** Returns and clears the list of logs that must be synced to free a journal file. */
-  takeUnsettled(): readonly Log[] {
-    if (this.#unsettled.length === 0) return this.#unsettled;
-    const logs = this.#unsettled;
-    this.#unsettled = [];
-    return logs;
+  get #maxFileBytes(): number {
+    return this.#options.maxFileBytes ?? maxFileBytesOn(this.#diskBytes, this.#limitBytes);
+  }
+
+  /** Set while the journal creates its files or syncs a frame. No round can begin until it resolves. */
+  get busy(): Promise<unknown> | null {
+    return this.#busy;
+  }
+
+  /** How urgent it is to sync the `unsettled` logs. No round can begin while the journal is overloaded. */
+  get pace(): SettlingPace {
+    if (this.#state !== 'ready') return 'ahead';
+    return settlingPace(this.#logsToSettle, this.#otherFile().pending.size, this.#current.usedBytes, this.#maxFileBytes);
+  }
+
+  /** The logs that must be synced before the full file can be reused. */
+  unsettled(): Iterable<Log> {
+    return this.#otherFile().pending.keys();
+  }
+
+  /** Journals the unsynced tails of these logs and starts a sync. Returns null if none of them can be journaled now. */
+  begin(candidates: Iterable<Log>): JournalRound<Log> | null {
+    if (this.#state === 'closed' || this.#busy !== null || this.pace === 'overloaded') return null;
+    const logs: Log[] = [];
+    const tails = new Map<Log, JournalTail>();
+    let sizeBytes = 0;
+    for (const log of candidates) {
+      const tail = log.journalTail(maxTailBytes);
+      if (tail !== null) {
+        sizeBytes += sizeOfEntry(tail);
+        if (sizeBytes > maxFrameBytes) break;
+        tails.set(log, tail);
+      }
+      logs.push(log);
+    }
+    if (tails.size === 0 || !this.#isReady()) return null;
+    const number = this.#nextNumber;
+    const file = this.#write([...tails.values()]);
+    if (file === null) return null;
+    for (const log of tails.keys()) file.pending.set(log, number);
+    return { logs, done: this.#whileBusy(this.#sync(file)).then((isSynced) => confirmed(isSynced ? tails : [])) };
   }
 
   /** Call this before syncing a log's segments, and call the returned function once the sync has succeeded. */
   beginSettling(log: Log): () => void {
-    const full = this.#otherFile();
-    const { generation } = full;
     const number = this.#nextNumber;
     return () => {
-      // Clear the log only from the journal file that was full when the sync began. The current file may have received more of
-      // this log's data during the sync.
-      if (full.generation === generation) full.pending.delete(log);
+      if (!this.#mayRelease(log)) return;
+      // The sync does not cover the frames that were written after it began.
+      for (const { pending } of this.#files) if ((pending.get(log) ?? number) < number) pending.delete(log);
       this.#recordSettled(log.name, number);
     };
+  }
+
+  /** Whether the journal has entries of this log that it may give up. Stops the journal if the log is offline. */
+  #mayRelease(log: Log): boolean {
+    // A deleted log is no longer pending, and must not settle the entries of a new log with its name.
+    if (!this.#files.some(({ pending }) => pending.has(log))) return false;
+    // An offline log skips its syncs, so the journal may have the only durable copy. Keep it as it is for recovery.
+    if (log.isOffline) this.#state = 'closed';
+    return !log.isOffline;
   }
 
   /** Queues a control entry stating that the log was truncated to `offset`. */
@@ -173,9 +214,9 @@ export class SyncJournal<Log extends Journaled> {
    * start.
    */
   writeControlEntries(): Promise<boolean> | null {
-    if (this.#pendingUpdates.size === 0 || this.#state !== 'ready' || this.#isBusy) return null;
+    if (this.#pendingUpdates.size === 0 || this.#state !== 'ready' || this.#busy !== null) return null;
     const file = this.#write([]);
-    return file === null ? null : this.#sync(file);
+    return file === null ? null : this.#whileBusy(this.#sync(file));
   }
 
   #recordSettled(name: string, number: number): void {
@@ -187,22 +228,25 @@ export class SyncJournal<Log extends Journaled> {
 
   /** Stops tracking a log that was closed or deleted. */
   forget(log: Log): void {
-    for (const { pending } of this.#files) pending.delete(log);
+    if (this.#mayRelease(log)) for (const { pending } of this.#files) pending.delete(log);
   }
 
   /** Transfers tracking from `former` to the log object that replaces it. */
   replace(former: Log, log: Log): void {
-    for (const { pending } of this.#files) if (pending.delete(former)) pending.add(log);
+    for (const { pending } of this.#files) {
+      const number = pending.get(former);
+      pending.delete(former);
+      if (number !== undefined) pending.set(log, number);
+    }
   }
 
   /** Durably invalidates the entries for `name` before a new log with that name is created. Rejects with StorageError. */
   async forgetName(name: string): Promise<void> {
     this.#recordSettled(name, this.#nextNumber);
-    while (this.#pendingUpdates.has(name) && this.#state === 'ready') {
-      const written = this.writeControlEntries();
-      if (written !== null) await written;
-      else if (this.#isBusy) await new Promise<void>((resolve) => this.#idleWaiters.push(resolve));
-      else throw new StorageError('noSpace', this.#options.directory, 'the sync journal is out of space');
+    while ((this.#pendingUpdates.has(name) || this.#syncingUpdates.has(name)) && this.#state === 'ready') {
+      const syncing = this.#busy ?? this.writeControlEntries();
+      if (syncing === null) throw new StorageError('noSpace', this.#options.directory, 'the sync journal is out of space');
+      await syncing;
     }
   }
 
@@ -229,7 +273,7 @@ export class SyncJournal<Log extends Journaled> {
   #isReady(): boolean {
     if (this.#state === 'new' && --this.#pause < 0) {
       this.#state = 'preparing';
-      void this.#prepare();
+      void this.#whileBusy(this.#prepare());
     }
     return this.#state === 'ready';
   }
@@ -237,6 +281,7 @@ export class SyncJournal<Log extends Journaled> {
   async #prepare(): Promise<void> {
     const { fs, directory, secret, expectRoom } = this.#options;
     try {
+      this.#diskBytes = fs.space(directory).totalBytes;
       for (const file of this.#files) {
         expectRoom(firstFramePosition);
         file.handle = fs.open(file.path, 'write');
@@ -258,7 +303,7 @@ export class SyncJournal<Log extends Journaled> {
 
   #onError(error: unknown): void {
     if (!(error instanceof StorageError)) throw error;
-    if (error.kind === 'noSpace') this.#pause = pauseAfterFull;
+    if (isTransientError(error)) this.#pause = pauseAfterFull;
     else this.#options.onFailure(error);
   }
 
@@ -269,8 +314,7 @@ export class SyncJournal<Log extends Journaled> {
     const entries = [...[...this.#pendingUpdates].flatMap(entriesOf), ...tails];
     let sizeBytes = frameMarginBytes;
     for (const entry of entries) sizeBytes += sizeOfEntry(entry);
-    // A frame with only control entries may exceed the size limit: it is small, and a caller may be waiting for it.
-    if (!this.#makeRoom(sizeBytes) && tails.length > 0) return null;
+    this.#maybeSwitchFiles(sizeBytes);
     const file = this.#current;
     const isReleasing = !this.#isOtherReleased && this.#otherFile().pending.size === 0;
     if (isReleasing) entries.unshift(...entriesOf([everyLog, { settled: file.firstNumber, truncatedTo: null }]));
@@ -278,10 +322,17 @@ export class SyncJournal<Log extends Journaled> {
       const growth = file.endPosition + sizeBytes - file.sizeBytes;
       if (growth > 0) expectRoom(growth);
       const frame = encodeFrame(secret, { generation: file.generation, number: this.#nextNumber, entries });
-      writeFully(fs, file.handle as FileHandle, [frame], file.endPosition);
-      file.endPosition += frame.length;
+      const end = file.endPosition + frame.length;
+      // Overwrite stale frames in whole pages. The kernel would have to read a partly overwritten page that is no longer cached.
+      const padding = zeroPage.subarray(end % zeroPage.length);
+      const isPadded = end + padding.length <= file.sizeBytes;
+      writeFully(fs, file.handle as FileHandle, isPadded ? [frame, padding] : [frame], file.endPosition);
+      file.endPosition = end;
+      file.usedBytes += Math.max(frame.length, entries.length * minEntryBytes);
+      if (buggify('log: journal full early')) file.usedBytes += this.#maxFileBytes / 4;
       file.sizeBytes = Math.max(file.sizeBytes, file.endPosition);
       for (const { name } of tails) this.#lastNumbers.set(name, this.#nextNumber);
+      for (const name of this.#pendingUpdates.keys()) this.#syncingUpdates.add(name);
       this.#pendingUpdates.clear();
       this.#isOtherReleased ||= isReleasing;
       this.#nextNumber++;
@@ -292,42 +343,52 @@ export class SyncJournal<Log extends Journaled> {
     }
   }
 
-  /** Switches to the other file if the current one is full. Returns false if the other file still has unsettled data. */
-  #makeRoom(sizeBytes: number): boolean {
+  /** Switches to the other file if the current one has no room for `sizeBytes`, and the other one may be overwritten. */
+  #maybeSwitchFiles(sizeBytes: number): void {
     const former = this.#current;
-    const isFull = former.endPosition + sizeBytes > this.#maxFileBytes || buggify('log: journal full early');
-    if (!isFull) return true;
     const next = this.#otherFile();
-    if (next.pending.size > 0) return false;
-    // Do not switch yet. First write one more frame to the full file, with the control entry that allows the other file to be
-    // overwritten. Without that entry, recovery would mistake a torn overwrite for corruption.
-    if (!this.#isOtherReleased) return true;
+    if (former.usedBytes === 0 || former.usedBytes + sizeBytes <= targetFileBytes(former.pending.size, this.#maxFileBytes))
+      return;
+    // A synced frame must have released the other file, which happens only after all its logs have settled. Without that control
+    // entry, recovery would mistake a torn overwrite for corruption.
+    if (!this.#isOtherReleased) return;
     this.#isOtherReleased = false;
     sometimes('log: journal goes on in its other file');
     next.generation = former.generation + 1;
     next.endPosition = firstFramePosition;
+    next.usedBytes = 0;
     next.firstNumber = this.#nextNumber;
     this.#current = next;
     for (const [name, number] of this.#lastNumbers) if (number < former.firstNumber) this.#lastNumbers.delete(name);
-    pushAll(this.#unsettled, former.pending);
-    return true;
+    this.#logsToSettle = former.pending.size;
   }
 
   #otherFile(): JournalFile<Log> {
     return this.#current === this.#files[0] ? this.#files[1] : this.#files[0];
   }
 
+  #whileBusy<T>(work: Promise<T>): Promise<T> {
+    const busy = work.then((result) => {
+      this.#busy = null;
+      this.#syncingUpdates.clear();
+      return result;
+    });
+    this.#busy = busy;
+    return busy;
+  }
+
   async #sync({ handle }: JournalFile<Log>): Promise<boolean> {
-    this.#isBusy = true;
+    const { fs, clock, onSynced } = this.#options;
+    const startedMs = clock.monotonicMs();
     try {
-      await this.#options.fs.dataSync(handle as FileHandle);
+      await fs.dataSync(handle as FileHandle);
+      onSynced?.(clock.monotonicMs() - startedMs);
       return this.#state === 'ready';
     } catch (error) {
-      if (this.#state === 'ready') this.#onError(error);
+      if (!(error instanceof StorageError)) throw error;
+      // Even if the cause is a full disk, the frame may be missing, and no later frame may follow it (B9).
+      if (this.#state === 'ready') this.#options.onFailure(error);
       return false;
-    } finally {
-      this.#isBusy = false;
-      for (const wake of this.#idleWaiters.splice(0)) wake();
     }
   }
 }
@@ -346,9 +407,8 @@ function entriesOf([name, { settled, truncatedTo }]: readonly [string, LogUpdate
   return entries;
 }
 
-function confirmed<Log>(logs: ReadonlySet<Log>, tails: readonly JournalTail[]): ReadonlySet<Log> {
+function confirmed<Log>(tails: Iterable<readonly [Log, JournalTail]>): ReadonlySet<Log> {
   const durable = new Set<Log>();
-  const all = [...logs];
-  for (const [i, tail] of tails.entries()) if (tail.confirm()) durable.add(all[i] as Log);
+  for (const [log, tail] of tails) if (tail.confirm()) durable.add(log);
   return durable;
 }

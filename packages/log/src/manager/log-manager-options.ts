@@ -57,7 +57,7 @@ export interface LogManagerOptions {
   /** A directory that the node cannot run without. `open` rejects if it is unusable. By default any one directory suffices. */
   indispensable?: string;
   maxParallelSyncs?: number;
-  /** The maximum size of each journal file. Default: 32 MiB. */
+  /** The maximum size of each journal file. Default: see `journal-pacing.ts`. */
   maxJournalBytes?: number;
   /**
    * Called when a log is found to be corrupt (B3), before it is truncated. The truncation removes the evidence, so this

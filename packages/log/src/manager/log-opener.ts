@@ -4,7 +4,6 @@
 import type { LogDirectory } from '../directories/log-directory.ts';
 import type { RemovedLogs } from '../directories/removed-logs.ts';
 import { highWatermarkFile, recoveryPointFile } from '../files/file-names.ts';
-import { rangeOf } from '../journal/found-journal.ts';
 import type { LogMoves, LogToOpen } from '../moves/log-moves.ts';
 import { PartitionLog } from '../partition/partition-log.ts';
 import { SmallRolls } from '../partition/small-rolls.ts';
@@ -68,7 +67,7 @@ export class LogOpener {
       hadOlderWriter: wasStray || directory.hadOlderWriter,
       isRecoveryPointCorrupt: isCheckpointed && directory.damagedCheckpoints.has(recoveryPointFile),
       isHighWatermarkCorrupt: isCheckpointed && directory.damagedCheckpoints.has(highWatermarkFile),
-      journaled: isCheckpointed ? rangeOf(directory.journaled, log) : undefined,
+      journaled: isCheckpointed ? directory.journaled.ranges.get(name)?.get(log.topicId) : undefined,
       flusher: directory.flusher,
       tailCache: this.#tailCache,
       openSegments: this.#openSegments,
@@ -84,7 +83,7 @@ export class LogOpener {
       onFull: () => directory.space.onFull(),
       expectRoom: (bytes, isUpkeep) => {
         // Journal replay is exempt, because these records already passed the space check before the crash.
-        if (directory.journaled.entries.size > 0) return;
+        if (directory.journaled.ranges.size > 0) return;
         directory.space.expectRoom(bytes, isUpkeep || name.startsWith(internalTopicPrefix));
       },
       persistRecoveryPoint: (recoveryPoint) => directory.persistRecoveryPoint(name, recoveryPoint),

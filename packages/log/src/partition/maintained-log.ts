@@ -9,7 +9,6 @@ export interface MaintainedLog extends Flushable {
   readonly current: OpenLog;
   readonly directory: string;
   readonly logStartOffset: Offset;
-  readonly isOffline: boolean;
   lastStableOffset(highWatermark: Offset): Offset;
   latestEpoch(): LeaderEpoch | null;
   appendAsFollower(batches: Uint8Array, options?: { readonly isForReaders?: boolean }): { lastOffset: Offset };

@@ -276,6 +276,11 @@ export async function openLog(options: PartitionLogOptions): Promise<OpenedLog> 
     log.producers.release();
     throw error;
   }
+  // A clean shutdown has synced the active segment and its name, so the first append can use the journal. Otherwise a restarted
+  // broker would have to sync every log before it could acknowledge anything.
+  const isUnchanged = !report.wasUnclean && !hasShrunk && report.truncatedBytes === 0 && report.deletedSegments === 0;
+  if (isUnchanged && options.hadOlderWriter !== true && segments.active.sizeBytes > 0 && segments.endOffset === recoveryPoint)
+    log.durable.onSynced(log.durable.beginSync());
   const isUnsaved = segments.all.some((segment) => !segment.isActive && segment.hasUnsavedIndexes);
   return { log, report, isUnsaved };
 }

@@ -57,7 +57,9 @@ export class PartitionLog implements Flushable {
   static async open(options: PartitionLogOptions): Promise<PartitionLog> {
     const { log: opened, report, isUnsaved } = await openLog(options);
     const log = new PartitionLog(opened, report);
-    if (log.needsSync || isUnsaved) opened.flusher.markDirty(log);
+    if (isUnsaved) opened.flusher.markDirty(log);
+    // A log that the journal is about to restore is synced after that.
+    else if (log.needsSync && options.journaled === undefined) opened.flusher.onAppended(log);
     return log;
   }
 
@@ -83,7 +85,7 @@ export class PartitionLog implements Flushable {
 
   updateConfig(config: LogConfig): void {
     this.current.updateConfig(config);
-    if (this.needsSync) this.current.flusher.markDirty(this);
+    if (this.needsSync && this.tailBytes > 0) this.current.flusher.onAppended(this);
   }
 
   // Offsets and segments ----------------------------------------------------------------------------------------
@@ -194,7 +196,7 @@ export class PartitionLog implements Flushable {
     const { syncedOffset } = durable;
     const isDue = config.flushMode === 'durable' || segments.endOffset - syncedOffset >= config.flushMessages;
     // A rolled segment is synced in either flush mode, so that recovery never has to scan more than one segment.
-    if (isDue || segments.active.baseOffset > syncedOffset) flusher.markDirty(this);
+    if (isDue || segments.active.baseOffset > syncedOffset) flusher.onAppended(this);
   }
 
   // Read --------------------------------------------------------------------------------------------------------
@@ -415,6 +417,19 @@ export class PartitionLog implements Flushable {
 
   get needsSync(): boolean {
     return this.current.commits.isNeeded;
+  }
+
+  get tailBytes(): number {
+    const { config, durable, status } = this.current;
+    return config.flushMode === 'durable' && !status.isOver ? durable.tailBytes : Infinity;
+  }
+
+  get journaledBytes(): number {
+    return this.current.durable.journaledBytes;
+  }
+
+  get isSyncCheap(): boolean {
+    return this.current.commits.isCheap;
   }
 
   /** The number of logs in this log directory that are waiting for a sync to start. */

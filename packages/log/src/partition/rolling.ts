@@ -4,6 +4,7 @@
 import { buggify, sometimes, type Offset } from '@jackdaw/base';
 import type { LeaderEpochCache } from '../epochs/leader-epoch-cache.ts';
 import type { DurableEnd } from '../flush/durable-end.ts';
+import type { SharedFlusher } from '../flush/log-flusher.ts';
 import type { RecoveryPoint } from '../flush/recovery-point.ts';
 import type { LogConfig } from '../log-config.ts';
 import type { ProducerState } from '../producers/producer-state.ts';
@@ -24,7 +25,14 @@ export interface RollingLog {
   readonly durable: DurableEnd;
   readonly recoveryPoint: RecoveryPoint;
   readonly smallRolls: SmallRolls;
+  readonly flusher: Pick<SharedFlusher, 'hasIndividualSyncs'>;
 }
+
+/**
+ * The partitions of a topic reach `segment.ms` together, and each roll takes several fsyncs that producers wait for. The logs
+ * therefore take turns, for up to this fraction of `segment.ms`.
+ */
+const maxRollDelayShare = 0.01;
 
 /** A summary of consecutive batches that are appended to the same segment. */
 export interface BatchGroup {
@@ -45,7 +53,8 @@ export function rollIfFull(
   const { active } = segments;
   const isTooLong = active.sizeBytes > 0 && active.sizeBytes > config.segmentBytes - group.sizeBytes;
   const isOverflow = !active.canHold(group.lastOffset);
-  const isOld = active.sizeBytes > 0 && ageMs(active, group.maxTimestamp, nowMs) > config.segmentMs - active.jitterMs;
+  const delayMs = log.durable.tailBytes < Infinity && log.flusher.hasIndividualSyncs ? config.segmentMs * maxRollDelayShare : 0;
+  const isOld = active.sizeBytes > 0 && ageMs(active, group.maxTimestamp, nowMs) > config.segmentMs - active.jitterMs + delayMs;
   if (isOld) sometimes('log: segment rolled by its age');
   const isForced = active.sizeBytes > 0 && buggify('log: segment rolled early');
   const isRequired = isTooLong || isOverflow || isForced || isDue;

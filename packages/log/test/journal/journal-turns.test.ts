@@ -1,7 +1,9 @@
 /** Tests that a journal file is not reused until its logs have synced their own segments. */
+import { ManualClock } from '@jackdaw/base';
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MemoryFs } from '../../src/disk/memory-fs.ts';
+import { readJournal } from '../../src/journal/found-journal.ts';
 import { SyncJournal, type Journaled } from '../../src/journal/sync-journal.ts';
 import { nextTurn } from '../directory-support.ts';
 
@@ -11,6 +13,7 @@ function logNamed(name: string): Journaled {
   let end = 0;
   return {
     name,
+    isOffline: false,
     journalTail: () => {
       const from = end++;
       return { name, topicId: '', sizeBytes, from, to: end, copyTo: (target) => target.fill(1), confirm: () => true };
@@ -33,6 +36,7 @@ test('B1: a journal file is reused only when every log in it has been synced', a
   fs.makeDirectory('/data');
   const journal = new SyncJournal<Journaled>({
     fs,
+    clock: new ManualClock(),
     directory: '/data',
     secret: 'AbCdEfGhIjKlMnOpQrStUv',
     expectRoom: () => {},
@@ -48,7 +52,16 @@ test('B1: a journal file is reused only when every log in it has been synced', a
   assert.ok(rounds > 5, `${rounds} rounds in two files`);
   assert.equal(journal.begin([second]), null, 'both files have what only they have');
 
-  assert.deepEqual(journal.takeUnsettled(), [first]);
+  const { ranges } = readJournal(fs, '/data');
+  assert.equal(ranges.get('a-0')?.get('')?.from, 1, 'the first journaled entry is still there');
+  assert.deepEqual([...journal.unsettled()], [first]);
   journal.beginSettling(first)();
   assert.ok((await fill(journal, second)) > 0, 'the older file is free again');
+
+  // A log is deleted, and its last sync completes after a new log with the same name has used the journal.
+  journal.beginSettling(first)();
+  await journal.writeControlEntries();
+  journal.beginSettling(logNamed('b-0'))();
+  await journal.writeControlEntries();
+  assert.deepEqual([...readJournal(fs, '/data').ranges.keys()], ['b-0']);
 });

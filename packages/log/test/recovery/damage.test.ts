@@ -316,7 +316,7 @@ function twoGenerations({ isOlderReleased = false } = {}) {
   const read = () => {
     const reported = new Set<string>();
     const { entries, isDamaged } = readJournal(disk, '/', ({ path }) => reported.add(path));
-    const [a, b] = ['a-0', 'b-0'].map((name) => entries.get(name)?.map(({ from }) => from));
+    const [a, b] = ['a-0', 'b-0'].map((name) => [...entries()].filter((entry) => entry.name === name).map(({ from }) => from));
     return { a, b, isDamaged, reported: [...reported] };
   };
   return { disk, read };

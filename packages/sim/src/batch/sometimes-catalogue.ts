@@ -63,6 +63,7 @@ const common: readonly string[] = [
   'log: directory of another topic id found',
   'log: duplicate batch returns its original offset',
   'log: journal goes on in its other file',
+  'log: appends wait for the journal to settle',
   'log: leader epoch forgotten at the end',
   'log: leader epochs rebuilt from the batches',
   'log: lock of a dead process taken over',
