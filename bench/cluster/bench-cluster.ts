@@ -12,6 +12,7 @@ import { BenchError } from '../run/bench-error.ts';
 import { BrokerProcess } from './broker-process.ts';
 import { cpuSeconds } from '../measure/proc.ts';
 import { makeEncryption, type Encryption } from './encryption.ts';
+import { onVolume, syncCountOf, type NetworkVolume } from './network-volume.ts';
 import { freePorts } from '@jackdaw/testing';
 import type { ClusterPlan, NodePlan, Side } from './side.ts';
 
@@ -30,6 +31,8 @@ export interface ClusterShape {
   readonly isEncrypted?: boolean;
   /** Whether the brokers serve the web console. Defaults to false. */
   readonly hasConsole?: boolean;
+  /** The modelled volume that each broker gets. By default the brokers use the local disk as it is. */
+  readonly volume?: NetworkVolume;
 }
 
 const pollIntervalMs = 10;
@@ -73,7 +76,12 @@ export class BenchCluster {
     const plan = await planOf(directory, { ...shape, settings: [...(encryption?.settings ?? []), ...(shape.settings ?? [])] });
     for (const node of plan.nodes) mkdirSync(node.directory, { recursive: true });
     const brokers = plan.nodes.map(
-      (node) => new BrokerProcess(node.nodeId, join(node.directory, 'output.log'), side.command(node, plan)),
+      (node) =>
+        new BrokerProcess(
+          node.nodeId,
+          join(node.directory, 'output.log'),
+          onVolume(side.command(node, plan), shape.volume, node.directory),
+        ),
     );
     const bootstrap = plan.nodes.map(({ port }) => `127.0.0.1:${port}`).join(',');
     const adminPort = plan.nodes[0]?.adminPort ?? null;
@@ -95,6 +103,11 @@ export class BenchCluster {
 
   get pids(): number[] {
     return this.brokers.map(({ pid }) => pid);
+  }
+
+  /** The fsyncs of all brokers so far. Only a cluster on modelled volumes counts them. */
+  get syncCount(): number {
+    return this.brokers.reduce((sum, { nodeId }) => sum + syncCountOf(join(this.#directory, `node-${nodeId}`)), 0);
   }
 
   /** Returns the admin client, connecting on first use. It is closed with the cluster. */

@@ -29,6 +29,7 @@ import { manyTopics } from './p21-many-topics.ts';
 import { idle } from './p22-idle.ts';
 import { compressedJson } from './p23-compressed.ts';
 import { cheapClient } from './p24-cheap-client.ts';
+import { networkVolumes } from './p25-network-volumes.ts';
 import { severalBrokers } from './several-brokers.ts';
 
 export const works: readonly Workload[] = [
@@ -51,6 +52,7 @@ export const works: readonly Workload[] = [
   manyPartitions,
   manyPartitionsOnOneBroker,
   smallAppends,
+  ...networkVolumes,
   largeGroup,
   shareGroup,
   manyTopics,
@@ -90,6 +92,7 @@ export const rowIds: readonly RowId[] = [
   'P22',
   'P23',
   'P24',
+  'P25',
   'load',
   'cores',
   'console',

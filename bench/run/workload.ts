@@ -31,6 +31,7 @@ export type RowId =
   | 'P22'
   | 'P23'
   | 'P24'
+  | 'P25'
   | 'load'
   | 'cores'
   | 'console';
