@@ -15,7 +15,7 @@ step "build" 5 npm run --silent build
 
 suite gate 'must pass before a change lands'
 # The upgrade spends most of its time building the old release on one core. The steps beside it have no timing to disturb.
-background_step "upgrade from 0.4.0" 10 bash test/upgrade/run.sh 146f3aeb
+background_step "upgrade from 0.5.0" 10 bash test/upgrade/run.sh ac2dc172
 step "lint and format" 5 npm run --silent lint
 step "simulator: a few seeds" 5 program $sim --seeds 30 --first-seed 1 --jobs 2 --check-determinism 15
 step "the newest Node" 4 bash test/install/newest-node.sh
@@ -39,9 +39,9 @@ spare_step "bit flips: log directories" 20 program $sim --profile sweep --seeds 
 spare_step "bit flips: the metadata database" 10 env FLIPS=$(sized 200 40) node scripts/run-tests.mjs database/bit-flips
 
 suite simulator 'whole clusters on virtual time, and known bugs that the simulator must find'
-spare_step "simulator: seeds" 18 program $sim --seeds $(sized 200 70) --first-seed $first_seed --jobs $(sized 2 1)
+spare_step "simulator: seeds" 18 program $sim --seeds $(sized 220 70) --first-seed $first_seed --jobs $(sized 2 1)
 spare_step "simulator: delays and schedules" 4 program $sim --scenario delivery --seeds $(sized 30 5) \
-  --first-seed $((first_seed + 200)) --jobs 2
+  --first-seed $((first_seed + 220)) --jobs 2
 spare_step "simulator: mirrors" 10 program $sim --profile mirror --seeds $(sized 100 6) --first-seed $first_seed --jobs 2
 spare_step "simulator: tiered storage" 10 program $sim --profile tier --seeds $(sized 60 8) --first-seed $first_seed --jobs 2
 spare_step "simulator: backup" 10 program $sim --profile backup --seeds $(sized 15 1) --first-seed $first_seed --jobs 2
@@ -110,7 +110,8 @@ suite upgrade 'rolling upgrades from the older releases (the gate covers the lat
 step "upgrade from 0.1.0" 10 bash test/upgrade/run.sh ae3bfb1
 step "upgrade from 0.2.0" 10 bash test/upgrade/run.sh 7af1aae
 step "upgrade from 0.3.0" 10 bash test/upgrade/run.sh 488844ea
-step "upgrade with TLS and a rollback" 10 bash test/upgrade/run.sh 146f3aeb --tls
+step "upgrade from 0.4.0" 10 bash test/upgrade/run.sh 146f3aeb
+step "upgrade with TLS and a rollback" 10 bash test/upgrade/run.sh ac2dc172 --tls
 
 suite packaging 'npm packages, the Debian package, the container image and the Helm chart' \
   '*package.json' package-lock.json bin scripts deploy docker-compose.yml .github test/{install,containers} \
