@@ -69,6 +69,7 @@ class Run {
   readonly #checks: readonly Check[];
   readonly #sometimes = new Map<string, number>();
   #counts: Counts | null = null;
+  #isFaultPhase = false;
   /** The first uncaught error. */
   #uncaught: CheckFailure | null = null;
 
@@ -128,7 +129,9 @@ class Run {
     for (const action of this.#plan.faults) {
       loop.after(action.atMs, { owner: null, label: action.kind, callback: () => this.#applyFault(action) });
     }
+    this.#isFaultPhase = true;
     loop.run(chaosBeganMs + this.#plan.chaosMs);
+    this.#isFaultPhase = false;
     this.#cluster.note('-', 'the world is made whole');
     heal(this.#cluster);
     this.#workload.stopSending();
@@ -200,6 +203,7 @@ class Run {
     const prng = new Prng(this.#plan.seed ^ 0x62756767);
     const chances = new Map<string, number>();
     const always = new Set(this.#plan.always);
+    const { wrongVerdicts = 0 } = this.#plan;
     setProbes({
       sometimes: (name) => {
         this.#sometimes.set(name, (this.#sometimes.get(name) ?? 0) + 1);
@@ -207,6 +211,8 @@ class Run {
         this.#notifyChecks((check) => check.onMark?.(this.#cluster, name));
       },
       buggify: (name) => {
+        // Unlike the other points, this one is a fault: the cluster cannot settle while it fires.
+        if (name === 'controller: wrong verdict') return this.#isFaultPhase && wrongVerdicts > 0 && prng.chance(wrongVerdicts);
         if (always.size > 0 && always.has(name)) return true;
         if (this.#plan.buggify === 0) return false;
         let chance = chances.get(name);

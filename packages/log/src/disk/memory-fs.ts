@@ -28,7 +28,7 @@ export interface MemoryFsOptions {
   /** The scheduler on which asynchronous operations complete. */
   scheduler?: Scheduler;
   /** Returns the latency of an operation. Called once per operation, in call order. Default: 0. */
-  latencyMs?: (operation: DiskOperation) => number;
+  latencyMs?: (operation: DiskOperation, path: string) => number;
   /** Decides which parts of a failed sync still reach the device. By default none do. */
   prng?: Prng;
 }
@@ -153,7 +153,7 @@ export class MemoryFs implements Fs {
 
   async read(handle: FileHandle, target: Uint8Array, position: number): Promise<number> {
     const file = this.#file(handle);
-    await this.#delay('read');
+    await this.#delay('read', this.#open.get(handle)?.path ?? '');
     this.#expectAlive(this.#open.get(handle)?.path ?? '');
     return this.#read(file, target, position);
   }
@@ -190,7 +190,7 @@ export class MemoryFs implements Fs {
     const path = this.#open.get(handle)?.path ?? '';
     // The sync does not cover writes made while it is in progress.
     const { sequence } = file;
-    await this.#delay('sync');
+    await this.#delay('sync', path);
     this.#syncFile(file, sequence, path);
   }
 
@@ -213,7 +213,7 @@ export class MemoryFs implements Fs {
 
   async syncDirectory(path: string): Promise<void> {
     const sequence = this.#nextNameSequence;
-    await this.#delay('syncDirectory');
+    await this.#delay('syncDirectory', path);
     this.#syncNames(path, sequence);
   }
 
@@ -263,10 +263,10 @@ export class MemoryFs implements Fs {
   }
 
   /** Waits for the operation's simulated latency. Throws if the disk crashed during the wait. */
-  async #delay(operation: DiskOperation): Promise<void> {
+  async #delay(operation: DiskOperation, path: string): Promise<void> {
     const crashes = this.#crashes;
     const { scheduler, latencyMs } = this.#options;
-    const delayMs = latencyMs?.(operation) ?? 0;
+    const delayMs = latencyMs?.(operation, path) ?? 0;
     if (scheduler === undefined) await Promise.resolve();
     else {
       await new Promise<void>((resolve) => {
@@ -366,7 +366,7 @@ export class MemoryFs implements Fs {
   }
 
   async remove(path: string): Promise<void> {
-    await this.#delay('remove');
+    await this.#delay('remove', path);
     this.unlink(path);
   }
 

@@ -87,6 +87,7 @@ function leavingSpareIsrs(image: MetadataImage, brokerId: NodeId): ManyChanges {
       const isLeader = before.leader === brokerId;
       if (isLeader && !hasSuccessor(image, before)) return;
       if (canSpare(image, before, brokerId, decision.electionConfig(topic).minIsr)) {
+        sometimes('controller: sidelined broker removed from an ISR');
         const isr = before.isr.filter((id) => id !== brokerId);
         decision.changePartition(topic, partitionId, { isr, isAlive, election: 'online' });
         return;
@@ -95,6 +96,7 @@ function leavingSpareIsrs(image: MetadataImage, brokerId: NodeId): ManyChanges {
       // Only a follower can be removed for lagging, so the leadership still moves. Across a broken link either end can remove the
       // other, and a new leader would just restart `replica.lag.time.max.ms`.
       if (isLeader && image.brokers.get(brokerId)?.sideline?.reason !== 'link') {
+        sometimes('controller: sidelined leader stays as a follower');
         decision.changePartition(topic, partitionId, { isAlive, election: 'online' });
       }
     },

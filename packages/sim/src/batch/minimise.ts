@@ -127,6 +127,7 @@ const steps: readonly (readonly [string, (plan: RunPlan) => Iterable<RunPlan>])[
   ['a kinder world', milderWorld],
   ['right clocks', rightClocks],
   ['no buggify', (plan) => (plan.buggify === 0 ? [] : [{ ...plan, buggify: 0 }])],
+  ['no wrong verdicts', (plan) => ((plan.wrongVerdicts ?? 0) === 0 ? [] : [{ ...plan, wrongVerdicts: 0 }])],
   ['shorter faults', shorterFaults],
 ];
 

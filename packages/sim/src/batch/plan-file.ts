@@ -30,7 +30,8 @@ export function describePlan(plan: RunPlan): string[] {
   const { nodes, voters, topics, workload, faults, knobs } = plan;
   const ids = nodes.map(({ id, startsAtOnce }) => (startsAtOnce ? String(id) : `${id} later`));
   const always = (plan.always ?? []).map((place) => `, always ${place}`).join('');
-  const length = `${plan.chaosMs} virtual ms, buggify ${textOf(plan.buggify)}${always}`;
+  const { buggify, wrongVerdicts = 0 } = plan;
+  const length = `${plan.chaosMs} virtual ms, ${fieldsOf({ wrongVerdicts, buggify })}${always}`;
   return [
     `seed ${plan.seed}, ${plan.scenario ?? 'no scenario'}: nodes ${ids.join(', ')}, voters ${voters.join(', ')}; ${length}`,
     `  topics: ${topics.map(describeTopic).join('; ')}`,

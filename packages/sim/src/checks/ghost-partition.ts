@@ -48,6 +48,8 @@ export class GhostPartition {
   /** The highest high watermark of any replica, including replicas whose records are not checked. */
   highestWatermark = 0;
   readonly holders = new Map<number, Holder>();
+  /** The replica that a reassignment last removed from each node, and the last leader epoch in which it was assigned. */
+  readonly removedHolders = new Map<number, { readonly holder: Holder; readonly leaderEpoch: number }>();
   /** Maps each node to the latest leader epoch in which it has led or followed, across restarts. */
   readonly newestRoles = new Map<number, number>();
   /**

@@ -44,6 +44,10 @@ function brokerDigest(broker: BrokerRegistration): number {
   const { brokerId, brokerEpoch, incarnationId, fenced, inControlledShutdown, logDirs } = broker;
   digest = mixText(hashStart, incarnationId);
   digest = mixNumbers(digest, [brokerId, brokerEpoch, fenced ? 1 : 0, inControlledShutdown ? 1 : 0]);
+  if (broker.sideline !== null) {
+    const { reason, detail, sinceMs, probationMs } = broker.sideline;
+    digest = mixNumbers(mixText(mixText(digest, reason), detail), [sinceMs, probationMs]);
+  }
   for (const directory of logDirs) digest = mixText(digest, directory);
   known.set(broker, digest);
   return digest;

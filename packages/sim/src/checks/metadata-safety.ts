@@ -29,12 +29,14 @@ import { fail } from './check.ts';
 import { GhostPartition, isPageCacheRun, type GhostPartitions } from './ghost-partition.ts';
 import { imageDigest } from './image-digest.ts';
 import { expectMove } from './move-safety.ts';
+import { expectSafeVerdict, VerdictEntries } from './verdict-safety.ts';
 import type { Family, LiveNode } from './watch.ts';
 
 /** The change made by one committed entry, and the first node that applied it. */
 interface Step {
   readonly delta: MetadataDelta;
   readonly live: LiveNode;
+  readonly isVerdict: boolean;
 }
 
 export class MetadataSafety implements Family {
@@ -57,6 +59,7 @@ export class MetadataSafety implements Family {
   readonly #incarnations = new Map<string, { readonly live: LiveNode; readonly isAfterCrash: boolean }>();
   /** Each node's latest incarnation id. */
   readonly #latest = new Map<number, string>();
+  readonly #verdicts = new VerdictEntries();
 
   constructor(ghosts: GhostPartitions, onChange: (ghost: GhostPartition, cluster: SimCluster) => void) {
     this.#ghosts = ghosts;
@@ -69,13 +72,17 @@ export class MetadataSafety implements Family {
     this.#latest.set(live.node.id, live.services.incarnationId);
   }
 
+  onMark(live: LiveNode, name: string): void {
+    this.#verdicts.onMark(live, name);
+  }
+
   onCommitted(entry: Entry, live: LiveNode): void {
     const { index, term } = entry;
     if (entry.kind !== 'normal') this.image.applyEntry({ index, term, records: [] });
     else {
       const delta = new MetadataDelta();
       this.image.applyEntry({ index, term, records: decodeRecordBatch(entry.data) }, delta);
-      this.#onDelta(delta, live);
+      this.#onDelta({ delta, live, isVerdict: this.#verdicts.take(entry) });
     }
     this.#digests[index] = imageDigest(this.image);
   }
@@ -104,12 +111,13 @@ export class MetadataSafety implements Family {
     this.#seen.delete(live);
   }
 
-  #onDelta(delta: MetadataDelta, live: LiveNode): void {
+  #onDelta(step: Step): void {
+    const { delta, live } = step;
     for (const topicId of delta.deletedTopics.keys()) this.#ghosts.removeTopic(topicId);
     for (const change of delta.partitions()) {
       const ghost = this.#ghosts.get(change.topicId, change.partitionId);
-      if (ghost !== undefined) this.#expectEligible(ghost, change.after, { delta, live });
-      this.#onPartition(change, { delta, live });
+      if (ghost !== undefined) this.#expectEligible(ghost, change.after, step);
+      this.#onPartition(change, step);
     }
     this.#expectUncleanOut(delta);
     if (delta.changedConfigs.size > 0) this.#recordMinIsr(live.cluster);
@@ -178,10 +186,16 @@ export class MetadataSafety implements Family {
     } else {
       expectEpochs(ghost, after);
       const configured = this.#configuredMinIsr(live.cluster, topicName);
-      expectMove({ name: ghost.name, before: ghost.registration, after, minIsr: configured });
+      const change = { name: ghost.name, before: ghost.registration, after, minIsr: configured };
+      expectMove(change);
+      if (step.isVerdict) expectSafeVerdict(change, this.image.brokers);
       if (after.leader >= 0 && after.leader !== ghost.registration.leader) this.#onElected(ghost, after, step);
     }
-    for (const [id, holder] of ghost.holders) if (!after.replicas.includes(id)) holder.isGone = true;
+    for (const [id, holder] of ghost.holders) {
+      if (holder.isGone || after.replicas.includes(id)) continue;
+      holder.isGone = true;
+      ghost.removedHolders.set(id, { holder, leaderEpoch: ghost.registration.leaderEpoch });
+    }
     ghost.lowestMinIsr = Math.min(ghost.lowestMinIsr, minIsr);
     recordJoins(ghost, after, this.image);
     ghost.registration = after;

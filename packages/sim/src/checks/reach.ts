@@ -92,6 +92,9 @@ export class Reach {
     const slowedByMs = this.#cluster.world.slowDisks.get(node.id) ?? 0;
     const isImpaired = slowedByMs > 0 || disk.holdSyncs || disk.failing.size > 0 || database.isFailing;
     if (isImpaired || disk.capacityBytes !== Infinity) seen.diskSinceMs = Math.max(seen.diskSinceMs, nowMs + slowedByMs);
+    for (const { nodeId, untilMs } of this.#cluster.world.sickDisks) {
+      if (nodeId === node.id) seen.diskSinceMs = Math.max(seen.diskSinceMs, untilMs);
+    }
   }
 
   /** Returns the time when the node last started or resumed, or Infinity if it is not running. */

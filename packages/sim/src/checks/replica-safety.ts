@@ -170,7 +170,10 @@ export class ReplicaSafety implements Family {
       fail('StrictMinIsr', `${who} and commits ${highWatermark} with the ISR ${[...leader.committedIsr].join()}`);
     }
     for (const id of leader.maximalIsr) {
-      const durable = ghost.holders.get(id)?.durable ?? 0;
+      // A leader that has not yet learned of a replica's removal relies on that replica, even if the node now has a new one.
+      const removed = ghost.removedHolders.get(id);
+      const holder = removed !== undefined && leader.leaderEpoch <= removed.leaderEpoch ? removed.holder : ghost.holders.get(id);
+      const durable = holder?.durable ?? 0;
       if (id === live.node.id || durable >= highWatermark || this.#ghosts.hasLost(live.cluster, id)) continue;
       fail('HighWatermarkIsDurable', `${who} and commits ${highWatermark}, while node ${id} of its ISR holds ${durable}`);
     }

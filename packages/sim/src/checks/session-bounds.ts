@@ -25,6 +25,7 @@ const drift = 1.06;
  * quorum needs less time than this.
  */
 const slackMs = 1_000;
+const defaultSessionMs = 9_000;
 const checkIntervalMs = 50;
 const sessionMark = 'controller: broker fenced because its session ended';
 /** The name of the coverage point that is hit when the controller resets its state and renews every broker's session. */
@@ -169,7 +170,7 @@ function trackLag(behind: Map<number, Behind>, { id, localReplica, leader, nowMs
 }
 
 function sessionMs({ plan }: SimCluster): number {
-  return Number(plan.settings['broker.session.timeout.ms']);
+  return Number(plan.settings['broker.session.timeout.ms'] ?? defaultSessionMs);
 }
 
 function lagMs({ services }: LiveNode): number {

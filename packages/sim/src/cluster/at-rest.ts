@@ -1,6 +1,6 @@
 /**
- * Determines whether a healed cluster has settled: all nodes follow one controller, every partition has a leader and a full
- * ISR, all records are committed, and no group is rebalancing.
+ * Determines whether a healed cluster has settled: all nodes follow one controller, no broker is sidelined, every partition has
+ * a leader and a full ISR, all records are committed, and no group is rebalancing.
  */
 import type { SimCluster } from './sim-cluster.ts';
 
@@ -18,6 +18,7 @@ export function whatIsNotAtRest(cluster: SimCluster): string | null {
     if (services.image().appliedIndex !== image.appliedIndex) return `node ${id} is behind with the metadata`;
     const broker = image.brokers.get(id);
     if (services.config.roles.broker && (broker === undefined || broker.fenced)) return `broker ${id} is fenced`;
+    if (image.isSidelined(id)) return `broker ${id} is sidelined, because ${broker?.sideline?.detail}`;
   }
   return partitionNotAtRest(cluster) ?? groupNotAtRest(cluster) ?? transactionNotAtRest(cluster);
 }

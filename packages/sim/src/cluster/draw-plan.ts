@@ -26,9 +26,23 @@ export function drawPlan(seed: number): RunPlan {
   const chaosMs = prng.between(2_500, prng.chance(0.8) ? 5_000 : 12_000);
   const faults = drawFaults(prng, { chaosMs, nodes });
   const buggify = prng.chance(0.5) ? 0 : 0.1 + prng.float() * 0.4;
+  const wrongVerdicts = sometimesUpTo(prng, 0.06);
   const { name, draw } = scenarioOf(seed);
   const { voters } = layout;
-  return draw(prng, { seed, scenario: name, knobs, nodes, voters, settings, topics, workload, faults, chaosMs, buggify });
+  return draw(prng, {
+    seed,
+    scenario: name,
+    knobs,
+    nodes,
+    voters,
+    settings,
+    topics,
+    workload,
+    faults,
+    chaosMs,
+    buggify,
+    wrongVerdicts,
+  });
 }
 
 /** The probability that consumers fetch from the replica in their rack. Each node is its own rack. */

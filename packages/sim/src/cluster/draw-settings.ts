@@ -45,6 +45,12 @@ function drawTimeouts(prng: Prng, { network, disk }: WorldKnobs): Record<string,
   };
 }
 
+/** Removes the timeouts that delay the verdict on a sick broker if they are set explicitly. */
+export function withDefaultTimeouts(settings: Readonly<Record<string, string>>): Record<string, string> {
+  const timeouts = ['broker.session.timeout.ms', 'broker.disconnect.fencing.ms', 'replica.lag.time.max.ms'];
+  return Object.fromEntries(Object.entries(settings).filter(([name]) => !timeouts.includes(name)));
+}
+
 function drawStorage(prng: Prng): Record<string, string | number> {
   return {
     ...maybe(prng, 0.6, { 'log.index.interval.bytes': pick(prng, [0, 64, 300, 1_000]) }),
@@ -67,6 +73,8 @@ function drawStorage(prng: Prng): Record<string, string | number> {
 
 function drawReplication(prng: Prng): Record<string, string | number> {
   return {
+    // After two relapses, the default probation would outlast the liveness check.
+    'jackdaw.sideline.probation.ms': pick(prng, [0, 500, 2_000]),
     ...maybe(prng, 0.7, { 'replica.lag.time.max.ms': pick(prng, [200, 500, 1_000, 3_000]) }),
     ...maybe(prng, 0.3, { 'replica.fetch.max.bytes': pick(prng, [200, 1_000, 10_000]) }),
     ...maybe(prng, 0.3, { 'replica.fetch.response.max.bytes': pick(prng, [500, 5_000]) }),

@@ -50,6 +50,8 @@ export interface RunPlan {
   readonly buggify: number;
   /** The fault injection points (`buggify` calls) that inject their fault every time they are reached. */
   readonly always?: readonly string[];
+  /** The probability that a controller tick in the fault phase sidelines a random broker. Default: 0. */
+  readonly wrongVerdicts?: number;
 }
 
 /** The fault kinds that can lose data held only in the page cache. */

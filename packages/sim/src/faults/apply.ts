@@ -5,10 +5,11 @@ import type { SimCluster } from '../cluster/sim-cluster.ts';
 import type { FaultAction, FaultKind } from './actions.ts';
 import { contextOf, type FaultContext } from './context.ts';
 import { bitRot, damagedDatabase, oldImage, wipe } from './damage-faults.ts';
-import { failingDatabase, failingSync, failingWrite, fullDisk, slowDisk } from './disk-faults.ts';
+import { failingDatabase, failingSync, failingWrite, fullDisk, sickDisk, slowDisk } from './disk-faults.ts';
 import { decommission, join, jumpClock } from './membership-faults.ts';
 import {
   bridge,
+  brokenLink,
   clog,
   cutClients,
   flap,
@@ -65,12 +66,14 @@ const faults: Readonly<Record<FaultKind, (context: FaultContext) => void>> = {
   bridge,
   'one-way-in': oneWayIn,
   'one-way-out': oneWayOut,
+  'broken-link': brokenLink,
   flap,
   clog,
   'slow-link': slowLink,
   'reset-connections': resetConnections,
   'client-cut': cutClients,
   'slow-disk': slowDisk,
+  'sick-disk': sickDisk,
   'full-disk': fullDisk,
   'failing-sync': failingSync,
   'failing-write': failingWrite,

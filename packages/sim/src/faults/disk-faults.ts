@@ -2,8 +2,8 @@
  * Slow, full and failing disks. A node whose disk fails must exit without acknowledging anything more (B9, B10).
  */
 import { sometimes } from '@jackdaw/base';
-import type { SimNode } from '../node/sim-node.ts';
-import { pickTarget, type FaultContext } from './context.ts';
+import { databaseDirectory, logDirectories, type SimNode } from '../node/sim-node.ts';
+import { pick, pickTarget, type FaultContext } from './context.ts';
 
 /** Slows every disk operation, or makes syncs hang, for the fault's duration. */
 export function slowDisk(context: FaultContext): void {
@@ -24,6 +24,20 @@ export function slowDisk(context: FaultContext): void {
   cluster.note(node.host, `its disk is ${extraMs} ms slower for ${action.durationMs} ms`);
   cluster.world.slowDisks.set(node.id, extraMs);
   book.undoAfter(action.durationMs, () => void cluster.world.slowDisks.delete(node.id));
+}
+
+/** Makes syncs slow, or makes them hang, in one log directory or in the quorum's database. The first directory holds both. */
+export function sickDisk(context: FaultContext): void {
+  const { cluster, action, prng } = context;
+  const { plan, world } = cluster;
+  const node = pickTarget(context);
+  if (node === null) return;
+  const directory = pick(prng, [...logDirectories(plan.settings), databaseDirectory]);
+  const extraMs = prng.chance(0.5) ? Infinity : prng.between(150, 1_000);
+  // The completion of a sync is scheduled when it starts, so the fault must end by itself before healing.
+  const durationMs = Math.min(action.durationMs, plan.chaosMs - action.atMs);
+  cluster.note(node.host, `syncs in ${directory} are ${extraMs} ms slower for ${durationMs} ms`);
+  world.sickDisks.push({ nodeId: node.id, directory, extraMs, untilMs: world.loop.nowMs + durationMs });
 }
 
 export function fullDisk(context: FaultContext): void {

@@ -75,6 +75,15 @@ export function oneWayOut(context: FaultContext): void {
   );
 }
 
+/** Blocks the link between the target and one other node, in either direction or in both. */
+export function brokenLink(context: FaultContext): void {
+  const { cluster, prng } = context;
+  const node = pickTarget(context);
+  if (node === null || cluster.nodes.length === 1) return;
+  const links = bothDirections([[node.host, pick(prng, othersOf(context, node.host, false))]]);
+  blockForDuration(context, prng.chance(0.3) ? links : [pick(prng, links)]);
+}
+
 /** Repeatedly isolates and reconnects a node. */
 export function flap(context: FaultContext): void {
   const { cluster, action, prng, book } = context;

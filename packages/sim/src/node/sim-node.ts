@@ -28,6 +28,7 @@ import { clientProtocol } from './logins.ts';
 export const clientPort = 9092;
 export const rpcPort = 9093;
 export const dataDirectory = '/data';
+export const databaseDirectory = `${dataDirectory}/raft`;
 
 /** Returns the configured log directories, each of which represents a separate disk. */
 export function logDirectories(settings: Readonly<Record<string, string>>): readonly string[] {
@@ -84,10 +85,10 @@ export class SimNode {
         setTimer: (delayMs, callback) => world.loop.after(delayMs, { owner: this.process, label: 'disk', callback }),
         defer: (callback) => void world.loop.after(0, { owner: this.process, label: 'disk', callback }),
       },
-      latencyMs: (operation) => world.diskLatencyMs(this.id, operation),
+      latencyMs: (operation, path) => world.diskLatencyMs(this.id, operation, path),
     };
     this.disk = new MemoryFs(this.#diskOptions);
-    this.database = new DatabaseDisk(() => world.diskLatencyMs(this.id, 'sync'));
+    this.database = new DatabaseDisk(() => world.diskLatencyMs(this.id, 'sync', databaseDirectory));
   }
 
   /** Whether this node serves clients, rather than being only a controller. */

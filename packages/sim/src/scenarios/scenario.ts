@@ -76,6 +76,7 @@ function planWith(prng: Prng, plan: RunPlan, change: Change): RunPlan {
     faults: [...faults, ...others].sort((a, b) => a.atMs - b.atMs),
     chaosMs,
     buggify: isBuggy ? 1 : isAlone ? 0 : plan.buggify,
+    wrongVerdicts: isAlone ? 0 : (plan.wrongVerdicts ?? 0),
     always,
   };
 }

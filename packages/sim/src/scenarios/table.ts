@@ -15,6 +15,7 @@ import * as registration from './registration.ts';
 import * as replication from './replication.ts';
 import type { Scenario } from './scenario.ts';
 import * as share from './share.ts';
+import * as sidelining from './sidelining.ts';
 import * as transactions from './transactions.ts';
 import * as truncation from './truncation.ts';
 
@@ -58,6 +59,10 @@ const table: readonly (readonly [weight: number, scenario: Scenario])[] = [
   [1, disks.tornWrites],
   [1, disks.failuresInSyncs],
   [2, disks.stopsOnHungDisks],
+  [6, sidelining.sickDisks],
+  [4, sidelining.brokenLinks],
+  [4, sidelining.silentBrokers],
+  [6, sidelining.wrongVerdicts],
   [2, deletion.aggressiveRetention],
   [2, deletion.emptiedPartition],
   [2, deletion.forgottenProducers],

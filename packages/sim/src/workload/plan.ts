@@ -60,6 +60,8 @@ export interface WorkloadPlan {
   readonly movesBetweenDisks?: boolean;
   /** Whether an operator adds and removes voters of the metadata quorum. */
   readonly changesVoters?: boolean;
+  /** Whether an operator sidelines and readmits brokers. */
+  readonly sidelinesBrokers?: boolean;
   /** The number of transactional producers. */
   readonly transactors?: number;
   /** The number of instances of the exactly-once copy job. */

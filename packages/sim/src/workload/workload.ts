@@ -25,6 +25,7 @@ import { startRepeater } from './repeater.ts';
 import { startSeeker } from './seeker.ts';
 import { startRoughMembers } from './rough-members.ts';
 import { startShareGroup } from './share-group.ts';
+import { startSidelineOperator } from './sideline-operator.ts';
 import { startStreamsGroup } from './streams-group.ts';
 import { senderPrefix, startSenders } from './senders.ts';
 import { startCopiers } from './copier.ts';
@@ -85,6 +86,7 @@ export class SimWorkload {
     startSeeker(context);
     startVoterOperator(context);
     startDiskOperator(context);
+    startSidelineOperator(context);
     // Skip transactions in lossy runs, because a lost commit or abort would leave a transaction open forever.
     if (!mayLose(context.plan)) {
       startTransactors(context);

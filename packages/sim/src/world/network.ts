@@ -28,6 +28,8 @@ export class Network {
   readonly #blocked = new Map<string, { readonly sinceMs: number; holders: number }>();
   /** The extra latency of each slow link, in ms. */
   readonly #slow = new Map<string, number>();
+  /** The bandwidth of each connection to a host, in bytes per ms. Hosts without an entry have no limit. */
+  readonly bandwidths = new Map<string, number>();
   #isHealed = false;
   #hasStragglers = false;
   #openListeners: (() => void)[] = [];
@@ -86,6 +88,7 @@ export class Network {
     this.#isHealed = true;
     this.#blocked.clear();
     this.#slow.clear();
+    this.bandwidths.clear();
     this.#notifyOpen();
   }
 

@@ -149,7 +149,7 @@ export class WireEnd {
 
   #transmit(payload: Uint8Array): void {
     const peer = this.peer as WireEnd;
-    this.#deliver(this.#dueMs(peer), 'payload', () => {
+    this.#deliver(this.#dueMs(peer, payload.length), 'payload', () => {
       this.inFlightBytes -= payload.length;
       if (peer.isEnded) return;
       peer.events?.onPayload(payload);
@@ -159,9 +159,10 @@ export class WireEnd {
     });
   }
 
-  #dueMs(peer: WireEnd): number {
+  #dueMs(peer: WireEnd, sizeBytes = 0): number {
     const { loop, network } = this.#wires;
     this.#lastDueMs = Math.max(this.#lastDueMs, loop.nowMs + network.delayMs(this.process.host, peer.process.host));
+    this.#lastDueMs += sizeBytes / (network.bandwidths.get(peer.process.host) ?? Infinity);
     return this.#lastDueMs;
   }
 

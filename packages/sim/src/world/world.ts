@@ -29,6 +29,16 @@ export interface DiskKnobs {
   readonly stallMs: number;
 }
 
+/** Slow or hung syncs in one directory of a node. */
+export interface SickDisk {
+  readonly nodeId: number;
+  readonly directory: string;
+  /** The extra latency of each sync. Infinity makes syncs hang. */
+  readonly extraMs: number;
+  /** The virtual time at which the disk recovers, and completes its pending syncs. */
+  readonly untilMs: number;
+}
+
 export class World {
   readonly loop: EventLoop;
   readonly network: Network;
@@ -48,6 +58,7 @@ export class World {
   readonly slowDisks = new Map<number, number>();
   /** The extra latency of disk reads only, keyed by node id. */
   readonly slowReads = new Map<number, number>();
+  readonly sickDisks: SickDisk[] = [];
   /** The observer that lets the invariant checks see quorum messages. */
   quorumTap: QuorumTap | null = null;
   /** The costly operations of all nodes so far. */
@@ -85,15 +96,22 @@ export class World {
     this.network.heal();
   }
 
-  diskLatencyMs(nodeId: number, operation: DiskOperation): number {
+  diskLatencyMs(nodeId: number, operation: DiskOperation, path: string): number {
     const { meanSyncMs, meanReadMs, stalls, stallMs } = this.knobs.disk;
     if (operation === 'sync') this.counts.syncs++;
     const readsMs = operation === 'read' ? (this.slowReads.get(nodeId) ?? 0) : 0;
-    const extra = (this.slowDisks.get(nodeId) ?? 0) + readsMs;
+    const syncsMs = operation === 'sync' || operation === 'syncDirectory' ? this.#syncDelayMs(nodeId, path) : 0;
+    const extra = (this.slowDisks.get(nodeId) ?? 0) + readsMs + syncsMs;
     if (this.#isHealed) return Math.min(meanSyncMs, 1) * (0.5 + this.#diskPrng.float());
     if (stalls > 0 && this.#diskPrng.chance(stalls)) return extra + this.#diskPrng.float() * stallMs;
     const mean = operation === 'read' ? meanReadMs : meanSyncMs;
     return mean === 0 ? extra : extra + mean * (0.5 + this.#diskPrng.float());
+  }
+
+  #syncDelayMs(nodeId: number, path: string): number {
+    const { nowMs } = this.loop;
+    const disk = this.sickDisks.find((one) => one.nodeId === nodeId && one.untilMs > nowMs && path.startsWith(one.directory));
+    return disk === undefined ? 0 : Math.min(disk.extraMs, disk.untilMs - nowMs);
   }
 }
 

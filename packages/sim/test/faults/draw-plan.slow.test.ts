@@ -54,7 +54,7 @@ test('the sole voter of a quorum is never chosen for disk corruption', () => {
 
 test('plans cover every fault kind, and some have no faults', () => {
   const kinds = new Set(plans.flatMap(({ faults }) => faults.map(({ kind }) => kind)));
-  assert.equal(kinds.size, 69);
+  assert.equal(kinds.size, 71);
   assert.ok(plans.some(({ faults }) => faults.length === 0));
   assert.ok(plans.every(({ faults, chaosMs }) => faults.length <= 20 && faults.every(({ atMs }) => atMs < chaosMs)));
 });
@@ -69,6 +69,8 @@ test('each option is enabled in some plans and disabled in others', () => {
     plans.map(({ nodes }) => nodes.some(({ startsAtOnce }) => !startsAtOnce)),
     plans.map(({ nodes }) => nodes.some(({ roles }) => roles === 'controller')),
     plans.map(({ settings }) => settings['jackdaw.durability'] === 'page-cache'),
+    plans.map(({ settings }) => 'broker.session.timeout.ms' in settings),
+    plans.map(({ wrongVerdicts = 0 }) => wrongVerdicts > 0),
     plans.map(({ settings }) => hasLogins(settings)),
   ];
   for (const values of isOn) assert.ok(values.includes(true) && values.includes(false));

@@ -1,0 +1,148 @@
+/**
+ * Tests how soon writes recover from one sick broker, and that a fault common to all brokers moves nothing. Time is virtual.
+ */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { calmPlan } from '../../src/cluster/draw-plan.ts';
+import type { NodePlan } from '../../src/cluster/plan.ts';
+import { wipeDisks } from '../../src/faults/damage-faults.ts';
+import type { SimNode } from '../../src/node/sim-node.ts';
+import { topic, underLoad, type LoadedCluster } from './loaded-cluster.ts';
+
+const roles = [
+  ['victim', 'a broker'],
+  ['controller', 'the active controller'],
+] as const;
+const diskFaults = [
+  [Infinity, 'hang'],
+  [300, 'take 300 ms'],
+] as const;
+
+/** Returns the nodes other than the victim and the controller. */
+function bystanders({ simulation, victim, controller }: LoadedCluster): SimNode[] {
+  return simulation.cluster.nodes.filter((node) => node !== victim && node !== controller);
+}
+
+function cutLinks(loaded: LoadedCluster, isOneWay: boolean): void {
+  const { network } = loaded.simulation.cluster.world;
+  for (const { host } of bystanders(loaded)) {
+    network.block(loaded.victim.host, host);
+    if (!isOneWay) network.block(host, loaded.victim.host);
+  }
+}
+
+for (const [extraMs, symptom] of diskFaults) {
+  for (const [role, name] of roles) {
+    test(`writes recover within 10 s when the fsyncs of ${name} ${symptom}`, () =>
+      underLoad((loaded) => {
+        loaded.slowSyncs(loaded[role], extraMs);
+        loaded.assertRecovery(10_000);
+        assert.deepEqual(loaded.sidelined, [loaded[role].id]);
+      }));
+  }
+
+  test(`writes recover within 10 s when the fsyncs of one disk of two ${symptom}, and the verdict names that disk`, () =>
+    underLoad(
+      (loaded) => {
+        loaded.slowSyncs(loaded.victim, extraMs, { directory: '/more' });
+        loaded.assertRecovery(10_000);
+        assert.match(loaded.image.brokers.get(loaded.victim.id)?.sideline?.detail ?? '', /\/more/);
+      },
+      { settings: { 'log.dirs': '/data,/more' } },
+    ));
+
+  test(`a broker stays sidelined while its fsyncs ${symptom}, and is readmitted after its probation`, () =>
+    underLoad(
+      (loaded) => {
+        loaded.slowSyncs(loaded.victim, extraMs, { durationMs: 18_000 });
+        loaded.assertRecovery(10_000, 22_000);
+        assert.deepEqual(loaded.sidelined, [loaded.victim.id]);
+        loaded.simulation.until('the broker is back in every ISR', () => loaded.isHealthy, 10_000);
+      },
+      { settings: { 'jackdaw.sideline.probation.ms': '5000' } },
+    ));
+}
+
+for (const [role, name] of roles) {
+  test(`writes recover within 3 s when the machine of ${name} goes silent`, () =>
+    underLoad((loaded) => {
+      loaded[role].kill('power', 'loseUnsynced');
+      loaded.assertRecovery(3_000);
+    }));
+}
+
+test('writes recover within 10 s when a leader is cut off from its followers, but not from the controller', () => {
+  const template = calmPlan(7).nodes[0] as NodePlan;
+  const nodes = [1, 2, 3, 4].map((id): NodePlan => ({ ...template, id, roles: id === 1 ? 'controller' : 'broker' }));
+  return underLoad(
+    (loaded) => {
+      cutLinks(loaded, false);
+      loaded.assertRecovery(10_000);
+      assert.deepEqual(loaded.sidelined, [loaded.victim.id]);
+    },
+    { nodes, voters: [1] },
+  );
+});
+
+for (const isOneWay of [false, true]) {
+  test(`writes recover within 10 s when one link breaks in ${isOneWay ? 'one direction' : 'both directions'}`, () =>
+    underLoad((loaded) => {
+      cutLinks(loaded, isOneWay);
+      loaded.assertRecovery(10_000, 40_000);
+      assert.equal(loaded.sidelined.length, 1);
+    }));
+}
+
+test('a flapping broker holds up writes only once', () =>
+  underLoad((loaded) => {
+    const { loop } = loaded.simulation.cluster.world;
+    for (let atMs = 0; atMs < 44_000; atMs += 11_000) {
+      loop.after(atMs, { owner: null, label: 'flap', callback: () => loaded.victim.pause(7_000) });
+    }
+    loaded.assertRecovery(3_000, 44_000);
+  }));
+
+test('writes recover within 10 s while an empty replacement copies over a slow link', () =>
+  underLoad(
+    (loaded) => {
+      const { victim, simulation } = loaded;
+      const isCopied = (): boolean =>
+        [...(loaded.image.topicByName('history')?.partitions.values() ?? [])].every(({ isr }) => isr.includes(victim.id));
+      loaded.fill('history', 8);
+      victim.kill('killed', 'processOnly');
+      wipeDisks(victim);
+      simulation.run(500);
+      simulation.cluster.world.network.bandwidths.set(victim.host, 1_000);
+      victim.start();
+      loaded.assertRecovery(10_000);
+      assert.equal(loaded.image.brokers.get(victim.id)?.sideline?.reason, 'catching-up');
+      assert.ok(!isCopied(), 'the copy ended too soon to prove anything');
+      simulation.until('the replacement is in every ISR', () => loaded.isHealthy && isCopied());
+    },
+    { topics: [topic, { ...topic, name: 'history' }] },
+  ));
+
+test('nothing moves when all disks are slow, or when they recover', () =>
+  underLoad((loaded) => {
+    for (const node of loaded.simulation.cluster.nodes) loaded.slowSyncs(node, 300, { durationMs: 15_000 });
+    loaded.assertNothingMoves(22_000);
+  }));
+
+for (const seconds of [12, 40]) {
+  test(`nothing moves when all brokers pause for ${seconds} s`, () =>
+    underLoad((loaded) => {
+      // The controller resumes first, so it checks the sessions before any heartbeat can arrive.
+      for (const node of loaded.simulation.cluster.nodes) node.pause(seconds * 1_000 + (node === loaded.controller ? 0 : 50));
+      loaded.assertNothingMoves((seconds + 10) * 1_000);
+    }));
+}
+
+test('nothing moves when a replica is 80 ms away in each direction', () =>
+  underLoad((loaded) => {
+    const { nodes, world } = loaded.simulation.cluster;
+    for (const { host } of nodes) {
+      world.network.slow(loaded.victim.host, host, 80);
+      world.network.slow(host, loaded.victim.host, 80);
+    }
+    loaded.assertNothingMoves(15_000);
+  }));
