@@ -81,7 +81,17 @@ export class SicknessWatch implements Sickness {
   }
 
   start(): void {
-    const { scheduler } = this.#options.environment.platform;
+    const { core, environment } = this.#options;
+    const { scheduler, clock } = environment.platform;
+    const startedMs = clock.wallMs();
+    // Every node logs a new verdict, because a controller that sidelines itself may never learn that the verdict was committed.
+    core.metadata.subscribe(({ changedBrokers }) => {
+      for (const { brokerId, before, after } of changedBrokers.values()) {
+        const sideline = after?.sideline ?? null;
+        if (sideline === null || sideline.sinceMs === before?.sideline?.sinceMs || sideline.sinceMs < startedMs) continue;
+        environment.log.warn({ brokerId, reason: sideline.reason }, `broker ${brokerId} sidelined: ${sideline.detail}`);
+      }
+    });
     this.#timer = setRepeating(scheduler, tickMs, () => during('sickness check', () => this.#tick()));
   }
 

@@ -49,8 +49,10 @@ export function diagnose(image: MetadataImage, evidence: Evidence): Map<NodeId, 
     ({ brokerId, level }) => level >= lagLevels.late && !found.has(brokerId) && !isSlowDisk(evidence, brokerId),
   );
   const open = unexplained.filter(({ brokerId }) => !image.isSidelined(brokerId));
-  const culprits = commonBrokers(image, open, evidence.controllerId);
-  const named = unexplained.map(({ brokerId }) => brokerId).filter((id) => culprits.length === 0 || image.isSidelined(id));
+  // A broker that also explains the lag of a sidelined one shows that the wrong end of their link was blamed.
+  const ofAll = open.length > 0 ? commonBrokers(image, unexplained, evidence.controllerId) : [];
+  const culprits = ofAll.length > 0 ? ofAll : commonBrokers(image, open, evidence.controllerId);
+  const named = unexplained.filter(({ leaderId }) => !culprits.includes(leaderId)).map(({ brokerId }) => brokerId);
   for (const id of new Set([...culprits, ...named])) {
     if (!found.has(id)) found.set(id, { ...describeLag(id, unexplained), isConclusive: culprits.includes(id) });
   }

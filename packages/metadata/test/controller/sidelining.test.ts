@@ -217,3 +217,9 @@ test('a controller that is overloaded itself waits longer for a silent broker', 
   assert.equal(run(cluster, 2, { 3: 'silent' }), '');
   assert.equal(run(cluster, 1, { 3: 'silent' }), '3 silent');
 });
+
+test('a verdict against the wrong end of a link is corrected when a second link fails', () => {
+  const cluster = newCluster();
+  assert.equal(run(cluster, 2, { 3: lagging('stalled', 2) }), '2 link');
+  assert.equal(run(cluster, 3, { 3: lagging('stalled', 1, 2) }), '3 link');
+});

@@ -138,8 +138,6 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
         `partitions have no leader, because broker ${event.brokerIds.join(', ')} is still opening or syncing its logs. ` +
         `If its disk hangs, stop that broker or force an unclean election`;
       this.warnRateLimited(fields, warning, 'controller');
-    } else if (event.type === 'broker-sidelined') {
-      this.#loggers.of('controller').warn(fields, `broker ${event.brokerId} sidelined: ${event.detail}`);
     } else if (event.type === 'broker-fenced' || event.type === 'log-dirs-offline')
       this.#loggers.of('controller').warn(fields, line);
     else if (event.type === 'leader-elected' || event.type === 'isr-shrunk' || event.type === 'isr-expanded')
