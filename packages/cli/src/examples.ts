@@ -150,6 +150,9 @@ export const examples: ReadonlyMap<string, readonly Example[]> = new Map<string,
   ['dev remove', [['dev remove 2', 'drain and remove broker 2']]],
   ['dev pause', [['dev pause 2', 'simulate a hung broker']]],
   ['dev resume', [['dev resume 2', 'resume a paused broker']]],
+  ['dev slow-disk', [['dev slow-disk 2 --delay 300ms', 'watch the cluster sideline a broker with a slow disk']]],
+  ['dev hang-disk', [['dev hang-disk 2', 'simulate a disk that has stopped responding']]],
+  ['dev restore-disk', [['dev restore-disk 2', 'make the disk fast again']]],
   [
     'security init',
     [
@@ -260,6 +263,8 @@ export const examples: ReadonlyMap<string, readonly Example[]> = new Map<string,
     ],
   ],
   ['broker remove', [['broker remove 3', 'unregister a broker that is drained and stopped']]],
+  ['broker sideline', [['broker sideline 2', 'keep a suspect broker from holding up writes']]],
+  ['broker readmit', [['broker readmit 2', 'return a sidelined broker to service']]],
   ['cluster info', [['cluster info -b broker:9092', 'show a summary of the cluster']]],
   [
     'cluster features',

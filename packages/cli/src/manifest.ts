@@ -89,6 +89,13 @@ export const groups: readonly CommandGroup[] = [
       },
       { usage: 'pause <id>', describe: 'Pause a broker (SIGSTOP)', load: () => import('./commands/dev/pause.ts') },
       { usage: 'resume <id>', describe: 'Resume a paused broker (SIGCONT)', load: () => import('./commands/dev/resume.ts') },
+      { usage: 'slow-disk <id>', describe: 'Delay every fsync of a broker', load: () => import('./commands/dev/slow-disk.ts') },
+      { usage: 'hang-disk <id>', describe: "Make a broker's fsyncs hang", load: () => import('./commands/dev/hang-disk.ts') },
+      {
+        usage: 'restore-disk <id>',
+        describe: 'Undo slow-disk or hang-disk',
+        load: () => import('./commands/dev/restore-disk.ts'),
+      },
     ],
   },
   {
@@ -282,6 +289,16 @@ export const groups: readonly CommandGroup[] = [
         aliases: ['rm'],
         describe: 'Unregister a drained and stopped broker',
         load: () => import('./commands/broker/remove.ts'),
+      },
+      {
+        usage: 'sideline <id>',
+        describe: "Move a broker's leaderships away, and stop waiting for it",
+        load: () => import('./commands/broker/sideline.ts'),
+      },
+      {
+        usage: 'readmit <id>',
+        describe: 'Let a sidelined broker rejoin the ISRs and lead',
+        load: () => import('./commands/broker/readmit.ts'),
       },
     ],
   },

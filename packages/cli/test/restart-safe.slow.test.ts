@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { startCluster } from '@jackdaw/testing';
-import { silentVoters } from '../src/commands/cluster/restart-safe.ts';
+import { silentVoters } from '../src/cluster-survey.ts';
 import { jackdaw, type Finished } from './jackdaw-process.ts';
 
 let cluster: Awaited<ReturnType<typeof startCluster>>;

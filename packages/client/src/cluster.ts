@@ -45,6 +45,12 @@ export interface RetryOptions {
 
 export type CoordinatorKind = 'group' | 'transaction';
 
+interface ClusterView {
+  readonly of: Cluster;
+  readonly gate?: CallGate;
+  readonly nodeIds?: ReadonlySet<number>;
+}
+
 export class Cluster {
   readonly options: ResolvedOptions;
   /**
@@ -54,12 +60,14 @@ export class Cluster {
   readonly ungated: Cluster;
   readonly #state: ClusterState;
   readonly #gate: CallGate | undefined;
+  readonly #nodeIds: ReadonlySet<number> | undefined;
 
-  private constructor(options: ResolvedOptions, view?: { readonly of: Cluster; readonly gate: CallGate }) {
+  private constructor(options: ResolvedOptions, view?: ClusterView) {
     this.options = options;
     this.ungated = view?.of ?? this;
     this.#state = view === undefined ? new ClusterState(options.platform.clock) : view.of.#state;
     this.#gate = view?.gate;
+    this.#nodeIds = view?.nodeIds;
   }
 
   /** Returns a client that connects on its first request. */
@@ -84,8 +92,14 @@ export class Cluster {
     return new Cluster(this.options, { of: this.ungated, gate });
   }
 
+  /** Returns an ungated view that shares this client's connections and caches, but lists and chooses only the given brokers. */
+  limitedTo(nodeIds: readonly [number, ...number[]]): Cluster {
+    return new Cluster(this.options, { of: this.ungated, nodeIds: new Set(nodeIds) });
+  }
+
   get brokers(): ReadonlyMap<number, Address & { readonly rack: string | null }> {
-    return this.#state.brokers;
+    const nodeIds = this.#nodeIds;
+    return nodeIds === undefined ? this.#state.brokers : new Map([...this.#state.brokers].filter(([id]) => nodeIds.has(id)));
   }
 
   get clusterId(): string | null {
@@ -94,7 +108,8 @@ export class Cluster {
 
   /** The controller id from Metadata. With KRaft this may be any broker, which then forwards admin requests. */
   get controllerId(): number {
-    return this.#state.controllerId;
+    const { controllerId } = this.#state;
+    return controllerId < 0 || this.#nodeIds?.has(controllerId) !== false ? controllerId : ([...this.brokers.keys()][0] ?? -1);
   }
 
   get isClosed(): boolean {
@@ -176,8 +191,8 @@ export class Cluster {
 
   /** Returns the broker that accepts controller requests. */
   async controllerNode(): Promise<number> {
-    if (!this.#state.brokers.has(this.#state.controllerId)) await this.fetchMetadata([]);
-    if (this.#state.brokers.has(this.#state.controllerId)) return this.#state.controllerId;
+    if (!this.#state.brokers.has(this.controllerId)) await this.fetchMetadata([]);
+    if (this.#state.brokers.has(this.controllerId)) return this.controllerId;
     throw new KafkaError(ErrorCode.NOT_CONTROLLER, 'the cluster has no controller at the moment');
   }
 
@@ -231,7 +246,7 @@ export class Cluster {
     const nodeId = await this.controllerNode();
     return this.callLeader(nodeId, api, draft, {
       ...options,
-      watch: { topics: [], hasMoved: () => this.#state.controllerId !== nodeId },
+      watch: { topics: [], hasMoved: () => this.controllerId !== nodeId },
     });
   }
 
@@ -447,6 +462,7 @@ export class Cluster {
     ask: (connection: Connection) => Promise<T>,
     { isReadOnly: mayRepeat, candidates }: SendOptions,
   ): Promise<T> {
+    if (candidates.length === 0) throw new ConnectionError('every broker', 'the selected brokers have left the cluster');
     const failures: ConnectionError[] = [];
     for (const [i, { key, address, nodeId }] of candidates.entries()) {
       const name = formatAddress(address);
@@ -489,13 +505,13 @@ export class Cluster {
   }
 
   #candidates(lane: string): Candidate[] {
-    const candidates = [...this.#state.brokers].map(([nodeId, address]): Candidate => ({
+    const candidates = [...this.brokers].map(([nodeId, address]): Candidate => ({
       key: `${nodeId}/${lane}`,
       address,
       nodeId,
     }));
     const known = new Set([...this.#state.brokers.values()].map(formatAddress));
-    for (const address of this.options.bootstrap) {
+    for (const address of this.#nodeIds === undefined ? this.options.bootstrap : []) {
       const key = `bootstrap:${formatAddress(address)}/${lane}`;
       if (!known.has(formatAddress(address)) && !candidates.some((other) => other.key === key))
         candidates.push({ key, address, nodeId: null });

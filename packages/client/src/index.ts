@@ -131,7 +131,8 @@ export {
   type ClientStatistics,
   type ConnectedClient,
 } from './admin/clients.ts';
-export { assessHealth, type HealthFinding } from './admin/health.ts';
+export { findHungDisk, hungDiskMs, withHungDisk, type DiskStall } from './admin/hung-disks.ts';
+export { assessHealth, keptPartitionsText, sickBrokerRemedy, sickBrokerText, type HealthFinding } from './admin/health.ts';
 export { findNearLimits, nearLimitWarning, type BrokerLimit } from './admin/limits.ts';
 export { describeSickBrokers, readmitBroker, sidelineBroker, type BrokerFault, type SickBroker } from './admin/sick-brokers.ts';
 export { BrokerFanOut, type OnUnreachable } from './admin/broker-fan-out.ts';

@@ -63,6 +63,13 @@ class Cluster {
     this.change({ changedBrokers: new Map([[id, { before, after }]]) });
   }
 
+  sideline(id: number, detail: string | null): void {
+    const before = this.#brokers.get(id) ?? null;
+    const after = { ...broker(id, false), sideline: detail === null ? null : { reason: 'disk', detail, sinceMs: this.now } };
+    this.#brokers.set(id, after);
+    this.change({ changedBrokers: new Map([[id, { before, after }]]) });
+  }
+
   /** Applies the function to every partition, as a single metadata change. */
   alter(alter: (before: PartitionState) => PartitionState): void {
     const partitions = this.#topics.get('t')?.partitions ?? new Map<number, PartitionState>();
@@ -97,6 +104,23 @@ const without =
 
 test('changes before the timeline begins produce no events', () => {
   assert.deepEqual(new Cluster(9).lines, []);
+});
+
+test('a sidelined broker is one incident that names its disk, and a relapse is another', () => {
+  const cluster = new Cluster(9);
+  cluster.sideline(2, 'fsyncs in /data hang');
+  cluster.alter(without(2));
+  cluster.now += 60_000;
+  cluster.sideline(2, null);
+  cluster.now += 1_000;
+  cluster.sideline(2, 'fsyncs in /data take 300 ms');
+  assert.deepEqual(cluster.lines, [
+    '1 +0 broker 2 is sidelined: fsyncs in /data hang',
+    '1 +0 3 leaders moved from broker 2',
+    '1 +0 ISR shrank for 9 partitions',
+    '1 +60000 broker 2 is readmitted',
+    '2 +0 broker 2 is sidelined: fsyncs in /data take 300 ms',
+  ]);
 });
 
 test('a broker failure is one incident, from the last contact until its last replica is in sync', () => {

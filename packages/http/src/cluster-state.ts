@@ -23,6 +23,7 @@ export interface BrokerState {
   readonly brokerId: number;
   readonly fenced: boolean;
   readonly inControlledShutdown: boolean;
+  readonly sideline?: { readonly reason: string; readonly detail: string; readonly sinceMs: number } | null;
   readonly rack: string | null;
   readonly endPoints: readonly { readonly name: string; readonly host: string; readonly port: number }[];
 }

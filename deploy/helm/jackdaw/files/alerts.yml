@@ -39,6 +39,19 @@ groups:
         for: 5m
         annotations:
           summary: '{{ $labels.instance }} is rejecting writes: check for a full disk'
+      - alert: BrokerSidelined
+        expr: jackdaw_sidelined_since_timestamp_seconds > 0
+        annotations:
+          summary: 'Broker {{ $labels.broker_id }} has been sidelined since {{ $value | humanizeTimestamp }}: {{ $labels.detail }}'
+      - alert: DiskHung
+        expr: jackdaw_log_dir_pending_fsync_seconds > 10
+        annotations:
+          summary: '{{ $labels.instance }}: an fsync in {{ $labels.logDirectory }} has hung for {{ $value | humanizeDuration }}'
+      - alert: DiskNearlyFull
+        expr: jackdaw_log_dir_free_bytes / jackdaw_log_dir_total_bytes < 0.1
+        for: 5m
+        annotations:
+          summary: '{{ $labels.instance }}: {{ $labels.logDirectory }} has {{ $value | humanizePercentage }} free space'
       - alert: DiskSlow
         expr: histogram_quantile(0.99, sum by (instance, le) (rate(jackdaw_fsync_duration_seconds_bucket[5m]))) > 0.5
         for: 10m

@@ -3,7 +3,7 @@
  *
  * Only the broker endpoint type is supported (KIP-919). Fenced brokers are included on request (v2, KIP-1073).
  * Jackdaw's CLI also asks for the brokers' machines and this broker's load, which need permission to describe the cluster.
- * Any client may ask whether ACLs hide a topic from it.
+ * Any client may ask whether ACLs hide a topic from it, which brokers are sidelined and whether a disk hangs.
  */
 import { addressOf, type MetadataImage } from '@jackdaw/metadata';
 import { apis, clusterResourceName, ErrorCode } from '@jackdaw/protocol';
@@ -30,11 +30,19 @@ export const describeClusterHandler = defineHandler({
     }
     const showsMachines = request.wantsMachines && access.wouldAllow(describeCluster, clusterResourceName);
     const showsLoad = request.wantsLoad && access.wouldAllow(describeCluster, clusterResourceName);
+    const detailIfAllowed = (text: string): string => (access.wouldAllow(describeCluster, clusterResourceName) ? text : '');
+    const stall = request.wantsDiskProbe ? broker.diskProbe.probe() : null;
     const brokers = [...broker.image().brokers.values()].flatMap((registration) => {
       const address = addressOf(registration, connection.listenerName);
       if (address === null || (registration.fenced && !request.includeFencedBrokers)) return [];
       const { fenced: isFenced, machine, instance } = registration;
-      return [{ ...address, isFenced, ...(showsMachines && { machine, instance }) }];
+      const sideline = request.wantsSidelines ? registration.sideline : null;
+      const sidelineFields = sideline && {
+        sidelineReason: sideline.reason,
+        sidelineDetail: detailIfAllowed(sideline.detail),
+        sidelinedSinceMs: sideline.sinceMs,
+      };
+      return [{ ...address, isFenced, ...(showsMachines && { machine, instance }), ...sidelineFields }];
     });
     const aliveIds = brokers.filter(({ isFenced }) => !isFenced).map(({ brokerId }) => brokerId);
     return {
@@ -46,6 +54,7 @@ export const describeClusterHandler = defineHandler({
       brokers,
       clusterAuthorizedOperations: request.includeClusterAuthorizedOperations ? clusterOperations(access) : noOperations,
       ...(showsLoad && broker.loopLoad()),
+      ...(stall && { stalledMs: stall.stalledMs, stalledDirectory: detailIfAllowed(stall.stalledDirectory) }),
       hasHiddenTopics: request.wantsHiddenTopics && hasHiddenTopics(broker.image(), access),
     };
   },

@@ -13,10 +13,14 @@ const notChanged = { throttleTimeMs: 0, isChanged: false };
 export const describeSickBrokersHandler = defineHandler({
   api: apis.describeSickBrokers,
   access: ({ requires }) => requires(to('DESCRIBE', 'CLUSTER')),
-  handle: (broker, request) => {
+  handle: async (broker, request, { access }) => {
     const error = checkFeatureLevel(jackdawLevels.since060, broker.image(), 'describing sick brokers');
     if (error !== null) return { ...notDescribed, ...error };
-    return broker.controller.call(controllerApis.describeSickBrokers, request, controllerTimeoutMs(broker));
+    const response = await broker.controller.call(controllerApis.describeSickBrokers, request, controllerTimeoutMs(broker));
+    const isVisible = (partition: string): boolean =>
+      access.wouldAllow(to('DESCRIBE', 'TOPIC'), partition.slice(0, partition.lastIndexOf('-')));
+    const brokers = response.brokers.map((sick) => ({ ...sick, keptPartitions: sick.keptPartitions.filter(isVisible) }));
+    return { ...response, brokers };
   },
   errorResponse: (_request, error) => ({ ...notDescribed, ...error }),
 });

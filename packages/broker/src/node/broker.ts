@@ -19,6 +19,8 @@ import { ReadinessDelay } from './readiness-delay.ts';
 import { memoryWarningOf } from '../runtime/platform/broker-limits.ts';
 import { NodeParts } from './parts.ts';
 import type { PortsOptions } from './ports.ts';
+import type { PingRequestMessage } from '../runtime/rpc/messages.ts';
+import { peerSurvey } from './peer-survey.ts';
 import { settledNode } from './settled-node.ts';
 import { settledReport } from './settled-report.ts';
 import { ShutdownWatch } from './shutdown-watch.ts';
@@ -273,8 +275,13 @@ function portsOptions(parts: NodeParts, foreignQuorum: ForeignQuorumCheck): Port
     }
     return missingMetadata === null ? report : { ...report, isOk: false, reasons: [missingMetadata, ...report.reasons] };
   };
-  const isSettled = (): HealthReport =>
-    settledReport({
+  const surveyPeers = peerSurvey(parts);
+  const isSettled = async (): Promise<HealthReport> => {
+    const ready = isReady();
+    if (!ready.isOk) return ready;
+    const findings = await surveyPeers();
+    return settledReport({
+      ...findings,
       nodeId: config.nodeId,
       ready: isReady(),
       image: core.metadata.image,
@@ -282,14 +289,17 @@ function portsOptions(parts: NodeParts, foreignQuorum: ForeignQuorumCheck): Port
       voterIds: core.members.voterIds,
       replacedVoterIds: core.replacedVoterIds,
       minIsrOf: (topicName) => services.topicConfigs.of(topicName).minInsyncReplicas,
-      unreached: core.unreachedVoters.named.map(({ peer }) => peer),
       unreachedBy: parts.membership.lifecycle.unreachedBy,
     });
+  };
   const settling = new ReadinessDelay(platform.clock, config.view.number('jackdaw.ready.settled.timeout.ms'));
   const rpcHandlers = {
     raftLink: core.transport.handleLink,
     controllerLink: core.controllerService.handleLink,
-    controllerPing: core.controllerService.handlePing,
+    controllerPing: (request: PingRequestMessage) => ({
+      ...core.controllerService.handlePing(request),
+      ...(request.wantsDiskProbe === true && request.clusterId === services.clusterId() && environment.diskProbe.probe()),
+    }),
     fetch: replica.replication.handleFetch,
     peerLink: peerService.handleLink,
     ...consoleCore.rpcHandlers,

@@ -15,6 +15,7 @@ import { Health } from '../web/observability/health.ts';
 import { RecentRequests } from '../web/observability/recent-requests.ts';
 import { limitsOf } from '../runtime/platform/broker-limits.ts';
 import { DiskMonitor } from '../runtime/platform/disk-monitor.ts';
+import { DiskProbe } from '../runtime/platform/disk-probe.ts';
 import type { Platform } from '../runtime/platform/platform.ts';
 import { systemPlatform, withMemoryLimit } from '../runtime/platform/system-platform.ts';
 import { GenerationFence } from '../core/quorum/generation-fence.ts';
@@ -62,6 +63,7 @@ export class NodeEnvironment {
   readonly security: BrokerSecurity;
   readonly fence = new GenerationFence();
   readonly disks: DiskMonitor;
+  readonly diskProbe: DiskProbe;
   /** The platform, with monitored disks, and inter-node links secured as configured and labeled with the quorum's generation. */
   readonly platform: Platform;
   readonly health = new Health();
@@ -88,6 +90,7 @@ export class NodeEnvironment {
     this.security = new BrokerSecurity(config, platform, this.log);
     const secured = this.security.platform;
     this.disks = new DiskMonitor(platform, [...config.logDirs, config.metadataLogDir]);
+    this.diskProbe = new DiskProbe(this.disks, clock);
     const { fs, openDatabase } = this.disks;
     this.platform = { ...secured, fs, openDatabase, rpc: this.fence.outgoing(secured.rpc) };
     this.health.whenReady.catch(() => undefined);

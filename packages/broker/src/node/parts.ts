@@ -305,6 +305,7 @@ export class NodeParts {
       producerAdmission: producerAdmissionOf(environment, logManager),
       codecs: nodeCodecs,
       loopLoad: () => platform.loop?.load() ?? null,
+      diskProbe: this.environment.diskProbe,
     };
     const checks = new TopicChecks((topicName, topicConfig, origin) =>
       this.features.appendChecks(topicName, topicConfig, origin),

@@ -23,12 +23,12 @@ export class ReadinessDelay {
   }
 
   /** Returns the report for /health/ready. */
-  report(ready: HealthReport, settled: () => HealthReport): HealthReport {
+  async report(ready: HealthReport, settled: () => HealthReport | Promise<HealthReport>): Promise<HealthReport> {
     if (this.#isOver || !ready.isOk) return ready;
     const nowMs = this.#clock.monotonicMs();
     this.#sinceMs ??= nowMs;
-    const { isOk, reasons } = settled();
-    this.#isOver = isOk || nowMs - this.#sinceMs >= this.#timeoutMs;
+    const { isOk, reasons } = await settled();
+    this.#isOver ||= isOk || nowMs - this.#sinceMs >= this.#timeoutMs;
     return this.#isOver ? ready : { ...ready, isOk: false, reasons };
   }
 }

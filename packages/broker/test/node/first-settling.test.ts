@@ -12,32 +12,26 @@ function settlingAfter(timeoutMs: number) {
   return { settling: new ReadinessDelay(clock, timeoutMs), pass: (ms: number) => (nowMs += ms) };
 }
 
-test('a broker becomes ready once the cluster has settled, and stays ready', () => {
+test('a broker becomes ready once the cluster has settled, and stays ready', async () => {
   const { settling, pass } = settlingAfter(60_000);
-  assert.deepEqual(
-    settling.report(fine, () => unsettled),
-    unsettled,
-  );
+  assert.deepEqual(await settling.report(fine, () => unsettled), unsettled);
   pass(1_000);
-  assert.equal(settling.report(fine, () => fine).isOk, true);
-  assert.equal(settling.report(fine, () => unsettled).isOk, true);
+  assert.equal((await settling.report(fine, () => fine)).isOk, true);
+  assert.equal((await settling.report(fine, () => unsettled)).isOk, true);
 });
 
-test('if the cluster never settles, a broker becomes ready a timeout after it starts serving', () => {
+test('if the cluster never settles, a broker becomes ready a timeout after it starts serving', async () => {
   const { settling, pass } = settlingAfter(60_000);
   const joining = { isOk: false, reasons: ['the broker is joining the cluster'] };
-  assert.deepEqual(
-    settling.report(joining, () => unsettled),
-    joining,
-  );
+  assert.deepEqual(await settling.report(joining, () => unsettled), joining);
   pass(600_000);
-  assert.equal(settling.report(fine, () => unsettled).isOk, false);
+  assert.equal((await settling.report(fine, () => unsettled)).isOk, false);
   pass(59_999);
-  assert.equal(settling.report(fine, () => unsettled).isOk, false);
+  assert.equal((await settling.report(fine, () => unsettled)).isOk, false);
   pass(1);
-  assert.equal(settling.report(fine, () => unsettled).isOk, true);
+  assert.equal((await settling.report(fine, () => unsettled)).isOk, true);
 });
 
-test('with a timeout of zero, readiness does not wait for the cluster', () => {
-  assert.equal(settlingAfter(0).settling.report(fine, () => assert.fail('asked')).isOk, true);
+test('with a timeout of zero, readiness does not wait for the cluster', async () => {
+  assert.equal((await settlingAfter(0).settling.report(fine, () => assert.fail('asked'))).isOk, true);
 });

@@ -1,15 +1,19 @@
 /** Tests the /health/settled report for a cluster with many partitions. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { MetadataImage } from '@jackdaw/metadata';
+import type { MetadataImage, Sideline } from '@jackdaw/metadata';
 import { settledReport } from '../../src/node/settled-report.ts';
 
 const ready = { isOk: true, reasons: [] };
 
 /** Builds the report for topic `t`. Partitions have three replicas unless specified. */
-function report(partitions: { isr: number[]; replicas?: number[]; addingReplicas?: number[] }[], more = {}) {
+function report(
+  partitions: { isr: number[]; replicas?: number[]; addingReplicas?: number[] }[],
+  more = {},
+  sideline: Sideline | null = null,
+) {
   const of = partitions.map((one, id) => [id, { replicas: [1, 2, 3], addingReplicas: [], ...one }] as const);
-  const brokers = new Map([1, 2, 3].map((id) => [id, { fenced: false }]));
+  const brokers = new Map([1, 2, 3].map((id) => [id, { brokerId: id, fenced: false, sideline: id === 1 ? sideline : null }]));
   const image = { topicsById: new Map([['id', { name: 't', partitions: new Map(of) }]]), brokers } as unknown as MetadataImage;
   return settledReport({
     ready,
@@ -19,6 +23,8 @@ function report(partitions: { isr: number[]; replicas?: number[]; addingReplicas
     hasController: true,
     voterIds: [1, 2, 3],
     replacedVoterIds: [],
+    isCurrent: true,
+    faults: new Map(),
     unreached: [],
     unreachedBy: [],
     ...more,
@@ -64,4 +70,23 @@ test('a voter with a replaced disk does not count, whether or not the leader has
 
 test('a node that knows no controller is not settled, whatever its metadata says', () => {
   assert.deepEqual(report([{ isr: [1, 2, 3] }], { hasController: false }).reasons, ['no controller is known']);
+});
+
+test('a broker is not settled on metadata that may be stale', () => {
+  assert.equal(report([{ isr: [1, 2, 3] }]).isOk, true);
+  assert.match(report([{ isr: [1, 2, 3] }], { isCurrent: false }).reasons.join(), /not confirmed .* metadata is current/);
+});
+
+test('a sick node is neither a spare replica nor a spare voter', () => {
+  assert.deepEqual(report([{ isr: [1, 2, 3] }], { faults: new Map([[3, 'node 3 does not respond']]) }).reasons, [
+    'node 3 does not respond',
+    '1 partition(s) would fall below min.insync.replicas if another broker stopped: t-0',
+    'the quorum cannot lose another voter while 1 of 3 voters is sick: 3',
+  ]);
+});
+
+test('a broker that an operator sidelined holds up a rolling restart only if a partition needs it', () => {
+  const sideline = { reason: 'operator', detail: 'an operator requested it', sinceMs: 0, probationMs: 0 } as const;
+  assert.match(report([{ isr: [2, 3] }], {}, sideline).reasons.join(), /jackdaw broker readmit 1,1 partition\(s\) would fall/);
+  assert.equal(report([{ isr: [2, 3, 4], replicas: [1, 2, 3, 4] }], {}, sideline).isOk, true);
 });

@@ -13,6 +13,7 @@ import {
   type TopicMetadata,
 } from '@jackdaw/client';
 import { changesToDrain } from '@jackdaw/client/drain';
+import { surveyCluster } from '../cluster-survey.ts';
 import type { Context } from '../command.ts';
 import { CommandError } from '../failure.ts';
 import { progressListing, summary } from '../moves/listing.ts';
@@ -52,13 +53,15 @@ export async function followDrain(
   const meter = new ProgressMeter(cluster);
   const fanOut = storageFanOut(cluster);
   let left = Number.POSITIVE_INFINITY;
+  let isDrained = false;
   let pollsWithoutDrain = 0;
   await watch(context, intervalMs, async (paint) => {
     const situation = await readBalance(cluster, fanOut);
     left = replicasOn(situation.topics, ids);
     const isCancelled = ids.some((id) => !situation.drain.has(id) && replicasOn(situation.topics, [id]) > 0);
     pollsWithoutDrain = isCancelled ? pollsWithoutDrain + 1 : 0;
-    if (left === 0 || pollsWithoutDrain === pollsToConfirmCancel) return null;
+    isDrained = left === 0 && (await isConfirmedEmpty(cluster, ids));
+    if (isDrained || pollsWithoutDrain === pollsToConfirmCancel) return null;
     const leaving = situation.ongoing.filter((one) => isLeaving(one, ids));
     const moves = meter.measure(leaving, situation.storageReports);
     const lines = await listingLines(progressListing(moves), context.out.format, paint);
@@ -70,7 +73,7 @@ export async function followDrain(
   if (pollsWithoutDrain === pollsToConfirmCancel) {
     throw new CommandError('DRAIN_CANCELLED', `${brokersText(ids)}: the drain was cancelled with ${left} replica(s) left`);
   }
-  return left === 0;
+  return isDrained;
 }
 
 /** Waits until the broker has no replicas, and reports what blocks the drain if it takes long. Returns false if aborted. */
@@ -82,7 +85,7 @@ export async function waitForDrain(
   const reported = new Set<string>();
   const fanOut = storageFanOut(cluster);
   for (let polls = 1; ; polls++) {
-    if (replicasOn(await listTopics(cluster), [id]) === 0) return true;
+    if (replicasOn(await listTopics(cluster), [id]) === 0 && (await isConfirmedEmpty(cluster, [id]))) return true;
     if (signal.aborted) return false;
     if (polls % pollsPerObstacleCheck === 0) {
       const obstacles = obstaclesIn({ ...(await readBalance(cluster, fanOut)), drain: new Set([id]) });
@@ -98,6 +101,12 @@ const pollsPerObstacleCheck = 20;
 
 export function isLeaving({ removing }: OngoingReassignment, ids: readonly number[]): boolean {
   return removing.some((id) => ids.includes(id));
+}
+
+/** A broker with stale metadata may not know of the newest replicas. */
+async function isConfirmedEmpty(anyBroker: Cluster, ids: readonly number[]): Promise<boolean> {
+  const { cluster, isCurrent } = await surveyCluster(anyBroker);
+  return isCurrent && replicasOn(await listTopics(cluster), ids) === 0;
 }
 
 function replicasOn(topics: readonly TopicMetadata[], ids: readonly number[]): number {

@@ -2,10 +2,10 @@
  * `jackdaw doctor`: repeats the steps that a client takes to connect, and reports which step fails and how to fix it.
  *
  * The most common problem is an advertised address that works only on the broker's own host, so the command resolves and
- * connects to every advertised address. It also reports brokers that are limited by their one core.
+ * connects to every advertised address. It also reports brokers that are sick, or limited by their one core.
  */
 import { lookup } from 'node:dns/promises';
-import { pushAll } from '@jackdaw/base';
+import { errorMessageOf, pushAll } from '@jackdaw/base';
 import {
   apis,
   apiNameOf,
@@ -15,11 +15,14 @@ import {
   isRetriable,
   parseBootstrap,
   resolveOptions,
+  sickBrokerRemedy,
+  sickBrokerText,
   type Address,
   type BrokerMetadata,
 } from '@jackdaw/client';
 import { missingDependencies } from '@jackdaw/codecs';
 import { unreadyBrokers } from '../broker-health.ts';
+import { surveyCluster } from '../cluster-survey.ts';
 import { defineCommand, type Context } from '../command.ts';
 import { exitCodes } from '../failure.ts';
 import { saturatedBrokers } from '../loop-saturation.ts';
@@ -172,11 +175,13 @@ async function checkBrokers(context: Context, findings: Finding[]): Promise<void
         text: 'no active controller',
         remedy: 'a majority of the controllers must be up: see `jackdaw quorum status`',
       });
+    const surveying = checkSickBrokers(cluster);
     const reached: number[] = [];
     for (const broker of metadata.brokers) {
       await checkBroker(context, broker, findings);
       if (findings.at(-1)?.verdict !== 'bad') reached.push(broker.nodeId);
     }
+    pushAll(findings, await surveying);
     for (const { nodeId, text, remedy } of await saturatedBrokers(cluster, reached)) {
       findings.push({ verdict: 'warn', step: `broker ${nodeId}`, text, remedy });
     }
@@ -197,6 +202,31 @@ async function checkBrokers(context: Context, findings: Finding[]): Promise<void
   }
 }
 
+async function checkSickBrokers(cluster: Cluster): Promise<Finding[]> {
+  try {
+    const { sickBrokers, staleNodes, hasController } = await surveyCluster(cluster);
+    const stale = staleNodes.filter((id) => !sickBrokers.some(({ brokerId }) => brokerId === id));
+    const noController: Finding = {
+      verdict: 'warn',
+      step: 'health',
+      text: 'no controller responds, so the metadata may be stale',
+    };
+    return [
+      ...(hasController ? [] : [noController]),
+      ...sickBrokers.map((sick): Finding => {
+        const verdict = sick.reason === 'operator' ? 'warn' : 'bad';
+        return { verdict, step: 'health', text: sickBrokerText(sick), remedy: sickBrokerRemedy(sick) };
+      }),
+      ...stale.map((id): Finding => {
+        const remedy = 'check its disk, and its link to the controller';
+        return { verdict: 'bad', step: 'health', text: `node ${id} has stale metadata`, remedy };
+      }),
+    ];
+  } catch (error) {
+    return [{ verdict: 'warn', step: 'health', text: `not checked: ${errorMessageOf(error)}` }];
+  }
+}
+
 async function checkBroker(context: Context, broker: BrokerMetadata, findings: Finding[]): Promise<void> {
   const step = `broker ${broker.nodeId} advertises ${formatAddress(broker)}`;
   const setting = `KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://<an address that clients can reach>:${broker.port}`;
@@ -207,7 +237,7 @@ async function checkBroker(context: Context, broker: BrokerMetadata, findings: F
     return;
   }
   const finding = await dial(context, broker, step);
-  if (finding.verdict === 'bad') findings.push({ ...finding, remedy });
+  if (finding.verdict === 'bad') findings.push({ ...finding, remedy: `if the broker is up and well, set this ${remedy}` });
   else if (isLoopback(broker.host) && !parseBootstrap(context.bootstrap).some((address) => isLoopback(address.host))) {
     findings.push({
       verdict: 'warn',

@@ -11,6 +11,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import type { Invocation } from '../invocation.ts';
 import { CommandError } from '../failure.ts';
+import { diskDelayFile, resetDiskDelay } from './disk-delay.ts';
 import { identityOf, isWindows, signalProcess, stateOf, type ProcessIdentity } from './process-identity.ts';
 import { securityFile, withOwnLogin } from './security.ts';
 import type { DevBroker, DevState } from './state-format.ts';
@@ -83,6 +84,8 @@ export interface SpawnOptions {
 /** Spawns the broker and returns its process identity without waiting for it to serve clients. */
 export function spawnBroker(state: DevState, broker: DevBroker, surroundings: SpawnOptions): ProcessIdentity {
   mkdirSync(broker.dataDir, { recursive: true });
+  resetDiskDelay(broker);
+  const diskDelay = ['--dev-disk-delay', diskDelayFile(broker)];
   const bin = fileURLToPath(new URL('../../../bin/jackdaw.js', import.meta.url));
   const sets = brokerSettings(state, broker, surroundings).flatMap((setting) => ['--set', setting]);
   const secrets = state.isSecure === true ? ['-c', securityFile(dirname(broker.dataDir), 'broker.properties')] : [];
@@ -90,7 +93,7 @@ export function spawnBroker(state: DevState, broker: DevBroker, surroundings: Sp
   const run = isWindows ? createRunFile(broker.dataDir) : null;
   try {
     const stopFile = run === null ? [] : ['--stop-file', stopFileOf(run.path)];
-    const child = spawn(process.execPath, [bin, 'server', 'start', ...stopFile, ...secrets, ...sets], {
+    const child = spawn(process.execPath, [bin, 'server', 'start', ...stopFile, ...secrets, ...sets, ...diskDelay], {
       detached: true,
       stdio: ['ignore', log, log, ...(run === null ? [] : [run.descriptor])],
       env: { ...leanAllocation, ...surroundings.env },
@@ -117,6 +120,7 @@ function identify(pid: number, run: RunFile | null): ProcessIdentity | undefined
  * SIGTERM.
  */
 export async function stopBroker(broker: DevBroker): Promise<'stopped' | 'killed'> {
+  resetDiskDelay(broker);
   signalProcess(broker.process, 'SIGTERM');
   signalProcess(broker.process, 'SIGCONT');
   if (await isGone(broker.process, stopTimeoutMs)) return 'stopped';

@@ -8,6 +8,7 @@ import { expectSuccess, UnsupportedError, type KafkaError } from '../errors.ts';
 import type { TopicPartition } from '../records.ts';
 import { BrokerFanOut } from './broker-fan-out.ts';
 import { outcomeOf, type Outcome } from './outcome.ts';
+import type { BrokerFault } from './sick-brokers.ts';
 
 export interface ClusterDescription {
   readonly clusterId: string;
@@ -25,6 +26,8 @@ export interface DescribedBroker {
   /** The broker's number on its machine, or 1 if the machine is unknown. */
   readonly instance: number;
   readonly isFenced: boolean;
+  /** Present only if the broker is sidelined. */
+  readonly sideline?: BrokerFault;
 }
 
 /** Lists the registered brokers, including fenced ones if the broker supports that (KIP-1073). */
@@ -36,10 +39,11 @@ export async function describeCluster(cluster: Cluster): Promise<ClusterDescript
         endpointType: 1,
         includeFencedBrokers: true,
         wantsMachines: true,
+        wantsSidelines: true,
       };
       const body = await cluster.callAny(apis.describeCluster, draft);
       expectSuccess(body.errorCode, body.errorMessage);
-      const brokers = body.brokers.map(({ brokerId: nodeId, host, port, rack, machine, instance, isFenced }) => ({
+      const brokers = body.brokers.map(({ brokerId: nodeId, host, port, rack, machine, instance, isFenced, ...rest }) => ({
         nodeId,
         host,
         port,
@@ -47,6 +51,9 @@ export async function describeCluster(cluster: Cluster): Promise<ClusterDescript
         machine,
         instance,
         isFenced,
+        ...(rest.sidelineReason !== '' && {
+          sideline: { reason: rest.sidelineReason, detail: rest.sidelineDetail, sinceMs: rest.sidelinedSinceMs },
+        }),
       }));
       return { clusterId: body.clusterId, controllerId: body.controllerId, brokers: brokers.sort((a, b) => a.nodeId - b.nodeId) };
     },

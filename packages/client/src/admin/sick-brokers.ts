@@ -6,7 +6,7 @@ import { expectSuccess } from '../errors.ts';
 export interface BrokerFault {
   /** `disk`, `link`, `silent`, `slow`, `catching-up` or `operator`. A newer release may add more. */
   readonly reason: string;
-  /** A clause that names the disk or link, such as "fsyncs in /data take 300 ms". */
+  /** A clause that names the disk or link, such as "fsyncs in /data take 300 ms". Empty if the user may not see it. */
   readonly detail: string;
   /** Milliseconds since the epoch. */
   readonly sinceMs: number;

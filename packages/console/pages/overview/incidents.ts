@@ -20,6 +20,7 @@ export interface Incident {
 
 const failures: ReadonlySet<TimelineKind> = new Set([
   'broker-fenced',
+  'broker-sidelined',
   'partitions-offline',
   'controller-lost',
   'controller-elected',

@@ -14,6 +14,8 @@ const tones: Readonly<Record<TimelineKind, string>> = {
   'broker-unfenced': 'good',
   'broker-registered': 'good',
   'broker-removed': 'quiet',
+  'broker-sidelined': 'bad',
+  'broker-readmitted': 'good',
   'controller-lost': 'bad',
   'controller-elected': 'accent',
   'leaders-moved': 'accent',
@@ -60,6 +62,8 @@ export function Timeline() {
 function IncidentCard({ incident }: { incident: Incident }) {
   const [first] = incident.events;
   if (first === undefined) return null;
+  // The fault began at an unknown time before the verdict, so a duration would understate the interruption.
+  const isSidelining = incident.events.some(({ kind }) => kind === 'broker-sidelined');
   return (
     <article>
       <h3>
@@ -67,7 +71,7 @@ function IncidentCard({ incident }: { incident: Incident }) {
         <span>{sentence(first.text)}</span>
         <When at={incident.at} />
       </h3>
-      {incident.isFailover && incident.leadersMs !== null && (
+      {incident.isFailover && !isSidelining && incident.leadersMs !== null && (
         <p class="headline">
           <strong>{duration(incident.leadersMs)}</strong> until all affected partitions had a leader
         </p>

@@ -25,7 +25,7 @@ const columns: readonly Column<BrokerRow>[] = [
     title: 'State',
     cell: (row) => (
       <span class="line">
-        <Badge tone={tones[row.state]}>{row.state}</Badge> {row.isController && <Badge tone="accent">controller</Badge>}
+        <State row={row} /> {row.isController && <Badge tone="accent">controller</Badge>}
       </span>
     ),
   },
@@ -61,7 +61,26 @@ const more: readonly Column<BrokerRow>[] = [
 ];
 
 export function BrokerTable({ brokers, isFull = false }: { brokers: readonly BrokerRow[] | null; isFull?: boolean }) {
-  return <Table label="Brokers" columns={isFull ? [...columns, ...more] : columns} rows={brokers} keyOf={({ id }) => id} />;
+  return (
+    <>
+      <Table label="Brokers" columns={isFull ? [...columns, ...more] : columns} rows={brokers} keyOf={({ id }) => id} />
+      {isFull && brokers?.map((row) => <Fault key={row.id} row={row} />)}
+    </>
+  );
+}
+
+export function State({ row: { state, fault } }: { row: BrokerRow }) {
+  if (fault === undefined || state === 'offline') return <Badge tone={tones[state]}>{state}</Badge>;
+  return <Badge tone="warn">{fault.isSidelined ? 'sidelined' : 'sick'}</Badge>;
+}
+
+export function Fault({ row: { id, fault } }: { row: BrokerRow }) {
+  if (fault === undefined) return null;
+  return (
+    <p class="text-warn">
+      Broker {id} {fault.isSidelined ? 'was sidelined' : 'became sick'} <When at={fault.sinceMs} />: {visibleLine(fault.detail)}.
+    </p>
+  );
 }
 
 export function Disk({ row: { state, rates, disk, failedDirectories, bytes: stored } }: { row: BrokerRow }) {

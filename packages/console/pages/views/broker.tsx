@@ -2,7 +2,7 @@
 import { useState } from 'preact/hooks';
 import type { BrokerRow } from '../../src/contract.ts';
 import { bytes, count, duration, plural, visibleLine } from '../format.ts';
-import { Disk } from '../parts/broker-table.tsx';
+import { Disk, Fault, State } from '../parts/broker-table.tsx';
 import { ConfigTable } from '../parts/config-table.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { HistoryCharts } from '../parts/history-charts.tsx';
@@ -23,7 +23,7 @@ export function Broker({ id }: { id: string }) {
         </h1>
         {broker !== undefined && (
           <p class="summary">
-            <Badge tone={broker.state === 'online' ? 'good' : 'bad'}>{broker.state}</Badge>
+            <State row={broker} />
             {broker.isController && <Badge tone="accent">controller</Badge>}
             <span>{visibleLine(`${broker.host}:${broker.port}`)}</span>
             {broker.startedAt !== null && (
@@ -35,6 +35,7 @@ export function Broker({ id }: { id: string }) {
         )}
         {broker !== undefined && can('alterCluster') && <Drain broker={broker} />}
       </header>
+      {broker !== undefined && <Fault row={broker} />}
       {broker === undefined && overview.value !== null && <Empty>The cluster has no broker {visibleLine(id)}.</Empty>}
       {broker !== undefined && <Load broker={broker} />}
       {broker !== undefined && <HistoryCharts subject="brokers" name={id} />}

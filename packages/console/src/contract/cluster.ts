@@ -31,6 +31,8 @@ export interface BrokerRow {
   readonly port: number;
   readonly rack: string | null;
   readonly state: 'online' | 'draining' | 'fenced' | 'offline';
+  /** Present if the broker is sidelined or reports a hung disk. */
+  readonly fault?: { readonly isSidelined: boolean; readonly reason: string; readonly detail: string; readonly sinceMs: number };
   readonly isController: boolean;
   readonly isVoter: boolean;
   readonly version: string | null;
@@ -52,6 +54,8 @@ export type TimelineKind =
   | 'broker-unfenced'
   | 'broker-registered'
   | 'broker-removed'
+  | 'broker-sidelined'
+  | 'broker-readmitted'
   | 'controller-lost'
   | 'controller-elected'
   | 'leaders-moved'

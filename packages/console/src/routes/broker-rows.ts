@@ -1,6 +1,7 @@
 /**
  * Builds the broker table's rows from the cluster metadata and each broker's latest statistics.
  */
+import { withHungDisk } from '@jackdaw/client';
 import type { BrokerState } from '@jackdaw/http';
 import type { BrokerRow } from '../contract.ts';
 import type { ConsoleHost } from '../host.ts';
@@ -28,6 +29,7 @@ export function brokerRows({ host, stats, counts }: OverviewSources): BrokerRow[
         ...endpointOf(broker, host.shownListener),
         rack: broker.rack,
         state: stateOf(broker, draining),
+        ...faultOf(broker, reported),
         isController: broker.brokerId === leaderId,
         isVoter: voters.includes(broker.brokerId),
         version: reported?.version ?? null,
@@ -47,6 +49,14 @@ export function brokerRows({ host, stats, counts }: OverviewSources): BrokerRow[
 function diskOf({ diskFree, diskTotal: total }: BrokerStats): { free: number; total: number } {
   const step = Math.max(1, Math.floor(total / 1_000));
   return { free: Math.floor(diskFree / step) * step, total };
+}
+
+/** A broker whose disk hangs never learns of its own verdict, so its console relies on the statistics. */
+function faultOf({ brokerId, sideline }: BrokerState, stats: BrokerStats | undefined): Pick<BrokerRow, 'fault'> {
+  const { hungDirectory = '', hungSince = 0 } = stats ?? {};
+  if (!sideline && hungDirectory === '') return {};
+  const { reason, detail, sinceMs } = sideline ?? withHungDisk(brokerId, hungDirectory, hungSince);
+  return { fault: { isSidelined: Boolean(sideline), reason, detail, sinceMs } };
 }
 
 function stateOf(broker: BrokerState, draining: ReadonlySet<number>): BrokerRow['state'] {

@@ -50,6 +50,7 @@ function healthOf({ counts, brokers, hasController }: Situation): { verdict: Ver
   const findings = assessHealth({
     ...counts,
     hasController,
+    sickBrokers: brokers.flatMap(({ id, fault }) => (fault === undefined ? [] : [{ brokerId: id, ...fault }])),
     brokers: brokers.map(({ id, state, failedDirectories, disk }) => ({
       id,
       isDown: state === 'offline',

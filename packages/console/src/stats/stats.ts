@@ -10,6 +10,9 @@ export interface BrokerStats {
   readonly diskFree: number;
   readonly diskTotal: number;
   readonly failedDirectories: readonly string[];
+  /** A directory whose disk hangs, and since when. Empty or absent if there is none. */
+  readonly hungDirectory?: string;
+  readonly hungSince?: number;
   readonly requests: number;
   readonly bytesIn: number;
   readonly bytesOut: number;

@@ -35,13 +35,13 @@ export class Incidents {
     const open = known !== undefined && continuesIncident(known, event) ? known : null;
     const beganAt = open?.beganAt ?? Math.min(event.at, event.firstSignAt ?? event.at);
     const number = open?.number ?? this.#next++;
-    const hasReturned = event.kind === 'broker-unfenced' || open?.hasReturned === true;
+    const hasReturned = event.kind === 'broker-unfenced' || event.kind === 'broker-readmitted' || open?.hasReturned === true;
     if (event.cause !== '') this.#incidents.set(event.cause, { number, beganAt, last: event, hasReturned });
     return { story: number, sinceMs: Math.max(0, event.at - beganAt), lastMs: Math.max(0, event.lastAt - beganAt) };
   }
 }
 
 function continuesIncident({ last, hasReturned }: Incident, event: ClusterEvent): boolean {
-  if (event.kind === 'broker-fenced' && hasReturned) return false;
+  if ((event.kind === 'broker-fenced' || event.kind === 'broker-sidelined') && hasReturned) return false;
   return event.at - last.lastAt <= (last.isBroken ? unresolvedTimeoutMs : resolvedTimeoutMs);
 }

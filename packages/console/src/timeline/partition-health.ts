@@ -110,7 +110,7 @@ function lossesOf(
     if (from >= 0 && to >= 0 && from !== to) {
       // If the old leader is still in sync, it did not fail. Attribute the change to the new leader, which may have just
       // returned.
-      const cause = isGone(brokers, from) || !after.isr.includes(from) ? from : to;
+      const cause = isGone(brokers, from) || brokers.get(from)?.sideline || !after.isr.includes(from) ? from : to;
       const known = moved.get(`${from}/${cause}`) ?? { from, cause, count: 0 };
       known.count++;
       moved.set(`${from}/${cause}`, known);

@@ -154,6 +154,10 @@ export class Timeline {
       this.#record({ kind, cause: causeOf(brokerId), brokerId, text: `broker ${brokerId} ${what}` });
     if (after === null) return record('broker-removed', 'is no longer part of the cluster');
     if (before === null) return record('broker-registered', 'has joined the cluster');
+    if (after.sideline?.sinceMs !== before.sideline?.sinceMs) {
+      if (after.sideline) record('broker-sidelined', `is sidelined: ${after.sideline.detail}`);
+      else record('broker-readmitted', 'is readmitted');
+    }
     if (!before.fenced && after.fenced) {
       if (!this.#wasReportedOffline(brokerId))
         record('broker-fenced', before.inControlledShutdown ? 'has stopped' : 'is offline');
@@ -172,7 +176,7 @@ export class Timeline {
     const formerLeaders = [...moved.flatMap(({ from, cause }) => (from === cause ? [from] : [])), ...offline.keys()];
     for (const brokerId of formerLeaders) {
       const broker = this.#brokers.get(brokerId);
-      if (broker === undefined || broker.fenced || broker.inControlledShutdown) continue;
+      if (broker === undefined || broker.fenced || broker.inControlledShutdown || broker.sideline) continue;
       if (this.#firstSignOf(brokerId) === null || this.#wasReportedOffline(brokerId)) continue;
       this.#reportedOfflineAt.set(brokerId, this.#options.wallMs());
       this.#record({ kind: 'broker-fenced', cause: causeOf(brokerId), brokerId, text: `broker ${brokerId} is offline` });
@@ -219,7 +223,7 @@ export class Timeline {
     const earlier = this.#recorded[last];
     const total = (earlier?.happening.count ?? 0) + (count ?? 0);
     const sentence = typeof text === 'string' ? text : text(total);
-    const isSign = kind === 'broker-fenced' || kind === 'controller-lost';
+    const isSign = kind === 'broker-fenced' || kind === 'broker-sidelined' || kind === 'controller-lost';
     const firstSignAt = isSign ? this.#firstSignOf(brokerId) : null;
     const happening: ClusterEvent =
       earlier === undefined
@@ -241,6 +245,7 @@ export class Timeline {
     if (cause === movesCause) return this.#partitionHealth.moving > 0;
     const id = Number(cause.slice(causeOf('').length));
     if (cause === '') return false;
+    if (this.#brokers.get(id)?.sideline) return true;
     return this.#brokers.get(id)?.fenced !== false || this.#lostControllerId === id || this.#partitionHealth.isMissingSome(id);
   }
 

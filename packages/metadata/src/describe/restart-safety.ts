@@ -3,6 +3,8 @@
  *
  * A broker may stop if each of its partitions would keep `min.insync.replicas` in sync. Partitions with no more replicas than
  * that minimum are interrupted by any restart, so they are reported but do not block it.
+ *
+ * A `sick` broker may be removed from an ISR at any moment, so it does not count as a remaining replica.
  */
 import type { NodeId } from '@jackdaw/base';
 
@@ -17,19 +19,28 @@ export interface SyncedPartition {
 /** `atRisk`: a restart now would take the ISR below min ISR. `interrupted`: restarting any replica always does. */
 export type RestartVerdict = 'spared' | 'atRisk' | 'interrupted';
 
+const noBrokers: ReadonlySet<NodeId> = new Set();
+
 /** Classifies how a partition is affected if any one of the brokers selected by `mayStop` is stopped. */
-export function restartVerdict({ replicaCount, isr, minIsr }: SyncedPartition, mayStop: (id: NodeId) => boolean): RestartVerdict {
+export function restartVerdict(
+  { replicaCount, isr, minIsr }: SyncedPartition,
+  mayStop: (id: NodeId) => boolean,
+  sick = noBrokers,
+): RestartVerdict {
   if (replicaCount <= minIsr) return 'interrupted';
-  return isr.length <= minIsr && isr.some(mayStop) ? 'atRisk' : 'spared';
+  const healthy = sick.size === 0 ? isr : isr.filter((id) => !sick.has(id));
+  if (healthy.length > minIsr) return 'spared';
+  return (healthy.length === minIsr ? healthy : isr).some(mayStop) ? 'atRisk' : 'spared';
 }
 
 /** Classifies how a partition is affected if all of the `stopping` brokers are stopped at once. */
 export function machineRestartVerdict(
   { replicaCount, isr, minIsr }: SyncedPartition,
   stopping: ReadonlySet<NodeId>,
+  sick = noBrokers,
 ): RestartVerdict {
-  const remaining = isr.filter((id) => !stopping.has(id)).length;
-  if (remaining === isr.length || remaining >= minIsr) return 'spared';
+  const remaining = isr.filter((id) => !stopping.has(id) && !sick.has(id)).length;
+  if (!isr.some((id) => stopping.has(id)) || remaining >= minIsr) return 'spared';
   return replicaCount <= minIsr ? 'interrupted' : 'atRisk';
 }
 

@@ -2,8 +2,8 @@
  * DescribeCluster (api key 60): returns the cluster id, controller and brokers. Versions 0-2, flexible from 0.
  *
  * v1 adds the endpoint type (1 for brokers, 2 for controllers; KIP-919). v2 can include fenced brokers (KIP-1073). Custom
- * tagged fields (`ownTag`) report each broker's machine, the responding broker's load, and whether ACLs hide topics, to
- * Jackdaw's CLI.
+ * tagged fields (`ownTag`) report each broker's machine and sideline, the responding broker's load and disks, and whether ACLs
+ * hide topics, to Jackdaw's CLI.
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';
@@ -32,6 +32,8 @@ export const describeClusterRequest = message(
     wantsMachines: tagged(ownTag, withDefault(boolean, false)),
     wantsLoad: tagged(ownTag + 1, withDefault(boolean, false)),
     wantsHiddenTopics: tagged(ownTag + 2, withDefault(boolean, false)),
+    wantsSidelines: tagged(ownTag + 3, withDefault(boolean, false)),
+    wantsDiskProbe: tagged(ownTag + 4, withDefault(boolean, false)),
   },
 );
 export type DescribeClusterRequest = Body<typeof describeClusterRequest>;
@@ -57,6 +59,10 @@ export const describeClusterResponse = message(
        */
       machine: tagged(ownTag, withDefault(nullable(string), null)),
       instance: tagged(ownTag + 1, withDefault(int32, 1)),
+      /** Empty unless the broker is sidelined. The detail is also empty if the client may not describe the cluster. */
+      sidelineReason: tagged(ownTag + 2, string),
+      sidelineDetail: tagged(ownTag + 3, string),
+      sidelinedSinceMs: tagged(ownTag + 4, int64),
     }),
     clusterAuthorizedOperations: withDefault(int32, -2147483648),
     /** The event loop's busy and idle time since startup. −1 unless requested by a client that may describe the cluster. */
@@ -65,6 +71,9 @@ export const describeClusterResponse = message(
     cores: tagged(ownTag + 2, withDefault(int32, -1)),
     /** Whether there is a topic that the client may not describe. False unless requested. */
     hasHiddenTopics: tagged(ownTag + 3, withDefault(boolean, false)),
+    /** How long the worst disk has made no progress. The directory is empty if the client may not describe the cluster. */
+    stalledMs: tagged(ownTag + 4, int64),
+    stalledDirectory: tagged(ownTag + 5, string),
   },
 );
 export type DescribeClusterResponse = Body<typeof describeClusterResponse>;

@@ -5,6 +5,7 @@ import type { Clock, EventLoop, Limits, NodeId, Timers } from '@jackdaw/base';
 import type { Fs, LogManager } from '@jackdaw/log';
 import type { MetadataImage } from '@jackdaw/metadata';
 import type { Codecs } from '@jackdaw/protocol';
+import type { DiskProbe } from '../../runtime/platform/disk-probe.ts';
 import type { LoopLoad } from '../../runtime/platform/loop-watch.ts';
 import type { Appender } from '../../core/append/appender.ts';
 import type { BackupService } from '../../features/backup/backup-service.ts';
@@ -89,6 +90,7 @@ export interface BrokerServices extends EventLoop {
   readonly timers: Timers;
   /** Returns null in the simulator. */
   readonly loopLoad: () => LoopLoad | null;
+  readonly diskProbe: DiskProbe;
   /** Returns the latest committed metadata image. Call it again after every await. */
   readonly image: () => MetadataImage;
   /** Resolves when the metadata image includes the given log index. */

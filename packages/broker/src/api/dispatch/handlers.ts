@@ -186,10 +186,10 @@ export const handlers: readonly ApiHandler[] = [
   describeBackupHandler,
   describeClientsHandler,
   describeLimitsHandler,
-  describeSickBrokersHandler,
-  sidelineBrokerHandler,
   updateShareLocksHandler,
   describeDeduplicationHandler,
+  describeSickBrokersHandler,
+  sidelineBrokerHandler,
 ];
 
 /** The API keys that ApiVersions advertises. */

@@ -8,6 +8,7 @@ import type { RpcFailure, RpcNetwork } from '../../runtime/rpc/rpc-network.ts';
 import { rpcMethods } from '../../runtime/rpc/services.ts';
 
 export interface PingOptions {
+  readonly wantsDiskProbe?: boolean;
   /** The caller's cluster id, or '' if it has none yet. The incarnation id is returned only to callers that send one. */
   readonly clusterId: string;
   readonly timeoutMs: number;
@@ -15,9 +16,9 @@ export interface PingOptions {
 
 export type PingResult = PingResponseMessage | RpcFailure;
 
-export async function pingNode(rpc: RpcNetwork, address: string, { clusterId, timeoutMs }: PingOptions): Promise<PingResult> {
+export async function pingNode(rpc: RpcNetwork, address: string, { timeoutMs, ...request }: PingOptions): Promise<PingResult> {
   const channel = rpc.channel(address, 'control');
-  const response = await channel.call(rpcMethods.controllerPing, { clusterId }, timeoutMs);
+  const response = await channel.call(rpcMethods.controllerPing, request, timeoutMs);
   channel.close();
   return response;
 }

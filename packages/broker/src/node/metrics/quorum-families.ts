@@ -21,12 +21,19 @@ export function* controllerFamilies({ metadata, controllerDriver, counts }: Node
   const { isActive } = controllerDriver;
   const fencedBrokers = [...image.brokers.values()].filter(({ fenced }) => fenced).length;
   const activeBrokers = image.brokers.size - fencedBrokers;
+  const sidelines = Array.from(image.brokers.values(), ({ brokerId, sideline }) => {
+    const { reason = 'none', detail = '', sinceMs = 0 } = sideline ?? {};
+    return { labels: { broker_id: String(brokerId), reason, detail }, value: sinceMs / 1_000 };
+  });
   return [
     // Every broker reports this gauge, so that an alert can fire when its sum over the cluster is not 1.
     gauge(`${controller}activecontrollercount`, 'Whether this broker is the active controller', () => (isActive ? 1 : 0)),
     gauge(`${controller}offlinepartitionscount`, 'Partitions without a leader', () => partitions.offline),
     gauge(`${controller}activebrokercount`, 'Brokers that are registered and not fenced', () => activeBrokers),
     gauge(`${controller}fencedbrokercount`, 'Brokers that are registered and fenced', () => fencedBrokers),
+    gauge('jackdaw_sidelined_brokers', 'Brokers that are sidelined', () => sidelines.filter(({ value }) => value > 0).length),
+    // A broker whose disk hangs has stale metadata, which must not keep an alert firing.
+    gauge('jackdaw_sidelined_since_timestamp_seconds', 'When the broker was sidelined, or 0', () => (isActive ? sidelines : [])),
     gauge(`${controller}globaltopiccount`, 'Topics in the cluster', () => image.topicsById.size),
     gauge(`${controller}globalpartitioncount`, 'Partitions in the cluster', () => partitions.all),
     gauge(

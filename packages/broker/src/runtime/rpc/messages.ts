@@ -25,6 +25,7 @@ export interface ControllerResponseMessage {
 }
 
 export interface PingRequestMessage {
+  wantsDiskProbe?: boolean;
   clusterId: string;
 }
 
@@ -40,6 +41,8 @@ export interface PingResponseMessage {
   /** The directory ids in the meta.properties files. Kafka's tools identify a controller by one of them. */
   logDirectoryIds?: string[];
   quorum?: QuorumView | null;
+  stalledDirectory?: string;
+  stalledMs?: number;
 }
 
 /** One node's view of the quorum. */

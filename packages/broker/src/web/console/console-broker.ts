@@ -23,6 +23,7 @@ export interface ConsoleBroker
       | 'credentials'
       | 'access'
       | 'limits'
+      | 'diskProbe'
     > {
   readonly features: Pick<BrokerFeatures, 'shares' | 'registry' | 'lag'>;
 }

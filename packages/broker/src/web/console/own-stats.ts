@@ -15,7 +15,7 @@ import type {
   SharePartitionStats,
   TopicStats,
 } from '@jackdaw/console';
-import { softwareVersion } from '@jackdaw/client';
+import { hungDiskMs, softwareVersion } from '@jackdaw/client';
 import type { Fs } from '@jackdaw/log';
 import { jackdawLevel, jackdawLevels } from '@jackdaw/metadata';
 import { isError } from '@jackdaw/protocol';
@@ -93,12 +93,14 @@ export class StatsReporter {
     const topics = hasLists ? await this.#changedTopics(slices) : [];
     const groups = hasLists ? await this.#changedGroups(slices) : [];
     const shares = hasLists ? await this.#shares.changed(broker, slices) : [];
+    const { stalledDirectory, stalledMs } = broker.diskProbe.longestStall;
     return {
       version: softwareVersion,
       startedAt,
       diskFree: disks.reduce((sum, { freeBytes }) => sum + freeBytes, 0),
       diskTotal: disks.reduce((sum, { totalBytes }) => sum + totalBytes, 0),
       failedDirectories: broker.logManager.failed.map(({ path }) => path),
+      ...(stalledMs >= hungDiskMs && { hungDirectory: stalledDirectory, hungSince: broker.clock.wallMs() - stalledMs }),
       ...countersOf(broker, requests),
       bytes: this.#bytes,
       produceMs: requests.produce.p99Ms() ?? -1,

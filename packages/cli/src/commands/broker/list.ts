@@ -1,9 +1,9 @@
 /**
  * `jackdaw broker list`: lists the registered brokers with their leader and replica counts.
  *
- * The table has a column for the machine only if machines affect placement.
+ * The table has a column for the machine only if machines affect placement, and one for sidelines only if there are any.
  */
-import { describeCluster, listTopics } from '@jackdaw/client';
+import { describeCluster, listTopics, type BrokerFault } from '@jackdaw/client';
 import { hasSharedMachines } from '@jackdaw/metadata';
 import { defineCommand } from '../../command.ts';
 import { warnAboutHiddenTopics } from '../../hidden-topics.ts';
@@ -23,6 +23,7 @@ export const command = defineCommand({
       machine: broker.machine,
       instance: broker.instance,
       state: broker.isFenced ? 'fenced' : 'up',
+      sideline: broker.sideline ?? null,
       isController: broker.nodeId === described.controllerId,
       leaders: partitions.filter((one) => one.leaderId === broker.nodeId).length,
       replicas: partitions.filter((one) => one.replicas.includes(broker.nodeId)).length,
@@ -45,8 +46,14 @@ export const command = defineCommand({
           tone: (row) => (row.outOfSync > 0 ? 'warn' : 'plain'),
         },
         { header: 'CONTROLLER', value: (row) => (row.isController ? 'yes' : '') },
+        ...(rows.some(({ sideline }) => sideline !== null) ? [{ header: 'SIDELINED', value: sidelineText }] : []),
       ],
       name: (row) => String(row.id),
     });
   },
 });
+
+function sidelineText({ sideline }: { readonly sideline: BrokerFault | null }): string | null {
+  if (sideline === null) return null;
+  return `since ${new Date(sideline.sinceMs).toISOString().slice(0, 19)}Z: ${sideline.detail || sideline.reason}`;
+}

@@ -10,6 +10,7 @@ import {
   type QuorumDescription,
 } from '@jackdaw/client';
 import { expectKnown } from '../../balance/drain-plan.ts';
+import { withCurrentMetadata } from '../../cluster-survey.ts';
 import { defineCommand } from '../../command.ts';
 import { expectAllTopicsVisible } from '../../hidden-topics.ts';
 import { CommandError } from '../../failure.ts';
@@ -23,7 +24,7 @@ export const command = defineCommand({
   build: (yargs) => yargs.positional('id', { type: 'string', demandOption: true, describe: "The broker's node.id" }),
   run: async (args, context) => {
     const id = parseInteger(args.id, 'id', { min: 0 });
-    const cluster = await context.connect();
+    const cluster = await withCurrentMetadata(await context.connect(), `broker ${id} is empty`);
     const { brokers } = await describeCluster(cluster);
     expectKnown({ brokers }, id);
     await expectEmpty(cluster, id);

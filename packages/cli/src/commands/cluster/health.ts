@@ -1,10 +1,12 @@
 /**
  * `jackdaw cluster health`: reports whether the cluster is healthy, with details.
  *
- * A cluster is healthy if every broker is up with no failed disk, there is a controller, and every partition has a leader, a
- * full ISR and at least min.insync.replicas in sync. Replicas still being added by a reassignment are ignored. A quorum that
- * cannot lose a voter is healthy, but causes a warning, and so do replicas or voters that needlessly share a machine, a
- * nearly full disk, and a limit that is nearly reached. With `--exit-code`, an unhealthy cluster makes the command fail.
+ * A cluster is healthy if every broker is up, reachable and current, none is sick or sidelined or has a failed disk, there is a
+ * controller, and every partition has a leader, a full ISR and at least min.insync.replicas in sync.
+ *
+ * Replicas still being added by a reassignment are ignored. A quorum that cannot lose a voter is healthy, but causes a warning,
+ * and so do replicas or voters that needlessly share a machine, a nearly full disk, and a limit that is nearly reached.
+ * With `--exit-code`, an unhealthy cluster makes the command fail.
  *
  * Stuck schedules and the problems of mirrors and backups are reported but do not make the cluster unhealthy, so that no client's
  * record, other cluster or object store can stop a rolling restart.
@@ -12,28 +14,28 @@
 import {
   assessHealth,
   describeBackup,
-  describeCluster,
   describeMirrors,
-  describeQuorum,
   findNearLimits,
   hasHiddenTopics,
-  KafkaError,
   listStuckSchedules,
   listTopics,
   nearLimitWarning,
   partitionKey,
   problemOf,
   quorumRisk,
+  sickBrokerRemedy,
+  sickBrokerText,
   storageFanOut,
-  UnsupportedError,
   type BrokerLimit,
   type BrokerStorage,
   type Cluster,
+  type SickBroker,
   type StuckSchedule,
 } from '@jackdaw/client';
 import { balanceKeys } from '@jackdaw/client/drain';
 import { diskOf, isFullyCordoned, parseIds } from '../../balance/balance-state.ts';
 import { settingsOfBrokers } from '../../broker-settings.ts';
+import { isUnsupported, surveyCluster } from '../../cluster-survey.ts';
 import { defineCommand } from '../../command.ts';
 import { hiddenTopicsWarning } from '../../hidden-topics.ts';
 import { exitCodes } from '../../failure.ts';
@@ -52,6 +54,11 @@ interface Health {
   readonly controllerId: number;
   readonly brokers: readonly number[];
   readonly fencedBrokers: readonly number[];
+  readonly sickBrokers: readonly SickBroker[];
+  /** The brokers that are up according to the controller, but did not respond to this command. */
+  readonly unreachableBrokers: readonly number[];
+  /** The running brokers and voters whose metadata is outdated. */
+  readonly staleNodes: readonly number[];
   /** The failed log directories, as `broker:path`. */
   readonly failedDisks: readonly string[];
   readonly leaderless: readonly string[];
@@ -117,16 +124,12 @@ export const command = defineCommand({
   },
 });
 
-async function readHealth(cluster: Cluster): Promise<Health> {
-  const described = await describeCluster(cluster);
+async function readHealth(anyBroker: Cluster): Promise<Health> {
+  const described = await surveyCluster(anyBroker);
+  const { cluster, quorum, sickBrokers, unreachableBrokers, staleNodes } = described;
   // Trust this controller id only if the quorum responds. Without a quorum nothing updates the metadata, so it still lists the
   // last controller, and every broker as up.
-  let { controllerId } = described;
-  const quorum = await describeQuorum(cluster).catch((error: unknown) => {
-    const isDenied = error instanceof KafkaError && error.codeName === 'CLUSTER_AUTHORIZATION_FAILED';
-    if (!isDenied && !isUnsupported(error)) controllerId = -1;
-    return null;
-  });
+  const controllerId = described.hasController ? described.controllerId : -1;
   const { topics, ongoing } =
     controllerId < 0 ? { topics: await listTopics(cluster), ongoing: [] } : await readMovingTopics(cluster);
   const minima = await minIsrByTopic(
@@ -170,24 +173,31 @@ async function readHealth(cluster: Cluster): Promise<Health> {
       const directories = storage.get(id)?.directories ?? [];
       return { id, isDown: isFenced, failedDirectories: failedPaths(directories), disk: diskOf(directories) };
     }),
+    sickBrokers,
     offline: leaderless.length,
     underReplicated: underReplicated.length,
     underMinIsr: underMinIsr.length,
   });
+  const isComplete = unreachableBrokers.length === 0 && staleNodes.length === 0;
+  const stuckSchedules = await findStuckSchedules(cluster);
+  const hasSkippedBroker = brokers.some((id) => !cluster.brokers.has(id));
   const risks = findings.filter(({ severity }) => severity === 'warning');
   return {
-    healthy: findings.length === risks.length,
+    healthy: findings.length === risks.length && described.isCurrent && isComplete,
     clusterId: described.clusterId,
     controllerId,
     brokers,
     fencedBrokers,
+    sickBrokers,
+    unreachableBrokers,
+    staleNodes,
     failedDisks,
     leaderless,
     brokersToStart,
     underReplicated,
     underMinIsr,
     hasHiddenTopics: minima.size < topics.length || (await hasHiddenTopics(cluster)),
-    stuckSchedules: await findStuckSchedules(cluster),
+    stuckSchedules: hasSkippedBroker && stuckSchedules?.length === 0 ? null : stuckSchedules,
     mirrorProblems: await findMirrorProblems(cluster),
     backupProblems: await findBackupProblems(cluster),
     nearLimits,
@@ -241,11 +251,6 @@ async function findBackupProblems(cluster: Cluster): Promise<readonly string[] |
   } catch (error) {
     return isUnsupported(error) ? [] : null;
   }
-}
-
-/** Apache Kafka has neither schedules nor mirrors, and nor does a cluster below `jackdaw.version` 2. */
-function isUnsupported(error: unknown): boolean {
-  return error instanceof UnsupportedError || (error instanceof KafkaError && error.codeName === 'UNSUPPORTED_VERSION');
 }
 
 /** The settings that relax security, each with a description of what it permits. */
@@ -324,6 +329,15 @@ function toSheet(health: Health): Sheet {
           ],
           ['Brokers up', health.brokers.join(', ')],
           ['Brokers fenced', health.fencedBrokers.join(', ') || 'none', health.fencedBrokers.length > 0 ? 'bad' : 'plain'],
+          ...problemFacts('Sick broker', health.sickBrokers.map(sickBrokerText)),
+          ...problemFacts(
+            'Unreachable',
+            health.unreachableBrokers.map((id) => `broker ${id} does not respond to this command`),
+          ),
+          ...problemFacts(
+            'Stale metadata',
+            health.staleNodes.map((id) => `node ${id} does not keep up with the controller`),
+          ),
           ['Failed disks', list(health.failedDisks), health.failedDisks.length > 0 ? 'bad' : 'plain'],
           ['Without leader', list(health.leaderless), health.leaderless.length > 0 ? 'bad' : 'plain'],
           ['Under-replicated', list(health.underReplicated), health.underReplicated.length > 0 ? 'warn' : 'plain'],
@@ -342,6 +356,7 @@ function toSheet(health: Health): Sheet {
       ...(health.controllerId < 0
         ? [`${paint('warn', 'hint:')} no controller responds, so the other facts may be outdated; start the voters`]
         : []),
+      ...health.sickBrokers.map((sick) => `${paint('warn', 'hint:')} broker ${sick.brokerId}: ${sickBrokerRemedy(sick)}`),
       ...(health.hasHiddenTopics ? [`${paint('warn', 'warning:')} ${hiddenTopicsWarning}`] : []),
       ...health.brokersToStart.map(
         (id) => `${paint('warn', 'hint:')} start broker ${id}: it has replicas of partitions without a leader`,

@@ -2,16 +2,16 @@
  * `jackdaw cluster restart-safe [ID | --machine NAME]`: checks whether a broker, or all brokers of a machine, can be stopped
  * now, for rolling-restart scripts.
  *
- * Exits with code 0 if, without them, every partition keeps `min.insync.replicas` and the quorum keeps a majority.
+ * Exits with code 0 if, without them, every partition keeps `min.insync.replicas` and the quorum keeps a majority. It reads only
+ * current metadata, and does not count on a node that is sick, stale or unreachable.
+ *
  * Partitions that any restart would interrupt, and a quorum of one or two voters, are listed but do not affect the result.
  */
-import { maxOf } from '@jackdaw/base';
 import {
-  describeCluster,
   describeQuorum,
   hasHiddenTopics,
-  isRetriable,
-  TimeoutError,
+  sickBrokerRemedy,
+  sickBrokerText,
   type Cluster,
   type DescribedBroker,
   type QuorumDescription,
@@ -26,6 +26,7 @@ import {
   type SyncedPartition,
 } from '@jackdaw/metadata';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { silentVoters, surveyCluster, type ClusterSurvey } from '../../cluster-survey.ts';
 import { defineCommand } from '../../command.ts';
 import { hiddenTopicsError } from '../../hidden-topics.ts';
 import { CommandError, exitCodes, UsageError } from '../../failure.ts';
@@ -51,6 +52,8 @@ interface Verdict {
   readonly quorum: string | null;
   /** Present if a voter would stop, and the quorum has too few voters to keep its majority during any restart. */
   readonly interruptsQuorum?: true;
+  /** Describes the nodes that are sick, sidelined, stale or unreachable. Present if there are any. */
+  readonly faults?: readonly string[];
 }
 
 interface CheckedMachine {
@@ -68,7 +71,7 @@ interface NamedPartition extends SyncedPartition {
 
 const pollIntervalMs = 500;
 const noController = 'no controller responds';
-const withoutController: Verdict = { safe: false, broker: null, atRisk: [], interrupted: [], quorum: noController };
+const noCurrentBroker = 'no reachable broker has current metadata';
 
 export const command = defineCommand({
   build: (yargs) =>
@@ -84,7 +87,10 @@ export const command = defineCommand({
     const { machine } = args;
     if (broker !== null && machine !== undefined) throw new UsageError('a broker id cannot be combined with --machine');
     const cluster = await context.connect();
-    const check = (): Promise<Verdict> => (machine === undefined ? checkBroker(cluster, broker) : checkMachine(cluster, machine));
+    const check = async (): Promise<Verdict> => {
+      const survey = await surveyCluster(cluster);
+      return machine === undefined ? checkBroker(survey, broker) : checkMachine(survey, machine);
+    };
     const endMs = Date.now() + Number(args.wait ?? 0);
     let verdict = await check();
     while (!verdict.safe && Date.now() < endMs) {
@@ -100,25 +106,29 @@ export const command = defineCommand({
   },
 });
 
-async function checkBroker(cluster: Cluster, broker: number | null): Promise<Verdict> {
-  const { brokers } = await describeCluster(cluster);
+async function checkBroker(survey: ClusterSurvey, broker: number | null): Promise<Verdict> {
+  const { cluster, brokers } = survey;
+  const sick = sickNodes(survey);
   if (broker !== null && !brokers.some(({ nodeId }) => nodeId === broker)) {
     throw new UsageError(`broker ${broker} does not exist; the brokers are ${brokers.map(({ nodeId }) => nodeId).join(', ')}`);
   }
   const mayStop = (id: number): boolean => broker === null || id === broker;
-  const described = await readQuorum(cluster);
-  if (described === null) return { ...withoutController, broker };
-  const { atRisk, interrupted } = classify(await syncedPartitions(cluster), (partition) => restartVerdict(partition, mayStop));
-  const quorum = quorumObstacle(described, brokers, broker === null ? null : [broker]);
+  const described = await currentQuorum(survey);
+  if (described === null) return { ...unchecked(survey), broker };
+  const { atRisk, interrupted } = classify(await syncedPartitions(cluster), (partition) =>
+    restartVerdict(partition, mayStop, sick),
+  );
+  const quorum = quorumObstacle(described, survey, broker === null ? null : [broker]);
   const safe = atRisk.length === 0 && quorum === null;
-  return { safe, broker, atRisk, interrupted, quorum, ...quorumInterruption(described, mayStop) };
+  return { safe, broker, atRisk, interrupted, quorum, ...quorumInterruption(described, mayStop), ...faultsOf(survey) };
 }
 
-async function checkMachine(cluster: Cluster, machine: string): Promise<Verdict> {
-  const { brokers } = await describeCluster(cluster);
-  const described = await readQuorum(cluster);
+async function checkMachine(survey: ClusterSurvey, machine: string): Promise<Verdict> {
+  const { cluster, brokers } = survey;
+  const sick = sickNodes(survey);
+  const described = await currentQuorum(survey);
   const stopping = new Set(brokers.filter((broker) => broker.machine === machine).map(({ nodeId }) => nodeId));
-  if (described === null) return { ...withoutController, machine: { name: machine, brokers: [...stopping], concentrated: [] } };
+  if (described === null) return { ...unchecked(survey), machine: { name: machine, brokers: [...stopping], concentrated: [] } };
   expectMachines(brokers);
   const voters = votersByMachine(described, brokers);
   const known = new Set([...brokers.flatMap((broker) => broker.machine ?? []), ...voters.keys()]);
@@ -126,12 +136,12 @@ async function checkMachine(cluster: Cluster, machine: string): Promise<Verdict>
     throw new UsageError(`machine ${machine} does not exist; the machines are ${[...known].toSorted().join(', ')}`);
   }
   const partitions = await syncedPartitions(cluster);
-  const { atRisk, interrupted } = classify(partitions, (partition) => machineRestartVerdict(partition, stopping));
+  const { atRisk, interrupted } = classify(partitions, (partition) => machineRestartVerdict(partition, stopping, sick));
   const { atRisk: concentrated } = classify(partitions, (partition) =>
     machineRestartVerdict({ ...partition, isr: partition.replicas }, stopping),
   );
   const localVoters = voters.get(machine) ?? [];
-  const quorum = quorumObstacle(described, brokers, localVoters);
+  const quorum = quorumObstacle(described, survey, localVoters);
   return {
     safe: atRisk.length === 0 && quorum === null,
     broker: null,
@@ -140,15 +150,34 @@ async function checkMachine(cluster: Cluster, machine: string): Promise<Verdict>
     interrupted,
     quorum,
     ...quorumInterruption(described, (id) => localVoters.includes(id)),
+    ...faultsOf(survey),
   };
 }
 
-/** Resolves to null if no controller responds. */
-function readQuorum(cluster: Cluster): Promise<QuorumDescription | null> {
-  return describeQuorum(cluster).catch((error: unknown) => {
-    if (error instanceof TimeoutError || isRetriable(error)) return null;
-    throw error;
-  });
+/** Resolves to null if the metadata may be stale. */
+async function currentQuorum({ cluster, isCurrent, quorum }: ClusterSurvey): Promise<QuorumDescription | null> {
+  // Unlike the survey, this command cannot do without the quorum, so repeat a denied request for its error.
+  return isCurrent ? (quorum ?? (await describeQuorum(cluster))) : null;
+}
+
+function unchecked(survey: ClusterSurvey): Verdict {
+  const quorum = survey.hasController ? noCurrentBroker : noController;
+  return { safe: false, broker: null, atRisk: [], interrupted: [], quorum, ...faultsOf(survey) };
+}
+
+/** Returns the nodes that cannot stand in for a stopped one. A broker that an operator has sidelined can, where it is in sync. */
+function sickNodes({ sickBrokers, unreachableBrokers, staleNodes }: ClusterSurvey): ReadonlySet<number> {
+  const faulty = sickBrokers.filter(({ reason }) => reason !== 'operator').map(({ brokerId }) => brokerId);
+  return new Set([...faulty, ...unreachableBrokers, ...staleNodes]);
+}
+
+function faultsOf({ sickBrokers, unreachableBrokers, staleNodes }: ClusterSurvey): Pick<Verdict, 'faults'> {
+  const faults = [
+    ...sickBrokers.map((sick) => `${sickBrokerText(sick)}; ${sickBrokerRemedy(sick)}`),
+    ...unreachableBrokers.map((id) => `broker ${id} does not respond to this command`),
+    ...staleNodes.map((id) => `node ${id} has stale metadata`),
+  ];
+  return faults.length === 0 ? {} : { faults };
 }
 
 function quorumInterruption({ voters }: QuorumDescription, mayStop: (id: number) => boolean): Pick<Verdict, 'interruptsQuorum'> {
@@ -192,34 +221,22 @@ async function syncedPartitions(cluster: Cluster): Promise<NamedPartition[]> {
 }
 
 /** Returns why the quorum cannot lose the `stopping` nodes, or null if it can. If `stopping` is null, any one node may stop. */
-function quorumObstacle(
-  quorum: QuorumDescription,
-  brokers: readonly DescribedBroker[],
-  stopping: readonly number[] | null,
-): string | null {
+function quorumObstacle(quorum: QuorumDescription, survey: ClusterSurvey, stopping: readonly number[] | null): string | null {
   const voters = quorum.voters.map(({ replicaId }) => replicaId);
-  const isFenced = (id: number): boolean => brokers.some((broker) => broker.nodeId === id && broker.isFenced);
+  const isFenced = (id: number): boolean => survey.brokers.some((broker) => broker.nodeId === id && broker.isFenced);
   const away = new Set([...silentVoters(quorum), ...voters.filter(isFenced)]);
   const lost = stopping?.filter((id) => voters.includes(id) && !away.has(id)) ?? null;
   if (lost?.length === 0 || voters.length < votersThatSpareOne) return null;
-  if (hasVoterToSpare({ voters: voters.length, running: voters.length - away.size }, lost?.length ?? 1)) return null;
+  const sick = [...sickNodes(survey)].filter((id) => voters.includes(id) && !away.has(id) && lost?.includes(id) !== true);
+  if (hasVoterToSpare({ voters: voters.length, running: voters.length - away.size - sick.length }, lost?.length ?? 1))
+    return null;
   return [
     ...(away.size === 0 ? [] : [`${away.size} of ${voters.length} voters down: ${[...away].join(', ')}`]),
+    ...(sick.length === 0 ? [] : [`${sick.length} of ${voters.length} voters sick: ${sick.join(', ')}`]),
     ...(lost === null || lost.length === 1
       ? []
       : [`${lost.length} of ${voters.length} voters on this machine: ${lost.join(', ')}`]),
   ].join(', and ');
-}
-
-/**
- * A voter that has not fetched for this long is considered down; voters normally fetch several times a second. Controller-only
- * nodes have no other liveness signal.
- */
-const silentMs = 5_000;
-
-export function silentVoters({ voters }: Pick<QuorumDescription, 'voters'>): number[] {
-  const newest = maxOf(voters.map(({ lastFetchTimestamp }) => lastFetchTimestamp));
-  return voters.filter(({ lastFetchTimestamp }) => newest - lastFetchTimestamp > silentMs).map(({ replicaId }) => replicaId);
 }
 
 function linesOf(verdict: Verdict): string[] {
@@ -231,12 +248,14 @@ function linesOf(verdict: Verdict): string[] {
     ...(atRisk.length === 0 ? [] : [`Would fall below min.insync.replicas: ${someNames(atRisk)}`]),
     ...(concentrated.length === 0 ? [] : [`Too many replicas on this machine: ${someNames(concentrated)}; ${remedy}`]),
     ...(quorum === null ? [] : [quorumLine(quorum)]),
+    ...(verdict.faults ?? []).map((fault) => `Note: ${fault}`),
     ...(interrupted.length === 0 ? [] : [`Unavailable during any restart of their broker: ${someNames(interrupted)}`]),
     ...(verdict.interruptsQuorum === true ? [noControllerNote] : []),
   ];
 }
 
 function quorumLine(obstacle: string): string {
+  if (obstacle === noCurrentBroker) return 'No reachable broker has current metadata, so the partitions were not checked';
   return obstacle === noController
     ? 'No controller responds, so the partitions were not checked. Start the voters that are down'
     : `The quorum would lose its majority, with ${obstacle}`;

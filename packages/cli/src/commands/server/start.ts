@@ -3,7 +3,9 @@
  */
 import { existsSync } from 'node:fs';
 import { removeFile } from '@jackdaw/log/system-files';
+import { fromBroker } from '../../broker-package.ts';
 import { defineCommand, type Command } from '../../command.ts';
+import { withDiskDelay } from '../../dev/disk-delay.ts';
 import { exitCodes, UsageError } from '../../failure.ts';
 import { integer, text } from '../../input/options.ts';
 import { loadServerConfig, serverOptions } from '../../server-config.ts';
@@ -23,6 +25,7 @@ export const command: Command = defineCommand({
       .option('brokers', brokersOption)
       .option('supervised', { ...integer('supervised', 'Set by --brokers for its child processes', { min: 1 }), hidden: true })
       .option('kafka-home', { ...text('kafka-home', 'Set by kafka-server-start'), hidden: true })
+      .option('dev-disk-delay', { ...text('dev-disk-delay', 'Set by dev up'), hidden: true })
       .option('stop-file', text('stop-file', 'Shut down cleanly when this file appears; for Windows, which has no SIGTERM')),
   run: async (args, context) => {
     if (args.supervised !== undefined) {
@@ -37,7 +40,9 @@ export const command: Command = defineCommand({
       await runUnit(plan, context, AbortSignal.any([context.signal, signalOfFile(args['stop-file'])]));
       return exitCodes.done;
     }
+    const delayFile = args['dev-disk-delay'];
     await runBroker(loaded, {
+      start: delayFile === undefined ? {} : { platform: withDiskDelay(await fromBroker('systemPlatform'), delayFile) },
       signal: context.signal,
       stopSignal: () => signalOfFile(args['stop-file']),
       onStarted: (broker) => {
