@@ -329,7 +329,7 @@ export class SyncJournal<Log extends Journaled> {
       writeFully(fs, file.handle as FileHandle, isPadded ? [frame, padding] : [frame], file.endPosition);
       file.endPosition = end;
       file.usedBytes += Math.max(frame.length, entries.length * minEntryBytes);
-      if (buggify('log: journal full early')) file.usedBytes += this.#maxFileBytes / 4;
+      if (buggify('log: journal full early')) file.usedBytes += this.#maxFileBytes;
       file.sizeBytes = Math.max(file.sizeBytes, file.endPosition);
       for (const { name } of tails) this.#lastNumbers.set(name, this.#nextNumber);
       for (const name of this.#pendingUpdates.keys()) this.#syncingUpdates.add(name);
