@@ -62,6 +62,7 @@ step "faults: signals" 5 program $faults --only stall,stop,pause-leader --cycles
 step "faults: bad networks" 6 program $faults --cycles 1 --seed 1 --slack $slack \
   --only isolate-leader,bridge,one-way-in,flapping,reset-links
 step "faults: power cuts" 5 program $faults --only power-cut --cycles $(sized 3 1) --seed 1
+step "faults: sick disks" 4 program $faults --only disk-lags,controller-disk-hangs --cycles 1 --seed 1 --slack $slack
 step "faults: disks and clocks" 5 program $faults --only disk-full,byte-flip,clock-jump --cycles 1 --seed 1 --slack $slack
 
 suite fuzz 'malformed input for every parser and for a running broker'
@@ -141,5 +142,6 @@ step "bench: event loop stalls, short" 8 program dist/bench/stalls.js --quick
 step "bench: scheduled records, short" 5 program dist/bench/schedules.js --pending 100000 --due 5000 --seconds 1
 step "bench: the schema registry, short" 3 program dist/bench/registry.js --records 5000 --schemas 500 --registrations 300
 step "bench: idle state, short" 6 program dist/bench/idle-state.js --scale 0.05 --sides jackdaw
+step "bench: a sick broker, short" 3 program dist/bench/sick-broker.js --sides jackdaw --only hung-disk --clients jackdaw
 step "bench: jobs, short" 3 program dist/bench/jobs.js --jobs 2000 --rounds 1 --idle-seconds 1 --no-peer
 step "bench: tiered storage, short" 6 bash test/storage/run.sh seaweedfs node dist/bench/tier.js --mb 64 --tail-seconds 2

@@ -13,6 +13,8 @@ import {
   Cluster,
   createTopics,
   describeQuorum,
+  describeSickBrokers,
+  readmitBroker,
   type ClientOptions,
   type NewTopic,
   type PartitionMetadata,
@@ -250,12 +252,21 @@ export class FaultCluster {
       this.#expectNoCrash();
       const views = await Promise.all(this.nodeIds.map((nodeId) => this.#viewOf(nodeId, topic)));
       missing = views.find((view) => view.includes('missing')) ?? (new Set(views).size > 1 ? 'the brokers do not agree' : '');
+      if (missing !== '' && this.#side === jackdaw) await this.#skipProbations();
       return missing === '' ? true : undefined;
     };
     try {
       await retryUntil(`the ISR of ${topic} is full`, check, { timeoutMs });
     } catch (error) {
       throw new Error(`${error instanceof Error ? error.message : String(error)} (${missing})`, { cause: error });
+    }
+  }
+
+  /** Readmits the brokers that the controller has seen recover, because a probation lasts up to ten minutes. */
+  async #skipProbations(): Promise<void> {
+    const client = await this.client();
+    for (const { brokerId, readmitInMs = null } of await describeSickBrokers(client)) {
+      if (readmitInMs !== null) await readmitBroker(client, brokerId);
     }
   }
 

@@ -1,5 +1,5 @@
 /**
- * Fault rows with a slow disk, and with a disk that fails once. A preloaded library (misbehave.c) delays or fails one broker's
+ * Fault rows with a disk that is slow, hangs or fails once. A preloaded library (misbehave.c) delays or fails one broker's
  * system calls.
  */
 import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
@@ -7,14 +7,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import assert from 'node:assert/strict';
 import type { Prng } from '@jackdaw/base';
-import { Consumer, electLeaders } from '@jackdaw/client';
+import { Consumer, describeSickBrokers, electLeaders } from '@jackdaw/client';
 import { HopelessError, retryUntil } from '@jackdaw/harness';
 import { steadyLoad, waitForIsrFull, type FaultRun } from '../fault-run.ts';
 import { whyNoLibraries } from '../preload/compile.ts';
-import { buildMisbehaviour, misbehave, struckOf, underMisbehaviour, type Rule } from '../preload/misbehave.ts';
+import { buildMisbehaviour, hangingSyncs, misbehave, struckOf, underMisbehaviour, type Rule } from '../preload/misbehave.ts';
 import type { FaultRow, Metrics, PreparedRow, RowOptions, ActiveFaultHandle } from '../row.ts';
 import { changeMetadata } from './metadata-change.ts';
-import { anyBroker, leaderNow } from './victims.ts';
+import { anyBroker, controllerNow, leaderNow } from './victims.ts';
 import { rate, timeToProgress, watchFenced } from './watching.ts';
 
 const nothingLost = 'nothing acknowledged is lost, moved, changed, repeated or reordered';
@@ -25,6 +25,8 @@ const slowForMs = 10_000;
 const rateForMs = 4_000;
 const endsWithinMs = 20_000;
 const progressWithinMs = 40_000;
+/** Allows for the probation after several relapses. */
+const readmitWithinMs = 120_000;
 
 /** The kinds of files whose calls fail in turn, each identified by a substring of its path. */
 const places = { segment: '/faults-', quorum: '/raft/', checkpoint: 'checkpoint' } as const;
@@ -58,6 +60,9 @@ export const diskMisbehavesRows: readonly FaultRow[] = [
     whyNot: whyNoLibraries,
     prepare: prepareSlow,
   },
+  sickDiskRow('disk-lags', 'every sync of a leader takes 300 ms', { call: 'sync', delayMs: [300, 300] }, leaderNow),
+  sickDiskRow('disk-hangs', 'every sync of a leader hangs', hangingSyncs, leaderNow),
+  sickDiskRow('controller-disk-hangs', 'every sync of the active controller hangs', hangingSyncs, controllerNow),
   ...failures.map(failureRow),
 ];
 
@@ -94,6 +99,56 @@ function slowDown({ cluster }: FaultRun, prng: Prng): ActiveFaultHandle {
     { call: 'write', delayMs: slowMs, chance: slowWriteShare },
   ]);
   return { text: `the disk of broker ${victim} slow`, victims: [victim], heal: () => Promise.resolve(misbehave(broker, [])) };
+}
+
+function sickDiskRow(name: string, fault: string, rule: Rule, chooseVictim: typeof leaderNow): FaultRow {
+  const inject: PreparedRow['inject'] = async (run, prng) => {
+    const victim = await chooseVictim(run, prng);
+    const broker = run.cluster.layoutOf(victim);
+    misbehave(broker, [rule]);
+    const heal = async (): Promise<void> => {
+      misbehave(broker, []);
+      const isReadmitted = async (): Promise<boolean> => (await sidelinedIds(run)).length === 0;
+      await retryUntil(`the controller readmits broker ${victim}`, isReadmitted, { timeoutMs: readmitWithinMs });
+    };
+    return { text: `the disk of broker ${victim} sick`, victims: [victim], heal };
+  };
+  return {
+    name,
+    family: 'disk',
+    fault,
+    expected: `${nothingLost}; only that broker is sidelined, writes continue without it within 10 s, and it is readmitted`,
+    statements: ['B11'],
+    cycles: 2,
+    sides: ['jackdaw'],
+    limits: [{ figure: 'progressMs', of: 'max', atMost: 10_000 }],
+    whyNot: whyNoLibraries,
+    prepare: () => {
+      const { cluster, tearDown } = withLibraryUnder();
+      return {
+        cluster: { ...cluster, settings: ['jackdaw.sideline.probation.ms=2000'] },
+        tearDown,
+        inject,
+        whileActive: expectSidelined,
+      };
+    },
+  };
+}
+
+async function expectSidelined(run: FaultRun, { victims }: ActiveFaultHandle): Promise<Metrics> {
+  const beganMs = performance.now();
+  const hasLeft = async (): Promise<boolean> =>
+    (await run.cluster.partitions(run.topic)).every(({ isr }) => !isr.some((nodeId) => victims.includes(nodeId)));
+  await retryUntil('the sick broker leaves every ISR', hasLeft, { timeoutMs: progressWithinMs });
+  await steadyLoad(run, progressWithinMs);
+  const progressMs = performance.now() - beganMs;
+  assert.deepEqual(await sidelinedIds(run), victims, 'exactly the sick broker is sidelined');
+  return { progressMs };
+}
+
+async function sidelinedIds({ cluster }: FaultRun): Promise<number[]> {
+  const sick = await describeSickBrokers(await cluster.client());
+  return sick.filter(({ isSidelined }) => isSidelined).map(({ brokerId }) => brokerId);
 }
 
 function failureRow({ name, call, what, places: turns }: Failure): FaultRow {

@@ -1,11 +1,11 @@
 /**
- * Fault rows that use signals: SIGSTOP for two seconds or beyond the session timeout, a controlled shutdown with SIGTERM, and a
+ * Fault rows that use signals: SIGSTOP for a second or two or beyond the session timeout, a controlled shutdown with SIGTERM, and a
  * rolling restart.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Prng } from '@jackdaw/base';
 import { steadyLoad, waitForIsrFull, type FaultRun } from '../fault-run.ts';
-import type { FaultRow, Metrics, PreparedRow, RowOptions, ActiveFaultHandle } from '../row.ts';
+import type { FaultRow, Metrics, PreparedRow, ActiveFaultHandle } from '../row.ts';
 import { anyBroker, leaderNow } from './victims.ts';
 import { leaders, watchFenced } from './watching.ts';
 
@@ -13,7 +13,7 @@ const nothingLost = 'nothing acknowledged is lost, moved, changed, repeated or r
 /** Longer than the default broker.session.timeout.ms of 9 s, after which both Jackdaw and Kafka fence a silent broker. */
 const pauseMs = 12_000;
 const maxPauseGapMs = 11_000;
-const stallMs = 2_000;
+const watchAfterStallMs = 2_000;
 const maxStopGapMs = 500;
 
 export const signalRows: readonly FaultRow[] = [
@@ -27,21 +27,9 @@ export const signalRows: readonly FaultRow[] = [
     limits: [{ figure: 'gapMs', of: 'p50', atMost: maxPauseGapMs }],
     prepare: () => ({ inject: pauseLeader, holdMs: [pauseMs, pauseMs], scope: 'brokers' }),
   },
-  {
-    name: 'stall',
-    family: 'process',
-    fault: 'the event loop of any broker stands still for 2 s',
-    expected: `${nothingLost}; no broker is fenced, no leadership moves, and clients wait no longer than the stall lasts`,
-    statements: ['F10', 'B19', 'E3'],
-    cycles: 5,
-    limits: [
-      { figure: 'fenced', of: 'max', atMost: 0 },
-      { figure: 'moved', of: 'max', atMost: 0 },
-      { figure: 'failed', of: 'max', atMost: 0 },
-      { figure: 'gapMs', of: 'max', atMost: 3_000 },
-    ],
-    prepare: prepareStall,
-  },
+  stallRow('brief-stall', 1_000, []),
+  // By default, a broker that is silent for this long is sidelined.
+  stallRow('stall', 2_000, ['broker.session.timeout.ms=9000']),
   {
     name: 'stop',
     family: 'process',
@@ -79,12 +67,30 @@ function pause({ cluster }: FaultRun, victim: number): ActiveFaultHandle {
   return { text: `broker ${victim} paused`, victims: [victim], heal: () => Promise.resolve(cluster.resume(victim)) };
 }
 
+function stallRow(name: string, stallMs: number, settings: readonly string[]): FaultRow {
+  return {
+    name,
+    family: 'process',
+    fault: `the event loop of any broker stands still for ${stallMs / 1_000} s, with ${settings.join() || 'default settings'}`,
+    expected: `${nothingLost}; no broker is fenced, no leadership moves, and clients wait no longer than the stall lasts`,
+    statements: ['F10', 'B19', 'E3'],
+    cycles: 5,
+    limits: [
+      { figure: 'fenced', of: 'max', atMost: 0 },
+      { figure: 'moved', of: 'max', atMost: 0 },
+      { figure: 'failed', of: 'max', atMost: 0 },
+      { figure: 'gapMs', of: 'max', atMost: stallMs + 1_000 },
+    ],
+    // In a schedule, the settings would apply to all other rows too.
+    prepare: () => ({ ...prepareStall(stallMs), ...(settings.length === 0 ? { scope: 'brokers' } : { cluster: { settings } }) }),
+  };
+}
+
 /** Prepares a short stall. Leaders and their epochs are compared before the stall and after recovery. */
-function prepareStall(_options: RowOptions): PreparedRow {
+function prepareStall(stallMs: number): PreparedRow {
   let before: readonly string[] = [];
   let fenced = 0;
   return {
-    scope: 'brokers',
     inject: async (run, prng) => {
       before = await leaders(run);
       return pause(run, anyBroker(run, prng));
@@ -94,7 +100,7 @@ function prepareStall(_options: RowOptions): PreparedRow {
       await sleep(stallMs);
       for (const victim of victims) run.cluster.resume(victim);
       // Keep watching after the stall: a controller that was itself paused may then fence the others for missed heartbeats.
-      fenced = await watchFenced(run, resumeAtMs + stallMs);
+      fenced = await watchFenced(run, resumeAtMs + watchAfterStallMs);
       return undefined;
     },
     afterwards: async (run): Promise<Metrics> => {
@@ -104,7 +110,7 @@ function prepareStall(_options: RowOptions): PreparedRow {
   };
 }
 
-function prepareStop(_options: RowOptions): PreparedRow {
+function prepareStop(): PreparedRow {
   let next = 0;
   return {
     scope: 'brokers',
