@@ -64,7 +64,7 @@ export const libraries: readonly Library[] = [
   {
     name: 'kafkajs',
     install: () => ({ file: process.execPath, args: [nodeDriver, 'kafkajs'] }),
-    tuning: ['requestTimeout=5000', 'maxWaitTimeInMs=1000'],
+    tuning: ['requestTimeout=5000', 'metadataMaxAge=3000', 'maxWaitTimeInMs=1000'],
   },
   {
     name: 'franz-go',
@@ -112,6 +112,10 @@ export class ClientLoad {
   /** The longest time without progress in any partition. Infinite if the role is still stalled at `toMs`. */
   pauseMs(role: Role, fromMs: number, toMs: number): number {
     return Math.max(...this.#progress[role].map(({ timesMs }) => longestGapMs(timesMs, fromMs, toMs)));
+  }
+
+  hasProgressed(role: Role, fromMs: number, toMs: number): boolean {
+    return this.#progress[role].every(({ timesMs }) => timesMs.some((atMs) => atMs > fromMs && atMs <= toMs));
   }
 
   /** The number of errors that reached the application. */

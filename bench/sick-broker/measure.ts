@@ -5,14 +5,15 @@ import { Cluster, Consumer } from '@jackdaw/client';
 import { retryUntil, until } from '@jackdaw/harness';
 import type { FaultCluster } from '../../test/faults/cluster.ts';
 import { percentile } from '../../test/faults/recorder.ts';
-import { ClientLoad, roles, type Driver } from './client-loads.ts';
+import { ClientLoad, roles, type Driver, type Role } from './client-loads.ts';
 import { heal, type Fault, type Scene } from './faults.ts';
 import { slowWriteMs, stalledAfterMs, stallsOf, type Interval } from './pauses.ts';
 import { partitions, Probe } from './probe.ts';
 
 export interface ClientResult {
   readonly driver: Driver;
-  /** In the order of `roles`. Null for a role that was not running steadily before the fault. */
+  readonly lastError: string;
+  /** In the order of `roles`. Null for a role that was not running before the fault. */
   readonly pauses: readonly ({ readonly ms: number; readonly errors: number } | null)[];
 }
 
@@ -28,7 +29,7 @@ export interface Measurement {
   readonly lost: number;
 }
 
-/** How long all loads must run without a stall, before the fault and at its end. */
+/** How long all loads must run without a stall before a fault ends. */
 const steadyMs = 4_000;
 const setupTimeoutMs = 60_000;
 
@@ -69,20 +70,21 @@ async function watch(
   probe: Probe,
   loads: readonly ClientLoad[],
 ): Promise<Omit<Measurement, 'acknowledged' | 'lost'>> {
-  const areClientsSteady = (nowMs = performance.now()): boolean =>
-    loads.every((load) => roles.every((role) => load.pauseMs(role, nowMs - steadyMs, nowMs) < stalledAfterMs));
   // The random part lets the fault begin at any phase of the brokers' heartbeats.
   await sleep(2_000 + Math.random() * 1_000);
-  await until('the clients run', () => areClientsSteady(), { timeoutMs: setupTimeoutMs, intervalMs: 250 }).catch(() => {
-    // A client that does not start costs only its own results.
-    for (const load of loads) console.error(`${load.driver.name}: ${load.process.stderr.slice(-300)}`);
-  });
+  const haveClientsStarted = (): boolean => loads.every((load) => roles.every((role) => load.hasProgressed(role, 0, Infinity)));
+  // A client that does not start costs only its own results.
+  await until('the clients run', haveClientsStarted, { timeoutMs: setupTimeoutMs }).catch(() => undefined);
   const slowMs = await findSlowThreshold(probe);
-  const isSteady = (): boolean => stallsOf(recentWrites(probe), slowMs).length === 0 && areClientsSteady();
   const leaderId = await scene.cluster.leaderOf(fault.name, 0);
   if (fault.victim !== 'follower' && leaderId !== scene.victim)
     throw new Error('the victim lost its leadership before the fault');
   const startMs = performance.now();
+  const wasRunning = (load: ClientLoad, role: Role): boolean => load.hasProgressed(role, startMs - 2 * steadyMs, startMs);
+  const isPaused = (load: ClientLoad, role: Role, nowMs = performance.now()): boolean =>
+    wasRunning(load, role) && load.pauseMs(role, nowMs - steadyMs, nowMs) >= stalledAfterMs;
+  const isSteady = (): boolean =>
+    stallsOf(recentWrites(probe), slowMs).length === 0 && !loads.some((load) => roles.some((role) => isPaused(load, role)));
   await fault.inject(scene);
   const [leastSeconds, mostSeconds] = fault.watchSeconds;
   while (performance.now() - startMs < 1_000 * (isSteady() ? leastSeconds : mostSeconds)) await sleep(250);
@@ -95,10 +97,9 @@ async function watch(
     slowestWriteMs: Math.max(...writes.map((write) => write.endMs - write.startMs)),
     clients: loads.map((load) => ({
       driver: load.driver,
+      lastError: load.process.stderr.trim().split('\n').at(-1) ?? '',
       pauses: roles.map((role) =>
-        load.pauseMs(role, startMs - 2 * steadyMs, startMs - 500) === Infinity
-          ? null
-          : { ms: load.pauseMs(role, startMs, endMs), errors: load.errorsSince(role, startMs) },
+        wasRunning(load, role) ? { ms: load.pauseMs(role, startMs, endMs), errors: load.errorsSince(role, startMs) } : null,
       ),
     })),
   };

@@ -59,7 +59,10 @@ ${totals.join(' ')}
 /** The lines that are printed as soon as a fault has been measured. */
 export function formatProgress(fault: Fault, measurement: Measurement): string {
   const { lost, acknowledged, clients, watchedMs } = measurement;
-  const lines = clients.map((client) => `  ${labelOf(client)}: ${formatPauses(client, watchedMs).join(' / ')}`);
+  const lines = clients.map((client) => {
+    const hasFailed = client.pauses.some((pause) => pause === null || pause.errors > 0);
+    return `  ${labelOf(client)}: ${formatPauses(client, watchedMs).join(' / ')}${hasFailed ? `; ${client.lastError}` : ''}`;
+  });
   return [`${formatRecovery(fault, measurement)}; lost ${lost} of ${acknowledged}`, ...lines].join('\n');
 }
 

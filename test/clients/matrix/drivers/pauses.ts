@@ -50,7 +50,7 @@ async function transact(): Promise<void> {
 }
 
 function report(role: string, partition: number, n: number, error?: unknown): void {
-  if (error !== undefined) console.error(error);
+  if (error !== undefined) console.error(error instanceof Error ? error.message : error);
   console.log(`${role} ${partition} ${n} ${error === undefined ? 'ok' : 'error'}`);
 }
 
@@ -61,12 +61,12 @@ function kafkajsLibrary(): Library {
   const kafka = new kafkajs.Kafka({ ...options, brokers: bootstrap.split(','), logLevel: kafkajs.logLevel.NOTHING });
   return {
     async producer() {
-      const producer = kafka.producer();
+      const producer = kafka.producer(options);
       await producer.connect();
       return (messages) => producer.send({ topic, messages });
     },
     async transactionalProducer() {
-      const producer = kafka.producer({ transactionalId, idempotent: true, maxInFlightRequests: 1 });
+      const producer = kafka.producer({ ...options, transactionalId, idempotent: true, maxInFlightRequests: 1 });
       await producer.connect();
       return async (messages) => {
         const transaction = await producer.transaction();
