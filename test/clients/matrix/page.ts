@@ -157,6 +157,34 @@ const settings = `## Settings to change
 - With librdkafka, set \`metadata.recovery.strategy=none\` on transactional producers, for the reason
   [below](#transactions-with-librdkafka).
 
+## When a machine goes silent
+
+A machine that loses power or its network leaves its connections open. The cluster [replaces it](../operate/sick-brokers.md)
+within seconds, but most clients first wait for their requests to time out. These are the approximate pauses when producing /
+consuming in a group / committing transactions, if the silent broker is both a leader and the coordinator
+(\`node dist/bench/sick-broker.js --only silent,silent-tuned\`):
+
+| client | with defaults | with the settings below |
+|---|---|---|
+| Java | 31 s / 33 s / not measured | 5 / 7 / 7 s |
+| librdkafka | 8 / 9 / 60 s | 8 / 7 / 8 s |
+| kafkajs | over 70 s | 7 / 23 / 10 s |
+| franz-go | 31 / over 70 / 13 s | 10 / 20 / 9 s |
+| Jackdaw's own, in the CLI, the gateway and \`jackdaw/queue\` | 8 / 10 / 11 s | |
+
+- **Java:** \`request.timeout.ms=5000\` and \`socket.connection.setup.timeout.ms=2000\`.
+- **librdkafka:** \`socket.timeout.ms=5000\` and \`socket.connection.setup.timeout.ms=2000\`.
+- **kafkajs:** \`requestTimeout: 5000\` on the client, \`metadataMaxAge: 3000\` on producers and consumers, and
+  \`maxWaitTimeInMs: 1000\`. A timeout alone does not make its producer look for a new leader.
+- **franz-go:** \`RequestTimeoutOverhead\` and \`DialTimeout\` of 2 s, \`ProduceRequestTimeout\` of 3 s, and \`FetchMaxWait\` and
+  \`MetadataMinAge\` of 1 s.
+
+Keep these timeouts above your slowest healthy request, and enable idempotence, because a request that times out is sent again.
+
+The other brokers prompt librdkafka to refresh its metadata: each returns \`NOT_LEADER_OR_FOLLOWER\` once, and then closes a
+producer's connection. This neither duplicates nor reorders records, but can fail some if \`retries=0\`. A client that sends those
+brokers no Produce or Fetch request, such as one blocked in \`flush()\`, waits 60 s without the settings above.
+
 ## Idempotence with librdkafka
 
 After \`OUT_OF_ORDER_SEQUENCE_NUMBER\` or a message timeout, librdkafka bumps its producer epoch and resends all
@@ -176,7 +204,8 @@ affects Apache Kafka too. No data is lost, but the application must be restarted
 To avoid it, Jackdaw keeps listing a stopped broker to librdkafka clients for 60 seconds
 (\`jackdaw.fenced.broker.listing.ms\`). Leaders and coordinators still move at once. During that time \`kcat -L\` counts the
 stopped broker, and \`list_consumer_groups\` reports an error for it; \`jackdaw broker list\` and other clients show the
-real state.
+real state. A silent broker is not listed. For 15 minutes after such a failure, the transaction coordinator instead ends the
+hang by disconnecting a producer that stalls for 3 s after it adds offsets.
 
 **Set \`metadata.recovery.strategy=none\` on transactional producers.** By default, librdkafka drops all known brokers and
 bootstraps again when it believes that all are down, which can expose the same bug. During a rolling restart it can come to
