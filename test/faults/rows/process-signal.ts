@@ -1,5 +1,5 @@
 /**
- * Fault rows that use signals: SIGSTOP for a second or two or beyond the session timeout, a controlled shutdown with SIGTERM, and a
+ * Fault rows that use signals: SIGSTOP briefly or beyond the session timeout, a controlled shutdown with SIGTERM, and a
  * rolling restart.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
