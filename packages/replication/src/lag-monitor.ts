@@ -48,18 +48,25 @@ export interface LagWindow {
 interface DiskHistory {
   /** The levels of the latest windows that had samples, oldest first. */
   readonly levels: number[];
-  latest: LaggingReplica;
+  /** The result of the latest window that lagged, if any did. */
+  readonly latest: LaggingReplica;
   idleWindows: number;
 }
 
 export const lagWindowMs = 1_000;
+/** A replica has stalled after this long without progress. A large push over a saturated link can take a second. */
+const minStallMs = 1_500;
 const samplesPerWindow = 200;
 /** How many times longer than the other replicas a lagging one takes. */
 const lagFactor = 4;
-/** A lag is reported if it is steady or keeps recurring. */
+/**
+ * A lag is reported if it is steady or keeps recurring: `minLagging` of the last `windows` lagged, including one of the last
+ * `recentWindows`.
+ */
 const rules = [
-  { windows: 5, minLagging: 3 },
-  { windows: 30, minLagging: 10 },
+  { windows: 5, minLagging: 3, recentWindows: 1 },
+  { windows: 10, minLagging: 5, recentWindows: 3 },
+  { windows: 30, minLagging: 10, recentWindows: 3 },
 ] as const;
 const keptWindows = 30;
 /** A report outlasts this many windows without writes, so that the controller can act on it. */
@@ -71,7 +78,8 @@ export class LagMonitor {
   /** At most one per partition. */
   readonly #open = new Set<WriteSample>();
   #finished: WriteSample[] = [];
-  readonly #progressedDisks = new Set<string>();
+  /** When each disk last advanced in a sampled partition. Entries older than `minStallMs` are dropped. */
+  readonly #progressMs = new Map<string, number>();
   readonly #openingBrokers = new Set<NodeId>();
   readonly #histories = new Map<string, DiskHistory>();
   #offers = 0;
@@ -97,7 +105,7 @@ export class LagMonitor {
     const replica = sample.replicas.find((one) => one.brokerId === brokerId);
     if (replica === undefined || durableOffset <= replica.durableOffset) return;
     replica.durableOffset = durableOffset;
-    this.#progressedDisks.add(replica.disk);
+    this.#progressMs.set(replica.disk, nowMs);
     if (durableOffset >= sample.endOffset) replica.waitMs ??= nowMs - sample.startMs;
     if (sample.replicas.every(({ waitMs }) => waitMs !== null) && this.#open.delete(sample)) this.#finished.push(sample);
   }
@@ -116,14 +124,19 @@ export class LagMonitor {
   /** Ends a window, and returns the worst lag of each broker that keeps lagging. Call it every {@link lagWindowMs}. */
   closeWindow(window: LagWindow): LaggingReplica[] {
     for (const [disk, history] of this.#histories) if (++history.idleWindows > keptWindows) this.#histories.delete(disk);
+    for (const [disk, ms] of this.#progressMs) if (window.nowMs - ms >= minStallMs) this.#progressMs.delete(disk);
     for (const [disk, lags] of this.#judgeSamples(window)) {
       const latest = lags.sort((a, b) => a.level - b.level || a.lagMs - b.lagMs)[(lags.length - 1) >> 1];
       if (latest === undefined) continue;
-      const levels = [...(this.#histories.get(disk)?.levels ?? []), latest.level].slice(-keptWindows);
-      this.#histories.set(disk, { levels, latest, idleWindows: 0 });
+      const before = this.#histories.get(disk);
+      const levels = [...(before?.levels ?? []), latest.level].slice(-keptWindows);
+      this.#histories.set(disk, {
+        levels,
+        latest: latest.level === lagLevels.none ? (before?.latest ?? latest) : latest,
+        idleWindows: 0,
+      });
     }
     this.#finished = [];
-    this.#progressedDisks.clear();
     this.#openingBrokers.clear();
     this.#sampledShare = samplesPerWindow / Math.max(1, this.#offers);
     this.#offers = 0;
@@ -168,20 +181,20 @@ export class LagMonitor {
       return replica.waitMs === null ? null : { brokerId, level: lagLevels.none, lagMs: 0 };
     const lag = { brokerId, lagMs: Math.min(Math.round(waitMs - fastestMs), 2 ** 31 - 1) };
     if (this.#openingBrokers.has(brokerId)) return { ...lag, level: lagLevels.behind };
-    if (!this.#progressedDisks.has(disk) && replica.waitMs === null && exceeds(fastestMs, window.lagMs)) {
+    if (!this.#progressMs.has(disk) && replica.waitMs === null && exceeds(fastestMs, Math.max(minStallMs, window.lagMs))) {
       return { ...lag, level: lagLevels.stalled };
     }
-    // Only another follower shows what the leader's network and event loop can deliver.
-    const isLate = sample.hasWaiter && !window.isOverloaded && exceeds(followerMs, window.lagMs);
+    // Only another follower that is fast shows that the leader's network is not the bottleneck.
+    const isLate = sample.hasWaiter && !window.isOverloaded && followerMs < window.lagMs && exceeds(followerMs, window.lagMs);
     return { ...lag, level: isLate ? lagLevels.late : lagLevels.behind };
   }
 }
 
-/** Returns the highest level that the latest window has reached, and that satisfies a rule. */
+/** Returns the highest level that satisfies a rule. */
 function sustainedLevel(levels: readonly number[]): number {
-  const isSustained = (level: number): boolean =>
-    rules.some(({ windows, minLagging }) => levels.slice(-windows).filter((one) => one >= level).length >= minLagging);
-  let level = levels.at(-1) ?? lagLevels.none;
-  while (level > lagLevels.none && !isSustained(level)) level--;
-  return level;
+  const isSustained = (level: number): boolean => {
+    const count = (windows: number): number => levels.slice(-windows).filter((one) => one >= level).length;
+    return rules.some(({ windows, minLagging, recentWindows }) => count(windows) >= minLagging && count(recentWindows) > 0);
+  };
+  return [lagLevels.stalled, lagLevels.late, lagLevels.behind].find(isSustained) ?? lagLevels.none;
 }
