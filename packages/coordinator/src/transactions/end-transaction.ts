@@ -38,6 +38,11 @@ export function endTransaction(state: TransactionsState, call: Call): void {
   // transaction. The request instead waits until the producer id is retired, and is then fenced.
   const verdict = entry.isStale ? 'decide' : validate(value, request);
   if (verdict === ErrorCode.NONE) return respond(call, verdict, identityAfter(value));
+  // This coordinator may have been replaced while it was writing the start of the transaction, which its successor has since
+  // confirmed. The committed state is then outdated, and must not cause a fatal error.
+  if (verdict === ErrorCode.INVALID_TXN_STATE && entry.pending?.status === 'Ongoing') {
+    return respond(call, ErrorCode.CONCURRENT_TRANSACTIONS);
+  }
   if (verdict !== 'decide') return respond(call, verdict);
   if (!isFree(entry) || isEnding(value)) {
     const retry = (): void => endTransaction(state, call);

@@ -31,6 +31,15 @@ test('the older protocol keeps the epoch when a transaction ends', () => {
   assert.equal(identityOf(world.init('id')).producerEpoch, 1);
 });
 
+test('a commit gets a retriable error from a coordinator that is stuck writing the start of the transaction', () => {
+  const world = new TransactionWorld();
+  const identity = identityOf(world.init('id'));
+  world.isCommitting = false;
+  world.addLater('id', identity);
+  world.pass(6_000);
+  assert.equal(world.end('id', identity, { isCommit: true }).response?.error, 'CONCURRENT_TRANSACTIONS');
+});
+
 test('invalid requests get the same errors as in Kafka', () => {
   const world = new TransactionWorld();
   const identity = identityOf(world.init('id'));
