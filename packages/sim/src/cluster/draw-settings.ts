@@ -27,7 +27,9 @@ export function drawSettings(prng: Prng, { knobs, brokers, isPlain = false }: Se
     'default.replication.factor': replicationFactor,
     'min.insync.replicas': isPlain ? Math.min(2, replicationFactor) : prng.between(1, Math.min(2, replicationFactor)),
     ...drawTimeouts(prng, knobs),
-    ...(isPlain ? {} : { ...drawStorage(prng), ...drawReplication(prng), ...drawRest(prng) }),
+    ...(isPlain
+      ? { 'jackdaw.sideline.probation.ms': 2_000 }
+      : { ...drawStorage(prng), ...drawReplication(prng), ...drawRest(prng) }),
   };
   return Object.fromEntries(Object.entries(settings).map(([name, value]) => [name, String(value)]));
 }
