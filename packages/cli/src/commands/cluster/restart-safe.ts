@@ -227,6 +227,8 @@ function quorumObstacle(quorum: QuorumDescription, survey: ClusterSurvey, stoppi
   const away = new Set([...silentVoters(quorum), ...voters.filter(isFenced)]);
   const lost = stopping?.filter((id) => voters.includes(id) && !away.has(id)) ?? null;
   if (lost?.length === 0 || voters.length < votersThatSpareOne) return null;
+  // A voter that this command cannot reach may still vote, so it counts as down only if it is not the one to stop.
+  for (const id of survey.unreachableBrokers) if (voters.includes(id) && lost?.includes(id) !== true) away.add(id);
   const sick = [...sickNodes(survey)].filter((id) => voters.includes(id) && !away.has(id) && lost?.includes(id) !== true);
   if (hasVoterToSpare({ voters: voters.length, running: voters.length - away.size - sick.length }, lost?.length ?? 1))
     return null;
