@@ -166,11 +166,11 @@ consuming in a group / committing transactions, if the silent broker is both a l
 
 | client | with defaults | with the settings below |
 |---|---|---|
-| Java | 31 s / 33 s / not measured | 5 / 7 / 7 s |
-| librdkafka | 8 / 9 / 60 s | 8 / 7 / 8 s |
+| Java | 31 / 30 / 34 s | 5 / 7 / 7 s |
+| librdkafka | 2 / 3 / 62 s | 8 / 7 / 8 s |
 | kafkajs | over 70 s | 7 / 23 / 10 s |
-| franz-go | 31 / over 70 / 13 s | 10 / 20 / 9 s |
-| Jackdaw's own, in the CLI, the gateway and \`jackdaw/queue\` | 8 / 10 / 11 s | |
+| franz-go | 50 / 15 / 8 s | 10 / 20 / 9 s |
+| Jackdaw's own, in the CLI, the gateway and \`jackdaw/queue\` | 2 / 3 / 3 s | |
 
 - **Java:** \`request.timeout.ms=5000\` and \`socket.connection.setup.timeout.ms=2000\`.
 - **librdkafka:** \`socket.timeout.ms=5000\` and \`socket.connection.setup.timeout.ms=2000\`.
@@ -179,6 +179,7 @@ consuming in a group / committing transactions, if the silent broker is both a l
 - **franz-go:** \`RequestTimeoutOverhead\` and \`DialTimeout\` of 2 s, \`ProduceRequestTimeout\` of 3 s, and \`FetchMaxWait\` and
   \`MetadataMinAge\` of 1 s.
 
+The pauses of kafkajs and franz-go vary widely between runs.
 Keep these timeouts above your slowest healthy request, and enable idempotence, because a request that times out is sent again.
 
 The other brokers prompt librdkafka to refresh its metadata: each returns \`NOT_LEADER_OR_FOLLOWER\` once, and then closes a

@@ -59,7 +59,7 @@ P
 mkdir "$DATA_DIR"
 "$NODE" "$JACKDAW" dev up --detach --brokers 3 --data-dir "$DATA_DIR" \
   --port "$port" --grpc-port $((port + 1000)) --admin-port $((port + 2000)) --registry-port $((port + 3000)) \
-  --set group.initial.rebalance.delay.ms=0 --set log.cleaner.backoff.ms=100
+  --set group.initial.rebalance.delay.ms=0 --set log.cleaner.backoff.ms=100 --set jackdaw.sideline.probation.ms=1000
 export BOOTSTRAP=127.0.0.1:$port,127.0.0.1:$((port + 1)),127.0.0.1:$((port + 2))
 registry=http://127.0.0.1
 export SCHEMA_REGISTRY=$registry:$((port + 3000)),$registry:$((port + 3001)),$registry:$((port + 3002))
