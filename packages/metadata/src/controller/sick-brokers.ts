@@ -23,8 +23,8 @@ export interface Verdict {
 
 /** Brokers report every second while anything is wrong, so an older lag may be over. */
 const reportLifetimeMs = 4_000;
-/** How long leaders may still report the lag of a broker that was silent and is responding again. */
-const lagAfterSilenceMs = 4_000;
+/** How long reports may still describe a fault that is over, because they cover several seconds. */
+const lingeringMs = 4_000;
 /** The probation of a broker that was only busy copying, and of one that is needed to replace a sicker broker. */
 const shortProbationMs = 2_000;
 /** Each relapse doubles the probation up to this limit. A broker that stays well for as long starts afresh. */
@@ -39,7 +39,8 @@ export class SickBrokers {
   readonly #controllerId: NodeId;
   readonly #silences: () => ReadonlyMap<NodeId, number>;
   readonly #reports = new Map<NodeId, { readonly report: HealthReport; readonly atMs: number }>();
-  readonly #lastSilentMs = new Map<NodeId, number>();
+  /** When each broker was last silent, or readmitted by an operator. */
+  readonly #excusedMs = new Map<NodeId, number>();
   /** When each sidelined broker last began to keep pace. */
   readonly #wellSinceMs = new Map<NodeId, number>();
   readonly #lastProbations = new Map<NodeId, { readonly durationMs: number; readonly endMs: number }>();
@@ -63,11 +64,17 @@ export class SickBrokers {
     this.#reports.set(brokerId, { report: { laggingReplicas, slowestLogDir, fsyncMs, metadataStallMs }, atMs: nowMs });
   }
 
-  /** Drops a broker's history, because its process is gone or an operator has readmitted it. */
+  /** Drops a broker's history, because its process is gone. */
   forget(brokerId: NodeId): void {
-    for (const table of [this.#reports, this.#lastSilentMs, this.#wellSinceMs, this.#lastProbations, this.#suspicions]) {
+    for (const table of [this.#reports, this.#excusedMs, this.#wellSinceMs, this.#lastProbations, this.#suspicions]) {
       table.delete(brokerId);
     }
+  }
+
+  /** Gives a broker a fresh start on an operator's word, and disregards the reports that predate its repair. */
+  excuse(brokerId: NodeId, nowMs: number): void {
+    this.forget(brokerId);
+    this.#excusedMs.set(brokerId, nowMs);
   }
 
   /** Discounts a pause of this process, during which no suspicion could have been withdrawn. */
@@ -85,7 +92,7 @@ export class SickBrokers {
     const suspicions = this.#findSilent(active, settings, nowMs);
     const reports = new Map<NodeId, HealthReport>();
     for (const id of active) {
-      if (nowMs - (this.#lastSilentMs.get(id) ?? -Infinity) < lagAfterSilenceMs) continue;
+      if (nowMs - (this.#excusedMs.get(id) ?? -Infinity) < lingeringMs) continue;
       const { report = noFaults, atMs = nowMs } = this.#reports.get(id) ?? {};
       reports.set(id, nowMs - atMs < reportLifetimeMs ? report : { ...report, laggingReplicas: [] });
     }
@@ -146,7 +153,7 @@ export class SickBrokers {
     if (2 * quiet.length >= active.length) this.#commonSilenceMs = nowMs;
     const silent = new Map<NodeId, Suspicion>();
     for (const id of quiet) {
-      if (silenceOf(id) >= limitMs) this.#lastSilentMs.set(id, nowMs);
+      if (silenceOf(id) >= limitMs) this.#excusedMs.set(id, nowMs);
       const sinceMs = Math.max(nowMs - silenceOf(id), this.#commonSilenceMs);
       if (nowMs - sinceMs < limitMs + this.#overloadGraceMs(nowMs)) continue;
       const detail = `it stopped responding to controller ${this.#controllerId}`;

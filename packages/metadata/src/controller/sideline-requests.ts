@@ -31,7 +31,7 @@ export function sidelineBroker(
   if (isChanged) {
     const sideline = { reason: 'operator', detail: 'an operator requested it', probationMs: 0 } as const;
     recordVerdict(decision, { brokerId, sideline: isSidelined ? sideline : null }, context);
-    context.sickBrokers.forget(brokerId);
+    context.sickBrokers.excuse(brokerId, context.nowMs);
   }
   return decision.result({ throttleTimeMs: 0, ...noError, isChanged });
 }

@@ -223,3 +223,11 @@ test('a verdict against the wrong end of a link is corrected when a second link 
   assert.equal(run(cluster, 2, { 3: lagging('stalled', 2) }), '2 link');
   assert.equal(run(cluster, 3, { 3: lagging('stalled', 1, 2) }), '3 link');
 });
+
+test('a broker that an operator has readmitted is sidelined again only on new evidence', () => {
+  const cluster = newCluster();
+  run(cluster, 2, thirdDiskSlow);
+  byHand(cluster, 3, false);
+  assert.equal(run(cluster, 4, thirdDiskSlow), '');
+  assert.equal(run(cluster, 2, thirdDiskSlow), '3 disk');
+});
