@@ -153,6 +153,8 @@ const settings = `## Settings to change
 
 - With kafka-python 1.4 and 2.0, set \`retries=5\`. These versions do not retry by default, so a leader change would fail
   their writes.
+- With kafkajs, write to only one partition in each \`send\`. When it retries a call that spans brokers, it skips a partition that
+  has moved to a broker that already responded, and reports success although those records were never sent.
 - With sarama, set \`Config.Version\` to \`V0_11_0_0\` or later.
 - With librdkafka, set \`metadata.recovery.strategy=none\` on transactional producers, for the reason
   [below](#transactions-with-librdkafka).
@@ -166,10 +168,10 @@ consuming in a group / committing transactions, if the silent broker is both a l
 
 | client | with defaults | with the settings below |
 |---|---|---|
-| Java | 31 / 30 / 34 s | 5 / 7 / 7 s |
-| librdkafka | 2 / 3 / 62 s | 8 / 7 / 8 s |
-| kafkajs | over 70 s | 7 / 23 / 10 s |
-| franz-go | 50 / 15 / 8 s | 10 / 20 / 9 s |
+| Java | 31 / 30 / 34 s | 6 / 7 / 12 s |
+| librdkafka | 2 / 3 / 62 s | 3 / 4 / 7 s |
+| kafkajs | over 70 s | 10 / over 35 / 6 s |
+| franz-go | 50 / 15 / 8 s | 5 / 4 / 14 s |
 | Jackdaw's own, in the CLI, the gateway and \`jackdaw/queue\` | 2 / 3 / 3 s | |
 
 - **Java:** \`request.timeout.ms=5000\` and \`socket.connection.setup.timeout.ms=2000\`.

@@ -70,7 +70,8 @@ function kafkajsLibrary(): Library {
       await producer.connect();
       return async (messages) => {
         const transaction = await producer.transaction();
-        await transaction.send({ topic, messages });
+        // When kafkajs retries a send to several brokers, it skips a partition that has moved to one that already responded.
+        for (const message of messages) await transaction.send({ topic, messages: [message] });
         await transaction.commit();
       };
     },
