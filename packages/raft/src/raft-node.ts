@@ -15,7 +15,7 @@
 import { assert, type NodeId, type RaftIndex, sometimes } from '@jackdaw/base';
 import { createCore, hardStateOf, type RaftCore } from './core.ts';
 import type { RaftOptions, Ready } from './driver-contract.ts';
-import { progressOf } from './duplicates.ts';
+import { followersOf, progressOf } from './duplicates.ts';
 import { mayCampaign, onNodeGone, onVotePersisted, startPreElection } from './elections.ts';
 import { entryBytes } from './entries.ts';
 import { successorOf, transferLeadership } from './leadership.ts';
@@ -207,6 +207,16 @@ export class RaftNode {
   /** The latest voter set in the log, or null if there is none. The object's identity changes only when the set does. */
   get voters(): Voters | null {
     return this.#core.log.votersInForce().voters;
+  }
+
+  /** On the leader, returns the ticks since each node last responded. A replacement counts before it has taken over the id. */
+  silentTicks(): Map<NodeId, number> {
+    const { leader } = this.#core;
+    const ticks = new Map<NodeId, number>();
+    for (const [id, { silentTicks }] of leader === null ? [] : followersOf(leader)) {
+      ticks.set(id, Math.min(silentTicks, ticks.get(id) ?? Infinity));
+    }
+    return ticks;
   }
 
   status(): RaftStatus {

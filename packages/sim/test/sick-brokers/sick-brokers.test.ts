@@ -111,7 +111,6 @@ test('writes recover within 10 s while an empty replacement copies over a slow l
       loaded.fill('history', 8);
       victim.kill('killed', 'processOnly');
       wipeDisks(victim);
-      simulation.run(500);
       simulation.cluster.world.network.bandwidths.set(victim.host, 1_000);
       victim.start();
       loaded.assertRecovery(10_000);

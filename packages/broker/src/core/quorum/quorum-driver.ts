@@ -212,9 +212,8 @@ export class QuorumDriver {
    * not. The previous leader's time includes the silence that caused the election.
    */
   silences(): Map<NodeId, number> {
-    const { peers, observers } = this.#node.status();
     const silences = new Map<NodeId, number>();
-    for (const { id, lastContactTicks } of [...observers, ...peers]) {
+    for (const [id, lastContactTicks] of this.#node.silentTicks()) {
       const inheritedTicks =
         id === this.#lastLeader?.id && lastContactTicks >= predecessorGraceTicks ? this.#lastLeader.silentTicks : 0;
       silences.set(id, Math.max(lastContactTicks, inheritedTicks) * this.#tickMs);
