@@ -34,9 +34,11 @@ export function readGroupPlansFile(file: string): Map<string, PartitionOffset[]>
   return plans;
 }
 
-const groupColumns = [',', ';', '\t'].map(
-  (separator) => new RegExp(`^(?:"((?:[^"]|"")*)"|([^"${separator}]*))${separator}(.*)$`),
-);
+const groupColumns = [
+  /^(?:"((?:[^"]|"")*)"|([^",]*)),(.*)$/,
+  /^(?:"((?:[^"]|"")*)"|([^";]*));(.*)$/,
+  /^(?:"((?:[^"]|"")*)"|([^"\t]*))\t(.*)$/,
+];
 
 /** Returns the lines that are not blank. */
 function readLines(file: string): Line[] {
