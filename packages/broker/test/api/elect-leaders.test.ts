@@ -5,12 +5,14 @@ import { ManualClock } from '@jackdaw/base';
 import { ErrorCode, type ElectLeadersRequest, type ElectLeadersResponseDraft } from '@jackdaw/protocol';
 import { electLeadersHandler } from '../../src/api/43-elect-leaders.ts';
 import type { BrokerServices } from '../../src/api/dispatch/broker-services.ts';
+import { controllerApis } from '../../src/core/quorum/controller-apis.ts';
 import { imageOfTopics } from '../test-images.ts';
 import { contextOf } from './test-context.ts';
 
 test('elections are forwarded in batches of 1,000 and merged into one response', async () => {
   const asked: number[] = [];
-  const call = (_api: unknown, { topicPartitions }: ElectLeadersRequest): Promise<ElectLeadersResponseDraft> => {
+  const call = (api: unknown, { topicPartitions }: ElectLeadersRequest): Promise<object> => {
+    if (api === controllerApis.describeQuorum) return Promise.resolve({ topics: [] });
     asked.push(topicPartitions?.length ?? -1);
     const replicaElectionResults = (topicPartitions ?? []).map(({ topic, partitions }) => ({
       topic,
@@ -22,6 +24,7 @@ test('elections are forwarded in batches of 1,000 and merged into one response',
     clock: new ManualClock(),
     scheduler: { defer: setImmediate },
     image: () => imageOfTopics([]),
+    timers: { setTimer: () => ({ cancel: () => undefined }) },
     config: {},
     controller: { call },
   };

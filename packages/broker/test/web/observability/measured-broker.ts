@@ -44,6 +44,7 @@ export function sourcesOf(state: BrokerState = {}): MetricSources {
     core,
     replica,
     features,
+    disks: { directories: [] },
     health: { started: () => ({ isOk: isStarted }) },
     dispatcher: () => ({ openRequests: 1, waitingRequests: [{ request: 'JoinGroup', count: 2, ageMs: 1_500 }] }),
     listeners: () => [{ name: 'PLAINTEXT', listener }],
