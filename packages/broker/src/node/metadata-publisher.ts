@@ -73,6 +73,7 @@ export class MetadataPublisher {
     for (const { journal } of this.#options.broker.logManager.directories) journal.allowLargeFiles(supportsLargeJournal(image));
     this.#publishDeletions(delta);
     if (this.#isRegistered) this.#options.broker.recentlyFenced.onMetadata(delta);
+    this.#options.broker.peers.onMetadata(delta);
     this.#checkRegistration(image);
     for (const change of delta.partitions()) this.#publishPartition(change);
     if (delta.changedBrokers.size > 0) this.#brokersChanged.begin();

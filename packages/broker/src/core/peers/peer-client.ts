@@ -5,6 +5,7 @@
  * It does not retry; the caller decides whether to, and on which broker. Requests to the local broker bypass the network.
  */
 import type { NodeId, Timers } from '@jackdaw/base';
+import type { MetadataDelta } from '@jackdaw/metadata';
 import { decodeBody, encodeBody, ErrorCode, toErrorCode } from '@jackdaw/protocol';
 import type { PeerRequestMessage, PeerResponseMessage } from '../../runtime/rpc/messages.ts';
 import { withTimeout, PendingCalls } from '../../runtime/rpc/pending-calls.ts';
@@ -71,6 +72,17 @@ export class PeerClient {
         ? await this.#sendLocal({ apiKey, apiVersion, payload }, timeoutMs)
         : await this.#send(brokerId, { apiKey, apiVersion, payload }, timeoutMs);
     return decodeBody(api.response, apiVersion, result);
+  }
+
+  /**
+   * Fails the requests to brokers that have just been sidelined, so that callers retry at the new leaders. A broker with a hung
+   * disk keeps its stream alive, and would hold transaction markers until they time out.
+   */
+  onMetadata({ changedBrokers }: Pick<MetadataDelta, 'changedBrokers'>): void {
+    for (const { brokerId, before, after } of changedBrokers.values()) {
+      if (before?.sideline !== null || after === null || after.sideline === null) continue;
+      this.#drop(brokerId, `broker ${brokerId} has been sidelined`);
+    }
   }
 
   close(): void {
