@@ -25,7 +25,8 @@ type Values = ReadonlyMap<string, string | null>;
 
 const maxListedTopics = 10;
 const topicsPerRequest = 200;
-const topicKeys = [...topicRetentionKeys, 'mirror.name'];
+/** A function, so that a bundle which does not preview configs can omit the metadata package. */
+const topicKeys = (): string[] => [...topicRetentionKeys, 'mirror.name'];
 /** A retention time below this was probably meant in another unit. */
 const minPlausibleRetentionMs = 60_000;
 
@@ -72,7 +73,7 @@ function findMissingUnits(values: Values): string[] {
 }
 
 async function lossesOfTopic(cluster: Cluster, topic: string, values: Values): Promise<TopicLoss[]> {
-  const entries = await entriesOf(cluster, { type: 'topic', name: topic }, topicKeys);
+  const entries = await entriesOf(cluster, { type: 'topic', name: topic }, topicKeys());
   // Synonyms are listed in order of precedence, so the first value of a name wins.
   const inherited = valuesOf(entries.flatMap(({ synonyms }) => synonyms.toReversed()));
   // DescribeConfigs omits a default in hours or minutes from a topic's synonyms, so only a broker can tell.
@@ -99,7 +100,7 @@ async function lossesOfDefaults(cluster: Cluster, brokerId: string, values: Valu
   const estimator = new LossEstimator(cluster, brokerId === '' ? null : Number(brokerId));
   const losses: TopicLoss[][] = [];
   for (let start = 0; start < resources.length; start += topicsPerRequest) {
-    const described = await describeConfigs(cluster, resources.slice(start, start + topicsPerRequest), { keys: topicKeys });
+    const described = await describeConfigs(cluster, resources.slice(start, start + topicsPerRequest), { keys: topicKeys() });
     // A topic whose configs the user may not read has no entries, and so counts as inheriting the defaults.
     const changes = described.map(({ name: topic, entries }): RetentionChange => {
       const overrides = valuesOf(entries.filter(({ source }) => source === 'topic'));
