@@ -107,12 +107,14 @@ turn 4/8 step "backup: killed brokers and SeaweedFS" 10 program dist/test/backup
 turn 8/8 step "backup: killed brokers and MinIO" 10 program dist/test/backup/kills/main.js --server minio
 
 suite upgrade 'rolling upgrades from the older releases (the gate covers the latest)' \
-  test/upgrade protos packages/{log,raft,replication,metadata,coordinator}/src packages/broker/src/runtime/config
+  test/upgrade protos packages/{log,raft,replication,metadata,coordinator}/src packages/broker/src/runtime/config \
+  test/compatibility packages/{cli,client,console,gateway,http,queue,registry}/src
 step "upgrade from 0.1.0" 10 bash test/upgrade/run.sh ae3bfb1
 step "upgrade from 0.2.0" 10 bash test/upgrade/run.sh 7af1aae
 step "upgrade from 0.3.0" 10 bash test/upgrade/run.sh 488844ea
 step "upgrade from 0.4.0" 10 bash test/upgrade/run.sh 146f3aeb
 step "upgrade with TLS and a rollback" 10 bash test/upgrade/run.sh ac2dc172 --tls
+step "commands and routes of 0.5.0" 15 bash test/compatibility/run.sh ac2dc172
 
 suite packaging 'npm packages, the Debian package, the container image and the Helm chart' \
   '*package.json' package-lock.json bin scripts deploy docker-compose.yml .github test/{install,containers} \

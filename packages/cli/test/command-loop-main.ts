@@ -1,11 +1,11 @@
 /**
- * Runs one CLI command after another for `warm-jackdaw.ts`. The argument is the marker that ends a command's output on both
- * streams. The marker is followed by the exit code and a newline.
+ * Runs one CLI command after another for `warm-jackdaw.ts`. The arguments are the marker that ends a command's output on both
+ * streams, and the path of `jackdaw.js`. The marker is followed by the exit code and a newline.
  */
 import { once } from 'node:events';
 import { createRequire } from 'node:module';
 import { PassThrough } from 'node:stream';
-import { jackdawBin } from '@jackdaw/harness';
+import { pathToFileURL } from 'node:url';
 import type * as Cli from '../src/main.ts';
 
 export interface CommandRequest {
@@ -14,13 +14,14 @@ export interface CommandRequest {
   readonly cwd: string;
 }
 
-const [endMarker = ''] = process.argv.slice(2);
+const [endMarker = '', jackdawBin = ''] = process.argv.slice(2);
 const bundle = createRequire(jackdawBin)('./bundle.js') as {
   isBundleFresh(): boolean;
   loadBundle(): { exports: typeof Cli };
 };
 const usesBundle = bundle.isBundleFresh() && process.env['NODE_V8_COVERAGE'] === undefined;
-const cli = usesBundle ? Promise.resolve(bundle.loadBundle().exports) : import('../src/main.ts');
+const mainUrl = new URL('../dist/src/main.js', pathToFileURL(jackdawBin)).href;
+const cli = usesBundle ? Promise.resolve(bundle.loadBundle().exports) : (import(mainUrl) as Promise<typeof Cli>);
 
 async function run({ args, env, cwd }: CommandRequest): Promise<void> {
   const { main } = await cli;

@@ -16,11 +16,13 @@ export interface RunOptions {
   readonly input?: string | Uint8Array;
   readonly env?: Record<string, string>;
   readonly cwd?: string;
+  /** The `jackdaw.js` of another build. */
+  readonly program?: string;
 }
 
 export function jackdaw(args: readonly string[], options: RunOptions = {}): Promise<Finished> {
   const env = { ...process.env, NO_COLOR: '1', ...options.env };
-  const child = spawn(process.execPath, [bin, ...args], { env, cwd: options.cwd });
+  const child = spawn(process.execPath, [options.program ?? bin, ...args], { env, cwd: options.cwd });
   const output = { stdout: '', stderr: '' };
   child.stdout.setEncoding('utf8').on('data', (text: string) => (output.stdout += text));
   child.stderr.setEncoding('utf8').on('data', (text: string) => (output.stderr += text));

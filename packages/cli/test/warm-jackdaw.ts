@@ -8,10 +8,11 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { fileURLToPath } from 'node:url';
+import { jackdawBin } from '@jackdaw/harness';
 import type { CommandRequest } from './command-loop-main.ts';
 import { jackdaw as jackdawProcess, type Finished, type RunOptions } from './jackdaw-process.ts';
 
-const program = fileURLToPath(new URL('command-loop-main.js', import.meta.url));
+const loopMain = fileURLToPath(new URL('command-loop-main.js', import.meta.url));
 const endMarker = randomUUID();
 const idleLoops = new Set<CommandLoop>();
 
@@ -21,18 +22,21 @@ const ownProcessCommands = /^(dev|server (start|recover-quorum|rejoin))\b/;
 /** A command with input gets a process of its own too, so that it reads a real pipe. */
 export function jackdaw(args: readonly string[], options: RunOptions = {}): Promise<Finished> {
   if (ownProcessCommands.test(args.join(' ')) || (options.input?.length ?? 0) > 0) return jackdawProcess(args, options);
-  const [loop = new CommandLoop()] = idleLoops;
+  const { program = jackdawBin } = options;
+  const loop = [...idleLoops].find((idle) => idle.program === program) ?? new CommandLoop(program);
   return loop.run({ args, env: { ...process.env, NO_COLOR: '1', ...options.env }, cwd: options.cwd ?? process.cwd() });
 }
 
 /** A child process that runs one command at a time. It exits when this process does, because its channel closes. */
 class CommandLoop {
+  readonly program: string;
   readonly #child: ChildProcess;
   #output = { stdout: '', stderr: '' };
   #resolve: (finished: Finished) => void = () => undefined;
 
-  constructor() {
-    this.#child = spawn(process.execPath, [program, endMarker], { stdio: ['ignore', 'pipe', 'pipe', 'ipc'] });
+  constructor(program: string) {
+    this.program = program;
+    this.#child = spawn(process.execPath, [loopMain, endMarker, program], { stdio: ['ignore', 'pipe', 'pipe', 'ipc'] });
     for (const stream of ['stdout', 'stderr'] as const) {
       this.#child[stream]?.setEncoding('utf8').on('data', (text: string) => this.#onOutput(stream, text));
     }
