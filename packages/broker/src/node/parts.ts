@@ -363,7 +363,10 @@ export class NodeParts {
       clock: platform.clock,
       timers,
       listingMs: () => config.view.number('jackdaw.fenced.broker.listing.ms'),
-      connections: () => this.ports.listeners.named.flatMap(({ listener }) => [...listener.connections]),
+      connections: () =>
+        config.view.boolean('jackdaw.sideline.enable')
+          ? this.ports.listeners.named.flatMap(({ listener }) => [...listener.connections])
+          : [],
       isUnreachable: async (brokerId, timeoutMs) => {
         const address = rpcAddressOf(this.core.metadata.image, brokerId, config.controllerListener.name);
         const { clusterId } = this.logManager;

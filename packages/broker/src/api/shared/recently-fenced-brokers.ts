@@ -23,6 +23,7 @@ export interface RecentlyFencedOptions {
   readonly timers: Timers;
   /** `jackdaw.fenced.broker.listing.ms` */
   readonly listingMs: () => number;
+  /** Returns the connections that may be prompted to refresh their metadata. */
   readonly connections: () => readonly ClientConnection[];
   /** Pings a broker. Resolves to true if it neither responds nor refuses the connection. */
   readonly isUnreachable: (brokerId: NodeId, timeoutMs: number) => Promise<boolean>;
