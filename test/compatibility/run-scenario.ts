@@ -69,8 +69,9 @@ class StepRunner {
     const lastSeen = (): string => JSON.stringify([outcome, ...this.#processes.map(({ output }) => output.slice(-500))]);
     await (awaited === null ? attempt() : until(`${this.#build}: ${text}`, attempt, { timeoutMs, intervalMs: 250, lastSeen }));
     for (const [, name = '', value = ''] of outcome.output.matchAll(/"(\w+)":"([^"]+)"/g)) this.#variables.set(name, value);
+    const isAsExpected = isSuccess(outcome) !== isFailure && !outcome.errors.includes('unknown command');
     const output = awaited === null ? this.#portable(outcome.output) : '';
-    return { ...outcome, step: `${kind} ${text}`, output, isAsExpected: isSuccess(outcome) !== isFailure, isTimingDependent };
+    return { ...outcome, step: `${kind} ${text}`, output, isAsExpected, isTimingDependent };
   }
 
   async #execute(kind: string, text: string): Promise<Outcome> {

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Builds releases and compares their behavior (main.ts).
 #
-#   run.sh OLD [NEW]    two commits; NEW defaults to this tree
+#   run.sh OLD [NEW] [--only SCENARIO]    two commits; NEW defaults to this tree
 #
 # Exit codes: 0 passed, 1 failed, 77 skipped, because a shallow clone has no old release.
 set -euo pipefail
@@ -10,7 +10,9 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
 builds=()
-for release in "$@"; do
+while [ $# -gt 0 ] && [ "$1" != --only ]; do
+  release=$1
+  shift
   git -C "$root" cat-file -e "$release^{commit}" 2> /dev/null || { echo "SKIPPED: this clone lacks $release" >&2 && exit 77; }
   build=$work/${#builds[@]}
   mkdir "$build"
@@ -20,4 +22,4 @@ for release in "$@"; do
   (cd "$build" && npm ci --loglevel error --no-audit --no-fund)
   builds+=("$build")
 done
-node "$root/dist/test/compatibility/main.js" "${builds[@]}"
+node "$root/dist/test/compatibility/main.js" "${builds[@]}" "$@"

@@ -51,7 +51,7 @@ const handlers: ReadonlyMap<string, Handler> = new Map<string, Handler>([
   ['GET partitions', partitions],
   ['GET brokers', (cluster) => ({ brokers: cluster.brokers() })],
   ['GET brokers/*/config', () => ({ entries: brokerConfig })],
-  ['PATCH brokers/*/config', () => ({})],
+  ['PATCH brokers/*/config', () => ({ entries: brokerConfig, deletesRecords: false, warnings: [] })],
   ['POST brokers/*/drain', (cluster, { parts }) => ({ ok: cluster.draining.add(Number(parts[1])).size })],
   ['POST brokers/*/restore', (cluster, { parts }) => ({ ok: cluster.draining.delete(Number(parts[1])) })],
   ['GET topics', topics],
@@ -360,13 +360,15 @@ const topicConfig: ConfigEntry[] = [
   entry('segment.bytes', '1073741824', { type: 'int', documentation: 'A file of the log has at most this size.' }),
 ];
 
-function patchConfig(_cluster: MockCluster, { body }: MockRequest): unknown {
+function patchConfig(_cluster: MockCluster, { body, query }: MockRequest): unknown {
+  const result = { entries: topicConfig, deletesRecords: false, warnings: [] };
+  if (query.has('dryRun')) return result;
   for (const [name, value] of Object.entries((body?.['set'] ?? {}) as Record<string, string>)) {
     const index = topicConfig.findIndex((one) => one.name === name);
     const old = topicConfig[index];
     if (old !== undefined) topicConfig[index] = { ...old, value, source: 'topic' };
   }
-  return {};
+  return result;
 }
 
 const brokerConfig: readonly ConfigEntry[] = [
