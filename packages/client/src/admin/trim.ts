@@ -24,7 +24,7 @@ export interface Trim extends TopicPartition {
 
 const deliveryDelayKey = 'jackdaw.delivery.delay.ms';
 /** The bit of the DELETE operation in a topic's authorized operations. */
-const deleteBit = 0b100_0000;
+const deleteBit = 1 << 6;
 /** How far in the future a timestamp may be and still be plausible, allowing for time zones and clock skew. */
 const maxFutureMs = 86_400_000;
 
