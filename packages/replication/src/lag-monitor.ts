@@ -45,12 +45,13 @@ export interface LagWindow {
   readonly isOverloaded: boolean;
 }
 
+/** It exists from a disk's first lagging window until `keptWindows` have passed without another. */
 interface DiskHistory {
   /** The levels of the latest windows that had samples, oldest first. */
-  readonly levels: number[];
-  /** The result of the latest window that lagged, if any did. */
+  levels: readonly number[];
+  /** The result of the latest window that lagged, and the number of windows since. */
   readonly latest: LaggingReplica;
-  idleWindows: number;
+  quietWindows: number;
 }
 
 export const lagWindowMs = 1_000;
@@ -69,8 +70,8 @@ const rules = [
   { windows: 30, minLagging: 10, recentWindows: 3 },
 ] as const;
 const keptWindows = 30;
-/** A report outlasts this many windows without writes, so that the controller can act on it. */
-const maxIdleWindows = 2;
+/** A report outlasts the lag by at most this many windows, so that the controller can act on it. */
+const maxQuietWindows = 2;
 /** Stepping by an irrational number keeps the sampling from falling in step with a regular pattern of appends. */
 const goldenRatio = 0.618_033_988_75;
 
@@ -123,26 +124,23 @@ export class LagMonitor {
 
   /** Ends a window, and returns the worst lag of each broker that keeps lagging. Call it every {@link lagWindowMs}. */
   closeWindow(window: LagWindow): LaggingReplica[] {
-    for (const [disk, history] of this.#histories) if (++history.idleWindows > keptWindows) this.#histories.delete(disk);
+    for (const [disk, history] of this.#histories) if (++history.quietWindows > keptWindows) this.#histories.delete(disk);
     for (const [disk, ms] of this.#progressMs) if (window.nowMs - ms >= minStallMs) this.#progressMs.delete(disk);
     for (const [disk, lags] of this.#judgeSamples(window)) {
       const latest = lags.sort((a, b) => a.level - b.level || a.lagMs - b.lagMs)[(lags.length - 1) >> 1];
       if (latest === undefined) continue;
       const before = this.#histories.get(disk);
       const levels = [...(before?.levels ?? []), latest.level].slice(-keptWindows);
-      this.#histories.set(disk, {
-        levels,
-        latest: latest.level === lagLevels.none ? (before?.latest ?? latest) : latest,
-        idleWindows: 0,
-      });
+      if (latest.level > lagLevels.none) this.#histories.set(disk, { levels, latest, quietWindows: 0 });
+      else if (before !== undefined) before.levels = levels;
     }
     this.#finished = [];
     this.#openingBrokers.clear();
     this.#sampledShare = samplesPerWindow / Math.max(1, this.#offers);
     this.#offers = 0;
     const worst = new Map<NodeId, LaggingReplica>();
-    for (const { levels, latest, idleWindows } of this.#histories.values()) {
-      const level = idleWindows > maxIdleWindows ? lagLevels.none : sustainedLevel(levels);
+    for (const { levels, latest, quietWindows } of this.#histories.values()) {
+      const level = quietWindows > maxQuietWindows ? lagLevels.none : sustainedLevel(levels);
       if (level > (worst.get(latest.brokerId)?.level ?? lagLevels.none)) worst.set(latest.brokerId, { ...latest, level });
     }
     return [...worst.values()];

@@ -8,6 +8,7 @@ import { leaderFixture } from './partition-fixture.ts';
 interface Load {
   /** For each partition, the milliseconds that brokers 1 (the leader), 2 and 3 take to store a write that is made at `nowMs`. */
   readonly waitsMs: (nowMs: number) => number[][];
+  readonly reportedFromMs?: number;
   readonly seconds?: number;
   readonly acks?: 1 | -1;
   readonly isOverloaded?: boolean;
@@ -18,6 +19,7 @@ interface Load {
 function reportsOf({
   waitsMs,
   seconds = 6,
+  reportedFromMs = 0,
   acks = -1,
   isOverloaded = false,
   isWritten = (ms) => ms % 200 === 0,
@@ -51,7 +53,7 @@ function reportsOf({
     if (nowMs % 1_000 !== 0) continue;
     for (const { leader } of partitions) leader.maybeProposeIsr(nowMs);
     for (const { brokerId, level } of lagMonitor.closeWindow({ nowMs, lagMs: 250, diskLagMs: 100, isOverloaded })) {
-      reports.add(`${brokerId} ${Object.keys(lagLevels)[level]}`);
+      if (nowMs >= reportedFromMs) reports.add(`${brokerId} ${Object.keys(lagLevels)[level]}`);
     }
   }
   return [...reports];
@@ -110,4 +112,10 @@ test('A31: a spared follower neither holds the high watermark nor joins the ISR,
   assert.equal(leader.maybeProposeIsr(0), null);
   brokers.set(3, third);
   assert.equal(leader.maybeProposeIsr(0)?.isr.length, 3);
+});
+
+test('a lag that has ended is not reported again when writes resume after a break', () => {
+  const waitsMs = (ms: number): number[][] => [ms < 8_000 ? [10, 10, 400] : fast];
+  const isWritten = (ms: number): boolean => ms % 200 === 0 && (ms < 7_500 || ms > 15_000);
+  assert.deepEqual(reportsOf({ waitsMs, isWritten, seconds: 20, reportedFromMs: 15_000 }), []);
 });

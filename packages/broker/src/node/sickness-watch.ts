@@ -88,7 +88,7 @@ export class SicknessWatch implements Sickness {
     core.metadata.subscribe(({ changedBrokers }) => {
       for (const { brokerId, before, after } of changedBrokers.values()) {
         const sideline = after?.sideline ?? null;
-        if (sideline === null || sideline.sinceMs === before?.sideline?.sinceMs || sideline.sinceMs < startedMs) continue;
+        if (sideline === null || sideline.reason === before?.sideline?.reason || sideline.sinceMs < startedMs) continue;
         environment.log.warn({ brokerId, reason: sideline.reason }, `broker ${brokerId} sidelined: ${sideline.detail}`);
       }
     });

@@ -17,8 +17,8 @@ export interface Suspicion extends Diagnosis {
 
 export interface Verdict {
   readonly brokerId: NodeId;
-  /** Null readmits the broker. */
-  readonly sideline: Omit<Sideline, 'sinceMs'> | null;
+  /** Null readmits the broker. Only a verdict that amends an earlier one has `sinceMs`. */
+  readonly sideline: Sideline | Omit<Sideline, 'sinceMs'> | null;
 }
 
 /** Brokers report every second while anything is wrong, so an older lag may be over. */
@@ -116,6 +116,9 @@ export class SickBrokers {
     });
     for (const { brokerId, sideline } of this.#image.brokers.values()) {
       if (sideline === null || sideline.reason === 'operator') continue;
+      const { reason, detail = '' } = this.#suspicions.get(brokerId) ?? {};
+      // Leaders may report a lag before the broker has reported the disk that causes it.
+      if (reason === 'disk' && sideline.reason !== reason) return { brokerId, sideline: { ...sideline, reason, detail } };
       const probationMs = due.length > 0 ? Math.min(shortProbationMs, sideline.probationMs) : sideline.probationMs;
       if (settings.isAutomatic && nowMs - (this.#wellSinceMs.get(brokerId) ?? Infinity) < probationMs) continue;
       sometimes('controller: broker readmitted');

@@ -33,7 +33,7 @@ export function recordVerdict(decision: Decision, { brokerId, sideline }: Verdic
     decision.events.push({ type: 'broker-readmitted', brokerId });
     return;
   }
-  decision.push({ type: 'sideline', brokerId, ...sideline, sinceMs: wallTimeOf(context.nowMs, context) });
+  decision.push({ type: 'sideline', brokerId, sinceMs: wallTimeOf(context.nowMs, context), ...sideline });
   decision.events.push({ type: 'broker-sidelined', brokerId, ...sideline });
 }
 

@@ -231,3 +231,21 @@ test('a broker that an operator has readmitted is sidelined again only on new ev
   assert.equal(run(cluster, 4, thirdDiskSlow), '');
   assert.equal(run(cluster, 2, thirdDiskSlow), '3 disk');
 });
+
+test('a broker that an operator has sidelined replaces one that falls sick', () => {
+  const cluster = newCluster();
+  byHand(cluster, 2, true);
+  run(cluster, 2, thirdDiskSlow);
+  assert.equal(stateOf(cluster), '1:13');
+  cluster.alterIsr('orders', [1, 2, 3]);
+  run(cluster, 1, thirdDiskSlow);
+  assert.equal(stateOf(cluster), '1:12');
+});
+
+test('a verdict names the disk once the broker has reported it, and keeps its time', () => {
+  const cluster = newCluster();
+  assert.equal(run(cluster, 2, { 1: lagging('late', 3) }), '3 slow');
+  const sinceMs = sickOf(cluster)[0]?.sinceMs;
+  assert.equal(run(cluster, 1, thirdDiskSlow), '3 disk');
+  assert.equal(sickOf(cluster)[0]?.sinceMs, sinceMs);
+});
