@@ -18,8 +18,9 @@ function expectOneOwner({ others }: HistoryIndex, report: Report): void {
     if (event.op !== 'own') continue;
     for (const key of event.keys) {
       const line = `${event.group} generation ${event.generation}: ${key}`;
-      const owner = owners.get(line) ?? event.process;
-      if (owner !== event.process) report('double-owner', `${line} belongs to ${owner} and to ${event.process}`);
+      const member = event.instanceId ?? event.process;
+      const owner = owners.get(line) ?? member;
+      if (owner !== member) report('double-owner', `${line} belongs to ${owner} and to ${event.process}`);
       owners.set(line, owner);
     }
   }

@@ -155,6 +155,8 @@ export interface Committed {
 /** A group member was assigned partitions. */
 export interface Owned {
   readonly op: 'own';
+  /** Set for a static member of a KIP-848 group. Its successor inherits its partitions within the same epoch. */
+  readonly instanceId?: string;
   /** The member's instance id if it is static, and otherwise its member id. */
   readonly process: string;
   readonly group: string;

@@ -186,7 +186,15 @@ export class AssignedMember {
     this.#ownerSince = this.epoch;
     const process = this.#client.name;
     const generation = this.epoch;
-    this.#context.recorder.add({ op: 'own', process, group: assignedGroup, generation, keys: [about.key], reader: process });
+    this.#context.recorder.add({
+      op: 'own',
+      process,
+      group: assignedGroup,
+      generation,
+      keys: [about.key],
+      reader: process,
+      ...(this.#instanceId !== null && { instanceId: this.#instanceId }),
+    });
   }
 
   #hasIt(partitions = this.#owned): boolean {
