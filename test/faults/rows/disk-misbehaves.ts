@@ -29,7 +29,7 @@ const progressWithinMs = 40_000;
 const readmitWithinMs = 120_000;
 
 /** The kinds of files whose calls fail in turn, each identified by a substring of its path. */
-const places = { segment: '/faults-', quorum: '/raft/', checkpoint: 'checkpoint' } as const;
+const places = { segment: '/faults-', journal: '.jackdaw-journal', quorum: '/raft/', checkpoint: 'checkpoint' } as const;
 type FileKind = keyof typeof places;
 
 interface Failure {
@@ -40,8 +40,8 @@ interface Failure {
 }
 
 const failures: readonly Failure[] = [
-  { name: 'eio-sync', call: 'sync', what: 'a sync', places: ['segment', 'quorum', 'checkpoint'] },
-  { name: 'eio-write', call: 'write', what: 'a write', places: ['segment', 'quorum', 'checkpoint'] },
+  { name: 'eio-sync', call: 'sync', what: 'a sync', places: ['segment', 'journal', 'quorum', 'checkpoint'] },
+  { name: 'eio-write', call: 'write', what: 'a write', places: ['segment', 'journal', 'quorum', 'checkpoint'] },
   { name: 'eio-read', call: 'read', what: 'a read', places: ['segment'] },
 ];
 
@@ -169,9 +169,11 @@ function prepareFailure(call: Rule['call'], turns: readonly FileKind[]): Prepare
   let next = 0;
   let outputBefore = 0;
   let fileKind: FileKind = 'segment';
+  // Small appends are synced in the journal, so under this load only a roll syncs a segment soon.
+  const rolls = call === 'sync' ? ['log.roll.ms=5000'] : [];
   const { cluster, tearDown } = withLibraryUnder();
   return {
-    cluster: { ...cluster, settings: ['log.flush.offset.checkpoint.interval.ms=2000'] },
+    cluster: { ...cluster, settings: ['log.flush.offset.checkpoint.interval.ms=2000', ...rolls] },
     tearDown,
     inject: async (run, prng) => {
       fileKind = turns[next++ % turns.length] as FileKind;
