@@ -5,15 +5,13 @@ import { ErrorCode } from '@jackdaw/protocol';
 import {
   describeGroup,
   describeGroupLag,
-  describeShareBacklog,
   describeShareGroup,
+  describeShareProgress,
   fetchOffsets,
-  fetchShareOffsets,
   formatAddress,
   KafkaError,
   listOffsets,
   partitionKey,
-  withAddedPartitions,
   type Cluster,
   type GroupDescription,
   type GroupLag,
@@ -103,14 +101,10 @@ export async function viewGroup(cluster: Cluster, groupId: string, lag?: LagOpti
 
 /** Builds the view of a share group. Rows name no member, because many members can consume the same partition. */
 async function viewShareGroup(cluster: Cluster, group: ShareGroupDescription): Promise<GroupView> {
-  const offsets = await withAddedPartitions(cluster, await fetchShareOffsets(cluster, group.groupId));
-  const [{ logs, partitions }, backlog] = await Promise.all([
-    logsOf(cluster, offsets),
-    describeShareBacklog(cluster, group.groupId, offsets),
-  ]);
+  const offsets = await describeShareProgress(cluster, group.groupId);
+  const { logs, partitions } = await logsOf(cluster, offsets);
   const noMember = { consumerId: null, host: null, clientId: null };
-  const rows = offsets.map(({ topic, partition, startOffset: currentOffset, leaderEpoch }, i) => {
-    const lag = backlog[i]?.lag ?? null;
+  const rows = offsets.map(({ topic, partition, startOffset: currentOffset, leaderEpoch, lag }) => {
     const { start: logStartOffset = null, end: logEndOffset = null } = logs.get(partitionKey(topic, partition)) ?? {};
     return { group: group.groupId, topic, partition, currentOffset, leaderEpoch, logStartOffset, logEndOffset, lag, ...noMember };
   });

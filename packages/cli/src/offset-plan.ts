@@ -2,6 +2,7 @@
 import { partitionKey, type PartitionOffset } from '@jackdaw/client';
 import { UsageError } from './failure.ts';
 import { readTextFile } from './input/encoding.ts';
+import { undoHeading } from './reset-notes.ts';
 
 interface Line {
   readonly number: number;
@@ -40,10 +41,19 @@ const groupColumns = [
   /^(?:"((?:[^"]|"")*)"|([^"\t]*))\t(.*)$/,
 ];
 
-/** Returns the lines that are not blank. */
+/** The messages that a reset or a skip prints around the old offsets. */
+const resetMessage =
+  /^((warning|error|hint): |(reset \d+|\d+ other) partition\(s\) |(start the consumers|waiting for the members) of )/;
+
+/**
+ * Returns the lines that are not blank. If the file is the standard error of a reset, its messages are dropped too. A second undo
+ * heading stays and is rejected, because the offsets below it may belong to another group.
+ */
 function readLines(file: string): Line[] {
   const lines = readTextFile(file).split(/\r\n|\r|\n/);
-  return lines.map((text, i) => ({ number: i + 1, text })).filter(({ text }) => !isBlank(text));
+  const heading = lines.findIndex((text) => text.startsWith(undoHeading));
+  const isMessage = (text: string, i: number): boolean => heading >= 0 && (i === heading || resetMessage.test(text));
+  return lines.flatMap((text, i) => (isBlank(text) || isMessage(text, i) ? [] : [{ number: i + 1, text }]));
 }
 
 function parsePlan(lines: readonly Line[]): Map<string, PartitionOffset> {

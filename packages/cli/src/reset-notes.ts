@@ -3,12 +3,14 @@ import { partitionKey, type PlannedReset, type ResetTarget } from '@jackdaw/clie
 import { shellQuote } from './invocation.ts';
 import type { Output } from './output/output.ts';
 
+export const undoHeading = 'to undo this, save the old offsets below';
+
 /** Prints the current offsets in the form that `--from-file` reads. Call it before they are changed. */
 export function offerUndo(out: Output, groupId: string, rows: readonly Omit<PlannedReset, 'newOffset'>[]): void {
   const committed = rows.filter(({ currentOffset }) => currentOffset !== null);
   if (committed.length === 0) return;
   const command = `jackdaw group reset-offsets ${shellQuote(groupId)} --from-file old-offsets.csv --execute`;
-  out.note(`to undo this, save the old offsets below as old-offsets.csv, and run \`${command}\``);
+  out.note(`${undoHeading} as old-offsets.csv, and run \`${command}\``);
   for (const { topic, partition, currentOffset } of committed) out.note(`${topic},${partition},${currentOffset}`);
   const others = rows.length - committed.length;
   if (others > 0) out.note(`${others} other partition(s) had no committed offset, and would keep their new one`);

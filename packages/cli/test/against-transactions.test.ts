@@ -58,7 +58,7 @@ test('an open transaction can be listed, described and aborted', { skip }, async
   const hanging = await run(`txn find-hanging ${topic} --older-than 0s`);
   assert.match(hanging.stdout + hanging.stderr, /no hanging transactions/);
   const aborted = await run(`transaction abort ${transactionalId}`);
-  assert.match(aborted.stderr, /aborted the transaction of/);
+  assert.match(aborted.stderr, /records of any open transaction are discarded.*\naborted the transaction of/);
   await assert.rejects(producer.commit(), { name: 'KafkaError' });
   assert.equal(await committed(), '1\n2\n');
 });

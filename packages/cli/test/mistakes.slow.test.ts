@@ -6,7 +6,15 @@ import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { after, before, test } from 'node:test';
 import { promisify } from 'node:util';
-import { deleteRecords, fetchOffsets } from '@jackdaw/client';
+import {
+  alterShareOffsets,
+  createAcls,
+  deleteRecords,
+  fetchOffsets,
+  fetchShareOffsets,
+  GroupConsumer,
+  type Acl,
+} from '@jackdaw/client';
 import { jackdawBin } from '@jackdaw/harness';
 import { startCluster, type TestCluster } from '@jackdaw/testing';
 import type { Context } from '../src/command.ts';
@@ -103,7 +111,12 @@ test('the old offsets that a reset or a skip prints undo it', async () => {
     'group skip undone -t read --offset 1-3',
     'scripts run kafka-consumer-groups --reset-offsets --group undone --topic read --to-latest',
   ]) {
-    writeFileSync(file, /--from-file old-offsets.csv.*\n(.*)/.exec(await stderrOf(`${line} --execute`))?.[1] ?? '');
+    const captured = await stderrOf(`${line} --execute`);
+    for (const invalid of [captured + captured, `${captured}read,0,x`]) {
+      writeFileSync(file, invalid);
+      await stderrOf(`group reset-offsets undone --from-file ${file} --execute`, 2);
+    }
+    writeFileSync(file, captured);
     assert.deepEqual(await committed('undone'), [4]);
     await stderrOf(`group reset-offsets undone --from-file ${file} --execute`);
     assert.deepEqual(await committed('undone'), [1]);
@@ -129,4 +142,78 @@ test('kafka-consumer-groups reads every form of plan from a pipe', { skip: proce
 
 test('config get -o kafka includes static configs', async () => {
   assert.match((await jackdaw(argsOf('broker config get 1 -o kafka'))).stdout, /^ {2}log.retention.hours=72 /m);
+});
+
+test('a stopped share group is at the log start of an added partition, for its lag, a reset and the undo', async () => {
+  const client = await cluster.client();
+  await fill('grown');
+  for (const group of ['kept', 'restored']) await alterShareOffsets(client, group, [{ topic: 'grown', partition: 0, offset: 4 }]);
+  await stderrOf('topic alter grown -p 2');
+  await cluster.waitForLeader('grown', 1);
+  await cluster.produce(
+    'grown',
+    ['a', 'b', 'c'].map((value) => ({ value, partition: 1 })),
+  );
+  await deleteRecords(client, [{ topic: 'grown', partition: 1, beforeOffset: 1 }]);
+  assert.match((await jackdaw(argsOf('group describe kept -o kafka'))).stdout, /grown +1 +1 +2\b/);
+  await stderrOf('group reset-offsets kept -t grown --to-current --execute');
+  const file = join(cluster.directory, 'share-offsets.csv');
+  writeFileSync(file, await stderrOf('group reset-offsets restored -t grown --to-latest --execute'));
+  await stderrOf(`group reset-offsets restored --from-file ${file} --execute`);
+  for (const group of ['kept', 'restored'])
+    assert.equal((await fetchShareOffsets(client, group)).find(({ partition }) => partition === 1)?.startOffset, 1);
+});
+
+test('adding partitions names the running groups that have not committed', async (t) => {
+  await fill('watched');
+  await stderrOf('group reset-offsets settled -t watched --to-earliest --execute');
+  for (const groupId of ['fresh', 'settled']) {
+    const consumer = new GroupConsumer(await cluster.client(), {
+      groupId,
+      topics: ['watched'],
+      autoOffsetReset: 'earliest',
+      autoCommit: false,
+    });
+    t.after(() => consumer.close());
+    await cluster.waitFor('a record', async () => (await consumer.poll(200)).length > 0);
+  }
+  for (const line of ['topic alter watched -p 2 --dry-run', 'scripts run kafka-topics --alter --topic watched --partitions 2'])
+    assert.match(await stderrOf(line), /warning: 1 running group.* "watched": "fresh"; with auto.offset.reset=latest/);
+});
+
+test('a preview counts the records that a delivery delay hides', async () => {
+  await fill('delayed', { 'jackdaw.delivery.delay.ms': '3600000', 'message.timestamp.type': 'LogAppendTime' });
+  assert.match(await stderrOf('topic alter delayed --dry-run -c retention.bytes=1'), /applies to 4 delayed record/);
+  assert.equal(await stderrOf('topic alter delayed --dry-run -c retention.ms=-1'), '');
+});
+
+test('a change of a default reports what ACLs hide as unknown, and names no hidden topic', async (t) => {
+  const config = { 'authorizer.class.name': 'StandardAuthorizer', 'allow.everyone.if.no.acl.found': 'true' };
+  const guarded = await startCluster({ config });
+  t.after(() => guarded.stop());
+  const run = (line: string) => jackdaw([...line.split(' '), '--bootstrap-server', guarded.bootstrapServers]);
+  const setDefault = async (pair: string) => (await run(`broker config set default ${pair}`)).stderr;
+  await guarded.createTopic('mine', { configs: { 'retention.ms': '-1' } });
+  await guarded.createTopic('secret', { configs: { 'retention.ms': '-1', 'jackdaw.protected': 'true' } });
+  await guarded.produce('mine', ['a']);
+  assert.match(await setDefault('log.retention.bytes=1'), /Topic secret is protected/);
+  const acl: Acl = {
+    resourceType: 'TOPIC',
+    resourceName: 'mine',
+    patternType: 'LITERAL',
+    principal: 'User:*',
+    host: '*',
+    operation: 'ALTER',
+    permission: 'ALLOW',
+  };
+  await createAcls(await guarded.client(), [acl, { ...acl, resourceName: 'secret', principal: 'User:owner' }]);
+  await guarded.waitFor('the ACLs', async () => !(await run('topic list')).stdout.includes('secret'));
+
+  const warnings = await setDefault('log.retention.ms=1');
+  assert.match(warnings, /is unknown, .*: mine\n.*hidden from this preview/);
+  const rejection = await setDefault('log.retention.bytes=1');
+  assert.match(rejection, /POLICY_VIOLATION: .* a protected topic/);
+  assert.doesNotMatch(warnings + rejection, /secret|will be permanently deleted/);
+  assert.equal(await setDefault('log.retention.ms=30d'), '');
+  assert.equal((await run('topic alter mine -p 2')).code, 0);
 });

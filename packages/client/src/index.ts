@@ -188,6 +188,7 @@ export {
   describeShareGroup,
   fetchGroupPositions,
   fetchShareOffsets,
+  withAddedPartitions,
   type ShareGroupDescription,
   type ShareOffset,
 } from './admin/share-groups.ts';
@@ -316,7 +317,7 @@ export {
   type LagStatus,
 } from './admin/group-lag.ts';
 export { ageOfRecord, catchUpMsOf, defaultStuckAfterMs, type LagTrend, type LagWarning } from './admin/lag-assessment.ts';
-export { describeShareBacklog, withAddedPartitions, type ShareBacklog } from './admin/share-backlog.ts';
+export { describeShareBacklog, describeShareProgress, type ShareBacklog } from './admin/share-backlog.ts';
 export { countScheduledRecords } from './admin/count-scheduled-records.ts';
 export {
   supportsJobFeatures,

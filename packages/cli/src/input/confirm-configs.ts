@@ -13,6 +13,6 @@ export async function confirmConfigChange(
   const { deletesRecords, warnings } = await previewConfigChange(cluster, resource, changes);
   for (const warning of warnings) context.out.warn(warning);
   if (!deletesRecords || !mayAsk || context.globals.yes || !hasTerminal(context)) return;
-  const warning = `This change deletes records at ${describeTarget(context, cluster)}`;
+  const warning = `This change can delete records at ${describeTarget(context, cluster)}`;
   await confirm(context, { warning, answer: resource.type === 'topic' ? resource.name : 'yes', withoutTerminal: 'goOn' });
 }

@@ -1,5 +1,5 @@
 /**
- * Finds the groups that read given topics, so that a redrive can warn that they will see its records too.
+ * Finds the groups that read given topics, so that a command can warn of its effect on them.
  */
 import { describeGroup, describeShareGroup, fetchOffsets, fetchShareOffsets, listGroups } from '@jackdaw/client';
 import type { Cluster, ListedGroup, TopicPartition } from '@jackdaw/client';
@@ -12,7 +12,8 @@ export interface TopicReaders {
 
 const maxConcurrentGroups = 16;
 
-export async function findReaders(cluster: Cluster, topics: readonly string[]): Promise<TopicReaders> {
+/** `select` returns the partitions that make a group count as a reader. */
+export async function findReaders(cluster: Cluster, topics: readonly string[], select = partitionsOf): Promise<TopicReaders> {
   const groupsByTopic = new Map(topics.map((topic): [string, string[]] => [topic, []]));
   let isComplete = true;
   const onFailure = (): never[] => {
@@ -22,7 +23,7 @@ export async function findReaders(cluster: Cluster, topics: readonly string[]): 
   const groups = topics.length === 0 ? [] : await listGroups(cluster, { onSilent: onFailure }).catch(onFailure);
   for (let start = 0; start < groups.length; start += maxConcurrentGroups) {
     const checks = groups.slice(start, start + maxConcurrentGroups).map(async (group) => {
-      const partitions = await partitionsOf(cluster, group).catch(onFailure);
+      const partitions = await select(cluster, group).catch(onFailure);
       for (const topic of new Set(partitions.map((one) => one.topic))) groupsByTopic.get(topic)?.push(group.groupId);
     });
     await Promise.all(checks);

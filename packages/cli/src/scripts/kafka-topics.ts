@@ -10,6 +10,7 @@ import { parsePattern } from '../input/quantities.ts';
 import { inHashOrder, stringHash } from '../output/java-hash-order.ts';
 import { kafkaPartitionLine, kafkaTopicLine, withConfigsInKafkaOrder } from '../output/kafka-topics.ts';
 import { chosenFilters, partitionFilters, readTopicViews } from '../topic-view.ts';
+import { warnOfUncommittedGroups } from '../uncommitted-groups.ts';
 import { adminConnection, connectionOptions } from './connection-options.ts';
 import { expectOneAction, expectWith, expectWithout, warnOfOperands } from './option-rules.ts';
 import type { ScriptArgs } from './script-args.ts';
@@ -150,7 +151,11 @@ async function alter(args: ScriptArgs, context: Context): Promise<void> {
     // The assignment covers the existing partitions too, which do not move.
     ...(assignments.length > 0 && { assignments: assignments.slice(topic.partitions.length) }),
   }));
-  if (increases.length > 0) expectAllDone(await createPartitions(await context.connect(), increases));
+  if (increases.length === 0) return;
+  const cluster = await context.connect();
+  const names = increases.map(({ name }) => name);
+  await warnOfUncommittedGroups(context.out, cluster, names);
+  expectAllDone(await createPartitions(cluster, increases));
 }
 
 async function remove(args: ScriptArgs, context: Context): Promise<void> {

@@ -2,6 +2,7 @@
 import { errorMessageOf, expectDefined, formatAmount } from '@jackdaw/base';
 import { brokerRetentionKeys, ConfigView, retentionOf, topicRetentionKeys, withChanges, type ConfigMap } from '@jackdaw/metadata';
 import type { Cluster } from '../cluster.ts';
+import { hasHiddenTopics } from './cluster-info.ts';
 import {
   alterConfigs,
   describeConfigs,
@@ -11,8 +12,9 @@ import {
   type ConfigResource,
   type ConfigSource,
 } from './configs.ts';
-import { LossEstimator, type RetentionChange, type TopicLoss } from './retention-loss.ts';
+import { canDeleteRecords, LossEstimator, type RetentionChange, type TopicLoss } from './retention-loss.ts';
 import { listTopicsInPages } from './topics.ts';
+import { deliveryDelayKey } from './trim.ts';
 
 export interface ConfigPreview {
   /** True if the change deletes records, or may do so. */
@@ -26,9 +28,14 @@ type Values = ReadonlyMap<string, string | null>;
 const maxListedTopics = 10;
 const topicsPerRequest = 200;
 /** A function, so that a bundle which does not preview configs can omit the metadata package. */
-const topicKeys = (): string[] => [...topicRetentionKeys, 'mirror.name'];
+const topicKeys = (): string[] => [...topicRetentionKeys, 'mirror.name', deliveryDelayKey];
 /** A retention time below this was probably meant in another unit. */
 const minPlausibleRetentionMs = 60_000;
+/** A change of defaults that is harmless with each of these topic overrides is harmless for a topic whose configs are unknown. */
+const possibleOverrides: readonly (readonly [string, string])[] = [
+  ['cleanup.policy', 'compact,delete'],
+  ['retention.ms', '1'],
+];
 
 /**
  * Previews `set` and `delete` operations. A change that the brokers would reject gets no warnings. If the records cannot be
@@ -46,7 +53,7 @@ export async function previewConfigChange(
   const { error } = await alterConfigs(cluster, resource, changes, { validateOnly: true });
   if (error !== undefined) return { deletesRecords: false, warnings: [] };
   const findLosses = resource.type === 'topic' ? lossesOfTopic : lossesOfDefaults;
-  const losses = await findLosses(cluster, resource.name, values).then(summarize, (failure: unknown) => [
+  const losses = await findLosses(cluster, resource.name, values).catch((failure: unknown) => [
     `this change may delete records, which could not be counted: ${errorMessageOf(failure)}`,
   ]);
   return { deletesRecords: losses.length > 0, warnings: [...losses, ...findMissingUnits(values), ...warnings] };
@@ -72,7 +79,7 @@ function findMissingUnits(values: Values): string[] {
   });
 }
 
-async function lossesOfTopic(cluster: Cluster, topic: string, values: Values): Promise<TopicLoss[]> {
+async function lossesOfTopic(cluster: Cluster, topic: string, values: Values): Promise<string[]> {
   const entries = await entriesOf(cluster, { type: 'topic', name: topic }, topicKeys());
   // Synonyms are listed in order of precedence, so the first value of a name wins.
   const inherited = valuesOf(entries.flatMap(({ synonyms }) => synonyms.toReversed()));
@@ -81,11 +88,11 @@ async function lossesOfTopic(cluster: Cluster, topic: string, values: Values): P
   const view = new ConfigView(needsBroker ? valuesOf(await brokerEntriesOf(cluster, '')) : inherited);
   const configs = valuesOf(entries);
   const [before, after] = [retentionOf(configs, view), retentionOf(withChanges(configs, values), view)];
-  return await new LossEstimator(cluster).estimate([{ topic, before, after, isMirrored: configs.has('mirror.name') }]);
+  return summarize(await new LossEstimator(cluster).estimate([{ topic, before, after, ...topicKindOf(configs) }]));
 }
 
 /** An empty `brokerId` stands for the default of all brokers, which is evaluated with the config file of one of them. */
-async function lossesOfDefaults(cluster: Cluster, brokerId: string, values: Values): Promise<TopicLoss[]> {
+async function lossesOfDefaults(cluster: Cluster, brokerId: string, values: Values): Promise<string[]> {
   const synonyms = (await brokerEntriesOf(cluster, brokerId)).flatMap((entry) => entry.synonyms);
   const layerOf = (source: ConfigSource): ConfigMap => valuesOf(synonyms.filter((one) => one.source === source));
   const viewAfter = (changes: Values): ConfigView => {
@@ -96,20 +103,38 @@ async function lossesOfDefaults(cluster: Cluster, brokerId: string, values: Valu
     return new ConfigView(new Map([...layerOf('static'), ...dynamic]));
   };
   const [oldView, newView] = [viewAfter(new Map()), viewAfter(values)];
+  const changeOf = (topic: string, overrides: ConfigMap): RetentionChange => ({
+    topic,
+    before: retentionOf(overrides, oldView),
+    after: retentionOf(overrides, newView),
+    ...topicKindOf(overrides),
+  });
+  if (!possibleOverrides.some((override) => canDeleteRecords(changeOf('', new Map([override]))))) return [];
   const resources = (await listTopicsInPages(cluster)).map(({ name }) => ({ type: 'topic' as const, name }));
   const estimator = new LossEstimator(cluster, brokerId === '' ? null : Number(brokerId));
   const losses: TopicLoss[][] = [];
+  const unreadable: string[] = [];
   for (let start = 0; start < resources.length; start += topicsPerRequest) {
     const described = await describeConfigs(cluster, resources.slice(start, start + topicsPerRequest), { keys: topicKeys() });
-    // A topic whose configs the user may not read has no entries, and so counts as inheriting the defaults.
-    const changes = described.map(({ name: topic, entries }): RetentionChange => {
-      const overrides = valuesOf(entries.filter(({ source }) => source === 'topic'));
-      const isMirrored = overrides.has('mirror.name');
-      return { topic, before: retentionOf(overrides, oldView), after: retentionOf(overrides, newView), isMirrored };
-    });
+    const changes: RetentionChange[] = [];
+    for (const { name, entries, error } of described) {
+      if (error === undefined) changes.push(changeOf(name, valuesOf(entries.filter(({ source }) => source === 'topic'))));
+      else if (error.codeName !== 'UNKNOWN_TOPIC_OR_PARTITION') unreadable.push(name);
+    }
     losses.push(await estimator.estimate(changes));
   }
-  return losses.flat();
+  const lines = summarize(losses.flat());
+  if (unreadable.length > 0) {
+    const names = unreadable.slice(0, maxListedTopics).join(', ') + (unreadable.length > maxListedTopics ? ', …' : '');
+    lines.push(`the effect on ${unreadable.length} topic(s) is unknown, because you may not describe their configs: ${names}`);
+  }
+  if (await hasHiddenTopics(cluster))
+    lines.push('topics that you may not describe are hidden from this preview, and may permanently lose records');
+  return lines;
+}
+
+function topicKindOf(configs: ConfigMap): Pick<RetentionChange, 'isMirrored' | 'hasDeliveryDelay'> {
+  return { isMirrored: configs.has('mirror.name'), hasDeliveryDelay: Number(configs.get(deliveryDelayKey)) > 0 };
 }
 
 async function brokerEntriesOf(cluster: Cluster, brokerId: string): Promise<readonly ConfigEntry[]> {

@@ -17,6 +17,7 @@ export interface RetentionChange {
   readonly after: Retention;
   /** A mirrored topic follows the log start offset of its source, and has no retention of its own. */
   readonly isMirrored: boolean;
+  readonly hasDeliveryDelay: boolean;
 }
 
 export interface TopicLoss {
@@ -79,9 +80,23 @@ export class LossEstimator {
       ({ topic }) => topic,
     );
     const counted = grouped(await this.#count(partitions.filter(({ leaderId }) => leaderId >= 0)), ({ topic }) => topic);
-    return tightened.flatMap(
+    const losses = tightened.flatMap(
       ([topic, tightening]) => lossOf(topic, tightening, counted.get(topic) ?? [], offline.get(topic)?.length ?? 0) ?? [],
     );
+    for (const { topic } of changes.filter(({ hasDeliveryDelay }) => hasDeliveryDelay)) {
+      const hidden = await this.#countDelayed(partitions.filter((one) => one.topic === topic)).catch(() => null);
+      const amount = `${hidden ?? 'an unknown number of'} delayed record(s) of topic "${topic}"`;
+      if (hidden !== 0) losses.push({ records: hidden ?? 0, text: `the change also applies to ${amount}, once they are due` });
+    }
+    return losses;
+  }
+
+  /** Counts the records that a delivery delay hides. Brokers keep them until they are due. Requires CLUSTER_ACTION. */
+  async #countDelayed(partitions: readonly TopicPartition[]): Promise<number> {
+    const queries = partitions.map(({ topic, partition }) => ({ topic, partition, at: 'latest' as const }));
+    const visible = await listOffsets(this.#cluster, queries, { deadlineMs });
+    const stored = await listOffsets(this.#cluster, queries, { deadlineMs, withDelayed: true });
+    return stored.reduce((sum, { offset }, i) => sum + offset - (visible[i]?.offset ?? 0), 0);
   }
 
   async #count(partitions: readonly AffectedPartition[]): Promise<PartitionLoss[]> {
@@ -125,6 +140,10 @@ export class LossEstimator {
     this.#sizes.set(brokerId, sizes);
     return sizes;
   }
+}
+
+export function canDeleteRecords(change: RetentionChange): boolean {
+  return reasonsOf(tighteningOf(change)).length > 0;
 }
 
 function tighteningOf({ before, after, isMirrored }: RetentionChange): Tightening {

@@ -18,7 +18,7 @@ import {
 import { partitionKey, type TopicPartition } from '../records.ts';
 import { byTopic } from './groups.ts';
 import { listOffsets } from './offsets.ts';
-import { fetchShareOffsets, type ShareOffset } from './share-groups.ts';
+import { fetchShareOffsets, withAddedPartitions, type ShareOffset } from './share-groups.ts';
 
 export interface ShareBacklog extends TopicPartition {
   /** The number of unfinished records, including the acquired ones. Null if unknown. */
@@ -86,20 +86,13 @@ export async function describeShareBacklog(
   });
 }
 
-/**
- * Extends a share group's offsets with the other partitions of the same topics. A group has no offsets for partitions that were
- * added while it had no members.
- */
-export async function withAddedPartitions(cluster: Cluster, offsets: readonly ShareOffset[]): Promise<ShareOffset[]> {
-  if (offsets.length === 0) return [];
-  const known = new Set(offsets.map(({ topic, partition }) => partitionKey(topic, partition)));
-  const { topics } = await cluster.fetchMetadata([...new Set(offsets.map(({ topic }) => topic))]);
-  const added = topics.flatMap(({ name: topic, partitions }) =>
-    partitions
-      .filter(({ partition }) => !known.has(partitionKey(topic, partition)))
-      .map(({ partition }) => ({ topic, partition, startOffset: null, leaderEpoch: -1, lag: null })),
-  );
-  return [...offsets, ...added].sort((a, b) => (a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1));
+/** Returns a share group's start offset and lag in every partition of its topics. */
+export async function describeShareProgress(cluster: Cluster, groupId: string): Promise<ShareOffset[]> {
+  const stored = await fetchShareOffsets(cluster, groupId);
+  // The leader of an added partition is not asked, because it has no state yet and would apply `share.auto.offset.reset`.
+  const backlog = await describeShareBacklog(cluster, groupId, stored);
+  const counted = stored.map((offset, i) => ({ ...offset, lag: backlog[i]?.lag ?? null }));
+  return await withAddedPartitions(cluster, counted);
 }
 
 interface PartitionResult {

@@ -4,10 +4,11 @@
 import { apis, ErrorCode, isRetriable, type ShareGroupDescribeResponse } from '@jackdaw/protocol';
 import type { Cluster } from '../cluster.ts';
 import { KafkaError, UnsupportedError, expectSuccess } from '../errors.ts';
-import type { TopicPartition } from '../records.ts';
+import { partitionKey, type TopicPartition } from '../records.ts';
 import { atCoordinator } from './group-coordinator.ts';
 import type { GroupDescription, GroupMember } from './group-description.ts';
 import { byTopic, fetchOffsets } from './groups.ts';
+import { listOffsets } from './offsets.ts';
 import { outcomeOf, type Outcome } from './outcome.ts';
 
 export interface ShareGroupDescription extends Omit<GroupDescription, 'type'> {
@@ -21,6 +22,8 @@ export interface ShareOffset extends TopicPartition {
   /** The number of unfinished records, or null if unknown. */
   readonly lag: number | null;
 }
+
+const listOffsetsDeadlineMs = 5_000;
 
 /** Returns null if the group does not exist or the broker does not support share groups. */
 export async function describeShareGroup(cluster: Cluster, groupId: string): Promise<ShareGroupDescription | null> {
@@ -84,6 +87,32 @@ export function fetchShareOffsets(cluster: Cluster, groupId: string, { isStrict 
   });
 }
 
+/**
+ * Extends a share group's offsets with the other partitions of the same topics. A group has no state for partitions that were
+ * added while it had no members, and will read them from their log start offset, whatever its `share.auto.offset.reset`.
+ */
+export async function withAddedPartitions(cluster: Cluster, offsets: readonly ShareOffset[]): Promise<ShareOffset[]> {
+  if (offsets.length === 0) return [];
+  const known = new Set(offsets.map(({ topic, partition }) => partitionKey(topic, partition)));
+  const { topics } = await cluster.fetchMetadata([...new Set(offsets.map(({ topic }) => topic))]);
+  const missing = topics
+    .flatMap(({ name: topic, partitions }) => partitions.map(({ partition, leaderId }) => ({ topic, partition, leaderId })))
+    .filter(({ topic, partition }) => !known.has(partitionKey(topic, partition)));
+  const offsetsAt = async (at: 'earliest' | 'latest'): Promise<Map<string, number>> => {
+    const queries = missing.filter(({ leaderId }) => leaderId >= 0).map(({ topic, partition }) => ({ topic, partition, at }));
+    const found = await listOffsets(cluster, queries, { deadlineMs: listOffsetsDeadlineMs }).catch(() => []);
+    return new Map(found.map(({ topic, partition, offset }) => [partitionKey(topic, partition), offset]));
+  };
+  const [starts, ends] = await Promise.all([offsetsAt('earliest'), offsetsAt('latest')]);
+  const added = missing.map(({ topic, partition }) => {
+    const [start, end] = [starts, ends].map((bounds) => bounds.get(partitionKey(topic, partition)));
+    // If the leader is unavailable, the lag is unknown, and offset 0 skips no records.
+    const lag = start === undefined || end === undefined ? null : Math.max(0, end - start);
+    return { topic, partition, startOffset: start ?? 0, leaderEpoch: -1, lag };
+  });
+  return [...offsets, ...added].sort((a, b) => (a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1));
+}
+
 /** Returns where a group resumes: a consumer group's committed offsets, or a share group's start offsets. */
 export async function fetchGroupPositions(
   cluster: Cluster,
@@ -91,9 +120,8 @@ export async function fetchGroupPositions(
 ): Promise<(TopicPartition & { readonly offset: number })[]> {
   const committed = await fetchOffsets(cluster, groupId);
   if (committed.length > 0 || (await describeShareGroup(cluster, groupId)) === null) return committed;
-  return (await fetchShareOffsets(cluster, groupId)).flatMap(({ topic, partition, startOffset: offset }) =>
-    offset === null ? [] : [{ topic, partition, offset }],
-  );
+  const offsets = await withAddedPartitions(cluster, await fetchShareOffsets(cluster, groupId));
+  return offsets.flatMap(({ topic, partition, startOffset: offset }) => (offset === null ? [] : [{ topic, partition, offset }]));
 }
 
 /** Sets start offsets and returns one outcome per partition, named "topic-partition". The group must be empty. */

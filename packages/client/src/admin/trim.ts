@@ -22,7 +22,7 @@ export interface Trim extends TopicPartition {
   readonly endOffset: number;
 }
 
-const deliveryDelayKey = 'jackdaw.delivery.delay.ms';
+export const deliveryDelayKey = 'jackdaw.delivery.delay.ms';
 /** The bit of the DELETE operation in a topic's authorized operations. */
 const deleteBit = 1 << 6;
 /** How far in the future a timestamp may be and still be plausible, allowing for time zones and clock skew. */

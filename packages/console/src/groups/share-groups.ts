@@ -2,14 +2,7 @@
  * Describes share groups for the console. The coordinator provides start offsets, and the partition leaders provide the lag and
  * the acquired records.
  */
-import {
-  describeShareBacklog,
-  describeShareGroup,
-  fetchShareOffsets,
-  withAddedPartitions,
-  type Cluster,
-  type GroupMember,
-} from '@jackdaw/client';
+import { describeShareGroup, describeShareProgress, type Cluster, type GroupMember } from '@jackdaw/client';
 import type { GroupDetail, ListedLag, ShareDetail } from '../contract.ts';
 import type { SharePartitionStats } from '../stats/stats.ts';
 import type { TopicTable } from '../stats/topic-table.ts';
@@ -23,10 +16,8 @@ export async function shareGroupOf(
 ): Promise<Omit<BasicDetail, keyof ListedLag | 'rights' | 'share'> | null> {
   const group = await describeShareGroup(cluster, id);
   if (group === null) return null;
-  const found = await withAddedPartitions(cluster, await fetchShareOffsets(cluster, id));
-  const backlog = await describeShareBacklog(cluster, id, found);
-  const offsets = found.map(({ topic, partition, startOffset }, i) => {
-    const lag = backlog[i]?.lag ?? null;
+  const found = await describeShareProgress(cluster, id);
+  const offsets = found.map(({ topic, partition, startOffset, lag }) => {
     // The leader's last report of the end offset may be older than the group's start offset and lag, so `end` is raised to match
     // them.
     const { start = 0, end = 0 } = topics.partitionsOf(topic).get(partition) ?? {};

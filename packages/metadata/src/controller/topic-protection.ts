@@ -29,6 +29,13 @@ export function protectionError(topic: string, consequence: string): ApiError {
   return apiError('POLICY_VIOLATION', `Topic ${topic} is protected, and this request would ${consequence}. ${remedy}`);
 }
 
+function unnamedProtectionError(): ApiError {
+  const remedy = `To allow it, an administrator must first override the default on that topic, or set ${protectedKey}=false.`;
+  return apiError('POLICY_VIOLATION', `This default would remove records of a protected topic. ${remedy}`);
+}
+
+type TopicFilter = (topic: string) => boolean;
+
 /** Checks the resources of one request. Protection is read from the image, so a request cannot lift it for its own changes. */
 export class TopicProtection {
   readonly #image: MetadataImage;
@@ -53,14 +60,20 @@ export class TopicProtection {
     return isExempt ? null : protectionError(topic, 'delete records');
   }
 
-  /** In `changes`, null removes an override. */
-  checkChange({ resourceType, resourceName }: ConfigResource, changes: ReadonlyMap<string, string | null>): ApiError | null {
+  /** In `changes`, null removes an override. The error for a default names a topic only if `mayDescribe` allows it. */
+  checkChange(
+    { resourceType, resourceName }: ConfigResource,
+    changes: ReadonlyMap<string, string | null>,
+    mayDescribe?: TopicFilter,
+  ): ApiError | null {
     const isTopic = resourceType === topicType && this.#isProtected(resourceName);
     const isDefault = resourceType === brokerType && brokerRetentionKeys.some((name) => changes.has(name));
     if (!isTopic && !isDefault) return null;
     const key = configKey(resourceType, resourceName);
     this.#accepted.set(key, withChanges(this.#image.overridesOf(resourceType, resourceName), changes));
-    const error = isTopic ? this.#checkTopic(resourceName, (this.#views ??= this.#brokerViews())) : this.#checkAllTopics();
+    const error = isTopic
+      ? this.#checkTopic(resourceName, (this.#views ??= this.#brokerViews()))
+      : this.#checkAllTopics(mayDescribe);
     if (error !== null) this.#accepted.delete(key);
     if (isDefault) this.#views = null;
     return error;
@@ -76,7 +89,7 @@ export class TopicProtection {
     return isTrue(value) && !isTrue(overrides.get(restoreIncompleteKey)) && this.#image.topicIdsByName.has(topic);
   }
 
-  #checkAllTopics(): ApiError | null {
+  #checkAllTopics(mayDescribe?: TopicFilter): ApiError | null {
     const views = this.#brokerViews();
     // Most topics have the same overrides, so each combination is evaluated once.
     const checked = new Set<string>();
@@ -84,7 +97,7 @@ export class TopicProtection {
       if (!this.#isProtected(topic)) continue;
       const combination = signatureOf(topicRetentionKeys, this.#overridesOf(topicType, topic));
       const error = checked.has(combination) ? null : this.#checkTopic(topic, views);
-      if (error !== null) return error;
+      if (error !== null) return mayDescribe?.(topic) === true ? error : unnamedProtectionError();
       checked.add(combination);
     }
     return null;

@@ -1,8 +1,10 @@
 /** Checks topic protection with this broker's metadata and static config. */
 import { Slices } from '@jackdaw/base';
 import { TopicProtection, type ApiError, type MetadataImage } from '@jackdaw/metadata';
+import type { AccessGuard } from '../../core/security/access-guard.ts';
 import type { BrokerServices } from '../dispatch/broker-services.ts';
 import { checkResource, type AlteredResource } from './config-alterations.ts';
+import { describeTopic } from './described-groups.ts';
 import { syncMetadata } from './metadata-sync.ts';
 
 /** Returns the errors of the rejected items. They are confirmed on current metadata, as protection may just have been lifted. */
@@ -31,11 +33,13 @@ export async function findProtected<Item>(
 /** Checks the resources of AlterConfigs or IncrementalAlterConfigs. Invalid ones are left to the other checks. */
 export function checkProtectedConfigs<R extends AlteredResource>(
   broker: BrokerServices,
+  access: AccessGuard,
   resources: readonly R[],
   changesOf: (image: MetadataImage, resource: R) => ReadonlyMap<string, string | null> | ApiError,
 ): Promise<Map<R, ApiError>> {
+  const mayDescribe = (topic: string): boolean => access.wouldAllow(describeTopic, topic);
   return findProtected(broker, resources, (protection, resource) => {
     const changes = checkResource(broker.nodeId, resource) ?? changesOf(broker.image(), resource);
-    return 'errorCode' in changes ? null : protection.checkChange(resource, changes);
+    return 'errorCode' in changes ? null : protection.checkChange(resource, changes, mayDescribe);
   });
 }

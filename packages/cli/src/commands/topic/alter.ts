@@ -8,6 +8,7 @@ import { defineCommand } from '../../command.ts';
 import { UsageError } from '../../failure.ts';
 import { expectNames, flag, integer, repeated } from '../../input/options.ts';
 import { printOutcomes } from '../../outcomes.ts';
+import { warnOfUncommittedGroups } from '../../uncommitted-groups.ts';
 
 export const command = defineCommand({
   build: (yargs) =>
@@ -33,6 +34,7 @@ export const command = defineCommand({
       if (error?.codeName === 'UNKNOWN_TOPIC_OR_PARTITION') continue;
       await confirmConfigChange(context, cluster, { type: 'topic', name }, changes, { mayAsk: !validateOnly });
     }
+    if (args.partitions !== undefined) await warnOfUncommittedGroups(context.out, cluster, names);
     const outcomes: Outcome[] = [];
     for (const name of names) {
       const change = { name, validateOnly, changes, ...(args.partitions === undefined ? {} : { partitions: args.partitions }) };

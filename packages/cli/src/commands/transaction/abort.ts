@@ -45,7 +45,8 @@ export const command = defineCommand({
 async function abortOf(context: Context, cluster: Cluster, id: string): Promise<void> {
   // Check that the id exists first, because fencing an unknown id would create it.
   const { state, timeoutMs } = await describeTransaction(cluster, id);
-  const warning = `the producer of "${id}" at ${describeTarget(context, cluster)} will be fenced, and must be restarted`;
+  const fencing = `the producer of "${id}" at ${describeTarget(context, cluster)} will be fenced, and must be restarted`;
+  const warning = `${fencing}; the records of any open transaction are discarded, so read_committed consumers never see them`;
   await confirm(context, { warning, answer: id, withoutTerminal: 'goOn' });
   await fenceProducer(cluster, id, timeoutMs);
   context.out.note(
