@@ -12,7 +12,7 @@ const rows = [
   { id: 'classic', lag: 110, mayOmitTopics: false },
   { id: 'consumer', lag: 110, mayOmitTopics: false },
   { id: 'regex', lag: 110, mayOmitTopics: false },
-  { id: 'assigned', lag: 0, mayOmitTopics: true },
+  { id: 'assigned', lag: 10, mayOmitTopics: true },
   { id: 'workers', lag: 10, mayOmitTopics: false },
 ] as const;
 
@@ -85,7 +85,7 @@ for (const { id, lag, mayOmitTopics } of rows) {
       await api.get<GroupDetail>(`/groups/${id}`),
     ];
     for (const view of views) {
-      assert.deepEqual([view?.lag, view?.trend === 'caught-up', view?.mayOmitTopics], [lag, lag === 0, mayOmitTopics]);
+      assert.deepEqual([view?.lag, view?.trend === 'caught-up', view?.mayOmitTopics], [lag, false, mayOmitTopics]);
     }
   });
 }
