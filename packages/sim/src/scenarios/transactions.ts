@@ -55,6 +55,7 @@ export const lateTransactionRequests: Scenario = {
     settings: { ...fastFailover, ...redundant, 'request.timeout.ms': '500' },
     topics: topicsOf(prng, 3),
     workload: { ...transacting, transactionVersion: 2, lateRequests: 0.15 },
+    rpc: { loss: 0, duplicates: 0, reordering: 0, lateCalls: prng.chance(0.7) ? 0.1 : 0 },
     isAlone: true,
   })),
 };
