@@ -47,11 +47,6 @@ const mainRows: readonly PublishedRow[] = [
   ['start three brokers', 'start.3'],
 ];
 
-const failoverRows: readonly PublishedRow[] = [
-  ["the leader's process is killed", 'failover.kill'],
-  ['the leader stops responding, like a dead machine', 'failover.pause'],
-];
-
 /** Medians that differ by less than this factor are not ranked. */
 const minRankedFactor = 1.05;
 
@@ -66,7 +61,6 @@ export function headlineReport(record: BenchRecord): string {
     ratioTable(comparison),
     'For docs/reference/performance.md, some of whose rows the README repeats:',
     publishedTable(comparison, 'with default settings', mainRows),
-    publishedTable(comparison, 'median pause in writes', failoverRows),
     ...(caveats.length === 0 ? [] : [`Caveats: ${caveats.join('; ')}.`]),
   ].join('\n\n')}\n`;
 }

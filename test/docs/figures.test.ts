@@ -1,4 +1,4 @@
-/** The comparisons with Kafka in the performance page and the README must match bench/results.md, apart from rounding. */
+/** The comparisons with Kafka in the performance page and the README must match the results in bench/, apart from rounding. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
@@ -21,8 +21,6 @@ const figures: ReadonlyMap<string, string> = new Map([
   ['transaction commit, p99', 'commit every 100 ms, 1,000 records/s: commitTransaction, p99'],
   ['peak memory per broker', 'produce 1 KiB: memory of a node, peak'],
   ['start three brokers', 'start, 3 nodes'],
-  ["the leader's process is killed", 'leader killed: gap'],
-  ['the leader stops responding, like a dead machine', 'leader paused: gap'],
 ]);
 
 const roundingTolerance = 0.05;
@@ -80,7 +78,12 @@ test('the performance page shows the current result of every headline row', () =
 test("every row of the README's benchmark table is a current result", () => {
   const rows = comparisonsOf('README.md');
   assert.ok(rows.length > 0, 'the README has no table with the columns "Jackdaw" and "Kafka VERSION"');
-  expectCurrent(rows);
+  const faults = comparisonsOf('bench/sick-broker.md');
+  for (const row of rows) {
+    const fault = faults.find(([label]) => label === row[0]);
+    if (fault === undefined) expectCurrent([row]);
+    else assert.deepEqual(row, fault);
+  }
 });
 
 test('all headline rows come from one run', () => {

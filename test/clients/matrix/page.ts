@@ -168,11 +168,11 @@ consuming in a group / committing transactions, if the silent broker is both a l
 
 | client | with defaults | with the settings below |
 |---|---|---|
-| Java | 31 / 30 / 34 s | 6 / 7 / 12 s |
-| librdkafka | 2 / 3 / 62 s | 3 / 4 / 7 s |
-| kafkajs | over 70 s | 10 / over 35 / 6 s |
-| franz-go | 50 / 15 / 8 s | 5 / 4 / 14 s |
-| Jackdaw's own, in the CLI, the gateway and \`jackdaw/queue\` | 2 / 3 / 3 s | |
+| Java | 30 / 30 / 32 s | 5 / 5 / 7 s |
+| librdkafka | 2 / 2 / 61 s | 3 / 3 / 6 s |
+| kafkajs | over 70 s | 8 / 12 / 17 s |
+| franz-go | 20 / 15 / 12 s | 5 / 3 / 5 s |
+| Jackdaw's own, in the CLI, the gateway and \`jackdaw/queue\` | 2 / 4 / 4 s | |
 
 - **Java:** \`request.timeout.ms=5000\` and \`socket.connection.setup.timeout.ms=2000\`.
 - **librdkafka:** \`socket.timeout.ms=5000\` and \`socket.connection.setup.timeout.ms=2000\`.
