@@ -4,6 +4,7 @@
  */
 import { writeFileSync } from 'node:fs';
 import type { Scenario } from '../scenarios/scenario.ts';
+import { readCheckpoint, writeCheckpoint } from './checkpoint.ts';
 import type { BatchCommand } from './command-line.ts';
 import { profiles } from './profiles.ts';
 import { asJson, failureLine, finalLines, isGood, progressLine } from './report.ts';
@@ -23,10 +24,19 @@ const progressMs = { terminal: 500, file: 10_000 };
 export async function runBatch(command: BatchCommand, print: (line: string) => void): Promise<number> {
   const began = performance.now();
   const elapsedMs = (): number => performance.now() - began;
-  const tally = new Tally();
+  const checkpoint = command.resume === null ? undefined : readCheckpoint(command.resume, command);
+  if (typeof checkpoint === 'string') {
+    print(checkpoint);
+    return 2;
+  }
+  const tally = new Tally(checkpoint);
   const { rotation, requiredPoints } = profiles[command.profile];
   const isSelected = ({ name }: Scenario): boolean => name.startsWith(command.scenario);
-  const queue = new SeedQueue(command, (seed) => rotation === undefined || isSelected(rotation.scenarioOf(seed)));
+  const queue = new SeedQueue(
+    command,
+    (seed) => rotation === undefined || isSelected(rotation.scenarioOf(seed)),
+    tally.resumedSeeds,
+  );
   const isFiltered = command.scenario !== '';
   const coverage =
     rotation !== undefined && (isFiltered || command.seeds >= seedsOfFullBatch)
@@ -45,6 +55,7 @@ export async function runBatch(command: BatchCommand, print: (line: string) => v
     tally.add(outcome);
     coverage?.add(outcome);
     queue.onOutcome(outcome.seed);
+    if (command.resume !== null) writeCheckpoint(command.resume, command, tally);
     for (const failure of tally.failures.slice(before)) {
       progress.interrupt();
       print(failureLine(failure));
@@ -80,6 +91,7 @@ export async function runBatch(command: BatchCommand, print: (line: string) => v
 /** The seeds that remain to be run, including the repeats for the determinism check. */
 export class SeedQueue {
   readonly #isSelected: (seed: number) => boolean;
+  readonly #passed: ReadonlySet<number>;
   readonly #checkDeterminism: number;
   readonly #seeds: number;
   #nextSeed: number;
@@ -91,7 +103,12 @@ export class SeedQueue {
   /** The seeds that were added to the batch to reach coverage points. */
   readonly #extra: number[] = [];
 
-  constructor(batch: Pick<BatchCommand, 'firstSeed' | 'seeds' | 'checkDeterminism'>, isSelected: (seed: number) => boolean) {
+  constructor(
+    batch: Pick<BatchCommand, 'firstSeed' | 'seeds' | 'checkDeterminism'>,
+    isSelected: (seed: number) => boolean,
+    passed: ReadonlySet<number> = new Set(),
+  ) {
+    this.#passed = passed;
     this.#isSelected = isSelected;
     this.#checkDeterminism = batch.checkDeterminism;
     this.#seeds = batch.seeds;
@@ -109,7 +126,7 @@ export class SeedQueue {
       if (!this.#isSelected(seed)) continue;
       if (this.#checkDeterminism > 0 && this.#started % this.#checkDeterminism === 0) this.#toRepeat.add(seed);
       this.#started++;
-      chunk.push(seed);
+      if (!this.#passed.has(seed)) chunk.push(seed);
     }
     return chunk;
   }

@@ -36,6 +36,8 @@ export interface BatchCommand {
   readonly stopsAtFailure: boolean;
   readonly isQuiet: boolean;
   readonly json: string | null;
+  /** The file that keeps the batch's progress. */
+  readonly resume: string | null;
   /** Every n-th seed is run twice to check determinism. 0 disables the check. */
   readonly checkDeterminism: number;
   /** A seed that uses more CPU time than this counts as hung. */
@@ -70,6 +72,7 @@ Many runs:
   --check-determinism N    run one seed in N twice, 0 for none (default 20)
   --seed-timeout SECONDS   time of the processor after which a seed has hung (default 60; more in other profiles)
   --json FILE              write everything that was found
+  --resume FILE            save the progress there, and skip the seeds that it lists as passed
   --quiet                  no progress`;
 
 const optionsOfProgram = {
@@ -89,6 +92,7 @@ const optionsOfProgram = {
   'check-determinism': { type: 'string', default: '20' },
   'seed-timeout': { type: 'string' },
   json: { type: 'string' },
+  resume: { type: 'string' },
   quiet: { type: 'boolean', default: false },
 } as const;
 
@@ -130,6 +134,7 @@ function commandOf(args: readonly string[], cores: number): Command {
       stopsAtFailure: values['until-failure'],
       isQuiet: values.quiet,
       json: values.json ?? null,
+      resume: values.resume ?? null,
       checkDeterminism: countOf('check-determinism', values['check-determinism'], 0),
       seedTimeoutMs: 1_000 * countOf('seed-timeout', values['seed-timeout'] ?? String(seedTimeoutSeconds), 1),
     };

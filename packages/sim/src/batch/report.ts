@@ -25,7 +25,7 @@ export interface BatchEnd extends BatchTime {
 }
 
 export function progressLine(tally: Tally, progress: BatchTime & { readonly total: number }): string {
-  const perSecond = tally.seeds / Math.max(0.001, progress.elapsedMs / 1_000);
+  const perSecond = tally.hashes.size / Math.max(0.001, progress.elapsedMs / 1_000);
   const restSeconds = perSecond === 0 ? 0 : Math.max(0, progress.total - tally.seeds) / perSecond;
   const failures = tally.failures.length === 0 ? 'no failures' : `${tally.failures.length} FAILED`;
   return `${tally.seeds} of ${progress.total} seeds, ${perSecond.toFixed(1)}/s, ${failures}, ${restSeconds.toFixed(0)} s left`;
@@ -65,15 +65,16 @@ function failuresByCheck({ failures }: Tally): string[] {
 }
 
 function costLines(tally: Tally, elapsedSeconds: number): string[] {
-  const { seeds, cpuMs, virtualMs, events, compared, failures } = tally;
+  const { hashes, resumedSeeds, cpuMs, virtualMs, events, compared, failures } = tally;
   const runs = Math.max(1, tally.runs);
   const quantiles = `p50 ${tally.cpuMsAt(0.5).toFixed(0)}, p99 ${tally.cpuMsAt(0.99).toFixed(0)}`;
   const size = `${(virtualMs / runs / 1_000).toFixed(1)} virtual s and ${(events / runs).toFixed(0)} events`;
   const virtualPace = (virtualMs / 1_000 / elapsedSeconds).toFixed(0);
   return [
     `cost: ${(cpuMs / runs).toFixed(0)} ms of CPU a run (${quantiles}), ${size} a run`,
-    `pace: ${(seeds / elapsedSeconds).toFixed(1)} seeds and ${virtualPace} virtual seconds a second`,
-    `ran ${seeds} seeds in ${elapsedSeconds.toFixed(0)} s, ${compared} of them twice: ${failures.length} failures`,
+    `pace: ${(hashes.size / elapsedSeconds).toFixed(1)} seeds and ${virtualPace} virtual seconds a second`,
+    ...(resumedSeeds.size === 0 ? [] : [`${resumedSeeds.size} seeds had passed before the batch was resumed`]),
+    `ran ${hashes.size} seeds in ${elapsedSeconds.toFixed(0)} s, ${compared} of them twice: ${failures.length} failures`,
   ];
 }
 

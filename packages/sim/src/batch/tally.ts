@@ -2,15 +2,18 @@
  * Accumulates a batch's results: failures, coverage points, costs and determinism checks.
  */
 import type { RequiredPoints } from '../profile.ts';
+import type { Checkpoint } from './checkpoint.ts';
 import type { SeedFailure, SeedOutcome } from './seed-outcome.ts';
 
 export class Tally {
   readonly failures: SeedFailure[] = [];
-  readonly sometimes = new Map<string, number>();
+  readonly sometimes: Map<string, number>;
   /** The number of seeds that hit each coverage point. */
   readonly seedsByPoint = new Map<string, number>();
-  /** Distinct seeds that were run. */
-  seeds = 0;
+  /** Distinct seeds that were run, including those that passed before the batch was resumed. */
+  seeds: number;
+  /** The seeds that passed before the batch was resumed. */
+  readonly resumedSeeds: ReadonlySet<number>;
   /** Seeds that were run twice and compared. */
   compared = 0;
   cpuMs = 0;
@@ -20,6 +23,12 @@ export class Tally {
   events = 0;
   readonly #hashes = new Map<number, string>();
   readonly #cpuMsOfRuns: number[] = [];
+
+  constructor(checkpoint?: Checkpoint) {
+    this.resumedSeeds = checkpoint?.passed ?? new Set();
+    this.seeds = this.resumedSeeds.size;
+    this.sometimes = new Map(checkpoint?.sometimes);
+  }
 
   /** Adds a run's outcome. A repeated seed's hash is compared with that of its first run. */
   add(outcome: SeedOutcome): void {
@@ -34,7 +43,7 @@ export class Tally {
       if (before !== outcome.hash) this.failures.push(difference(outcome, before));
       return;
     }
-    this.seeds++;
+    if (!this.resumedSeeds.has(outcome.seed)) this.seeds++;
     this.#hashes.set(outcome.seed, outcome.hash);
     if (outcome.failure !== null) this.failures.push(outcome.failure);
     for (const [name, count] of outcome.sometimes) {
@@ -46,6 +55,12 @@ export class Tally {
   /** The trace hash of each seed's first run. */
   get hashes(): ReadonlyMap<number, string> {
     return this.#hashes;
+  }
+
+  passedSeeds(): number[] {
+    const seeds = new Set([...this.resumedSeeds, ...this.#hashes.keys()]);
+    for (const { seed } of this.failures) seeds.delete(seed);
+    return [...seeds];
   }
 
   /** Returns the coverage points in `catalogue` that no run has hit. */

@@ -25,6 +25,7 @@ test('--seed selects a single run, and --seeds a batch on all cores', () => {
     stopsAtFailure: false,
     isQuiet: false,
     json: null,
+    resume: null,
     checkDeterminism: 20,
     seedTimeoutMs: 60_000,
   });

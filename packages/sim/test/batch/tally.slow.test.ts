@@ -2,8 +2,12 @@
  * Tests the summary of a batch of seeds, and the seed queue.
  */
 import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { test } from 'node:test';
 import { SeedQueue } from '../../src/batch/batch.ts';
+import { readCheckpoint, writeCheckpoint } from '../../src/batch/checkpoint.ts';
 import { failureLine, finalLines, isGood, type BatchEnd } from '../../src/batch/report.ts';
 import { maxRunsPerScenario, ScenarioCoverage } from '../../src/batch/scenario-coverage.ts';
 import type { SeedOutcome } from '../../src/batch/seed-outcome.ts';
@@ -97,4 +101,29 @@ test('the queue skips the seeds that are not selected, and yields added seeds', 
   assert.equal(queue.addExtra([]), false);
   assert.equal(queue.addExtra([20, 25]), true);
   assert.deepEqual([queue.next(), queue.next(), queue.next()], [[20], [25], []]);
+});
+
+test('a resumed batch runs only the seeds that have not passed, and judges the coverage of all seeds', (context) => {
+  const directory = mkdtempSync(join(tmpdir(), 'jackdaw-sim-'));
+  context.after(() => rmSync(directory, { recursive: true }));
+  const file = join(directory, 'seeds.json');
+  const batch = { profile: 'cluster', scenario: '', firstSeed: 1, seeds: 6, checkDeterminism: 0 } as const;
+  assert.equal(readCheckpoint(file, batch), undefined);
+  const first = new Tally();
+  for (const seed of [1, 2, 5]) first.add(outcome(seed));
+  first.add(outcome(3, { failure: { seed: 3, check: 'Crash', detail: '' } }));
+  writeCheckpoint(file, batch, first);
+
+  const checkpoint = readCheckpoint(file, batch);
+  assert.ok(typeof checkpoint === 'object');
+  const resumed = new Tally(checkpoint);
+  const seeds = new SeedQueue(batch, () => true, resumed.resumedSeeds).next();
+  assert.deepEqual(seeds, [3, 4, 6]);
+  for (const seed of [...seeds, 1]) resumed.add(outcome(seed, { sometimes: [['c: d', 1]] }));
+  assert.equal(resumed.seeds, 6);
+  assert.deepEqual(resumed.missed(batchEnd({ 'a: b': 6, 'c: d': 6, 'e: f': 6 }).catalogue), ['e: f']);
+  assert.equal(
+    readCheckpoint(file, { ...batch, firstSeed: 7 }),
+    `${file} is the progress of 6 cluster seeds from 1, not of 6 cluster seeds from 7; delete it`,
+  );
 });
