@@ -57,7 +57,7 @@ step "faults: brokers replaced" 6 program $faults --only replace-brokers,move-ki
   --slack $((slack + 1))
 step "faults: exactly once" 8 program $faults --only exactly-once --cycles $(sized 4 1) --seed $TEST_SEED
 step "faults: a queue" 8 program $faults --only queue --cycles $(sized 4 1) --seed $TEST_SEED
-turn 1/2 step "faults: jobs in Node workers" 6 program dist/test/faults/jobs/main.js --jobs 20000
+turn 1/2 step "faults: jobs in Node workers" 6 program dist/test/faults/jobs/main.js --jobs 20000 --seed $TEST_SEED
 turn 2/2 step "faults: retried payments" 6 program dist/test/faults/payments/main.js --kills 3 --calm-seconds 4
 step "faults: signals" 5 program $faults --only stall,stop,pause-leader $once
 step "faults: bad networks" 6 program $faults $once \
@@ -76,7 +76,7 @@ turn 4/4 step "faults: restarts and many clients" 12 program $faults $once \
 suite fuzz 'malformed input for every parser and for a running broker'
 step "fuzz: every target" 10 program dist/test/fuzz/fuzz.js --executions 20000 --seconds 1 --jobs $(sized 2 1) --seed $TEST_SEED \
   --no-save --quiet
-step "fuzz: a live broker" 10 program dist/test/hardening/fuzz-live.js $(sized 100000 20000)
+step "fuzz: a live broker" 10 program dist/test/hardening/fuzz-live.js $(sized 100000 20000) $TEST_SEED
 
 suite clients "Kafka's Java tools, and client libraries in several languages and versions"
 turn 2/8 step "Kafka's Java tools" 30 bash test/clients/java/run.sh
@@ -104,7 +104,7 @@ spare_step "Avro compatibility compared with Java's" 5 program packages/schemas/
 
 suite schemas 'Avro, Protobuf and JSON Schema data, compared with other implementations'
 turn 1/2 spare_step "data conversion compared with other implementations" 15 \
-  program packages/schemas/dist/test/differential/main.js
+  program packages/schemas/dist/test/differential/main.js $TEST_SEED
 turn 2/2 step "Confluent's serializers with public .proto files" 15 program dist/test/schema-registry/public-protos/main.js
 
 suite sso 'single sign-on with a real Keycloak and a browser'
@@ -160,7 +160,8 @@ step "bench: jobs, short" 3 program dist/bench/jobs.js --jobs 2000 --rounds 1 --
 step "bench: tiered storage, short" 6 bash test/storage/run.sh seaweedfs node dist/bench/tier.js --mb 64 --tail-seconds 2
 
 suite weekly_seeds 'enough simulator seeds to require every coverage point'
-step "simulator: 5,000 seeds" 300 program $sim --seeds 5000 --first-seed $((first_seed + 1000))
+step "simulator: 5,000 seeds" 300 program $sim --seeds 5000 --first-seed $((first_seed + 1000)) $(checkpoint --resume seeds.json)
 
 suite weekly_mutants 'every known bug, one at a time'
-step "mutants: all" 330 program dist/test/mutants/main.js
+step "mutants: all" 330 program dist/test/mutants/main.js --baseline-file tmp/ci/mutant-controls.json \
+  $(checkpoint --json mutants.json)

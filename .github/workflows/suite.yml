@@ -48,10 +48,10 @@ jobs:
           sudo --set-home env "PATH=$PATH" "TEST_SEED=$TEST_SEED" .ci/run ${STRICT:+"$STRICT"} --suite "$SUITE"
       # An artifact's file names cannot contain the colons of the step names.
       - name: Pack the logs, which name the commit and the seeds that replay a failure
-        if: failure()
+        if: failure() || cancelled()
         run: tar -czf "$RUNNER_TEMP/logs.tar.gz" tmp/ci
       - uses: actions/upload-artifact@v6
-        if: failure()
+        if: failure() || cancelled()
         with:
           name: logs-${{ inputs.suite }}-${{ inputs.node }}
           path: ${{ runner.temp }}/logs.tar.gz

@@ -5,6 +5,7 @@ import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
+import { pathToFileURL } from 'node:url';
 import { chooseRows, table as faultTable } from '../faults/table.ts';
 import { programsOfStep, steps, suiteNames } from './ci-steps.ts';
 import { root } from './manual.ts';
@@ -61,11 +62,11 @@ test('a skipped step fails the run only with --strict', needsBash, (context) => 
 });
 
 test('a step that skips a part fails with --strict', needsBash, (context) => {
-  const gateSteps = ['verdict: kept; SKIPPED: bridge', 'ℹ skipped 2', 'ℹ skipped 0'].map(
+  const gateSteps = ['verdict: kept; SKIPPED: bridge', 'ℹ skipped 2', '﹣ a suite # needs root', 'ℹ skipped 0'].map(
     (line, i) => `step s${i} 1 echo '${line}'`,
   );
-  assert.match(runGate(context, gateSteps).output, /passed, but partly skipped[^]*^3 passed, 0 failed/m);
-  assert.match(runGate(context, gateSteps, ['--strict']).output, /^1 passed, 2 failed/m);
+  assert.match(runGate(context, gateSteps).output, /passed, but partly skipped[^]*^4 passed, 0 failed/m);
+  assert.match(runGate(context, gateSteps, ['--strict']).output, /^1 passed, 3 failed/m);
 });
 
 test('--resume repeats only the steps that have not passed in full', needsBash, (context) => {
@@ -86,6 +87,45 @@ test('every fault belongs to a step', () => {
     faultTable.filter((row) => !scheduled.includes(row)).map(({ name }) => name),
     [],
   );
+});
+
+test('--release is strict, and continues from the results and checkpoints in .ci/release alone', needsBash, (context) => {
+  const tree = treeWith(context, [
+    'step once 1 mkdir made',
+    'step long 1 echo $(checkpoint --resume seeds.json)',
+    'step "needs Java" 1 skip no Java',
+  ]);
+  const runner = join(tree, '.ci/run');
+  rmSync(join(tree, '.ci/release'), { recursive: true, force: true });
+  assert.match(run(runner, ['--release']).output, /^--resume \.ci\/release\/seeds\.json$[^]*^2 passed, 1 failed/m);
+  rmSync(join(tree, 'tmp'), { recursive: true });
+  assert.match(run(runner, ['--release']).output, /^2 passed, 1 failed/m);
+  const rows = readFileSync(join(tree, '.ci/release/results.tsv'), 'utf8').trimEnd().split('\n');
+  assert.deepEqual(
+    rows.map((row) => row.split('\t', 2).join(': ')),
+    ['step: result', 'once: passed', 'long: passed', 'needs Java: FAILED (skipped, with --strict)'],
+  );
+  assert.doesNotMatch(run(runner, ['long']).output, /seeds\.json/);
+});
+
+test('every simulator profile has a step with enough seeds to require all of its coverage points', async () => {
+  const { profiles } = (await import(pathToFileURL(`${root}packages/sim/dist/src/batch/profiles.js`).href)) as {
+    profiles: Record<string, { requiredPoints?: ReadonlyMap<string, number> }>;
+  };
+  const batches = [...steps.values()].filter(
+    (command) => command.includes('sim/dist/src/main.js') && !command.includes('--scenario'),
+  );
+  for (const [name, { requiredPoints }] of Object.entries(profiles)) {
+    const sizes = batches
+      .filter((command) => (/--profile (\w+)/.exec(command)?.[1] ?? 'cluster') === name)
+      .map((command) => Number(/--seeds \D*(\d+)/.exec(command)?.[1]));
+    assert.ok(Math.max(...sizes) >= Math.max(1, ...(requiredPoints?.values() ?? [])), name);
+  }
+});
+
+test('one step runs every mutant', () => {
+  const commands = [...steps.values()].filter((command) => command.includes('test/mutants/main.js'));
+  assert.equal(commands.filter((command) => !/--(only|sample|tries|seeds|minutes|with)\b/.test(command)).length, 1);
 });
 
 test('a background step runs beside the next step, and its failure fails the run', needsBash, (context) => {
@@ -150,7 +190,7 @@ test('--changed runs only the suites whose inputs differ from the commit', needs
 test('every input of a suite exists', needsBash, () => {
   const check = 'suite() { for path in "${@:3}"; do compgen -G "$path" >/dev/null || echo "$path"; done; }';
   const ignored =
-    'for name in step background_step await_background_steps spare_step turn sized part; do eval "$name() { :; }"; done';
+    'for name in step background_step await_background_steps spare_step turn sized part checkpoint; do eval "$name() { :; }"; done';
   assert.deepEqual(run('bash', ['-c', `${check}; ${ignored}; source .ci/steps.sh`]), { status: 0, output: '' });
 });
 

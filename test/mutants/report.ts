@@ -48,8 +48,8 @@ export function killsIn(json: string): Known {
 }
 
 export function jsonOf(outcomes: readonly Outcome[]): string {
-  const mutants = outcomes.map(({ mutant: { name, bug, seen, breaks }, verdict, seconds }) => {
-    return { name, bug, seen, breaks, verdict, seconds: Math.round(seconds * 10) / 10 };
-  });
-  return `${JSON.stringify({ mutants }, null, 2)}\n`;
+  const mutants = outcomes.map(({ mutant: { name }, verdict, seconds }) =>
+    JSON.stringify({ name, verdict, seconds: Math.round(seconds * 10) / 10 }),
+  );
+  return `{"mutants":[\n${mutants.join(',\n')}\n]}\n`;
 }
