@@ -343,7 +343,6 @@ export {
 } from './admin/group-lag.ts';
 export { ageOfRecord, catchUpMsOf, defaultStuckAfterMs, type LagTrend, type LagWarning } from './admin/lag-assessment.ts';
 export { describeShareBacklog, describeShareProgress, type ShareBacklog } from './admin/share-backlog.ts';
-export { countScheduledRecords } from './admin/count-scheduled-records.ts';
 export {
   supportsJobFeatures,
   supportsJobControl,

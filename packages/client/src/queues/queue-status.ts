@@ -3,7 +3,7 @@
  */
 import { ErrorCode } from '@jackdaw/protocol';
 import { describeConfigs } from '../admin/configs.ts';
-import { countSchedules, type ScheduleCounts } from '../admin/count-scheduled-records.ts';
+import { countSchedules, type ScheduleCounts } from '../admin/count-schedules.ts';
 import { findTopic } from '../admin/find-topic.ts';
 import { listGroups } from '../admin/groups.ts';
 import { describeShareBacklog } from '../admin/share-backlog.ts';

@@ -12,11 +12,6 @@ export interface ScheduleCounts {
   readonly repeating: number;
 }
 
-/** Repeating records do not count, because they never run out. */
-export async function countScheduledRecords(cluster: Cluster, topic: TopicMetadata): Promise<number> {
-  return (await countSchedules(cluster, topic)).pending;
-}
-
 /** Throws UnsupportedError if a partition has pending records and its leader is too old to count them. */
 export async function countSchedules(cluster: Cluster, { name, partitions }: TopicMetadata): Promise<ScheduleCounts> {
   const countOf = async (partition: number, timeoutMs: number): Promise<ScheduleCounts> => {
