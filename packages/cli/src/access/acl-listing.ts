@@ -1,9 +1,10 @@
 /**
  * Formats ACLs as tables and in the output format of kafka-acls.
  */
+import { grouped } from '@jackdaw/base';
 import type { Acl } from '@jackdaw/client';
 import type { Listing } from '../output/output.ts';
-import { resourceText, toKebabCase } from './acl-args.ts';
+import { resourceText, toKebabCase, type Resource } from './acl-args.ts';
 
 export function aclListing(acls: readonly Acl[], whenEmpty: string): Listing<Acl> {
   const sorted = acls.toSorted((a, b) => (sortKey(a) < sortKey(b) ? -1 : 1));
@@ -32,15 +33,16 @@ function sortKey({ principal, resourceType, resourceName, permission, operation,
 
 /** Formats ACLs like kafka-acls: a "Current ACLs for resource" heading per resource, then one line per entry. */
 export function kafkaLines(verb: 'Current' | 'Adding', acls: readonly Acl[]): string[] {
-  const byResource = new Map<string, string[]>();
-  for (const acl of acls) {
-    const { resourceType, resourceName, patternType, principal, host, operation, permission } = acl;
-    const resource = `ResourcePattern(resourceType=${resourceType}, name=${resourceName}, patternType=${patternType})`;
-    const entry = ` \t(principal=${principal}, host=${host}, operation=${operation}, permissionType=${permission})`;
-    byResource.set(resource, [...(byResource.get(resource) ?? []), entry]);
-  }
-  return Array.from(byResource).flatMap(([resource, entries]) => [
+  return Array.from(grouped(acls, kafkaResourceText)).flatMap(([resource, entries]) => [
     `${verb} ACLs for resource \`${resource}\`: `,
-    ...entries.map((entry, i) => (i === entries.length - 1 ? `${entry} ` : entry)),
+    ...entries.map((acl, i) => ` \t${kafkaEntryText(acl)}${i === entries.length - 1 ? ' ' : ''}`),
   ]);
+}
+
+export function kafkaResourceText({ resourceType, resourceName, patternType }: Resource): string {
+  return `ResourcePattern(resourceType=${resourceType}, name=${resourceName}, patternType=${patternType})`;
+}
+
+export function kafkaEntryText({ principal, host, operation, permission }: Acl): string {
+  return `(principal=${principal}, host=${host}, operation=${operation}, permissionType=${permission})`;
 }

@@ -2,6 +2,7 @@
  * `kafka-acls`: adds, removes and lists ACLs.
  */
 import { createAcls, deleteAcls, fetchGroupAclWarning, KafkaError, listAcls } from '@jackdaw/client';
+import { kafkaEntryText, kafkaResourceText } from '../../access/acl-listing.ts';
 import type { Context } from '../../command.ts';
 import { describeFailure, UsageError } from '../../failure.ts';
 import { ask } from '../../input/confirm.ts';
@@ -9,7 +10,7 @@ import { adminConnection, connectionOptions } from '../connection-options.ts';
 import { expectOneAction, expectWith, expectWithout, warnOfOperands } from '../option-rules.ts';
 import type { ScriptArgs } from '../script-args.ts';
 import type { KafkaScript } from '../script.ts';
-import { kafkaEntryLines, kafkaEntryText, kafkaLines, kafkaResourceText } from './acl-lines.ts';
+import { kafkaEntryLines, kafkaLines } from './acl-lines.ts';
 import {
   checkResources,
   readPatternType,
