@@ -1,22 +1,7 @@
 /** The audit trail. docs/operate/security.md describes the fields of an event. */
+import type { AuditEvent } from '@jackdaw/client';
 
-export interface AuditRow {
-  readonly time: string;
-  readonly nodeId: number;
-  readonly incarnationId: string;
-  readonly sequence: number;
-  readonly principal: string | null;
-  readonly address: string | null;
-  readonly via: string | null;
-  readonly clientId: string | null;
-  readonly action: string;
-  readonly resourceType: string;
-  readonly resource: string;
-  readonly changes: readonly { readonly name: string; readonly old?: string | null | undefined; readonly new: string | null }[];
-  readonly outcome: 'success' | 'denied' | 'failed' | 'unknown';
-  readonly error: string | null;
-  readonly count: number;
-}
+export type AuditRow = AuditEvent;
 
 export interface AuditPage {
   /** False if the cluster has no audit topic. */
