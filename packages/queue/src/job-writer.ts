@@ -17,7 +17,7 @@ import {
   type ScheduledRecord,
   type TopicMetadata,
 } from '@jackdaw/client';
-import { dedupIdHeader, skipOverlapHeader } from '@jackdaw/protocol';
+import { dedupIdHeader, int32Max, skipOverlapHeader } from '@jackdaw/protocol';
 import { CachedCheck } from './cached-check.ts';
 import { expectDeduplication, findJobTopic, findScheduleTopic } from './find-topic.ts';
 import { cancellationOf, repeatPrefix, type OutgoingJob } from './job-options.ts';
@@ -34,7 +34,7 @@ interface MisplacedJobs {
   readonly isComplete: boolean;
 }
 
-const noListLimit = 2 ** 31 - 1;
+const noListLimit = int32Max;
 const maxListedPerPartition = 10_000;
 
 export class JobWriter {

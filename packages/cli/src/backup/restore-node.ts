@@ -1,6 +1,7 @@
 /** `jackdaw restore` without `--topic`: fills this node's empty data directories from a restore point. */
 import type { BrokerConfig, MissingRecords, OpenPoint, RestorePlan } from '@jackdaw/broker';
 import { jackdawLevel, jackdawLevels } from '@jackdaw/metadata';
+import { int32Max } from '@jackdaw/protocol';
 import { fromBroker } from '../broker-package.ts';
 import type { Context } from '../command.ts';
 import { formatBytes, parseInteger } from '../input/quantities.ts';
@@ -24,7 +25,7 @@ export async function restoreNode(args: NodeRestoreArgs, context: Context): Prom
   const { out } = context;
   const brokerIds = args['broker-ids']
     ?.split(',')
-    .map((id) => parseInteger(id.trim(), '--broker-ids', { min: 0, max: 2 ** 31 - 1 }));
+    .map((id) => parseInteger(id.trim(), '--broker-ids', { min: 0, max: int32Max }));
   const { config } = await loadServerConfig(args, context);
   for (const directory of [...config.logDirs, config.metadataLogDir]) expectOwner(directory);
   const [platform, prepareRestore] = [await fromBroker('systemPlatform'), await fromBroker('prepareRestore')];

@@ -7,9 +7,6 @@ import { parseDuration as parseDurationText, parseTimestamp as parseTimestampTex
 import { sizeInBytes } from '@jackdaw/client';
 import { UsageError } from '../failure.ts';
 
-/** The largest delay of a timer, about 25 days. */
-export const maxTimerMs = 2 ** 31 - 1;
-
 /** Parses a duration such as "30s", "1h30m" or "PT5M". A plain number is milliseconds, and may have a fraction. */
 export function parseDuration(text: string, option: string): number {
   const durationMs = /^\d+\.\d+$/.test(text) ? Number(text) : parseDurationText(text);

@@ -1,12 +1,13 @@
 /** The options that `queue create` and `queue update` share. */
 import { unlimited, type QueueOptions } from '@jackdaw/client';
+import { int32Max } from '@jackdaw/protocol';
 import type { InferredOptionTypes } from 'yargs';
 import { UsageError } from '../failure.ts';
 import { duration, integer, text } from '../input/options.ts';
 import { parseDuration } from '../input/quantities.ts';
 
 /** The CLI accepts any number of attempts. The real bounds depend on the broker's configs, so the broker checks them. */
-const anyAttempts = { min: 0, max: 2 ** 31 - 1 };
+const anyAttempts = { min: 0, max: int32Max };
 
 export const settingOptions = {
   attempts: integer('attempts', 'Deliveries of a job before it is a dead letter; default 5', anyAttempts),

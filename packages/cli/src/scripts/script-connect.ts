@@ -3,7 +3,8 @@
  * until a broker responds. Init containers rely on the retries to wait for a broker that is still starting.
  */
 import type { ClientOptions, Cluster } from '@jackdaw/client';
-import { maxTimerMs, parseInteger } from '../input/quantities.ts';
+import { int32Max } from '@jackdaw/protocol';
+import { parseInteger } from '../input/quantities.ts';
 
 /** Maps the Java client's durations to the client's options. */
 const durationProperties = {
@@ -19,7 +20,7 @@ export async function connectScript(defaults: ClientOptions, properties: Readonl
   if (clientId !== undefined) options.clientId = clientId;
   for (const [name, option] of Object.entries(durationProperties)) {
     const value = properties.get(name);
-    if (value !== undefined) options[option] = parseInteger(value.trim(), name, { min: 0, max: maxTimerMs });
+    if (value !== undefined) options[option] = parseInteger(value.trim(), name, { min: 0, max: int32Max });
   }
   const { Cluster: ClusterClass } = await import('@jackdaw/client');
   const cluster = ClusterClass.create(options);

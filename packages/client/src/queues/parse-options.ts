@@ -1,5 +1,6 @@
 /** Validates the options with which a program creates or updates a queue, in `jackdaw/queue` and in `jackdaw/testing`. */
 import { parseDuration } from '@jackdaw/base';
+import { int32Max } from '@jackdaw/protocol';
 import { unlimited, type QueueOptions } from './queue-plan.ts';
 
 const optionNames: readonly string[] = [
@@ -39,7 +40,7 @@ export function parseQueueOptions(options: unknown): QueueOptions {
   return {
     partitions: count('partitions', 200_000),
     replicationFactor: count('replicationFactor', 32_767),
-    attempts: count('attempts', 2 ** 31 - 1),
+    attempts: count('attempts', int32Max),
     backoffMs: duration('backoff'),
     maxBackoffMs: duration('maxBackoff'),
     lockMs: duration('lockDuration'),
@@ -60,7 +61,7 @@ function toRateLimit(value: unknown): QueueOptions['rateLimit'] {
   }
   const perMs = toDurationMs(value.per, 'rateLimit.per');
   if (perMs === 0) throw new RangeError("rateLimit.per is 0. Use a positive duration, such as '1s'.");
-  return { max: toCount(value.max, 'rateLimit.max', 2 ** 31 - 1), perMs };
+  return { max: toCount(value.max, 'rateLimit.max', int32Max), perMs };
 }
 
 export function toFlag(value: unknown, name: string): boolean {

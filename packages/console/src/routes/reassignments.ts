@@ -14,6 +14,7 @@ import {
 } from '@jackdaw/client';
 import { balanceKeys, changesToCancelDrain, changesToDrain } from '@jackdaw/client/drain';
 import { badRequest, fieldsOf, notFound, textOf, wholeIn, wholesOf, type PartitionState } from '@jackdaw/http';
+import { int32Max } from '@jackdaw/protocol';
 import type { Moves } from '../contract.ts';
 import type { Call, Route } from '../http/call.ts';
 import { expectAllApplied, withProgress } from '../partial-failure.ts';
@@ -21,7 +22,7 @@ import { brokerIdOf } from './configs.ts';
 import { expectDrainable } from './drain-plan.ts';
 import { expectSuccess, topicOf } from './topics.ts';
 
-const anyNumber = { min: 0, max: 2 ** 31 - 1 };
+const anyNumber = { min: 0, max: int32Max };
 
 export const reassignmentRoutes: readonly Route[] = [
   { method: 'GET', path: '/moves', handle: movesOf },

@@ -4,6 +4,7 @@
  */
 import { fetchBatches, KafkaError, listOffsets, sleepUnlessAborted, type Cluster, type ConsumedRecord } from '@jackdaw/client';
 import { wholeIn } from '@jackdaw/http';
+import { int32Max } from '@jackdaw/protocol';
 import { type RouteResponse, type Call, type Route } from '../http/call.ts';
 import { acceptedFormat } from '../http/media-types.ts';
 import { isolationIn, type IsolationLevel } from '../http/query-choices.ts';
@@ -49,7 +50,7 @@ async function readPartition(call: Call): Promise<RouteResponse> {
     topic,
     partition: partitionIn(call.parameters['partition'] ?? '', partitions.size),
     offset: wholeIn(query, 'offset', { min: 0, max: Number.MAX_SAFE_INTEGER, fallback: 0 }),
-    maxBytes: wholeIn(query, 'max_bytes', { min: 1, max: 2 ** 31 - 1, fallback: defaultBytes }),
+    maxBytes: wholeIn(query, 'max_bytes', { min: 1, max: int32Max, fallback: defaultBytes }),
     timeoutMs: timeoutIn(query, 0),
     isolationLevel: isolationIn(query),
   };

@@ -3,11 +3,12 @@
  * others can be reported.
  */
 import { Cluster, type ClientOptions } from '@jackdaw/client';
+import { int32Max } from '@jackdaw/protocol';
 import { loadCodecs } from '../../broker-package.ts';
 import type { Context } from '../../command.ts';
 import { UsageError } from '../../failure.ts';
 import { isTuningProperty } from '../../input/client-properties.ts';
-import { maxTimerMs, parseInteger } from '../../input/quantities.ts';
+import { parseInteger } from '../../input/quantities.ts';
 import { connectionSettings, type ConnectionSettings } from '../../settings.ts';
 
 export class ClientConfig {
@@ -33,7 +34,7 @@ export class ClientConfig {
 
   /** A value too large for a timer usually means "no limit", so it is capped. */
   durationMs(name: string, fallback: number): number {
-    return Math.min(this.integer(name, fallback), maxTimerMs);
+    return Math.min(this.integer(name, fallback), int32Max);
   }
 
   /** Returns one of `choices`, of which the first is the default. */
