@@ -58,7 +58,8 @@ export function licensesOf(inputs) {
     if (name === '@bokuweb/zstd-wasm') texts.push(zstdWasmLicenses);
     return `${name} ${version}\n\n${texts.length === 0 ? `License: ${license}` : texts.join('\n\n')}\n`;
   });
-  return ['This file holds code of the following packages.\n', ...texts.toSorted()].join(separator);
+  const protoFiles = readFileSync(new URL('../packages/schemas/NOTICE', import.meta.url), 'utf8');
+  return ['This file holds code of the following packages.\n', ...texts.toSorted(), protoFiles].join(separator);
 }
 
 /**

@@ -64,8 +64,8 @@ export function unportableFileCalls(file: TextFile): Violation[] {
 /** A relative import must use the source file's extension. */
 export function importEndings(file: ParsedFile): Violation[] {
   return file.imports
-    .filter(({ specifier }) => specifier.startsWith('.') && !/\.tsx?$/.test(specifier))
-    .map(({ specifier, line }) => fault(file, line, `${specifier}: a relative import ends in .ts or .tsx`));
+    .filter(({ specifier }) => specifier.startsWith('.') && !/\.(tsx?|json)$/.test(specifier))
+    .map(({ specifier, line }) => fault(file, line, `${specifier}: a relative import ends in .ts, .tsx or .json`));
 }
 
 export function unfinished(file: TextFile): Violation[] {

@@ -1,8 +1,9 @@
 /**
- * The .proto files that clients have built in and never register, which the registry must therefore provide.
+ * Google's and Confluent's .proto files, which clients have built in and never register, so the registry must provide them. This
+ * package's NOTICE has their origins and licenses.
  */
-import { confluentFiles } from './confluent-files.ts';
-import { googleProtobufFiles } from './google-protobuf-files.ts';
-import { googleTypeFiles } from './google-type-files.ts';
+import linesByName from './known-files.json' with { type: 'json' };
 
-export const knownFiles: ReadonlyMap<string, string> = new Map([...googleProtobufFiles, ...googleTypeFiles, ...confluentFiles]);
+export const knownFiles: ReadonlyMap<string, string> = new Map(
+  Object.entries(linesByName).map(([name, lines]) => [name, lines.join('\n')]),
+);
