@@ -140,10 +140,10 @@ export const featureLimits = {
    * waiting record, and the share partitions are spread over the 50 partitions of `__share_group_state`.
    */
   storedShareStates: fixed({
-    what: 'ranges stored for one share partition, and share partitions in one partition of `__share_group_state`',
+    what: 'stored offset ranges of one share partition',
     unit: 'count',
     value: 500_000,
-    exceeded: '`POLICY_VIOLATION`',
+    exceeded: '`POLICY_VIOLATION`. The same limit applies to the share partitions in one partition of `__share_group_state`',
   }),
   /**
    * A manifest entry takes 200 bytes and describes a piece of up to 128 MiB in the object store. So a broker with 1 GiB of memory

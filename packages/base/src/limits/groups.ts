@@ -68,8 +68,8 @@ export const groupLimits = {
     unit: 'count',
     value: 500_000,
     exceeded:
-      'the group works, but its offsets cannot be deleted while it has members. With more than a fifth as many topics or ' +
-      'partitions, it cannot change to the consumer protocol online (`GROUP_ID_NOT_FOUND`): stop its classic members first',
+      'the group works, but its offsets cannot be deleted while it has members. Above 100,000 topics or partitions, stop its ' +
+      'members before it switches to the consumer protocol, or they get `GROUP_ID_NOT_FOUND`',
   }),
   // A list of 1,000 topic names of 30 characters fits, and Kafka's records hold at most 32,767 bytes.
   patternLength: fixed({
@@ -82,10 +82,12 @@ export const groupLimits = {
   }),
   // Enough for 1,000 members that match 5,000 topics each. The limit does not apply if all members have the same subscription.
   patternMatches: fixed({
-    what: 'topics that the regular expressions of a group with different subscriptions match, summed over its members',
+    what: "topics that match a member's regular expression, summed over a group",
     unit: 'count',
     value: 5_000_000,
-    exceeded: '`GROUP_MAX_SIZE_REACHED`, also beyond a tenth as many summed over the different subscriptions',
+    exceeded:
+      '`GROUP_MAX_SIZE_REACHED`, unless all members have the same subscription. The sum over distinct subscriptions is ' +
+      'limited to 500,000',
   }),
   // Enough for 50 subtopologies of 300 partitions each, with two standby replicas per task.
   streamsTasks: ceiling({

@@ -13,7 +13,9 @@ export const httpLimits = {
     adjust: (value, setting) => Math.max(value, 8 * (setting(requestBytesKey) ?? 0)),
     memory: 'buffers',
     guaranteedShare: 1 / 24,
-    exceeded: 'requests wait. A list may take half of it (status 400), and a produce request 3/8 at 1 KiB a record (status 413)',
+    exceeded:
+      'requests wait. A listing that needs more than half of it gets status 400. A produce request that needs more than 3/8 ' +
+      'of it, at 1 KiB per record, gets status 413',
     isCommon: true,
   }),
   // Prefetched records are only a cache. A smaller pool causes more fetches, but makes no reader fail.
@@ -87,12 +89,12 @@ export const httpLimits = {
   }),
   // Twice the default of `max.message.bytes`, which limits a whole batch.
   httpDataBytes: fixed({
-    what: 'size of a key or a value that the gateway or the console writes, reads, converts or searches',
+    what: 'size of a key or a value in the gateway or the console',
     unit: 'bytes',
     value: 2 * mebibyte,
     exceeded:
-      'error 413 or 42203: use a Kafka client. A whole record or a batch of dead letters may be twice as large, ' +
-      'and a record in a CSV download or a resend half as large',
+      'error 413 or 42203: use a Kafka client. The limit is 4 MiB for a whole record or a batch of dead letters, and 1 MiB ' +
+      'for a record in a CSV download or a resend',
   }),
   // Far above real use: tracing and CloudEvents add about ten headers to a record.
   httpRecordHeaders: fixed({
@@ -134,6 +136,8 @@ export const httpLimits = {
     what: 'time that an HTTP request waits for memory or for a large batch',
     unit: 'ms',
     value: 20_000,
-    exceeded: "status 503. The console waits 6 s. Meanwhile, the user's responses of which nothing is read for 5 s are closed",
+    exceeded:
+      "status 503, in the console after 6 s. While a request waits, the broker closes that user's responses that have gone " +
+      'unread for 5 s',
   }),
 };

@@ -33,7 +33,7 @@ export const producerLimits = {
   // Enough for 2.2 million producers in one partition, and small enough for one message between brokers. Kafka does not send
   // producer state to a new replica at all.
   producerHandoverBytes: fixed({
-    what: "state of producers whose records are deleted, as sent to a partition's new replica",
+    what: 'size of the producer state that a leader sends to a new replica',
     unit: 'bytes',
     value: 100 * mebibyte,
     exceeded: 'the replica knows only the producers of the records that it copies, as in Kafka',
@@ -47,16 +47,16 @@ export const producerLimits = {
   }),
   // Enough for a week of segments that roll every 10 minutes (1,008 segments).
   smallSegmentsPerPartition: fixed({
-    what: 'segments of a partition that still rolls segments below 1 MiB on time',
+    what: 'segments in a partition',
     unit: 'count',
     value: 2_000,
-    exceeded: 'a small segment [rolls later](../operate/operations.md#small-segments), at least once a day',
+    exceeded: 'segments below 1 MiB [roll later](../operate/operations.md#small-segments), but at least once a day',
   }),
   // Enough for a week of daily segments in 14,000 partitions, which is nearly the default limit on replicas at 1 GiB.
   smallSegmentsPerBroker: fixed({
-    what: 'segments of a broker that still rolls segments below 1 MiB on time',
+    what: 'segments on a broker',
     unit: 'count',
     value: 100_000,
-    exceeded: 'a small segment [rolls later](../operate/operations.md#small-segments), at least once a day',
+    exceeded: 'segments below 1 MiB [roll later](../operate/operations.md#small-segments), but at least once a day',
   }),
 };

@@ -51,9 +51,9 @@ export const recordLimits = {
    * allows a full batch of the smallest records from a compressor that flushes after each record.
    */
   bytesPerBlock: fixed({
-    what: 'part of `max.decompressed.message.bytes` that each compressed block or frame needs',
+    what: 'bytes that each compressed block or frame counts as',
     unit: 'bytes',
     value: 400,
-    exceeded: '`MESSAGE_TOO_LARGE` for a batch with more blocks',
+    exceeded: '`MESSAGE_TOO_LARGE` if the blocks of one batch add up to more than `max.decompressed.message.bytes`',
   }),
 };

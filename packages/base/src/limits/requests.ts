@@ -78,16 +78,16 @@ export const requestLimits = {
     what: 'length of a name or id in a request, such as a group id',
     unit: 'characters',
     value: 10_000,
-    exceeded: 'the same as for too many elements',
+    exceeded: 'the request is rejected like one with too many elements',
   }),
   /**
    * Handlers use partition numbers, broker ids and epochs as keys of a Set or Map, where a client could choose large numbers
    * whose hashes collide (see `NumberMap`). A valid request has at most a few numbers this large.
    */
   largeNumbers: fixed({
-    what: 'different partition numbers, broker ids and epochs in a request that are below −1 or above 1,048,575',
+    what: 'distinct partition numbers, broker ids and epochs outside the range −1 to 1,048,575 in one request',
     unit: 'count',
     value: 1_000,
-    exceeded: 'the same as for too many elements',
+    exceeded: 'the request is rejected like one with too many elements',
   }),
 };

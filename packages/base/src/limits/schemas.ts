@@ -43,7 +43,7 @@ export const schemaLimits = {
   }),
   // Eight schemas of the largest size that Confluent's registry stores by default.
   expandedSchemaLength: fixed({
-    what: "length of a schema's references together, or of a schema with its names written out",
+    what: "total length of a schema's references, and length of a schema with fully qualified names",
     unit: 'characters',
     value: maxExpandedLength,
     exceeded: 'error 42201',
@@ -57,10 +57,12 @@ export const schemaLimits = {
   }),
   // Ordinary schemas and data take less than one step for each character, so only exponential expansion reaches this.
   schemaSteps: fixed({
-    what: 'steps to parse or compare schemas or to validate data, plus one for each of their characters',
+    what: 'steps to parse or compare schemas, or to validate data',
     unit: 'count',
     value: 500_000,
-    exceeded: 'error 42201 or 42203. Two schemas count as incompatible, unless only their documentation differs',
+    exceeded:
+      'error 42201 or 42203. Each character of input allows one more step. Two schemas that cannot be compared count as ' +
+      'incompatible, unless only their documentation differs',
   }),
   // Real names are much shorter: code generators turn each part of a type's name into a file or directory name, which file
   // systems limit to 255 characters.
