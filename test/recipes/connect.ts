@@ -18,7 +18,7 @@ export async function startWorker(workspace: Workspace, plugins: string, version
   javaVersion();
   const libraries = await mavenLibraries(`connect-runtime-${version}`, [`org.apache.kafka:connect-runtime:${version}`]);
   const section = new Section(connectHeading);
-  const url = `http://${await workspace.substitutePort(8083)}`;
+  const url = `http://${await workspace.substitutePort(8183)}`;
   symlinkSync(plugins, join(workspace.directory, 'plugins'));
   workspace.save('connect.properties', section.block('properties'));
   const args = ['-Xmx1G', '-cp', join(libraries, '*'), 'org.apache.kafka.connect.cli.ConnectDistributed'];
