@@ -28,7 +28,7 @@ export async function followPrometheus(section: Section, workspace: Workspace): 
   const { brokers } = workspace;
   const unpacked = await unpackDebian(['prometheus']);
   for (const name of ['prometheus', 'promtool']) workspace.provide(name, [join(unpacked, 'usr/bin', name)]);
-  // A group with committed offsets gives the rule on consumer lag its metric.
+  // A group with committed offsets gives the rules on consumers their metrics.
   await workspace.run('jackdaw topic create orders --partitions 3 --replication-factor 3 && seq 20 | jackdaw produce orders');
   await workspace.run('jackdaw consume orders --group billing --from-beginning --max-messages 5');
 

@@ -37,7 +37,7 @@ export class Workspace {
     }
   }
 
-  /** Each broker also has a TLS listener whose certificate expires in a day, because an alert rule needs one. */
+  /** Alert rules need a backup, and a TLS listener on each broker whose certificate expires in a day. */
   static async create(): Promise<Workspace> {
     const directory = makeDirectory('recipes');
     const ports = await freePorts(2 * brokerCount);
@@ -48,7 +48,13 @@ export class Workspace {
     writeFileSync(keystore, server.key + server.certificate);
     const brokers = await FaultCluster.start({
       brokers: brokerCount,
-      settings: ['min.insync.replicas=2', `ssl.keystore.location=${keystore}`],
+      settings: [
+        'min.insync.replicas=2',
+        `ssl.keystore.location=${keystore}`,
+        'jackdaw.backup.enable=true',
+        `jackdaw.backup.encryption.key=${'k'.repeat(32)}`,
+        `jackdaw.store.url=${join(directory, 'store')}`,
+      ],
       launch: ({ nodeId }, command) => ({
         ...command,
         args: command.args.map((arg) =>

@@ -76,3 +76,18 @@ groups:
         for: 10m
         annotations:
           summary: '{{ $labels.consumergroup }} is {{ $value }} records behind in {{ $labels.topic }}'
+      - alert: ConsumersStuck
+        expr: jackdaw_group_stalled_seconds > 300
+        for: 1m
+        annotations:
+          summary: '{{ $labels.group }} has made no progress for {{ $value | humanizeDuration }}'
+      - alert: LimitNearlyReached
+        expr: jackdaw_limit_used / jackdaw_limit_max >= 0.8
+        for: 5m
+        annotations:
+          summary: '{{ $labels.instance }} uses {{ $value | humanizePercentage }} of {{ $labels.key }}'
+      - alert: BackupFailing
+        expr: max(jackdaw_backup_failing) == 1
+        for: 10m
+        annotations:
+          summary: 'The backup is failing: run jackdaw backup status'
