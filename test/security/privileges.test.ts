@@ -1,4 +1,4 @@
-/** Runs every row of the privilege table in docs/internals/authorization.md against three brokers with two tenants. */
+/** Runs every row of the privilege table in docs/reference/acls.md against three brokers with two tenants. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';
@@ -20,7 +20,7 @@ before(async () => {
 after(() => tenants.stop());
 
 test('the documented privilege table has exactly the tested rows', () => {
-  const page = readFileSync(`${root}docs/internals/authorization.md`, 'utf8');
+  const page = readFileSync(`${root}docs/reference/acls.md`, 'utf8');
   const actions = Array.from(page.matchAll(/^\| (.+?) \| .+ \| .+ \|$/gm), ([, action]) => action);
   assert.deepEqual(
     actions.filter((action) => action !== 'action'),

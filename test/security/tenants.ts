@@ -184,5 +184,5 @@ async function applied(cluster: TestCluster, marker: Acl): Promise<void> {
   }
 }
 
-/** Tests for rows of the privilege table in docs/internals/authorization.md. A key is the first cell of a row. */
+/** Tests for rows of the privilege table in docs/reference/acls.md. A key is the first cell of a row. */
 export type Rows = Readonly<Record<string, (tenants: Tenants) => Promise<void>>>;

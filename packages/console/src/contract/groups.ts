@@ -1,7 +1,7 @@
 /** Consumer groups, share groups and streams groups. */
 import type { Message } from './messages.ts';
 
-/** A group's progress in one partition. A null value means unknown. docs/internals/lag.md defines the terms. */
+/** A group's progress in one partition. A null value means unknown. docs/reference/lag.md defines the terms. */
 export interface PartitionProgress {
   /** The age of the oldest unread record. */
   readonly lagSeconds: number | null;

@@ -1,5 +1,5 @@
 /**
- * Tests each row of the table of operations in docs/internals/schedules.md. Each test starts with a record that is due in an hour
+ * Tests each row of the table of operations in docs/reference/schedules.md. Each test starts with a record that is due in an hour
  * in a schedule topic, a retry topic and a delayed topic. Mirror promotion needs two clusters, and is in test/mirror.
  */
 import assert from 'node:assert/strict';
@@ -312,7 +312,7 @@ row('Deleting the topic', (cluster) => {
 });
 
 test('every row of the table of operations has a test', () => {
-  const page = readFileSync(new URL('../../../../../docs/internals/schedules.md', import.meta.url), 'utf8');
+  const page = readFileSync(new URL('../../../../../docs/reference/schedules.md', import.meta.url), 'utf8');
   const table = page.split('\n## Operations\n')[1]?.split('\n## ')[0] ?? '';
   const rows = Array.from(table.matchAll(/^\| (.+?) \|/gm), (match) => match[1]).slice(1);
   assert.deepEqual(new Set(rows), testedRows);

@@ -1,5 +1,5 @@
 /**
- * Decides which partitions count toward a consumer group's lag, for the CLI, the console and the metrics. docs/internals/lag.md
+ * Decides which partitions count toward a consumer group's lag, for the CLI, the console and the metrics. docs/reference/lag.md
  * states the rule.
  *
  * A partition without a committed offset is one that the consumer will read from its reset position, or has not reached yet.

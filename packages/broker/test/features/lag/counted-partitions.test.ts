@@ -1,4 +1,4 @@
-/** Tests which partitions count toward a group's lag, for each row of the table in docs/internals/lag.md. */
+/** Tests which partitions count toward a group's lag, for each row of the table in docs/reference/lag.md. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { GroupShard } from '@jackdaw/coordinator';
