@@ -5,46 +5,33 @@
  * soon as its log is open. After that, role changes are synchronous: a handler always finds a partition leading in exactly one
  * epoch, following exactly one leader, or doing neither.
  */
-import { assert, Slices, sometimes } from '@jackdaw/base';
+import { assert, sometimes } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
-import type { Clock, EventLoop, NodeId, Offset, Timers } from '@jackdaw/base';
-import { appendReplicated, isTransientError, StorageError, TopicIdMismatchError } from '@jackdaw/log';
-import type { LogConfig, LogDirectory, LogManager, PartitionLog } from '@jackdaw/log';
-import { spansRecovery } from '@jackdaw/metadata';
-import { LagMonitor, PartitionFollower, PartitionLeader, type PartitionState, type BrokerState } from '@jackdaw/replication';
+import type { Clock, Offset, Timers } from '@jackdaw/base';
+import { appendReplicated, isTransientError, StorageError } from '@jackdaw/log';
+import type { LogDirectory, PartitionLog } from '@jackdaw/log';
+import { LagMonitor, PartitionFollower, PartitionLeader, type PartitionState } from '@jackdaw/replication';
 import { IncomingReplicaLimiter } from './incoming-replicas.ts';
 import { DeliveryDelay, type DeliveryDelayOptions } from './delivery-delay.ts';
 import { DueOffsets } from './due-offsets.ts';
 import { logPositionOf, type LogPosition } from './log-position.ts';
 import { LogStartCheck } from './log-start-check.ts';
-import { canSettleSalvage, guardGap, repairOnlyCopy, settleSalvage } from './only-copy.ts';
+import { guardGap, repairOnlyCopy } from './only-copy.ts';
 import { RecreatedReplicas } from './recreated-replicas.ts';
 import { unknownRemoteLog } from './remote-log.ts';
-import { truncateCorruptLog, failureOfDisk } from './replica-directories.ts';
-import type { PartitionName, ReplicaEvents } from './replica-events.ts';
+import { truncateCorruptLog } from './replica-directories.ts';
+import { ReplicaLogs, type PartitionKey, type ReplicaLogsOptions } from './replica-logs.ts';
 import { Partition, type DesiredPartition, type PartitionHost } from './partition.ts';
 import type { Visibility } from './visibility.ts';
 
-export interface PartitionKey {
-  readonly topicName: string;
-  readonly topicId: string;
-  readonly partition: number;
-}
-
-export interface ReplicaManagerOptions {
-  readonly nodeId: NodeId;
-  readonly logManager: LogManager;
-  readonly clock: Clock;
-  readonly scheduler: EventLoop['scheduler'];
+export interface ReplicaManagerOptions extends ReplicaLogsOptions {
   readonly timers: Timers;
-  readonly logConfig: (topicName: string) => LogConfig;
   /** Returns the topic's delivery delay, or 0 if it has none. */
   readonly deliveryDelayMs: (topicName: string) => number;
   readonly isMirrored: (topicName: string) => boolean;
   readonly minInsyncReplicas: (topicName: string) => number;
   readonly replicaLagTimeMaxMs: () => number;
   readonly haveReassignmentsPriority?: () => boolean;
-  readonly broker: (id: NodeId, partition: Partition) => BrokerState | undefined;
   /** False while this broker has lost, or may have lost, its cluster membership. */
   readonly mayAppend: () => boolean;
   readonly follow: (partition: Partition, follower: PartitionFollower) => void;
@@ -56,11 +43,8 @@ export interface ReplicaManagerOptions {
   readonly isrUnsettled: (partition: Partition) => void;
   /** Called when a partition's role changes or ends. */
   readonly onRole: (partition: Partition) => void;
-  /** Returns the partition's leader epoch, or null if it does not exist or has no leader. */
-  readonly servedEpoch: (topicId: string, partition: number) => number | null;
   /** Called when a replica's log was opened, found corrupt or truncated, which may have to be reported to the controller. */
   readonly directoryMayDiffer: (partition: Partition) => void;
-  readonly events: ReplicaEvents;
 }
 
 /** The backoff before retrying to create a log on a full disk. */
@@ -69,23 +53,12 @@ const reopenMs = 1_000;
 export class ReplicaManager implements PartitionHost {
   readonly lagMonitor = new LagMonitor();
   readonly #options: ReplicaManagerOptions;
-  readonly #slices: Slices;
+  readonly #logs: ReplicaLogs;
   /** By topic id, then partition. */
   readonly #byId = new Map<string, Map<number, Partition>>();
   /** By topic name, then partition, for older requests without topic ids. */
   readonly #byName = new Map<string, Map<number, Partition>>();
   readonly #byLog = new Map<PartitionLog, Partition>();
-  /**
-   * Serializes the opening and removal of each directory. If a topic is deleted and recreated while the first one is still
-   * being opened, the new one must not end up in the directory that is about to be removed.
-   */
-  readonly #directoryWork = new Map<string, Promise<void>>();
-  /** True once the metadata includes this broker's registration. Until then, it may be older than the data on disk. */
-  #isMetadataCurrent = false;
-  /** The log opens that are waiting for current metadata, at most one per partition. */
-  #waitingForMetadata: (() => void)[] = [];
-  /** Corrupt logs that stay closed until their partition has a leader. */
-  readonly #awaitingElection = new Map<Partition, { log: PartitionLog; salvageEndOffset: Offset; wake: () => void }>();
   /** The replicas whose log could not be created on a full disk, with the time of the next attempt. */
   readonly #unopened = new Map<Partition, number>();
   readonly #formerLeaders = new WeakSet<Partition>();
@@ -99,7 +72,7 @@ export class ReplicaManager implements PartitionHost {
 
   constructor(options: ReplicaManagerOptions) {
     this.#options = options;
-    this.#slices = new Slices('directories of partitions', options);
+    this.#logs = new ReplicaLogs(options, (topicName, partition) => this.get(topicName, partition));
     this.#incoming = new IncomingReplicaLimiter(options);
     this.#recreated = new RecreatedReplicas(options.events);
     this.#dueOffsets = new DueOffsets(options);
@@ -144,9 +117,9 @@ export class ReplicaManager implements PartitionHost {
       this.#updateTier(localReplica);
       addToIndex(this.#byId, key.topicId, localReplica);
       addToIndex(this.#byName, key.topicName, localReplica);
-      if (!this.#isMetadataCurrent) this.#recreated.add(localReplica);
+      if (!this.#logs.isMetadataCurrent) this.#recreated.add(localReplica);
       const opening = localReplica;
-      this.#enqueue(localReplica.name, () => this.#open(opening));
+      this.#logs.enqueue(localReplica.name, () => this.#open(opening));
       return;
     }
     const { state: before, directoryId } = localReplica.desired;
@@ -158,8 +131,8 @@ export class ReplicaManager implements PartitionHost {
     );
     if (!desired.isLost && localReplica.isRefetching) sometimes('broker: replica that was damaged counts again');
     localReplica.setDesired(desired);
-    if (this.#isMetadataCurrent) this.#recreated.check(localReplica);
-    this.#awaitingElection.get(localReplica)?.wake();
+    if (this.#logs.isMetadataCurrent) this.#recreated.check(localReplica);
+    this.#logs.onUpdate(localReplica);
     this.#incoming.onUpdate(localReplica);
     // The controller may not know yet that the disk has failed, or may have recorded the wrong directory, such as that of
     // another process that briefly had this broker's id.
@@ -186,16 +159,16 @@ export class ReplicaManager implements PartitionHost {
     this.#leaveRole(localReplica, reason === 'moved' ? ErrorCode.NOT_LEADER_OR_FOLLOWER : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
     removeFromIndex(this.#byId, topicId, localReplica);
     removeFromIndex(this.#byName, localReplica.topicName, localReplica);
-    this.#wakeWaiting();
-    const isFinal = reason === 'deleted' || this.#isMetadataCurrent;
+    this.#logs.wakeWaiting();
+    const isFinal = reason === 'deleted' || this.#logs.isMetadataCurrent;
     if (isFinal) this.#dueOffsets.delete(localReplica);
     if (isFinal) this.#options.events.onRemoved(localReplica);
     else sometimes('broker: log kept although old metadata moves its partition away');
-    this.#enqueue(localReplica.name, async () => {
+    this.#logs.enqueue(localReplica.name, async () => {
       const { log } = localReplica;
       if (log === null) return;
       this.#byLog.delete(log);
-      if (isFinal) await this.#removeLog(localReplica, log);
+      if (isFinal) await this.#logs.remove(localReplica, log);
     });
   }
 
@@ -340,7 +313,7 @@ export class ReplicaManager implements PartitionHost {
       this.#unopened.delete(localReplica);
       if (localReplica.isRemoved) continue;
       localReplica.failStorage(null);
-      this.#enqueue(localReplica.name, () => this.#open(localReplica));
+      this.#logs.enqueue(localReplica.name, () => this.#open(localReplica));
     }
   }
 
@@ -348,7 +321,7 @@ export class ReplicaManager implements PartitionHost {
   close(): void {
     this.#isClosed = true;
     this.#dueOffsets.close();
-    this.#wakeWaiting();
+    this.#logs.close();
     this.#incoming.close();
     for (const localReplica of this.partitions()) this.#leaveRole(localReplica, ErrorCode.NOT_LEADER_OR_FOLLOWER);
   }
@@ -360,11 +333,11 @@ export class ReplicaManager implements PartitionHost {
       const turn = this.#incoming.turnOf(localReplica);
       if (turn !== null) await turn;
       if (localReplica.isRemoved || this.#isClosed) return;
-      const log = await this.#getOrCreate(localReplica, key);
+      const log = await this.#logs.getOrCreate(localReplica, key);
       if (log === null) return;
       const strays = this.#options.logManager.straysOf(key);
       if (strays.length > 0) this.#options.events.onStraysUnused(localReplica, strays, log);
-      if (log.upkeep.hasSalvage) await this.#settleSalvage(localReplica, log);
+      if (log.upkeep.hasSalvage) await this.#logs.settleSalvage(localReplica, log);
       guardGap(localReplica, log, this.#options);
       localReplica.open(log, this.#options.logManager.highWatermarkCheckpoint(log));
       localReplica.visibility.onConfig();
@@ -381,154 +354,32 @@ export class ReplicaManager implements PartitionHost {
       this.#byLog.set(localReplica.log, localReplica);
       this.reportDamageOf(localReplica.log);
     }
-    if (this.#isMetadataCurrent) this.#recreated.check(localReplica);
+    if (this.#logs.isMetadataCurrent) this.#recreated.check(localReplica);
     this.#options.directoryMayDiffer(localReplica);
     this.#reconcile(localReplica);
-  }
-
-  async #settleSalvage(replica: Partition, log: PartitionLog): Promise<void> {
-    const isGone = (): boolean => replica.isRemoved || this.#isClosed;
-    // Count the records above the checkpointed high watermark as salvageable too. The checkpoint is up to five seconds old, and
-    // no other replica may have them.
-    const salvageEndOffset = await log.upkeep.salvageableEndOffset();
-    await this.#untilCurrent(replica);
-    if (!isGone() && !canSettleSalvage(replica)) this.#options.events.onAwaitingElection(replica);
-    while (!isGone() && !canSettleSalvage(replica)) {
-      await new Promise<void>((wake) => this.#awaitingElection.set(replica, { log, salvageEndOffset, wake }));
-    }
-    this.#awaitingElection.delete(replica);
-    if (!isGone()) await settleSalvage(replica, log, this.#options);
   }
 
   /** Returns null while the partition has a leader, because the log can then change, and while it is being opened or synced. */
   logPosition(topicId: string, partition: number): LogPosition | null {
     const replica = this.getById(topicId, partition);
     if (replica === undefined || replica.leaderId >= 0) return null;
-    const log = replica.storageFailure === null ? (replica.log ?? this.#awaitingElection.get(replica)?.log) : null;
+    const awaiting = this.#logs.awaitingElection(replica);
+    const log = replica.storageFailure === null ? (replica.log ?? awaiting?.log) : null;
     if (log === undefined) return null;
-    const salvageEndOffset = this.#awaitingElection.get(replica)?.salvageEndOffset ?? 0;
+    const salvageEndOffset = awaiting?.salvageEndOffset ?? 0;
     const isRecreated = log?.upkeep.isRecreated === true;
     return logPositionOf(replica, log, { salvageEndOffset, dueOffset: this.#dueOffsets.get(replica) ?? 0, isRecreated });
   }
 
-  /**
-   * Opens or creates the log, or returns null if the partition was removed meanwhile. The directory of an earlier topic with
-   * the same name is quarantined, never written to (A25). After a crash the metadata may be older than the disk, so the
-   * directory could belong to a later topic instead, and is left alone until the metadata is current.
-   */
-  async #getOrCreate(localReplica: Partition, key: PartitionKey): Promise<PartitionLog | null> {
-    const { logManager, logConfig, events } = this.#options;
-    try {
-      if (logManager.failed.length > 0 && logManager.get(key.topicName, key.partition) === undefined) {
-        await this.#untilCurrent(localReplica);
-        if (localReplica.isRemoved || this.#isClosed) return null;
-        localReplica.failStorage(failureOfDisk(localReplica, logManager));
-        if (localReplica.storageFailure !== null) return null;
-      }
-      if (logManager.straysOf(key).length > 0 && logManager.get(key.topicName, key.partition) === undefined) {
-        await this.#untilCurrent(localReplica);
-        if (localReplica.isRemoved || this.#isClosed) return null;
-        await this.#maybeRestoreStray(localReplica, key);
-      }
-      return await logManager.getOrCreate(key, logConfig(key.topicName));
-    } catch (error) {
-      if (!(error instanceof TopicIdMismatchError)) throw error;
-      await this.#untilCurrent(localReplica);
-      if (localReplica.isRemoved || this.#isClosed) return null;
-      sometimes('broker: directory of a former topic put aside');
-      const former = logManager.get(key.topicName, key.partition);
-      // A crash during a partition's creation leaves a directory without a topic id or a record, which is not worth keeping.
-      if (former?.topicId === '' && former.logEndOffset === 0) await logManager.remove(former);
-      else {
-        const keptAs = former === undefined ? null : await logManager.quarantine(former);
-        events.onQuarantined(`${key.topicName}-${key.partition}`, keptAs, error.message);
-      }
-      await this.#maybeRestoreStray(localReplica, key);
-      return await logManager.getOrCreate(key, logConfig(key.topicName));
-    }
-  }
-
-  /**
-   * Takes a stray (quarantined) directory back as the partition's log, but only if the partition has no other replica and would
-   * otherwise be empty. With other replicas, this one starts empty and fetches from the leader: its stray may date from an
-   * earlier assignment and have missed tombstones, yet an election would trust it. The metadata must be current.
-   */
-  async #maybeRestoreStray(localReplica: Partition, key: PartitionKey): Promise<void> {
-    const { logManager, logConfig, events } = this.#options;
-    const [path] = logManager.straysOf(key);
-    if (path === undefined || localReplica.desired.state.replicas.length > 1) return;
-    const log = await logManager.restoreStray(key, logConfig(key.topicName));
-    if (log !== null) events.onStrayRestored(localReplica, path, log);
-  }
-
-  async #untilCurrent(localReplica: Partition): Promise<void> {
-    while (!this.#isMetadataCurrent && !localReplica.isRemoved && !this.#isClosed) {
-      sometimes('broker: directory of another topic is left alone until the metadata is current');
-      await new Promise<void>((resolve) => this.#waitingForMetadata.push(resolve));
-    }
-  }
-
-  #wakeWaiting(): void {
-    for (const wake of this.#waitingForMetadata.splice(0)) wake();
-    for (const { wake } of this.#awaitingElection.values()) wake();
-  }
-
-  /**
-   * Cleans up once the metadata is current. Logs of partitions that were reassigned while this broker was down are deleted, and
-   * any other logs that the metadata does not assign here are quarantined.
-   */
+  /** Called once the metadata includes this broker's registration. Runs the checks and the cleanup that had to wait for that. */
   async onMetadataCurrent(): Promise<void> {
-    const { logManager, events, servedEpoch } = this.#options;
-    this.#isMetadataCurrent = true;
+    this.#logs.onMetadataCurrent();
     this.#dueOffsets.keepOnly(this.partitions());
-    this.#wakeWaiting();
     for (const localReplica of this.partitions()) {
       this.#recreated.check(localReplica);
       if (localReplica.log !== null && this.#hasCorruptEpoch(localReplica, localReplica.log)) this.#reconcile(localReplica);
     }
-    for (const log of [...logManager.logs()]) {
-      const { topicName, partition } = partitionOfName(log.name);
-      const localReplica = this.get(topicName, partition);
-      // A log of an earlier topic with this name may remain in a directory that was offline when that topic was deleted.
-      if (localReplica !== undefined && (localReplica.log === null || localReplica.log === log)) continue;
-      // Delete the log only if the metadata is at least as new. If the log has a later leader epoch, the metadata was rolled
-      // back, and this may be the only copy. A quorum recovery can also roll the metadata back, but raises the epochs, so it is
-      // checked separately.
-      const epoch = servedEpoch(log.topicId, partition);
-      const logEpoch = log.latestEpoch() ?? -1;
-      if (localReplica === undefined && epoch !== null && epoch >= logEpoch && !spansRecovery(logEpoch, epoch)) {
-        this.#enqueue(log.name, () => this.#removeMoved({ topicName, partition }, log));
-        continue;
-      }
-      const keptAs = await logManager.quarantine(log);
-      events.onQuarantined(log.name, keptAs, 'the metadata does not assign this partition to this broker');
-    }
-  }
-
-  /** Deletes the log of a partition that was reassigned away, unless it was assigned back while this was queued. */
-  async #removeMoved(name: PartitionName, log: PartitionLog): Promise<void> {
-    if (this.#isClosed || this.get(name.topicName, name.partition) !== undefined) return;
-    sometimes('broker: replica that moved away while its broker was down is removed');
-    this.#options.events.onRemoved(name);
-    await this.#removeLog(name, log);
-  }
-
-  async #removeLog(name: PartitionName, log: PartitionLog): Promise<void> {
-    try {
-      await this.#options.logManager.remove(log);
-    } catch (error) {
-      this.#options.events.onFailure(name, error);
-    }
-  }
-
-  #enqueue(directory: string, work: () => Promise<void>): void {
-    const before = this.#directoryWork.get(directory) ?? Promise.resolve();
-    // One request may create or delete a thousand topics, so directory work runs in time slices.
-    const free = before.then(() => (this.#slices.isOver ? new Promise<void>(this.#slices.next) : undefined));
-    const after = free.then(work).finally(() => {
-      if (this.#directoryWork.get(directory) === after) this.#directoryWork.delete(directory);
-    });
-    this.#directoryWork.set(directory, after);
+    await this.#logs.removeUnassigned();
   }
 
   /** Moves an open partition into the role that the metadata prescribes. */
@@ -559,7 +410,7 @@ export class ReplicaManager implements PartitionHost {
   }
 
   #hasCorruptEpoch(localReplica: Partition, log: PartitionLog): boolean {
-    if (!this.#isMetadataCurrent || localReplica.desired.isLost) return false;
+    if (!this.#logs.isMetadataCurrent || localReplica.desired.isLost) return false;
     // If this process has just been elected for the first time, even the current epoch must not be in the log yet, because only
     // this process can have written in an epoch that it was given after it registered.
     return (log.latestEpoch() ?? -1) > localReplica.leaderEpoch - (this.#isFirstTerm(localReplica) ? 1 : 0);
@@ -583,7 +434,7 @@ export class ReplicaManager implements PartitionHost {
       this.#leaveRole(localReplica, ErrorCode.NOT_LEADER_OR_FOLLOWER);
       // If this process has not led the partition before, report nothing yet: `#checkCorruptEpoch` handles that case once the
       // metadata is current.
-      if (!this.#isMetadataCurrent && this.#isFirstTerm(localReplica)) return;
+      if (!this.#logs.isMetadataCurrent && this.#isFirstTerm(localReplica)) return;
       const text = `elected leader in epoch ${state.leaderEpoch}, but its log has already reached epoch ${log.latestEpoch()}`;
       this.#options.events.onFailure(localReplica, new Error(text));
       return;
@@ -680,10 +531,4 @@ function removeFromIndex(index: Map<string, Map<number, Partition>>, topic: stri
   if (ofTopic?.get(localReplica.partition) !== localReplica) return;
   ofTopic.delete(localReplica.partition);
   if (ofTopic.size === 0) index.delete(topic);
-}
-
-/** Parses `<topic>-<partition>`. The topic name may contain dashes too. */
-function partitionOfName(name: string): { topicName: string; partition: number } {
-  const dash = name.lastIndexOf('-');
-  return { topicName: name.slice(0, dash), partition: Number(name.slice(dash + 1)) };
 }
