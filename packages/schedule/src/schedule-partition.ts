@@ -18,6 +18,7 @@ import {
   isControlBatch,
 } from '@jackdaw/protocol';
 import { redeliveryBackoffMs, type DeliveryFailure } from './delivery-failure.ts';
+import { DeliveryRate, type DeliveryLimits } from './delivery-rate.ts';
 import { FreedIds } from './freed-ids.ts';
 import { findOffsets, listAt, listRepeating, listSoonest, type ListedState, type WaitingRecord } from './listing.ts';
 import { failureBytes, idBytes, offsetEntryBytes, recordBytes, routeBytes } from './memory-estimate.ts';
@@ -56,10 +57,7 @@ export interface ScheduledQueue {
   readonly mayWrite: (writer: Writer) => boolean;
 }
 
-export interface SchedulePartitionOptions {
-  /** The maximum delivery rate, which smooths out records that become due at the same time. */
-  readonly recordsPerSecond: number;
-  readonly recordsPerRound: number;
+export interface SchedulePartitionOptions extends DeliveryLimits {
   /** If this returns false, rejected records are sent to their targets again. The default is true. */
   readonly hasDeadLetterTopic?: () => boolean;
   readonly queue?: () => ScheduledQueue | null;
@@ -82,6 +80,7 @@ export class SchedulePartition {
   readonly repeating = new RepeatingRecords();
   readonly cancellations = new RecentCancellations();
   readonly #options: SchedulePartitionOptions;
+  readonly #rate: DeliveryRate;
   readonly #routes = new Map<string, OpenRoute>();
   /** The routes that have taken records, a round or retry groups, and so have records outside their heaps. */
   readonly #sending = new Set<OpenRoute>();
@@ -113,10 +112,10 @@ export class SchedulePartition {
   #firstOffset = Infinity;
   #idBytes = 0;
   #discardsSinceSweep = 0;
-  #allowance: { records: number; atMs: number } = { records: 0, atMs: -Infinity };
 
   constructor(options: SchedulePartitionOptions) {
     this.#options = options;
+    this.#rate = new DeliveryRate(options);
   }
 
   /** The number of pending records, excluding those in flight. A repeating record counts once. */
@@ -225,11 +224,11 @@ export class SchedulePartition {
       best.isBusy = true;
       return { kind: 'send', route: best, round: best.round };
     }
-    const allowed = Math.min(this.#allowedAt(nowMs), this.#options.recordsPerRound);
+    const allowed = Math.min(this.#rate.allowedAt(nowMs), this.#options.recordsPerRound);
     if (allowed < 1) return null;
     const offsets = best.retryGroups[0]?.slice(0, allowed) ?? this.#take(best, nowMs, allowed);
     best.isBusy = true;
-    this.#allowance.records -= offsets.length;
+    this.#rate.take(offsets.length);
     if (best.name.target !== toDeadLetters) return { kind: 'begin', route: best, offsets, reasons: [] };
     if (!this.#hasDeadLetterTopic && this.#returnToTargets(best)) return null;
     const reasons = offsets.map((offset) => this.#failures.get(offset)?.reason ?? retriesExhausted);
@@ -284,7 +283,7 @@ export class SchedulePartition {
     let earliest = Infinity;
     for (const route of this.#eligibleRoutes()) earliest = Math.min(earliest, readyAtMs(route));
     if (earliest > nowMs) return earliest;
-    return nowMs + Math.max(1, ((1 - this.#allowance.records) * 1_000) / this.#options.recordsPerSecond);
+    return nowMs + Math.max(1, this.#rate.delayMs);
   }
 
   /**
@@ -704,20 +703,6 @@ export class SchedulePartition {
     this.#idBytes -= idBytes(id);
     assert(this.#idBytes >= 0, 'the memory of an id is released once', offset);
     if (this.#byId.get(id) === offset) this.#byId.delete(id);
-  }
-
-  /**
-   * Refills the token bucket and returns how many records may be delivered now. The burst size is 100 ms of records, or one
-   * round.
-   */
-  #allowedAt(nowMs: number): number {
-    const { recordsPerSecond, recordsPerRound } = this.#options;
-    const { records, atMs } = this.#allowance;
-    const most = Math.max(recordsPerRound, recordsPerSecond / 10);
-    // If the clock was set back, the allowance stays unchanged.
-    const gained = atMs === -Infinity ? most : (Math.max(0, nowMs - atMs) * recordsPerSecond) / 1_000;
-    this.#allowance = { records: Math.min(most, records + gained), atMs: nowMs };
-    return Math.floor(this.#allowance.records);
   }
 }
 
