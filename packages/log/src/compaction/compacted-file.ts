@@ -10,6 +10,7 @@ import { join } from 'node:path';
 import { cleanedSuffix, logSuffix, segmentFileName } from '../files/file-names.ts';
 import { StorageError, writeFully, type FileHandle, type Fs } from '../disk/fs.ts';
 import type { LeaderEpochCache } from '../epochs/leader-epoch-cache.ts';
+import { maxRelativeOffset } from '../segment/offset-index.ts';
 import type { SegmentList } from '../segment/segment-list.ts';
 import { newTransactionIndex } from '../segment/segment.ts';
 import type { TransactionIndex } from '../segment/transaction-index.ts';
@@ -85,7 +86,8 @@ export class CompactedFile {
 
   /** Covers all remaining offsets below `endOffset` and fsyncs the file. Does not sync the directory entry. */
   async finish(endOffset: Offset): Promise<void> {
-    this.#coverTo(endOffset);
+    // If the log already had a gap after this segment, `endOffset` may be beyond the offsets that one segment can hold.
+    this.#coverTo(Math.min(endOffset, this.baseOffset + maxRelativeOffset + 1));
     this.#flush();
     this.indexes.complete();
     if (this.#file !== null) await this.#fs.dataSync(this.#file);

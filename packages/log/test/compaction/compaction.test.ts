@@ -461,3 +461,26 @@ test('B15, B8: a power loss at any step of a compaction leaves the old log or th
   }
   assert.ok(died > 50 && swapped > 5, `${died} died, ${swapped} while a swap was to be finished`);
 });
+
+test('a segment is compacted even if the gap after it is too large for its index', async () => {
+  const opened = await openTestLog(new MemoryFs(), cold);
+  const { log } = opened;
+  const farOffset = 2 ** 32;
+  for (const baseOffset of [0, 1, farOffset]) log.appendAsFollower(pairs([['k', 'v']], { baseOffset, leaderEpoch: 0 }));
+  await seal(opened);
+  assert.equal((await compact(opened))?.kind, 'compacted');
+  const bytes = await readAll(log, 0);
+  assert.equal(batchBaseOffset(bytes, [...eachBatch(bytes)].at(-1) ?? 0), farOffset);
+});
+
+test('B3: no corrupt batch header makes compaction throw', async () => {
+  for (let position = 0; position < 3 * pairs([['k', 'v']]).length; position++) {
+    if (position % pairs([['k', 'v']]).length > 16) continue;
+    const fs = new MemoryFs();
+    const opened = await openTestLog(fs, cold);
+    for (let i = 0; i < 3; i++) append(opened.log, pairs([['k', 'v']]));
+    await seal(opened);
+    flipByte(fs, `${opened.log.directory}/00000000000000000000.log`, position);
+    assert.match((await compact(opened))?.kind ?? '', /^(corrupt|compacted)$/, `byte ${position}`);
+  }
+});

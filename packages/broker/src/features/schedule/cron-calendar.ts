@@ -4,7 +4,7 @@
  * This file converts between local times and instants. Croner's own conversion drops a skipped time of `0-59/30 2 * * *`, and
  * takes 100 ms for one step of `* * 2 * * *` on such a day.
  */
-import { expectDefined, LruMap, type ValidationError } from '@jackdaw/base';
+import { LruMap, type ValidationError } from '@jackdaw/base';
 import { cronMisreadingOf } from '@jackdaw/client';
 import { maxAheadMs, type CronRepetition, type NextOccurrence } from '@jackdaw/schedule';
 import { Cron } from 'croner';
@@ -40,7 +40,10 @@ export function firstCronOccurrence({ cron, timeZone }: CronRepetition, nowMs: n
   return `deliver-cron: '${cron}' matches no time in the next ${maxAheadMs / 86_400_000} days; check its day and month`;
 }
 
-/** Throws if this broker does not know the time zone, which the broker that accepted the record did. */
+/**
+ * Throws if this broker does not know the time zone, which the broker that accepted the record did. The returned function throws
+ * if Croner finds no further occurrence.
+ */
 export function cronOccurrences({ cron, timeZone }: CronRepetition): NextOccurrence {
   const zone = TimeZone.named(timeZone);
   if (zone === null) throw new Error(`this broker does not know the time zone ${timeZone}; upgrade its Node.js`);
@@ -49,7 +52,8 @@ export function cronOccurrences({ cron, timeZone }: CronRepetition): NextOccurre
   const next = occurrencesIn(zone, pattern, isHourly(cron));
   return (afterMs) => {
     const atMs = next(afterMs);
-    return expectDefined(Number.isFinite(atMs) ? atMs : undefined, 'an expression that has matched once matches again');
+    if (!Number.isFinite(atMs)) throw new Error(`the cron expression '${cron}' has no further occurrence`);
+    return atMs;
   };
 }
 

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { tmpdir } from 'node:os';
 import { test } from 'node:test';
+import { crc32c } from '@jackdaw/protocol';
 import { uploadOutcomes } from '@jackdaw/protocol';
 import { MemoryStore, openStore, StoreError } from '@jackdaw/store';
 import { collectGarbage } from '../../../src/features/backup/collect-garbage.ts';
@@ -73,6 +74,17 @@ test('a point survives encoding, hides its metadata, and is rejected after any c
     await assert.rejects(decodePoint(flipped, 7, systemPlatform), { code: 'BACKUP_DAMAGED' });
     await assert.rejects(decodePoint(bytes.subarray(0, i), 7, systemPlatform), { code: 'BACKUP_DAMAGED' });
   }
+});
+
+test('a point with a valid checksum is reported as corrupt if an extent refers to an unlisted bundle', async () => {
+  const bytes = await pointOf(7, [{ sequence: 7, id: 1, sizeBytes: 200 }]);
+  const names = new Set<string>();
+  for (let i = 0; i < bytes.length - 4; i++) {
+    const changed = Buffer.from(bytes).fill((bytes[i] ?? 0) ^ 1, i, i + 1);
+    changed.writeUInt32BE(crc32c(changed.subarray(0, -4)), changed.length - 4);
+    await decodePoint(changed, 7, systemPlatform).catch((error: Error) => names.add(error.name));
+  }
+  assert.deepEqual([...names], ['BackupError']);
 });
 
 test('a search by time finds the newest point up to it, and skips missing and corrupt points', async () => {

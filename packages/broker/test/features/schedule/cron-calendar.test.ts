@@ -86,3 +86,8 @@ test('invalid expressions and time zones are rejected with the reason', () => {
   }
   for (const zone of ['', 'Mars/Olympus', '+01:00']) assert.match(problem('@daily', zone), /is not a known time zone/);
 });
+
+test('an expression without a further occurrence throws an ordinary error, which blocks only its record', () => {
+  const next = cronOccurrences({ cron: '0 0 30 2 *', timeZone: 'UTC' });
+  assert.throws(() => next(Date.UTC(9_990, 0)), { name: 'Error', message: /no further occurrence/ });
+});

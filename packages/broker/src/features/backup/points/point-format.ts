@@ -9,7 +9,7 @@
  * The header can be read by itself. The catalog has only ids, offsets and sizes, so the brokers can continue a backup after the
  * key has changed. The encryption authenticates everything before the snapshot.
  */
-import { expectDefined, Slices, type EventLoop, type Randomness } from '@jackdaw/base';
+import { Slices, type EventLoop, type Randomness } from '@jackdaw/base';
 import { crc32c, ProtocolError, Reader, Writer } from '@jackdaw/protocol';
 import { backupDamaged, BackupError } from './backup-error.ts';
 import type { BackupKey } from './backup-key.ts';
@@ -192,7 +192,7 @@ function readPartition(reader: Reader, bundles: readonly Bundle[]): PartitionBac
       endOffset: reader.int64(),
       lastEpoch: reader.int32(),
       lastBatchCrc: reader.uint32(),
-      bundle: expectDefined(bundles[reader.unsignedVarint()], 'an extent is in a listed bundle'),
+      bundle: readBundle(reader, bundles),
       position: reader.unsignedVarint(),
       sizeBytes: reader.unsignedVarint(),
       crc: reader.uint32(),
@@ -200,4 +200,10 @@ function readPartition(reader: Reader, bundles: readonly Bundle[]): PartitionBac
     });
   }
   return { topicId, partition, leaderEpoch, startOffset, mayBeCompacted, extents };
+}
+
+function readBundle(reader: Reader, bundles: readonly Bundle[]): Bundle {
+  const bundle = bundles[reader.unsignedVarint()];
+  if (bundle === undefined) throw new ProtocolError('an extent refers to a bundle that is not listed');
+  return bundle;
 }
