@@ -353,7 +353,12 @@ export class NodeCore {
     const directory = quorumDirectory(options.config);
     makeDirectoryDurable(fs, directory);
     markJoiner(fs, options.config);
-    const database = await openDatabase(directory, options.onDamagedFile);
+    const database = await openDatabase(directory, options.onDamagedFile, (error) =>
+      options.log.warn(
+        { directory, err: error },
+        "failed to write the sync mark of the quorum's database; further failures are not logged",
+      ),
+    );
     const withDirectory = (error: unknown): never => {
       // Add the directory to the message, because the store does not know its path.
       if (!(error instanceof StorageError) || error.kind !== 'corrupt') throw error;

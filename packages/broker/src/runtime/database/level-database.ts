@@ -23,7 +23,11 @@ const lockRetryMs = 50;
 const groupAndOthers = 0o077;
 
 /** Opens or creates the database in an existing directory. Rejects with StorageError if it is locked or corrupt. */
-export async function openLevelDatabase(directory: string, onDamagedFile?: (damage: DamagedFile) => void): Promise<Database> {
+export async function openLevelDatabase(
+  directory: string,
+  onDamagedFile?: (damage: DamagedFile) => void,
+  onSyncMarkError?: (error: unknown) => void,
+): Promise<Database> {
   makeDirectoryPrivate(directory);
   const manifest = checkLevelLogs(directory, onDamagedFile);
   if (manifest !== null) verifyTables(directory, manifest.tables, onDamagedFile);
@@ -43,7 +47,7 @@ export async function openLevelDatabase(directory: string, onDamagedFile?: (dama
       await db.batch([...operations], { sync: isSynced }).catch((again: unknown) => Promise.reject(failed(directory, again)));
     }
   };
-  const mark = new SyncMarkWriter(directory);
+  const mark = new SyncMarkWriter(directory, onSyncMarkError);
   let last: Promise<void> = Promise.resolve();
   return {
     mayHaveLostWrites,

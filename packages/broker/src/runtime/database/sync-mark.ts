@@ -50,16 +50,18 @@ export function logFileName(logNumber: number): string {
 }
 
 /**
- * Writes the sync mark. It ignores disk errors: the previous mark is still true, and LevelDB reports a full or broken disk
- * itself.
+ * Writes the sync mark. A disk error fails no write, because the previous mark is still true and LevelDB reports a full or broken
+ * disk itself. Only the first error is reported.
  */
 export class SyncMarkWriter {
   readonly #directory: string;
+  #onError: ((error: unknown) => void) | undefined;
   #file: FileHandle | null = null;
   #timer: NodeJS.Timeout | null = null;
 
-  constructor(directory: string) {
+  constructor(directory: string, onError?: (error: unknown) => void) {
     this.#directory = directory;
+    this.#onError = onError;
   }
 
   /**
@@ -77,20 +79,26 @@ export class SyncMarkWriter {
       this.#file ??= await open(join(this.#directory, syncMarkFile), constants.O_WRONLY | constants.O_CREAT);
       await this.#file.write(bytes, 0, markBytes, 0);
       this.#timer ??= setTimeout(() => void this.#sync(), syncDelayMs).unref();
-    } catch {
-      // Ignore the error. The next synced write tries to update the mark again.
+    } catch (error) {
+      // The next synced write tries to update the mark again.
+      this.#report(error);
     }
   }
 
   async close(): Promise<void> {
     if (this.#timer !== null) await this.#sync();
-    await this.#file?.close().catch(() => undefined);
+    await this.#file?.close().catch((error: unknown) => this.#report(error));
     this.#file = null;
   }
 
   async #sync(): Promise<void> {
     if (this.#timer !== null) clearTimeout(this.#timer);
     this.#timer = null;
-    await this.#file?.datasync().catch(() => undefined);
+    await this.#file?.datasync().catch((error: unknown) => this.#report(error));
+  }
+
+  #report(error: unknown): void {
+    this.#onError?.(error);
+    this.#onError = undefined;
   }
 }

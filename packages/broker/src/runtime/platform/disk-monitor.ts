@@ -70,8 +70,8 @@ export class DiskMonitor {
   }
 
   /** Replaces the platform's `openDatabase`. */
-  readonly openDatabase: Platform['openDatabase'] = async (directory, onDamagedFile): Promise<Database> => {
-    const database = await this.#platform.openDatabase(directory, onDamagedFile);
+  readonly openDatabase: Platform['openDatabase'] = async (directory, ...listeners): Promise<Database> => {
+    const database = await this.#platform.openDatabase(directory, ...listeners);
     const { databaseWrites } = this.#queuesOf(directory);
     return {
       mayHaveLostWrites: database.mayHaveLostWrites === true,

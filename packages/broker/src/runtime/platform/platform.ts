@@ -29,7 +29,11 @@ export interface Platform {
   /** Identifies the process that holds a log directory's lock. */
   readonly processes: Processes;
   /** Opens or creates the quorum's database in an existing directory. Rejects with StorageError if it is locked or corrupt. */
-  readonly openDatabase: (directory: string, onDamagedFile?: (damage: DamagedFile) => void) => Promise<Database>;
+  readonly openDatabase: (
+    directory: string,
+    onDamagedFile?: (damage: DamagedFile) => void,
+    onSyncMarkError?: (error: unknown) => void,
+  ) => Promise<Database>;
   /** Returns a client of the object store, without performing any I/O. The caller closes it. */
   readonly openStore: (settings: StoreSettings) => ObjectStore;
   /** The inter-broker network. */

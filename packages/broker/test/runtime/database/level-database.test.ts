@@ -15,6 +15,7 @@ import {
   statfsSync,
   writeFileSync,
 } from 'node:fs';
+import { open, type FileHandle } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
@@ -22,6 +23,7 @@ import { until } from '@jackdaw/harness';
 import { StorageError } from '@jackdaw/log';
 import { openLevelDatabase } from '../../../src/runtime/database/level-database.ts';
 import { verifyTables } from '../../../src/runtime/database/level-tables.ts';
+import { syncMarkFile } from '../../../src/runtime/database/sync-mark.ts';
 
 function smallDisk(context: TestContext): string | undefined {
   const path = mkdtempSync(join(tmpdir(), 'jackdaw-level-'));
@@ -140,4 +142,31 @@ test('an unreadable table is reported as an I/O error, with the file name', (con
     () => verifyTables(directory, new Map([[5, 100]])),
     (error) => error instanceof StorageError && error.kind === 'io' && error.message.includes('000005.ldb'),
   );
+});
+
+test('a sync mark that cannot be written is reported once, and fails no write', async (context) => {
+  const directory = mkdtempSync(join(tmpdir(), 'jackdaw-level-'));
+  context.after(() => rmSync(directory, { recursive: true }));
+  const errors: unknown[] = [];
+  const db = await openLevelDatabase(directory, undefined, (error) => errors.push(error));
+  mkdirSync(join(directory, syncMarkFile));
+  for (const key of ['a', 'b', 'c']) await db.write([{ type: 'put', key, value }], true);
+  assert.deepEqual(await db.get('c'), value);
+  await db.close();
+  assert.equal(errors.length, 1);
+  assert.match(String(errors[0]), /sync-mark/);
+});
+
+test('a failed fsync of the sync mark is reported', async (context) => {
+  const directory = mkdtempSync(join(tmpdir(), 'jackdaw-level-'));
+  context.after(() => rmSync(directory, { recursive: true }));
+  const errors: unknown[] = [];
+  const db = await openLevelDatabase(directory, undefined, (error) => errors.push(error));
+  const file = await open(join(directory, 'CURRENT'));
+  const failure = new Error('EIO');
+  context.mock.method(Object.getPrototypeOf(file) as FileHandle, 'datasync', () => Promise.reject(failure));
+  await file.close();
+  await db.write([{ type: 'put', key: 'a', value }], true);
+  await db.close();
+  assert.deepEqual(errors, [failure]);
 });
