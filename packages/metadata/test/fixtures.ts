@@ -61,6 +61,7 @@ export function heartbeatBody(
     slowestLogDir: '',
     fsyncMs: 0,
     metadataStallMs: 0,
+    fullLogDir: '',
     machine: null,
     instance: 1,
     ...fields,

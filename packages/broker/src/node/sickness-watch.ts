@@ -10,6 +10,7 @@ import type { ClientListeners } from '../core/net/client-listeners.ts';
 import type { BrokerLifecycle, Sickness } from '../core/quorum/broker-lifecycle.ts';
 import { MetadataStall } from '../core/quorum/metadata-stall.ts';
 import { FsyncTimes } from '../core/storage/fsync-times.ts';
+import { FullDisks } from '../core/storage/full-disks.ts';
 import { PauseWatch } from '../runtime/time/pause-watch.ts';
 import type { NodeEnvironment } from './environment.ts';
 import type { NodeCore } from './node-core.ts';
@@ -38,8 +39,9 @@ export class SicknessWatch implements Sickness {
   readonly #options: SicknessWatchOptions;
   readonly #pauses: PauseWatch;
   readonly #fsyncTimes: FsyncTimes;
+  readonly #fullDisks: FullDisks;
   readonly #stall = new MetadataStall();
-  #report: HealthReport = { laggingReplicas: [], slowestLogDir: '', fsyncMs: 0, metadataStallMs: 0 };
+  #report: HealthReport = { laggingReplicas: [], slowestLogDir: '', fsyncMs: 0, metadataStallMs: 0, fullLogDir: '' };
   #hadFindings = false;
   #stalledMs = 0;
   #leaderlessTicks = 0;
@@ -56,6 +58,7 @@ export class SicknessWatch implements Sickness {
     this.#options = options;
     this.#pauses = new PauseWatch(options.environment.platform.clock, tickMs);
     this.#fsyncTimes = new FsyncTimes(options.environment.disks);
+    this.#fullDisks = new FullDisks(options.environment.log);
   }
 
   get report(): Partial<HealthReport> {
@@ -132,7 +135,8 @@ export class SicknessWatch implements Sickness {
     this.#lastLoad = load;
     const laggingReplicas = lagMonitor.closeWindow({ nowMs: this.#nowMs(), lagMs, diskLagMs, isOverloaded });
     const directories = logManager.directories.filter(({ isOffline }) => !isOffline).map(({ path }) => path);
-    this.#report = { ...this.#report, ...this.#fsyncTimes.closeWindow(directories), laggingReplicas };
+    const fullLogDir = this.#fullDisks.check(logManager.directories);
+    this.#report = { ...this.#report, ...this.#fsyncTimes.closeWindow(directories), laggingReplicas, fullLogDir };
     const hasFindings = laggingReplicas.length > 0 || this.#report.fsyncMs >= diskLagMs || this.isMetadataStale;
     if (hasFindings || this.#hadFindings) lifecycle().reportNow();
     this.#hadFindings = hasFindings;

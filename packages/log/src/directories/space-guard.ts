@@ -19,6 +19,8 @@ export class SpaceGuard {
   readonly #minFreeBytes: () => number;
   /** The number of bytes that may be appended before the next free-space check. */
   #creditBytes = 0;
+  /** The number of log writes that have failed for lack of space. */
+  rejectedWrites = 0;
 
   constructor(options: { fs: Fs; path: string; minFreeBytes: () => number }) {
     this.#fs = options.fs;
@@ -47,6 +49,7 @@ export class SpaceGuard {
 
   /** Called when the disk turns out to be full. Forces a new free-space check, so that freed space goes to metadata first. */
   onFull(): void {
+    this.rejectedWrites++;
     this.#creditBytes = 0;
   }
 }

@@ -10,7 +10,10 @@ import { lagLevels, type BrokerHeartbeatRequest } from '@jackdaw/protocol';
 import type { MetadataImage } from '../image.ts';
 import type { Sideline } from '../image-parts.ts';
 
-export type HealthReport = Pick<BrokerHeartbeatRequest, 'laggingReplicas' | 'slowestLogDir' | 'fsyncMs' | 'metadataStallMs'>;
+export type HealthReport = Pick<
+  BrokerHeartbeatRequest,
+  'laggingReplicas' | 'slowestLogDir' | 'fsyncMs' | 'metadataStallMs' | 'fullLogDir'
+>;
 
 export interface Diagnosis extends Pick<Sideline, 'reason' | 'detail'> {
   /** False if other brokers are just as suspect. */
@@ -54,7 +57,10 @@ export function diagnose(image: MetadataImage, evidence: Evidence): Map<NodeId, 
   const culprits = ofAll.length > 0 ? ofAll : commonBrokers(image, open, evidence.controllerId);
   const named = unexplained.filter(({ leaderId }) => !culprits.includes(leaderId)).map(({ brokerId }) => brokerId);
   for (const id of new Set([...culprits, ...named])) {
-    if (!found.has(id)) found.set(id, { ...describeLag(id, unexplained), isConclusive: culprits.includes(id) });
+    if (found.has(id)) continue;
+    const fullLogDir = reports.get(id)?.fullLogDir ?? '';
+    const cause = fullLogDir === '' ? describeLag(id, unexplained) : { reason: 'disk' as const, detail: `${fullLogDir} is full` };
+    found.set(id, { ...cause, isConclusive: culprits.includes(id) });
   }
   return found;
 }

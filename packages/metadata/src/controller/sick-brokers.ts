@@ -32,7 +32,7 @@ const maxProbationMs = 600_000;
 /** How long a pause of the controller counts as a sign of overload, and the most that this adds to the limit on silence. */
 const overloadMemoryMs = 5_000;
 const maxOverloadGraceMs = 3_000;
-const noFaults: HealthReport = { laggingReplicas: [], slowestLogDir: '', fsyncMs: 0, metadataStallMs: 0 };
+const noFaults: HealthReport = { laggingReplicas: [], slowestLogDir: '', fsyncMs: 0, metadataStallMs: 0, fullLogDir: '' };
 
 export class SickBrokers {
   readonly #image: MetadataImage;
@@ -60,8 +60,15 @@ export class SickBrokers {
     return this.#suspicions;
   }
 
-  record(brokerId: NodeId, { laggingReplicas, slowestLogDir, fsyncMs, metadataStallMs }: HealthReport, nowMs: number): void {
-    this.#reports.set(brokerId, { report: { laggingReplicas, slowestLogDir, fsyncMs, metadataStallMs }, atMs: nowMs });
+  record(
+    brokerId: NodeId,
+    { laggingReplicas, slowestLogDir, fsyncMs, metadataStallMs, fullLogDir }: HealthReport,
+    nowMs: number,
+  ): void {
+    this.#reports.set(brokerId, {
+      report: { laggingReplicas, slowestLogDir, fsyncMs, metadataStallMs, fullLogDir },
+      atMs: nowMs,
+    });
   }
 
   /** Drops a broker's history, because its process is gone. */

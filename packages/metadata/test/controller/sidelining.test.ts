@@ -59,6 +59,8 @@ const thirdDiskSlow: Reports = { 1: lagging('behind', 3), 3: slowDisk };
 const diagnoses: [string, Reports, string][] = [
   ['a slow disk', thirdDiskSlow, '3 disk'],
   ['a hung metadata disk', { 2: { metadataStallMs: 4_000 } }, '2 disk'],
+  ['a full disk', { 1: lagging('stalled', 3), 3: { fullLogDir: '/data/b' } }, '3 disk'],
+  ['a full disk that holds up nothing', { 3: { fullLogDir: '/data/b' } }, ''],
   ['a slow follower', { 1: lagging('late', 2), 3: lagging('late', 2) }, '2 slow'],
   ['a leader that is cut off', { 3: lagging('stalled', 1, 2) }, '3 link'],
   ['a broken link', { 3: lagging('stalled', 1), 1: lagging('stalled', 3) }, '1 link'],

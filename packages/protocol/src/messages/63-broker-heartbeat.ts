@@ -100,6 +100,8 @@ export const brokerHeartbeatRequest = message(
     fsyncMs: tagged(ownTag + 11, int32),
     /** How long the broker has been unable to store metadata that the quorum has committed. */
     metadataStallMs: tagged(ownTag + 12, int32),
+    /** The path of a log directory that has recently rejected writes for lack of space, or an empty string. */
+    fullLogDir: tagged(ownTag + 13, string),
   },
 );
 export type BrokerHeartbeatRequest = Body<typeof brokerHeartbeatRequest>;
