@@ -1,10 +1,15 @@
 /** Tests the broker lifecycle: shutdown without a controller, duplicate node ids and process pauses. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ManualClock, type Timer } from '@jackdaw/base';
+import { ManualClock, type Timer, type Timers } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
+import { LagMonitor } from '@jackdaw/replication';
 import { BrokerLifecycle, type BrokerLifecycleOptions } from '../../../src/core/quorum/broker-lifecycle.ts';
 import { controllerApis } from '../../../src/core/quorum/controller-apis.ts';
+import { mayHaveSuccessor } from '../../../src/core/replica/isolated-leader.ts';
+import { loadConfig } from '../../../src/load-config.ts';
+import { SicknessWatch } from '../../../src/node/sickness-watch.ts';
+import type { BrokerConfig } from '../../../src/runtime/config/broker-config.ts';
 
 test('F12: a shutdown without a quorum ends immediately, and its pending calls are not logged as failures', async () => {
   const asked: ((error: Error) => void)[] = [];
@@ -65,21 +70,33 @@ class LifecycleFixture {
   /** The heartbeat response, or null if no controller responds. */
   heartbeat: { errorCode: number; isFenced: boolean } | null = { errorCode: ErrorCode.NONE, isFenced: false };
   #timers: { dueMs: number; callback: () => void }[] = [];
-  readonly lifecycle = new BrokerLifecycle({
+  readonly #scheduler: Timers = {
+    setTimer: (delayMs, callback): Timer => {
+      const timer = { dueMs: this.clock.monotonicMs() + delayMs, callback };
+      this.#timers.push(timer);
+      return { cancel: () => void (this.#timers = this.#timers.filter((one) => one !== timer)) };
+    },
+  };
+  /** Notices pauses once it has been started. */
+  readonly sickness: SicknessWatch = new SicknessWatch({
+    environment: { config: defaultConfig(), platform: { clock: this.clock, scheduler: this.#scheduler } },
+    core: {
+      metadata: { image: { features: new Map([['jackdaw.version', 5]]) }, subscribe: () => undefined },
+      quorum: { status: { lastIndex: 9, commitIndex: 9, appliedIndex: 9, leaderId: 2 }, writingMs: 0 },
+    },
+    logManager: { directories: [] },
+    lagMonitor: new LagMonitor(),
+    lifecycle: () => this.lifecycle,
+  } as never);
+  readonly lifecycle: BrokerLifecycle = new BrokerLifecycle({
     nodeId: 4,
     clock: this.clock,
-    timers: {
-      setTimer: (delayMs, callback): Timer => {
-        const timer = { dueMs: this.clock.monotonicMs() + delayMs, callback };
-        this.#timers.push(timer);
-        return { cancel: () => void (this.#timers = this.#timers.filter((one) => one !== timer)) };
-      },
-    },
+    timers: this.#scheduler,
     controller: {
       call: (api: unknown) => {
         if (api === controllerApis.brokerRegistration) return Promise.resolve(this.registration);
         if (this.heartbeat === null) return Promise.reject(new Error('no controller'));
-        return Promise.resolve({ ...this.heartbeat, wantsLogPositions: [] });
+        return Promise.resolve({ ...this.heartbeat, isSidelined: false, wantsLogPositions: [] });
       },
     } as never,
     metadata: { image: { appliedIndex: 9 } } as never,
@@ -88,7 +105,7 @@ class LifecycleFixture {
     unregisteredMachine: () => null,
     directories: () => ({ offline: [], cordoned: [] }),
     recovery: { flags: () => 0, hasJustRestarted: () => false },
-    sickness: { report: {}, isMetadataStale: false, isCutOff: false, wasSilentSince: () => false },
+    sickness: this.sickness,
     unreachedBrokers: () => [],
     logPosition: () => null,
     heartbeatIntervalMs: 2_000,
@@ -188,3 +205,30 @@ test('A26: an unavailable controller does not make a broker reject writes', asyn
   }
   fixture.lifecycle.stop();
 });
+
+test('after a pause of a second, a replicated leader rejects acks=1 until a heartbeat succeeds or 3 s pass', async () => {
+  const fixture = new LifecycleFixture();
+  const isRejected = (...isr: number[]): boolean => mayHaveSuccessor(fixture as never, { maximalIsr: new Set(isr) } as never);
+  fixture.lifecycle.start();
+  fixture.sickness.start();
+  await fixture.pass(500);
+  fixture.clock.advance(700);
+  assert.equal(isRejected(4, 5), false, 'a shorter pause cannot move the leadership');
+  await fixture.pass(500);
+  fixture.clock.advance(1_300);
+  assert.deepEqual([isRejected(4, 5), isRejected(4)], [true, false]);
+  await fixture.pass(500);
+  assert.equal(isRejected(4, 5), false, 'the controller has responded');
+  fixture.heartbeat = null;
+  fixture.clock.advance(1_300);
+  await fixture.pass(2_800);
+  assert.equal(isRejected(4, 5), true);
+  await fixture.pass(300);
+  assert.equal(isRejected(4, 5), false, 'an unavailable controller does not stop writes');
+  fixture.lifecycle.stop();
+});
+
+function defaultConfig(): BrokerConfig {
+  const loaded = loadConfig({ env: {}, sets: [] });
+  return loaded.ok ? loaded.config : assert.fail(loaded.errors.join('\n'));
+}
