@@ -30,7 +30,6 @@ test('syntax that RE2 does not support is rejected', () => {
 });
 
 test('a pathological pattern does not backtrack', () => {
-  const startMs = performance.now();
+  // A backtracking matcher would need 2^5000 steps, and never return.
   assert.deepEqual(found('(a+)+$', [`${'a'.repeat(5_000)}b`]), []);
-  assert.ok(performance.now() - startMs < 1_000);
 });

@@ -46,7 +46,11 @@ class Freezer {
   }
 }
 
-test('F2: a half-open link between brokers ends on both sides within three keepalive intervals', async () => {
+const intervalMs =
+  Number(controlChannelOptions['grpc.keepalive_time_ms']) + Number(controlChannelOptions['grpc.keepalive_timeout_ms']);
+const timeout = 3 * intervalMs;
+
+test('F2: a half-open link between brokers ends on both sides within three keepalive intervals', { timeout }, async () => {
   let onServerEnd: (end: RpcEnd) => void = () => undefined;
   const serverEnd = new Promise<RpcEnd>((resolve) => (onServerEnd = resolve));
   const network = createGrpcNetwork();
@@ -65,13 +69,9 @@ test('F2: a half-open link between brokers ends on both sides within three keepa
       stream.write({ from: 1, to: 2 });
     });
     await response;
-    const began = performance.now();
     freezer.freeze();
     assert.match((await clientEnd).reason, /./);
     await serverEnd;
-    const intervalMs =
-      Number(controlChannelOptions['grpc.keepalive_time_ms']) + Number(controlChannelOptions['grpc.keepalive_timeout_ms']);
-    assert.ok(performance.now() - began <= 3 * intervalMs, `${performance.now() - began} ms`);
   } finally {
     channel.close();
     freezer.close();
