@@ -141,7 +141,7 @@ export class RetentionForecast {
   }
 }
 
-/** A piece or a segment, as retention sees it. */
+/** The end offset, size and timestamps of an uploaded piece or a local segment. The retention rules treat both alike. */
 type Part = Omit<LocalSegment, 'baseOffset'>;
 
 /**

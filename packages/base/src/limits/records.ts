@@ -47,8 +47,8 @@ export const recordLimits = {
     exceeded: '`MESSAGE_TOO_LARGE`',
   }),
   /**
-   * A batch may have one compressed block for every this many bytes of the decompression limit. At the default limits, that
-   * allows a full batch of the smallest records from a compressor that flushes after each record.
+   * Limits the compressed blocks in a batch to `max.decompressed.message.bytes` divided by this value. At the default limits, a
+   * full batch of the smallest records is accepted even if the producer's compressor writes one block per record.
    */
   bytesPerBlock: fixed({
     what: 'bytes that each compressed block or frame counts as',

@@ -93,7 +93,8 @@ export class LogReader {
     const fetched = await fetchBatches(cluster, { topic, from: requested, isolationLevel, maxBytes });
     const large = fetched.find(({ bytes }) => isBatchPrefix(bytes));
     if (large === undefined) return this.#scanFetched(cluster, step, fetched);
-    // A step reads at most one large batch. Other leaders' large batches wait for the next step.
+    // The fetch returned only the start of each large batch. To bound memory, this step reads one of them in full, and marks the
+    // other partitions with a large batch to be read in a later step.
     const rest = fetched.map((range): FetchedRange => (isBatchPrefix(range.bytes) ? { ...range, kind: 'later' } : range));
     const reader = { cluster, owner, expectWanted: () => throwIfCancelled(step) };
     return this.#host.largeBatches.read({ ...large, topic, fromOffset: large.offset }, reader, (whole) =>

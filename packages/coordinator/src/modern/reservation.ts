@@ -28,7 +28,10 @@ export function reserve(tryGrow: TryGrow | undefined, bytes: number): void {
   if (message !== null) throw new GroupLimitError(message, memoryFullError);
 }
 
-/** Sets the reservation of an empty or newly loaded group. Called before a request changes the group. */
+/**
+ * Initializes `reservedBytes`, the memory that is already charged for the group's assignment, if the group is empty or has just
+ * been loaded. Call it before a request changes the group, so that the client is charged only for the growth that it causes.
+ */
 export function initReservation<S extends AssignedSchema>(state: ShardState, group: ModernGroup<S>): void {
   if (group.members.size === 0) group.reservedBytes = 0;
   // A newly loaded group starts with a reservation for its current state. The previous coordinator accepted that state, so the

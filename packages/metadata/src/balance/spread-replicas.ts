@@ -19,7 +19,7 @@ import { gainOf, leastGain, type WorkingLayout, type WorkingPartition } from './
 /** The maximum number of eligible target brokers compared for each replica. */
 const comparedTargets = 8;
 
-/** What a move must achieve to be made in one pass over the replicas. */
+/** The thresholds of one pass over the replicas. The pass moves a replica only if the move meets both. */
 interface Pass {
   /**
    * The minimum decrease in the replica's `laneMismatch`, which measures how badly its broker fits the lanes of the partition's

@@ -144,7 +144,7 @@ export function statusOf({ clusters, target }: Pick<Stage, 'clusters' | 'target'
   );
 }
 
-/** Follows the mirror's advice to copy a topic again. Returns whether it did. */
+/** Deletes the mirrored topics whose status recommends `mirror recopy`, so that they are copied again. False if none does. */
 export async function recopyIfAsked(stage: Stage): Promise<boolean> {
   const { clusters, target } = stage;
   const stale = (await statusOf(stage)).topics.filter((topic) => problemOf(topic)?.includes('mirror recopy') === true);

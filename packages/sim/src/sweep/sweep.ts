@@ -116,7 +116,8 @@ function pickByte(prng: Prng, disk: MemoryFs, path: string): number {
     const batches = batchesIn(disk, path);
     const index = prng.chance(0.4) ? batches.length - 1 : prng.below(batches.length);
     const [start, end] = [batches[index] ?? 0, batches[index + 1] ?? sizeBytes];
-    // The low bytes of base offset, length and epoch give the most plausible wrong values.
+    // Bytes 7, 11 and 15 are the least significant bytes of the base offset, the length and the leader epoch. The CRC does not
+    // cover those fields, and a small change to them is the hardest to detect.
     if (prng.chance(0.35)) return start + pick(prng, [7, 11, 15, 15]);
     return start + prng.below(prng.chance(0.4) ? 21 : end - start);
   }

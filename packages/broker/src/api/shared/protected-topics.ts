@@ -1,4 +1,4 @@
-/** Checks topic protection with this broker's metadata and static config. */
+/** Finds the parts of a request that would remove records of a protected topic (`jackdaw.protected`). */
 import { Slices } from '@jackdaw/base';
 import { TopicProtection, type ApiError, type MetadataImage } from '@jackdaw/metadata';
 import type { AccessGuard } from '../../core/security/access-guard.ts';
@@ -7,7 +7,10 @@ import { checkResource, type AlteredResource } from './config-alterations.ts';
 import { describeTopic } from './described-groups.ts';
 import { syncMetadata } from './metadata-sync.ts';
 
-/** Returns the errors of the rejected items. They are confirmed on current metadata, as protection may just have been lifted. */
+/**
+ * Returns an error for each item that topic protection rejects. This broker's metadata may lag behind a request that has just
+ * turned protection off, so before it rejects anything, the broker catches up with the controller and checks again.
+ */
 export async function findProtected<Item>(
   broker: BrokerServices,
   items: readonly Item[],
@@ -30,7 +33,7 @@ export async function findProtected<Item>(
   return await checkAll();
 }
 
-/** Checks the resources of AlterConfigs or IncrementalAlterConfigs. Invalid ones are left to the other checks. */
+/** Checks the resources of AlterConfigs or IncrementalAlterConfigs. Invalid resources are skipped, and rejected elsewhere. */
 export function checkProtectedConfigs<R extends AlteredResource>(
   broker: BrokerServices,
   access: AccessGuard,

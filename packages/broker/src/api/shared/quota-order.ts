@@ -1,12 +1,13 @@
 /**
- * The order of the lists in Kafka's quota responses. It comes from Java's `HashMap`, but the tests of clients rely on it.
+ * Sorts the lists in quota responses as Kafka does. The protocol specifies no order, and Kafka's is just the iteration order of
+ * Java's `HashMap`, but the test suites of client libraries rely on it.
  */
 import type { EntityQuotas } from '@jackdaw/metadata';
 
-/** The order in a map of up to three quotas. */
+/** The order in which Kafka lists an entity's quotas, as long as the entity has at most three. */
 const keyOrder = ['consumer_byte_rate', 'controller_mutation_rate', 'request_percentage', 'producer_byte_rate'];
 
-/** Puts the client id before the user. */
+/** Sorts the components of a quota entity: the client id comes before the user. */
 export function orderedEntity<Part extends { readonly entityType: string }>(entity: readonly Part[]): Part[] {
   return entity.toSorted((a, b) => Number(a.entityType === 'user') - Number(b.entityType === 'user'));
 }
