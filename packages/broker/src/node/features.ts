@@ -34,6 +34,7 @@ import type { AuditActor } from '../core/security/audit-entry.ts';
 import { AuditService } from '../features/audit/audit-service.ts';
 import { AuditTopic } from '../features/audit/audit-topic.ts';
 import type { AuditedController } from '../features/audit/audited-call.ts';
+import { rethrowIfAssertion } from '../runtime/logging/assertions.ts';
 
 export interface FeatureDependencies extends Pick<
   BrokerServices,
@@ -129,7 +130,7 @@ function createUnfinishedJobs(dependencies: FeatureDependencies, { partitions }:
     replicas,
     partitions,
     shareStates: coordinators.shareStateClient,
-    onError: (topic, error) => environment.log.error(error, "failed to find a queue's unfinished jobs", { topic }),
+    onError: taskErrorLogger(environment.log, "failed to find a queue's unfinished jobs"),
   });
 }
 
@@ -148,7 +149,7 @@ function createDedup(
     copier,
     queues,
     findPendingIds: (replica, ids) => schedules.leaderTasks.get(replica)?.findPendingIds(ids) ?? Promise.resolve(null),
-    onError: (topic, error) => log.error(error, 'failed to load the deduplication ids', { topic }),
+    onError: taskErrorLogger(log, 'failed to load the deduplication ids'),
   });
 }
 
@@ -245,7 +246,10 @@ function createLag(
     limitExpiry: (replica) => unfinishedJobs.limitExpiry(replica),
     hasRunningJob: (replica) => unfinishedJobs.hasRunningJob(replica),
     shareOffsetResetOf: (groupId) => shareGroupConfigOf(groupId, image(), config.view).autoOffsetReset,
-    onError: (error) => log.error(error, 'failed to measure the lag of groups'),
+    onError: (error) => {
+      rethrowIfAssertion(error);
+      log.error(error, 'failed to measure the lag of groups');
+    },
   });
   if (config.admin !== null && config.roles.broker) lag.start();
   return lag;
@@ -360,8 +364,16 @@ function createSchedules(dependencies: FeatureDependencies, copier: RecordCopier
       onBlocked: (topic, reason) =>
         log.warnRateLimited({ topic, reason }, `delivery of due records from ${topic} is blocked: ${reason}`),
       onUndeliverable: (topic, message) => log.warnRateLimited({ topic }, message),
-      onError: (topic, error) => log.error(error, 'failed to deliver due scheduled records', { topic }),
+      onError: taskErrorLogger(log, 'failed to deliver due scheduled records'),
     },
     platform.heapLimitBytes,
   );
+}
+
+/** Returns the error handler of a topic's background task. It logs the error, but rethrows a failed assertion. */
+function taskErrorLogger(log: NodeEnvironment['log'], message: string): (topic: string, error: unknown) => void {
+  return (topic, error) => {
+    rethrowIfAssertion(error);
+    log.error(error, message, { topic });
+  };
 }

@@ -15,6 +15,7 @@ import { ErrorCode, type Codecs } from '@jackdaw/protocol';
 import type { PartitionLeader } from '@jackdaw/replication';
 import type { Partition, ProducerState } from '../replica/partition.ts';
 import { appendLossMarker, batchesOf, batchFor, replayLog, whenCommitted } from './state-log.ts';
+import { rethrowIfAssertion } from '../../runtime/logging/assertions.ts';
 
 /** The synchronous state machine of one partition. The runtime supplies the time and the log. */
 export interface CoordinatorShard {
@@ -71,7 +72,7 @@ export interface CoordinatorRuntimeOptions<Shard extends CoordinatorShard> {
   readonly maxLogBytes: () => number;
   /** Called when a partition has been loaded, with the number of records replayed and the time that it took. */
   readonly onLoaded: (partition: number, records: number, durationMs: number) => void;
-  /** Called when loading a partition fails. The load is retried. */
+  /** Called when a partition cannot be read or decoded. The load is retried. */
   readonly onFailure: (partition: number, error: unknown) => void;
 }
 
@@ -210,6 +211,7 @@ export class CoordinatorRuntime<Shard extends CoordinatorShard> {
     this.#shards.set(replica.partition, active);
     this.#tickWithin(tickMs);
     this.#load(active).catch((error: unknown) => {
+      rethrowIfAssertion(error);
       this.#options.onFailure(replica.partition, error);
       active.retryLoadAtMs = this.#options.clock.monotonicMs() + loadRetryMs;
     });

@@ -29,6 +29,7 @@ import { PauseWatch } from '../../runtime/time/pause-watch.ts';
 import { isUserRequest } from './client-requests.ts';
 import { LeadershipLostError, type QuorumDriver } from './quorum-driver.ts';
 import type { MetadataState } from './metadata-state.ts';
+import { rethrowIfAssertion } from '../../runtime/logging/assertions.ts';
 
 export interface ControllerDriverOptions {
   readonly nodeId: NodeId;
@@ -327,6 +328,7 @@ export class ControllerDriver {
   }
 
   #onBackgroundError(error: unknown): void {
+    rethrowIfAssertion(error);
     if (error instanceof ControllerError || error instanceof LeadershipLostError) return;
     this.#options.onError(error);
   }

@@ -11,6 +11,7 @@ import { StorageError, type LogDirectory, type LogManager, type MoveOutcome, typ
 import type { ConfigView } from '@jackdaw/metadata';
 import { sleep } from '../../runtime/time/sleep.ts';
 import type { Partition } from './partition.ts';
+import { rethrowIfAssertion } from '../../runtime/logging/assertions.ts';
 
 export interface DirectoryMoveEvents {
   onMoveBegun(partition: Partition, directory: string): void;
@@ -118,6 +119,7 @@ export class DirectoryMoves {
       this.#onOutcome(partition, outcome, to);
       if (outcome.kind === 'corrupt') this.#waiting.set(log, clock.monotonicMs() + retryMs);
     } catch (error) {
+      rethrowIfAssertion(error);
       if (!(error instanceof StorageError)) sometimes('broker: copy of a log could not follow it');
       this.#waiting.set(log, clock.monotonicMs() + retryMs);
       events.onMoveFailed(partition, error);

@@ -13,6 +13,7 @@ import type { PartitionFollower, Truncation } from '@jackdaw/replication';
 import type { FollowerMessage, OpenFetchMessage, PositionMessage } from '../../runtime/rpc/messages.ts';
 import type { Partition } from './partition.ts';
 import type { PartitionPush } from '../../runtime/rpc/push-codec.ts';
+import { rethrowIfAssertion } from '../../runtime/logging/assertions.ts';
 
 /** The initial backoff before reopening a rejected fetch or a broken stream. It doubles with each failure. */
 export const firstRetryMs = 20;
@@ -255,6 +256,7 @@ export class LeaderLink {
       else if (push.error !== ErrorCode.NONE) this.#reopenLater(fetch);
       else this.#onData(fetch, push);
     } catch (error) {
+      rethrowIfAssertion(error);
       if (this.#byHandle.delete(push.handle)) this.#close(push.handle);
       sometimes('broker: replicated batches could not be taken in');
       this.#options.onFailure(fetch.partition, error);

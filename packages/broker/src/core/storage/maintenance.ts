@@ -9,6 +9,7 @@ import type { MaintainedBroker } from './maintained-broker.ts';
 import { failIsolatedProducers } from '../replica/isolated-leader.ts';
 import type { IsrUpdater } from '../replica/isr-updater.ts';
 import { cleanLogs, type CleanerEvents } from './log-cleaner.ts';
+import { rethrowIfAssertion } from '../../runtime/logging/assertions.ts';
 
 export interface MaintenanceOptions {
   readonly timers: Timers;
@@ -131,7 +132,10 @@ export class Maintenance {
     const timer = this.#options.timers.setTimer(delayMs, () => {
       const run = Promise.resolve()
         .then(() => during(job.name, () => job.run()))
-        .catch((error: unknown) => this.#options.onError(job.name, error))
+        .catch((error: unknown) => {
+          rethrowIfAssertion(error);
+          this.#options.onError(job.name, error);
+        })
         .finally(() => {
           settleWork(job.name);
           this.#running.delete(job);

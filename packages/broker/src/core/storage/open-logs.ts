@@ -28,6 +28,7 @@ import { activeSegmentLimits, idleSegmentLimit } from '../../runtime/platform/de
 import { memoryLimitOf, type Platform } from '../../runtime/platform/platform.ts';
 import type { Notices } from '../../runtime/logging/notices.ts';
 import { forgetLastRegistration, wasRegisteredHere } from '../quorum/last-registration.ts';
+import { rethrowIfAssertion } from '../../runtime/logging/assertions.ts';
 
 export interface OpenLogsOptions {
   readonly platform: Platform;
@@ -126,7 +127,10 @@ async function openDirectories(config: BrokerConfig, options: OpenLogsOptions): 
     stalls: {
       timers: scheduler,
       stalledMs: options.stalledMs ?? (() => 0),
-      onError: (error) => options.log.error(error, 'background work in a log directory failed'),
+      onError: (error) => {
+        rethrowIfAssertion(error);
+        options.log.error(error, 'background work in a log directory failed');
+      },
     },
     indispensable: config.metadataLogDir,
     isCordoned: (path) => cordonedPaths(config.view, config.logDirs).includes(path),

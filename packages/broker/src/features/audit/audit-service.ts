@@ -24,6 +24,7 @@ import { sleep } from '../../runtime/time/sleep.ts';
 import type { BrokerFeature } from '../host/broker-feature.ts';
 import { AuditQueue } from './audit-queue.ts';
 import type { AuditTopic } from './audit-topic.ts';
+import { rethrowIfAssertion } from '../../runtime/logging/assertions.ts';
 
 export interface AuditServiceOptions {
   readonly isTopicEnabled: boolean;
@@ -156,6 +157,7 @@ export class AuditService implements BrokerFeature {
         await this.#step();
         this.#failure = null;
       } catch (error) {
+        rethrowIfAssertion(error);
         this.#failure = { reason: errorMessageOf(error), sinceMs: this.#failure?.sinceMs ?? clock.monotonicMs() };
         for (const warning of this.warnings()) warn(warning);
         await sleep(timers, retryBackoffMs, this.#closed.signal);

@@ -5,7 +5,7 @@
  * up to the cut, and writes the restore point. A round that fails is retried with a new cut. The time until the next round is
  * used to repack, and garbage is collected in the background.
  */
-import { errorMessageOf, expectDefined, exponentialBackoffMs, InvariantError, noOwner, type Timer } from '@jackdaw/base';
+import { errorMessageOf, expectDefined, exponentialBackoffMs, noOwner, type Timer } from '@jackdaw/base';
 import { jackdawLevels, type MetadataDelta } from '@jackdaw/metadata';
 import { checkFeatureLevel } from '../../core/quorum/feature-level.ts';
 import { BackupFolder, type FolderAccess } from './points/backup-folder.ts';
@@ -19,6 +19,7 @@ import { PointChain } from './point-chain.ts';
 import { repack } from './repack.ts';
 import { withCut, type Cut } from './take-cut.ts';
 import { CutUpload, type CutEntry, type UploadTarget } from './upload-cut.ts';
+import { rethrowIfAssertion } from '../../runtime/logging/assertions.ts';
 
 const firstRetryMs = 500;
 const maxRetryMs = 10_000;
@@ -116,9 +117,9 @@ export class BackupLeader {
       this.#failures = 0;
       if (this.#isCollectionDue) void this.#collect(chain);
       // Ignore a failed repack. It is tried again later, and if the cause persists, the next round reports it.
-      await repack(this.#targetOf(chain), entries, startedMs + this.#intervalMs / 2).catch(rethrowBugs);
+      await repack(this.#targetOf(chain), entries, startedMs + this.#intervalMs / 2).catch(rethrowIfAssertion);
     } catch (error) {
-      rethrowBugs(error);
+      rethrowIfAssertion(error);
       this.#roundProblem = `cannot make a restore point: ${errorMessageOf(error)}`;
       if (++this.#failures > toleratedFailures && !this.#isClosed) warn(`backup ${this.#roundProblem}`);
     }
@@ -185,7 +186,7 @@ export class BackupLeader {
       this.#collectionProblem = null;
       this.#collectedMs = clock.monotonicMs();
     } catch (error) {
-      rethrowBugs(error);
+      rethrowIfAssertion(error);
       this.#collectionProblem = `cannot delete expired restore points: ${errorMessageOf(error)}`;
       this.#collectedMs = -Infinity;
     }
@@ -194,8 +195,4 @@ export class BackupLeader {
   #targetOf({ folder, nextSequence }: PointChain): UploadTarget {
     return { broker: this.#broker, peers: this.#peers, folder, sequence: nextSequence };
   }
-}
-
-function rethrowBugs(error: unknown): void {
-  if (error instanceof InvariantError) throw error;
 }

@@ -3,7 +3,7 @@
  * runs the `BackupLeader`. The service exists even if backup is disabled, so that it can report a cluster that has enabled it in
  * part.
  */
-import { errorMessageOf, InvariantError, type NodeId, type Timer } from '@jackdaw/base';
+import { errorMessageOf, type NodeId, type Timer } from '@jackdaw/base';
 import { ReadBuffers } from '@jackdaw/log';
 import { configResourceTypes, restoreIncompleteKey, type MetadataDelta } from '@jackdaw/metadata';
 import {
@@ -25,6 +25,7 @@ import { backupLeaderOf, type BackupBroker } from './backup-broker.ts';
 import { BackupLeader } from './backup-leader.ts';
 import { LocalRound } from './local-round.ts';
 import { buffersPerUpload, uploadRanges } from './upload-ranges.ts';
+import { rethrowIfAssertion } from '../../runtime/logging/assertions.ts';
 
 type Status = DescribeBackupResponse;
 
@@ -265,6 +266,6 @@ function describeDelay(waitedMs: number, pendingPartitions: number): string {
 }
 
 function messageOf(error: unknown): string {
-  if (error instanceof InvariantError) throw error;
+  rethrowIfAssertion(error);
   return errorMessageOf(error);
 }

@@ -22,6 +22,7 @@ import { cronOccurrences } from './cron-calendar.ts';
 import { PendingRecords } from './pending-records.ts';
 import { userOf } from './schedule-memory.ts';
 import type { ScheduleLeaderOptions } from './scheduling-broker.ts';
+import { rethrowIfAssertion } from '../../runtime/logging/assertions.ts';
 
 interface RepeatWriterOptions extends ScheduleLeaderOptions {
   readonly state: () => SchedulePartition;
@@ -77,7 +78,10 @@ export class RepeatWriter {
     const { state, replica, broker, onIdle } = this.#options;
     this.#isRunning = true;
     for (let work: RepeatWork | null = first; work !== null; work = this.#nextWork()) {
-      const problem = await this.#copy(work).catch((error: unknown) => (error instanceof Error ? error.message : String(error)));
+      const problem = await this.#copy(work).catch((error: unknown) => {
+        rethrowIfAssertion(error);
+        return error instanceof Error ? error.message : String(error);
+      });
       if (problem === null || this.#options.isOver()) continue;
       const reason = `cannot repeat the record at offset ${work.record.offset}: ${problem}`;
       broker.onBlocked(replica.topicName, reason);

@@ -33,6 +33,7 @@ import { resolveDeadLetterPartition, type DeadLetterPartition } from '../deliver
 import { retriableProduceErrors } from '../delivery/produce-errors.ts';
 import { maxDecompressedBytesPerTask, type RecordCopier } from '../delivery/record-copier.ts';
 import type { ShareGroupConfig } from './share-group-config.ts';
+import { rethrowIfAssertion } from '../../runtime/logging/assertions.ts';
 
 /** The broker services shared by all dead-letter writers. */
 export interface DeadLetterContext {
@@ -108,7 +109,10 @@ export class DeadLetterWriter {
       if (deadLetterTopic === null) break;
       // The group is consuming its own dead-letter topic. Write no copies, or it would consume and reject them forever.
       if (deadLetterTopic === leaderPartition.replica.topicName) break;
-      const outcome = await this.#writeSome(deadLetterTopic, remaining).catch((error: unknown) => retry(String(error)));
+      const outcome = await this.#writeSome(deadLetterTopic, remaining).catch((error: unknown) => {
+        rethrowIfAssertion(error);
+        return retry(String(error));
+      });
       if (outcome.kind === 'written') {
         const { head, tail } = splitAfter(remaining, outcome.count);
         await onWritten(head);

@@ -6,7 +6,7 @@
  * offset, no further than a manifest confirmed by the store allows, and the followers adopt that offset as usual (H1). Followers
  * therefore never use the store, and a new replica copies only the local part.
  */
-import { errorMessageOf, InvariantError, type Offset } from '@jackdaw/base';
+import { errorMessageOf, type Offset } from '@jackdaw/base';
 import type { ReadOptions, RetentionOutlook } from '@jackdaw/log';
 import { listAll } from '@jackdaw/store';
 import {
@@ -46,6 +46,7 @@ import { readRemote, searchPieces, type TierView } from './remote-reads.ts';
 import type { TierStats } from './tier-metrics.ts';
 import type { TierResources } from './tier-resources.ts';
 import { WakeUp } from './wake-up.ts';
+import { rethrowIfAssertion } from '../../runtime/logging/assertions.ts';
 
 /** The kinds of background work. One of each may be in progress. */
 type Job = 'write the manifest' | 'upload' | 'delete objects';
@@ -329,7 +330,7 @@ export class TierLeader implements LeaderTask, RemoteLog {
     this.#running.add(job);
     const { replica } = this.#leadership;
     const onFailure = (error: unknown): void => {
-      if (error instanceof InvariantError) throw error;
+      rethrowIfAssertion(error);
       if (this.#aborter.signal.aborted) return;
       const reason = errorMessageOf(error);
       this.#failures.set(job, `cannot ${job} for ${replica.name}: ${reason}`);

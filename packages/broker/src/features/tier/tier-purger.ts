@@ -10,6 +10,7 @@ import { hasTierCapability } from '@jackdaw/metadata';
 import { topicPrefixOf, type TopicGeneration } from '@jackdaw/tier';
 import type { TierStore } from './tier-store.ts';
 import type { TieringBroker } from './tiering-broker.ts';
+import { rethrowIfAssertion } from '../../runtime/logging/assertions.ts';
 
 /** The time until a generation is listed again, in units of `remote.log.manager.task.interval.ms`. */
 const quietIntervals = 20;
@@ -38,6 +39,7 @@ export class TierPurger {
     if (this.#isRunning) return;
     this.#isRunning = true;
     const onFailure = (error: unknown): string => {
+      rethrowIfAssertion(error);
       const message = `cannot delete the objects of a deleted topic: ${errorMessageOf(error)}`;
       this.#broker.warn({}, `tiered storage ${message}`);
       return message;
