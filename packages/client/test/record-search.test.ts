@@ -78,7 +78,7 @@ test('the prefilter reports every matching record for arbitrary characters', () 
         start += part.length;
       }
     }),
-    { seed: 7, numRuns: 3_000 },
+    { numRuns: 3_000 },
   );
 });
 

@@ -15,7 +15,6 @@ import { type Consumer, heartbeatOf, newConsumer, onHeartbeat, reconcile } from 
 import { World } from './script/world.ts';
 
 const groupId = 'g';
-const seed = 1_911_119_494;
 const subscriptions: readonly (readonly string[])[] = [['orders'], ['orders', 'payments'], ['payments', 'refunds']];
 
 class Model {
@@ -273,7 +272,7 @@ test('KIP-848: under faults, no partition has two owners, none is revoked needle
       expectSettled(model);
       expectReplayed(model);
     }),
-    { numRuns: 150, seed },
+    { numRuns: 150 },
   );
 });
 
@@ -333,7 +332,7 @@ test('KIP-848: a group with members of both protocols is upgraded and downgraded
       expectSettled(model);
       expectReplayed(model);
     }),
-    { numRuns: 150, seed },
+    { numRuns: 150 },
   );
 });
 

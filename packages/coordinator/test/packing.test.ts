@@ -20,5 +20,5 @@ test('numbers, texts and bytes survive packing', () => {
     );
     assert.deepEqual([read, from.hasMore], [[...values], false]);
   });
-  fc.assert(property, { seed: 1 });
+  fc.assert(property);
 });

@@ -19,6 +19,9 @@ import { referenceBytes, Writer } from '../src/writer.ts';
 import { eachVersion } from './support/all-schemas.ts';
 import { samplesOf } from './support/arbitrary.ts';
 
+/** Each version adds its number to this seed, so that versions with the same fields get different inputs. */
+const testSeed = fc.readConfigureGlobal().seed ?? 1;
+
 const runsPerVersion = 15;
 
 test('every message version round-trips identically through the compiled and interpreted codecs', () => {
@@ -32,7 +35,7 @@ test('every message version round-trips identically through the compiled and int
       assert.deepEqual(interpretRead(schema, version, new Reader(encoded)), body, `${name}: interpreted`);
       assert.deepEqual(encodeBody(schema, version, body), encoded, `${name}: a body is a draft`);
     });
-    fc.assert(property, { numRuns: runsPerVersion, seed: version + 1 });
+    fc.assert(property, { numRuns: runsPerVersion, seed: testSeed + version });
   }
 });
 
@@ -238,7 +241,7 @@ test('incremental encoding produces the same bytes as one-shot encoding, even wi
       chunks.push(...writer.takeChunks());
       assert.deepEqual(Buffer.concat(chunks), Buffer.from(encodeBody(schema, version, long)), name);
     });
-    fc.assert(property, { numRuns: 3, seed: version + 1 });
+    fc.assert(property, { numRuns: 3, seed: testSeed + version });
   }
 });
 

@@ -26,7 +26,7 @@ test('fetches never ask for more than the free slots, and sequential ones never 
     assert.ok(plans.every((plan) => plan.leader.isReady && plan.maxRecords >= 1));
     if (isSequential) assert.ok(plans.length <= (reserved > 0 ? 0 : 1));
   });
-  fc.assert(property, { seed: 1, numRuns: 2_000 });
+  fc.assert(property, { numRuns: 2_000 });
 });
 
 test('idle leaders share the slots, and a leader with a backlog takes them all without starving the others', () => {

@@ -100,7 +100,7 @@ test('a match that is interrupted after every character agrees with RE2JS', () =
         if (isMatch) matches++;
       }
     }),
-    { seed: 1, numRuns: 3_000 },
+    { numRuns: 3_000 },
   );
   assert.ok(matches > 3_000);
 });
@@ -114,6 +114,6 @@ test('the estimated size bounds the compiled size of any pattern', () => {
       const pattern = compilePattern(text);
       return 'error' in pattern || RE2JS.compile(text).programSize() <= 4 * (pattern.size + 1);
     }),
-    { seed: 1, numRuns: 10_000 },
+    { numRuns: 10_000 },
   );
 });

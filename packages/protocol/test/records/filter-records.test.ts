@@ -35,6 +35,6 @@ test('arbitrary timestamps are preserved for any delete horizon', () => {
     fc.property(fc.array(timestamp, { minLength: 1, maxLength: 5 }), horizon, (sent, deleteHorizonMs) => {
       assert.deepEqual(timestampsAfter(sent, deleteHorizonMs).timestamps, sent);
     }),
-    { seed: 1, numRuns: 500 },
+    { numRuns: 500 },
   );
 });
