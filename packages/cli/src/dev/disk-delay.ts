@@ -62,8 +62,8 @@ export function withDiskDelay(platform: Platform, file: string): Platform {
       dataSync: (handle) => delayed(fs.dataSync(handle)),
       syncDirectory: (path, turn) => delayed(fs.syncDirectory(path, turn)),
     },
-    openDatabase: async (directory, onDamagedFile) => {
-      const database = await platform.openDatabase(directory, onDamagedFile);
+    openDatabase: async (directory, ...listeners) => {
+      const database = await platform.openDatabase(directory, ...listeners);
       return {
         mayHaveLostWrites: database.mayHaveLostWrites === true,
         get: (key) => database.get(key),
