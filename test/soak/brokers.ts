@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { jackdawBin, TestProcess } from '@jackdaw/harness';
 import { freePorts } from '@jackdaw/testing';
 import { FaultCluster } from '../faults/cluster.ts';
+import { buildMisbehaviour, underMisbehaviour } from '../faults/preload/misbehave.ts';
 import { cleanEnvironment } from '../faults/sides/side.ts';
 import { retentionShare, type Plan } from './plan.ts';
 import type { RunDirectory } from './run-directory.ts';
@@ -25,11 +26,16 @@ const commandTimeoutMs = 1_800_000;
 
 export async function startBrokers(plan: Plan, directory: RunDirectory): Promise<Brokers> {
   const adminPorts = await freePorts(3);
+  const library = buildMisbehaviour(directory.root);
   const cluster = await FaultCluster.start({
     directory: directory.root,
     settings: [...storeSettings(directory), ...settingsOf(plan)],
-    placeData: (nodeId) => join(directory.logs, `broker-${nodeId}`),
-    launch: ({ nodeId }, command) => ({ ...command, args: [...command.args, '--set', `admin.port=${adminPorts[nodeId - 1]}`] }),
+    // Each broker needs its own parent directory, which holds the rules for its disk.
+    placeData: (nodeId) => join(directory.logs, `broker-${nodeId}`, 'data'),
+    launch: (broker, command) => {
+      const args = [...command.args, '--set', `admin.port=${adminPorts[broker.nodeId - 1]}`];
+      return underMisbehaviour(library, broker, { ...command, args });
+    },
   });
   return { cluster, adminPorts };
 }
@@ -90,6 +96,8 @@ function settingsOf(plan: Plan): string[] {
     `log.cleaner.backoff.ms=${retentionShare(plan, 0.075)}`,
     // Otherwise the steady broker would collect the leaderships, and with them more memory and descriptors.
     'leader.imbalance.check.interval.seconds=10',
+    // Each relapse doubles the probation, so the default would soon outlast the time between faults.
+    'jackdaw.sideline.probation.ms=2000',
     // With small segments, the slow-growing topics also reach their steady size during the warm-up.
     `log.segment.bytes=${minSegmentBytes}`,
     ...['offsets.topic', 'transaction.state.log', 'share.coordinator.state.topic'].flatMap((topic) => [

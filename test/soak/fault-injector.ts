@@ -1,34 +1,46 @@
 /** Injects one fault at a time, in seeded rounds that contain each kind once, and waits for the brokers to recover. */
+import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expectDefined, Prng } from '@jackdaw/base';
+import { describeSickBrokers, type Cluster } from '@jackdaw/client';
 import { until } from '@jackdaw/harness';
+import { hangingSyncs, misbehave, struckOf, type Rule } from '../faults/preload/misbehave.ts';
 import { isHealthy, type Brokers } from './brokers.ts';
 import { steadyBrokerId } from './plan.ts';
 import { bulkPartitions, bulkTopic } from './workloads/bulk.ts';
 import { stallTimeoutMs } from './workloads/workload.ts';
 
-const kinds = ['kill-leader', 'kill-controller', 'kill-all', 'clean-restart', 'pause'] as const;
+const kinds = ['kill-leader', 'kill-controller', 'kill-all', 'clean-restart', 'pause', 'slow-disk', 'hung-disk'] as const;
 type FaultKind = (typeof kinds)[number];
 
 export interface Fault {
   readonly kind: FaultKind;
   readonly nodeIds: readonly number[];
-  /** For each restarted broker, the time from the start of its process until `/health/ready`. Empty for a pause. */
+  /** For each restarted broker, the time from the start of its process until `/health/ready`. Empty for other faults. */
   readonly restartsMs: readonly number[];
 }
 
 const downtimeMs = [0, 5_000] as const;
 /** On both sides of the 9 s after which the controller fences a silent broker. */
 const pauseMs = [2_000, 14_000] as const;
+/** Long enough for the controller to sideline the broker, which takes about 5 s. */
+const sickDiskMs = [8_000, 20_000] as const;
+const diskRules = { 'slow-disk': { call: 'sync', delayMs: [200, 400] }, 'hung-disk': hangingSyncs } satisfies Record<
+  string,
+  Rule
+>;
 
 export class FaultInjector {
   readonly #brokers: Brokers;
+  readonly #client: Cluster;
   readonly #prng: Prng;
   /** The kinds that are left in this round. */
   #round: FaultKind[] = [];
+  readonly #sidelinedCounts = { 'slow-disk': 0, 'hung-disk': 0 };
 
-  constructor(brokers: Brokers, seed: number) {
+  constructor(brokers: Brokers, client: Cluster, seed: number) {
     this.#brokers = brokers;
+    this.#client = client;
     this.#prng = new Prng(seed);
   }
 
@@ -45,7 +57,17 @@ export class FaultInjector {
     }
   }
 
+  counts(): Record<string, number> {
+    return {
+      'brokers sidelined for a slow disk': this.#sidelinedCounts['slow-disk'],
+      'brokers sidelined for a hung disk': this.#sidelinedCounts['hung-disk'],
+    };
+  }
+
   async waitUntilSettled(): Promise<void> {
+    // This comes first, because `waitForIsrFull` would readmit a sidelined broker as an operator does.
+    const isReadmitted = async (): Promise<boolean> => (await this.#sidelinedIds()).length === 0;
+    await until('the controller readmits every broker', isReadmitted, { timeoutMs: stallTimeoutMs, intervalMs: 250 });
     for (const nodeId of this.#brokers.cluster.nodeIds) await this.#waitFor(nodeId, 'settled');
     await this.#brokers.cluster.waitForIsrFull(bulkTopic, stallTimeoutMs);
   }
@@ -67,6 +89,8 @@ export class FaultInjector {
       case 'clean-restart':
         return this.#prng.shuffled(cluster.nodeIds).filter(isAllowed).slice(0, 1);
       case 'pause':
+      case 'slow-disk':
+      case 'hung-disk':
         return this.#prng.shuffled(cluster.nodeIds).slice(0, 1);
     }
   }
@@ -80,9 +104,28 @@ export class FaultInjector {
       cluster.resume(first);
       return [];
     }
+    if (kind === 'slow-disk' || kind === 'hung-disk') {
+      await this.#strikeDisk(kind, first);
+      return [];
+    }
     await (kind === 'clean-restart' ? terminate(this.#brokers, first) : cluster.kill(...nodeIds));
     await sleep(this.#prng.between(...downtimeMs));
     return Promise.all(nodeIds.map((nodeId) => this.#start(nodeId)));
+  }
+
+  async #strikeDisk(kind: keyof typeof diskRules, nodeId: number): Promise<void> {
+    const broker = this.#brokers.cluster.layoutOf(nodeId);
+    misbehave(broker, [diskRules[kind]]);
+    await sleep(this.#prng.between(...sickDiskMs));
+    const delayedSyncs = struckOf(broker);
+    misbehave(broker, []);
+    assert.ok(delayedSyncs > 0, `${kind} did not delay any fsync of broker ${nodeId}`);
+    if ((await this.#sidelinedIds()).includes(nodeId)) this.#sidelinedCounts[kind]++;
+  }
+
+  async #sidelinedIds(): Promise<number[]> {
+    const sick = await describeSickBrokers(this.#client);
+    return sick.filter(({ isSidelined }) => isSidelined).map(({ brokerId }) => brokerId);
   }
 
   async #start(nodeId: number): Promise<number> {

@@ -1,7 +1,8 @@
 /**
  * The soak test: three brokers under a mixed load and regular faults, for hours (README.md).
  *
- * Exits with 0 if the run passes, with 1 if it fails, with 2 if it cannot start, and with 130 after a signal.
+ * Exits with 0 if the run passes, with 1 if it fails, with 2 if it cannot start, with 77 if this machine cannot slow down a disk,
+ * and with 130 after a signal.
  */
 import { AssertionError } from 'node:assert';
 import { writeFileSync } from 'node:fs';
@@ -9,6 +10,7 @@ import { join } from 'node:path';
 import { inspect } from 'node:util';
 import { errorMessageOf } from '@jackdaw/base';
 import { cleanUpOnExit, removeDirectory } from '@jackdaw/harness';
+import { whyNoLibraries } from '../faults/preload/compile.ts';
 import { startBrokers } from './brokers.ts';
 import { Measurements } from './measurements.ts';
 import { readPlan, usage, type Plan } from './plan.ts';
@@ -44,6 +46,11 @@ console.log(`\n${text}`);
 process.exit(hasPassed ? 0 : failedCode);
 
 function prepare(): { plan: Plan; directory: RunDirectory } {
+  const obstacle = whyNoLibraries();
+  if (obstacle !== undefined) {
+    console.log(`SKIPPED: ${obstacle}`);
+    process.exit(77);
+  }
   try {
     const read = readPlan(process.argv.slice(2));
     return { plan: read, directory: createRunDirectory(read) };

@@ -19,7 +19,7 @@ export interface Plan {
 }
 
 export const usage =
-  'node dist/test/soak/main.js [--gigabytes 200] [--minutes 120] [--rate 28] [--fault-seconds 180] [--seed N] [--out DIR]';
+  'node dist/test/soak/main.js [--gigabytes 200] [--minutes 120] [--rate 28] [--fault-seconds 120] [--seed N] [--out DIR]';
 
 /** No fault restarts this broker in the first half of the run, so that a leak can show. It also leads the backup. */
 export const steadyBrokerId = 1;
@@ -45,7 +45,8 @@ export function readPlan(args: readonly string[]): Plan {
       gigabytes: { type: 'string', default: '200' },
       minutes: { type: 'string', default: '120' },
       rate: { type: 'string', default: '28' },
-      'fault-seconds': { type: 'string', default: '180' },
+      // Only about half of the faults restart a broker, and each quarter of the run needs three restart times.
+      'fault-seconds': { type: 'string', default: '120' },
       seed: { type: 'string', default: String(Math.floor(Math.random() * 1_000_000)) },
       out: { type: 'string' },
     },

@@ -48,7 +48,7 @@ export class SoakRun {
       new JobWorkload(brokers.cluster.bootstrap),
     ];
     this.#tier = new TierReader(client, this.#bulk, plan.seed);
-    this.#injector = new FaultInjector(brokers, plan.seed);
+    this.#injector = new FaultInjector(brokers, client, plan.seed);
   }
 
   static async connect(stage: Stage): Promise<SoakRun> {
@@ -76,7 +76,7 @@ export class SoakRun {
   }
 
   counts(): Record<string, number> {
-    const counts = [...this.#workloads, this.#tier].flatMap((part) => Object.entries(part.counts()));
+    const counts = [...this.#workloads, this.#tier, this.#injector].flatMap((part) => Object.entries(part.counts()));
     if (this.#expiredPoints !== undefined) counts.push(['expired restore points', this.#expiredPoints]);
     return Object.fromEntries(counts);
   }
