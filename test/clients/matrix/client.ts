@@ -61,7 +61,7 @@ export interface Row {
   readonly client: string;
   readonly version: string;
   readonly runtime: string;
-  /** The date of the run, such as 2026-12-21. */
-  readonly ranOn: string;
+  /** The release of Jackdaw that was tested. A build between two releases counts as the later one. */
+  readonly release: string;
   readonly features: Readonly<Record<string, Outcome>>;
 }

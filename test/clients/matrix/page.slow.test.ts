@@ -14,8 +14,15 @@ test('results are kept in table order, and a new result replaces the old one', (
   assert.deepEqual(merge([], results), results);
   const [first] = results;
   assert.ok(first !== undefined);
-  const again = { ...first, ranOn: '2030-01-01' };
+  const again = { ...first, release: '9.0.0' };
   assert.deepEqual(merge(results, [again]), [again, ...results.slice(1)]);
   const part = { ...again, features: { records: { fails: 'today' } } };
   assert.deepEqual(merge(results, [part])[0], { ...first, features: { ...first.features, records: { fails: 'today' } } });
+});
+
+test('the pages name the release of each result', () => {
+  const results = readResults().map((row) => ({ ...row, release: row.version === '4.4.0' ? '9.1.0' : '9.0.0' }));
+  const [summary = '', matrix = ''] = pagesOf(results).values();
+  assert.match(summary, /^\| Java: kafka-clients \| [^|]+ \| 9\.0\.0, 9\.1\.0 \|/m);
+  assert.match(matrix, /^\| Java: kafka-clients \| 4\.4\.0 \| 9\.1\.0 \|/m);
 });

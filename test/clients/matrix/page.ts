@@ -2,15 +2,9 @@
  * Generates two pages from the stored results and the client table: docs/start/clients.md, which summarizes each client, and
  * docs/internals/client-matrix.md, which has every version.
  */
-import type { Client, Outcome, Row, Version } from './client.ts';
+import type { Client, Outcome, Row } from './client.ts';
 import { assignedGroups, plainFeatures } from './features.ts';
 import { clients } from './table.ts';
-
-/** A line of the matrix, which groups consecutive versions with identical outcomes. */
-interface Line {
-  readonly versions: Version[];
-  readonly rows: Row[];
-}
 
 const libraries = clients.filter(({ features }) => plainFeatures.every((feature) => features.includes(feature)));
 const programs = clients.filter((client) => !libraries.includes(client));
@@ -60,48 +54,54 @@ function matrixPageOf(results: readonly Row[]): string {
 
 /** One row per client, with all of its tested versions and the outcome of the newest. */
 function summaryTableOf(what: string, chosen: readonly Client[], results: readonly Row[]): string[] {
+  const hasGroupColumn = chosen === libraries;
   const rows = chosen.flatMap((client) => {
-    const lines = linesOf(client, results);
-    const tested = lines.flatMap(({ versions }) => versions);
-    return lines.slice(-1).map(({ rows: newest }) => markdownOf(client, { versions: tested, rows: newest }));
+    const tested = linesOf(client, results).flat();
+    return tested.length === 0 ? [] : [[...cellsOf(client, tested), ...(hasGroupColumn ? [assignedGroupsOf(tested)] : [])]];
   });
-  return [`| ${what} | tested versions | works in the newest |`, '|---|---|---|', ...rows];
+  const groupHeading = hasGroupColumn ? ['`group.protocol=consumer` (KIP-848)'] : [];
+  return tableOf([what, 'tested versions', 'Jackdaw', 'works in the newest', ...groupHeading], rows);
+}
+
+/** Names the versions that work in a group of the new protocol. */
+function assignedGroupsOf(rows: readonly Row[]): string {
+  const working = rows.filter(({ features }) => features[assignedGroups.name] === 'works');
+  if (working.length > 0) return versionsOf(working);
+  return rows.some(({ features }) => assignedGroups.name in features) ? 'none' : 'not tested';
 }
 
 function matrixTableOf(what: string, chosen: readonly Client[], results: readonly Row[]): string[] {
-  return [
-    `| ${what} | versions | works |`,
-    '|---|---|---|',
-    ...chosen.flatMap((client) => linesOf(client, results).map((line) => markdownOf(client, line))),
-  ];
+  const rows = chosen.flatMap((client) => linesOf(client, results).map((line) => cellsOf(client, line)));
+  return tableOf([what, 'versions', 'Jackdaw', 'works'], rows);
 }
 
-function linesOf(client: Client, results: readonly Row[]): Line[] {
-  const lines: Line[] = [];
-  for (const version of client.versions) {
-    const row = results.find((one) => one.client === client.name && one.version === version.version);
+function tableOf(header: readonly string[], rows: readonly (readonly string[])[]): string[] {
+  const lineOf = (cells: readonly string[]): string => `| ${cells.join(' | ')} |`;
+  return [lineOf(header), `|${'---|'.repeat(header.length)}`, ...rows.map(lineOf)];
+}
+
+/** Groups consecutive versions that had identical outcomes with the same release. Each group is a line of the matrix. */
+function linesOf(client: Client, results: readonly Row[]): Row[][] {
+  const lines: Row[][] = [];
+  for (const { version } of client.versions) {
+    const row = results.find((one) => one.client === client.name && one.version === version);
     if (row === undefined) continue;
     const last = lines.at(-1);
-    if (last !== undefined && isSame(last.rows[0], row)) {
-      last.versions.push(version);
-      last.rows.push(row);
-    } else {
-      lines.push({ versions: [version], rows: [row] });
-    }
+    if (last !== undefined && isSame(last[0], row)) last.push(row);
+    else lines.push([row]);
   }
   return lines;
 }
 
 function isSame(one: Row | undefined, other: Row): boolean {
-  return JSON.stringify(one?.features) === JSON.stringify(other.features);
+  return one?.release === other.release && JSON.stringify(one.features) === JSON.stringify(other.features);
 }
 
-function markdownOf(client: Client, { versions, rows }: Line): string {
-  const [first] = rows;
-  if (first === undefined) return '';
-  const outcomes = client.features.map(({ name, title }) => ({ title, outcome: first.features[name] ?? notTested }));
-  const cells = [client.title, versionsOf(versions), worksOf(outcomes)];
-  return `| ${cells.join(' | ')} |`;
+/** The client, its versions, the releases that they were tested with, and the outcome of the last version. */
+function cellsOf(client: Client, rows: readonly Row[]): string[] {
+  const outcomes = client.features.map(({ name, title }) => ({ title, outcome: rows.at(-1)?.features[name] ?? notTested }));
+  const releases = new Set(rows.map(({ release }) => release));
+  return [client.title, versionsOf(rows), [...releases].join(', '), worksOf(outcomes)];
 }
 
 const notTested: Outcome = { absent: 'not tested' };
@@ -111,8 +111,8 @@ interface Titled {
   readonly outcome: Outcome;
 }
 
-function versionsOf(versions: readonly Version[]): string {
-  const names = versions.map(({ version }) => version);
+function versionsOf(rows: readonly Row[]): string {
+  const names = rows.map(({ version }) => version);
   return names.length > 4 ? `${names[0]} to ${names.at(-1)} (${names.length} versions)` : names.join(', ');
 }
 
@@ -139,14 +139,14 @@ const introduction = `# Clients
 Kafka clients from 2018 to today work with Jackdaw unchanged, and most need only the bootstrap servers.
 [Getting started](getting-started.md) has programs in Node.js, Python and Java.
 
-Each version below was tested against three brokers. The tests cover producing and consuming with every compression codec,
+Each version below was tested against three brokers of the Jackdaw release in its row, with every compression codec,
 headers, idempotence, transactions, consumer groups, offset lookups and the admin API. The
-[client matrix](../internals/client-matrix.md) has the results of the older versions, and shows how to repeat the tests.
+[client matrix](../internals/client-matrix.md) has the older versions' results, and the commands.
 `;
 
 const wrappers = `Clients that wrap librdkafka, such as Confluent.Kafka for .NET and php-rdkafka, should behave like the
 confluent-kafka release that has the same version of librdkafka. From 1.0 on, Confluent.Kafka has the same minor version as
-its librdkafka. PHP, C and C++ programs use the one that is installed on the system.
+its librdkafka. PHP, C and C++ programs use the system's.
 `;
 
 const settings = `## Settings to change
@@ -162,17 +162,8 @@ const settings = `## Settings to change
 ## When a machine goes silent
 
 A machine that loses power or its network leaves its connections open. The cluster [replaces it](../operate/sick-brokers.md)
-within seconds, but most clients first wait for their requests to time out. These are the approximate pauses when producing /
-consuming in a group / committing transactions, if the silent broker is both a leader and the coordinator
-(\`node dist/bench/sick-broker.js --only silent,silent-tuned\`):
-
-| client | with defaults | with the settings below |
-|---|---|---|
-| Java | 30 / 30 / 32 s | 5 / 5 / 7 s |
-| librdkafka | 2 / 2 / 61 s | 3 / 3 / 6 s |
-| kafkajs | over 70 s | 8 / 12 / 17 s |
-| franz-go | 20 / 15 / 12 s | 5 / 3 / 5 s |
-| Jackdaw's own, in the CLI, the gateway and \`jackdaw/queue\` | 2 / 4 / 4 s | |
+within seconds, but most clients first wait for their requests to time out, which can take a minute or more. These settings
+shorten [the pauses](../../bench/sick-broker.md):
 
 - **Java:** \`request.timeout.ms=5000\` and \`socket.connection.setup.timeout.ms=2000\`.
 - **librdkafka:** \`socket.timeout.ms=5000\` and \`socket.connection.setup.timeout.ms=2000\`.
@@ -181,7 +172,6 @@ consuming in a group / committing transactions, if the silent broker is both a l
 - **franz-go:** \`RequestTimeoutOverhead\` and \`DialTimeout\` of 2 s, \`ProduceRequestTimeout\` of 3 s, and \`FetchMaxWait\` and
   \`MetadataMinAge\` of 1 s.
 
-The pauses of kafkajs and franz-go vary widely between runs.
 Keep these timeouts above your slowest healthy request, and enable idempotence, because a request that times out is sent again.
 
 The other brokers prompt librdkafka to refresh its metadata: each returns \`NOT_LEADER_OR_FOLLOWER\` once, and then closes a
@@ -221,12 +211,11 @@ The hang is still possible if the broker stays down for longer and the producer 
 
 const matrixIntroduction = `# The client matrix
 
-This page has the result of every tested client version, against a cluster of three brokers. [Clients](../start/clients.md)
-summarizes it for users.
+The result of every tested client version against three brokers, and the Jackdaw release that they ran.
+[Clients](../start/clients.md) summarizes it.
 
-\`npm run clients\` tests all clients and writes both pages. It installs them into \`~/.cache/jackdaw/clients\` with the package
-managers of their languages. Clients that the machine cannot run are skipped, and keep their last result, which
-\`test/clients/matrix/results.json\` stores with its date.
+\`npm run clients\` tests all clients and writes both pages, as does the \`weekly_clients\` suite. It installs them into
+\`~/.cache/jackdaw/clients\`. Clients that the machine cannot run are skipped, and keep their last result.
 
 \`\`\`sh
 npm run clients -- --only java --versions 3.7.2 --quick

@@ -6,6 +6,7 @@ import { clients } from './table.ts';
 
 export const root = fileURLToPath(new URL('../../../../', import.meta.url));
 const file = `${root}test/clients/matrix/results.json`;
+export const currentRelease: string = (JSON.parse(readFileSync(`${root}package.json`, 'utf8')) as { version: string }).version;
 
 export function readResults(): Row[] {
   return JSON.parse(readFileSync(file, 'utf8')) as Row[];
@@ -33,7 +34,7 @@ export function merge(before: readonly Row[], news: readonly Row[]): Row[] {
   );
 }
 
-/** Merges two rows. A partial run updates only the features that it tested, and keeps the older date. */
+/** Merges two rows. A partial run updates only the features that it tested, and keeps the older release. */
 function mergeRow(before: Row | undefined, row: Row): Row {
   const isWhole = Object.keys(before?.features ?? {}).every((name) => name in row.features);
   if (before === undefined || isWhole) return row;

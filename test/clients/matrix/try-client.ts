@@ -7,6 +7,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Client, Command, Feature, Outcome, Row } from './client.ts';
+import { currentRelease } from './results.ts';
 import { runProgram, type Ended } from './run-program.ts';
 
 const defaultSilenceTimeoutMs = 100_000;
@@ -32,12 +33,11 @@ export async function tryClient(trial: Trial): Promise<Row> {
     const stuck = left.find(isLeft);
     if (stuck !== undefined) found.set(stuck.name, { fails: reasonOf(ended) });
   }
-  const ranOn = new Date().toISOString().slice(0, 10);
   return {
     client: client.name,
     version,
     runtime: command.runtime,
-    ranOn,
+    release: currentRelease,
     features: Object.fromEntries(features.map(({ name }) => [name, found.get(name) ?? 'works'])),
   };
 }
