@@ -62,15 +62,6 @@ export class BrokerProcess {
     return this.#process.stop(signal);
   }
 
-  /** Suspends the process. Its connections stay open and silent, like those of a machine that has died. */
-  pause(): void {
-    this.#process.signal('SIGSTOP');
-  }
-
-  resume(): void {
-    this.#process.signal('SIGCONT');
-  }
-
   /** Throws if the process has exited unexpectedly. */
   expectAlive(): void {
     this.#process.expectAlive();

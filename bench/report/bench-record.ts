@@ -43,12 +43,13 @@ export interface Failure {
   readonly message: string;
 }
 
-/** The load that was produced to a side's cluster before measurements began. */
+/** The load that a side's cluster received before measurements began. */
 export interface WarmUp {
+  /** The data that was written. */
   readonly gigabytes: number;
-  /** The throughput of each warm-up run of producer-perf. */
-  readonly mbPerSecond: readonly number[];
-  /** Whether the throughput had stabilized in the last runs. */
+  /** The brokers' CPU time in each warm-up run. Absent in results of 0.5.0, whose warm-up was judged by throughput. */
+  readonly cpuSecondsPerGb?: { readonly produce: readonly number[]; readonly consume: readonly number[] };
+  /** Whether the CPU time per GB had levelled off. */
   readonly isSteady: boolean;
 }
 
@@ -58,6 +59,8 @@ export interface BenchRecord {
   readonly startedAt: string;
   readonly finishedAt: string;
   readonly command: string;
+  /** The release of Jackdaw that was measured. A build between two releases counts as the later one. */
+  readonly release: string;
   readonly commit: string;
   /** Whether the working tree had uncommitted changes. */
   readonly isDirty: boolean;
@@ -71,8 +74,8 @@ export interface BenchRecord {
   /** The cores used by other processes, sampled before each side's turn in each round. An idle machine shows a few hundredths. */
   readonly otherBusyCores: readonly number[];
   readonly failures: readonly Failure[];
-  /** Absent in results from before December 2026, whose warm-up was at most 0.3 GB. */
-  readonly warmUps?: Partial<Record<SideId, WarmUp>>;
+  /** Empty if every workload started its own clusters. */
+  readonly warmUps: Partial<Record<SideId, WarmUp>>;
 }
 
 export function writeRecord(path: string, record: BenchRecord): void {

@@ -2,6 +2,7 @@
  * Renders a failover from the producer's point of view as SVG, with a line for each acknowledged record. The colours follow the
  * reader's light or dark theme, and the background is transparent.
  */
+import { currentRelease } from './releases.ts';
 
 export interface Failover {
   readonly killed: number;
@@ -28,7 +29,7 @@ export function renderFailover(failover: Failover): string {
   const victim = `kill -9 of broker ${killed}, the leader`;
   const duration = `${Math.round(failover.gapMs)} ms`;
   const title = `The leader is killed, and ${duration} later the next record is acknowledged`;
-  const legend = `Each line is a record that all replicas have acknowledged; ${recordsPerSecond} are sent each second.`;
+  const legend = `Jackdaw ${currentRelease}. Each line is an acknowledged record; ${recordsPerSecond} are sent each second.`;
   const marks = Array.from({ length: ticks + 1 }, (_, i) => ((2 * i) / ticks - 1) * shownMs);
   return [
     `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width} ${height}" width="${width}" height="${height}" role="img">`,

@@ -4,7 +4,7 @@
  */
 import { BenchError } from '../run/bench-error.ts';
 import type { BenchRecord, MeasuredFigure, SideInfo } from './bench-record.ts';
-import { caveatsOf } from './results-page.ts';
+import { caveatsOf, warmUpsOf } from './results-page.ts';
 import { median } from './statistics.ts';
 import { cell, goalText, isReached, markdown, ratio, ratioCell } from './table.ts';
 
@@ -59,8 +59,9 @@ export function headlineReport(record: BenchRecord): string {
   return `${[
     `Jackdaw ÷ ${peer.title}: the ratio of the medians, and in brackets the lowest and highest ratio within a round.`,
     ratioTable(comparison),
-    'For docs/reference/performance.md, some of whose rows the README repeats:',
+    `Jackdaw ${record.release}, for docs/reference/performance.md, some of whose rows the README repeats:`,
     publishedTable(comparison, 'with default settings', mainRows),
+    `Warm-up: ${warmUpsOf(record).join('; ')}.`,
     ...(caveats.length === 0 ? [] : [`Caveats: ${caveats.join('; ')}.`]),
   ].join('\n\n')}\n`;
 }

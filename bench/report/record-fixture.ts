@@ -8,6 +8,7 @@ export function recordOf(changes: Partial<BenchRecord> = {}): BenchRecord {
     startedAt: '2026-11-22T10:00:00.000Z',
     finishedAt: '2026-11-22T10:30:00.000Z',
     command: 'npm run bench',
+    release: '1.2.3',
     commit: 'abc1234',
     isDirty: false,
     scale: 1,
@@ -42,6 +43,7 @@ export function recordOf(changes: Partial<BenchRecord> = {}): BenchRecord {
     micro: [],
     otherBusyCores: [0.02],
     failures: [],
+    warmUps: {},
     ...changes,
   };
 }

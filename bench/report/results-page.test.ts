@@ -6,7 +6,7 @@ import { currentResults, entry, newestOf } from './results-page.ts';
 
 test('an entry shows the date, commit, machine and durability of each side', () => {
   const text = entry(recordOf({ isDirty: true }));
-  assert.match(text, /^## 2026-11-22, commit abc1234 with changes\n/);
+  assert.match(text, /^## 2026-11-22, Jackdaw 1\.2\.3, commit abc1234 with changes\n/);
   assert.match(text, /CPU, 2 cores, 24 GiB, Linux 6, Node v20\.20\.2, Java 17; 3 rounds, scale 1\./);
   assert.match(text, /On disk when a record is acknowledged:\n\n- Jackdaw, fsync: something\.\n/);
 });
@@ -32,8 +32,8 @@ test("the page has one table in row order, and states each run's caveats", () =>
   const lines = currentResults([newer, recordOf({ figures: [rate ?? assert.fail()] })])
     .replaceAll(/ +/g, ' ')
     .split('\n');
-  assert.equal(lines[0], '| row | metric | unit | Jackdaw | Kafka | ratio | Jackdaw, page cache | run |');
-  assert.equal(lines[2], '| P1 | produce 1 KiB | MB/s | 100 ± 10 % | 50.0 | 2.00 | 120 | 2 |');
+  assert.equal(lines[0], '| row | metric | unit | Jackdaw | Kafka | ratio | Jackdaw, page cache | release | run |');
+  assert.equal(lines[2], '| P1 | produce 1 KiB | MB/s | 100 ± 10 % | 50.0 | 2.00 | 120 | 1.2.3 | 2 |');
   assert.match(lines[3] ?? '', /^\| P11 \| memory .* \| 1 \|$/);
   assert.match(lines.find((line) => line.startsWith('| 1 |')) ?? '', /Kafka 4.3.1 .*background load of up to 1.2 cores/);
 });
@@ -60,13 +60,14 @@ test('the page shows no dates, commits or goals', () => {
   assert.doesNotMatch(currentResults([recordOf()]), /2026-|abc1234|goal|≥/);
 });
 
-test("a headline run's failover time hides the same measurement of an older run", () => {
-  const template = recordOf().figures[0] ?? assert.fail();
-  const runOf = (startedAt: string, keys: readonly string[]) =>
-    recordOf({ startedAt, figures: keys.map((key) => ({ ...template, key })) });
-  const records = [runOf('2026-12-02', ['failover.kill']), runOf('2026-12-01', ['gap.leader.p50', 'gap.controller.p50'])];
-  assert.deepEqual(
-    newestOf(records).flatMap(({ figures }) => figures.map(({ key }) => key)),
-    ['failover.kill', 'gap.controller.p50'],
+test('the page says how much warmed up each side, and whether its CPU time had levelled off', () => {
+  const cpuSecondsPerGb = { produce: [30, 20], consume: [] };
+  const warmUps = {
+    jackdaw: { gigabytes: 10.24, cpuSecondsPerGb, isSteady: true },
+    kafka: { gigabytes: 31.7, cpuSecondsPerGb, isSteady: false },
+  };
+  assert.match(
+    currentResults([recordOf({ warmUps })]),
+    /fsync: 10\.2 GB, CPU time per GB had levelled off; Kafka 4\.3\.1: 31\.7 GB, CPU time per GB had not levelled off/,
   );
 });

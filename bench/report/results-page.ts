@@ -14,9 +14,9 @@ export const resultsDirectory = join(benchDirectory, 'results');
 
 const preamble = `# Benchmark results
 
-The current result of every metric. [Performance](../docs/reference/performance.md) has the main figures and the method, and
-[Benchmarks](../docs/internals/benchmarks.md#rows) describes each row. \`npm run bench -- report\` generates this page from
-the files in [results](results), which also record the build that each run measured. Not every run measured the latest build.
+The newest result of each metric, from this release or the previous one. [Performance](../docs/reference/performance.md) has
+the main figures, and [Benchmarks](../docs/internals/benchmarks.md#rows) describes each row and the method.
+\`npm run bench -- report\` generates this page from the files in [results](results).
 
 - **Jackdaw** and **Kafka** use their default settings: Jackdaw fsyncs before it acknowledges, and Kafka does not. A further
   column gives one system the other's durability.
@@ -31,12 +31,6 @@ const optionalSides = [
   { id: 'kafka-fsync', heading: 'Kafka, fsync' },
 ] as const;
 
-/** Maps a metric of `headline` to the metrics that measure the same thing under another key. Their older values are hidden. */
-const supersededKeys: ReadonlyMap<string, readonly string[]> = new Map([
-  ['failover.kill', ['gap.leader.p50', 'gap.leader.p99']],
-  ['start.3', ['start.3.format']],
-]);
-
 /** A run is flagged as noisy if other processes used more cores than this. */
 const quietCores = 0.15;
 
@@ -44,9 +38,14 @@ const quietCores = 0.15;
 export function writeResultsPage(): string[] {
   const records = readRecords(resultsDirectory);
   const page = join(benchDirectory, 'results.md');
-  writeFileSync(page, [preamble, currentResults(newestOf(records))].join('\n'));
+  writeFileSync(page, resultsPage(records));
   const withSweep = records.find(({ figures }) => figures.some(({ row }) => row === 'load'));
   return withSweep === undefined ? [page] : [page, ...writeCharts(withSweep)];
+}
+
+/** `records` must be sorted newest first. */
+export function resultsPage(records: readonly BenchRecord[]): string {
+  return [preamble, currentResults(newestOf(records))].join('\n');
 }
 
 /**
@@ -60,7 +59,7 @@ export function newestOf(records: readonly BenchRecord[]): BenchRecord[] {
   const kept = [...records.filter(isCompared), ...records.filter((record) => !isCompared(record))].flatMap((record) => {
     const measured = record.figures.filter(({ values }) => Object.values(values).some((one) => one.length > 0));
     const figures = measured.filter(({ key }) => !seen.has(key));
-    for (const key of figures.flatMap((figure) => [figure.key, ...(supersededKeys.get(figure.key) ?? [])])) seen.add(key);
+    for (const { key } of figures) seen.add(key);
     const micro = hasMicro ? [] : record.micro;
     hasMicro ||= record.micro.length > 0;
     return figures.length + micro.length === 0 ? [] : [{ ...record, figures, micro }];
@@ -75,18 +74,21 @@ export function currentResults(records: readonly BenchRecord[]): string {
     .flatMap((record, index) => record.figures.map((figure) => ({ record, figure, run: String(index + 1) })))
     .toSorted((a, b) => rowNumber(a.figure) - rowNumber(b.figure));
   const extraSides = optionalSides.filter(({ id }) => shown.some(({ figure }) => (figure.values[id] ?? []).length > 0));
-  const header = ['row', 'metric', 'unit', 'Jackdaw', 'Kafka', 'ratio', ...extraSides.map(({ heading }) => heading), 'run'];
+  const extraHeadings = extraSides.map(({ heading }) => heading);
+  const header = ['row', 'metric', 'unit', 'Jackdaw', 'Kafka', 'ratio', ...extraHeadings, 'release', 'run'];
   const lines = shown.map(({ record, figure, run }) => {
     const extraCells = extraSides.map(({ id }) => cell(figure.values[id] ?? []));
-    return [figure.row, figure.label, figure.unit, ...resultCells(record, figure), ...extraCells, run];
+    return [figure.row, figure.label, figure.unit, ...resultCells(record, figure), ...extraCells, record.release, run];
   });
   const conditions = runs.map((record, index) => [String(index + 1), ...runCells(record)]);
-  const micro = records.flatMap((record) => (record.micro.length === 0 ? [] : ['## Micro-benchmarks', microTable(record.micro)]));
+  const microSections = records.flatMap(({ micro, release }) =>
+    micro.length === 0 ? [] : [`## Micro-benchmarks of ${release}`, microTable(micro)],
+  );
   return `${[
     markdown([header, ...lines]),
     '## Runs',
-    markdown([['run', 'machine', 'peer', 'command', 'caveats'], ...conditions]),
-    ...micro,
+    markdown([['run', 'machine', 'peer', 'command', 'warm-up', 'caveats'], ...conditions]),
+    ...microSections,
   ].join('\n\n')}\n`;
 }
 
@@ -100,11 +102,8 @@ function resultCells({ sides }: BenchRecord, figure: MeasuredFigure): string[] {
 }
 
 export function caveatsOf(record: BenchRecord): string[] {
-  const { sides, warmUps = {} } = record;
   const busyCores = Math.max(0, ...record.otherBusyCores);
   return [
-    ...(record.warmUps === undefined || Object.keys(warmUps).length === 0 ? ['no full warm-up'] : []),
-    ...sides.filter(({ id }) => warmUps[id]?.isSteady === false).map(({ title }) => `warm-up not steady for ${title}`),
     ...(busyCores > quietCores ? [`background load of up to ${busyCores.toFixed(1)} cores`] : []),
     ...record.failures.map(({ work, side, message }) => `${work} failed for ${side} (${message.replaceAll('|', '/')})`),
   ];
@@ -116,6 +115,7 @@ function runCells(record: BenchRecord): string[] {
     `${machine.cpu}, ${machine.cores} cores, ${machine.memoryGib} GiB, Node.js ${machine.node}`,
     sides.find(({ isPeer }) => isPeer)?.title ?? '',
     `\`${record.command}\``,
+    warmUpsOf(record).join('; ') || 'new clusters',
     caveatsOf(record).join('; '),
   ];
 }
@@ -127,7 +127,7 @@ export function entry(record: BenchRecord): string {
   const java = machine.java === '' ? '' : `, Java ${machine.java}`;
   const rounds = record.rounds === 0 ? '' : `; ${record.rounds} rounds, scale ${record.scale}`;
   return [
-    `## ${record.startedAt.slice(0, 10)}, commit ${record.commit}${dirty}`,
+    `## ${record.startedAt.slice(0, 10)}, Jackdaw ${record.release}, commit ${record.commit}${dirty}`,
     '',
     `\`${record.command}\`: ${machine.cpu}, ${machine.cores} cores, ${machine.memoryGib} GiB, Linux ${machine.kernel}, ` +
       `Node ${machine.node}${java}${rounds}.`,
@@ -153,14 +153,18 @@ function measuredFigures(record: BenchRecord): string[] {
   ];
 }
 
-function warmUpLines({ sides, warmUps = {} }: BenchRecord): string[] {
-  const lines = sides.flatMap(({ id, title }) => {
+/** Says for each side how much was written to warm it up, and whether that was enough. */
+export function warmUpsOf({ sides, warmUps }: BenchRecord): string[] {
+  return sides.flatMap(({ id, title }) => {
     const warmUp = warmUps[id];
     if (warmUp === undefined) return [];
-    const last = warmUp.mbPerSecond.slice(-3).join(', ');
-    const verdict = warmUp.isSteady ? '' : ' (**not steady**)';
-    return [`- ${title}: ${warmUp.gigabytes.toFixed(1)} GB, the last runs at ${last} MB/s${verdict}.`];
+    const measure = warmUp.cpuSecondsPerGb === undefined ? 'throughput' : 'CPU time per GB';
+    return [`${title}: ${warmUp.gigabytes.toFixed(1)} GB, ${measure} had ${warmUp.isSteady ? '' : 'not '}levelled off`];
   });
+}
+
+function warmUpLines(record: BenchRecord): string[] {
+  const lines = warmUpsOf(record).map((text) => `- ${text}.`);
   return lines.length === 0 ? [] : ['', 'Written to warm the brokers up:', '', ...lines];
 }
 

@@ -1,5 +1,5 @@
 /**
- * Makes one of three brokers fail under a steady producer, and measures the longest gap between acknowledgements.
+ * Kills one of three brokers under a steady producer, and measures the longest gap between acknowledgements.
  *
  * Each topic has one partition, with a different preferred leader. Each cycle begins by restoring all brokers and the preferred
  * leaders.
@@ -16,7 +16,6 @@ export interface FailoverCycle {
   readonly topics: ReadonlyMap<number, string>;
   /** The leader of the producer's partition is never the active controller. */
   readonly victimKind: 'leader' | 'controller';
-  readonly fault: 'kill' | 'pause';
 }
 
 const nodeIds = [1, 2, 3];
@@ -24,8 +23,6 @@ const acksBefore = 200;
 /** The number of acknowledgements to wait for after the fault. At 200 records/s, this is enough to get past the outage. */
 const acksAfter = 300;
 const gapTimeoutMs = 120_000;
-/** Only a timeout makes the producer leave a silent leader. The default of 30 s would hide how soon the brokers fail over. */
-const shortTimeout = ['request.timeout.ms=1000'];
 
 /** Creates a topic for each broker to lead, and returns their names by node id. */
 export async function topicsByLeader(cluster: BenchCluster): Promise<Map<number, string>> {
@@ -36,7 +33,7 @@ export async function topicsByLeader(cluster: BenchCluster): Promise<Map<number,
   return topics;
 }
 
-export async function failoverGapMs(cluster: BenchCluster, { topics, victimKind, fault }: FailoverCycle): Promise<number> {
+export async function failoverGapMs(cluster: BenchCluster, { topics, victimKind }: FailoverCycle): Promise<number> {
   for (const broker of cluster.brokers) {
     broker.expectAlive();
     if (!broker.isRunning) broker.start();
@@ -47,21 +44,19 @@ export async function failoverGapMs(cluster: BenchCluster, { topics, victimKind,
   const victim = cluster.broker(victimKind === 'controller' ? controller : other);
   const topic = topics.get(other);
   if (topic === undefined) throw new BenchError(`no topic is led by broker ${other}`);
-  const acks = new AckStream(cluster.bootstrap, topic, fault === 'pause' ? shortTimeout : []);
+  const acks = new AckStream(cluster.bootstrap, topic);
   try {
     await acks.whenAcked(0, acksBefore, gapTimeoutMs);
     const failedAtMs = Date.now();
-    if (fault === 'pause') victim.pause();
-    else await victim.stop('SIGKILL');
+    await victim.stop('SIGKILL');
     await acks.whenAcked(failedAtMs, acksAfter, gapTimeoutMs);
     return acks.longestGapMs(failedAtMs);
   } finally {
     await acks.stop();
-    victim.resume();
   }
 }
 
-/** Repeats the election, because a broker that has just resumed may still report the ISR from before its pause. */
+/** Repeats the election, because a broker that has just restarted may not be in the ISR yet. */
 async function preferredLeaders(cluster: BenchCluster, topics: readonly string[]): Promise<void> {
   const admin = await cluster.admin();
   const partitions = topics.map((topic) => ({ topic, partition: 0 }));

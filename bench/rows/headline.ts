@@ -1,9 +1,8 @@
 /**
  * The workloads of `npm run bench -- headline`: the parts of the rows that the manual shows, sized so that three rounds against
- * Kafka take about 35 minutes on two cores.
+ * Kafka take about 40 minutes on two cores.
  */
 import { shippedSides, type MetricSpec, type Workload } from '../run/workload.ts';
-import { failoverGapMs, topicsByLeader } from './failover-cycle.ts';
 import { measureProduce1Kib, produce1Kib } from './p01-p02-produce-1kib.ts';
 import { measureProduce100B, minSmallRecords, produce100B } from './p03-produce-100b.ts';
 import { singleRecords } from './p04-single-records.ts';
@@ -66,26 +65,16 @@ const steadyCommits: Workload = {
   },
 };
 
-const startAndFailover: Workload = {
-  name: 'start-and-failover',
-  title: 'three brokers start from nothing; a leader is paused, and a leader is killed, under 200 records/s',
-  rows: ['P8', 'P10'],
+const startThree: Workload = {
+  name: 'start-three',
+  title: 'three brokers start from nothing',
+  rows: ['P8'],
   sides: shippedSides,
-  figures: [
-    ...startUp.figures.filter(({ key }) => key === 'start.3'),
-    { row: 'P10', key: 'failover.kill', label: 'leader killed: gap', unit: 's', better: 'less', goal: { value: 2 } },
-    { row: 'P10', key: 'failover.pause', label: 'leader paused: gap', unit: 's', better: 'less' },
-  ],
+  figures: startUp.figures.filter(({ key }) => key === 'start.3'),
   scale: lightScale,
   async run(context) {
     const cluster = await context.own({ nodes: 3, hasProbe: false });
     context.record('start.3', cluster.startMs / 1000);
-    const topics = await topicsByLeader(cluster);
-    // The kill comes last, so that no broker has to restart.
-    for (const fault of ['pause', 'kill'] as const) {
-      context.progress(`${fault} a leader`);
-      context.record(`failover.${fault}`, (await failoverGapMs(cluster, { topics, victimKind: 'leader', fault })) / 1000);
-    }
   },
 };
 
@@ -98,7 +87,7 @@ export const headlineWorks: readonly Workload[] = [
   { ...singleRecords, scale: lightScale },
   steadyCommits,
   endToEnd,
-  startAndFailover,
+  startThree,
 ];
 
 function figuresOf(works: readonly Workload[], keyPrefix: string): MetricSpec[] {

@@ -25,7 +25,7 @@ export const failover: Workload = {
       const count = context.scaled(cycles, 2);
       for (let i = 1; i <= count; i++) {
         context.progress(`${victimKind} killed, cycle ${i} of ${count}${gaps.length > 0 ? `, last gap ${gaps.at(-1)} ms` : ''}`);
-        gaps.push(await failoverGapMs(cluster, { topics, victimKind, fault: 'kill' }));
+        gaps.push(await failoverGapMs(cluster, { topics, victimKind }));
       }
       context.record(`gap.${victimKind}.p50`, percentile(gaps, 50) / 1000);
       context.record(`gap.${victimKind}.p99`, percentile(gaps, 99) / 1000);

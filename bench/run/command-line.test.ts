@@ -7,7 +7,7 @@ import { headlineWorks } from '../rows/headline.ts';
 import { works } from '../rows/table.ts';
 import { BenchError } from './bench-error.ts';
 import { readCommandLine } from './command-line.ts';
-import { headlineWarmUp } from './warm-up.ts';
+import { fullWarmUp } from './warm-up.ts';
 
 const names = (...argv: string[]): string[] => readCommandLine(argv).works.map(({ name }) => name);
 
@@ -57,22 +57,22 @@ test('a peer can be this checkout or another one, with broker settings that over
   assert.throws(() => peerOf('kafka:a=1'), /there is no peer/);
 });
 
-test('headline compares default Jackdaw with Kafka after its own warm-up', () => {
+test('headline compares default Jackdaw with Kafka after the full warm-up', () => {
   const request = readCommandLine(['headline']);
   assert.deepEqual(
     request.sides.map(({ id }) => id),
     ['jackdaw', 'kafka'],
   );
   assert.equal(request.works, headlineWorks);
-  assert.equal(request.warmUp, headlineWarmUp);
+  assert.equal(request.warmUp, fullWarmUp);
   assert.equal(request.hasMicro, false);
   assert.throws(() => readCommandLine(['headline', 'P1']), /cannot be combined/);
   assert.throws(() => readCommandLine(['P1', '--from', 'run.json']), /--from needs headline/);
 });
 
 test('--warm-up sets the size of the warm-up', () => {
-  const { runRecords, minRuns, maxRuns } = readCommandLine(['--warm-up', '3.072']).warmUp;
-  assert.deepEqual([runRecords, minRuns, maxRuns], [1_000_000, 3, 3]);
+  const { runRecords, maxRuns } = readCommandLine(['--warm-up', '3.072']).warmUp;
+  assert.deepEqual([runRecords, maxRuns], [1_000_000, 3]);
   assert.throws(() => readCommandLine(['--warm-up', '1', '--cold']), /exclude each other/);
 });
 

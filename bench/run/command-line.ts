@@ -10,13 +10,13 @@ import type { Side } from '../cluster/side.ts';
 import { headlineWorks } from '../rows/headline.ts';
 import { rowIds, works, worksFor } from '../rows/table.ts';
 import { BenchError } from './bench-error.ts';
-import { fixedWarmUp, fullWarmUp, headlineWarmUp, shortWarmUp, type WarmUpPlan } from './warm-up.ts';
+import { fixedWarmUp, fullWarmUp, shortWarmUp, type WarmUpPlan } from './warm-up.ts';
 import { isMeasuredOn, type Workload } from './workload.ts';
 
 export const usage = `Jackdaw beside Apache Kafka, on this machine, by the same clients.
 
   npm run bench -- P1 P2 --peer kafka --rounds 3
-  npm run bench -- headline              the tables of docs/reference/performance.md, beside Kafka; about 35 minutes
+  npm run bench -- headline              the tables of docs/reference/performance.md, beside Kafka; about 40 minutes
   npm run bench -- headline --from FILE  the same tables from the JSON of an earlier run, even an interrupted one
   npm run bench -- micro                 hot functions, each against its limit
   npm run bench -- --quick               micro and P1 short, beside the last record of this class of machine; for CI
@@ -33,7 +33,7 @@ ROW…             P1 to P25, load (latency against load), cores (one and two br
 --sides A,B      which of Jackdaw's modes: jackdaw (fsync, as it ships), page-cache; default both
 --rounds N       each side in turn, so many times; default 3
 --scale X        multiplies amounts of work, where less still measures the same; default 1
---cold           warms clusters up with 0.05 GB instead of 6 or more: for a quick look, not for a comparison with the peer
+--cold           warms clusters up with 0.05 GB instead of 10 or more: for a quick look, not for a comparison with the peer
 --warm-up GB     warms clusters up with this much from the cheap client; 1 is enough to compare two builds of Jackdaw
 --profile [DIR]  saves CPU and heap profiles of each of Jackdaw's brokers, and prints what they spent most on
 --out FILE       where the JSON goes; default below tmp/bench
@@ -96,7 +96,7 @@ export function readCommandLine(argv: readonly string[]): Request {
     profileDirectory: profileDirectoryOf(values.profile, values['profile-dir'], stamp),
     out: values.out ?? join(outputDirectory, `${stamp}.json`),
     isRecorded: values.record,
-    warmUp: warmUpOf(values.cold, values['warm-up']) ?? (isHeadline ? headlineWarmUp : fullWarmUp),
+    warmUp: warmUpOf(values.cold, values['warm-up']) ?? fullWarmUp,
     command: `npm run bench --${argv.map((arg) => ` ${arg}`).join('')}`,
   };
 }

@@ -7,6 +7,7 @@ import type { Side, SideId } from '../cluster/side.ts';
 import { busyCores, expectProc } from '../measure/proc.ts';
 import type { BenchRecord, Failure, MeasuredFigure, MicroResult, WarmUp } from '../report/bench-record.ts';
 import { commitOfTree, thisMachine } from '../report/machine.ts';
+import { currentRelease } from '../report/releases.ts';
 import { median } from '../report/statistics.ts';
 import type { Progress } from './progress.ts';
 import { runTurn } from './turn.ts';
@@ -123,6 +124,7 @@ function recordOf({ sides, works, ...options }: RunOptions, tally: Tally): Bench
     startedAt: tally.startedAt,
     finishedAt: new Date().toISOString(),
     command: options.command,
+    release: currentRelease,
     ...tally.tree,
     machine: thisMachine(works.length === 0 ? '' : javaVersion()),
     scale: options.scale,

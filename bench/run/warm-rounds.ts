@@ -100,7 +100,7 @@ class WarmClusters {
     if (running !== undefined) return running;
     const { progress, works, profileDirectory, onWarm } = this.#options;
     const hasReaders = works.some((work) => isMeasuredOn(work, side) && work.rows.some((row) => row === 'P5' || row === 'P20'));
-    const plan = hasReaders ? this.#options.plan : { ...this.#options.plan, reads: 0 };
+    const plan = hasReaders ? this.#options.plan : { ...this.#options.plan, maxReads: 0 };
     progress.head(`${side.title}: three nodes`);
     const cluster = await BenchCluster.start(side, {
       nodes: 3,

@@ -1,102 +1,119 @@
 /**
- * Warms up a cluster until its throughput is steady. JIT compilation in a JVM takes a long time: Kafka's brokers need three
- * times as much CPU for their first GB as for their tenth. Production brokers run for weeks, so both sides get the same warm-up
- * before they are compared.
+ * Warms up a cluster until its CPU time per GB stops falling. JIT compilation in a JVM takes many gigabytes, and production
+ * brokers run for weeks, so both sides follow the same rule before they are compared.
  */
 import type { BenchCluster } from '../cluster/bench-cluster.ts';
+import { cpuSeconds } from '../measure/proc.ts';
 import type { WarmUp } from '../report/bench-record.ts';
+import { median } from '../report/statistics.ts';
 import { largeBatches } from '../rows/p01-p02-produce-1kib.ts';
 import { freshTopic } from '../rows/topics.ts';
 import { consume, produce } from '../tools/kafka-tools.ts';
-import { PrebuiltProducers, recordsPerFullBatch, type PrebuiltLoad, type PrebuiltSummary } from '../tools/prebuilt-producers.ts';
+import { PrebuiltProducers, recordsPerFullBatch, type PrebuiltLoad } from '../tools/prebuilt-producers.ts';
+import { bytesPerGb } from './workload.ts';
 
 export interface WarmUpPlan {
-  /** The cheap client gives the brokers the same work in about half the time. */
-  readonly client: 'producer-perf' | 'cheap';
-  /** The number of single-record batches that the cheap client sends before the first run. Defaults to none. */
-  readonly singleRecords?: number;
-  /** The number of records that producer-perf sends before the first run, in requests of its own shape. Defaults to none. */
-  readonly perfRecords?: number;
+  /** Batches of one record, which are sent first. The JVM compiles a method after a number of calls, not of bytes. */
+  readonly singleRecords: number;
+  /** The records that Kafka's tools then write and read, so that the compiled code also fits their requests. */
+  readonly perfRecords: number;
+  /** The records of each run. They come from the cheap client, which gives the brokers the same work in less time. */
   readonly runRecords: number;
-  /** The minimum number of warm-up runs. */
-  readonly minRuns: number;
-  /** The maximum number of warm-up runs. A cluster that is still not steady is measured anyway, and flagged in the report. */
+  /** A cluster that has not levelled off after this many runs is measured anyway, and flagged in the report. */
   readonly maxRuns: number;
-  /** How many times to consume the last run's records, which warms up the fetch path. */
-  readonly reads: number;
+  /** The same limit for consuming the last run's records. */
+  readonly maxReads: number;
 }
 
-/** The full warm-up, with 1 GB per run. */
-export const fullWarmUp: WarmUpPlan = { client: 'producer-perf', runRecords: 1_000_000, minRuns: 6, maxRuns: 9, reads: 10 };
-/**
- * The full warm-up in less time. The JVM compiles a method after a number of calls, not of bytes, and these single records are
- * more batches than the 9 GB of the longest full warm-up.
- */
-export const headlineWarmUp: WarmUpPlan = {
-  client: 'cheap',
+export const fullWarmUp: WarmUpPlan = {
   singleRecords: 100_000,
   perfRecords: 1_000_000,
   runRecords: 1_000_000,
-  minRuns: 6,
-  maxRuns: 6,
-  reads: 3,
+  maxRuns: 30,
+  maxReads: 20,
 };
 /** A minimal warm-up for quick checks against earlier Jackdaw results. It is too short for a comparison with Kafka. */
-export const shortWarmUp: WarmUpPlan = { client: 'producer-perf', runRecords: 22_500, minRuns: 2, maxRuns: 2, reads: 0 };
+export const shortWarmUp: WarmUpPlan = { singleRecords: 0, perfRecords: 0, runRecords: 22_500, maxRuns: 2, maxReads: 0 };
 
 const recordBytes = 1024;
+const singleRecordBytes = 100;
 const recordsPerBatch = recordsPerFullBatch(recordBytes);
-const steadyRuns = 3;
-const steadyWithin = 0.1;
+const windowRuns = 3;
+const maxFall = 0.05;
+const maxRise = 0.15;
 
 /** A warm-up of a fixed size, for comparing two builds of Jackdaw. V8 compiles hot code much sooner than the JVM. */
 export function fixedWarmUp(gigabytes: number): WarmUpPlan {
-  const runRecords = Math.ceil((gigabytes * 1e9) / recordBytes / steadyRuns);
-  return { client: 'cheap', runRecords, minRuns: steadyRuns, maxRuns: steadyRuns, reads: 2 };
+  const runRecords = Math.ceil((gigabytes * bytesPerGb) / recordBytes / windowRuns);
+  return { ...shortWarmUp, runRecords, maxRuns: windowRuns, maxReads: 2 };
 }
 
-/** Whether the last three rates are within 10% of the fastest of them. */
-export function isSteady(rates: readonly number[]): boolean {
-  const last = rates.slice(-steadyRuns);
-  const fastest = Math.max(...last);
-  return last.length === steadyRuns && fastest - Math.min(...last) <= steadyWithin * fastest;
+/**
+ * Whether the cost of a run has stopped falling. The last nine runs form three windows, whose medians ignore single outliers.
+ * Neither later window may be over 5% cheaper than the first. Nor may it be over 15% dearer: then the machine has slowed down,
+ * which could hide a fall.
+ */
+export function hasLevelledOff(costs: readonly number[]): boolean {
+  if (costs.length < 3 * windowRuns) return false;
+  const medianFrom = (start: number): number => median(costs.slice(start).slice(0, windowRuns));
+  const first = medianFrom(-3 * windowRuns);
+  const later = [medianFrom(-2 * windowRuns), medianFrom(-windowRuns)];
+  return later.every((cost) => cost >= first * (1 - maxFall) && cost <= first * (1 + maxRise));
+}
+
+/** Repeats a run until its cost has levelled off, or `maxRuns` times. Returns the cost of each run. */
+export async function repeatUntilLevel(maxRuns: number, run: (number: number) => Promise<number>): Promise<number[]> {
+  const costs: number[] = [];
+  while (costs.length < maxRuns && !hasLevelledOff(costs)) costs.push(await run(costs.length + 1));
+  return costs;
 }
 
 export async function warmUp(cluster: BenchCluster, plan: WarmUpPlan, progress: (text: string) => void): Promise<WarmUp> {
-  if (plan.singleRecords !== undefined) {
+  const { singleRecords, perfRecords, runRecords } = plan;
+  let topic = '';
+  const replaceTopic = async (): Promise<void> => {
+    await cluster.dropTopics();
+    topic = await freshTopic(cluster, { name: 'warm', partitions: 6 });
+  };
+  if (singleRecords > 0) {
     progress('warming up with single records');
-    const topic = await freshTopic(cluster, { name: 'warm', partitions: 6 });
-    await sendCheaply(cluster, { topic, recordBytes: 100, recordsPerBatch: 1 }, plan.singleRecords);
+    await replaceTopic();
+    await sendCheaply(cluster, { topic, recordBytes: singleRecordBytes, recordsPerBatch: 1 }, singleRecords);
   }
-  if (plan.perfRecords !== undefined) {
+  if (perfRecords > 0) {
     progress('warming up with producer-perf');
-    const topic = await freshTopic(cluster, { name: 'warm', partitions: 6 });
-    const load = { topic, records: plan.perfRecords, recordBytes, properties: largeBatches };
+    await replaceTopic();
+    const load = { topic, records: perfRecords, recordBytes, properties: largeBatches };
     await produce(cluster, load, progress);
     await consume(cluster, load);
-    await cluster.dropTopics();
   }
-  const rates: number[] = [];
-  const needsMore = (): boolean => rates.length < plan.minRuns || (rates.length < plan.maxRuns && !isSteady(rates));
-  while (needsMore()) {
-    const title = `warming up, run ${rates.length + 1}`;
-    const topic = await freshTopic(cluster, { name: 'warm', partitions: 6 });
-    const load = { topic, records: plan.runRecords, recordBytes, properties: largeBatches };
-    progress(title);
-    const { mbPerSecond } =
-      plan.client === 'cheap'
-        ? await sendCheaply(cluster, { topic, recordBytes, recordsPerBatch }, plan.runRecords)
-        : await produce(cluster, load, (text) => progress(`${title}: ${text}`));
-    rates.push(Math.round(mbPerSecond * 10) / 10);
-    for (let read = 1; read <= plan.reads && !needsMore(); read++) {
-      progress(`warming up, read ${read} of ${plan.reads}`);
-      await consume(cluster, load);
-    }
-    await cluster.dropTopics();
-  }
-  return { gigabytes: (rates.length * plan.runRecords * recordBytes) / 1e9, mbPerSecond: rates, isSteady: isSteady(rates) };
+  const costOf = async (title: string, run: () => Promise<unknown>): Promise<number> => {
+    const before = totalCpuSeconds(cluster);
+    await run();
+    const cost = (totalCpuSeconds(cluster) - before) / ((runRecords * recordBytes) / bytesPerGb);
+    progress(`warming up, ${title}: ${cost.toFixed(2)} CPU-seconds per GB`);
+    return Math.round(cost * 100) / 100;
+  };
+  const writes = await repeatUntilLevel(plan.maxRuns, async (number) => {
+    await replaceTopic();
+    return await costOf(`run ${number}`, () => sendCheaply(cluster, { topic, recordBytes, recordsPerBatch }, runRecords));
+  });
+  const reads = await repeatUntilLevel(plan.maxReads, (number) =>
+    costOf(`read ${number}`, () => consume(cluster, { topic, records: runRecords })),
+  );
+  await cluster.dropTopics();
+  return {
+    gigabytes: (singleRecords * singleRecordBytes + (perfRecords + writes.length * runRecords) * recordBytes) / bytesPerGb,
+    cpuSecondsPerGb: { produce: writes, consume: reads },
+    isSteady: hasLevelledOff(writes) && (reads.length === 0 || hasLevelledOff(reads)),
+  };
 }
 
-async function sendCheaply(cluster: BenchCluster, load: PrebuiltLoad, records: number): Promise<PrebuiltSummary> {
-  return await PrebuiltProducers.run(await cluster.admin(), load, (producers) => producers.send(records));
+function totalCpuSeconds({ pids }: BenchCluster): number {
+  const { user, system } = cpuSeconds(pids);
+  return user + system;
+}
+
+async function sendCheaply(cluster: BenchCluster, load: PrebuiltLoad, records: number): Promise<void> {
+  await PrebuiltProducers.run(await cluster.admin(), load, (producers) => producers.send(records));
 }

@@ -4,10 +4,8 @@
  */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { adopt, makeDirectory, removeDirectory, until } from '@jackdaw/harness';
+import { adopt, until } from '@jackdaw/harness';
 import { javaArguments } from '../../test/peer/java.ts';
 import { BenchError } from '../run/bench-error.ts';
 
@@ -21,19 +19,11 @@ export class AckStream {
   /** For each acknowledged record, the earliest time at which the producer's fixed rate allowed it to be sent. */
   readonly #dueTimes: number[] = [];
   #startedAtMs = 0;
-  readonly #directory = makeDirectory('bench');
   #stderrTail = '';
 
-  /** `properties` are producer settings as "key=value". */
-  constructor(bootstrap: string, topic: string, properties: readonly string[] = []) {
-    const configFile = join(this.#directory, 'producer.properties');
-    writeFileSync(configFile, properties.join('\n'));
+  constructor(bootstrap: string, topic: string) {
     const args = ['--bootstrap-server', bootstrap, '--topic', topic, '--throughput', String(recordsPerSecond), '--acks', '-1'];
-    const javaArgs = javaArguments('tool', 'org.apache.kafka.tools.VerifiableProducer', [
-      ...args,
-      '--command-config',
-      configFile,
-    ]);
+    const javaArgs = javaArguments('tool', 'org.apache.kafka.tools.VerifiableProducer', args);
     this.#child = adopt(spawn('java', javaArgs, { stdio: ['ignore', 'pipe', 'pipe'] }));
     this.#child.stderr?.on('data', (chunk: Buffer) => (this.#stderrTail = (this.#stderrTail + chunk.toString()).slice(-500)));
     if (this.#child.stdout !== null) createInterface({ input: this.#child.stdout }).on('line', (line) => this.#onLine(line));
@@ -62,7 +52,6 @@ export class AckStream {
   }
 
   async stop(): Promise<void> {
-    removeDirectory(this.#directory);
     if (this.#child.exitCode !== null || this.#child.signalCode !== null) return;
     const ended = once(this.#child, 'exit');
     this.#child.kill('SIGKILL');

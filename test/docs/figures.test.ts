@@ -97,3 +97,13 @@ test('all headline rows come from one run', () => {
   const runs = new Set([...figures.keys()].map((label) => resultOf(label, 'run') ?? assert.fail('no column "run"')));
   assert.equal(runs.size, 1);
 });
+
+test('each table of results is followed by the release that it measured, and the README names the same ones', () => {
+  const page = readFileSync(`${root}docs/reference/performance.md`, 'utf8');
+  const readme = /^## Performance\n[^#]+/m.exec(readFileSync(`${root}README.md`, 'utf8'))?.[0] ?? '';
+  for (const label of [...figures.keys(), ...volumeFigures.keys()]) {
+    const release = resultOf(label, 'release') ?? assert.fail('no column "release"');
+    assert.equal(/Jackdaw (\d+\.\d+\.\d+)/.exec(page.slice(page.indexOf(`| ${label} |`)))?.[1], release, label);
+    assert.ok(readme.includes(release), `the README does not name ${release}`);
+  }
+});
