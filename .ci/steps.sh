@@ -159,6 +159,45 @@ step "bench: a sick broker, short" 3 program dist/bench/sick-broker.js --sides j
 step "bench: jobs, short" 3 program dist/bench/jobs.js --jobs 2000 --rounds 1 --idle-seconds 1 --no-peer
 step "bench: tiered storage, short" 6 bash test/storage/run.sh seaweedfs node dist/bench/tier.js --mb 64 --tail-seconds 2
 
+suite weekly_bench 'short runs of all the other benchmarks, and a short soak test'
+step "bench: headline, beside Kafka" 15 program dist/bench/main.js headline --rounds 1 --scale 0.1 --cold
+step "bench: producing" 12 program dist/bench/main.js P1 P3 P4 P23 P24 load --sides jackdaw --rounds 1 --scale 0.05 --cold
+step "bench: consuming and transactions" 12 program dist/bench/main.js P5 P6 P12 P15 P16 P19 P20 \
+  --sides jackdaw --rounds 1 --scale 0.05 --cold
+step "bench: many partitions" 12 program dist/bench/main.js P7 memory P17 P18 P22 --sides jackdaw --rounds 1 --scale 0.05
+step "bench: starts and failovers" 12 program dist/bench/main.js P8 P9 P10 --sides jackdaw --rounds 1 --scale 0.05
+step "bench: growth and several brokers" 12 program dist/bench/main.js P13 cores --sides jackdaw --rounds 1 --scale 0.05
+step "bench: reassignments" 15 program dist/bench/main.js P14 --sides jackdaw --rounds 1 --scale 0.01
+step "bench: network volumes" 12 program dist/bench/main.js P25 --sides jackdaw --rounds 1 --scale 0.05
+step "bench: 10,000 topics" 15 program dist/bench/main.js P21 --sides jackdaw --rounds 1
+step "bench: the console" 15 program dist/bench/main.js console --sides jackdaw --rounds 1
+step "bench: sick brokers" 12 program dist/bench/sick-broker.js --sides jackdaw --clients none \
+  --only killed,hung-controller,slow-disk,broken-link,flapping,replacement,cut-off-leader
+step "bench: clients of a silent broker" 12 program dist/bench/sick-broker.js --sides jackdaw --only silent,silent-tuned
+step "bench: the failover chart" 4 program dist/bench/failover-picture.js /dev/null
+step "bench: restart after a crash" 4 program dist/bench/restart.js --partitions 100 --mib 64 --cycles 1
+step "bench: job lookups" 3 program dist/bench/jobs.js --lookup --jobs 20000 --rounds 1
+step "bench: lag and history" 4 program dist/bench/lag-history.js --topics 500 --groups 50 --samples 3
+step "bench: a mirror and MirrorMaker" 12 program dist/bench/mirror.js --mib 32 --warm-seconds 0 --rounds 1
+step "bench: a mirror's event loop stalls" 6 program dist/bench/mirror-stalls.js --topics 500 --limit-ms 100
+step "bench: the least cost of a read" 4 program dist/bench/read-floor.js
+step "soak: five minutes" 12 program dist/test/soak/main.js --minutes 5 --rate 1 --fault-seconds 10 --seed $TEST_SEED
+
+suite weekly_clients 'the whole client matrix. It updates the published results'
+matrix=dist/test/clients/matrix/main.js
+step "all clients: Java" 30 program $matrix --only java
+step "all clients: Python" 20 program $matrix --only confluent-kafka,kafka-python,aiokafka
+step "all clients: kafkajs and Platformatic" 15 program $matrix --only kafkajs,platformatic
+step "all clients: librdkafka in Node.js" 40 program $matrix --only node-rdkafka,confluent-javascript
+step "all clients: Go" 20 program $matrix --only franz-go,sarama,kafka-go
+step "all clients: Rust" 20 program $matrix --only rdkafka
+step "all clients: Connect and MirrorMaker" 20 program $matrix --only connect,mirror-maker
+step "all clients: Streams and Spring" 15 program $matrix --only streams,spring
+step "all clients: Spark and Flink" 20 program $matrix --only spark,flink
+step "all clients with TLS and SASL: Java" 25 program $matrix --secure --only java
+step "all clients with TLS and SASL: the others" 25 program $matrix --secure \
+  --only confluent-kafka,kafka-python,kafkajs,franz-go,sarama
+
 suite weekly_seeds 'enough simulator seeds to require every coverage point'
 step "simulator: 5,000 seeds" 300 program $sim --seeds 5000 --first-seed $((first_seed + 1000)) $(checkpoint --resume seeds.json)
 

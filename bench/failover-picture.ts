@@ -1,10 +1,10 @@
 /**
- * Generates the README's failover chart. Kills a partition's leader while a producer is writing, and plots the
+ * Generates the manual's failover chart. Kills a partition's leader while a producer is writing, and plots the
  * acknowledgements.
  *
- *   node dist/bench/failover-picture.js
+ *   node dist/bench/failover-picture.js [FILE]
  *
- * Runs five failovers and writes the median one to docs/failover.svg.
+ * Runs five failovers and writes the median one to FILE, by default docs/failover.svg.
  */
 import { writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -15,7 +15,7 @@ import { jackdaw } from './cluster/jackdaw.ts';
 import { renderFailover, type Failover } from './report/failover-chart.ts';
 import { longestGapMs } from './tools/ack-stream.ts';
 
-const picture = fileURLToPath(new URL('../../docs/failover.svg', import.meta.url));
+const picture = process.argv[2] ?? fileURLToPath(new URL('../../docs/failover.svg', import.meta.url));
 const cycles = 5;
 const recordsPerSecond = 200;
 const shownMs = 1_000;

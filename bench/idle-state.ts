@@ -38,6 +38,7 @@ import {
 } from '../test/heavy/requests.ts';
 import { installJava } from '../test/peer/java.ts';
 import { liveBytes, memoryProbe } from './idle-state/live-memory.ts';
+import { skipIfMissing } from './run/skip.ts';
 
 interface IdleState {
   readonly oldestIds: readonly ProducerId[];
@@ -67,7 +68,7 @@ const mebibyte = 2 ** 20;
 /** Enough groups to have some in each of the 50 partitions of `__consumer_offsets`. */
 const sampledGroups = 500;
 
-if (chosenSides.includes('kafka')) installJava();
+if (chosenSides.includes('kafka')) await skipIfMissing(installJava);
 console.log(`${format(groups)} groups, ${format(transactionalIds)} transactional ids, ${format(pairs)} producer-partition pairs`);
 const table = new Map<string, Partial<Record<Side, number>>>();
 for (const side of chosenSides) {

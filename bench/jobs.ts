@@ -16,6 +16,7 @@ import type { JobSystem } from './jobs/job-system.ts';
 import { measureIdleWorkers, runJobWorkloads, type Figures } from './jobs/job-workloads.ts';
 import { runOrderedJobs } from './jobs/ordered-jobs.ts';
 import { BenchError } from './run/bench-error.ts';
+import { skipIfMissing } from './run/skip.ts';
 
 const { values: given } = parseArgs({
   options: {
@@ -49,7 +50,7 @@ const [jobCount, roundCount] = [countOf('jobs'), countOf('rounds')];
 const results = new Map<JobSystem, Figures[]>();
 
 async function compareSystems(): Promise<void> {
-  if (!values['no-peer']) results.set(await startBullMqJobs(), []);
+  if (!values['no-peer']) results.set(await skipIfMissing(startBullMqJobs), []);
   const jackdaw = await startJackdawJobs();
   results.set(jackdaw, []);
   for (let round = 0; round <= roundCount; round++) {

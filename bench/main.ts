@@ -17,6 +17,7 @@ import { readCommandLine, usage, type Request } from './run/command-line.ts';
 import { comparisonWithLast } from './run/last-record.ts';
 import { Progress } from './run/progress.ts';
 import { runRounds } from './run/rounds.ts';
+import { skipIfMissing, skippedCode } from './run/skip.ts';
 import { shortWarmUp } from './run/warm-up.ts';
 import type { Workload } from './run/workload.ts';
 
@@ -24,9 +25,9 @@ import type { Workload } from './run/workload.ts';
 const quickScale = 0.15;
 
 try {
-  process.exitCode = await main(readCommandLine(process.argv.slice(2)));
+  process.exitCode = await skipIfMissing(() => main(readCommandLine(process.argv.slice(2))));
 } catch (error) {
-  const hasHint = error instanceof BenchError || error instanceof MissingProgramError;
+  const hasHint = error instanceof BenchError;
   if (!(hasHint || error instanceof WaitTimeoutError || error instanceof HopelessError)) throw error;
   console.error(`error: ${error.message}${hasHint && error.hint !== '' ? `\nhint: ${error.hint}` : ''}`);
   process.exitCode = 2;
@@ -38,12 +39,18 @@ async function main(request: Request): Promise<number> {
   else if (request.mode === 'report') console.log(writeResultsPage().join('\n'));
   else if (request.mode === 'quick') return await quick(request);
   else if (request.from !== undefined) console.log(headlineReport(readRecord(request.from)));
-  else return await run(request, request.works);
+  else return await run(request);
   return 0;
 }
 
-async function run(request: Request, chosen: readonly Workload[]): Promise<number> {
+async function run(request: Request): Promise<number> {
   const progress = new Progress();
+  const chosen = request.works.filter(({ name, whyNot }) => {
+    const reason = whyNot?.();
+    if (reason !== undefined) progress.line(`SKIPPED: ${name}: ${reason}`);
+    return reason === undefined;
+  });
+  if (chosen.length === 0 && !request.hasMicro) return skippedCode;
   if (chosen.length > 0) {
     installJava();
     for (const side of request.sides) await side.install();

@@ -20,6 +20,7 @@ import { kafka } from './cluster/kafka.ts';
 import type { Side } from './cluster/side.ts';
 import { busyCores, cpuSeconds, expectProc } from './measure/proc.ts';
 import { BenchError } from './run/bench-error.ts';
+import { skipIfMissing } from './run/skip.ts';
 import { startMirrorMaker } from './tools/mirror-maker.ts';
 
 const { values } = parseArgs({
@@ -220,4 +221,4 @@ async function main(): Promise<number> {
 }
 
 // If an error ends the program, the exit handler kills the child processes.
-process.exitCode = await main();
+process.exitCode = await skipIfMissing(main);

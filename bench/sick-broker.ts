@@ -20,6 +20,7 @@ import { buildMisbehaviour, underMisbehaviour } from '../test/faults/preload/mis
 import { jackdaw } from '../test/faults/sides/jackdaw.ts';
 import { kafka } from '../test/faults/sides/kafka.ts';
 import type { Side } from '../test/faults/sides/side.ts';
+import { skipIfMissing, skippedCode } from './run/skip.ts';
 import { libraries, type Driver } from './sick-broker/client-loads.ts';
 import { faults, type Fault } from './sick-broker/faults.ts';
 import { measure } from './sick-broker/measure.ts';
@@ -38,11 +39,11 @@ const obstacle = [whyNoNamespaces(), whyNoLibraries(), ...sides.map((side) => si
 );
 if (obstacle !== undefined) {
   console.log(`SKIPPED: ${obstacle}`);
-  process.exit(77);
+  process.exit(skippedCode);
 }
 
 const launch = underMisbehaviour.bind(undefined, buildMisbehaviour(makeDirectory('sick-broker')));
-const drivers = chosenFaults.some(({ clients }) => clients !== undefined) ? await installDrivers() : [];
+const drivers = chosenFaults.some(({ clients }) => clients !== undefined) ? await skipIfMissing(installDrivers) : [];
 const results: Result[] = [];
 mkdirSync(dirname(outputFile), { recursive: true });
 for (const side of sides) await runSide(side);

@@ -2,8 +2,7 @@
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { compileLibrary, whyNoLibraries } from '../../test/faults/preload/compile.ts';
-import { BenchError } from '../run/bench-error.ts';
+import { compileLibrary } from '../../test/faults/preload/compile.ts';
 import type { LaunchCommand } from './broker-process.ts';
 
 const source = fileURLToPath(new URL('../../../bench/cluster/network-volume.c', import.meta.url));
@@ -16,8 +15,6 @@ export interface NetworkVolume {
 
 export function onVolume(command: LaunchCommand, volume: NetworkVolume | undefined, nodeDirectory: string): LaunchCommand {
   if (volume === undefined) return command;
-  const problem = whyNoLibraries();
-  if (problem !== undefined) throw new BenchError('a network volume cannot be modelled here', problem);
   const environment = {
     ...command.environment,
     LD_PRELOAD: compileLibrary(source, nodeDirectory),

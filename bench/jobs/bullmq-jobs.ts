@@ -11,7 +11,7 @@ import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { adopt, makeDirectory, removeDirectory } from '@jackdaw/harness';
 import { freePorts } from '@jackdaw/testing';
-import { BenchError } from '../run/bench-error.ts';
+import { MissingProgramError } from '../../test/peer/missing-program.ts';
 import type { BenchJob, JobSystem } from './job-system.ts';
 
 /** The part of BullMQ's API that the benchmark uses. */
@@ -37,7 +37,7 @@ const name = 'jobs';
 
 export async function startBullMqJobs(): Promise<JobSystem> {
   const version = spawnSync('redis-server', ['--version'], { encoding: 'utf8' });
-  if (version.status !== 0) throw new BenchError('redis-server is not installed', 'install Redis, or pass --no-peer');
+  if (version.status !== 0) throw new MissingProgramError('redis-server is not installed', 'install Redis, or pass --no-peer');
   const { Queue, Worker } = loadBullMq();
   const directory = makeDirectory('bench');
   const [port] = await freePorts(1);

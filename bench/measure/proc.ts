@@ -2,7 +2,7 @@
  * Reads per-process CPU time and memory usage, and machine-wide CPU load, from Linux's /proc.
  */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
-import { BenchError } from '../run/bench-error.ts';
+import { MissingProgramError } from '../../test/peer/missing-program.ts';
 
 /** USER_HZ, which is 100 on every Linux platform that Node supports. */
 const clockTicksPerSecond = 100;
@@ -14,7 +14,7 @@ export interface CpuSeconds {
 
 export function expectProc(): void {
   if (existsSync('/proc/self/stat')) return;
-  throw new BenchError('there is no /proc here', 'the rows read CPU time and memory from it: run them on Linux');
+  throw new MissingProgramError('there is no /proc here', 'the rows read CPU time and memory from it: run them on Linux');
 }
 
 /** Returns the total CPU time that these processes have used so far. */

@@ -3,13 +3,13 @@
  * the CPU usage of an idle tab.
  */
 import { commitOffsets } from '@jackdaw/client';
-import { openPage } from '../../test/console/browser.ts';
+import { noBrowser, openPage, startBrowser } from '../../test/console/browser.ts';
 import type { BenchCluster } from '../cluster/bench-cluster.ts';
 import { cpuSeconds } from '../measure/proc.ts';
 import { median } from '../report/statistics.ts';
 import { BenchError } from '../run/bench-error.ts';
 import type { Workload, WorkloadContext } from '../run/workload.ts';
-import { openBrowser, shareOfCore, timeToShow, viewFirst } from '../tools/console-tab.ts';
+import { shareOfCore, timeToShow, viewFirst } from '../tools/console-tab.ts';
 
 const topics = 10_000;
 const groups = 1_000;
@@ -43,6 +43,7 @@ export const consolePages: Workload = {
   title: `the console in a browser, with ${topics} topics and ${groups} groups`,
   rows: ['console'],
   sides: ['jackdaw'],
+  whyNot: () => (typeof noBrowser === 'string' ? noBrowser : undefined),
   figures: [
     { row: 'console', key: 'console.size', label: 'all that a browser loads', unit: 'KB', better: 'less', goal: { value: 120 } },
     { row: 'console', key: 'console.paint', label: 'first paint', unit: 'ms', better: 'less', goal: { value: 300 } },
@@ -68,7 +69,7 @@ export const consolePages: Workload = {
   ],
   async run(context) {
     // Open the browser before starting the cluster, to fail fast if none is installed.
-    const browser = await openBrowser();
+    const browser = await startBrowser();
     try {
       const cluster = await context.own({ nodes: 3, hasConsole: true, hasProbe: false });
       await fill(context, cluster);

@@ -6,6 +6,7 @@ import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { Producer } from '@jackdaw/client';
+import { whyNoLibraries } from '../../test/faults/preload/compile.ts';
 import type { BenchCluster } from '../cluster/bench-cluster.ts';
 import type { NetworkVolume } from '../cluster/network-volume.ts';
 import { BenchError } from '../run/bench-error.ts';
@@ -38,6 +39,7 @@ function steadyLoads(size: keyof typeof volumes, isEncrypted: boolean): Workload
     title: `keyed 1 KiB records on volumes with ${volume.syncsPerSecond} fsyncs of ${volume.syncMs} ms per second${tls}`,
     rows: ['P25'],
     sides: shippedSides,
+    whyNot: whyNoLibraries,
     figures: loads.flatMap(({ partitions, rate, goals }) => {
       const figure = (key: string, label: string, unit: string, ratio: number | null = null): MetricSpec => ({
         row: 'P25',
@@ -115,6 +117,7 @@ const volumeOperations: Workload = {
   title: '1,000 partitions on small volumes: creation, restarts and a failover, each until every partition has been written to',
   rows: ['P25'],
   sides: shippedSides,
+  whyNot: whyNoLibraries,
   figures: Object.entries(operations).flatMap(([key, what]): MetricSpec[] => [
     { row: 'P25', key: `volume.${key}.time`, label: `1,000 partitions, ${what}`, unit: 's', better: 'less' },
     { row: 'P25', key: `volume.${key}.syncs`, label: `1,000 partitions, ${what}: per replica`, unit: 'fsyncs', better: 'less' },

@@ -67,6 +67,8 @@ export interface Workload {
   readonly isOnWarmCluster?: boolean;
   /** Multiplies the run's scale for this workload. Defaults to 1. */
   readonly scale?: number;
+  /** Returns the reason why this machine cannot run the workload, if there is one. */
+  readonly whyNot?: () => string | undefined;
   run(context: WorkloadContext): Promise<void>;
 }
 

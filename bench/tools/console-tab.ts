@@ -2,8 +2,7 @@
  * Takes measurements in a browser tab that shows the console. The scripts are strings because they are evaluated in the page.
  */
 import type { Browser, Page } from 'playwright-core';
-import { noBrowser, openPage, startBrowser } from '../../test/console/browser.ts';
-import { BenchError } from '../run/bench-error.ts';
+import { openPage } from '../../test/console/browser.ts';
 
 export interface FirstView {
   /** The time from the start of navigation to the first contentful paint. */
@@ -26,11 +25,6 @@ const firstPaint = `new Promise((resolve) => {
 })`;
 const loadedBytes = `[...performance.getEntriesByType('navigation'), ...performance.getEntriesByType('resource')]
   .filter(({ name }) => !name.includes('/api/')).reduce((sum, { transferSize }) => sum + transferSize, 0)`;
-
-export async function openBrowser(): Promise<Browser> {
-  if (typeof noBrowser === 'string') throw new BenchError(noBrowser);
-  return await startBrowser();
-}
 
 /** Measures the first page load in a new browser context with an empty cache. */
 export async function viewFirst(browser: Browser, url: string): Promise<FirstView> {

@@ -1,0 +1,52 @@
+/** Every benchmark runs in a CI step, so that none can break unnoticed. */
+import assert from 'node:assert/strict';
+import { readdirSync } from 'node:fs';
+import { test } from 'node:test';
+import { programsOfStep, steps } from '../test/docs/ci-steps.ts';
+import { root } from '../test/docs/manual.ts';
+import { headlineWorks } from './rows/headline.ts';
+import { works } from './rows/table.ts';
+import { readCommandLine } from './run/command-line.ts';
+import { faults } from './sick-broker/faults.ts';
+
+/** Returns the arguments of each step that starts the program. */
+function callsOf(program: string): string[][] {
+  return [...steps.values()].flatMap((command) => {
+    const words = command.split(/ +/);
+    const at = words.indexOf(`dist/bench/${program}.js`);
+    return at < 0 ? [] : [words.slice(at + 1)];
+  });
+}
+
+const requests = callsOf('main').map(readCommandLine);
+
+test('every program in bench/ belongs to a step', () => {
+  const started = new Set([...steps.keys()].flatMap(programsOfStep));
+  const programs = readdirSync(`${root}bench`).filter((name) => name.endsWith('.ts') && !name.endsWith('.test.ts'));
+  assert.ok(programs.includes('main.ts'));
+  assert.deepEqual(
+    programs.filter((name) => !started.has(`bench/${name}`)),
+    [],
+  );
+});
+
+test('every row and every headline workload belongs to a step', () => {
+  // `--quick` ignores the rows on its command line.
+  const scheduled = new Set(requests.flatMap(({ mode, works }) => (mode === 'run' || mode === 'headline' ? works : [])));
+  assert.deepEqual(
+    [...works, ...headlineWorks].filter((work) => !scheduled.has(work)).map(({ name }) => name),
+    [],
+  );
+});
+
+test('a step runs the micro-benchmarks', () => {
+  assert.ok(requests.some(({ mode, hasMicro }) => mode === 'quick' || (mode === 'run' && hasMicro)));
+});
+
+test('every fault of the sick-broker benchmark belongs to a step', () => {
+  const scheduled = callsOf('sick-broker').flatMap((args) => /--only (\S+)/.exec(args.join(' '))?.[1]?.split(',') ?? []);
+  assert.deepEqual(
+    faults.map(({ name }) => name).filter((name) => !scheduled.includes(name)),
+    [],
+  );
+});
