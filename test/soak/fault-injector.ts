@@ -8,7 +8,7 @@ import { hangingSyncs, misbehave, struckOf, type Rule } from '../faults/preload/
 import { isHealthy, type Brokers } from './brokers.ts';
 import { steadyBrokerId } from './plan.ts';
 import { bulkPartitions, bulkTopic } from './workloads/bulk.ts';
-import { stallTimeoutMs } from './workloads/workload.ts';
+import { stallTimeoutMs, stepMs } from './workloads/workload.ts';
 
 const kinds = ['kill-leader', 'kill-controller', 'kill-all', 'clean-restart', 'pause', 'slow-disk', 'hung-disk'] as const;
 type FaultKind = (typeof kinds)[number];
@@ -67,7 +67,7 @@ export class FaultInjector {
   async waitUntilSettled(): Promise<void> {
     // This comes first, because `waitForIsrFull` would readmit a sidelined broker as an operator does.
     const isReadmitted = async (): Promise<boolean> => (await this.#sidelinedIds()).length === 0;
-    await until('the controller readmits every broker', isReadmitted, { timeoutMs: stallTimeoutMs, intervalMs: 250 });
+    await until('the controller readmits every broker', isReadmitted, { timeoutMs: stallTimeoutMs, intervalMs: stepMs });
     for (const nodeId of this.#brokers.cluster.nodeIds) await this.#waitFor(nodeId, 'settled');
     await this.#brokers.cluster.waitForIsrFull(bulkTopic, stallTimeoutMs);
   }
@@ -116,11 +116,21 @@ export class FaultInjector {
   async #strikeDisk(kind: keyof typeof diskRules, nodeId: number): Promise<void> {
     const broker = this.#brokers.cluster.layoutOf(nodeId);
     misbehave(broker, [diskRules[kind]]);
-    await sleep(this.#prng.between(...sickDiskMs));
-    const delayedSyncs = struckOf(broker);
-    misbehave(broker, []);
-    assert.ok(delayedSyncs > 0, `${kind} did not delay any fsync of broker ${nodeId}`);
-    if ((await this.#sidelinedIds()).includes(nodeId)) this.#sidelinedCounts[kind]++;
+    const durationMs = this.#prng.between(...sickDiskMs);
+    const heal = async (): Promise<void> => {
+      await sleep(durationMs);
+      assert.ok(struckOf(broker) > 0, `${kind} did not delay any fsync of broker ${nodeId}`);
+      misbehave(broker, []);
+    };
+    // The two run side by side, because a request to the sick broker must not prolong the fault.
+    const [wasSidelined] = await Promise.all([this.#isSidelinedWithin(nodeId, durationMs), heal()]);
+    if (wasSidelined) this.#sidelinedCounts[kind]++;
+  }
+
+  async #isSidelinedWithin(nodeId: number, durationMs: number): Promise<boolean> {
+    for (const endMs = performance.now() + durationMs; performance.now() < endMs; await sleep(stepMs))
+      if ((await this.#sidelinedIds()).includes(nodeId)) return true;
+    return false;
   }
 
   async #sidelinedIds(): Promise<number[]> {
