@@ -174,7 +174,8 @@ test('an unclean election needs confirmation, and changes only the selected offl
   await cluster.broker(2).kill();
   await cluster.broker(3).start();
   await cluster.waitFor('the partitions are offline', async () => (await run('partition elect stranded --unclean')).code === 2);
-  assert.match((await run('partition elect --unclean')).stderr, /stranded-0, stranded-1 .*permanently loses.*\nhint: add --yes/);
+  // Other topics of this cluster are listed too, if their only replica happens to be on broker 2.
+  assert.match((await run('partition elect --unclean')).stderr, /stranded-0, stranded-1\b.*permanently loses.*\nhint: add --yes/);
   assert.match(await succeed('partition elect stranded:0 --unclean --yes'), /stranded-0 +elected/);
   assert.equal(await cluster.waitForLeader('stranded', 0, { not: 2 }), 3);
   const script = (line: string) =>
