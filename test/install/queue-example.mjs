@@ -8,7 +8,14 @@ import { createRequire } from 'node:module';
 import { promisify } from 'node:util';
 
 const require = createRequire(import.meta.url);
-assert.deepEqual(Object.keys(require('jackdaw/queue')).toSorted(), ['Queue', 'RejectJobError', 'RetryJobError', 'Worker']);
+assert.deepEqual(Object.keys(require('jackdaw/queue')).toSorted(), [
+  'JobTimeoutError',
+  'PostponeJobError',
+  'Queue',
+  'RejectJobError',
+  'RetryJobError',
+  'Worker',
+]);
 const page = readFileSync(process.argv[2] ?? '', 'utf8');
 const cluster = await require('jackdaw/testing').startCluster();
 const run = promisify(execFile);
