@@ -1,6 +1,7 @@
 /** Tests searching with an expression and resending in the browser, against a real broker. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { alterConfigs } from '@jackdaw/client';
 import { startCluster } from '@jackdaw/testing';
 import { noBrowser, openPage, startBrowser } from './browser.ts';
 
@@ -50,17 +51,22 @@ test('records are found with an expression and resent, on a phone', { skip: noBr
   await click('Close');
   assert.deepEqual((await cluster.values('retry')).slice(250), [values.at(-1)]);
 
-  // A compacted topic rejects records without a key.
+  // A compacted topic rejects the record without a key, but not the others of its batch.
   await preview('Resend all', 'compacted');
   await click('Resend 251 records');
-  await page.getByText('Sent 0 of 251 records; 51 not sent yet.').waitFor();
-  await page.getByText('200 records failed').waitFor();
+  await page.getByText('Sent 199 of 251 records; 51 not sent yet.').waitFor({ timeout: 120_000 });
+  await page.getByText('1 record failed').waitFor();
   await click('Send the rest');
-  await page.getByText('Sent 51 of 251 records.').waitFor();
-  await click('Retry one by one');
-  await page.getByText('Sent 250 of 251 records.').waitFor({ timeout: 120_000 });
+  await page.getByText('Sent 250 of 251 records.').waitFor();
   await page.getByRole('dialog').getByRole('link', { name: '0:60', exact: true }).waitFor();
-  assert.equal(new Set(await cluster.values('compacted')).size, 250);
+  const withKeys = [...values.slice(50, 60), ...values.slice(61), '{"amount":1000}'];
+  assert.deepEqual(await cluster.values('compacted'), withKeys);
+  await alterConfigs(await cluster.client(), { type: 'topic', name: 'compacted' }, [
+    { key: 'cleanup.policy', value: 'delete', operation: 'set' },
+  ]);
+  await page.getByRole('button', { name: /^Retry/ }).click();
+  await page.getByText('Sent 251 of 251 records.').waitFor();
+  assert.deepEqual(await cluster.values('compacted'), [...withKeys, values[60]]);
   await click('Close');
 
   // A click right after typing acts on the new expression.
