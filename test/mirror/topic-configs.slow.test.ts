@@ -23,6 +23,7 @@ test('every topic config is copied, except for the reported ones that depend on 
   assert.deepEqual(skipped.filter((name) => !/^(mirror|remote)\./.test(name)).toSorted(), [
     'confluent.placement.constraints',
     'follower.replication.throttled.replicas',
+    'jackdaw.protected',
     'leader.replication.throttled.replicas',
     'local.retention.bytes',
     'local.retention.ms',

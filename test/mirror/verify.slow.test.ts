@@ -73,6 +73,9 @@ test('verify succeeds for a complete mirror, and names everything that changes d
     /^difference: topic orders has retention\.ms=31536000000 at the source, and 604800000 here/m,
     /^difference: topic payments \(0 record\(s\)\) is selected, but has no copy yet/m,
     /^difference: group billing is behind here.*orders-0 \(3 at the source, 1 here\)/m,
+    // The source has given its groups an offset at the start of the added partition.
+    /^difference: group billing has no offset here: orders-1 \(0 at the source\)/m,
+    /^difference: group moved has no offset here: orders-1 \(0 at the source\)/m,
     /^difference: group late has no offset here/m,
     /^difference: share group workers is behind here/m,
     /^difference: 1 ACL\(s\) are missing here: User:bob is allowed WRITE on topic orders/m,
@@ -80,7 +83,7 @@ test('verify succeeds for a complete mirror, and names everything that changes d
     /^warning: group moved is ahead here/m,
     /^warning: share group workers has configs that a mirror does not copy: share\.auto\.offset\.reset=earliest/m,
     /^warning: topic orders has unclean\.leader\.election\.enable=true at the source/m,
-    /not complete: 9 difference\(s\), 0 unknown/,
+    /not complete: 11 difference\(s\), 0 unknown/,
   );
   const report = JSON.parse((await expect('verify old payments -o json', 1)).stdout) as Verification;
   assert.deepEqual(
