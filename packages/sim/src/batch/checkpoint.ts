@@ -4,7 +4,7 @@
  */
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import type { BatchCommand } from './command-line.ts';
-import type { Tally } from './tally.ts';
+import type { Checkpoint, Tally } from './tally.ts';
 
 type Range = [first: number, last: number];
 type BatchSeeds = Pick<BatchCommand, 'profile' | 'scenario' | 'seeds' | 'firstSeed'>;
@@ -13,12 +13,6 @@ interface Saved {
   readonly batch: string;
   readonly passed: readonly Range[];
   readonly sometimes: Readonly<Record<string, number>>;
-}
-
-export interface Checkpoint {
-  readonly passed: ReadonlySet<number>;
-  /** How often each coverage point was hit. */
-  readonly sometimes: ReadonlyMap<string, number>;
 }
 
 /** Returns undefined if there is no such file, and an error message if it belongs to another batch. */

@@ -2,8 +2,14 @@
  * Accumulates a batch's results: failures, coverage points, costs and determinism checks.
  */
 import type { RequiredPoints } from '../profile.ts';
-import type { Checkpoint } from './checkpoint.ts';
 import type { SeedFailure, SeedOutcome } from './seed-outcome.ts';
+
+/** What a resumed batch takes over from its earlier runs. */
+export interface Checkpoint {
+  readonly passed: ReadonlySet<number>;
+  /** How often each coverage point was hit. */
+  readonly sometimes: ReadonlyMap<string, number>;
+}
 
 export class Tally {
   readonly failures: SeedFailure[] = [];
