@@ -48,7 +48,8 @@ with_docker() {
     trap '.ci/docker-engine.sh down' EXIT
     .ci/docker-engine.sh up || skip 'no container engine is available'
   fi
-  "$@"
+  # `program` replaces its shell, which would discard the trap.
+  ("$@")
 }
 
 # with_helm COMMAND...: installs helm from conda-forge if it is missing.
