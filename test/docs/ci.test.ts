@@ -190,7 +190,8 @@ test('--changed runs only the suites whose inputs differ from the commit', needs
 test('every input of a suite exists', needsBash, () => {
   const check = 'suite() { for path in "${@:3}"; do compgen -G "$path" >/dev/null || echo "$path"; done; }';
   const ignored =
-    'for name in step background_step await_background_steps spare_step turn sized part checkpoint; do eval "$name() { :; }"; done';
+    'for name in step background_step await_background_steps spare_step turn sized part checkpoint; ' +
+    'do eval "$name() { :; }"; done';
   assert.deepEqual(run('bash', ['-c', `${check}; ${ignored}; source .ci/steps.sh`]), { status: 0, output: '' });
 });
 
