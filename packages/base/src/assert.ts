@@ -28,3 +28,11 @@ export function expectDefined<T>(value: T | null | undefined, message: string): 
   if (value === undefined || value === null) throw new InvariantError(message);
   return value;
 }
+
+/**
+ * A background task calls this before it logs, retries or ignores an error. A failed assertion then becomes an unhandled
+ * rejection, which ends the process.
+ */
+export function rethrowIfAssertion(error: unknown): void {
+  if (error instanceof InvariantError) throw error;
+}

@@ -3,7 +3,7 @@
  * has no dependencies, not even on Node.js.
  */
 export { maxOf, minOf, pushAll } from './arrays.ts';
-export { assert, expectDefined, InvariantError, unreachable } from './assert.ts';
+export { assert, expectDefined, InvariantError, rethrowIfAssertion, unreachable } from './assert.ts';
 export { Backoff, exponentialBackoffMs } from './backoff.ts';
 export { ManualClock, setRepeating, type Clock, type Scheduler, type Timer, type Timers } from './clock.ts';
 export { canonicalDecimal, parseDecimal, type Decimal } from './decimal.ts';

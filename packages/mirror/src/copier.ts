@@ -6,7 +6,7 @@
  * without a local delay fetches only visible records. One with a delay fetches all of them, and follows the source's visible
  * end. The two kinds need separate fetches, so up to two are in flight per source broker.
  */
-import { assert, errorMessageOf, InvariantError, RatePacer, Slices, type Timer } from '@jackdaw/base';
+import { assert, errorMessageOf, rethrowIfAssertion, RatePacer, Slices, type Timer } from '@jackdaw/base';
 import { apis, isRetriable, KafkaError, listOffsets, sleepUnlessAborted, type Cluster } from '@jackdaw/client';
 import { CorruptRecordError, ErrorCode, errorName, zeroUuid, type FetchResponse } from '@jackdaw/protocol';
 import { DeletedTopics } from './deleted-topics.ts';
@@ -119,7 +119,7 @@ export class Copier {
         if (this.#options.isPaused()) for (const copy of this.#copies.values()) copy.revalidate();
         else waitMs = await this.#fetchFromAll(await this.#connected());
       } catch (error) {
-        if (error instanceof InvariantError) throw error;
+        rethrowIfAssertion(error);
         if (this.#isClosed) break;
         const failure = `cannot fetch from the source cluster: ${errorMessageOf(error)}`;
         this.#report(failure);
@@ -315,7 +315,7 @@ export class Copier {
       );
       if (hasNothing && this.#nowMs() - sentMs < waitMs / 2) await this.#sleep(retriableBackoffMs);
     } catch (error) {
-      if (error instanceof InvariantError) throw error;
+      rethrowIfAssertion(error);
       if (!this.#isClosed) {
         const failure = `cannot fetch from source broker ${leader}: ${errorMessageOf(error)}`;
         this.#report(failure);
@@ -471,7 +471,7 @@ export class Copier {
 
   #onFailedAppend(copy: PartitionCopy, error: unknown): void {
     if (!copy.partition.isLeader || !this.#has(copy)) return;
-    if (error instanceof InvariantError) throw error;
+    rethrowIfAssertion(error);
     if (error instanceof UnfitBatchError) this.#stop(copy, error.message);
     else if (error instanceof CorruptRecordError) {
       // The batch may have been corrupted in transit, so fetch it again.

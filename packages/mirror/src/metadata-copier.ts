@@ -4,7 +4,7 @@
  * One broker does this for each mirror. Every round starts from the current state of both clusters, so another broker can take
  * over at any time.
  */
-import { errorMessageOf, InvariantError } from '@jackdaw/base';
+import { errorMessageOf, rethrowIfAssertion } from '@jackdaw/base';
 import { listQuotas, listTopicsInPages, sleepUnlessAborted, type Cluster, type MirrorProblem } from '@jackdaw/client';
 import { syncAcls } from './acl-sync.ts';
 import type { MirrorDefinition } from './definition.ts';
@@ -122,7 +122,7 @@ export class MetadataCopier {
       const mayCreate = await syncAcls(context);
       await syncTopics(context, topics, { mayCreate });
     } catch (error) {
-      if (error instanceof InvariantError) throw error;
+      rethrowIfAssertion(error);
       problems.add('source', '', `cannot sync the topics of the source cluster: ${errorMessageOf(error)}`);
       // Keep the problems from earlier syncs, because this failed sync could not check whether they are gone.
       const current = new Set(problems.list.map(({ message }) => message));

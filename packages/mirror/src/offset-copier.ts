@@ -3,7 +3,7 @@
  * cannot overwrite newer offsets. A streams group's offsets are stored as those of an empty classic group, which Kafka Streams
  * takes over when it joins.
  */
-import { errorMessageOf, InvariantError, grouped, type Clock } from '@jackdaw/base';
+import { errorMessageOf, rethrowIfAssertion, grouped, type Clock } from '@jackdaw/base';
 import {
   fetchOffsets,
   isRetriable,
@@ -97,7 +97,7 @@ export class OffsetCopier {
       try {
         await this.#copyGroup(round, { groupId, isShare: type === 'share' });
       } catch (error) {
-        if (error instanceof InvariantError) throw error;
+        rethrowIfAssertion(error);
         // A group that is selected by name need not exist.
         if (error instanceof KafkaError && error.code === ErrorCode.GROUP_ID_NOT_FOUND && type === '') continue;
         const mayPass = isRetriable(error) || error instanceof TimeoutError;

@@ -1,7 +1,7 @@
 /**
  * Collects the problems of one sync, so that the mirror's status can name everything that is not being copied.
  */
-import { errorMessageOf, InvariantError } from '@jackdaw/base';
+import { errorMessageOf, rethrowIfAssertion } from '@jackdaw/base';
 import type { MirrorProblem } from '@jackdaw/client';
 import type { StreamsProblem } from './streams-problems.ts';
 
@@ -40,7 +40,7 @@ export class Problems {
     try {
       await step();
     } catch (error) {
-      if (error instanceof InvariantError) throw error;
+      rethrowIfAssertion(error);
       this.add(kind, resource, `${what}: ${errorMessageOf(error)}`);
     }
   }

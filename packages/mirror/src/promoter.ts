@@ -8,7 +8,7 @@
  * 3. The group offsets are copied once more, and the topics become writable. A forced promotion skips the offsets, because it
  *    must not depend on the source.
  */
-import { errorMessageOf, InvariantError, grouped, type Clock } from '@jackdaw/base';
+import { errorMessageOf, rethrowIfAssertion, grouped, type Clock } from '@jackdaw/base';
 import { promotionObstacle, type MirrorProblem, type MirrorTopicStatus } from '@jackdaw/client';
 import type { MirrorDefinition } from './definition.ts';
 import type { OffsetCopier } from './offset-copier.ts';
@@ -81,7 +81,7 @@ export class Promoter {
       }
       for (const promotion of drained) await this.#finish(context, promotion);
     } catch (error) {
-      if (error instanceof InvariantError) throw error;
+      rethrowIfAssertion(error);
       problems.add('promotion', '', errorMessageOf(error));
     }
     this.#syncProblems = problems.list.map(({ resource, message }) => ({

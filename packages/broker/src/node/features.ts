@@ -2,7 +2,7 @@
  * Creates the broker's optional features, and gives each the few parts of the broker that it declares. To add a feature, add an
  * entry to `createFeatures`.
  */
-import { limitTable } from '@jackdaw/base';
+import { limitTable, rethrowIfAssertion } from '@jackdaw/base';
 import { nodeCodecs } from '@jackdaw/codecs';
 import { clientHost, largestConfigBytes, replicasPerBroker } from '@jackdaw/metadata';
 import type { BrokerFeatures, BrokerServices } from '../api/dispatch/broker-services.ts';
@@ -34,7 +34,6 @@ import type { AuditActor } from '../core/security/audit-entry.ts';
 import { AuditService } from '../features/audit/audit-service.ts';
 import { AuditTopic } from '../features/audit/audit-topic.ts';
 import type { AuditedController } from '../features/audit/audited-call.ts';
-import { rethrowIfAssertion } from '../runtime/logging/assertions.ts';
 
 export interface FeatureDependencies extends Pick<
   BrokerServices,

@@ -8,14 +8,24 @@
  *
  * The shards' logic is in `@jackdaw/coordinator`. The group and transaction coordinators use this runtime.
  */
-import { assert, buggify, during, Slices, sometimes, type Clock, type Offset, type Scheduler, type Timer } from '@jackdaw/base';
+import {
+  assert,
+  buggify,
+  during,
+  rethrowIfAssertion,
+  Slices,
+  sometimes,
+  type Clock,
+  type Offset,
+  type Scheduler,
+  type Timer,
+} from '@jackdaw/base';
 import { maxTickIntervalMs, type CoordinatorRecord, type Now, type SnapshotPart } from '@jackdaw/coordinator';
 import type { TransactionOfRecord, TransactionPart } from '@jackdaw/coordinator';
 import { ErrorCode, type Codecs } from '@jackdaw/protocol';
 import type { PartitionLeader } from '@jackdaw/replication';
 import type { Partition, ProducerState } from '../replica/partition.ts';
 import { appendLossMarker, batchesOf, batchFor, replayLog, whenCommitted } from './state-log.ts';
-import { rethrowIfAssertion } from '../../runtime/logging/assertions.ts';
 
 /** The synchronous state machine of one partition. The runtime supplies the time and the log. */
 export interface CoordinatorShard {

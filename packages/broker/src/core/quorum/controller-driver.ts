@@ -10,6 +10,7 @@
  */
 import {
   during,
+  rethrowIfAssertion,
   setRepeating,
   Slices,
   type Clock,
@@ -29,7 +30,6 @@ import { PauseWatch } from '../../runtime/time/pause-watch.ts';
 import { isUserRequest } from './client-requests.ts';
 import { LeadershipLostError, type QuorumDriver } from './quorum-driver.ts';
 import type { MetadataState } from './metadata-state.ts';
-import { rethrowIfAssertion } from '../../runtime/logging/assertions.ts';
 
 export interface ControllerDriverOptions {
   readonly nodeId: NodeId;

@@ -6,12 +6,11 @@
  * last failed on a full disk or a corrupt log. By default there is one concurrent move per directory. Together they copy at
  * most `replica.alter.log.dirs.io.max.bytes.per.second`.
  */
-import { expectDefined, setRepeating, sometimes, type Clock, type Timer, type Timers } from '@jackdaw/base';
+import { expectDefined, rethrowIfAssertion, setRepeating, sometimes, type Clock, type Timer, type Timers } from '@jackdaw/base';
 import { StorageError, type LogDirectory, type LogManager, type MoveOutcome, type PartitionLog } from '@jackdaw/log';
 import type { ConfigView } from '@jackdaw/metadata';
 import { sleep } from '../../runtime/time/sleep.ts';
 import type { Partition } from './partition.ts';
-import { rethrowIfAssertion } from '../../runtime/logging/assertions.ts';
 
 export interface DirectoryMoveEvents {
   onMoveBegun(partition: Partition, directory: string): void;

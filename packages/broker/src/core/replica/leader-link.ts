@@ -6,14 +6,13 @@
  * Positions are sent back as records become durable, batched per event-loop turn, and the leader computes the high watermark
  * from them (B1). The stream reconnects automatically while any partition is followed.
  */
-import { assert, sometimes } from '@jackdaw/base';
+import { assert, rethrowIfAssertion, sometimes } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
 import type { NodeId, Scheduler, Timer } from '@jackdaw/base';
 import type { PartitionFollower, Truncation } from '@jackdaw/replication';
 import type { FollowerMessage, OpenFetchMessage, PositionMessage } from '../../runtime/rpc/messages.ts';
 import type { Partition } from './partition.ts';
 import type { PartitionPush } from '../../runtime/rpc/push-codec.ts';
-import { rethrowIfAssertion } from '../../runtime/logging/assertions.ts';
 
 /** The initial backoff before reopening a rejected fetch or a broken stream. It doubles with each failure. */
 export const firstRetryMs = 20;

@@ -2,14 +2,13 @@
  * The broker's periodic jobs, such as ISR checks, retention and checkpoints. Each has its own timer, and never overlaps with
  * its previous run. A job that waits for a disk is scheduled for each log directory, so that a hung disk delays no other.
  */
-import { during, settleWork, type Timer, type Timers } from '@jackdaw/base';
+import { during, rethrowIfAssertion, settleWork, type Timer, type Timers } from '@jackdaw/base';
 import type { LogDirectory, PartitionLog } from '@jackdaw/log';
 import type { Partition } from '../replica/partition.ts';
 import type { MaintainedBroker } from './maintained-broker.ts';
 import { failIsolatedProducers } from '../replica/isolated-leader.ts';
 import type { IsrUpdater } from '../replica/isr-updater.ts';
 import { cleanLogs, type CleanerEvents } from './log-cleaner.ts';
-import { rethrowIfAssertion } from '../../runtime/logging/assertions.ts';
 
 export interface MaintenanceOptions {
   readonly timers: Timers;

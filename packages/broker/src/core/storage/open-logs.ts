@@ -16,7 +16,7 @@ import {
   type LogDirectory,
   type PartitionLog,
 } from '@jackdaw/log';
-import { buggify } from '@jackdaw/base';
+import { buggify, rethrowIfAssertion } from '@jackdaw/base';
 import { effectiveTopicConfig } from '@jackdaw/metadata';
 import { uuidBytes, uuidOf } from '@jackdaw/protocol';
 import type { BrokerConfig } from '../../runtime/config/broker-config.ts';
@@ -28,7 +28,6 @@ import { activeSegmentLimits, idleSegmentLimit } from '../../runtime/platform/de
 import { memoryLimitOf, type Platform } from '../../runtime/platform/platform.ts';
 import type { Notices } from '../../runtime/logging/notices.ts';
 import { forgetLastRegistration, wasRegisteredHere } from '../quorum/last-registration.ts';
-import { rethrowIfAssertion } from '../../runtime/logging/assertions.ts';
 
 export interface OpenLogsOptions {
   readonly platform: Platform;

@@ -4,7 +4,7 @@
  *
  * While the topic is unavailable, events wait in a bounded queue. Those that do not fit are counted, and remain in the log.
  */
-import { errorMessageOf, utf8Encode, type Clock, type Timers } from '@jackdaw/base';
+import { errorMessageOf, rethrowIfAssertion, utf8Encode, type Clock, type Timers } from '@jackdaw/base';
 import { redriveLogOf } from '@jackdaw/client';
 import type { TopicConfig } from '@jackdaw/metadata';
 import { auditTopic, ErrorCode } from '@jackdaw/protocol';
@@ -24,7 +24,6 @@ import { sleep } from '../../runtime/time/sleep.ts';
 import type { BrokerFeature } from '../host/broker-feature.ts';
 import { AuditQueue } from './audit-queue.ts';
 import type { AuditTopic } from './audit-topic.ts';
-import { rethrowIfAssertion } from '../../runtime/logging/assertions.ts';
 
 export interface AuditServiceOptions {
   readonly isTopicEnabled: boolean;

@@ -5,7 +5,7 @@
  * up to the cut, and writes the restore point. A round that fails is retried with a new cut. The time until the next round is
  * used to repack, and garbage is collected in the background.
  */
-import { errorMessageOf, expectDefined, exponentialBackoffMs, noOwner, type Timer } from '@jackdaw/base';
+import { errorMessageOf, expectDefined, exponentialBackoffMs, noOwner, rethrowIfAssertion, type Timer } from '@jackdaw/base';
 import { jackdawLevels, type MetadataDelta } from '@jackdaw/metadata';
 import { checkFeatureLevel } from '../../core/quorum/feature-level.ts';
 import { BackupFolder, type FolderAccess } from './points/backup-folder.ts';
@@ -19,7 +19,6 @@ import { PointChain } from './point-chain.ts';
 import { repack } from './repack.ts';
 import { withCut, type Cut } from './take-cut.ts';
 import { CutUpload, type CutEntry, type UploadTarget } from './upload-cut.ts';
-import { rethrowIfAssertion } from '../../runtime/logging/assertions.ts';
 
 const firstRetryMs = 500;
 const maxRetryMs = 10_000;

@@ -3,7 +3,7 @@
  * runs the `BackupLeader`. The service exists even if backup is disabled, so that it can report a cluster that has enabled it in
  * part.
  */
-import { errorMessageOf, type NodeId, type Timer } from '@jackdaw/base';
+import { errorMessageOf, rethrowIfAssertion, type NodeId, type Timer } from '@jackdaw/base';
 import { ReadBuffers } from '@jackdaw/log';
 import { configResourceTypes, restoreIncompleteKey, type MetadataDelta } from '@jackdaw/metadata';
 import {
@@ -25,7 +25,6 @@ import { backupLeaderOf, type BackupBroker } from './backup-broker.ts';
 import { BackupLeader } from './backup-leader.ts';
 import { LocalRound } from './local-round.ts';
 import { buffersPerUpload, uploadRanges } from './upload-ranges.ts';
-import { rethrowIfAssertion } from '../../runtime/logging/assertions.ts';
 
 type Status = DescribeBackupResponse;
 

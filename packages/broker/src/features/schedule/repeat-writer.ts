@@ -2,7 +2,7 @@
  * Appends the copies of repeating records to their own partition: the occurrences that are due, and the records that retention
  * has reached. `RepeatingRecords` explains the scheme.
  */
-import { Slices, type Offset } from '@jackdaw/base';
+import { rethrowIfAssertion, Slices, type Offset } from '@jackdaw/base';
 import { jackdawLevels } from '@jackdaw/metadata';
 import { ErrorCode, errorName } from '@jackdaw/protocol';
 import {
@@ -22,7 +22,6 @@ import { cronOccurrences } from './cron-calendar.ts';
 import { PendingRecords } from './pending-records.ts';
 import { userOf } from './schedule-memory.ts';
 import type { ScheduleLeaderOptions } from './scheduling-broker.ts';
-import { rethrowIfAssertion } from '../../runtime/logging/assertions.ts';
 
 interface RepeatWriterOptions extends ScheduleLeaderOptions {
   readonly state: () => SchedulePartition;

@@ -5,7 +5,7 @@
  * group no longer has a dead-letter topic. A batch whose response was lost is resent with the same sequence numbers, so it is
  * written once. A duplicate is possible only if the leader fails after producing a record but before persisting that it did.
  */
-import { Backoff, type Clock, type Offset, type Timers } from '@jackdaw/base';
+import { Backoff, rethrowIfAssertion, type Clock, type Offset, type Timers } from '@jackdaw/base';
 import type { ConfigView, MetadataImage } from '@jackdaw/metadata';
 import {
   batchHeaderBytes,
@@ -33,7 +33,6 @@ import { resolveDeadLetterPartition, type DeadLetterPartition } from '../deliver
 import { retriableProduceErrors } from '../delivery/produce-errors.ts';
 import { maxDecompressedBytesPerTask, type RecordCopier } from '../delivery/record-copier.ts';
 import type { ShareGroupConfig } from './share-group-config.ts';
-import { rethrowIfAssertion } from '../../runtime/logging/assertions.ts';
 
 /** The broker services shared by all dead-letter writers. */
 export interface DeadLetterContext {

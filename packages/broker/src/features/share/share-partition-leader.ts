@@ -5,7 +5,7 @@
  * It lives no longer than the leadership, and the next leader loads the same state from the persister. Acknowledgements are
  * persisted before they are confirmed to members, and writes from an older leader epoch are rejected.
  */
-import type { Clock, Offset, Timer, Timers } from '@jackdaw/base';
+import { rethrowIfAssertion, type Clock, type Offset, type Timer, type Timers } from '@jackdaw/base';
 import type { MetadataImage } from '@jackdaw/metadata';
 import { ErrorCode, isError, type ShareLockResult } from '@jackdaw/protocol';
 import {
@@ -40,7 +40,6 @@ import type { CountStoredRanges, ShareStateCharges } from './share-state-charges
 import { sleep } from '../../runtime/time/sleep.ts';
 import { startOffsetOf } from './start-offset.ts';
 import { WriteQueue } from './write-queue.ts';
-import { rethrowIfAssertion } from '../../runtime/logging/assertions.ts';
 
 export interface SharePartitionLeaderOptions {
   readonly key: SharePartitionKey;

@@ -6,7 +6,7 @@
  * offset, no further than a manifest confirmed by the store allows, and the followers adopt that offset as usual (H1). Followers
  * therefore never use the store, and a new replica copies only the local part.
  */
-import { errorMessageOf, type Offset } from '@jackdaw/base';
+import { errorMessageOf, rethrowIfAssertion, type Offset } from '@jackdaw/base';
 import type { ReadOptions, RetentionOutlook } from '@jackdaw/log';
 import { listAll } from '@jackdaw/store';
 import {
@@ -46,7 +46,6 @@ import { readRemote, searchPieces, type TierView } from './remote-reads.ts';
 import type { TierStats } from './tier-metrics.ts';
 import type { TierResources } from './tier-resources.ts';
 import { WakeUp } from './wake-up.ts';
-import { rethrowIfAssertion } from '../../runtime/logging/assertions.ts';
 
 /** The kinds of background work. One of each may be in progress. */
 type Job = 'write the manifest' | 'upload' | 'delete objects';

@@ -5,12 +5,11 @@
  * A former leader that has not learned of the deletion may still finish an upload. The generation is therefore reported as purged
  * only when it is found empty some time after its objects were deleted.
  */
-import { errorMessageOf } from '@jackdaw/base';
+import { errorMessageOf, rethrowIfAssertion } from '@jackdaw/base';
 import { hasTierCapability } from '@jackdaw/metadata';
 import { topicPrefixOf, type TopicGeneration } from '@jackdaw/tier';
 import type { TierStore } from './tier-store.ts';
 import type { TieringBroker } from './tiering-broker.ts';
-import { rethrowIfAssertion } from '../../runtime/logging/assertions.ts';
 
 /** The time until a generation is listed again, in units of `remote.log.manager.task.interval.ms`. */
 const quietIntervals = 20;
