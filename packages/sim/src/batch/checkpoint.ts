@@ -3,6 +3,7 @@
  * so it runs again.
  */
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { errorMessageOf } from '@jackdaw/base';
 import type { BatchCommand } from './command-line.ts';
 import type { Checkpoint, Tally } from './tally.ts';
 
@@ -15,13 +16,17 @@ interface Saved {
   readonly sometimes: Readonly<Record<string, number>>;
 }
 
-/** Returns undefined if there is no such file, and an error message if it belongs to another batch. */
+/** Returns undefined if there is no such file, and an error message if it is malformed or belongs to another batch. */
 export function readCheckpoint(file: string, batch: BatchSeeds): Checkpoint | string | undefined {
   if (!existsSync(file)) return undefined;
-  const saved = JSON.parse(readFileSync(file, 'utf8')) as Saved;
-  if (saved.batch !== describe(batch)) return `${file} is the progress of ${saved.batch}, not of ${describe(batch)}; delete it`;
-  const passed = saved.passed.flatMap(([first, last]) => Array.from({ length: last - first + 1 }, (_, i) => first + i));
-  return { passed: new Set(passed), sometimes: new Map(Object.entries(saved.sometimes)) };
+  try {
+    const saved = JSON.parse(readFileSync(file, 'utf8')) as Saved;
+    if (saved.batch !== describe(batch)) return `${file} is the progress of ${saved.batch}, not of ${describe(batch)}; delete it`;
+    const passed = saved.passed.flatMap(([first, last]) => Array.from({ length: last - first + 1 }, (_, i) => first + i));
+    return { passed: new Set(passed), sometimes: new Map(Object.entries(saved.sometimes)) };
+  } catch (error) {
+    return `cannot resume from ${file}: ${errorMessageOf(error)}; delete it`;
+  }
 }
 
 export function writeCheckpoint(file: string, batch: BatchSeeds, tally: Tally): void {

@@ -2,7 +2,7 @@
  * Tests the summary of a batch of seeds, and the seed queue.
  */
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -126,4 +126,6 @@ test('a resumed batch runs only the seeds that have not passed, and judges the c
     readCheckpoint(file, { ...batch, firstSeed: 7 }),
     `${file} is the progress of 6 cluster seeds from 1, not of 6 cluster seeds from 7; delete it`,
   );
+  writeFileSync(file, '{');
+  assert.match(readCheckpoint(file, batch) as string, /^cannot resume from .*; delete it$/);
 });
