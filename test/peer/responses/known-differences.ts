@@ -52,7 +52,15 @@ export const knownDifferences: readonly KnownDifference[] = [
     path: 'results.configs(consumer.assignor.offload.enable)',
     reason: 'an internal setting of Kafka, which it only tells where it is set, as here',
   },
-  ...['release.backoff.ms', 'release.backoff.max.ms', 'release.backoff.mode', 'delivery.order', 'delivery.paused'].map((end) => ({
+  ...[
+    'release.backoff.ms',
+    'release.backoff.max.ms',
+    'release.backoff.mode',
+    'delivery.order',
+    'delivery.paused',
+    'delivery.rate.limit',
+    'delivery.rate.interval.ms',
+  ].map((end) => ({
     api: 'DescribeConfigs',
     label: 'all of a group',
     path: `results.configs(share.${end})`,
