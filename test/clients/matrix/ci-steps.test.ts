@@ -13,10 +13,10 @@ const fullRuns = [...steps.values()]
   .map((args) => readOptions(args.split(/ +/)))
   .filter(({ isSlice, isQuick, features }) => !isSlice && !isQuick && features.length === 0);
 
-function unscheduled(wanted: readonly Chosen[], isSecure: boolean): string[] {
+function unscheduled(requested: readonly Chosen[], isSecure: boolean): string[] {
   const runs = fullRuns.filter((options) => options.isSecure === isSecure);
   const scheduled = new Set(runs.flatMap(choose).map(nameOf));
-  return wanted.map(nameOf).filter((name) => !scheduled.has(name));
+  return requested.map(nameOf).filter((name) => !scheduled.has(name));
 }
 
 test('a step tests every feature of every client version', () => {
