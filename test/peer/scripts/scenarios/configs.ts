@@ -172,7 +172,7 @@ export const configScenarios: readonly Scenario[] = [
       await read('--describe --entity-type groups');
       await read(
         '--describe --group wordcount --all',
-        withoutConfigs(/^share\.(delivery\.(order|paused)|release\.)|^consumer.*offload/),
+        withoutConfigs(/^share\.(delivery\.(order|paused|rate\.)|release\.)|^consumer.*offload/),
       );
       await read('--describe --client-metrics producers');
       await write('--alter --client-metrics producers --add-config metrics=[org.apache.kafka.producer.,app.],interval.ms=5000');
