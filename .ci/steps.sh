@@ -66,7 +66,8 @@ step "faults: power cuts" 5 program $faults --only power-cut --cycles $(sized 3 
 step "faults: sick disks" 4 program $faults --only disk-lags,controller-disk-hangs $once
 step "faults: disks and clocks" 5 program $faults --only disk-full,byte-flip,clock-jump $once
 turn 1/4 step "faults: split clusters" 12 program $faults $once \
-  --only isolate-controller,halves,majority-ring,one-way-out,clients-cut,stop-while-cut
+  --only isolate-controller,halves,one-way-out,clients-cut,stop-while-cut
+turn 1/4 step "faults: a ring of five brokers" 5 program $faults $once --only majority-ring --brokers 5
 turn 2/4 step "faults: weak links" 10 program $faults $once --only slow-links,thin-links,lossy-links,half-open-links
 turn 3/4 step "faults: failing disks" 14 program $faults $once \
   --only eio-sync,eio-write,eio-read,disk-slow,disk-hangs,index-deleted,old-directory
