@@ -228,13 +228,15 @@ export class ResponseMemory {
 
   async #check(): Promise<void> {
     const { clock, sendProgress } = this.#loop;
+    // On a busy broker, reading the marks can take seconds. That time must not count against the clients.
+    const stalledBeforeMs = clock.monotonicMs() - stalledReaderMs;
     this.#closeOverdrawn();
     for (const [{ socket }, backlog] of this.#waiting.size === 0 ? [] : [...this.#backlogs]) {
       const mark = socket === undefined || sendProgress === undefined ? null : await sendProgress(socket);
       if (mark !== backlog.mark) backlog.lastProgressMs = clock.monotonicMs();
       backlog.mark = mark;
     }
-    if (this.#waiting.size > 0) this.#closeStalled();
+    if (this.#waiting.size > 0) this.#closeStalled(stalledBeforeMs);
     this.#isCheckPlanned = false;
     // Try to resume waiting requests, because the pool's capacity may have grown.
     this.#planResume();
@@ -247,8 +249,7 @@ export class ResponseMemory {
     if (excessBytes >= 0) this.#close(excessBytes, () => true, 'this user has the most unread responses');
   }
 
-  #closeStalled(): void {
-    const stalledBeforeMs = this.#loop.clock.monotonicMs() - stalledReaderMs;
+  #closeStalled(stalledBeforeMs: number): void {
     const isStalled = ({ lastProgressMs }: Backlog): boolean => lastProgressMs <= stalledBeforeMs;
     this.#close(-this.#ledger.free, isStalled, 'this connection is not reading its responses');
   }

@@ -123,6 +123,29 @@ test('while requests wait, a slow reader keeps its connection, a stalled one los
   assert.deepEqual(closed, ['stopped']);
 });
 
+test('a progress check that takes seconds on a busy broker closes no connection that is reading', async () => {
+  const clock = new ManualClock();
+  const checks: (() => void)[] = [];
+  const scheduler = { defer: setImmediate, setTimer: (_: number, check: () => void) => (checks.push(check), { cancel() {} }) };
+  const sendProgress = async () => {
+    await Promise.resolve();
+    clock.advance(6_000);
+    return String(clock.monotonicMs());
+  };
+  const memory = new ResponseMemory({ clock, scheduler, sendProgress }, 1_000, () => 1_000);
+  const closed: string[] = [];
+  const connect = (name: string) =>
+    memory.add(600, { owner: 'alice', socket: {} as ClientSocket, evict: () => void closed.push(name) });
+  connect('checked first');
+  connect('checked last');
+  void memory.grant(clientOf('alice'), 600, 600);
+  checks.shift()?.();
+  connect('added during the check');
+  await new Promise(setImmediate);
+  assert.equal(checks.length, 1, 'the check has finished');
+  assert.deepEqual(closed, []);
+});
+
 test('a buffer that several responses refer to counts once, until the last one is written', () => {
   const memory = new ResponseMemory(systemPlatform);
   const request = new Uint8Array(1 << 20);
