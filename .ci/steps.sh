@@ -87,14 +87,14 @@ turn 3/4 step "client telemetry in the console" 10 program dist/test/clients/tel
 turn 3/4 step "Kafka Streams in a streams group" 10 program dist/test/clients/streams/main.js
 turn 2/4 step "added partitions with Java, librdkafka and kafkajs" 5 program dist/test/clients/added-partitions/main.js
 turn 5/8 step "recipes: Debezium, Iceberg, rsyslog and Prometheus" 20 program dist/test/recipes/main.js
-turn 6/8 step "client matrix: a slice" 8 program dist/test/clients/matrix/main.js --slice --minutes 5
-turn 4/4 step "client matrix with TLS and SASL: a slice" 5 program dist/test/clients/matrix/main.js --secure --slice --quick \
-  --minutes 3
+turn 6/8 step "client matrix: a slice" 25 program dist/test/clients/matrix/main.js --slice --minutes $(sized 25 5)
+turn 4/4 step "client matrix with TLS and SASL: a slice" 15 program dist/test/clients/matrix/main.js --secure --slice --quick \
+  --minutes $(sized 15 3)
 
 suite kafka 'comparisons with a running Apache Kafka and with its libraries'
 turn 1/4 step "responses compared with Kafka's" 8 program dist/test/peer/responses/main.js
 turn 6/8 step "responses compared with Kafka's, with ACLs" 12 program dist/test/peer/responses/main.js --acls
-turn 2/4 step "scripts compared with Kafka's" 20 program dist/test/peer/scripts/main.js
+turn 2/4 step "scripts compared with Kafka's" 30 program dist/test/peer/scripts/main.js
 turn 3/4 step "migration from a running Kafka" 8 program dist/test/peer/mirror/main.js
 turn 4/4 step "migration of Streams and Connect from a secured Kafka" 12 program dist/test/peer/mirror/secured.js
 turn 1/4 step "tiered storage compared with Kafka's" 8 program dist/test/peer/tier.js
