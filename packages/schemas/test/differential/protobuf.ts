@@ -67,6 +67,10 @@ const known: readonly KnownDifference[] = [
       /(repeated|,) google\.protobuf\.NullValue/.test(one.schema) &&
       onlyTheyReject(/null is not allowed to be used|not 'NoneType'|not allowed to repeated field/)(one),
   ],
+  [
+    'Python raises AttributeError on null for a list of Value, which the mapping reads as an empty list',
+    onlyTheyReject(/'RepeatedCompositeFieldContainer' object has no attribute 'null_value'/),
+  ],
 ];
 
 /** True if two decimals are the same float, and Jackdaw's is not the longer one. */
