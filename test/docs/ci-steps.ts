@@ -9,11 +9,13 @@ const variables = new Map([...table.matchAll(/^(\w+)=(\S+)$/gm)].map(([, name = 
 
 export const suiteNames: readonly string[] = [...table.matchAll(/^suite (\w+)/gm)].map(([, name = '']) => name);
 
-/** Maps each step's name to its command, with variables expanded. */
+/** Maps each step's name to its command in a full run, with variables expanded. */
 export const steps: ReadonlyMap<string, string> = new Map(
   [...table.matchAll(/^(?:turn \S+ )?\w*step "(.+?)" \d+ (.+)$/gm)].map(([, name = '', command = '']) => [
     name,
-    command.replaceAll(/\$(\w+)/g, (text, variable: string) => variables.get(variable) ?? text),
+    command
+      .replaceAll(/\$\(sized (\S+) \S+\)/g, '$1')
+      .replaceAll(/\$(\w+)/g, (text, variable: string) => variables.get(variable) ?? text),
   ]),
 );
 
