@@ -15,6 +15,7 @@ export class ExposedEnd {
   /** Records the log end offset of a leader without a delay, before it resigns or the delay is set. */
   onUndelayedLeader(logEndOffset: Offset): void {
     this.#undelayedEnd = logEndOffset;
+    this.#leaderEnds = null;
   }
 
   /** Called on a follower for each push, after its batches are appended. `ends` is null if the leader has no delay. */
@@ -34,7 +35,9 @@ export class ExposedEnd {
    */
   initialEnds(highWatermark: Offset): DeliveryEnds[] {
     const dueOffset = this.#undelayedEnd;
-    const undelayed = dueOffset < 0 ? [] : [{ dueOffset, visibleOffset: Math.min(highWatermark, dueOffset) }];
+    // Once the leader has the delay, the high watermark can be ahead of the end that the leader shows.
+    const visibleOffset = Math.min(highWatermark, dueOffset, this.#leaderEnds?.visibleOffset ?? Infinity);
+    const undelayed = dueOffset < 0 ? [] : [{ dueOffset, visibleOffset }];
     return this.#leaderEnds === null ? undelayed : [...undelayed, this.#leaderEnds];
   }
 }

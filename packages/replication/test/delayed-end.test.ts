@@ -60,3 +60,13 @@ test('a new delay starts from what was exposed without one, and from the offsets
   exposed.onTruncated(5);
   assert.deepEqual(exposed.initialEnds(9), [{ dueOffset: 5, visibleOffset: 5 }]);
 });
+
+test('A28: a follower that applies a delay late shows no more than its leader, unless it has become the leader', () => {
+  const exposed = new ExposedEnd();
+  const visibleEnd = () => Math.max(...exposed.initialEnds(29).map(({ visibleOffset }) => visibleOffset));
+  exposed.onLeaderPush(null, 29);
+  exposed.onLeaderPush({ dueOffset: 29, visibleOffset: 28 }, 29);
+  assert.equal(visibleEnd(), 28);
+  exposed.onUndelayedLeader(29);
+  assert.equal(visibleEnd(), 29);
+});
