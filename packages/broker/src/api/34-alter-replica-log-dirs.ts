@@ -17,10 +17,10 @@ export const alterReplicaLogDirsHandler = defineHandler({
   api: apis.alterReplicaLogDirs,
   access: ({ requires }) => requires(to('ALTER', 'CLUSTER')),
   handle: async (broker, { dirs }) => {
-    const responses = replicasIn(dirs).map(async (requested) => ({ ...requested, errorCode: await alter(broker, requested) }));
+    const responses = replicasIn(dirs).map(async (requested) => ({ requested, errorCode: await alter(broker, requested) }));
     return toResponse(await Promise.all(responses));
   },
-  errorResponse: ({ dirs }, { errorCode }) => toResponse(replicasIn(dirs).map((requested) => ({ ...requested, errorCode }))),
+  errorResponse: ({ dirs }, { errorCode }) => toResponse(replicasIn(dirs).map((requested) => ({ requested, errorCode }))),
 });
 
 interface RequestedMove {
@@ -40,9 +40,10 @@ function replicasIn(dirs: readonly Dir[]): RequestedMove[] {
   );
 }
 
-function toResponse(outcomes: readonly (RequestedMove & { readonly errorCode: ErrorCode })[]) {
+function toResponse(outcomes: readonly { readonly requested: RequestedMove; readonly errorCode: ErrorCode }[]) {
   const results = new Map<string, { partitionIndex: number; errorCode: ErrorCode }[]>();
-  for (const { name, index: partitionIndex, errorCode } of outcomes) {
+  for (const { requested, errorCode } of outcomes) {
+    const { name, index: partitionIndex } = requested;
     const ofTopic = results.get(name) ?? [];
     results.set(name, ofTopic);
     ofTopic.push({ partitionIndex, errorCode });
