@@ -228,7 +228,7 @@ export class ResponseMemory {
 
   async #check(): Promise<void> {
     const { clock, sendProgress } = this.#loop;
-    // On a busy broker, reading the marks can take seconds. That time must not count against the clients.
+    // On a busy broker, querying the sockets' progress can take seconds. That time must not count against the clients.
     const stalledBeforeMs = clock.monotonicMs() - stalledReaderMs;
     this.#closeOverdrawn();
     for (const [{ socket }, backlog] of this.#waiting.size === 0 ? [] : [...this.#backlogs]) {
