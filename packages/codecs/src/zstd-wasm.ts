@@ -71,7 +71,7 @@ export function decompressZstdByWasm(bytes: Uint8Array, limits: { maxBytes: numb
   });
 }
 
-/** Copies `bytes` into WebAssembly memory, lets `run` write up to `capacity` bytes, and copies the output back. */
+/** Copies `bytes` into WebAssembly memory, lets `run` write up to `capacity` bytes, and returns the output. */
 function withMemory(zstd: ZstdExports, bytes: Uint8Array, capacity: number, run: (to: number, from: number) => number): Buffer {
   const from = allocate(zstd, bytes.length);
   const to = allocate(zstd, capacity);
@@ -79,11 +79,12 @@ function withMemory(zstd: ZstdExports, bytes: Uint8Array, capacity: number, run:
     new Uint8Array(zstd.f.buffer, from, bytes.length).set(bytes);
     const size = run(to, from) >>> 0;
     // The view must be made after `run`, which may have moved the memory by growing it.
-    return Buffer.from(new Uint8Array(zstd.f.buffer, to, size));
+    const output = Buffer.from(zstd.f.buffer, to, size);
+    // The instance is discarded after an output of this size, so the caller can keep its memory and needs no second copy.
+    return size > maxKeptMemoryBytes ? output : Buffer.from(output);
   } finally {
-    zstd.t(to);
-    zstd.t(from);
     if (zstd.f.buffer.byteLength > maxKeptMemoryBytes) kept = undefined;
+    else for (const address of [to, from]) zstd.t(address);
   }
 }
 

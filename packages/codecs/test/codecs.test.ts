@@ -115,6 +115,16 @@ test('the WebAssembly zstd codec accepts and rejects the same input as the nativ
   assert.throws(() => decompressZstdByWasm(packed, { maxBytes: 1_000, bound: large.length }), DecompressedTooLargeError);
 });
 
+test('a very large output of the WebAssembly zstd codec is not copied, and later batches leave it intact', () => {
+  const content = Buffer.alloc(65 * megabyte, 'abc');
+  const limits = { maxBytes: content.length, bound: content.length };
+  const packed = compressZstdByWasm(content, 1);
+  const output = decompressZstdByWasm(packed, limits);
+  assert.ok(output.byteOffset > 0 && output.buffer.byteLength < 70 * megabyte, "it is a view of the decoder's memory");
+  decompressZstdByWasm(compressZstdByWasm(large, 1), limits);
+  assert.ok(output.equals(content));
+});
+
 test('a zstd frame whose header declares more than the limit is rejected', () => {
   // Single segment, 8-byte content size of 2^40, no block needed.
   const frame = Buffer.from('28b52ffd' + 'e0' + '0000000000010000' + '010000', 'hex');

@@ -2,6 +2,7 @@
  * The entry point of `ScanThread`'s worker, which handles one scan request at a time. `npm run build` bundles it into one file.
  */
 import { readFileSync } from 'node:fs';
+import { getHeapStatistics } from 'node:v8';
 import { MessageChannel, parentPort } from 'node:worker_threads';
 import { errorMessageOf } from '@jackdaw/base';
 import { withIdPrefix, type SchemaFrame } from '@jackdaw/client';
@@ -10,6 +11,7 @@ import { installNodeRsCrc32c, nodeCodecs } from '@jackdaw/codecs';
 import { DecompressedTooLargeError } from '@jackdaw/protocol';
 import { Scanner, type ScannedPart, type ScanRequest } from '@jackdaw/console';
 import { DataConverter, type ConversionTask } from '@jackdaw/gateway';
+import { collectGarbage } from '../../runtime/platform/collect-garbage.ts';
 
 export interface ScanResult {
   readonly parts: ScannedPart[];
@@ -28,12 +30,15 @@ const { port1: nowhere, port2: closed } = new MessageChannel();
 closed.close();
 /** Smaller buffers are left to the garbage collector. */
 const largeBytes = 64 * 1024;
+/** `BatchMemory` does not see this thread's buffers, so the thread collects its garbage when they exceed this size. */
+const maxUncollectedBytes = 64 * 1024 * 1024;
 
 parentPort?.on('message', (request: ScanRequest) => {
   const beganMs = processorMs();
   const result = runScan(request);
   parentPort?.postMessage({ ...result, busyMs: processorMs() - beganMs } satisfies ScanResult);
   for (const { bytes } of request.parts) release(bytes);
+  if (getHeapStatistics().external_memory > maxUncollectedBytes) collectGarbage('full');
 });
 
 function decode(frame: SchemaFrame, registered: object): Uint8Array | null {
@@ -47,7 +52,12 @@ function decode(frame: SchemaFrame, registered: object): Uint8Array | null {
  * process would keep even after the thread exits.
  */
 function release({ buffer }: Uint8Array): void {
-  if (buffer instanceof ArrayBuffer && buffer.byteLength >= largeBytes) nowhere.postMessage(null, [buffer]);
+  if (!(buffer instanceof ArrayBuffer) || buffer.byteLength < largeBytes) return;
+  try {
+    nowhere.postMessage(null, [buffer]);
+  } catch {
+    // A very large zstd batch stays in WebAssembly memory, which cannot be transferred. Only a collection frees it.
+  }
 }
 
 /**

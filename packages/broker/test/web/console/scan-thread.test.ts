@@ -6,7 +6,7 @@ import { test, type TestContext } from 'node:test';
 import type { Timers } from '@jackdaw/base';
 import { nodeCodecs } from '@jackdaw/codecs';
 import type { ScanRequest } from '@jackdaw/console';
-import { codecGzip, encodeBatch } from '@jackdaw/protocol';
+import { codecGzip, codecZstd, encodeBatch, type Codecs } from '@jackdaw/protocol';
 import { ScanThread } from '../../../src/web/console/scan-thread.ts';
 import { systemPlatform } from '../../../src/runtime/platform/system-platform.ts';
 
@@ -44,6 +44,20 @@ test('concurrent searches each get their own results', async (context) => {
     Array.from({ length: 20 }, (_, i) => [910 + i]),
   );
   assert.equal(batch.length > 0, true, 'the bytes are still those of the caller');
+});
+
+test('a search succeeds after a very large zstd batch has left the cache', async (context) => {
+  const thread = threadWith(context, systemPlatform.scheduler);
+  // Every version of Node decodes several frames in WebAssembly.
+  const twoFrames: Codecs = {
+    ...nodeCodecs,
+    compress: (codec, bytes) =>
+      Buffer.concat([bytes.subarray(0, 1), bytes.subarray(1)].map((part) => nodeCodecs.compress(codec, part))),
+  };
+  const value = Buffer.alloc(65 * 1024 * 1024, 'x');
+  const huge = encodeBatch({ codec: codecZstd, records: [{ key: null, value, timestamp: 0 }] }, twoFrames);
+  assert.equal((await thread.scan(request('', huge), 'anna'))[0]?.found.length, 1);
+  assert.deepEqual(await offsetsFor(thread, 'record 777'), [777]);
 });
 
 test('a corrupt batch fails only the search that reads it', async (context) => {
