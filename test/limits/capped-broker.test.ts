@@ -11,6 +11,8 @@ for (const options of [{}, { users: ['alice'] }]) {
     const broker = await CappedBroker.start(options);
     t.after(() => broker.stop());
     assert.match(readFileSync(`/proc/${broker.process.pid}/limits`, 'utf8'), /Max data size\s+1073741824/);
+    const reserved = /^VmData:\s+(\d+) kB$/m.exec(readFileSync(`/proc/${broker.process.pid}/status`, 'utf8'));
+    assert.ok(Number(reserved?.[1]) * 1024 < 300 * mebibyte, `an idle broker takes ${reserved?.[1]} KiB of its ulimit -d`);
     const stallMs = await broker.longestStallMs(() => broker.expectServing('alice'));
     assert.ok(stallMs > 0 && stallMs < broker.cpuMs);
     broker.resetPeakRss();

@@ -9,7 +9,17 @@ const { isBundleFresh, loadBundle } = require('./bundle.js');
 
 // The fsyncs of one log directory may occupy a third of libuv's threads, and so may its reads (see DiskMonitor). The default pool
 // of 4 is too small to divide. libuv reads this variable when the pool is first used.
-if (process.env.UV_THREADPOOL_SIZE === undefined) process.env.UV_THREADPOOL_SIZE = '24';
+if (process.env.UV_THREADPOOL_SIZE === undefined) process.env.UV_THREADPOOL_SIZE = hasSmallDataLimit() ? '12' : '24';
+
+/** Whether `ulimit -d` is below 2 GiB. It counts each thread's whole stack of 8 MiB, although little of it is ever used. */
+function hasSmallDataLimit() {
+  try {
+    const limit = /^Max data size\s+(\d+)/m.exec(require('node:fs').readFileSync('/proc/self/limits', 'latin1'));
+    return limit !== null && Number(limit[1]) < 2 * 1024 ** 3;
+  } catch {
+    return false;
+  }
+}
 
 /**
  * The rest would fail with a stack. So this file keeps to what old versions can read.
