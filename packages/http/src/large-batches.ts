@@ -73,9 +73,6 @@ export class LargeBatches {
       // After compaction or a leader change, the batch at this offset may be larger than announced, so the leader sends only a
       // prefix again. Pass no data then, and let the reader retry later.
       return await use(isBatchPrefix(range.bytes) ? { ...range, kind: 'later', bytes: new Uint8Array(0) } : range);
-    } catch (error) {
-      if (!(error instanceof RangeError) || !error.message.includes('allocation failed')) throw error;
-      throw unavailable(`the broker has no memory for a batch of ${maxBytes} bytes; retry, or use a Kafka client`);
     } finally {
       this.#memory.release(countedBytes);
       this.#passTurn();

@@ -55,6 +55,9 @@ export function setErrorHeaders(response: ServerResponse, error: unknown): void 
 export function problemOf(error: unknown): Problem | null {
   if (error instanceof ApiError) return problem(error.status, error.code, error.message);
   if (error instanceof KafkaError) return problem(statusOf(error), error.codeName, error.message);
+  if (error instanceof RangeError && error.message.includes('allocation failed')) {
+    return problem(503, 'BROKER_NOT_AVAILABLE', 'the broker is short of memory; retry, or give it more memory');
+  }
   if (error instanceof RangeError) return problem(400, 'BAD_REQUEST', error.message);
   if (error instanceof TimeoutError) return problem(504, 'REQUEST_TIMED_OUT', error.message);
   if (error instanceof ConnectionError) return problem(503, 'BROKER_NOT_AVAILABLE', error.message);

@@ -47,6 +47,11 @@ test('Kafka errors keep their names and map to suitable HTTP statuses', () => {
   assert.equal(problemOf(new TypeError('a defect')), null);
 });
 
+test('a failed allocation is a retriable error, not a bad request', () => {
+  assert.equal(problemOf(new RangeError('Array buffer allocation failed'))?.status, 503);
+  assert.equal(problemOf(new RangeError('limit must be positive'))?.status, 400);
+});
+
 async function echo(context: TestContext): Promise<string> {
   const server = createServer((request, response) => {
     newScopes()
