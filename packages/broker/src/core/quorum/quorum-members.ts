@@ -104,8 +104,10 @@ export class QuorumMembers {
     this.#searchAfter(0);
   }
 
-  /** Called when this node learns or loses the quorum leader. */
+  /** Called whenever this node's role, term or leader changes. */
   onLeader(hasLeader: boolean): void {
+    // Keep the timer running through lost elections. A voter that was removed while it was offline loses one after another.
+    if (!hasLeader && this.#timer !== null) return;
     this.#timer?.cancel();
     this.#timer = null;
     this.#hasSearched = false;
