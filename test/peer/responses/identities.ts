@@ -20,10 +20,19 @@ import {
 } from '@jackdaw/protocol';
 import type { Side } from './side.ts';
 
+const hourMs = 3_600_000;
+
 export const aclSettings = {
   'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
   // Until ACLs exist, allow everything, so that the brokers can start and the clusters can be prepared.
   'allow.everyone.if.no.acl.found': 'true',
+  // The run takes minutes. A member that expired during it would not leave both clusters at the same request.
+  ...Object.fromEntries(
+    ['consumer', 'share', 'streams'].flatMap((type) => [
+      [`group.${type}.session.timeout.ms`, String(hourMs)],
+      [`group.${type}.max.session.timeout.ms`, String(hourMs)],
+    ]),
+  ),
 };
 
 /** An ACL: resource type, name and operation. The kind `prefix` makes it a prefixed pattern, and `not` makes it a DENY rule. */

@@ -47,7 +47,7 @@ function beats(groupId: string, defaults: Beat = {}) {
   return (label: string, fields: Beat & { readonly owned?: Owned }, options = atCoordinator): Question => {
     const { owned, ...rest } = fields;
     const isJoining = (rest.memberEpoch ?? 0) === 0;
-    const joining = isJoining ? { rebalanceTimeoutMs: 10_000, subscribedTopicNames: ['led'], ...defaults } : {};
+    const joining = isJoining ? { rebalanceTimeoutMs: 3_600_000, subscribedTopicNames: ['led'], ...defaults } : {};
     const body = (side: Side): ConsumerGroupHeartbeatRequestDraft => {
       const topics = Object.entries(owned ?? {}).map(([name, partitions]) => ({ topicId: side.topicId(name), partitions }));
       const topicPartitions = owned !== undefined || isJoining ? topics : null;

@@ -70,7 +70,7 @@ const beat = (fields: object = {}) => ({
   groupId: 'assigned',
   memberId: 'one',
   memberEpoch: 0,
-  rebalanceTimeoutMs: 10_000,
+  rebalanceTimeoutMs: 3_600_000,
   subscribedTopicNames: ['led', 'nosuch'],
   topicPartitions: [],
   ...fields,
