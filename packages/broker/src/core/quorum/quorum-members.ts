@@ -2,7 +2,8 @@
  * Tracks the quorum's known members and their addresses, from the configuration until the log records a voter set.
  *
  * Voters can change, so a node that was offline for long may know none of the current ones. After some time without a leader,
- * it therefore asks every node that it knows for the current voters. With a purely static voter set that is unnecessary.
+ * it therefore asks every node that it knows for the current voters. That includes a node with an empty log, whose configured
+ * voters may be out of date.
  */
 import { sometimes, type NodeId, type Timer, type Timers } from '@jackdaw/base';
 import { votingIds, type Voters } from '@jackdaw/raft';
@@ -168,8 +169,7 @@ export class QuorumMembers {
   }
 
   async #search(): Promise<void> {
-    const { bootstrapServers, configured } = this.#options;
-    if (this.#voters === null && configured.length > 0 && bootstrapServers.length === 0) return;
+    const { bootstrapServers } = this.#options;
     const addresses = new Set([...[...this.#candidateAddresses.values()].flat(), ...bootstrapServers]);
     const views = await Promise.all([...addresses].map((address) => this.#query(address)));
     if (this.#isClosed) return;
