@@ -4,13 +4,11 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { nodeCodecs } from '@jackdaw/broker';
-import { addVoter, alterConfigs, describeQuorum, Producer, removeVoter, unregisterBroker, type Cluster } from '@jackdaw/client';
+import { alterConfigs, Producer, unregisterBroker } from '@jackdaw/client';
 import { calmPlan } from '../src/cluster/draw-plan.ts';
 import type { RunPlan } from '../src/cluster/plan.ts';
 import type { SimCluster } from '../src/cluster/sim-cluster.ts';
-import { SimClient } from '../src/node/sim-client.ts';
-import { rpcPort } from '../src/node/sim-node.ts';
+import { addVoterById, clientOf, operate, removeVoterById } from './faults/operator.ts';
 import { simulate, type Simulation } from './faults/world.ts';
 
 const partitions = 6;
@@ -24,11 +22,6 @@ const plan: Partial<RunPlan> = {
   settings: {},
   topics: [{ name: 't1', partitions, replicationFactor: 3, minInsyncReplicas: 2, configs: {} }],
 };
-
-function clientOf(cluster: SimCluster, name: string): SimClient {
-  const { world, bootstrap } = cluster;
-  return new SimClient({ name, world, seed: 5, bootstrap, settings: { codecs: nodeCodecs } });
-}
 
 /** Produces to the partitions round-robin until stopped, and records the latency of each send. */
 class Writer {
@@ -58,21 +51,6 @@ class Writer {
   }
 }
 
-/** Runs one admin operation to completion and asserts that it succeeds. */
-function operate({ cluster, until }: Simulation, what: string, work: (connection: Cluster) => Promise<unknown>): void {
-  const client = clientOf(cluster, what);
-  let outcome: unknown = null;
-  client.spawn(
-    async () => {
-      await work(await client.connect());
-      outcome = 'done';
-    },
-    (error) => void (outcome = error),
-  );
-  until(what, () => outcome !== null);
-  assert.equal(outcome, 'done', what);
-}
-
 function replicasOn({ image }: SimCluster, id: number): number {
   const all = [...(image?.topicsById.values() ?? [])].flatMap((topic) => [...topic.partitions.values()]);
   return all.filter(({ replicas }) => replicas.includes(id)).length;
@@ -84,17 +62,8 @@ function leave(simulation: Simulation, id: number): void {
   const drain = { key: 'jackdaw.balance.drain', operation: 'append', value: String(id) } as const;
   operate(simulation, 'drain', (connection) => alterConfigs(connection, { type: 'broker', name: '' }, [drain]));
   until('the broker is empty', () => replicasOn(cluster, id) === 0);
-  operate(simulation, 'add a voter', async (connection) => {
-    const { observers } = await describeQuorum(connection);
-    const { directoryId = '' } = observers.find(({ replicaId }) => replicaId === newcomer) ?? {};
-    const listeners = [{ name: 'CONTROLLER', host: `node${newcomer}`, port: rpcPort }];
-    await addVoter(connection, { nodeId: newcomer, directoryId, listeners });
-  });
-  operate(simulation, 'remove a voter', async (connection) => {
-    const { voters } = await describeQuorum(connection);
-    const { directoryId = '' } = voters.find(({ replicaId }) => replicaId === id) ?? {};
-    await removeVoter(connection, { nodeId: id, directoryId });
-  });
+  addVoterById(simulation, newcomer);
+  removeVoterById(simulation, id);
   cluster.node(id).stop();
   until('the broker has stopped', () => !cluster.node(id).isRunning);
   operate(simulation, 'unregister', (connection) => unregisterBroker(connection, id));

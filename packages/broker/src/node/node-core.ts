@@ -245,6 +245,7 @@ export class NodeCore {
       describeQuorum: (request) =>
         describeQuorum(request, {
           status: this.quorum.status,
+          voters: this.quorum.voters,
           tickMs: this.quorum.tickMs,
           wallMs: platform.clock.wallMs(),
           endpointsOf: (id) => this.#endpointsOf(id),

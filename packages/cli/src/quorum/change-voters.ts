@@ -11,17 +11,21 @@ export async function makeVoter(cluster: Cluster, nodeId: number): Promise<numbe
   const { voters, observers, nodes } = await describeQuorum(cluster);
   const found = observers.find(({ replicaId }) => replicaId === nodeId);
   const listeners = nodes.find((node) => node.nodeId === nodeId)?.listeners ?? [];
-  if (voters.some(({ replicaId }) => replicaId === nodeId)) {
+  const others = voters.map(({ replicaId }) => replicaId).filter((id) => id !== nodeId);
+  // A voter that is catching up on a new disk is also an observer, and can be added.
+  if (others.length < voters.length && found === undefined) {
     throw new CommandError('DUPLICATE_VOTER', `node ${nodeId} is already a voter`, { hint: 'see `jackdaw quorum status`' });
   }
   if (found === undefined || listeners.length === 0) {
-    const others = observers.map(({ replicaId }) => replicaId).join(', ');
+    const candidates = observers.map(({ replicaId }) => replicaId).join(', ');
     const hint =
-      others === '' ? 'start it with `jackdaw server start --join HOST:PORT`' : `the nodes that can be added are ${others}`;
+      candidates === ''
+        ? 'start it with `jackdaw server start --join HOST:PORT`'
+        : `the nodes that can be added are ${candidates}`;
     throw new CommandError('UNKNOWN_NODE', `node ${nodeId} is not an observer of the quorum`, { hint });
   }
   await addVoter(cluster, { nodeId, directoryId: found.directoryId, listeners });
-  return [...voters.map(({ replicaId }) => replicaId), nodeId].sort((a, b) => a - b);
+  return [...others, nodeId].sort((a, b) => a - b);
 }
 
 /** Asks for confirmation if the remaining quorum could not tolerate the loss of any voter. */

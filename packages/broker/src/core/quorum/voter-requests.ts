@@ -89,10 +89,13 @@ export class VoterRequests {
 
   async #remove(request: RemoveRaftVoterRequest): Promise<VoterChangeResponse> {
     const { voterId: id, voterDirectoryId } = request;
-    const error = this.#validateRequest(request);
-    if (error !== null) return error;
     const voter = this.#options.quorum().voters?.get(id);
-    const matches = voter?.directoryId === voterDirectoryId || this.#isLogDirectory(id, voterDirectoryId);
+    // A configured voter that has never run has no directory id.
+    const hasNeverRun = voter?.directoryId === null;
+    const error = this.#validateRequest(request, { needsDirectoryId: !hasNeverRun });
+    if (error !== null) return error;
+    const isNamed = (voter?.directoryId ?? zeroUuid) === voterDirectoryId;
+    const matches = isNamed || this.#isLogDirectory(id, voterDirectoryId);
     const directoryId = matches ? (voter?.directoryId ?? null) : voterDirectoryId;
     return await this.#change({ kind: 'remove', id, directoryId }, { timeoutMs: defaultTimeoutMs, isEnoughProposed: false });
   }
@@ -112,20 +115,15 @@ export class VoterRequests {
     return await this.#change({ kind: 'update', id, directoryId, data }, { timeoutMs: defaultTimeoutMs, isEnoughProposed: true });
   }
 
-  #validateRequest({
-    clusterId,
-    voterId,
-    voterDirectoryId,
-  }: {
-    clusterId: string | null;
-    voterId: NodeId;
-    voterDirectoryId: string;
-  }): VoterChangeResponse | null {
+  #validateRequest(
+    { clusterId, voterId, voterDirectoryId }: RemoveRaftVoterRequest,
+    { needsDirectoryId } = { needsDirectoryId: true },
+  ): VoterChangeResponse | null {
     const own = this.#options.clusterId();
     if (clusterId !== null && clusterId !== own) {
       return failed(ErrorCode.INCONSISTENT_CLUSTER_ID, `The given id "${clusterId}" doesn't match the cluster id "${own}"`);
     }
-    if (voterId < 0 || voterDirectoryId === zeroUuid) {
+    if (voterId < 0 || (needsDirectoryId && voterDirectoryId === zeroUuid)) {
       return failed(ErrorCode.INVALID_REQUEST, 'The request must specify both a voter id and a directory id.');
     }
     return checkVoterChangeSupported(this.#options.image());

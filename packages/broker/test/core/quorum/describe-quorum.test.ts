@@ -42,6 +42,7 @@ const status: RaftStatus = {
 };
 const facts = {
   status,
+  voters: null,
   tickMs: 50,
   wallMs: 1_000_000,
   endpointsOf: (id: number) => (id === 3 ? [] : [{ name: 'CONTROLLER', host: `host-${id}`, port: 9093 }]),

@@ -36,14 +36,16 @@ interface LeaderOptions {
   readonly kraftVersion?: number;
 }
 
-/** Creates the leader of voters 1 to 3. `changes` collects the changes that reach Raft. */
+/** Creates the leader of voters 1 to 3, of which 3 has never run. `changes` collects the changes that reach Raft. */
 function newLeader({ ping = node4, outcome = { kind: 'committed', changeId: 1 }, kraftVersion = 1 }: LeaderOptions = {}) {
   const image = new MetadataImage();
   image.replay({ type: 'featureLevel', name: kraftVersionFeature, featureLevel: kraftVersion });
   const changes: VoterChange[] = [];
   const quorum = {
     status: { id: 1, term: 1 },
-    voters: new Map([1, 2, 3].map((id) => [id, { directoryId: `vote-${id}`, isVacant: false, data: encodeEndpoints([]) }])),
+    voters: new Map(
+      [1, 2, 3].map((id) => [id, { directoryId: id === 3 ? null : `vote-${id}`, isVacant: false, data: encodeEndpoints([]) }]),
+    ),
     changeVoters: (change: VoterChange) => {
       changes.push(change);
       return Promise.resolve(outcome);
@@ -115,6 +117,13 @@ test('a removal with an outdated directory id does not name the current voter', 
   const response = await requests.remove({ clusterId: null, voterId: 2, voterDirectoryId: 'replaced-disk' });
   assert.match(textOf(response), /^VOTER_NOT_FOUND: Node 2 with directory id replaced-disk/);
   assert.deepEqual(changes, [{ kind: 'remove', id: 2, directoryId: 'replaced-disk' }]);
+});
+
+test('only a voter that has never run is removed without a directory id', async () => {
+  const { requests, changes } = newLeader();
+  assert.match(textOf(await requests.remove({ clusterId: null, voterId: 2, voterDirectoryId: zeroUuid })), /^INVALID_REQUEST/);
+  assert.match(textOf(await requests.remove({ clusterId: null, voterId: 3, voterDirectoryId: zeroUuid })), /^NONE/);
+  assert.deepEqual(changes, [{ kind: 'remove', id: 3, directoryId: null }]);
 });
 
 test('a failed change is retriable only if a retry can succeed, and reports whether it may have taken effect', async () => {
