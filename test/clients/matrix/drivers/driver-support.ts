@@ -33,7 +33,7 @@ export async function tryFeatures(features: Features): Promise<void> {
   for (const feature of requestedFeatures) {
     const outcome = await outcomeOf(async () => {
       const run = features[feature];
-      if (run === undefined) throw new AbsentError();
+      if (run === undefined) throw new AbsentError('not tested');
       await run(`${prefix}-${feature}`);
     });
     process.stdout.write(`${JSON.stringify({ feature, outcome })}\n`);

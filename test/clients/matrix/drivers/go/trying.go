@@ -34,17 +34,20 @@ func trusted() *tls.Config {
 // errAbsent means that this client version does not have the feature.
 var errAbsent = errors.New("not in this version")
 
+// errUntested means that the driver has no test for the feature.
+var errUntested = errors.New("not tested")
+
 type features map[string]func(name string) error
 
 func try(all features) {
 	for _, name := range os.Args[3:] {
 		var outcome any = "works"
 		feature := all[name]
-		err := errAbsent
+		err := errUntested
 		if feature != nil {
 			err = guarded(feature, os.Args[2]+"-"+name)
 		}
-		if errors.Is(err, errAbsent) {
+		if errors.Is(err, errAbsent) || errors.Is(err, errUntested) {
 			outcome = map[string]string{"absent": err.Error()}
 		} else if err != nil {
 			outcome = map[string]string{"fails": err.Error()}

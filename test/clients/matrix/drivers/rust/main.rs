@@ -33,7 +33,7 @@ async fn main() {
         };
         let text = match outcome {
             Ok(()) => "\"works\"".to_string(),
-            Err(why) if why == "absent" => "{\"absent\":\"not in this version\"}".to_string(),
+            Err(why) if why == "absent" => "{\"absent\":\"not tested\"}".to_string(),
             Err(why) => format!("{{\"fails\":\"{}\"}}", why.replace(['"', '\\', '\n'], "'")),
         };
         println!("{{\"feature\":\"{feature}\",\"outcome\":{text}}}");
