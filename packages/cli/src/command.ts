@@ -21,6 +21,8 @@ export interface Context {
   readonly globals: GlobalArgs;
   /** The bootstrap servers, from the flag, the environment or the profile, or localhost:9092 by default. */
   readonly bootstrap: string;
+  /** The client properties of the profile, `--command-config` and `-X`. */
+  readonly properties: ReadonlyMap<string, string>;
   readonly timeoutMs: number;
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly stdin: NodeJS.ReadStream;

@@ -126,6 +126,7 @@ function openContext({ args, hasGracefulShutdown, connect: connectSelected }: Se
     stdin: process.stdin,
     signal: stop.signal,
     outputClosed: outputClosed.signal,
+    properties: settings.properties,
     connect: (options = {}) => (connecting ??= connect(options)),
   };
   const close = async (): Promise<void> => {

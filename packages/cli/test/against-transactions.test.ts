@@ -41,6 +41,8 @@ test('produce --transactional-id commits all records or none', { skip }, async (
   assert.equal(broken.code, 1);
   assert.match(broken.stderr, /error: ABORTED: the transaction was aborted, so nothing was written: line 2/);
   assert.equal(await committed(), '1\n2\n');
+  const byProperty = `consume ${topic} --from-beginning --exit -X isolation.level=read_committed`;
+  assert.equal((await run(byProperty)).stdout, '1\n2\n');
 });
 
 test('an open transaction can be listed, described and aborted', { skip }, async () => {

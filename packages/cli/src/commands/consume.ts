@@ -52,10 +52,7 @@ export const command = defineCommand({
       .option('format', { ...text('format', 'json, csv, or a format string such as "%t[%p]@%o %k=%v"'), alias: 'f' })
       .options(filterOptions)
       .option('range', repeated('Read only these offsets, such as 0:17-42,2:5, in timestamp order, and exit'))
-      .option('isolation-level', {
-        ...text('isolation-level', 'read_uncommitted or read_committed'),
-        default: 'read_uncommitted',
-      })
+      .option('isolation-level', text('isolation-level', 'read_uncommitted or read_committed; overrides isolation.level'))
       .option('raw', flag('Print the stored bytes: do not decode schemas, or escape control characters on a terminal'))
       .option('schema-registry', registryOption)
       .option('formatter-property', { ...repeated('print.key=true, print.offset=true, key.separator=…'), alias: 'property' }),
@@ -65,7 +62,8 @@ export const command = defineCommand({
     const share = shareChoiceOf({ ...args });
     const names = namesFrom(args.topics, args.topic);
     if (names.length === 0 && args.include === undefined) throw new MissingName('topic');
-    const isolationLevel = args['isolation-level'];
+    const wantsCommitted = context.properties.get('isolation.level')?.trim().toLowerCase() === 'read_committed';
+    const isolationLevel = args['isolation-level'] ?? (wantsCommitted ? 'read_committed' : 'read_uncommitted');
     if (isolationLevel !== 'read_uncommitted' && isolationLevel !== 'read_committed')
       throw new UsageError('--isolation-level must be read_uncommitted or read_committed');
     const ranges = parseOffsetRanges(args);
