@@ -89,7 +89,7 @@ export interface RaftCore {
   readonly mismatchedIdentities: Map<NodeId, string>;
   /** True if another voter has recorded a different directory for this node, and the local log has no record of its own. */
   isReportedWiped: boolean;
-  /** True if another voter does not consider this node a voter, which suggests that it has been removed. */
+  /** True if another node does not consider this node a voter, which suggests that it has been removed. */
   mayBeRemoved: boolean;
   /** The voter ids for which the role and the progress table were last updated. */
   appliedVoterIds: readonly NodeId[];

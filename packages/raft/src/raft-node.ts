@@ -125,9 +125,11 @@ export class RaftNode {
     afterLeaderEvent(this.#core);
   }
 
-  /** Sets the bootstrap nodes to query for the leader, in addition to the known voters. */
+  /** Sets the voters that another node has reported. They are queried for the leader, in addition to the known voters. */
   setContacts(ids: readonly NodeId[]): void {
     this.#core.contacts = ids;
+    // If all the voters that this node knows have been retired, none is left to reject its pre-votes.
+    if (this.#core.leaderId === null && !ids.includes(this.#core.id)) this.#core.mayBeRemoved = true;
   }
 
   /** Starts a pre-vote immediately. Does nothing on a leader or on a node that cannot campaign. */

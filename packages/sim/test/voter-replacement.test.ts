@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import { calmPlan } from '../src/cluster/draw-plan.ts';
 import type { RunPlan } from '../src/cluster/plan.ts';
 import { wipeDisks } from '../src/faults/damage-faults.ts';
+import { rpcPort } from '../src/node/sim-node.ts';
 import { addVoterById, removeVoterById } from './faults/operator.ts';
 import { simulate, type Simulation } from './faults/world.ts';
 
@@ -78,3 +79,26 @@ test('a voter with a new disk rejoins although its config does not list the cont
     assert.equal(cluster.controller?.id, newcomer);
     assert.equal(votersOf(simulation), '2,3,4');
   }, plan));
+
+test('a voter that was offline while all voters were replaced finds the quorum through its bootstrap servers', () =>
+  simulate(
+    (simulation) => {
+      const { cluster, until } = simulation;
+      const offline = cluster.node(cluster.controller?.id === 1 ? 2 : 1);
+      offline.kill('killed', 'processOnly');
+      addNewcomer(simulation);
+      const others = [1, 2, 3].filter((id) => id !== offline.id);
+      for (const id of [offline.id, ...others]) {
+        removeVoterById(simulation, id);
+        until('another node leads', () => ![undefined, id].includes(cluster.controller?.id));
+      }
+      for (const id of others) cluster.node(id).kill('killed', 'processOnly');
+      offline.start();
+      until('it follows the new voter', () => offline.services?.quorum.softState.leaderId === newcomer);
+      assert.equal(votersOf(simulation), '4');
+    },
+    {
+      ...plan,
+      settings: { 'controller.quorum.bootstrap.servers': [1, 2, 3, newcomer].map((id) => `node${id}:${rpcPort}`).join() },
+    },
+  ));
