@@ -10,7 +10,7 @@ import type { Context } from './command.ts';
 import { CommandError, exitCodes, UsageError } from './failure.ts';
 import type { GlobalArgs } from './global-args.ts';
 import { integer, repeated, text } from './input/options.ts';
-import { instanceDirectory, instanceSettings, unitSettings } from './server-instance.ts';
+import { bracketed, instanceDirectory, instanceSettings, unitSettings } from './server-instance.ts';
 
 export interface ServerArgs extends GlobalArgs {
   readonly config: string | undefined;
@@ -92,8 +92,10 @@ export async function loadServerConfig(
   if (args.join !== undefined && loaded.config.bootstrapServers.length === 0) {
     throw new UsageError(`--join ${args.join}: that is this node's own address`, 'specify another node of the cluster');
   }
-  const { voters, nodeId } = loaded.config;
-  const mustJoin = args.join !== undefined && voters.length === 1 && voters[0]?.id === nodeId;
+  // Voters that are told to join each other may still form their first cluster. Any other address names a running one.
+  const { voters, bootstrapServers } = loaded.config;
+  const voterAddresses = new Set(voters.map(({ host, port }) => `${bracketed(host)}:${port}`));
+  const mustJoin = args.join !== undefined && voters.length > 0 && bootstrapServers.some((one) => !voterAddresses.has(one));
   return mustJoin ? { ...loaded, config: { ...loaded.config, mustJoin } } : loaded;
 }
 

@@ -289,6 +289,16 @@ test('with --join, a node does not form a cluster even if it is configured as th
   assert.match(again.output.stderr, /was started to join a cluster/);
 });
 
+test('with --join and an address that is not a configured voter, a voter takes no part in forming a cluster', async (context) => {
+  const { start, adminPort } = await newMachine(context);
+  const [port, controllerPort, otherPort, absentPort] = await freePorts(4);
+  const own = ['--set', `listeners=PLAINTEXT://127.0.0.1:${port},CONTROLLER://127.0.0.1:${controllerPort}`];
+  own.push('--node-id', '1', '--set', `controller.quorum.voters=1@127.0.0.1:${controllerPort},2@127.0.0.1:${otherPort}`);
+  const node = start(...own, '--join', `127.0.0.1:${absentPort}`);
+  await until('it waits', () => node.output.stdout.includes('waits for a quorum leader'));
+  assert.match(await fetchText(adminPort, '/health/ready'), /^503.*started with --join/s);
+});
+
 test('a sole voter that has lost its data is not restarted into a new cluster', needsSignals, async (context) => {
   const { start, directory, adminPort } = await newMachine(context);
   const unit = start('--brokers', '2', '--node-id', '1');

@@ -4,6 +4,9 @@
  * A node with only `controller.quorum.bootstrap.servers` learns the rest from the quorum: the cluster id, the voters and, if it
  * has no `node.id`, a free id from the active controller. Both ids are then stored in its directories. The node waits until the
  * quorum responds, and never forms a cluster by itself.
+ *
+ * A node without metadata that also has `controller.quorum.voters` asks its bootstrap servers once, and joins the quorum if one
+ * responds. Its list of voters may be out of date, and would let it form a second cluster with other replaced nodes.
  */
 import { Backoff, sometimes, type Clock, type NodeId, type Timers } from '@jackdaw/base';
 import { readMetaProperties, type Fs, type MetaProperties } from '@jackdaw/log';
@@ -17,6 +20,7 @@ import { pingNode } from './ping-node.ts';
 import { controllerApis } from './controller-apis.ts';
 import { ControllerClient } from './controller-client.ts';
 import { readInitialVoters } from './initial-voters.ts';
+import { hasQuorumDirectory } from './missing-metadata.ts';
 
 export interface JoinOptions {
   readonly fs: Fs;
@@ -47,6 +51,7 @@ const idTimeoutMs = 3_000;
  */
 export async function settleNode(config: BrokerConfig, options: JoinOptions): Promise<SettledNode> {
   const settled = withStoredIdentity(config, options.fs);
+  if (config.view.list('controller.quorum.voters').length > 0) return await joinIfRunning(settled, options);
   if (settled.voters.length > 0 || firstMeta(config, options.fs) !== null) return { config: settled, view: null };
   if (await isOwnAddress(settled, options)) return { config: alone(settled), view: null };
   const found = await findQuorum(settled, options);
@@ -57,6 +62,14 @@ export async function settleNode(config: BrokerConfig, options: JoinOptions): Pr
   const joined = { ...settled, clusterId: found.clusterId };
   if (settled.view.isSet('node.id')) return { config: joined, view: found.view };
   return { config: withId(joined, await takeNodeId(settled, found, options)), view: found.view };
+}
+
+async function joinIfRunning(config: BrokerConfig, options: JoinOptions): Promise<SettledNode> {
+  if (config.bootstrapServers.length === 0 || hasQuorumDirectory(options.fs, config)) return { config, view: null };
+  const clusterId = config.clusterId ?? firstMeta(config, options.fs)?.clusterId ?? null;
+  const { quorum } = await queryAll({ ...config, clusterId }, options);
+  if (quorum === null || (clusterId !== null && clusterId !== quorum.clusterId)) return { config, view: null };
+  return { config: { ...config, clusterId: quorum.clusterId, mustJoin: true }, view: quorum.view };
 }
 
 /** Completes the configuration with the node id and the initial voters in the node's directories. */
@@ -135,17 +148,12 @@ interface NoQuorum {
   readonly reason: string;
 }
 
-/** Waits while the addresses lead to different clusters, unless one of them is the configured cluster. */
-async function findQuorum({ bootstrapServers, clusterId }: BrokerConfig, options: JoinOptions): Promise<FoundQuorum> {
+async function findQuorum(config: BrokerConfig, options: JoinOptions): Promise<FoundQuorum> {
   const { signal, timers, onWaiting } = options;
   const backoff = new Backoff(initialBackoffMs, maxBackoffMs);
   for (;;) {
-    const results = await Promise.all(bootstrapServers.map((address) => queryQuorum(address, options)));
-    signal?.throwIfAborted();
-    const all = results.filter((result) => result.view !== null);
-    const found = all.some((one) => one.clusterId === clusterId) ? all.filter((one) => one.clusterId === clusterId) : all;
-    const newest = found.toSorted((a, b) => b.view.commitIndex - a.view.commitIndex)[0];
-    if (newest !== undefined && found.every((one) => one.clusterId === newest.clusterId)) return newest;
+    const { quorum, results } = await queryAll(config, options);
+    if (quorum !== null) return quorum;
     const reasons = results.map((result): [string, string] => [
       result.address,
       result.view === null ? result.reason : `it belongs to cluster ${result.clusterId}, but another address does not`,
@@ -154,6 +162,20 @@ async function findQuorum({ bootstrapServers, clusterId }: BrokerConfig, options
     await sleep(timers, backoff.nextMs());
     signal?.throwIfAborted();
   }
+}
+
+/** Pings every bootstrap server. Finds no quorum if they lead to different clusters, unless one is the configured cluster. */
+async function queryAll(
+  { bootstrapServers, clusterId }: BrokerConfig,
+  options: JoinOptions,
+): Promise<{ readonly quorum: FoundQuorum | null; readonly results: readonly (FoundQuorum | NoQuorum)[] }> {
+  const results = await Promise.all(bootstrapServers.map((address) => queryQuorum(address, options)));
+  options.signal?.throwIfAborted();
+  const all = results.filter((result) => result.view !== null);
+  const found = all.some((one) => one.clusterId === clusterId) ? all.filter((one) => one.clusterId === clusterId) : all;
+  const newest = found.toSorted((a, b) => b.view.commitIndex - a.view.commitIndex)[0];
+  const isOneCluster = newest !== undefined && found.every((one) => one.clusterId === newest.clusterId);
+  return { quorum: isOneCluster ? newest : null, results };
 }
 
 /** Pings one bootstrap server. Returns the quorum, or the reason why none was found. */

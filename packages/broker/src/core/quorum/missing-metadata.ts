@@ -35,6 +35,10 @@ export function quorumDirectory({ metadataLogDir }: BrokerConfig): string {
   return join(metadataLogDir, databaseName);
 }
 
+export function hasQuorumDirectory(fs: Fs, config: BrokerConfig): boolean {
+  return !isAbsent(fs, quorumDirectory(config));
+}
+
 /** The path to which `jackdaw server rejoin` moves the database. */
 export function formerQuorumDirectory({ metadataLogDir }: BrokerConfig, wallMs: number): string {
   return join(metadataLogDir, `${formerDatabasePrefix}${wallMs}`);
@@ -68,7 +72,7 @@ export function expectNoMissedRestore(fs: Fs, config: BrokerConfig): void {
 
 /** Throws MissingMetadataError if the database's directory is absent but should exist. Call this before anything is written. */
 export function checkQuorumDirectory(fs: Fs, config: BrokerConfig): void {
-  if (!config.roles.controller || !isAbsent(fs, quorumDirectory(config))) return;
+  if (!config.roles.controller || hasQuorumDirectory(fs, config)) return;
   const holder = config.logDirs.find((path) => namesIn(fs, join(path, databaseName)).includes('CURRENT'));
   if (holder !== undefined) {
     throw new MissingMetadataError(
@@ -141,8 +145,8 @@ function isOnlyVoter({ voters, nodeId, mustJoin = false }: BrokerConfig): boolea
 
 export function describeWaitToJoin({ bootstrapServers }: BrokerConfig): string {
   return (
-    `this node was started with --join, and waits for a quorum leader at ${bootstrapServers.join(', ')}. If it was the ` +
-    'only voter and has lost its data, see "Recover a lost quorum" in the manual'
+    `this node was started with --join or bootstrap servers, and waits for a quorum leader at ${bootstrapServers.join(', ')}. ` +
+    'If it was the only voter and has lost its data, see "Recover a lost quorum" in the manual'
   );
 }
 

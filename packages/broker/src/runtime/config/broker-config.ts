@@ -35,7 +35,7 @@ export interface BrokerConfig {
   readonly voters: readonly VoterConfig[];
   /** The `host:port` addresses of other nodes from which to discover the quorum. */
   readonly bootstrapServers: readonly string[];
-  /** True if the node must never form a cluster, although it is configured as the only voter (`--join`). */
+  /** True if the node must never form a cluster, although it has a list of voters: it joins a running one. */
   readonly mustJoin?: boolean;
   /** Absolute paths, at least one. */
   readonly logDirs: readonly string[];

@@ -188,6 +188,37 @@ test('a new node joins a recovered quorum, and gets an id that the lost metadata
   }
 });
 
+test('empty nodes join the quorum at their bootstrap servers, although they are a majority of their configured voters', async (t) => {
+  const cluster = await startCluster({ brokers: 1 });
+  t.after(() => cluster.stop());
+  const { rpcPort, clusterId } = cluster.broker(1).broker ?? assert.fail('not running');
+  const ports = await freePorts(5);
+  const voters = [5, 6, 7].map((id, i) => `${id}@127.0.0.1:${ports[i]}`).join();
+  const start = async (id: number, i: number) => {
+    const sets = [
+      `node.id=${id}`,
+      `log.dirs=${join(cluster.directory, String(id))}`,
+      `listeners=PLAINTEXT://127.0.0.1:${ports[3 + i]},CONTROLLER://127.0.0.1:${ports[i]}`,
+      `controller.quorum.voters=${voters}`,
+      `controller.quorum.bootstrap.servers=127.0.0.1:${rpcPort}`,
+      'admin.port=-1',
+    ];
+    const loaded = loadConfig({ env: {}, sets });
+    assert.ok(loaded.ok);
+    const logger = createLogger({ nodeId: id, level: 'silent', format: 'json' });
+    return await startBroker(loaded.config, { logger, includeProcessMetrics: false });
+  };
+  const nodes = await Promise.all([5, 6].map(start));
+  try {
+    await Promise.all(nodes.map(({ whenReady }) => whenReady));
+    for (const node of nodes) assert.equal(node.clusterId, clusterId);
+    const { observers } = await describeQuorum(await cluster.client());
+    assert.deepEqual(new Set(observers.map(({ replicaId }) => replicaId)), new Set([5, 6]));
+  } finally {
+    await Promise.all(nodes.map((node) => node.kill()));
+  }
+});
+
 test('recovery is rejected while it is unsafe, and takes effect entirely or not at all', async (t) => {
   const { cluster, configOf } = await startThree(t);
   await assert.rejects(recover(configOf(1)), { name: 'StorageError', kind: 'exists' });
