@@ -44,7 +44,7 @@ interface PartitionId {
 
 interface PendingElection extends PartitionId {
   /** The epoch in which the partition has no leader. */
-  readonly leaderEpoch: number;
+  leaderEpoch: number;
   /** The candidate's broker epoch when `deadlineMs` was set. If the candidate's epoch changes, the deadline is reset. */
   candidateEpoch: number;
   deadlineMs: number;
@@ -95,8 +95,17 @@ export class CrashElections {
     for (const [key, pending] of this.#pending) {
       const { topicId, partition, leaderEpoch } = pending;
       const registration = this.#image.partition(topicId, partition);
-      if (registration === null || registration.leaderEpoch > leaderEpoch) this.#pending.delete(key);
-      else if (registration.replicas.includes(brokerId) && this.#positionOf(pending, brokerId) === null) {
+      const isOutdated = registration !== null && registration.leaderEpoch > leaderEpoch;
+      if (registration === null || (isOutdated && registration.leader !== noLeader)) {
+        this.#pending.delete(key);
+        continue;
+      }
+      // Removing a replica bumps the epoch even without a leader. The election is still due, and needs the positions again.
+      if (isOutdated) {
+        pending.leaderEpoch = registration.leaderEpoch;
+        pending.positions.clear();
+      }
+      if (registration.replicas.includes(brokerId) && this.#positionOf(pending, brokerId) === null) {
         if (needed.push({ topicId, partition }) === maxPositionsPerHeartbeat) break;
       }
     }
