@@ -79,7 +79,9 @@ function testFiles(tree: ScratchTree, packageName: string): string[] {
 }
 
 async function runTests(tree: ScratchTree, path: string): Promise<{ failed: string | null; detail: string; durationMs: number }> {
-  const options = { args: ['--test-reporter=tap', tree.path(path)], directory: tree.directory, limitMs, stopAt: failureReport };
+  // As in `npm test`, a test file may leave handles open.
+  const args = ['--test-force-exit', '--test-reporter=tap', tree.path(path)];
+  const options = { args, directory: tree.directory, limitMs, stopAt: failureReport };
   const { exitCode, output, durationMs, isTimedOut } = await run(process.execPath, options);
   if (exitCode === 0) return { failed: null, detail: '', durationMs };
   // The output lists the innermost failure first.
