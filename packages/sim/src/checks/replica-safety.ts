@@ -35,6 +35,7 @@ export class ReplicaSafety implements Family {
   readonly #ghosts: GhostPartitions;
   readonly #records: CommittedRecords;
   readonly #seen = new Map<LiveNode, SeenNode>();
+  readonly #recovered = new WeakSet<PartitionLog>();
 
   constructor(ghosts: GhostPartitions, records: CommittedRecords) {
     this.#ghosts = ghosts;
@@ -100,7 +101,7 @@ export class ReplicaSafety implements Family {
     const { localReplica } = seen;
     const { log, role } = localReplica;
     recordHighWatermark(seen);
-    if (log === null) return;
+    if (log === null) return this.#checkRecovered(seen);
     if (log.isOffline) return this.#recordSynced(seen);
     const { highWatermark } = localReplica;
     const isSame =
@@ -112,6 +113,21 @@ export class ReplicaSafety implements Family {
       log.truncations === seen.truncations &&
       (role.kind !== 'leader' || role.leader.maximalIsr === seen.maximalIsr);
     if (!isSame) this.#onChanged(seen, log, highWatermark);
+  }
+
+  /**
+   * Checks a compacted log as recovery left it. If it seems corrupt, the broker empties it before the replica opens, and that
+   * counts as a truncation: it is allowed only outside the ISR and the ELR.
+   */
+  #checkRecovered(seen: SeenReplica): void {
+    const { topicName, topicId, partition } = seen.localReplica;
+    const log = seen.live.services.logManager.get(topicName, partition);
+    if (log?.topicId !== topicId || !log.config.isCompact || log.isOffline) return;
+    if (this.#recovered.has(log)) this.#records.onLog(seen, log);
+    else if (log.upkeep.hasSalvage) {
+      this.#recovered.add(log);
+      this.#records.onOpened(seen, log);
+    }
   }
 
   /**
