@@ -61,7 +61,9 @@ export class Gatekeeper {
     const cluster = await this.#context.connect(this.#client);
     while (leadershipOf(this.#context.cluster, guestTopic, 0) === null) await this.#attempt(() => this.#createTopic(cluster));
     while (!this.#context.isDraining) await this.#attempt(() => this.#change(cluster));
-    // Wait for the controller, which may stay paused after the cluster has healed.
+    // A node may stay paused after the cluster has healed, and then forward a change that timed out long ago.
+    while (this.#isAnyNodePaused) await this.#client.sleep(meanPauseMs);
+    // Wait for a controller too.
     for (let hasResponded = false; !hasResponded;) {
       await this.#attempt(async () => {
         await deleteAcls(cluster, [{ resourceType: 'TOPIC' }]);
@@ -72,6 +74,11 @@ export class Gatekeeper {
     const rights = pick(prng, finalPermissions);
     while (!this.isDone) await this.#attempt(() => this.#settle(cluster, rights));
     await cluster.close();
+  }
+
+  get #isAnyNodePaused(): boolean {
+    const { running, world } = this.#context.cluster;
+    return running.some(({ process }) => (process?.pausedUntilMs ?? 0) > world.loop.nowMs);
   }
 
   async #attempt(work: () => Promise<void>): Promise<void> {

@@ -2,6 +2,7 @@
  * A share group worker (KIP-932). It acquires records and accepts, releases, rejects or ignores them. It may renew its locks or
  * let them expire. Acknowledgements are sent with the next fetch or in a separate request.
  */
+import { expectDefined } from '@jackdaw/base';
 import { apis, isRetriable, KafkaError, type Cluster } from '@jackdaw/client';
 import { ErrorCode } from '@jackdaw/protocol';
 import type { SimClient } from '../node/sim-client.ts';
@@ -36,6 +37,8 @@ export class ShareWorker {
   readonly #book: ShareBook;
   readonly #order: ShareOrder | null;
   readonly #sessions = new Map<number, Session>();
+  /** The ids of the assigned topics by name. The cluster's metadata is unavailable while all nodes are down. */
+  readonly #topicIds = new Map<string, string>();
   #assigned: readonly WatchedPartition[] = [];
   #memberEpoch = 0;
   #nextBeatMs = 0;
@@ -125,6 +128,7 @@ export class ShareWorker {
     const { cluster, partitions } = this.#context;
     return assignment.flatMap(({ topicId, partitions: numbers }) => {
       const name = cluster.image?.topicsById.get(topicId)?.name;
+      if (name !== undefined) this.#topicIds.set(name, topicId);
       return partitions.filter(({ topic, partition }) => topic === name && numbers.includes(partition));
     });
   }
@@ -304,7 +308,7 @@ export class ShareWorker {
   }
 
   #idOf(name: string): string {
-    return this.#context.cluster.image?.topicByName(name)?.id ?? '';
+    return expectDefined(this.#topicIds.get(name), 'a worker names only topics that it was assigned');
   }
 
   #topicsOf(added: readonly WatchedPartition[], acknowledgements: readonly AcknowledgementRange[]) {
