@@ -19,8 +19,8 @@ interface Heard {
   readonly granted: Map<number, Set<number>>;
   /** The terms in which this process may start an election without a pre-vote, because it received a TimeoutNow message. */
   readonly transferTerms: Set<number>;
-  /** The last message received from a leader, with its arrival time on this process's clock. */
-  leader: { readonly id: number; readonly term: number; readonly atMs: number } | null;
+  /** The last message received from a leader, with the end of its guaranteed lease on this process's clock. */
+  leader: { readonly id: number; readonly term: number; readonly leaseEndMs: number } | null;
   /**
    * Records, for each vote request, whether the request arrived at least once while no leader lease was in effect. The network
    * may deliver a request more than once.
@@ -32,11 +32,15 @@ interface Heard {
 }
 
 /**
- * The fraction of the election timeout (20 ticks) during which the leader lease is guaranteed to hold. Two ticks are subtracted
- * for rounding. More are subtracted because a process that resumes from a pause handles its queued messages first, and only
- * then counts the ticks that it missed (quorum-driver.ts).
+ * The fraction of the election timeout (20 ticks) during which the leader lease is guaranteed to hold. The rest allows for
+ * rounding and for late timers.
  */
 const leaseShare = 15 / 20;
+/**
+ * The same for a message that waited for a paused process. The process handles it first, and then counts up to seven of the ticks
+ * that it missed (quorum-ticker.ts). Two more are subtracted for rounding.
+ */
+const leaseShareAfterPause = 11 / 20;
 
 export class QuorumMessages implements Family {
   readonly #cluster: SimCluster;
@@ -104,7 +108,10 @@ export class QuorumMessages implements Family {
   #leaderContactOf(process: SimProcess, { frame, term }: { frame: QuorumFrame; term: number }): Heard['leader'] {
     const quorum = this.#quorumOf(process);
     if (quorum === null || term < quorum.status.term) return null;
-    return { id: frame.from, term, atMs: process.clock.monotonicMs() };
+    const { plan, world } = this.#cluster;
+    const share = world.loop.nowMs <= process.pausedUntilMs ? leaseShareAfterPause : leaseShare;
+    const leaseMs = share * Number(plan.settings['controller.quorum.election.timeout.ms']);
+    return { id: frame.from, term, leaseEndMs: process.clock.monotonicMs() + leaseMs };
   }
 
   #onVoteRequest(process: SimProcess, request: string): void {
@@ -120,8 +127,7 @@ export class QuorumMessages implements Family {
     const { role, leaderId, term } = quorum.status;
     if (role === 'leader') return true;
     if (leader === null || leader.id !== leaderId || leader.term !== term) return false;
-    const electionMs = Number(this.#cluster.plan.settings['controller.quorum.election.timeout.ms']);
-    return process.clock.monotonicMs() - leader.atMs < electionMs * leaseShare;
+    return process.clock.monotonicMs() < leader.leaseEndMs;
   }
 
   #onSent(process: SimProcess, frame: QuorumFrame): void {
