@@ -240,12 +240,19 @@ export class ProducerSender {
 
   /** Starts adding new partitions to the transaction. Returns true if sending must wait for that. */
   #maybeAddPartitions(): boolean {
-    const { transaction, queues } = this.#setup;
+    const { transaction, queues, cluster } = this.#setup;
     if (transaction === undefined || !transaction.addsPartitions()) return false;
     const added = [...queues.values()].filter((queue) => queue.canSend && !this.#addedPartitions.has(queue));
     if (added.length === 0) return false;
     this.#pauseFor(async () => {
-      await transaction.addPartitions(added);
+      try {
+        await transaction.addPartitions(added);
+      } catch (error) {
+        // With a closed cluster the call fails at once, so retrying without a backoff would spin.
+        const backoffMs = cluster.backoffMs(this.#consecutiveFailures++);
+        if (isRetriable(error)) await sleepUnlessAborted(this.#platform.scheduler, backoffMs, undefined);
+        throw error;
+      }
       for (const queue of added) this.#addedPartitions.add(queue);
     });
     return true;

@@ -274,3 +274,19 @@ test('metrics reflect an open transaction and its completion', async (t) => {
     await cluster.waitFor(line, () => shows(line));
   await producer.close();
 });
+
+test('a producer whose cluster was closed backs off while it cannot add a partition', async (t) => {
+  const cluster = await clusterFor(t, { topics: ['orders'] });
+  await updateFeatures(await cluster.client(), [{ name: 'transaction.version', level: 1, downgrade: 'safe' }]);
+  const client = await Cluster.connect({ bootstrapServers: cluster.bootstrapServers });
+  const options = { transactionalId: 'one', lingerMs: 50, deliveryTimeoutMs: 1_000 };
+  const producer = await TransactionalProducer.open(client, options);
+  await client.topic('orders');
+  const lookups = t.mock.method(client, 'coordinatorOf');
+  producer.begin();
+  const failure = assert.rejects(producer.send({ topic: 'orders', partition: 0, value: 'late' }));
+  await client.close();
+  await failure;
+  const attempts = lookups.mock.callCount();
+  assert.ok(attempts > 0 && attempts < 20, `${attempts} attempts`);
+});
