@@ -16,7 +16,7 @@ import { ErrorCode, isError } from '@jackdaw/protocol';
 import type { ReadingBroker } from './reading-broker.ts';
 import { findLeaderPartitionInEpoch } from '../replica/epoch-lookup.ts';
 import { findTopic } from '../replica/topic-lookup.ts';
-import { mayMissRecords } from '../replica/isolated-leader.ts';
+import { mayBeBehindConsumer } from '../replica/isolated-leader.ts';
 import type { Partition } from '../replica/partition.ts';
 import { authorizeDelayedRead, type DelayedReader } from './delayed-records.ts';
 import type { FetchPartition } from './fetch-sessions.ts';
@@ -99,14 +99,18 @@ function readFrom(
   const maxOffset = limits.isCommittedOnly ? bounds.lastStableOffset : bounds.highWatermark;
   if (requested.lastFetchedEpoch >= 0) {
     const end = replica.reader.endOffsetForEpoch(requested.lastFetchedEpoch);
-    if (end.leaderEpoch < 0) return failed(ErrorCode.OFFSET_OUT_OF_RANGE);
+    if (end.leaderEpoch < 0) {
+      return failed(
+        mayBeBehindConsumer(broker, replica.leader) ? ErrorCode.NOT_LEADER_OR_FOLLOWER : ErrorCode.OFFSET_OUT_OF_RANGE,
+      );
+    }
     if (end.leaderEpoch < requested.lastFetchedEpoch || end.endOffset < requested.fetchOffset) {
       return emptyRead(bounds, { epoch: end.leaderEpoch, endOffset: end.endOffset });
     }
   }
   // This leader may be stale. OFFSET_OUT_OF_RANGE would make the consumer reset its offset and re-read or skip records (A26).
   const isAhead = requested.fetchOffset > replica.bounds.logEndOffset;
-  if (isAhead && replica.leader !== null && mayMissRecords(broker, replica.leader)) {
+  if (isAhead && mayBeBehindConsumer(broker, replica.leader)) {
     return failed(ErrorCode.NOT_LEADER_OR_FOLLOWER);
   }
   if (requested.fetchOffset < replica.bounds.logStartOffset || isAhead) {

@@ -37,6 +37,14 @@ export function mayMissRecords({ lifecycle }: Services, leader: PartitionLeader)
 }
 
 /**
+ * Whether a consumer that is ahead of this leader may have read from its successor. A silent broker is sidelined long before its
+ * session expires.
+ */
+export function mayBeBehindConsumer({ lifecycle }: Services, leader: PartitionLeader | null): boolean {
+  return leader !== null && leader.replicas.length > 1 && (lifecycle.isOutOfTouch || lifecycle.isCutOff);
+}
+
+/**
  * Fails the waiting producers that cannot be acknowledged. It runs in time slices, because there may be ten thousand
  * partitions.
  */

@@ -48,7 +48,7 @@ function slowBroker() {
   replica.open(log as unknown as PartitionLog, 0);
   replica.changeRole(leading(leader));
   const image = { topicByName: () => ({ id: 'an id', partitions: new Map([[0, {}]]) }) };
-  const lifecycle = { isOutOfTouch: false };
+  const lifecycle = { isOutOfTouch: false, isCutOff: false };
   const responseMemory = new ResponseMemory(systemPlatform);
   const readAhead = new ReadAhead({ setTimer: () => ({ cancel: () => undefined }) });
   const [replicas, topicConfigs] = [{ getById: () => replica }, { of: () => ({ isRestoreIncomplete: false }) }];
@@ -105,6 +105,8 @@ test('A26: an isolated leader does not return OFFSET_OUT_OF_RANGE beyond its log
   assert.equal(await errorCodeFor(11), ErrorCode.OFFSET_OUT_OF_RANGE);
   lifecycle.isOutOfTouch = true;
   assert.equal(await errorCodeFor(11), ErrorCode.NOT_LEADER_OR_FOLLOWER);
+  Object.assign(lifecycle, { isOutOfTouch: false, isCutOff: true });
+  assert.equal(await errorCodeFor(11), ErrorCode.NOT_LEADER_OR_FOLLOWER, 'it may have been sidelined');
 });
 
 test('a follower checks the leader epoch before returning NOT_LEADER_OR_FOLLOWER, as in Kafka', async () => {
