@@ -188,7 +188,7 @@ test('a new node joins a recovered quorum, and gets an id that the lost metadata
   }
 });
 
-test('empty nodes join the quorum at their bootstrap servers, although they are a majority of their configured voters', async (t) => {
+test('empty nodes join the quorum at their bootstrap servers, although they could form one of their own', async (t) => {
   const cluster = await startCluster({ brokers: 1 });
   t.after(() => cluster.stop());
   const { rpcPort, clusterId } = cluster.broker(1).broker ?? assert.fail('not running');
