@@ -92,7 +92,7 @@ export async function loadServerConfig(
   if (args.join !== undefined && loaded.config.bootstrapServers.length === 0) {
     throw new UsageError(`--join ${args.join}: that is this node's own address`, 'specify another node of the cluster');
   }
-  // Voters that are told to join each other may still form their first cluster. Any other address names a running one.
+  // A new cluster can still form if --join lists only configured voters. Any other address must belong to a running cluster.
   const { voters, bootstrapServers } = loaded.config;
   const voterAddresses = new Set(voters.map(({ host, port }) => `${bracketed(host)}:${port}`));
   const mustJoin = args.join !== undefined && voters.length > 0 && bootstrapServers.some((one) => !voterAddresses.has(one));
