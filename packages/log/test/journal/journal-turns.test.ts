@@ -2,6 +2,7 @@
 import { ManualClock } from '@jackdaw/base';
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { StorageError } from '../../src/disk/fs.ts';
 import { MemoryFs } from '../../src/disk/memory-fs.ts';
 import { readJournal } from '../../src/journal/found-journal.ts';
 import { SyncJournal, type Journaled } from '../../src/journal/sync-journal.ts';
@@ -64,4 +65,31 @@ test('B1: a journal file is reused only when every log in it has been synced', a
   journal.beginSettling(logNamed('b-0'))();
   await journal.writeControlEntries();
   assert.deepEqual([...readJournal(fs, '/data').ranges.keys()], ['b-0']);
+});
+
+test('B10: the name of a deleted log can be reused as soon as a full disk has room again', async () => {
+  const fs = new MemoryFs();
+  fs.makeDirectory('/data');
+  let isFull = false;
+  const journal = new SyncJournal<Journaled>({
+    fs,
+    clock: new ManualClock(),
+    directory: '/data',
+    secret: 'AbCdEfGhIjKlMnOpQrStUv',
+    expectRoom: () => {
+      if (isFull) throw new StorageError('noSpace', '/data', 'the disk is full');
+    },
+    onFailure: (error) => assert.fail(error),
+  });
+  journal.open();
+  const log = logNamed('a-0');
+  while (journal.begin([log]) === null) await nextTurn();
+  await journal.busy;
+  journal.forget(log);
+
+  isFull = true;
+  await assert.rejects(journal.forgetName('a-0'), { kind: 'noSpace' });
+  isFull = false;
+  await journal.forgetName('a-0');
+  assert.equal(readJournal(fs, '/data').ranges.get('a-0')?.get(''), undefined);
 });
