@@ -273,6 +273,7 @@ export class LogManager {
     cleanupLimitOf: (log: PartitionLog) => Offset,
     directories = this.#directories,
     expiryLimitOf?: (log: PartitionLog) => Offset,
+    onStartRaised?: (log: PartitionLog) => void,
   ): Promise<void> {
     const trustedMs = this.trustedWallMs(nowMs);
     const nextTurn = (): Promise<void> => new Promise((resolve) => this.#options.defer(resolve));
@@ -282,7 +283,8 @@ export class LogManager {
       // The topic may have been deleted since this loop started.
       if (log.isOffline || this.directoryOf(log) === undefined) continue;
       try {
-        await log.upkeep.retain(trustedMs, cleanupLimitOf(log), expiryLimitOf?.(log));
+        const { deletedSegments } = await log.upkeep.retain(trustedMs, cleanupLimitOf(log), expiryLimitOf?.(log));
+        if (deletedSegments > 0) onStartRaised?.(log);
       } catch (error) {
         // A full disk must not stop other logs from freeing space, and a failed disk has already gone offline.
         if (!(error instanceof StorageError)) throw error;

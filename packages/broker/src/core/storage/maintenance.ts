@@ -72,6 +72,8 @@ export class Maintenance {
       const replica = broker.replicas.ofLog(log);
       return replica === undefined ? 0 : limitExpiry(replica);
     };
+    // A follower joins the ISR only with the leader's log start offset (B14), and an idle partition has no append to carry it.
+    const onStartRaised = (log: PartitionLog): void => broker.replicas.ofLog(log)?.notifyLogStart();
     const inEachDirectory = ({ run, ...job }: DirectoryJob): Job[] =>
       broker.logManager.directories.map((directory) => ({ ...job, run: () => run(directory) }));
     return [
@@ -89,7 +91,8 @@ export class Maintenance {
       ...inEachDirectory({
         name: 'retention',
         intervalMs: () => view.number('log.retention.check.interval.ms'),
-        run: (directory) => broker.logManager.runRetention(broker.clock.wallMs(), cleanupLimitOf, [directory], expiryLimitOf),
+        run: (directory) =>
+          broker.logManager.runRetention(broker.clock.wallMs(), cleanupLimitOf, [directory], expiryLimitOf, onStartRaised),
       }),
       ...inEachDirectory({
         name: 'removal of deleted files',
