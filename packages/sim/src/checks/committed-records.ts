@@ -32,9 +32,12 @@ export class CommittedRecords {
     const former = last?.isGone === true ? undefined : last;
     const survived = Math.min(former?.durable ?? 0, log.logEndOffset);
     const durable = Math.max(log.durableOffset, survived);
-    // A node that was down while the partition was reassigned away still opens its log at startup, and then deletes it. Mark the
+    // A node that has not learned yet that the partition was reassigned away still opens its log, and then deletes it. Mark the
     // replica as gone, so that starting from an empty log later does not count as data loss.
-    const isGone = !ghost.registration.replicas.includes(live.node.id);
+    const { topicId, partition } = seen.localReplica;
+    const knownEpoch = live.services.image().topicsById.get(topicId)?.partitions.get(partition)?.partitionEpoch ?? Infinity;
+    const isRemovalAhead = knownEpoch < (ghost.removalEpochs.get(live.node.id) ?? -1);
+    const isGone = isRemovalAhead || !ghost.registration.replicas.includes(live.node.id);
     const holder: Holder = { durable, survived, isGone, endOffset: log.logEndOffset, mirror: new LogMirror(log) };
     ghost.holders.set(live.node.id, holder);
     this.#read(seen, holder, log);

@@ -50,6 +50,8 @@ export class GhostPartition {
   readonly holders = new Map<number, Holder>();
   /** The replica that a reassignment last removed from each node, and the last leader epoch in which it was assigned. */
   readonly removedHolders = new Map<number, { readonly holder: Holder; readonly leaderEpoch: number }>();
+  /** Maps each node to the partition epoch that last removed it from the replicas. */
+  readonly removalEpochs = new Map<number, number>();
   /** Maps each node to the latest leader epoch in which it has led or followed, across restarts. */
   readonly newestRoles = new Map<number, number>();
   /**

@@ -191,6 +191,8 @@ export class MetadataSafety implements Family {
       if (step.isVerdict) expectSafeVerdict(change, this.image.brokers);
       if (after.leader >= 0 && after.leader !== ghost.registration.leader) this.#onElected(ghost, after, step);
     }
+    for (const id of ghost.registration.replicas)
+      if (!after.replicas.includes(id)) ghost.removalEpochs.set(id, after.partitionEpoch);
     for (const [id, holder] of ghost.holders) {
       if (holder.isGone || after.replicas.includes(id)) continue;
       holder.isGone = true;
