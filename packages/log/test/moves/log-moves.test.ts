@@ -199,6 +199,24 @@ test('B9: a move stops if either disk fails, and the log survives the failure of
   }
 });
 
+test('a move undoes its renames and starts over if the log is rewritten between them', async () => {
+  for (const renamed of ['/two/orders-0', '/one/orders-0.']) {
+    const fs = new MemoryFs();
+    const { manager, log } = await withLog(fs);
+    const rename = fs.rename.bind(fs);
+    let times = 0;
+    fs.rename = (from, to) => {
+      rename(from, to);
+      if (!(renamed.endsWith('.') ? to.startsWith(renamed) : to === renamed) || times++ > 0) return;
+      log.current.copy?.onRewritten();
+      queueMicrotask(() => append(log, batchOf(['in between'])));
+    };
+    assert.equal((await move(manager, log)).kind, 'moved');
+    assert.deepEqual([times, log.directory, log.logEndOffset], [2, '/two/orders-0', 21], renamed);
+    assert.match((await readAll(log)).toString(), /in between/);
+  }
+});
+
 test('a cancelled move leaves exactly one log and no copy', async () => {
   const fs = new MemoryFs();
   const { manager, log } = await withLog(fs);

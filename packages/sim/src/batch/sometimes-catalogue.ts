@@ -386,7 +386,6 @@ const uncommon: readonly string[] = [
 /** Hit fewer than fifteen times per thousand seeds, or by only a few seeds. */
 const rarest: readonly string[] = [
   'broker: a stream opened during a ping',
-  'broker: copy of a log could not follow it',
   'broker: delivery delay removed',
   'broker: elected in an epoch that its log has reached',
   'broker: groups given up while they were loaded',
@@ -412,19 +411,13 @@ const rarest: readonly string[] = [
   'groups: none of the static members has joined',
   'log: batch proved wrong by a later one',
   'log: copy fell out of step',
-  'log: copy lost while it was about to take the place of its log',
-  'log: copy takes the place of a log that is gone',
   'log: follower ends inside of what its leader has compacted',
-  'log: future replica truncated with its log',
   'log: given up while it was being closed',
   'log: more keys than a compaction can hold',
   'log: records below the recovery point are gone',
   'log: torn end cut',
-  'log: two logs of one partition found at the start',
-  'raft: new voter does not catch up',
   'raft: peer has lost what it had acknowledged',
   'raft: pre-vote lost',
-  'raft: removed leader steps down without a successor',
   'raft: removed voter learns of a leader',
   'raft: snapshot made too late',
   'raft: snapshot was not delivered',
@@ -442,3 +435,18 @@ export const sometimesCatalogue: RequiredPoints = new Map([
   ...uncommon.map((point) => [point, 1_000] as const),
   ...rarest.map((point) => [point, 5_000] as const),
 ]);
+
+/** The points that 5,000 seeds do not reach, by the test file in `packages/` that must reach them instead. */
+export const pointsOfTests: Readonly<Record<string, readonly string[]>> = {
+  'broker/dist/test/core/replica/directory-moves.test.js': ['broker: copy of a log could not follow it'],
+  'log/dist/test/moves/log-moves.test.js': [
+    'log: copy lost while it was about to take the place of its log',
+    'log: copy takes the place of a log that is gone',
+    'log: future replica truncated with its log',
+    'log: two logs of one partition found at the start',
+  ],
+  'raft/dist/test/stalled-changes.test.js': [
+    'raft: new voter does not catch up',
+    'raft: removed leader steps down without a successor',
+  ],
+};

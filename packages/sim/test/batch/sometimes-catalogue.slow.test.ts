@@ -2,13 +2,14 @@
  * Tests that the catalogue of coverage points matches the `sometimes` calls in the sources.
  */
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { sometimesCatalogue } from '../../src/batch/sometimes-catalogue.ts';
+import { pointsOfTests, sometimesCatalogue } from '../../src/batch/sometimes-catalogue.ts';
 import { scenarios } from '../../src/scenarios/table.ts';
 
-const points = [...sometimesCatalogue.keys()];
+const points = [...sometimesCatalogue.keys(), ...Object.values(pointsOfTests).flat()];
 const packages = fileURLToPath(new URL('../../../../', import.meta.url));
 
 /** Maps each name passed to the function `mark` to the source files that use it. */
@@ -36,6 +37,16 @@ function sourcesOf(directory: string): string[] {
 test('the catalogue lists exactly the coverage points in the sources', () => {
   const marked = [...marksIn('sometimes').keys()].sort();
   assert.deepEqual(points.toSorted(), marked);
+});
+
+test('each coverage point that is left to a test file is reached by it', () => {
+  const printPoints = `import { setProbes } from '${new URL('../../../../base/dist/src/index.js', import.meta.url).href}';
+    setProbes({ sometimes: (name) => console.log(name), buggify: () => false });`;
+  for (const [file, expected] of Object.entries(pointsOfTests)) {
+    const args = ['--import', `data:text/javascript,${encodeURIComponent(printPoints)}`, packages + file];
+    const output = execFileSync(process.execPath, args, { encoding: 'utf8', env: {}, maxBuffer: 64 << 20 });
+    for (const point of expected) assert.ok(output.includes(`${point}\n`), `${file} does not reach "${point}"`);
+  }
 });
 
 test('the rarest coverage points are a small subset of the catalogue', () => {
