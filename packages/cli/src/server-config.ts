@@ -1,16 +1,18 @@
 /**
  * Defines the options of the `server` commands, and loads the broker config from them, the environment and a config file.
  */
+import { lookup } from 'node:dns/promises';
 import { statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import type { Argv } from 'yargs';
 import type { BrokerConfig, LoadedConfig } from '@jackdaw/broker';
+import { parseAddress } from '@jackdaw/client';
 import { fromBroker } from './broker-package.ts';
 import type { Context } from './command.ts';
 import { CommandError, exitCodes, UsageError } from './failure.ts';
 import type { GlobalArgs } from './global-args.ts';
 import { integer, repeated, text } from './input/options.ts';
-import { bracketed, instanceDirectory, instanceSettings, unitSettings } from './server-instance.ts';
+import { instanceDirectory, instanceSettings, unitSettings } from './server-instance.ts';
 
 export interface ServerArgs extends GlobalArgs {
   readonly config: string | undefined;
@@ -94,9 +96,23 @@ export async function loadServerConfig(
   }
   // A new cluster can still form if --join lists only configured voters. Any other address must belong to a running cluster.
   const { voters, bootstrapServers } = loaded.config;
-  const voterAddresses = new Set(voters.map(({ host, port }) => `${bracketed(host)}:${port}`));
-  const mustJoin = args.join !== undefined && voters.length > 0 && bootstrapServers.some((one) => !voterAddresses.has(one));
+  const mustJoin = args.join !== undefined && voters.length > 0 && !(await areAllVoters(bootstrapServers, voters));
   return mustJoin ? { ...loaded, config: { ...loaded.config, mustJoin } } : loaded;
+}
+
+/** Whether each `host:port` belongs to a voter, by its name or by an IP address that the name resolves to. */
+async function areAllVoters(addresses: readonly string[], voters: BrokerConfig['voters']): Promise<boolean> {
+  const spellingsOf = async (host: string): Promise<string[]> => {
+    const resolved = await lookup(host, { all: true }).catch(() => []);
+    return [host.toLowerCase(), ...resolved.map(({ address }) => address)];
+  };
+  for (const { host, port } of addresses.map(parseAddress)) {
+    const candidates = voters.filter((voter) => voter.port === port).map((voter) => voter.host);
+    if (candidates.includes(host)) continue;
+    const [spellings = [], ...ofVoters] = await Promise.all([host, ...candidates].map(spellingsOf));
+    if (!ofVoters.flat().some((spelling) => spellings.includes(spelling))) return false;
+  }
+  return true;
 }
 
 /**

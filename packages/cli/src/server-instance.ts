@@ -131,6 +131,6 @@ function addressOf(name: string, host: string, port: number): string {
   return `${name}://${bracketed(host)}:${port}`;
 }
 
-export function bracketed(host: string): string {
+function bracketed(host: string): string {
   return host.includes(':') && !host.startsWith('[') ? `[${host}]` : host;
 }

@@ -299,6 +299,24 @@ test('with --join and an address that is not a configured voter, a voter takes n
   assert.match(await fetchText(adminPort, '/health/ready'), /^503.*started with --join/s);
 });
 
+test('new voters form a cluster if --join names one of them, however its host is spelled', async (context) => {
+  const [first, second, ...ports] = await freePorts(4);
+  const voters = `controller.quorum.voters=1@127.0.0.1:${first},2@127.0.0.1:${second}`;
+  const nodes = [];
+  for (const [at, [own, other]] of [
+    [first, `127.0.0.1:${second}`],
+    [second, `localhost:${first}`],
+  ].entries()) {
+    const { start } = await newMachine(context);
+    const listeners = `listeners=PLAINTEXT://127.0.0.1:${ports[at]},CONTROLLER://127.0.0.1:${own}`;
+    nodes.push(start('--set', listeners, '--node-id', String(at + 1), '--set', voters, '--join', String(other)));
+  }
+  for (const node of nodes) await until('it serves', () => node.output.stdout.includes('unfenced: clients are served'));
+  const cluster = await Cluster.connect({ bootstrapServers: `127.0.0.1:${ports[0]}` });
+  context.after(() => cluster.close());
+  assert.equal((await describeQuorum(cluster)).voters.length, 2);
+});
+
 test('a sole voter that has lost its data is not restarted into a new cluster', needsSignals, async (context) => {
   const { start, directory, adminPort } = await newMachine(context);
   const unit = start('--brokers', '2', '--node-id', '1');
