@@ -32,6 +32,7 @@ import {
 } from '../output/record-format.ts';
 import { registryOption } from '../schema/registry-client.ts';
 import { SchemaDecoder } from '../schema/schema-decoder.ts';
+import { ClientConfig } from '../scripts/console/client-config.ts';
 
 export const command = defineCommand({
   build: (yargs) =>
@@ -52,7 +53,10 @@ export const command = defineCommand({
       .option('format', { ...text('format', 'json, csv, or a format string such as "%t[%p]@%o %k=%v"'), alias: 'f' })
       .options(filterOptions)
       .option('range', repeated('Read only these offsets, such as 0:17-42,2:5, in timestamp order, and exit'))
-      .option('isolation-level', text('isolation-level', 'read_uncommitted or read_committed; overrides isolation.level'))
+      .option(
+        'isolation-level',
+        text('isolation-level', 'read_uncommitted (default) or read_committed; overrides isolation.level'),
+      )
       .option('raw', flag('Print the stored bytes: do not decode schemas, or escape control characters on a terminal'))
       .option('schema-registry', registryOption)
       .option('formatter-property', { ...repeated('print.key=true, print.offset=true, key.separator=…'), alias: 'property' }),
@@ -62,10 +66,12 @@ export const command = defineCommand({
     const share = shareChoiceOf({ ...args });
     const names = namesFrom(args.topics, args.topic);
     if (names.length === 0 && args.include === undefined) throw new MissingName('topic');
-    const wantsCommitted = context.properties.get('isolation.level')?.trim().toLowerCase() === 'read_committed';
-    const isolationLevel = args['isolation-level'] ?? (wantsCommitted ? 'read_committed' : 'read_uncommitted');
+    const isolationLevel =
+      args['isolation-level'] ?? new ClientConfig(context).choice('isolation.level', ['read_uncommitted', 'read_committed']);
     if (isolationLevel !== 'read_uncommitted' && isolationLevel !== 'read_committed')
       throw new UsageError('--isolation-level must be read_uncommitted or read_committed');
+    if (share !== null && isolationLevel === 'read_committed')
+      context.out.warn('--share ignores isolation.level: set the group config share.isolation.level instead');
     const ranges = parseOffsetRanges(args);
     const filter = acceptedRecords(args);
     const expression =
