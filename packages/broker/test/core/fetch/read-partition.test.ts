@@ -109,6 +109,16 @@ test('A26: an isolated leader does not return OFFSET_OUT_OF_RANGE beyond its log
   assert.equal(await errorCodeFor(11), ErrorCode.NOT_LEADER_OR_FOLLOWER, 'it may have been sidelined');
 });
 
+test('A26: an isolated leader does not return OFFSET_OUT_OF_RANGE for an epoch that it does not know', async () => {
+  const { broker, localReplica, lifecycle } = slowBroker();
+  localReplica.reader.endOffsetForEpoch = () => ({ leaderEpoch: -1, endOffset: -1 });
+  const errorCode = async (): Promise<number> =>
+    (await readPartition(broker, { ...requested, lastFetchedEpoch: 6 }, limits)).errorCode;
+  assert.equal(await errorCode(), ErrorCode.OFFSET_OUT_OF_RANGE);
+  lifecycle.isCutOff = true;
+  assert.equal(await errorCode(), ErrorCode.NOT_LEADER_OR_FOLLOWER);
+});
+
 test('a follower checks the leader epoch before returning NOT_LEADER_OR_FOLLOWER, as in Kafka', async () => {
   const { broker, localReplica: replica } = slowBroker();
   replica.changeRole({ kind: 'none' });
