@@ -50,6 +50,8 @@ export class LogMoves {
   readonly #options: LogMovesOptions;
   /** The moves in progress, keyed by log name. Clearing a move's flag cancels it. */
   readonly #running = new Map<string, { isWanted: boolean; readonly end: Promise<unknown> }>();
+  /** The last pending `begin` or `cancel` of each log name. They take turns, and no move starts until they have finished. */
+  readonly #changes = new Map<string, Promise<void>>();
   /** The copies found at startup. After `openFound`, only those without a source log remain. */
   #orphans: Orphan[] = [];
   #isClosed = false;
@@ -79,10 +81,27 @@ export class LogMoves {
   }
 
   /** Creates an empty copy in `to`, cancelling any move to another directory. `run` fills it. Rejects with StorageError. */
-  async begin(log: PartitionLog, to: LogDirectory): Promise<void> {
+  begin(log: PartitionLog, to: LogDirectory): Promise<void> {
+    return this.#inTurn(log, () => this.#begin(log, to));
+  }
+
+  /** Cancels the log's move and deletes its copy. Rejects with StorageError. */
+  cancel(log: PartitionLog): Promise<void> {
+    return this.#inTurn(log, () => this.#cancel(log));
+  }
+
+  #inTurn({ name }: PartitionLog, change: () => Promise<void>): Promise<void> {
+    const result = this.#changes.get(name)?.then(change) ?? change();
+    const forget = (): void => void (this.#changes.get(name) === settled && this.#changes.delete(name));
+    const settled = result.then(forget, forget);
+    this.#changes.set(name, settled);
+    return result;
+  }
+
+  async #begin(log: PartitionLog, to: LogDirectory): Promise<void> {
     const before = this.of(log);
     if (before?.to === to || to.logs.get(log.name) === log) return;
-    if (before !== undefined) await this.cancel(log);
+    if (before !== undefined) await this.#cancel(log);
     const { fs, newUuid } = this.#options;
     const { topicName = '', partition = 0 } = parsePartitionDirectory(log.name) ?? {};
     const path = join(to.path, futureDirectoryName(topicName, partition, uniqueSuffix(newUuid)));
@@ -98,8 +117,7 @@ export class LogMoves {
     }
   }
 
-  /** Cancels the log's move and deletes its copy. Rejects with StorageError. */
-  async cancel(log: PartitionLog): Promise<void> {
+  async #cancel(log: PartitionLog): Promise<void> {
     const running = this.#running.get(log.name);
     if (running !== undefined) running.isWanted = false;
     await running?.end;
@@ -110,6 +128,7 @@ export class LogMoves {
 
   /** Fills the log's copy and swaps it in. Only one move runs per log at a time. Rejects with StorageError. */
   async run(log: PartitionLog, pace: MoveThrottle): Promise<MoveOutcome> {
+    while (this.#changes.has(log.name)) await this.#changes.get(log.name);
     const move = this.of(log);
     const from = this.#options.directories.find(({ logs }) => logs.get(log.name) === log);
     if (move === undefined || from === undefined || this.#isClosed || this.#running.has(log.name)) return { kind: 'interrupted' };

@@ -217,6 +217,21 @@ test('a move undoes its renames and starts over if the log is rewritten between 
   }
 });
 
+test('a move that starts while it is being cancelled does not write to the deleted copy', async () => {
+  const { manager, log } = await withLog(new MemoryFs());
+  await manager.moves.begin(log, manager.directories[1]!);
+  await nextTurn();
+  const [, outcome] = await Promise.all([manager.moves.cancel(log), manager.moves.run(log, unthrottled)]);
+  assert.deepEqual([outcome.kind, log.directory, log.current.isMoving], ['interrupted', '/one/orders-0', false]);
+});
+
+test('a repeated request for a move creates only one copy', async () => {
+  const fs = new MemoryFs();
+  const { manager, log } = await withLog(fs);
+  await Promise.all([1, 2].map(() => manager.moves.begin(log, manager.directories[1]!)));
+  assert.equal(fs.list('/two').filter((name) => name.endsWith('-future')).length, 1);
+});
+
 test('a cancelled move leaves exactly one log and no copy', async () => {
   const fs = new MemoryFs();
   const { manager, log } = await withLog(fs);
