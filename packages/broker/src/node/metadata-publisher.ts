@@ -172,7 +172,8 @@ export class MetadataPublisher {
   }
 }
 
-function desiredOf(registration: PartitionRegistration, nodeId: NodeId): DesiredPartition {
+/** Returns the state that a registration prescribes for the replica on `nodeId`. */
+export function desiredOf(registration: PartitionRegistration, nodeId: NodeId): DesiredPartition {
   const { leader, leaderEpoch, partitionEpoch, replicas, addingReplicas: adding, isr, elr } = registration;
   const directoryId = directoryOf(registration, nodeId);
   return {

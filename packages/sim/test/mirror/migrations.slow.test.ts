@@ -11,7 +11,7 @@ test('G1, G2: a copy continues after its configs are replaced, and after the sou
 });
 
 test('G3: after a forced promotion, no group is beyond the end of a partition', async () => {
-  for (const seed of [1, 2, 3]) assert.equal((await run(seed, [], true)).failure, null, `seed ${seed}`);
+  for (const seed of [1, 2, 3, 4, 5, 6]) assert.equal((await run(seed, [], true)).failure, null, `seed ${seed}`);
 });
 
 test('G4: a compacted topic is copied again after long pauses', async () => {
