@@ -5,6 +5,7 @@
 import { expectDefined, Prng } from '@jackdaw/base';
 import { openPoint, prepareRestore, type OpenPoint } from '@jackdaw/broker';
 import { deleteTopics, Producer } from '@jackdaw/client';
+import { StoreError } from '@jackdaw/store';
 import { CheckFailure } from '../checks/check.ts';
 import { inOwnTurn } from '../kernel/own-turn.ts';
 import { Trace } from '../kernel/trace.ts';
@@ -152,9 +153,10 @@ async function restoreNode(stage: TierStage, node: SimNode, { backupId, sequence
   const attempt = (): Promise<boolean> =>
     node.runCommand(async (config, platform) => {
       const store = platform.openStore(expectDefined(config.store, 'the node has a store'));
-      const point = await openPoint(store, platform, { backupId, point: { sequence }, encryptionKey }, (error) =>
-        stage.fail(error),
-      );
+      const open = (): Promise<OpenPoint> =>
+        openPoint(store, platform, { backupId, point: { sequence }, encryptionKey }, (error) => stage.fail(error));
+      // A restore gives up quickly if its first call to the store fails. An operator would run it again.
+      const point = await open().catch((error: unknown) => (error instanceof StoreError ? open() : Promise.reject(error)));
       await prepareRestore(config, platform, point, { brokerIds: ids, keepsTier: true }).run();
     });
   const interrupted = attempt();
