@@ -9,10 +9,11 @@
 import { writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { Cluster, electLeaders, Producer } from '@jackdaw/client';
+import { Cluster, Producer } from '@jackdaw/client';
 import { BenchCluster } from './cluster/bench-cluster.ts';
 import { jackdaw } from './cluster/jackdaw.ts';
 import { renderFailover, type Failover } from './report/failover-chart.ts';
+import { preferredLeaders } from './rows/failover-cycle.ts';
 import { longestGapMs } from './tools/ack-stream.ts';
 
 const picture = process.argv[2] ?? fileURLToPath(new URL('../../docs/failover.svg', import.meta.url));
@@ -59,11 +60,7 @@ try {
     failovers.push(await failOver(cluster));
     console.log(`the leader is killed: ${Math.round(failovers.at(-1)?.gapMs ?? 0)} ms without an acknowledgement`);
     cluster.broker(replicas[0] ?? 1).start();
-    await cluster.whenInSync([topic]);
-    await electLeaders(await cluster.admin(), 'preferred', [{ topic, partition: 0 }]);
-    await cluster.whenMetadata([topic], 'the preferred leader', (metadata) =>
-      metadata.topics.every(({ partitions }) => partitions[0]?.leaderId === replicas[0]),
-    );
+    await preferredLeaders(cluster, [topic]);
   }
   const middle = failovers.toSorted((a, b) => a.gapMs - b.gapMs)[Math.floor(cycles / 2)];
   if (middle !== undefined) writeFileSync(picture, renderFailover(middle));

@@ -57,7 +57,7 @@ export async function failoverGapMs(cluster: BenchCluster, { topics, victimKind 
 }
 
 /** Repeats the election, because a broker that has just restarted may not be in the ISR yet. */
-async function preferredLeaders(cluster: BenchCluster, topics: readonly string[]): Promise<void> {
+export async function preferredLeaders(cluster: BenchCluster, topics: readonly string[]): Promise<void> {
   const admin = await cluster.admin();
   const partitions = topics.map((topic) => ({ topic, partition: 0 }));
   await cluster.whenMetadata(topics, 'preferred leaders', async ({ topics: found }) => {
