@@ -156,7 +156,10 @@ async function restoreNode(stage: TierStage, node: SimNode, { backupId, sequence
       const open = (): Promise<OpenPoint> =>
         openPoint(store, platform, { backupId, point: { sequence }, encryptionKey }, (error) => stage.fail(error));
       // A restore gives up quickly if its first call to the store fails. An operator would run it again.
-      const point = await open().catch((error: unknown) => (error instanceof StoreError ? open() : Promise.reject(error)));
+      const point = await open().catch((error: unknown) => {
+        if (!(error instanceof StoreError)) throw error;
+        return open();
+      });
       await prepareRestore(config, platform, point, { brokerIds: ids, keepsTier: true }).run();
     });
   const interrupted = attempt();

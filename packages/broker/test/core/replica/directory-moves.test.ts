@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { defaultLogConfig, MemoryFs } from '@jackdaw/log';
 import { ConfigView } from '@jackdaw/metadata';
-import { DirectoryMoves, type DirectoryMoveEvents } from '../../../src/core/replica/directory-moves.ts';
+import { DirectoryMoves } from '../../../src/core/replica/directory-moves.ts';
 import type { Partition } from '../../../src/core/replica/partition.ts';
 import { ManualTimers } from '../../runtime/time/manual-timers.ts';
 import { openTestLogs } from '../../test-logs.ts';
@@ -27,7 +27,7 @@ test('a move whose copy diverges from the log is reported, and retried ten secon
     replicaOf: () => replica,
     onMoved: () => undefined,
     onCorrupt: () => undefined,
-    events: events as unknown as DirectoryMoveEvents,
+    events,
   });
   const divergence = new Error('the copy ends at offset 1, but the source log ends at offset 0');
   const run = logManager.moves.run.bind(logManager.moves);
