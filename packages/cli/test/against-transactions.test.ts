@@ -43,6 +43,8 @@ test('produce --transactional-id commits all records or none', { skip }, async (
   assert.equal(await committed(), '1\n2\n');
   const byProperty = `consume ${topic} --from-beginning --exit -X isolation.level=read_committed`;
   assert.equal((await run(byProperty)).stdout, '1\n2\n');
+  const uncommitted = await run(`consume ${topic} --from-beginning --exit`);
+  assert.deepEqual(await run(byProperty.replace('read_committed', '')), uncommitted);
   assert.match((await run(byProperty.replace('committed', 'commited'))).stderr, /"read_commited" is not supported/);
   assert.match(
     (await run(`consume ${topic} --share -g g --timeout-ms 1 -X isolation.level=read_committed`)).stderr,

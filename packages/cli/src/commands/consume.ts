@@ -66,8 +66,7 @@ export const command = defineCommand({
     const share = shareChoiceOf({ ...args });
     const names = namesFrom(args.topics, args.topic);
     if (names.length === 0 && args.include === undefined) throw new MissingName('topic');
-    const isolationLevel =
-      args['isolation-level'] ?? new ClientConfig(context).choice('isolation.level', ['read_uncommitted', 'read_committed']);
+    const isolationLevel = args['isolation-level'] ?? configuredIsolationLevel(new ClientConfig(context));
     if (isolationLevel !== 'read_uncommitted' && isolationLevel !== 'read_committed')
       throw new UsageError('--isolation-level must be read_uncommitted or read_committed');
     if (share !== null && isolationLevel === 'read_committed')
@@ -171,6 +170,12 @@ function recordWriter(context: Context, { format, properties, decoder }: WriterC
   const given = parsePairs(properties, '--formatter-property');
   for (const warning of unknownNames(given.keys(), formatterProperties, '--formatter-property')) context.out.warn(warning);
   return kafkaWriter(unescapeValues(given, formatterSeparators));
+}
+
+/** An empty `isolation.level`, which a template with an unset variable leaves behind, selects the default. */
+function configuredIsolationLevel(config: ClientConfig): SourceOptions['isolationLevel'] {
+  if (config.text('isolation.level') === '') return 'read_uncommitted';
+  return config.choice('isolation.level', ['read_uncommitted', 'read_committed']);
 }
 
 /** With `read_committed`, a partition ends at its last stable offset. */
