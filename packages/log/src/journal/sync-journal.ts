@@ -243,7 +243,7 @@ export class SyncJournal<Log extends Journaled> {
   /** Durably invalidates the entries for `name` before a new log with that name is created. Rejects with StorageError. */
   async forgetName(name: string): Promise<void> {
     this.#recordSettled(name, this.#nextNumber);
-    // There is no other way to create the log, so try the disk even if it was full a moment ago.
+    // The journal backs off after a full disk. The new log cannot be created without this write, so end the backoff.
     if (this.#pendingUpdates.has(name)) this.#pause = 0;
     while ((this.#pendingUpdates.has(name) || this.#syncingUpdates.has(name)) && this.#state === 'ready') {
       const syncing = this.#busy ?? this.writeControlEntries();
