@@ -41,11 +41,25 @@ test('produce --transactional-id commits all records or none', { skip }, async (
   assert.equal(broken.code, 1);
   assert.match(broken.stderr, /error: ABORTED: the transaction was aborted, so nothing was written: line 2/);
   assert.equal(await committed(), '1\n2\n');
-  const byProperty = `consume ${topic} --from-beginning --exit -X isolation.level=read_committed`;
-  assert.equal((await run(byProperty)).stdout, '1\n2\n');
-  const uncommitted = await run(`consume ${topic} --from-beginning --exit`);
-  assert.deepEqual(await run(byProperty.replace('read_committed', '')), uncommitted);
-  assert.match((await run(byProperty.replace('committed', 'commited'))).stderr, /"read_commited" is not supported/);
+});
+
+test('consume follows isolation.level, and warns about a misspelled one', { skip }, async () => {
+  const producer = await TransactionalProducer.open(cluster, { transactionalId: randomUUID() });
+  producer.begin();
+  await producer.send({ topic, value: 'aborted' });
+  await producer.abort();
+  for (const [value, level, warns] of [
+    ['READ_COMMITTED', 'read_committed', false],
+    ['', 'read_uncommitted', false],
+    ['read_commited', 'read_committed', true],
+    ['read-uncommited', 'read_uncommitted', true],
+    ['none', 'read_uncommitted', true],
+  ] as const) {
+    const { code, stdout, stderr } = await run(`consume ${topic} --from-beginning --exit -X isolation.level=${value}`);
+    assert.equal(code, 0, stderr);
+    assert.match(stdout, level === 'read_committed' ? /^1\n2\n$/ : /\naborted\n$/, value);
+    assert.match(stderr, warns ? new RegExp(`isolation.level is "${value}", .*; using ${level}`) : /^$/);
+  }
   assert.match(
     (await run(`consume ${topic} --share -g g --timeout-ms 1 -X isolation.level=read_committed`)).stderr,
     /--share ignores/,

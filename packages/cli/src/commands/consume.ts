@@ -20,7 +20,7 @@ import { acceptedRecords, warningsOfFilters } from '../input/accepted-records.ts
 import { parseOffsetRanges } from '../input/offset-ranges.ts';
 import { unescapeValues } from '../input/record-reader.ts';
 import { parseOffsetRange, warningsOfRange } from '../input/start-offset.ts';
-import { unknownNames } from '../input/suggest.ts';
+import { nearestName, unknownNames } from '../input/suggest.ts';
 import {
   formatterProperties,
   formatterSeparators,
@@ -32,7 +32,6 @@ import {
 } from '../output/record-format.ts';
 import { registryOption } from '../schema/registry-client.ts';
 import { SchemaDecoder } from '../schema/schema-decoder.ts';
-import { ClientConfig } from '../scripts/console/client-config.ts';
 
 export const command = defineCommand({
   build: (yargs) =>
@@ -66,7 +65,7 @@ export const command = defineCommand({
     const share = shareChoiceOf({ ...args });
     const names = namesFrom(args.topics, args.topic);
     if (names.length === 0 && args.include === undefined) throw new MissingName('topic');
-    const isolationLevel = args['isolation-level'] ?? configuredIsolationLevel(new ClientConfig(context));
+    const isolationLevel = args['isolation-level'] ?? configuredIsolationLevel(context);
     if (isolationLevel !== 'read_uncommitted' && isolationLevel !== 'read_committed')
       throw new UsageError('--isolation-level must be read_uncommitted or read_committed');
     if (share !== null && isolationLevel === 'read_committed')
@@ -172,10 +171,16 @@ function recordWriter(context: Context, { format, properties, decoder }: WriterC
   return kafkaWriter(unescapeValues(given, formatterSeparators));
 }
 
-/** An empty `isolation.level`, which a template with an unset variable leaves behind, selects the default. */
-function configuredIsolationLevel(config: ClientConfig): SourceOptions['isolationLevel'] {
-  if (config.text('isolation.level') === '') return 'read_uncommitted';
-  return config.choice('isolation.level', ['read_uncommitted', 'read_committed']);
+/**
+ * Returns the level that the client property `isolation.level` selects. Scripts written for 0.5.0 may pass any value, so a
+ * misspelled one selects the closest level, with a warning.
+ */
+function configuredIsolationLevel({ properties, out }: Context): string {
+  const configured = properties.get('isolation.level')?.trim() ?? '';
+  const level = nearestName(configured, ['read_uncommitted', 'read_committed']) ?? 'read_uncommitted';
+  if (configured !== '' && configured.toLowerCase() !== level)
+    out.warn(`isolation.level is ${JSON.stringify(configured)}, but must be read_uncommitted or read_committed; using ${level}`);
+  return level;
 }
 
 /** With `read_committed`, a partition ends at its last stable offset. */
