@@ -40,6 +40,8 @@ export interface ClusterSurvey extends ClusterDescription {
   readonly unreachableBrokers: readonly number[];
   /** The running brokers and voters that do not keep up with the metadata log. */
   readonly staleNodes: readonly number[];
+  /** The voters that are not brokers and have stopped fetching. Null if `quorum` is null. */
+  readonly offlineControllers: readonly number[] | null;
 }
 
 interface BrokerPosition {
@@ -119,8 +121,11 @@ async function surveyOnce(anyBroker: Cluster, listedBy = anyBroker): Promise<Clu
 
   const unfenced = described.brokers.filter(({ isFenced }) => !isFenced).map(({ nodeId }) => nodeId);
   const isFenced = (id: number): boolean => described.brokers.some((broker) => broker.nodeId === id && broker.isFenced);
+  const isBroker = (id: number): boolean => described.brokers.some(({ nodeId }) => nodeId === id);
   return {
     ...described,
+    // DescribeCluster names an arbitrary broker if the active controller is not one.
+    controllerId: quorum?.leaderId ?? described.controllerId,
     cluster,
     isCurrent: hasController && current.length > 0,
     hasController,
@@ -128,6 +133,7 @@ async function surveyOnce(anyBroker: Cluster, listedBy = anyBroker): Promise<Clu
     sickBrokers: [...sick.values()].sort((a, b) => a.brokerId - b.brokerId),
     unreachableBrokers: unfenced.filter((id) => !positions.has(id) || lost.has(id)),
     staleNodes: [...new Set([...staleBrokers, ...laggingVoters])].filter((id) => !isFenced(id)),
+    offlineControllers: quorum && silentVoters(quorum).filter((id) => !isBroker(id)),
     hasMissedBroker: hasController && unfenced.some((id) => !listed.includes(id)),
   };
 }

@@ -204,7 +204,7 @@ async function checkBrokers(context: Context, findings: Finding[]): Promise<void
 
 async function checkSickBrokers(cluster: Cluster): Promise<Finding[]> {
   try {
-    const { sickBrokers, staleNodes, hasController } = await surveyCluster(cluster);
+    const { sickBrokers, staleNodes, offlineControllers, hasController } = await surveyCluster(cluster);
     const stale = staleNodes.filter((id) => !sickBrokers.some(({ brokerId }) => brokerId === id));
     const noController: Finding = {
       verdict: 'warn',
@@ -220,6 +220,10 @@ async function checkSickBrokers(cluster: Cluster): Promise<Finding[]> {
       ...stale.map((id): Finding => {
         const remedy = 'check its disk, and its link to the controller';
         return { verdict: 'bad', step: 'health', text: `node ${id} has stale metadata`, remedy };
+      }),
+      ...(offlineControllers ?? []).map((id): Finding => {
+        const remedy = 'start it, or check its link to the active controller';
+        return { verdict: 'warn', step: 'health', text: `controller ${id} is down`, remedy };
       }),
     ];
   } catch (error) {

@@ -2,7 +2,7 @@
  * `jackdaw cluster health`: reports whether the cluster is healthy, with details.
  *
  * A cluster is healthy if every broker is up, reachable and current, none is sick or sidelined or has a failed disk, there is a
- * controller, and every partition has a leader, a full ISR and at least min.insync.replicas in sync.
+ * controller, every voter is up, and every partition has a leader, a full ISR and at least min.insync.replicas in sync.
  *
  * Replicas still being added by a reassignment are ignored. A quorum that cannot lose a voter is healthy, but causes a warning,
  * and so do replicas or voters that needlessly share a machine, a nearly full disk, and a limit that is nearly reached.
@@ -62,6 +62,8 @@ interface Health {
   readonly unreachableBrokers: readonly number[];
   /** The running brokers and voters whose metadata is outdated. */
   readonly staleNodes: readonly number[];
+  /** The dedicated controllers that are down. Null if the quorum could not be described. */
+  readonly offlineControllers: readonly number[] | null;
   /** The failed log directories, as `broker:path`. */
   readonly failedDisks: readonly string[];
   readonly leaderless: readonly string[];
@@ -129,7 +131,7 @@ export const command = defineCommand({
 
 async function readHealth(anyBroker: Cluster): Promise<Health> {
   const described = await surveyCluster(anyBroker);
-  const { cluster, quorum, sickBrokers, unreachableBrokers, staleNodes } = described;
+  const { cluster, quorum, sickBrokers, unreachableBrokers, staleNodes, offlineControllers } = described;
   // Trust this controller id only if the quorum responds. Without a quorum nothing updates the metadata, so it still lists the
   // last controller, and every broker as up.
   const controllerId = described.hasController ? described.controllerId : -1;
@@ -181,7 +183,7 @@ async function readHealth(anyBroker: Cluster): Promise<Health> {
     underReplicated: underReplicated.length,
     underMinIsr: underMinIsr.length,
   });
-  const isComplete = unreachableBrokers.length === 0 && staleNodes.length === 0;
+  const isComplete = [...unreachableBrokers, ...staleNodes, ...(offlineControllers ?? [])].length === 0;
   const [stuckSchedules, overdueQueues] = await Promise.all([
     findStuckSchedules(cluster),
     listOverdueQueues(cluster).catch(() => []),
@@ -197,6 +199,7 @@ async function readHealth(anyBroker: Cluster): Promise<Health> {
     sickBrokers,
     unreachableBrokers,
     staleNodes,
+    offlineControllers,
     failedDisks,
     leaderless,
     brokersToStart,
@@ -355,6 +358,10 @@ function toSheet(health: Health): Sheet {
           ...problemFacts(
             'Stale metadata',
             health.staleNodes.map((id) => `node ${id} does not keep up with the controller`),
+          ),
+          ...problemFacts(
+            'Voter down',
+            (health.offlineControllers ?? []).map((id) => `controller ${id} does not respond to the quorum's leader`),
           ),
           ['Failed disks', list(health.failedDisks), health.failedDisks.length > 0 ? 'bad' : 'plain'],
           ['Without leader', list(health.leaderless), health.leaderless.length > 0 ? 'bad' : 'plain'],

@@ -78,7 +78,7 @@ export const command = defineCommand({
     yargs
       .positional('id', {
         type: 'string',
-        describe: "The broker's node.id; by default, checks whether any one broker can be stopped",
+        describe: 'The node.id of a broker or controller; by default, checks whether any one can be stopped',
       })
       .option('machine', text('machine', 'Check all brokers on this machine, as if they stopped together'))
       .option('wait', { ...duration('wait', 'Wait up to this long until it is safe') }),
@@ -109,7 +109,8 @@ export const command = defineCommand({
 async function checkBroker(survey: ClusterSurvey, broker: number | null): Promise<Verdict> {
   const { cluster, brokers } = survey;
   const sick = sickNodes(survey);
-  if (broker !== null && !brokers.some(({ nodeId }) => nodeId === broker)) {
+  const isVoter = survey.quorum?.voters.some(({ replicaId }) => replicaId === broker) === true;
+  if (broker !== null && !isVoter && !brokers.some(({ nodeId }) => nodeId === broker)) {
     throw new UsageError(`broker ${broker} does not exist; the brokers are ${brokers.map(({ nodeId }) => nodeId).join(', ')}`);
   }
   const mayStop = (id: number): boolean => broker === null || id === broker;
