@@ -19,12 +19,13 @@ function voter(): {
   readonly state: { role: string; term: number; leaderId: number | null };
   readonly campaign: (term: number) => void;
   readonly wait: (ms: number) => void;
+  readonly pause: (ms: number) => void;
   readonly runCheck: () => void;
 } {
   const state = { role: 'follower', term: 1, leaderId: 3 as number | null };
-  let nowMs = 10_000;
+  const loop = { nowMs: 10_000 };
   let softState: object = {};
-  const process = { clock: { monotonicMs: () => nowMs } };
+  const process = { clock: { monotonicMs: () => loop.nowMs }, pausedUntilMs: 0 };
   const quorum = {
     status: state,
     get softState() {
@@ -32,7 +33,7 @@ function voter(): {
     },
   };
   const node = { id: 1, process, services: { quorum } };
-  const world: { quorumTap: QuorumTap | null } = { quorumTap: null };
+  const world = { loop, quorumTap: null as QuorumTap | null };
   const plan = { voters: [1, 2, 3], settings: { 'controller.quorum.election.timeout.ms': String(electionMs) } };
   const cluster = { plan, world, nodes: [node] };
   const check = new QuorumMessages(cluster as unknown as SimCluster);
@@ -43,7 +44,11 @@ function voter(): {
     send: (frame) => world.quorumTap?.onSent(process as unknown as Process, { from: 1, to: 2, ...frame }),
     state,
     campaign: (term) => (softState = { role: 'candidate', term, leaderId: null }),
-    wait: (ms) => (nowMs += ms),
+    wait: (ms) => (loop.nowMs += ms),
+    pause: (ms) => {
+      loop.nowMs += ms;
+      process.pausedUntilMs = loop.nowMs;
+    },
     runCheck: () => check.onEvent(live),
   };
 }
@@ -89,6 +94,21 @@ test('a pre-vote may be granted after the lease expires, and a leadership transf
   receive({ term: 3, preVote: {} });
   send({ term: 3, preVoteReply: { isGranted: true } });
   runCheck();
+});
+
+test('the lease is shorter only if the heartbeat waited for a paused process', () => {
+  const grantAfter = (delay: 'wait' | 'pause', share: number) => {
+    const node = voter();
+    node[delay](electionMs);
+    node.receive({ from: 3, term: 1, heartbeat: {} });
+    node.wait(share * electionMs);
+    node.receive({ term: 2, preVote: {} });
+    node.send({ term: 2, preVoteReply: { isGranted: true } });
+    node.runCheck();
+  };
+  grantAfter('pause', 0.6);
+  assertCheckFails('LeaseIsKept', () => grantAfter('pause', 0.5));
+  assertCheckFails('LeaseIsKept', () => grantAfter('wait', 0.6));
 });
 
 test('a database with entries past the log end, or with missing entries, is detected (StoreIsLog, E7)', () => {
