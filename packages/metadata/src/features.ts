@@ -36,8 +36,17 @@ export const kraftVersionFeature = 'kraft.version';
  * 3: everything that came after 0.3.0 and that other brokers must understand, such as FenceSchedules and mirror records.
  * 4: everything that came after 0.4.0, such as a restored cluster's own folder in the object store.
  * 5: everything that came after 0.5.0, such as sidelined brokers.
+ * 6: everything that came after 0.6.0, such as leadership handovers.
  */
-export const jackdawLevels = { none: 0, elasticAndSecure: 1, guarded: 2, since040: 3, since050: 4, since060: 5 } as const;
+export const jackdawLevels = {
+  none: 0,
+  elasticAndSecure: 1,
+  guarded: 2,
+  since040: 3,
+  since050: 4,
+  since060: 5,
+  since070: 6,
+} as const;
 
 /** Features and levels that this build can run; a broker sends them when it registers. */
 export const supportedFeatures: readonly BrokerFeature[] = [
@@ -50,7 +59,7 @@ export const supportedFeatures: readonly BrokerFeature[] = [
   { name: streamsVersionFeature, minSupportedVersion: 0, maxSupportedVersion: 1 },
   { name: 'eligible.leader.replicas.version', minSupportedVersion: 0, maxSupportedVersion: 1 },
   { name: kraftVersionFeature, minSupportedVersion: 0, maxSupportedVersion: 1 },
-  { name: jackdawVersionFeature, minSupportedVersion: 0, maxSupportedVersion: jackdawLevels.since060 },
+  { name: jackdawVersionFeature, minSupportedVersion: 0, maxSupportedVersion: jackdawLevels.since070 },
 ];
 
 /** A broker that has a store for tiered topics adds this to the features in its registration. It is never finalized. */
@@ -98,6 +107,11 @@ export function supportsLargeJournal(image: Pick<ImageContents, 'features'>): bo
 /** Whether all brokers know which brokers are sidelined, and keep them out of ISRs. */
 export function supportsSidelining(image: Pick<ImageContents, 'features'>): boolean {
   return jackdawLevel(image) >= jackdawLevels.since060;
+}
+
+/** Whether all brokers can hand a partition over to its next leader before the election. */
+export function supportsHandover(image: Pick<ImageContents, 'features'>): boolean {
+  return jackdawLevel(image) >= jackdawLevels.since070;
 }
 
 /** Whether all brokers keep a user's groups in forwarded requests and with scheduled records. */
