@@ -39,6 +39,7 @@ export {
   supportsStreamsGroups,
   supportsMachines,
   supportsGroupAcls,
+  supportsHandover,
   supportsSidelining,
   supportsJobControl,
   supportsJobFeatures,

@@ -57,6 +57,7 @@ export function heartbeatBody(
     recoveryFlags: 0,
     logPositions: [],
     unreachedBrokers: [],
+    uncommittedTails: [],
     laggingReplicas: [],
     slowestLogDir: '',
     fsyncMs: 0,

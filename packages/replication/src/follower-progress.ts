@@ -37,6 +37,8 @@ export class FollowerProgress {
    * basis of its old position.
    */
   hasReportedSinceLeft = false;
+  /** The number of streams on which the follower is fetching. It has two if it reconnects before its old stream has ended. */
+  openFetches = 0;
   /** A sample of the leader's log end offset. Once the follower reaches it, the follower was caught up as of `ms`. */
   #logEndSample: { readonly leaderEndOffset: Offset; readonly ms: number } | null = null;
   /** A sample of the leader's due offset that the follower has not confirmed yet. */

@@ -221,13 +221,14 @@ export class PartitionLeader {
    * code. Returns null if `complete` was called synchronously.
    */
   whenReplicated(requiredOffset: Offset, complete: (error: ErrorCode) => void): AppendWaiter | null {
+    // A large request begins to wait only after its last batch, by when a handover may have committed its first one (A32).
+    if (requiredOffset <= this.#highWatermark) {
+      complete(this.#releaseError());
+      return null;
+    }
     if (this.#resignedWith !== null) {
       sometimes('replication: wait asked of a leader that has resigned');
       complete(this.#resignedWith);
-      return null;
-    }
-    if (requiredOffset <= this.#highWatermark) {
-      complete(this.#releaseError());
       return null;
     }
     this.#sampler?.onWaiter();
@@ -499,7 +500,7 @@ export class PartitionLeader {
     this.#waiters.failAll(error);
   }
 
-  /** Ends leadership for this epoch. Current and future waits fail with `error` (A22). */
+  /** Ends leadership for this epoch. Current and future waits for uncommitted records fail with `error` (A22). */
   resign(error: ErrorCode = ErrorCode.NOT_LEADER_OR_FOLLOWER): void {
     if (this.#waiters.size > 0) sometimes('replication: leader resigned while producers waited');
     this.#resignedWith ??= error;

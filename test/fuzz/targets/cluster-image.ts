@@ -92,6 +92,7 @@ export function heartbeatBody(brokerId: number, brokerEpoch: number): object {
     recoveryFlags: 0,
     logPositions: [],
     unreachedBrokers: [],
+    uncommittedTails: [],
     offlineLogDirs: [],
     cordonedLogDirs: null,
     machine: null,

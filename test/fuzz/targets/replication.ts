@@ -154,6 +154,8 @@ async function lead(input: Uint8Array): Promise<Outcome> {
     },
     find: (id, partition) => (id === topicId && partition === 0 ? replica : undefined),
     onPosition: () => undefined,
+    onResponse: () => undefined,
+    onElection: () => undefined,
     onBytesSent: () => undefined,
     throttle: { allowedBytes: () => Number.POSITIVE_INFINITY, pauseMs: () => 0, record: () => undefined },
   });
@@ -200,6 +202,7 @@ async function follow(input: Uint8Array): Promise<Outcome> {
   const failures: Error[] = [];
   let onPush: ((pushes: PartitionPush[]) => void) | null = null;
   const link = new LeaderLink({
+    clock,
     scheduler,
     leaderId: 2,
     maxRetryMs: 1_000,

@@ -167,6 +167,7 @@ class RunningNode implements Broker {
     await audit.drain();
     if (config.roles.broker && config.view.boolean('controlled.shutdown.enable')) {
       const outcome = await membership.lifecycle.shutDown(controlledShutdownMs);
+      if (outcome === 'letGo') await this.#parts.replica.handovers.whenFinished();
       if (outcome === 'notLetGo')
         log.warn({}, 'controlled shutdown timed out; stopping without transferring partition leadership');
       if (outcome === 'noQuorum') log.info({}, 'at least half of the voters have stopped; skipping controlled shutdown');
@@ -183,6 +184,7 @@ class RunningNode implements Broker {
     environment.health.onStopping(new Error('the broker was stopped before it became ready'));
     membership.stop();
     this.#parts.sickness.close();
+    this.#parts.contact.close();
     ownVote?.close();
     this.#foreignQuorum.close();
     this.#parts.passwordResets.close();

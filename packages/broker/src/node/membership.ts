@@ -21,7 +21,10 @@ import type { ControllerClient } from '../core/quorum/controller-client.ts';
 import { NodeIdGuard } from '../core/quorum/node-id-guard.ts';
 import { maxProbeMs, PeerProbe } from '../core/quorum/peer-probe.ts';
 
-export interface MembershipOptions extends Pick<BrokerLifecycleOptions, 'recovery' | 'logPosition' | 'sickness'> {
+export interface MembershipOptions extends Pick<
+  BrokerLifecycleOptions,
+  'recovery' | 'logPosition' | 'sickness' | 'uncommittedTails'
+> {
   readonly config: BrokerConfig;
   readonly platform: Platform;
   readonly core: NodeCore;
@@ -87,6 +90,7 @@ export class Membership {
       unreachedBrokers: () => this.#peers.unreached,
       sickness: this.#options.sickness,
       recovery: this.#options.recovery,
+      uncommittedTails: this.#options.uncommittedTails,
       logPosition: this.#options.logPosition,
       nodeId: config.nodeId,
       clock: platform.clock,

@@ -2,8 +2,8 @@
  * Applies committed metadata changes to this broker: replica roles, configs, deletions and broker liveness.
  *
  * It is called after each applied entry, in log order, and once at startup with the whole image. It is synchronous, so every
- * open partition has its new role when it returns. Only changes that affect all partitions are applied slightly later, in time
- * slices.
+ * open partition has its new role when it returns, unless its leadership is being handed over. Changes that affect all partitions
+ * are applied slightly later, in time slices.
  */
 import { join } from 'node:path';
 import { sometimes, type NodeId } from '@jackdaw/base';
@@ -23,6 +23,7 @@ import type { BrokerServices } from '../api/dispatch/broker-services.ts';
 import { unusedListenerKeys } from '../runtime/config/unused-listener-keys.ts';
 import type { DesiredPartition } from '../core/replica/partition.ts';
 import { PartitionSweep } from '../core/replica/partition-sweep.ts';
+import type { Handovers } from '../core/replica/handovers.ts';
 import type { IsrUpdater } from '../core/replica/isr-updater.ts';
 
 export interface PublisherOptions {
@@ -30,6 +31,7 @@ export interface PublisherOptions {
   /** The id with which this process registers with the controller. */
   readonly incarnationId: string;
   readonly isrUpdater: IsrUpdater;
+  readonly handovers: Handovers;
   readonly onConfigWarning: (warning: string) => void;
 }
 
@@ -136,10 +138,9 @@ export class MetadataPublisher {
   }
 
   #publishPartition({ topicId, topicName, partitionId, before, after }: PartitionChange): void {
-    const { replicas, nodeId } = this.#options.broker;
-    if (after.replicas.includes(nodeId)) {
-      replicas.update({ topicName, topicId, partition: partitionId }, this.#desired(after));
-    } else if (before?.replicas.includes(nodeId) === true) replicas.remove(topicId, partitionId, 'moved');
+    const { broker, handovers } = this.#options;
+    if (!after.replicas.includes(broker.nodeId) && before?.replicas.includes(broker.nodeId) !== true) return;
+    handovers.update({ topicName, topicId, partition: partitionId }, this.#desired(after));
   }
 
   /**
@@ -152,14 +153,14 @@ export class MetadataPublisher {
    * commit (A2, A8).
    */
   #checkRegistration(image: MetadataImage): void {
-    const { broker, incarnationId } = this.#options;
+    const { broker, incarnationId, handovers } = this.#options;
     const isRegistered = image.brokers.get(broker.nodeId)?.incarnationId === incarnationId;
     if (isRegistered === this.#isRegistered) return;
     this.#isRegistered = isRegistered;
     if (!isRegistered) return;
     for (const replica of broker.replicas.partitions()) {
       const registration = image.partition(replica.topicId, replica.partition);
-      if (registration !== null) broker.replicas.update(replica, this.#desired(registration));
+      if (registration !== null) handovers.update(replica, this.#desired(registration));
     }
   }
 

@@ -6,7 +6,7 @@
  */
 import { nodeCodecs } from '@jackdaw/codecs';
 import type { LogManager } from '@jackdaw/log';
-import type { MetadataImage } from '@jackdaw/metadata';
+import { sidelineSettings, type MetadataImage } from '@jackdaw/metadata';
 import { Dispatcher } from '../api/dispatch/dispatcher.ts';
 import { handlers } from '../api/dispatch/handlers.ts';
 import { peerServiceOf } from '../api/dispatch/peer-handlers.ts';
@@ -23,6 +23,8 @@ import { TimestampSearches } from '../core/fetch/timestamp-searches.ts';
 import { FeatureHost } from '../features/host/feature-host.ts';
 import { memoryLimitOf } from '../runtime/platform/platform.ts';
 import { ConsoleCore } from '../web/console/console-core.ts';
+import { HeldWrites } from '../core/append/held-writes.ts';
+import { PeerContact } from '../core/replica/peer-contact.ts';
 import { ReadAhead } from '../core/replica/read-ahead.ts';
 import { clientLimits, producerAdmissionOf } from './client-limits.ts';
 import { BrokerMetrics } from '../web/observability/metrics.ts';
@@ -73,6 +75,7 @@ export class NodeParts {
   readonly controller: ControllerClient;
   readonly peers: PeerClient;
   readonly replica: ReplicaCore;
+  readonly contact: PeerContact;
   readonly sickness: SicknessWatch;
   readonly membership: Membership;
   readonly validationPool: ValidationPool;
@@ -101,6 +104,7 @@ export class NodeParts {
     this.ports = new Ports(environment);
     this.controller = this.#newControllerClient();
     this.peers = this.#newPeerClient();
+    this.contact = this.#newPeerContact();
     this.replica = this.#newReplicaCore();
     this.sickness = new SicknessWatch({
       environment,
@@ -141,6 +145,7 @@ export class NodeParts {
       broker: services,
       incarnationId: environment.incarnationId,
       isrUpdater: replica.isrUpdater,
+      handovers: replica.handovers,
       onConfigWarning: (warning) => environment.log.warn({}, warning),
     });
     core.metadata.subscribe((delta, image) => {
@@ -204,6 +209,28 @@ export class NodeParts {
     });
   }
 
+  #newPeerContact(): PeerContact {
+    const { core, logManager } = this;
+    const { config, platform, log } = this.environment;
+    return new PeerContact({
+      nodeId: config.nodeId,
+      clusterId: logManager.clusterId,
+      clock: platform.clock,
+      timers: platform.scheduler,
+      rpc: platform.rpc,
+      voterIds: () => core.members.voterIds,
+      addressOf: (id) => rpcAddressOf(core.metadata.image, id, config.controllerListener.name) ?? core.members.addresses.get(id),
+      quorum: () => core.quorum.status,
+      lifecycle: () => this.membership.lifecycle,
+      maxHoldMs: () => {
+        const { isAutomatic, silenceVerdictMs } = sidelineSettings(config.view);
+        return isAutomatic ? silenceVerdictMs : this.membership.lifecycle.sessionTimeoutMs;
+      },
+      onLost: () => log.warnRateLimited({}, 'no follower or voter responds: writes with acks=1 wait, or are retried elsewhere'),
+      onRegained: (durationMs) => log.warnRateLimited({ durationMs: Math.round(durationMs) }, 'writes with acks=1 have resumed'),
+    });
+  }
+
   #newReplicaCore(): ReplicaCore {
     const { core, logManager, controller, peers } = this;
     const { config, platform, log, traffic, requests } = this.environment;
@@ -222,6 +249,8 @@ export class NodeParts {
       brokerEpoch: () => this.membership.lifecycle.brokerEpoch,
       mayAppend: () => this.membership.lifecycle.writeRejectionReason === null,
       recentPauseMs: () => this.sickness.recentPauseMs,
+      onFollowerResponse: () => this.contact.onResponse(),
+      onNews: () => this.membership.lifecycle.reportNow(),
       nextProducerId: () => this.services.producerIds.next(),
       createTopic: (name) => this.services.topicCreation.create([name]),
       produceP99: () => requests.produce.p99(),
@@ -249,6 +278,7 @@ export class NodeParts {
         flags: () => registration.recoveryFlags(replica.replicas.hasRecreatedLogs),
         hasJustRestarted: () => registration.hasJustRestarted,
       },
+      uncommittedTails: () => replica.tails.report,
       logPosition: ({ topicId, partition }) => replica.replicas.logPosition(topicId, partition),
       onRegistered: (brokerEpoch) => {
         registration.onRegistered(brokerEpoch);
@@ -349,6 +379,7 @@ export class NodeParts {
           ...shared,
           checks,
           firstBatches: new FirstBatches(),
+          heldWrites: new HeldWrites({ clock, replicas, lifecycle, handovers: replica.handovers, contact: this.contact }),
           validationPool: this.validationPool,
         },
         appendQueues,

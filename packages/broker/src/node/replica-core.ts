@@ -16,6 +16,8 @@ import { DirectoryMoves } from '../core/replica/directory-moves.ts';
 import { ReplicaDirectories } from '../core/replica/replica-directories.ts';
 import { maxPushBytes, maxReadBytes } from '../runtime/config/replication-limits.ts';
 import type { Partition } from '../core/replica/partition.ts';
+import { Handovers } from '../core/replica/handovers.ts';
+import { UncommittedTails } from '../core/replica/uncommitted-tails.ts';
 import { IsrUpdater } from '../core/replica/isr-updater.ts';
 import { firstRetryMs } from '../core/replica/leader-link.ts';
 import { ReplicaManager } from '../core/replica/replica-manager.ts';
@@ -44,6 +46,9 @@ export interface ReplicaCoreOptions {
   readonly mayAppend: () => boolean;
   /** The length of a pause of this process that has just ended, or 0. Followers could not catch up meanwhile. */
   readonly recentPauseMs: () => number;
+  readonly onFollowerResponse: () => void;
+  /** Called when the next heartbeat has news for the controller. */
+  readonly onNews: () => void;
   readonly peers: PeerClient;
   readonly nextProducerId: () => Promise<number>;
   readonly createTopic: (name: string) => Promise<void>;
@@ -60,6 +65,8 @@ export class ReplicaCore {
   readonly topicConfigs: TopicConfigs;
   readonly replicas: ReplicaManager;
   readonly replication: ReplicationService;
+  readonly handovers: Handovers;
+  readonly tails: UncommittedTails;
   readonly isrUpdater: IsrUpdater;
   readonly coordinators: Coordinators;
   readonly directories: ReplicaDirectories;
@@ -86,6 +93,8 @@ export class ReplicaCore {
     this.isrUpdater = this.#newIsrUpdater();
     this.replication = this.#newReplication();
     this.replicas = this.#newReplicaManager();
+    this.handovers = this.#newHandovers();
+    this.tails = new UncommittedTails(options.platform.scheduler, options.onNews);
     this.directories = this.#newReplicaDirectories();
     this.directoryMoves = this.#newDirectoryMoves();
     this.coordinators = new Coordinators(options);
@@ -98,11 +107,30 @@ export class ReplicaCore {
 
   close(): void {
     this.isrUpdater.close();
+    this.handovers.close();
+    this.tails.close();
     this.directories.close();
     this.directoryMoves.close();
     this.coordinators.close();
     this.replicas.close();
     this.replication.close();
+  }
+
+  #newHandovers(): Handovers {
+    const { config, platform, image, log } = this.#options;
+    return new Handovers({
+      nodeId: config.nodeId,
+      clock: platform.clock,
+      scheduler: platform.scheduler,
+      image,
+      replicas: this.replicas,
+      replication: this.replication,
+      onIncomplete: ({ topicName, partition, bounds }, successorId, offset) =>
+        log.warnRateLimited(
+          { topic: topicName, partition, successorId, offset, logEndOffset: bounds.logEndOffset },
+          `broker ${successorId} took over before it had confirmed this leader's last records; those with acks=1 may be lost`,
+        ),
+    });
   }
 
   #newIsrUpdater(): IsrUpdater {
@@ -156,6 +184,8 @@ export class ReplicaCore {
         hasFollowerReads: choosesByRack({ config }),
         find: (topicId, partition) => this.replicas.getById(topicId, partition),
         onPosition: (partition) => this.isrUpdater.check(partition),
+        onResponse: this.#options.onFollowerResponse,
+        onElection: (partition, followerId, election) => this.handovers.onElection(partition, followerId, election),
         onBytesSent: (partition, bytes, to) => {
           const counts = traffic.of(partition.topicName);
           counts.replicationBytesOut += bytes;
@@ -168,6 +198,7 @@ export class ReplicaCore {
         maxRetryMs: Math.max(firstRetryMs, config.view.number('replica.fetch.backoff.ms')),
         append: (partition, batches) => {
           this.replicas.appendAsFollower(partition, batches);
+          this.tails.onReceived(partition);
           const counts = traffic.of(partition.topicName);
           counts.replicationBytesIn += batches.length;
           if (partition.desired.state.adding?.includes(config.nodeId) === true) counts.reassignmentBytesIn += batches.length;

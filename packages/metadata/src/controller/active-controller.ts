@@ -34,6 +34,7 @@ import type {
 import { balanceLeaders, electMissingLeaders, electUncleanLeaders, fenceStaleBrokers, maxElectionsPerRound } from './periodic.ts';
 import { SickBrokers } from './sick-brokers.ts';
 import { judgeBrokers, relieveSidelinedBrokers } from './sideline-changes.ts';
+import { SuccessorHints } from './successor-hints.ts';
 
 export interface ActiveControllerOptions {
   /** The committed image, up to and including an entry of `term`. It is copied, never changed. */
@@ -86,6 +87,7 @@ export class ActiveController {
   readonly #reachability = new BrokerReachability();
   readonly #crashElections: CrashElections;
   readonly #sickBrokers: SickBrokers;
+  readonly #successors: SuccessorHints;
   readonly #balancer = new Balancer();
   readonly #maxEntryBytes: number;
   /** Incremental operations that are still in progress. */
@@ -110,6 +112,7 @@ export class ActiveController {
     });
     this.#crashElections = new CrashElections(this.#image, this.#heartbeats, view.number('broker.session.timeout.ms'));
     this.#sickBrokers = new SickBrokers(this.#image, options.controllerId, options.silences ?? (() => new Map()));
+    this.#successors = new SuccessorHints(this.#image, options.controllerId);
     // A new controller has seen no heartbeats yet, so give every unfenced broker a full session timeout.
     for (const { brokerId, brokerEpoch, incarnationId, fenced } of this.#image.brokers.values()) {
       if (fenced) continue;
@@ -284,6 +287,7 @@ export class ActiveController {
       reachability: this.#reachability,
       crashElections: this.#crashElections,
       sickBrokers: this.#sickBrokers,
+      successors: this.#successors,
     };
     return { nowMs, nextIndex, apiVersion, prng, newUuid, settings, controllerId, ...tables, principal: '' };
   }

@@ -47,6 +47,7 @@ export function brokerHeartbeat(
   context.crashElections.onHeartbeat(request);
   context.reachability.record(brokerId, request.unreachedBrokers);
   context.sickBrokers.record(brokerId, request, context.nowMs);
+  context.successors.record(request, context.nowMs);
   const next = nextState(image, request, { context, broker });
   changeState(image, decision, broker, next, fencingReason(request, broker));
   context.heartbeats.setMetadataIndex(brokerId, request.currentMetadataOffset);

@@ -103,7 +103,7 @@ export class Decision {
       // election for a long time (Kafka waits until the next broker is unfenced).
       mayLead: (id: NodeId) => isAlive(id) && this.#isOnline(id, update.directories?.get(id) ?? directoryOf(before, id)),
     };
-    const { crashElections, reachability, nowMs } = this.#context;
+    const { crashElections, reachability, successors, nowMs } = this.#context;
     const wait = update.election === 'unclean' ? 'never' : config.uncleanElection ? 'limited' : 'unlimited';
     const change = buildPartitionChange({
       election: config.uncleanElection ? 'unclean' : 'online',
@@ -111,6 +111,7 @@ export class Decision {
       ...partition,
       compareLogs: (candidate, isEligible) => crashElections.chooseLeader({ ...partition, candidate, isEligible, wait, nowMs }),
       isReachable: (id) => reachability.isReachable(this.#image, id) && !this.#image.isSidelined(id),
+      bestSuccessors: (candidates) => successors.best(candidates, partitionKey(topic.id, partitionId), before, nowMs),
       hasLostDirectory: (id) => this.#hasLostDirectory(id, directoryOf(before, id)),
       minIsr: config.minIsr,
       elrEnabled: this.#image.isElrEnabled(),

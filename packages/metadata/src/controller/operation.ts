@@ -15,6 +15,7 @@ import type { BrokerReports } from './broker-reports.ts';
 import type { CrashElections } from './crash-elections.ts';
 import type { ControllerEvent } from './events.ts';
 import type { SickBrokers } from './sick-brokers.ts';
+import type { SuccessorHints } from './successor-hints.ts';
 
 /** The active controller's startup settings. */
 export interface ControllerSettings {
@@ -53,6 +54,7 @@ export interface ControllerContext {
   readonly heartbeats: BrokerHeartbeats;
   readonly reachability: BrokerReachability;
   readonly sickBrokers: SickBrokers;
+  readonly successors: SuccessorHints;
   /** The brokers' load reports. */
   readonly reports: BrokerReports;
   readonly crashElections: CrashElections;

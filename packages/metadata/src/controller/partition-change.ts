@@ -18,6 +18,7 @@ import {
   type LeaderRecoveryState,
   type PartitionChangeRecord,
 } from '../records.ts';
+import { preferring } from './successor-hints.ts';
 
 /**
  * `online`: keep the leader if possible, otherwise elect an ISR member, or an ELR member if the ISR is empty. `preferred`: try
@@ -36,6 +37,8 @@ export interface PartitionChangeInput {
   readonly isReachable?: (brokerId: NodeId) => boolean;
   /** Among the replicas that may take over from the leader, those for which this returns true come first. */
   readonly isGoodSuccessor?: (brokerId: NodeId) => boolean;
+  /** Narrows the remaining candidates to those that lose the fewest uncommitted records. */
+  readonly bestSuccessors?: (candidates: readonly NodeId[]) => readonly NodeId[];
   /** Whether the broker registered without its replica's directory, which means that the disk and its records are gone. */
   readonly hasLostDirectory?: (brokerId: NodeId) => boolean;
   /**
@@ -200,7 +203,8 @@ function electLeader(target: Target, input: PartitionChangeInput): Election {
   if (isEligible(before.leader)) return { leader: before.leader, unclean: false };
   const eligible = target.replicas.filter(isEligible);
   const reachable = eligible.filter(isReachable);
-  const online = reachable.find((id) => input.isGoodSuccessor?.(id) ?? true) ?? reachable[0] ?? eligible[0];
+  const candidates = reachable.length > 0 ? preferring(reachable, input.isGoodSuccessor ?? (() => true)) : eligible;
+  const [online] = input.bestSuccessors?.(candidates) ?? candidates;
   if (online !== undefined) return { leader: online, unclean: false };
   const lastKnown = electableLastKnownLeader(target, input);
   if (lastKnown !== null) return { leader: lastKnown, unclean: true };

@@ -102,6 +102,11 @@ export const brokerHeartbeatRequest = message(
     metadataStallMs: tagged(ownTag + 12, int32),
     /** The path of a log directory that has recently rejected writes for lack of space, or an empty string. */
     fullLogDir: tagged(ownTag + 13, string),
+    /** The followed partitions whose records have stayed uncommitted, with the log end offset now and at the previous check. */
+    uncommittedTails: tagged(
+      ownTag + 17,
+      array({ topicId: uuid, partition: int32, leaderEpoch: int32, endOffset: int64, earlierEndOffset: int64 }),
+    ),
   },
 );
 export type BrokerHeartbeatRequest = Body<typeof brokerHeartbeatRequest>;

@@ -5,7 +5,7 @@
 import { buggify } from '@jackdaw/base';
 import { isInternalTopic, type TopicConfig } from '@jackdaw/metadata';
 import { ErrorCode, isError, isTransactionalBatch, validateBatches } from '@jackdaw/protocol';
-import { cannotAcknowledge, mayHaveSuccessor } from '../replica/isolated-leader.ts';
+import { cannotAcknowledge } from '../replica/isolated-leader.ts';
 import { findLeaderPartition } from '../replica/topic-lookup.ts';
 import { producerStateFull } from '../transactions/producer-admission.ts';
 import { rejected, type AppendRejection, type CheckResult } from './append-check.ts';
@@ -34,7 +34,7 @@ export function appendBatch(request: AppendRequest, batch: PartitionBatch, async
   if (leaderError === ErrorCode.NOT_LEADER_OR_FOLLOWER) return result.fail(leaderError, broker.lifecycle.writeRejectionReason);
   if (leaderError !== ErrorCode.NONE) return result.fail(leaderError);
   if (body.acks === acksAll && cannotAcknowledge(broker, leader)) return result.fail(ErrorCode.NOT_LEADER_OR_FOLLOWER);
-  if (body.acks === 1 && mayHaveSuccessor(broker, leader)) return result.fail(ErrorCode.NOT_LEADER_OR_FOLLOWER);
+  if (body.acks === 1 && !broker.heldWrites.admitAcksOne(leader, origin)) return result.fail(ErrorCode.NOT_LEADER_OR_FOLLOWER);
 
   const config = broker.topicConfigs.of(topic.name);
   const checks = broker.checks.of(topic.name, config, origin);

@@ -22,7 +22,8 @@ import type { AppendWork } from './append-work.ts';
 export type AppendOrigin =
   | {
       readonly kind: 'client';
-      readonly connection: ClientPresence & Pick<Connection, 'owner' | 'isClosed' | 'principal' | 'remoteAddress'>;
+      readonly connection: ClientPresence &
+        Pick<Connection, 'owner' | 'isClosed' | 'principal' | 'remoteAddress' | 'closeGracefully'>;
       readonly clientId: string;
       readonly access: AccessGuard;
     }

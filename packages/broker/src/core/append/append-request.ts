@@ -9,6 +9,7 @@ import type { TransactionalBroker } from '../transactions/transactional-broker.t
 import type { AppendOrigin } from './append-check.ts';
 import type { PartitionResult } from './append-result.ts';
 import type { AppendWork } from './append-work.ts';
+import type { HeldWrites } from './held-writes.ts';
 import type { TopicChecks } from './topic-checks.ts';
 import type { ValidationPool } from './validation-pool.ts';
 import type { ReplicationWait } from './when-replicated.ts';
@@ -22,6 +23,7 @@ export interface AppendingBroker extends TransactionalBroker {
   readonly traffic: TrafficCounters;
   readonly checks: TopicChecks;
   readonly firstBatches: FirstBatches;
+  readonly heldWrites: HeldWrites;
   readonly producerAdmission: ProducerAdmission;
   readonly validationPool: ValidationPool;
 }

@@ -3,9 +3,9 @@
  *
  * Batches from one connection are appended in the order in which they were sent. A typical request is appended before the first
  * await. A batch is deferred if a thread validates it (`prevalidation.ts`), the request has used up its event-loop turn
- * (`append-work.ts`) or the topic has an asynchronous check. Everything after it on that connection is then deferred too. A
- * transaction's first batch in a partition waits for verification by the coordinator, and later batches for that partition queue
- * behind it (`transactions/first-batches.ts`).
+ * (`append-work.ts`), the topic has an asynchronous check or the leadership may be moving (`held-writes.ts`). Everything after it
+ * on that connection is then deferred too. A transaction's first batch in a partition waits for verification by the coordinator,
+ * and later batches for that partition queue behind it (`transactions/first-batches.ts`).
  */
 import { buggify } from '@jackdaw/base';
 import { ErrorCode, isError, type ProduceRequest } from '@jackdaw/protocol';
@@ -106,6 +106,7 @@ function tryAppendNow(request: AppendRequest, batch: PartitionBatch): boolean {
   if (work.isTurnOver || broker.checks.of(name, broker.topicConfigs.of(name), origin).some(({ kind }) => kind === 'async')) {
     return false;
   }
+  if (holdOf(request, batch) !== null) return false;
   try {
     appendBatch(request, batch, noResults);
     return true;
@@ -118,11 +119,16 @@ function tryAppendNow(request: AppendRequest, batch: PartitionBatch): boolean {
   }
 }
 
+function holdOf({ broker, body }: AppendRequest, { topic, result }: PartitionBatch): Promise<void> | null {
+  return broker.heldWrites.holdOf(topic.id, result.index, body.acks);
+}
+
 async function appendDeferred(request: AppendRequest, batch: PartitionBatch, deferredAtMs: number): Promise<void> {
   const { broker, body, origin, work } = request;
   const { records, result } = batch;
   const topicName = batch.topic.name;
   await work.beginDeferredBatch(broker.topicConfigs.of(topicName).compressionType !== 'producer');
+  for (let hold = holdOf(request, batch); hold !== null; hold = holdOf(request, batch)) await hold;
   // Skip the batch if the producer has disconnected, because it will resend the request. A producer with acks=0 would not.
   const isAbandoned = origin.kind === 'client' && origin.connection.isClosed && body.acks !== 0;
   if (isAbandoned) return result.fail(ErrorCode.REQUEST_TIMED_OUT, 'the connection was closed');

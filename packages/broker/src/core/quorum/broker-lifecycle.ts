@@ -66,6 +66,7 @@ export interface BrokerLifecycleOptions {
   readonly directories: () => DirectoryStates;
   /** Returns the broker's machine if the controller could record it but has not, and otherwise null. */
   readonly unregisteredMachine: () => MachineInstance | null;
+  readonly uncommittedTails: () => BrokerHeartbeatRequest['uncommittedTails'];
   /** Returns the brokers that this one has not reached yet (peer-probe.ts). */
   readonly unreachedBrokers: () => readonly NodeId[];
   readonly recovery: { readonly flags: () => number; readonly hasJustRestarted: () => boolean };
@@ -161,6 +162,11 @@ export class BrokerLifecycle {
     return this.#reportedDirectories.offline.includes(offlineDirectoryId);
   }
 
+  /** The monotonic send time of the last heartbeat that got a response. */
+  get lastAckedHeartbeatMs(): number {
+    return this.#lastAckedHeartbeatMs ?? Number.NEGATIVE_INFINITY;
+  }
+
   /** `broker.session.timeout.ms` */
   get sessionTimeoutMs(): number {
     return this.#options.sessionTimeoutMs;
@@ -191,7 +197,7 @@ export class BrokerLifecycle {
 
   /** Whether a pause may have cost this broker its leaderships, and no controller has responded since. */
   get mayBeDeposed(): boolean {
-    return this.#options.sickness.wasSilentSince(this.#isSidelined ? -Infinity : (this.#lastAckedHeartbeatMs ?? -Infinity));
+    return this.#options.sickness.wasSilentSince(this.#isSidelined ? -Infinity : this.lastAckedHeartbeatMs);
   }
 
   /** Whether the broker is registered and not fenced. */
@@ -225,7 +231,7 @@ export class BrokerLifecycle {
     if (this.#phase === 'registered' || this.#phase === 'active') this.#schedule(fastHeartbeatMs);
   }
 
-  /** Sends a heartbeat immediately, because it has news of unreached or sick brokers. */
+  /** Sends a heartbeat immediately, because it has news that an election or a verdict may depend on. */
   reportNow(): void {
     this.#hasNews = true;
     this.onDirectoriesChanged();
@@ -386,6 +392,7 @@ export class BrokerLifecycle {
           offlineLogDirs: [...states.offline],
           cordonedLogDirs: this.#isCaughtUp() ? [...states.cordoned] : null,
           unreachedBrokers: [...this.#options.unreachedBrokers()],
+          uncommittedTails: this.#options.uncommittedTails(),
           recoveryFlags: this.#options.recovery.flags(),
           logPositions: this.#requestedPositions.flatMap((partition) => this.#options.logPosition(partition) ?? []),
           ...this.#options.load(this.#wantsSizes),

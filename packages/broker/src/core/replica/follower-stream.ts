@@ -14,8 +14,8 @@ import { assert, buggify, Slices, sometimes } from '@jackdaw/base';
 import { ErrorCode, isError } from '@jackdaw/protocol';
 import type { Clock, NodeId, Offset, Scheduler, Timer } from '@jackdaw/base';
 import { maxOrdinaryBatchBytes, StorageError, type ReadResult } from '@jackdaw/log';
-import type { DeliveryEnds, PartitionLeader } from '@jackdaw/replication';
-import type { FollowerMessage, OpenFetchMessage, PositionMessage } from '../../runtime/rpc/messages.ts';
+import type { DeliveryEnds, FollowerProgress, PartitionLeader } from '@jackdaw/replication';
+import type { ElectionMessage, FollowerMessage, OpenFetchMessage, PositionMessage } from '../../runtime/rpc/messages.ts';
 import type { Partition, PartitionListener } from './partition.ts';
 import type { PartitionPush } from '../../runtime/rpc/push-codec.ts';
 import type { PacedThrottle } from './paced-throttle.ts';
@@ -54,6 +54,10 @@ export interface FollowerStreamOptions {
   readonly find: (topicId: string, partition: number) => Partition | undefined;
   /** Called when an out-of-sync follower reports progress, so the ISR may need to expand. */
   readonly onPosition: (partition: Partition, leader: PartitionLeader) => void;
+  /** Called for each message with positions, which shows that the follower is receiving this broker's records. */
+  readonly onResponse: () => void;
+  /** Called when the follower has seen another broker elected to lead the partition. */
+  readonly onElection: (partition: Partition, followerId: NodeId, election: ElectionMessage) => void;
   readonly onBytesSent: (partition: Partition, bytes: number, to: NodeId) => void;
   readonly throttle: Pick<PacedThrottle, 'allowedBytes' | 'pauseMs' | 'record'>;
 }
@@ -63,6 +67,7 @@ interface Fetch {
   readonly partition: Partition;
   readonly leader: PartitionLeader;
   readonly listener: PartitionListener;
+  readonly progress: FollowerProgress | undefined;
   nextOffset: Offset;
   /** The unacknowledged pushes in order, each with its end offset and size. */
   inFlight: { endOffset: Offset; bytes: number; isCatchUp: boolean }[];
@@ -118,12 +123,17 @@ export class FollowerStream {
       this.#brokerId = message.hello.brokerId;
       this.#brokerEpoch = message.hello.brokerEpoch;
     }
+    for (const election of message.elections ?? []) {
+      const partition = this.#options.find(election.topicId, election.partition);
+      if (partition !== undefined) this.#options.onElection(partition, this.#brokerId, election);
+    }
     for (const handle of message.close ?? []) {
       this.#opens.delete(handle);
       this.#closeFetch(this.#fetches.get(handle));
     }
     for (const open of message.open ?? []) this.#opens.set(open.handle, open);
     for (const position of message.positions ?? []) this.#onPosition(position);
+    if ((message.positions?.length ?? 0) > 0) this.#options.onResponse();
     if (this.#opens.size > 0 && !this.#isOpening) void this.#openAll();
     // Most messages only acknowledge, and leave nothing to send.
     if (this.#dirty.size + this.#behind.size + this.#ready.length > 0) this.#scheduleFlush();
@@ -172,8 +182,7 @@ export class FollowerStream {
     const slices = new Slices('end of a follower', this.#options, { isUrgent: true });
     for (const fetch of this.#fetches.values()) {
       if (slices.isOver) await new Promise<void>(slices.next);
-      fetch.isClosed = true;
-      fetch.partition.unlisten(fetch.listener);
+      detach(fetch);
     }
     this.#fetches.clear();
   }
@@ -243,6 +252,7 @@ export class FollowerStream {
         onLogStart: () => this.#markBounds(fetch, urgentBoundsDelayMs),
         onRoleChanged: () => this.#onRoleChanged(fetch),
       },
+      progress: leader.follower(this.#brokerId),
       nextOffset: open.fetchOffset,
       inFlight: [],
       sentHighWatermark: -1,
@@ -255,6 +265,7 @@ export class FollowerStream {
     this.#closeFetch(this.#fetches.get(open.handle));
     this.#fetches.set(open.handle, fetch);
     partition.listen(fetch.listener);
+    if (fetch.progress !== undefined) fetch.progress.openFetches++;
     this.#report(fetch, open);
     this.#markDirty(fetch);
     this.#markBounds(fetch, urgentBoundsDelayMs);
@@ -303,8 +314,7 @@ export class FollowerStream {
   #closeFetch(fetch: Fetch | undefined): void {
     if (fetch === undefined || fetch.isClosed) return;
     assert(this.#fetches.get(fetch.handle) === fetch, 'a handle has one open fetch', fetch.handle);
-    fetch.isClosed = true;
-    fetch.partition.unlisten(fetch.listener);
+    detach(fetch);
     this.#fetches.delete(fetch.handle);
     this.#dirty.delete(fetch);
     this.#behind.delete(fetch);
@@ -534,6 +544,12 @@ export class FollowerStream {
     this.#readyBytes = 0;
     if (!this.#options.writer.write(ready)) this.#isWritable = false;
   }
+}
+
+function detach(fetch: Fetch): void {
+  if (fetch.progress !== undefined && !fetch.isClosed) fetch.progress.openFetches--;
+  fetch.isClosed = true;
+  fetch.partition.unlisten(fetch.listener);
 }
 
 type PushContent = Partial<Pick<PartitionPush, 'error' | 'diverging' | 'batches'>>;

@@ -26,11 +26,6 @@ export function cannotAcknowledge({ clock, lifecycle }: Services, leader: Partit
   return lifecycle.isOutOfTouch && leader.isHeldUp(clock.monotonicMs(), lifecycle.sessionTimeoutMs);
 }
 
-/** Whether an `acks=1` write would be lost if the pause that has just ended has moved the leadership. */
-export function mayHaveSuccessor({ lifecycle }: Services, leader: PartitionLeader): boolean {
-  return leader.maximalIsr.size > 1 && lifecycle.mayBeDeposed;
-}
-
 /** Whether a newer leader may have records that this one does not. */
 export function mayMissRecords({ lifecycle }: Services, leader: PartitionLeader): boolean {
   return lifecycle.isOutOfTouch && leader.replicas.length > 1;

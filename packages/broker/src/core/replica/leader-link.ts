@@ -8,9 +8,9 @@
  */
 import { assert, rethrowIfAssertion, sometimes } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
-import type { NodeId, Scheduler, Timer } from '@jackdaw/base';
+import type { Clock, NodeId, Scheduler, Timer } from '@jackdaw/base';
 import type { PartitionFollower, Truncation } from '@jackdaw/replication';
-import type { FollowerMessage, OpenFetchMessage, PositionMessage } from '../../runtime/rpc/messages.ts';
+import type { ElectionMessage, FollowerMessage, OpenFetchMessage, PositionMessage } from '../../runtime/rpc/messages.ts';
 import type { Partition } from './partition.ts';
 import type { PartitionPush } from '../../runtime/rpc/push-codec.ts';
 
@@ -41,6 +41,7 @@ export interface TransportEvents {
 }
 
 export interface LeaderLinkOptions {
+  readonly clock: Clock;
   readonly scheduler: Scheduler;
   readonly leaderId: NodeId;
   /** The maximum retry backoff: `replica.fetch.backoff.ms`, but at least the initial backoff. */
@@ -78,6 +79,8 @@ interface Fetch {
   retryTimer: Timer | undefined;
   /** True if the leader has been told to stop sending. Data already in flight is still appended. */
   isPaused: boolean;
+  /** True if the stream has broken or the leader has rejected the fetch since the last `notify`. */
+  hasEnded: boolean;
 }
 
 export class LeaderLink {
@@ -91,6 +94,9 @@ export class LeaderLink {
   /** The fetches that have a retry timer. */
   readonly #retrying = new Set<Fetch>();
   #closes: number[] = [];
+  #elections: ElectionMessage[] = [];
+  /** When the current stream last delivered a push. */
+  #lastPushMs = Number.NEGATIVE_INFINITY;
   readonly #moved = new Set<Fetch>();
   #isFlushScheduled = false;
   #gatherTimer: Timer | undefined;
@@ -116,6 +122,7 @@ export class LeaderLink {
       retryMs: firstRetryMs,
       retryTimer: undefined,
       isPaused: false,
+      hasEnded: false,
     };
     this.#byPartition.set(partition, fetch);
     this.#connect();
@@ -132,6 +139,28 @@ export class LeaderLink {
     if (!this.#isOpen(fetch)) return;
     this.#byHandle.delete(fetch.handle);
     this.#close(fetch.handle);
+  }
+
+  /** Reports the election of its successor to the leader, which ends the fetch when it has handed the partition over. */
+  notify(partition: Partition, election: Omit<ElectionMessage, 'topicId' | 'partition'>): void {
+    const fetch = this.#byPartition.get(partition);
+    if (fetch === undefined) return;
+    fetch.hasEnded = this.#transport === null;
+    if (fetch.hasEnded) return;
+    this.#elections.push({ topicId: partition.topicId, partition: partition.partition, ...election });
+    this.#scheduleFlush();
+    if (this.#isOpen(fetch) && !fetch.isPaused) return;
+    this.#forgetTimer(fetch);
+    this.#open(fetch);
+  }
+
+  /** After `notify`, whether more records of the partition may arrive. */
+  mayReceive(partition: Partition): boolean {
+    return this.#byPartition.get(partition)?.hasEnded === false;
+  }
+
+  hasPushedWithin(durationMs: number): boolean {
+    return this.#options.clock.monotonicMs() - this.#lastPushMs < durationMs;
   }
 
   #isOpen(fetch: Fetch): boolean {
@@ -178,6 +207,7 @@ export class LeaderLink {
       onPush: (push) => {
         if (this.#transport !== transport) return;
         this.#reconnectMs = firstRetryMs;
+        this.#lastPushMs = this.#options.clock.monotonicMs();
         for (const one of push) this.#onPush(one);
       },
       onEnd: (reason) => {
@@ -193,6 +223,9 @@ export class LeaderLink {
     this.#byHandle.clear();
     this.#opens.clear();
     this.#closes = [];
+    this.#elections = [];
+    this.#lastPushMs = Number.NEGATIVE_INFINITY;
+    for (const fetch of this.#byPartition.values()) fetch.hasEnded = true;
     this.#moved.clear();
     this.#forgetTimers();
     sometimes('broker: replication stream ended');
@@ -247,6 +280,8 @@ export class LeaderLink {
     assert(this.#byPartition.get(fetch.partition) === fetch, 'only the current fetch of a partition changes its log (A7)');
     const isOver = push.error !== ErrorCode.NONE || push.diverging !== null;
     if (isOver) this.#byHandle.delete(push.handle);
+    // A leader that has yet to see the follower's epoch accepts the fetch once it has.
+    if (push.error !== ErrorCode.NONE && push.error !== ErrorCode.UNKNOWN_LEADER_EPOCH) fetch.hasEnded = true;
     const isStartWrong = this.#checkStart(fetch.partition, push);
     try {
       if (isStartWrong && isOver) this.#reopenLater(fetch);
@@ -373,8 +408,12 @@ export class LeaderLink {
       const { fetchOffset, durableOffset, logStartOffset } = fetch.follower.position();
       positions.push(withDueOffset({ handle: fetch.handle, fetchOffset, durableOffset, logStartOffset }, fetch));
     }
-    if (positions.length === 0 && open.length === 0 && this.#closes.length === 0) return;
-    this.#transport.write({ open, positions, close: this.#closes });
+    const elections = this.#elections.length === 0 ? null : this.#elections.splice(0, maxPositionsInMessage);
+    if (this.#elections.length > 0) this.#scheduleFlush();
+    if (positions.length === 0 && open.length === 0 && this.#closes.length === 0 && elections === null) return;
+    const message: FollowerMessage = { open, positions, close: this.#closes };
+    if (elections !== null) message.elections = elections;
+    this.#transport.write(message);
     this.#closes = [];
   }
 

@@ -172,6 +172,11 @@ export class ReplicaManager implements PartitionHost {
     });
   }
 
+  /** Leaves the replica without a role until the metadata names the leader that is known to have replaced it. */
+  resign(localReplica: Partition): void {
+    this.#leaveRole(localReplica, ErrorCode.NOT_LEADER_OR_FOLLOWER);
+  }
+
   /** Applies a change to the topic's config or to the broker defaults. */
   updateConfig(localReplica: Partition): void {
     const { topicName, log, leader } = localReplica;
@@ -428,6 +433,10 @@ export class ReplicaManager implements PartitionHost {
       this.#options.isrMayChange(localReplica);
       return;
     }
+    if (localReplica.leader === null && state.leaderEpoch < localReplica.minLeaderEpoch) {
+      sometimes('broker: leadership not taken up because a successor is known');
+      return this.resign(localReplica);
+    }
     if ((log.latestEpoch() ?? -1) >= state.leaderEpoch) {
       sometimes('broker: elected in an epoch that its log has reached');
       // The log already has records from this epoch or a later one, so leading in it again could write different ones (A9).
@@ -459,7 +468,7 @@ export class ReplicaManager implements PartitionHost {
         minInsyncReplicas: () => this.#options.minInsyncReplicas(localReplica.topicName),
         replicaLagTimeMaxMs: this.#options.replicaLagTimeMaxMs,
         broker: (id) => this.#options.broker(id, localReplica),
-        mayAppend: this.#options.mayAppend,
+        mayAppend: () => state.leaderEpoch >= localReplica.minLeaderEpoch && this.#options.mayAppend(),
       },
       nowMs: this.#options.clock.monotonicMs(),
       predecessor: localReplica.leader,

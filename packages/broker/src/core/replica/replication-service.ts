@@ -90,6 +90,11 @@ export class ReplicationService {
     this.#linkOf.delete(partition);
   }
 
+  /** Returns the link on which this broker follows the partition. */
+  linkOf(partition: Partition): LeaderLink | undefined {
+    return this.#linkOf.get(partition);
+  }
+
   onDurable(partition: Partition): void {
     this.#linkOf.get(partition)?.onDurable(partition);
   }
@@ -111,6 +116,7 @@ export class ReplicationService {
   #newLink(leaderId: NodeId): LeaderLink {
     return new LeaderLink({
       ...this.#options.follower,
+      clock: this.#options.clock,
       scheduler: this.#options.scheduler,
       leaderId,
       hello: () => ({

@@ -126,9 +126,18 @@ export interface PositionMessage {
   dueOffset?: number;
 }
 
+export interface ElectionMessage {
+  topicId: string;
+  partition: number;
+  leaderId: number;
+  leaderEpoch: number;
+  isPlanned: boolean;
+}
+
 export interface FollowerMessage {
   hello?: { clusterId: string; brokerId: number; brokerEpoch: number } | null;
   open?: OpenFetchMessage[];
   positions?: PositionMessage[];
   close?: number[];
+  elections?: ElectionMessage[];
 }

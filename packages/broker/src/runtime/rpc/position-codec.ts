@@ -13,8 +13,8 @@ const positionsTag = 0x1a;
 const maxHandle = 0xffff_ffff;
 
 /** Returns null if the message contains anything other than positions. */
-export function encodePositions({ hello, open, positions, close }: FollowerMessage): Buffer | null {
-  const hasMore = (hello ?? null) !== null || (open ?? []).length > 0 || (close ?? []).length > 0;
+export function encodePositions({ hello, open, positions, close, elections }: FollowerMessage): Buffer | null {
+  const hasMore = (hello ?? null) !== null || (open ?? []).length > 0 || (close ?? []).length > 0 || (elections ?? []).length > 0;
   if (hasMore || positions === undefined) return null;
   let total = 0;
   for (const position of positions) {

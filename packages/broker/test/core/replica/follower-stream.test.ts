@@ -114,6 +114,8 @@ function newStream(partitions: number, { limit = Number.POSITIVE_INFINITY, msPer
       return localReplicas[partition] as unknown as Partition;
     },
     onPosition: () => undefined,
+    onResponse: () => undefined,
+    onElection: () => undefined,
     onBytesSent: () => undefined,
     throttle: {
       allowedBytes: () => throttle.left,

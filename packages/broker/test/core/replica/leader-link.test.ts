@@ -1,4 +1,5 @@
 /** Tests when a follower reports its position: immediately, or in a batch if many syncs are pending. */
+import { ManualClock } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -16,6 +17,7 @@ function newLink(partitions: number) {
   const connections: TransportEvents[] = [];
   const wrongStarts: number[] = [];
   const link = new LeaderLink({
+    clock: new ManualClock(0, 0),
     scheduler: {
       defer: (callback) => void deferred.push(callback),
       setTimer: (_delayMs, callback) => {

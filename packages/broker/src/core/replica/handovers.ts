@@ -1,0 +1,275 @@
+/**
+ * Hands a partition over from a leader that is still running to its elected successor, so that nothing is lost (A32).
+ *
+ * The controller commits the election as usual, but the replicas defer their new roles. Each follower notifies the old leader on
+ * its replication stream, which works even if that leader cannot reach the controller or store metadata. The old leader stops
+ * appending for good, waits until the successor has its whole log, and resigns. That ends the followers' fetches, and the replicas
+ * take up their new roles. In a planned move the old leader also waits for the high watermark, so that no waiting request fails.
+ *
+ * To the protocol, a replica that defers a change is one that gets its metadata late, so the commit rule needs no new argument.
+ * Each side gives up on its own when the other stops making progress.
+ */
+import { buggify, Slices, sometimes, type Clock, type NodeId, type Offset, type Scheduler } from '@jackdaw/base';
+import { supportsHandover, type MetadataImage } from '@jackdaw/metadata';
+import type { PartitionLeader, PartitionState } from '@jackdaw/replication';
+import type { ElectionMessage } from '../../runtime/rpc/messages.ts';
+import { sleep } from '../../runtime/time/sleep.ts';
+import type { DesiredPartition, Partition } from './partition.ts';
+import type { PartitionKey } from './replica-logs.ts';
+import type { ReplicaManager } from './replica-manager.ts';
+import type { ReplicationService } from './replication-service.ts';
+
+export interface HandoversOptions {
+  readonly clock: Clock;
+  readonly scheduler: Scheduler;
+  readonly nodeId: NodeId;
+  readonly image: () => MetadataImage;
+  readonly replicas: ReplicaManager;
+  readonly replication: Pick<ReplicationService, 'linkOf'>;
+  /** Called when the old leader resigns although its successor may lack the records from `offset` on. */
+  readonly onIncomplete: (replica: Partition, successorId: NodeId, offset: Offset) => void;
+}
+
+type Election = Pick<ElectionMessage, 'leaderId' | 'leaderEpoch' | 'isPlanned'>;
+
+/** Why a leader is replaced: by plan, because it is slow or its disk is full, or because it may be dead. */
+type Cause = 'planned' | 'sick' | 'silent';
+
+interface Handover {
+  readonly replica: Partition;
+  /** The newest election that the old leader knows of. Null on a follower. */
+  election: Election | null;
+  /** Whether the successor has notified the old leader, which shows that it knows of its election. */
+  isSuccessorAware: boolean;
+  /** The metadata changes that this replica has yet to apply, in order. */
+  readonly deferred: DesiredPartition[];
+  /** The callbacks of the produce requests that are being held. */
+  held: (() => void)[];
+  /** A sum of offsets that grows while the handover makes progress. */
+  progress: number;
+  stalledMs: number;
+  elapsedMs: number;
+}
+
+/** A handover is given up after this long without progress. */
+export const handoverStallMs = 1_000;
+/** The limit for a handover whose successor is still working through a backlog. */
+export const maxHandoverMs = 5_000;
+const pollMs = 2;
+/** A longer interval between two polls means that this process was paused, which must not count against the other broker. */
+const maxCountedMs = 100;
+/** A leader that the controller has lost is waited for only if it has sent this follower something within this time. */
+const recentPushMs = 500;
+
+export class Handovers {
+  readonly #options: HandoversOptions;
+  /** At most one per replica. */
+  readonly #pending = new Map<Partition, Handover>();
+  #isPolling = false;
+
+  constructor(options: HandoversOptions) {
+    this.#options = options;
+  }
+
+  get isIdle(): boolean {
+    return this.#pending.size === 0;
+  }
+
+  /** Applies a metadata change to this broker's replica, or defers it. A replica that the state does not list is removed. */
+  update(key: PartitionKey, desired: DesiredPartition): void {
+    const { replicas, nodeId } = this.#options;
+    const replica = replicas.getById(key.topicId, key.partition);
+    if (replica !== undefined && this.#maybeDefer(replica, desired)) return;
+    if (desired.state.replicas.includes(nodeId)) replicas.update(key, desired);
+    else replicas.remove(key.topicId, key.partition, 'moved');
+  }
+
+  /** Called when a follower reports an election that this broker may not have seen yet. */
+  onElection(replica: Partition, followerId: NodeId, election: Election): void {
+    if (replica.leaderEpoch >= election.leaderEpoch) return;
+    if (election.leaderEpoch > replica.minLeaderEpoch) sometimes('broker: leader learns of its successor from a follower');
+    const handover = this.#stopLeading(replica, election);
+    if (handover === null || handover.election?.leaderId !== followerId) return;
+    handover.isSuccessorAware = true;
+    release(handover);
+  }
+
+  /**
+   * Returns a promise for the end of the time in which writes to the partition are held, or null. The successor holds them until
+   * it leads. The old leader rejects them, but not before the successor is ready to hold the retries: if it rejected one of those
+   * and accepted the next, they would be reordered.
+   */
+  whenWritesResume(replica: Partition): Promise<void> | null {
+    const handover = this.#pending.get(replica);
+    if (handover === undefined) return null;
+    const isSuccessor = handover.deferred.at(-1)?.state.leader === this.#options.nodeId;
+    if (!isSuccessor && (handover.election === null || handover.isSuccessorAware)) return null;
+    sometimes('broker: write held during a handover');
+    return new Promise((resolve) => handover.held.push(resolve));
+  }
+
+  /**
+   * Resolves when a stopping broker has no part left in any handover. The controller may let it go before it has seen the
+   * elections, so it briefly waits for those too.
+   */
+  async whenFinished(): Promise<void> {
+    const { clock, scheduler, replicas, image } = this.#options;
+    const startMs = clock.monotonicMs();
+    const isLeading = (): boolean => [...replicas.partitions()].some(({ leader }) => (leader?.committedIsr.size ?? 0) > 1);
+    for (let waitedMs = 0; waitedMs < maxHandoverMs && supportsHandover(image()); waitedMs = clock.monotonicMs() - startMs) {
+      if (this.isIdle && (waitedMs >= handoverStallMs || !isLeading())) return;
+      await sleep(scheduler, 5 * pollMs);
+    }
+  }
+
+  close(): void {
+    for (const handover of this.#pending.values()) release(handover);
+    this.#pending.clear();
+  }
+
+  #maybeDefer(replica: Partition, desired: DesiredPartition): boolean {
+    const { nodeId, image } = this.#options;
+    const { state } = desired;
+    let handover = this.#pending.get(replica) ?? null;
+    const last = handover?.deferred.at(-1);
+    const isElection = state.leader !== (last?.state.leader ?? replica.leaderId);
+    if (last === undefined && !(isElection && supportsHandover(image()))) return false;
+    if (last !== undefined && isElection) sometimes('broker: another election during a handover');
+    if (isElection && replica.leader !== null) {
+      const isPlanned = causeOf(image(), nodeId, state) === 'planned';
+      handover = this.#stopLeading(replica, { leaderId: state.leader, leaderEpoch: state.leaderEpoch, isPlanned });
+    } else if (isElection && this.#notifyLeader(replica, state)) handover ??= this.#begin(replica);
+    if (handover === null) return false;
+    handover.deferred.push(desired);
+    // There is nobody to hand over to if the partition has lost its leader, or has returned to the old one.
+    if (state.leader < 0 || state.leader === replica.leaderId) this.#finish(handover);
+    return true;
+  }
+
+  /** Ends appends in every epoch before the election. Returns the handover, or null if this replica does not lead. */
+  #stopLeading(replica: Partition, election: Election): Handover | null {
+    replica.minLeaderEpoch = Math.max(replica.minLeaderEpoch, election.leaderEpoch);
+    if (replica.leader === null) return null;
+    const handover = this.#pending.get(replica) ?? this.#begin(replica);
+    if (election.leaderEpoch > (handover.election?.leaderEpoch ?? -1)) {
+      handover.isSuccessorAware &&= election.leaderId === handover.election?.leaderId;
+      handover.election = election;
+    }
+    return handover;
+  }
+
+  /** Notifies the leader that this replica follows of its successor. Returns whether the replica must wait for it to resign. */
+  #notifyLeader(replica: Partition, state: PartitionState): boolean {
+    const { nodeId, image, replication } = this.#options;
+    const link = replication.linkOf(replica);
+    if (link === undefined || state.leader < 0) return false;
+    const cause = causeOf(image(), replica.leaderId, state);
+    link.notify(replica, { leaderId: state.leader, leaderEpoch: state.leaderEpoch, isPlanned: cause === 'planned' });
+    if (!link.mayReceive(replica)) return false;
+    // Only a planned move needs the other followers, which let the old leader commit its last records.
+    if (cause === 'planned') return true;
+    return state.leader === nodeId && (cause === 'sick' || link.hasPushedWithin(recentPushMs));
+  }
+
+  #begin(replica: Partition): Handover {
+    const handover: Handover = {
+      replica,
+      election: null,
+      isSuccessorAware: false,
+      deferred: [],
+      held: [],
+      progress: -1,
+      stalledMs: 0,
+      elapsedMs: 0,
+    };
+    this.#pending.set(replica, handover);
+    if (!this.#isPolling) void this.#poll();
+    return handover;
+  }
+
+  async #poll(): Promise<void> {
+    const { clock, scheduler } = this.#options;
+    this.#isPolling = true;
+    for (let lastMs = clock.monotonicMs(); this.#pending.size > 0;) {
+      await sleep(scheduler, buggify('broker: handover checked late') ? maxCountedMs : pollMs);
+      const elapsedMs = Math.min(clock.monotonicMs() - lastMs, maxCountedMs);
+      lastMs = clock.monotonicMs();
+      const slices = new Slices('handovers', this.#options, { isUrgent: true });
+      for (const handover of [...this.#pending.values()]) {
+        if (slices.isOver) await new Promise<void>(slices.next);
+        if (this.#pending.get(handover.replica) === handover && this.#isOver(handover, elapsedMs)) this.#finish(handover);
+      }
+    }
+    this.#isPolling = false;
+  }
+
+  #isOver(handover: Handover, elapsedMs: number): boolean {
+    const { replica, election } = handover;
+    const { leader } = replica;
+    if (election === null) {
+      const mayReceive = this.#options.replication.linkOf(replica)?.mayReceive(replica) === true;
+      return !mayReceive || isOverdue(handover, replica.bounds.logEndOffset, elapsedMs);
+    }
+    const successor = leader?.follower(election.leaderId);
+    if (leader === null || successor === undefined) return true;
+    const hasWholeLog = successor.fetchOffset >= replica.bounds.logEndOffset;
+    if (hasWholeLog && handover.isSuccessorAware && !(election.isPlanned && this.#awaitsCommit(replica, leader))) {
+      sometimes('broker: leadership handed over');
+      return true;
+    }
+    const hasLeft = successor.hasReported && successor.openFetches === 0;
+    if (!hasLeft && !isOverdue(handover, successor.fetchOffset + leader.highWatermark, elapsedMs)) return false;
+    sometimes('broker: successor took over without a handover');
+    const receivedOffset = Math.max(successor.fetchOffset, leader.highWatermark);
+    if (receivedOffset < replica.bounds.logEndOffset) this.#options.onIncomplete(replica, election.leaderId, receivedOffset);
+    return true;
+  }
+
+  /** Whether the leader has uncommitted records, and no sick disk or dead broker keeps them from being committed. */
+  #awaitsCommit(replica: Partition, leader: PartitionLeader): boolean {
+    if (leader.highWatermark >= replica.bounds.logEndOffset || leader.isUnderMinIsr || replica.log?.isDiskStalled) return false;
+    return [...leader.maximalIsr].every((id) => healthOf(this.#options.image(), id) === 'well');
+  }
+
+  #finish(handover: Handover): void {
+    const { replicas } = this.#options;
+    const { replica, deferred } = handover;
+    this.#pending.delete(replica);
+    const [first, ...later] = replica.isRemoved ? [] : deferred;
+    if (first?.state.replicas.includes(this.#options.nodeId) === true) replicas.update(replica, first);
+    else if (first !== undefined) replicas.remove(replica.topicId, replica.partition, 'moved');
+    else if (replica.leader !== null) replicas.resign(replica);
+    for (const desired of later) this.update(replica, desired);
+    release(handover);
+  }
+}
+
+function release(handover: Handover): void {
+  const { held } = handover;
+  handover.held = [];
+  for (const resume of held) resume();
+}
+
+function isOverdue(handover: Handover, progress: number, elapsedMs: number): boolean {
+  handover.stalledMs = progress === handover.progress ? handover.stalledMs + elapsedMs : 0;
+  handover.progress = progress;
+  handover.elapsedMs += elapsedMs;
+  const isLate = handover.stalledMs >= handoverStallMs || handover.elapsedMs >= maxHandoverMs;
+  if (isLate) sometimes('broker: handover timed out');
+  return isLate;
+}
+
+function healthOf(image: MetadataImage, brokerId: NodeId): 'well' | 'sick' | 'silent' {
+  const broker = image.brokers.get(brokerId);
+  const reason = broker?.sideline?.reason;
+  if (broker === undefined || broker.fenced || reason === 'silent') return 'silent';
+  return reason === undefined || reason === 'operator' ? 'well' : 'sick';
+}
+
+function causeOf(image: MetadataImage, oldLeaderId: NodeId, { replicas, isr }: PartitionState): Cause {
+  const health = healthOf(image, oldLeaderId);
+  if (health !== 'well') return health;
+  // The record that fences a broker follows the changes of its partitions. Until then, only its removal from the ISR shows.
+  const isEvicted = replicas.includes(oldLeaderId) && !isr.includes(oldLeaderId);
+  return isEvicted && image.isAdmittedBroker(oldLeaderId) ? 'silent' : 'planned';
+}

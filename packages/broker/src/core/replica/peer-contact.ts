@@ -1,0 +1,224 @@
+/**
+ * Holds `acks=1` writes while no other node responds, because the others may be electing a new leader (A33).
+ *
+ * The clock starts with the first write that no follower has responded to, so an idle leader never waits. Followers respond only
+ * after their fsync, so the leader soon pings them and the voters too. Every release answers pings, and without touching a disk.
+ * Any response ends the wait. After a silence that was long enough for an election, the leader first learns what it has missed.
+ */
+import { sometimes, type Clock, type NodeId, type RaftIndex, type Timer, type Timers } from '@jackdaw/base';
+import type { QuorumView } from '../../runtime/rpc/messages.ts';
+import type { RpcChannel, RpcNetwork } from '../../runtime/rpc/rpc-network.ts';
+import { rpcMethods } from '../../runtime/rpc/services.ts';
+import type { BrokerLifecycle } from '../quorum/broker-lifecycle.ts';
+
+export interface PeerContactOptions {
+  readonly nodeId: NodeId;
+  readonly clusterId: string;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly rpc: RpcNetwork;
+  readonly voterIds: () => readonly NodeId[];
+  readonly addressOf: (nodeId: NodeId) => string | undefined;
+  /** Returns this node's view of the quorum. `lastIndex` includes entries that are not on disk yet. */
+  readonly quorum: () => { readonly leaderId: NodeId | null; readonly lastIndex: RaftIndex; readonly appliedIndex: RaftIndex };
+  readonly lifecycle: () => Pick<BrokerLifecycle, 'lastAckedHeartbeatMs' | 'reportNow'>;
+  /** Returns the silence after which the controller replaces a leader. Clients are then better off looking for the new one. */
+  readonly maxHoldMs: () => number;
+  readonly onLost: () => void;
+  readonly onRegained: (durationMs: number) => void;
+}
+
+interface Peer {
+  readonly address: string;
+  channel: RpcChannel | null;
+  isPinging: boolean;
+  lastPingMs: number;
+  pingCount: number;
+  /** The shortest round trip so far, or null before the first. */
+  roundTripMs: number | null;
+}
+
+interface Hold {
+  readonly sinceMs: number;
+  /** Resolves when the held writes must be appended or rejected. */
+  readonly ended: Promise<void>;
+  readonly end: () => void;
+  isRejecting: boolean;
+  /** When the first response came after a long silence, or null. */
+  regainedMs: number | null;
+}
+
+const tickMs = 20;
+const pingAfterMs = 40;
+/** The hold begins at the first tick after this time. */
+export const holdAfterMs = 230;
+/** The least time that a ping gets, in addition to the usual round trip. */
+const pingGraceMs = 150;
+const minPingIntervalMs = 100;
+const pingTimeoutMs = 1_000;
+/** The pings that measure the round trip to a new peer. The first one includes the time to connect. */
+const warmUpPings = 3;
+/** A shorter silence cannot have cost this broker its leaderships. */
+const deposingSilenceMs = 1_000;
+
+export class PeerContact {
+  readonly #options: PeerContactOptions;
+  /** Bounded by the number of nodes. */
+  readonly #peers = new Map<NodeId, Peer>();
+  /** The time of the first write since the last response, or null if there was none. */
+  #unansweredMs: number | null = null;
+  /** The ISR of that write's partition. */
+  #isr: ReadonlySet<NodeId> = new Set();
+  /** When that write first caused a ping, or null. */
+  #pingedMs: number | null = null;
+  /** The peers that have refused a connection since that write. */
+  readonly #dead = new Set<NodeId>();
+  #respondedMs = Number.NEGATIVE_INFINITY;
+  #hold: Hold | null = null;
+  #timer: Timer | null = null;
+  #isClosed = false;
+
+  constructor(options: PeerContactOptions) {
+    this.#options = options;
+  }
+
+  /** A promise for the end of the hold, or null if writes are not being held. */
+  get whenHoldEnds(): Promise<void> | null {
+    return this.#hold === null || this.#hold.isRejecting ? null : this.#hold.ended;
+  }
+
+  /** Whether the silence has outlasted the hold, so that writes are rejected. */
+  get isLost(): boolean {
+    return this.#hold?.isRejecting === true;
+  }
+
+  /** Called when an `acks=1` write was appended to a partition that another replica could take over. */
+  onWrite(isr: ReadonlySet<NodeId>): void {
+    if (this.#unansweredMs !== null || this.#isClosed) return;
+    this.#unansweredMs = this.#options.clock.monotonicMs();
+    this.#isr = isr;
+    this.#timer ??= this.#options.timers.setTimer(tickMs, () => this.#tick());
+  }
+
+  /** Called when a follower has reported its position, or a peer has responded to a ping. */
+  onResponse(): void {
+    const nowMs = this.#options.clock.monotonicMs();
+    const hold = this.#hold;
+    if (hold === null || nowMs - this.#respondedMs < deposingSilenceMs) return this.#resume();
+    if (hold.regainedMs !== null) return;
+    hold.regainedMs = nowMs;
+    this.#options.lifecycle().reportNow();
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#timer?.cancel();
+    if (this.#hold !== null) reject(this.#hold);
+    for (const { channel } of this.#peers.values()) channel?.close();
+  }
+
+  #resume(): void {
+    const hold = this.#hold;
+    this.#respondedMs = this.#options.clock.monotonicMs();
+    this.#unansweredMs = null;
+    if (this.#pingedMs === null || this.#isClosed) return;
+    this.#pingedMs = null;
+    this.#dead.clear();
+    this.#hold = null;
+    if (hold === null) return;
+    if (!hold.isRejecting) sometimes('broker: held acks=1 writes resumed');
+    hold.end();
+    this.#options.onRegained(this.#respondedMs - hold.sinceMs);
+  }
+
+  #tick(): void {
+    const { clock, timers, nodeId, voterIds } = this.#options;
+    const nowMs = clock.monotonicMs();
+    if (!this.#canBeReplaced()) this.#resume();
+    else {
+      const ids = [...new Set([...voterIds(), ...this.#isr])].filter((id) => id !== nodeId);
+      const waitedMs = nowMs - (this.#unansweredMs ?? nowMs);
+      if (waitedMs >= pingAfterMs) this.#pingedMs ??= nowMs;
+      let roundTripMs = 0;
+      for (const id of ids) roundTripMs = Math.max(roundTripMs, this.#maybePing(id, nowMs)?.roundTripMs ?? 0);
+      if (waitedMs >= holdAfterMs && nowMs - (this.#pingedMs ?? nowMs) >= roundTripMs + pingGraceMs) this.#keepHolding(nowMs);
+    }
+    this.#timer = this.#unansweredMs === null ? null : timers.setTimer(tickMs, () => this.#tick());
+  }
+
+  /** Whether the nodes that may be alive include a follower, and enough voters to elect it without this node. */
+  #canBeReplaced(): boolean {
+    const mayBeAlive = (id: NodeId): boolean => id !== this.#options.nodeId && !this.#dead.has(id);
+    const voterIds = this.#options.voterIds();
+    return [...this.#isr].some(mayBeAlive) && 2 * voterIds.filter(mayBeAlive).length > voterIds.length;
+  }
+
+  #keepHolding(nowMs: number): void {
+    if (this.#hold === null) {
+      sometimes('broker: acks=1 writes held because no peer responds');
+      let end = (): void => undefined;
+      const ended = new Promise<void>((resolve) => (end = resolve));
+      this.#hold = { sinceMs: nowMs, ended, end, isRejecting: false, regainedMs: null };
+      this.#options.onLost();
+    } else if (nowMs - this.#hold.sinceMs >= this.#options.maxHoldMs()) reject(this.#hold);
+  }
+
+  #maybePing(id: NodeId, nowMs: number): Peer | null {
+    const address = this.#options.addressOf(id);
+    if (address === undefined) return null;
+    let peer = this.#peers.get(id);
+    if (peer?.address !== address) {
+      peer?.channel?.close();
+      peer = { address, channel: null, isPinging: false, lastPingMs: -Infinity, pingCount: 0, roundTripMs: null };
+      this.#peers.set(id, peer);
+    }
+    const isWanted = this.#pingedMs !== null || peer.pingCount < warmUpPings;
+    const isRecent = nowMs - peer.lastPingMs < minPingIntervalMs;
+    if (isWanted && !peer.isPinging && !isRecent) void this.#ping(id, peer, nowMs);
+    return peer;
+  }
+
+  async #ping(id: NodeId, peer: Peer, sentMs: number): Promise<void> {
+    const { rpc, clusterId, clock, quorum, lifecycle } = this.#options;
+    const isAfterHeartbeat = lifecycle().lastAckedHeartbeatMs >= (this.#hold?.regainedMs ?? Infinity);
+    peer.channel ??= rpc.channel(peer.address, 'control');
+    peer.isPinging = true;
+    peer.lastPingMs = sentMs;
+    peer.pingCount++;
+    const response = await peer.channel.call(rpcMethods.controllerPing, { clusterId }, pingTimeoutMs);
+    peer.isPinging = false;
+    if (this.#isClosed) return;
+    if (response === 'refused' && this.#pingedMs !== null) this.#dead.add(id);
+    else this.#dead.delete(id);
+    if (typeof response === 'string') {
+      // A new connection gets through as soon as the network is back, while this one would wait for TCP's backoff.
+      peer.channel.close();
+      peer.channel = null;
+      return;
+    }
+    peer.roundTripMs = Math.min(peer.roundTripMs ?? Infinity, clock.monotonicMs() - sentMs);
+    const view = response.quorum ?? { leaderId: -1, commitIndex: 0, voters: [] };
+    // A peer that has metadata which never reached this node may be following another leader already.
+    if (response.clusterId !== clusterId || view.commitIndex > quorum().lastIndex) return;
+    this.onResponse();
+    if (this.#hold !== null && this.#isUpToDate(id, view, isAfterHeartbeat)) this.#resume();
+  }
+
+  /**
+   * Whether this node has applied every election that its silence has caused. The controller responds to a heartbeat only once
+   * its earlier decisions are committed, and no longer finds the broker silent, so its commit index after that covers them all.
+   */
+  #isUpToDate(peerId: NodeId, { leaderId, commitIndex }: QuorumView, isAfterHeartbeat: boolean): boolean {
+    const { nodeId, quorum } = this.#options;
+    const own = quorum();
+    if (commitIndex > own.appliedIndex) return false;
+    if (leaderId < 0) return own.leaderId === null;
+    return isAfterHeartbeat && (leaderId === peerId || leaderId === nodeId);
+  }
+}
+
+function reject(hold: Hold): void {
+  if (!hold.isRejecting) sometimes('broker: held acks=1 writes rejected');
+  hold.isRejecting = true;
+  hold.end();
+}

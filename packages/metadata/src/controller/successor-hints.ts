@@ -1,0 +1,90 @@
+/**
+ * What the latest heartbeats say about which in-sync replica should succeed a leader. All of them have every committed record, so
+ * the choice affects only `acks=1` records, and no election waits for it. The hints are not replicated.
+ */
+
+import { sometimes, type NodeId } from '@jackdaw/base';
+import { lagLevels, type BrokerHeartbeatRequest } from '@jackdaw/protocol';
+import type { MetadataImage } from '../image.ts';
+import type { PartitionRegistration } from '../partition-registration.ts';
+
+type Tail = BrokerHeartbeatRequest['uncommittedTails'][number];
+
+interface Report {
+  /** The followers that make no progress in the partitions which the broker leads. */
+  readonly stalledIds: readonly NodeId[];
+  /** By topic id and partition. */
+  readonly tails: ReadonlyMap<string, Tail>;
+}
+
+/**
+ * Followers report new records within half a second, and a broker is silent for at least 1.5 s before it is sidelined. So a
+ * report this recent shows that the leader was still running after it had stopped responding to the controller.
+ */
+const recentRecordsMs = 750;
+
+export class SuccessorHints {
+  readonly #image: MetadataImage;
+  readonly #controllerId: NodeId;
+  readonly #reports = new Map<NodeId, Report>();
+  /** When a follower last reported new records from each leader. */
+  readonly #lastRecordsMs = new Map<NodeId, number>();
+
+  constructor(image: MetadataImage, controllerId: NodeId) {
+    this.#image = image;
+    this.#controllerId = controllerId;
+  }
+
+  record({ brokerId, laggingReplicas, uncommittedTails }: BrokerHeartbeatRequest, nowMs: number): void {
+    const before = this.#reports.get(brokerId)?.tails;
+    const tails = new Map<string, Tail>();
+    for (const tail of uncommittedTails) {
+      const key = `${tail.topicId}:${tail.partition}`;
+      const partition = this.#image.partition(tail.topicId, tail.partition);
+      if (partition?.leaderEpoch !== tail.leaderEpoch) continue;
+      tails.set(key, tail);
+      if (before?.get(key)?.endOffset !== tail.endOffset) this.#lastRecordsMs.set(partition.leader, nowMs);
+    }
+    const stalledIds = laggingReplicas.filter(({ level }) => level === lagLevels.stalled).map((lag) => lag.brokerId);
+    this.#reports.set(brokerId, { stalledIds, tails });
+  }
+
+  /** Returns the candidates that are not known to be worse successors than another, in their order. */
+  best(
+    candidates: readonly NodeId[],
+    key: string,
+    { leader, leaderEpoch }: PartitionRegistration,
+    nowMs: number,
+  ): readonly NodeId[] {
+    // A successor that reaches the old leader gets its whole log in the handover, however far behind it is.
+    const connected = preferring(candidates, (id) => !this.#isFarEnd(id, leader, nowMs));
+    const tailOf = (id: NodeId): Tail | undefined => {
+      const tail = this.#reports.get(id)?.tails.get(key);
+      return tail?.leaderEpoch === leaderEpoch ? tail : undefined;
+    };
+    // The reports were made at different times. A replica is behind only if it lacks what another had one report earlier.
+    const isBehind = (id: NodeId): boolean =>
+      connected.some((other) => (tailOf(other)?.earlierEndOffset ?? 0) > (tailOf(id)?.endOffset ?? 0));
+    const best = preferring(connected, (id) => !isBehind(id));
+    if (connected[0] !== candidates[0]) sometimes('controller: far end of a broken link passed over');
+    else if (best[0] !== connected[0]) sometimes('controller: replica with fewer records passed over');
+    return best;
+  }
+
+  /** Whether the link between the candidate and the leader is known to be broken. */
+  #isFarEnd(id: NodeId, leaderId: NodeId, nowMs: number): boolean {
+    const hasStalled = (reporterId: NodeId, followerId: NodeId): boolean =>
+      this.#reports.get(reporterId)?.stalledIds.includes(followerId) === true;
+    if (hasStalled(leaderId, id)) return true;
+    const reason = this.#image.brokers.get(leaderId)?.sideline?.reason;
+    if (reason === 'link') return hasStalled(id, leaderId);
+    const isRunning = nowMs - (this.#lastRecordsMs.get(leaderId) ?? -Infinity) < recentRecordsMs;
+    return reason === 'silent' && isRunning && id === this.#controllerId;
+  }
+}
+
+/** Returns the candidates that pass the test, or all of them if none does. */
+export function preferring(candidates: readonly NodeId[], test: (id: NodeId) => boolean): readonly NodeId[] {
+  const passed = candidates.filter(test);
+  return passed.length > 0 ? passed : candidates;
+}
