@@ -9,7 +9,7 @@ metadata:
     app.kubernetes.io/instance: jackdaw
     app.kubernetes.io/managed-by: kubectl
     app.kubernetes.io/name: jackdaw
-    app.kubernetes.io/version: 0.6.0
+    app.kubernetes.io/version: 0.7.0
 spec:
   maxUnavailable: 1
   selector:
@@ -26,7 +26,7 @@ metadata:
     app.kubernetes.io/instance: jackdaw
     app.kubernetes.io/managed-by: kubectl
     app.kubernetes.io/name: jackdaw
-    app.kubernetes.io/version: 0.6.0
+    app.kubernetes.io/version: 0.7.0
 automountServiceAccountToken: false
 
 ---
@@ -38,7 +38,7 @@ metadata:
     app.kubernetes.io/instance: jackdaw
     app.kubernetes.io/managed-by: kubectl
     app.kubernetes.io/name: jackdaw
-    app.kubernetes.io/version: 0.6.0
+    app.kubernetes.io/version: 0.7.0
 data:
   server.properties: |
     admin.host=0.0.0.0
@@ -192,7 +192,7 @@ metadata:
     app.kubernetes.io/instance: jackdaw
     app.kubernetes.io/managed-by: kubectl
     app.kubernetes.io/name: jackdaw
-    app.kubernetes.io/version: 0.6.0
+    app.kubernetes.io/version: 0.7.0
 spec:
   selector:
     app.kubernetes.io/name: jackdaw
@@ -211,7 +211,7 @@ metadata:
     app.kubernetes.io/instance: jackdaw
     app.kubernetes.io/managed-by: kubectl
     app.kubernetes.io/name: jackdaw
-    app.kubernetes.io/version: 0.6.0
+    app.kubernetes.io/version: 0.7.0
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -232,7 +232,7 @@ metadata:
     app.kubernetes.io/instance: jackdaw
     app.kubernetes.io/managed-by: kubectl
     app.kubernetes.io/name: jackdaw
-    app.kubernetes.io/version: 0.6.0
+    app.kubernetes.io/version: 0.7.0
 spec:
   serviceName: jackdaw-brokers
   replicas: 3
@@ -282,7 +282,7 @@ spec:
               app.kubernetes.io/instance: "jackdaw"
       containers:
         - name: broker
-          image: jackdaw:0.6.0
+          image: jackdaw:0.7.0
           imagePullPolicy: IfNotPresent
           securityContext:
             allowPrivilegeEscalation: false
