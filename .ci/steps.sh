@@ -15,7 +15,7 @@ step "build" 5 npm run --silent build
 
 suite gate 'must pass before a change lands'
 # The upgrade spends most of its time building the old release on one core. The steps beside it have no timing to disturb.
-background_step "upgrade from 0.5.0" 10 bash test/upgrade/run.sh ac2dc172
+background_step "upgrade from 0.6.0" 10 bash test/upgrade/run.sh b96b048f
 step "lint and format" 5 npm run --silent lint
 step "simulator: a few seeds" 5 program $sim --seeds 30 --first-seed 1 --jobs 2 --check-determinism 15
 step "the newest Node" 4 bash test/install/newest-node.sh
@@ -125,8 +125,9 @@ step "upgrade from 0.1.0" 10 bash test/upgrade/run.sh ae3bfb1
 step "upgrade from 0.2.0" 10 bash test/upgrade/run.sh 7af1aae
 step "upgrade from 0.3.0" 10 bash test/upgrade/run.sh 488844ea
 step "upgrade from 0.4.0" 10 bash test/upgrade/run.sh 146f3aeb
-step "upgrade with TLS and a rollback" 10 bash test/upgrade/run.sh ac2dc172 --tls
-step "commands and routes of 0.5.0" 15 bash test/compatibility/run.sh ac2dc172
+step "upgrade from 0.5.0" 10 bash test/upgrade/run.sh ac2dc172
+step "upgrade with TLS and a rollback" 10 bash test/upgrade/run.sh b96b048f --tls
+step "commands and routes of 0.6.0" 15 bash test/compatibility/run.sh b96b048f
 
 suite packaging 'npm packages, the Debian package, the container image and the Helm chart' \
   '*package.json' package-lock.json bin scripts deploy docker-compose.yml .github test/{install,containers} \
