@@ -13,3 +13,4 @@ export {
   type KeyStore,
   type StorePasswords,
 } from './key-store.ts';
+export { hasWeakSignature } from './weak-signature.ts';

@@ -9,6 +9,7 @@ import { constants } from 'node:crypto';
 import { createSecureContext, type SecureContext, type SecureContextOptions, type Server, type TlsOptions } from 'node:tls';
 import { errorMessageOf } from '@jackdaw/base';
 import { openSslCipher, protocolRange, trustOptions } from '@jackdaw/client/security';
+import { hasWeakSignature } from '@jackdaw/pki';
 import { expectReplacement, nextRevalidationMs } from './certificate-rules.ts';
 import type { ListenerSettings } from './listener-settings.ts';
 import {
@@ -173,6 +174,10 @@ function load(settings: ListenerSettings): Loaded {
     ...trustOptions(identity.trusted),
     secureOptions: constants.SSL_OP_NO_RENEGOTIATION | constants.SSL_OP_CIPHER_SERVER_PREFERENCE | noResumption,
   };
+  // Only older releases of OpenSSL reject such a chain when it is loaded. All reject it as a peer, with an obscure error.
+  if (identity.entries.some(({ chain }) => chain.some(hasWeakSignature))) {
+    throw new TlsSettingError(settings.nameOf('ssl.keystore.location'), weakSignatureProblem);
+  }
   try {
     const options = identity.entries.map((entry) => {
       return { ...common, key: entry.key.export({ type: 'pkcs8', format: 'pem' }), cert: pemOfChain(entry) };
@@ -183,13 +188,14 @@ function load(settings: ListenerSettings): Loaded {
   }
 }
 
+const remedy = (options: string): string => `reissue it (${options}), or create new certificates with jackdaw security init`;
+const weakSignatureProblem =
+  'a certificate in it is signed with SHA-1 or MD5, which can be forged; ' +
+  remedy('openssl x509 -sha256, or keytool -sigalg SHA256withRSA');
+
 /** Explains OpenSSL's errors for the weak certificates that Java still accepts. */
 function keyStoreProblem(message: string): string {
-  const remedy = (options: string): string => `reissue it (${options}), or create new certificates with jackdaw security init`;
-  if (message.includes('md too weak')) {
-    const options = 'openssl x509 -sha256, or keytool -sigalg SHA256withRSA';
-    return `a certificate in it is signed with SHA-1 or MD5, which can be forged; ${remedy(options)}`;
-  }
+  if (message.includes('md too weak')) return weakSignatureProblem;
   if (message.includes('key too small')) {
     const options = 'openssl req -newkey rsa:2048, or keytool -keyalg RSA -keysize 2048';
     return `a certificate in it has a key that is too short; ${remedy(options)}`;

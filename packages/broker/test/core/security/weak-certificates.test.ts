@@ -4,8 +4,21 @@ import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { loadConfig } from '../../../src/load-config.ts';
 
-test('the error for a SHA-1 certificate names the cause and the remedy', () => {
-  const path = fileURLToPath(new URL('../../../../test/core/security/testdata/sha1.pem', import.meta.url));
+function errorsOf(keyStore: string): string {
+  const path = fileURLToPath(new URL(`../../../../test/core/security/testdata/${keyStore}`, import.meta.url));
   const loaded = loadConfig({ env: {}, sets: ['listeners=SSL://localhost:9092', `ssl.keystore.location=${path}`] });
-  assert.match(loaded.ok ? '' : loaded.errors.join(), /signed with SHA-1.*reissue it \(openssl x509 -sha256/);
+  return loaded.ok ? '' : loaded.errors.join();
+}
+
+test('the error for a SHA-1 certificate names the cause and the remedy', () => {
+  assert.match(errorsOf('sha1.pem'), /signed with SHA-1.*reissue it \(openssl x509 -sha256/);
+});
+
+test('a SHA-1 signature is also rejected on an intermediate CA, and with RSASSA-PSS', () => {
+  assert.match(errorsOf('sha1-intermediate.pem'), /signed with SHA-1/);
+  assert.match(errorsOf('sha1-pss.pem'), /signed with SHA-1/);
+});
+
+test('a chain whose only SHA-1 signature is that of its root CA is accepted', () => {
+  assert.equal(errorsOf('sha1-root.pem'), '');
 });
