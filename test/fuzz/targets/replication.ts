@@ -202,7 +202,7 @@ async function follow(input: Uint8Array): Promise<Outcome> {
   const failures: Error[] = [];
   let onPush: ((pushes: PartitionPush[]) => void) | null = null;
   const link = new LeaderLink({
-    clock,
+    clock: new ManualClock(),
     scheduler,
     leaderId: 2,
     maxRetryMs: 1_000,

@@ -22,6 +22,7 @@ class FakePartition {
     committedIsr: new Set<number>(),
     checkFetchStart: () => ({ kind: 'accepted' }),
     onFollowerPosition: () => undefined,
+    follower: () => undefined,
     isFollowingClosely: () => this.isAwaited,
   };
   readonly log = {
