@@ -221,6 +221,7 @@ export class NodeParts {
       voterIds: () => core.members.voterIds,
       addressOf: (id) => rpcAddressOf(core.metadata.image, id, config.controllerListener.name) ?? core.members.addresses.get(id),
       quorum: () => core.quorum.status,
+      quorumQuietMs: () => core.quorum.quietMs,
       lifecycle: () => this.membership.lifecycle,
       maxHoldMs: () => {
         const { isAutomatic, silenceVerdictMs } = sidelineSettings(config.view);

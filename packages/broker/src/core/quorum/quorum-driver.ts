@@ -7,6 +7,7 @@
  */
 import {
   during,
+  minOf,
   Slices,
   type Clock,
   type NodeId,
@@ -219,6 +220,13 @@ export class QuorumDriver {
       silences.set(id, Math.max(lastContactTicks, inheritedTicks) * this.#tickMs);
     }
     return silences;
+  }
+
+  /** How long this node has not heard from the quorum's leader or, if it leads, from any other node. */
+  get quietMs(): number {
+    const { role } = this.#node.status();
+    const ticks = role === 'leader' ? minOf(this.#node.silentTicks().values()) : this.#lastLeader?.silentTicks;
+    return (ticks ?? Infinity) * this.#tickMs;
   }
 
   start(transport: RaftTransport): void {

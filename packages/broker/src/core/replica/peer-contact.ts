@@ -21,6 +21,7 @@ export interface PeerContactOptions {
   readonly addressOf: (nodeId: NodeId) => string | undefined;
   /** Returns this node's view of the quorum. `lastIndex` includes entries that are not on disk yet. */
   readonly quorum: () => { readonly leaderId: NodeId | null; readonly lastIndex: RaftIndex; readonly appliedIndex: RaftIndex };
+  readonly quorumQuietMs: () => number;
   readonly lifecycle: () => Pick<BrokerLifecycle, 'lastAckedHeartbeatMs' | 'reportNow'>;
   /** Returns the silence after which the controller replaces a leader. Clients are then better off looking for the new one. */
   readonly maxHoldMs: () => number;
@@ -40,6 +41,8 @@ interface Peer {
 
 interface Hold {
   readonly sinceMs: number;
+  /** When the silence began. If the leader was idle, that may be long before its first unanswered write. */
+  readonly silentSinceMs: number;
   /** Resolves when the held writes must be appended or rejected. */
   readonly ended: Promise<void>;
   readonly end: () => void;
@@ -51,11 +54,14 @@ interface Hold {
 const tickMs = 20;
 const pingAfterMs = 40;
 /** The hold begins at the first tick after this time. */
-export const holdAfterMs = 230;
+export const holdAfterMs = 220;
 /** The least time that a ping gets, in addition to the usual round trip. */
 const pingGraceMs = 150;
 const minPingIntervalMs = 100;
 const pingTimeoutMs = 1_000;
+/** A ping on a new connection takes up to this many round trips. Until one has succeeded, the peer may be a second away. */
+const connectRoundTrips = 4;
+const maxRoundTripMs = 1_000;
 /** The pings that measure the round trip to a new peer. The first one includes the time to connect. */
 const warmUpPings = 3;
 /** A shorter silence cannot have cost this broker its leaderships. */
@@ -73,7 +79,6 @@ export class PeerContact {
   #pingedMs: number | null = null;
   /** The peers that have refused a connection since that write. */
   readonly #dead = new Set<NodeId>();
-  #respondedMs = Number.NEGATIVE_INFINITY;
   #hold: Hold | null = null;
   #timer: Timer | null = null;
   #isClosed = false;
@@ -102,9 +107,10 @@ export class PeerContact {
 
   /** Called when a follower has reported its position, or a peer has responded to a ping. */
   onResponse(): void {
-    const nowMs = this.#options.clock.monotonicMs();
     const hold = this.#hold;
-    if (hold === null || nowMs - this.#respondedMs < deposingSilenceMs) return this.#resume();
+    if (hold === null) return this.#resume();
+    const nowMs = this.#options.clock.monotonicMs();
+    if (nowMs - hold.silentSinceMs < deposingSilenceMs) return this.#resume();
     if (hold.regainedMs !== null) return;
     hold.regainedMs = nowMs;
     this.#options.lifecycle().reportNow();
@@ -119,7 +125,6 @@ export class PeerContact {
 
   #resume(): void {
     const hold = this.#hold;
-    this.#respondedMs = this.#options.clock.monotonicMs();
     this.#unansweredMs = null;
     if (this.#pingedMs === null || this.#isClosed) return;
     this.#pingedMs = null;
@@ -128,7 +133,7 @@ export class PeerContact {
     if (hold === null) return;
     if (!hold.isRejecting) sometimes('broker: held acks=1 writes resumed');
     hold.end();
-    this.#options.onRegained(this.#respondedMs - hold.sinceMs);
+    this.#options.onRegained(this.#options.clock.monotonicMs() - hold.sinceMs);
   }
 
   #tick(): void {
@@ -158,7 +163,8 @@ export class PeerContact {
       sometimes('broker: acks=1 writes held because no peer responds');
       let end = (): void => undefined;
       const ended = new Promise<void>((resolve) => (end = resolve));
-      this.#hold = { sinceMs: nowMs, ended, end, isRejecting: false, regainedMs: null };
+      const silentSinceMs = Math.min(this.#unansweredMs ?? nowMs, nowMs - this.#options.quorumQuietMs());
+      this.#hold = { sinceMs: nowMs, silentSinceMs, ended, end, isRejecting: false, regainedMs: null };
       this.#options.onLost();
     } else if (nowMs - this.#hold.sinceMs >= this.#options.maxHoldMs()) reject(this.#hold);
   }
@@ -185,7 +191,8 @@ export class PeerContact {
     peer.isPinging = true;
     peer.lastPingMs = sentMs;
     peer.pingCount++;
-    const response = await peer.channel.call(rpcMethods.controllerPing, { clusterId }, pingTimeoutMs);
+    const timeoutMs = pingTimeoutMs + connectRoundTrips * (peer.roundTripMs ?? maxRoundTripMs);
+    const response = await peer.channel.call(rpcMethods.controllerPing, { clusterId }, timeoutMs);
     peer.isPinging = false;
     if (this.#isClosed) return;
     if (response === 'refused' && this.#pingedMs !== null) this.#dead.add(id);
@@ -196,7 +203,7 @@ export class PeerContact {
       peer.channel = null;
       return;
     }
-    peer.roundTripMs = Math.min(peer.roundTripMs ?? Infinity, clock.monotonicMs() - sentMs);
+    peer.roundTripMs = Math.min(peer.roundTripMs ?? maxRoundTripMs, clock.monotonicMs() - sentMs);
     const view = response.quorum ?? { leaderId: -1, commitIndex: 0, voters: [] };
     // A peer that has metadata which never reached this node may be following another leader already.
     if (response.clusterId !== clusterId || view.commitIndex > quorum().lastIndex) return;
