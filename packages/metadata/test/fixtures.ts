@@ -62,6 +62,7 @@ export function heartbeatBody(
     fsyncMs: 0,
     metadataStallMs: 0,
     fullLogDir: '',
+    isLowOnSpace: false,
     machine: null,
     instance: 1,
     ...fields,

@@ -4,7 +4,7 @@
  */
 import { during, setRepeating, sometimes, type Timer } from '@jackdaw/base';
 import type { LogManager } from '@jackdaw/log';
-import { sidelineSettings, supportsSidelining, type HealthReport, type SidelineSettings } from '@jackdaw/metadata';
+import { noFaults, sidelineSettings, supportsSidelining, type HealthReport, type SidelineSettings } from '@jackdaw/metadata';
 import { lagWindowMs, type LagMonitor } from '@jackdaw/replication';
 import type { ClientListeners } from '../core/net/client-listeners.ts';
 import type { BrokerLifecycle, Sickness } from '../core/quorum/broker-lifecycle.ts';
@@ -41,7 +41,7 @@ export class SicknessWatch implements Sickness {
   readonly #fsyncTimes: FsyncTimes;
   readonly #fullDisks: FullDisks;
   readonly #stall = new MetadataStall();
-  #report: HealthReport = { laggingReplicas: [], slowestLogDir: '', fsyncMs: 0, metadataStallMs: 0, fullLogDir: '' };
+  #report: HealthReport = noFaults;
   #hadFindings = false;
   #stalledMs = 0;
   #leaderlessTicks = 0;
@@ -128,16 +128,19 @@ export class SicknessWatch implements Sickness {
   }
 
   #closeWindow({ lagMs, diskLagMs }: SidelineSettings): void {
-    const { environment, logManager, lagMonitor, lifecycle } = this.#options;
+    const { environment, core, logManager, lagMonitor, lifecycle } = this.#options;
     const load = environment.platform.loop?.load() ?? this.#lastLoad;
     const busyMs = load.loopBusyMs - this.#lastLoad.loopBusyMs;
     const isOverloaded = busyMs > overloadedShare * (busyMs + load.loopIdleMs - this.#lastLoad.loopIdleMs);
     this.#lastLoad = load;
     const laggingReplicas = lagMonitor.closeWindow({ nowMs: this.#nowMs(), lagMs, diskLagMs, isOverloaded });
-    const directories = logManager.directories.filter(({ isOffline }) => !isOffline).map(({ path }) => path);
-    const fullLogDir = this.#fullDisks.check(logManager.directories);
-    this.#report = { ...this.#report, ...this.#fsyncTimes.closeWindow(directories), laggingReplicas, fullLogDir };
-    const hasFindings = laggingReplicas.length > 0 || this.#report.fsyncMs >= diskLagMs || this.isMetadataStale;
+    const directories = logManager.directories.filter(({ isOffline }) => !isOffline);
+    const isDiskSuspect = core.metadata.image.brokers.get(environment.config.nodeId)?.sideline?.reason === 'disk';
+    const space = this.#fullDisks.check(directories, isDiskSuspect);
+    const fsyncs = this.#fsyncTimes.closeWindow(directories.map(({ path }) => path));
+    this.#report = { ...this.#report, ...space, ...fsyncs, laggingReplicas };
+    const hasDiskFindings = space.fullLogDir !== '' || space.isLowOnSpace || fsyncs.fsyncMs >= diskLagMs;
+    const hasFindings = laggingReplicas.length > 0 || hasDiskFindings || this.isMetadataStale;
     if (hasFindings || this.#hadFindings) lifecycle().reportNow();
     this.#hadFindings = hasFindings;
   }

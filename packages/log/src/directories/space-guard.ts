@@ -47,6 +47,12 @@ export class SpaceGuard {
     if (!isInternal) this.#creditBytes = Math.min(maxCreditBytes, roomBytes / 4);
   }
 
+  /** Queries the disk. `freeBytes` excludes the reserve, and is negative once the reserve is in use. Throws StorageError. */
+  usableSpace(): DiskSpace {
+    const space = this.#fs.space(this.#path);
+    return { ...space, freeBytes: space.freeBytes - floorOf(space, this.#minFreeBytes()) };
+  }
+
   /** Called when the disk turns out to be full. Forces a new free-space check, so that freed space goes to metadata first. */
   onFull(): void {
     this.rejectedWrites++;

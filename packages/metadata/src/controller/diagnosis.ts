@@ -1,8 +1,8 @@
 /**
- * Finds the broker that holds up writes, from the lagging replicas and disk latencies that heartbeats report.
+ * Finds the broker that holds up writes, from the lagging replicas and the state of the disks that heartbeats report.
  *
- * All evidence is relative. A disk is at fault only if most others are much faster, and any other lag only if one broker or
- * machine is common to all reports. So nobody is blamed when the whole cluster is slow.
+ * All evidence is relative. A disk is at fault only if most others are much better, and any other lag only if one broker or
+ * machine is common to all reports. So nobody is blamed when the whole cluster is slow or full.
  */
 
 import { maxOf, type NodeId } from '@jackdaw/base';
@@ -12,11 +12,20 @@ import type { Sideline } from '../image-parts.ts';
 
 export type HealthReport = Pick<
   BrokerHeartbeatRequest,
-  'laggingReplicas' | 'slowestLogDir' | 'fsyncMs' | 'metadataStallMs' | 'fullLogDir'
+  'laggingReplicas' | 'slowestLogDir' | 'fsyncMs' | 'metadataStallMs' | 'fullLogDir' | 'isLowOnSpace'
 >;
 
+export const noFaults: HealthReport = {
+  laggingReplicas: [],
+  slowestLogDir: '',
+  fsyncMs: 0,
+  metadataStallMs: 0,
+  fullLogDir: '',
+  isLowOnSpace: false,
+};
+
 export interface Diagnosis extends Pick<Sideline, 'reason' | 'detail'> {
-  /** False if other brokers are just as suspect. */
+  /** False if other brokers are just as suspect, or would do no better. */
   readonly isConclusive: boolean;
 }
 
@@ -43,10 +52,9 @@ export function diagnose(image: MetadataImage, evidence: Evidence): Map<NodeId, 
   const found = new Map<NodeId, Diagnosis>();
   for (const [id, report] of reports) {
     const isLagging = lags.some(({ brokerId }) => brokerId === id);
-    const detail = describeDisk(report, isLagging || image.isSidelined(id) ? diskLagMs : Infinity);
-    if (detail === null) continue;
-    const isConclusive = Math.max(report.fsyncMs, report.metadataStallMs) > slowDiskFactor * typicalFsyncMs(reports, id);
-    if (isConclusive || report.fsyncMs >= hungFsyncMs) found.set(id, { reason: 'disk', detail, isConclusive });
+    const others = [...reports].filter(([otherId]) => otherId !== id).map(([, other]) => other);
+    const diagnosis = diagnoseDisk(report, others, isLagging || image.isSidelined(id) ? diskLagMs : Infinity);
+    if (diagnosis !== null) found.set(id, diagnosis);
   }
   const unexplained = lags.filter(
     ({ brokerId, level }) => level >= lagLevels.late && !found.has(brokerId) && !isSlowDisk(evidence, brokerId),
@@ -57,10 +65,7 @@ export function diagnose(image: MetadataImage, evidence: Evidence): Map<NodeId, 
   const culprits = ofAll.length > 0 ? ofAll : commonBrokers(image, open, evidence.controllerId);
   const named = unexplained.filter(({ leaderId }) => !culprits.includes(leaderId)).map(({ brokerId }) => brokerId);
   for (const id of new Set([...culprits, ...named])) {
-    if (found.has(id)) continue;
-    const fullLogDir = reports.get(id)?.fullLogDir ?? '';
-    const cause = fullLogDir === '' ? describeLag(id, unexplained) : { reason: 'disk' as const, detail: `${fullLogDir} is full` };
-    found.set(id, { ...cause, isConclusive: culprits.includes(id) });
+    if (!found.has(id)) found.set(id, { ...describeLag(id, unexplained), isConclusive: culprits.includes(id) });
   }
   return found;
 }
@@ -69,15 +74,38 @@ function isSlowDisk({ reports, diskLagMs }: Evidence, brokerId: NodeId): boolean
   return (reports.get(brokerId)?.fsyncMs ?? 0) >= diskLagMs;
 }
 
-function describeDisk({ slowestLogDir, fsyncMs, metadataStallMs }: HealthReport, limitMs: number): string | null {
-  if (fsyncMs >= limitMs) return `fsyncs in ${slowestLogDir} ${fsyncMs >= hungFsyncMs ? 'hang' : `take ${fsyncMs} ms`}`;
-  return metadataStallMs >= maxMetadataStallMs ? 'writes to its metadata log directory hang' : null;
+/**
+ * Compares a broker's disks with those of the brokers that would take over. A hung disk is worse than a full one, which still
+ * serves reads and offset commits, and a full disk is worse than a slow one.
+ */
+function diagnoseDisk(report: HealthReport, others: readonly HealthReport[], limitMs: number): Diagnosis | null {
+  const areMost = (isBetter: (other: HealthReport) => boolean): boolean => 2 * others.filter(isBetter).length > others.length;
+  const isFaster = (other: HealthReport): boolean => diskWaitMs(report) > slowDiskFactor * diskWaitMs(other);
+  const detail = describeSlowDisk(report, limitMs);
+  if (detail !== null && isHung(report)) return { reason: 'disk', detail, isConclusive: areMost(isFaster) };
+  if (isFull(report)) {
+    const isConclusive = areMost((other) => !isFull(other) && !other.isLowOnSpace && !isHung(other));
+    return { reason: 'disk', detail: `${report.fullLogDir} is full`, isConclusive };
+  }
+  const isSlow = detail !== null && areMost((other) => isFaster(other) && !isFull(other));
+  return isSlow ? { reason: 'disk', detail, isConclusive: true } : null;
 }
 
-/** Returns the upper median of the other brokers' fsync times. */
-function typicalFsyncMs(reports: Evidence['reports'], except: NodeId): number {
-  const times = [...reports].filter(([id]) => id !== except).map(([, { fsyncMs }]) => fsyncMs);
-  return times.sort((a, b) => a - b)[times.length >> 1] ?? Infinity;
+function isFull({ fullLogDir }: HealthReport): boolean {
+  return fullLogDir !== '';
+}
+
+function isHung({ fsyncMs, metadataStallMs }: HealthReport): boolean {
+  return fsyncMs >= hungFsyncMs || metadataStallMs >= maxMetadataStallMs;
+}
+
+function diskWaitMs({ fsyncMs, metadataStallMs }: HealthReport): number {
+  return Math.max(fsyncMs, metadataStallMs);
+}
+
+function describeSlowDisk({ slowestLogDir, fsyncMs, metadataStallMs }: HealthReport, limitMs: number): string | null {
+  if (fsyncMs >= limitMs) return `fsyncs in ${slowestLogDir} ${fsyncMs >= hungFsyncMs ? 'hang' : `take ${fsyncMs} ms`}`;
+  return metadataStallMs >= maxMetadataStallMs ? 'writes to its metadata log directory hang' : null;
 }
 
 /** Returns the broker that is at one end of every lag, or else the brokers of such a machine. */

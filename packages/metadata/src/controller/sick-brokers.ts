@@ -9,7 +9,7 @@ import { buggify, sometimes, type NodeId, type Prng } from '@jackdaw/base';
 import type { SidelineSettings } from '../config/sideline-settings.ts';
 import type { MetadataImage } from '../image.ts';
 import type { Sideline } from '../image-parts.ts';
-import { diagnose, type Diagnosis, type HealthReport } from './diagnosis.ts';
+import { diagnose, noFaults, type Diagnosis, type HealthReport } from './diagnosis.ts';
 
 export interface Suspicion extends Diagnosis {
   readonly sinceMs: number;
@@ -32,7 +32,6 @@ const maxProbationMs = 600_000;
 /** How long a pause of the controller counts as a sign of overload, and the most that this adds to the limit on silence. */
 const overloadMemoryMs = 5_000;
 const maxOverloadGraceMs = 3_000;
-const noFaults: HealthReport = { laggingReplicas: [], slowestLogDir: '', fsyncMs: 0, metadataStallMs: 0, fullLogDir: '' };
 
 export class SickBrokers {
   readonly #image: MetadataImage;
@@ -62,11 +61,11 @@ export class SickBrokers {
 
   record(
     brokerId: NodeId,
-    { laggingReplicas, slowestLogDir, fsyncMs, metadataStallMs, fullLogDir }: HealthReport,
+    { laggingReplicas, slowestLogDir, fsyncMs, metadataStallMs, fullLogDir, isLowOnSpace }: HealthReport,
     nowMs: number,
   ): void {
     this.#reports.set(brokerId, {
-      report: { laggingReplicas, slowestLogDir, fsyncMs, metadataStallMs, fullLogDir },
+      report: { laggingReplicas, slowestLogDir, fsyncMs, metadataStallMs, fullLogDir, isLowOnSpace },
       atMs: nowMs,
     });
   }
@@ -143,7 +142,7 @@ export class SickBrokers {
     const suspicion = this.#suspicions.get(brokerId);
     if (suspicion === undefined || nowMs - suspicion.sinceMs < settings.silenceMs) return null;
     if (!settings.isAutomatic) return 'jackdaw.sideline.enable is false';
-    if (!suspicion.isConclusive) return 'other brokers are slow too';
+    if (!suspicion.isConclusive) return 'the other brokers are no better';
     if (!this.#hasRoomFor(brokerId)) return 'a third of the brokers is already sidelined';
     const keys =
       suspicion.reason === 'silent' ? 'broker.session.timeout.ms or broker.disconnect.fencing.ms' : 'replica.lag.time.max.ms';

@@ -54,13 +54,25 @@ function byHand(cluster: TestController, brokerId: number, isSidelined: boolean)
 }
 
 const slowDisk = { slowestLogDir: '/data/b', fsyncMs: 300 };
+const hungDisk = { slowestLogDir: '/data/b', fsyncMs: 5_000 };
+const fullDisk = { fullLogDir: '/data/b', isLowOnSpace: true };
+const nearlyFull = { isLowOnSpace: true };
+const hungMetadata = { metadataStallMs: 4_000 };
 const thirdDiskSlow: Reports = { 1: lagging('behind', 3), 3: slowDisk };
 
 const diagnoses: [string, Reports, string][] = [
   ['a slow disk', thirdDiskSlow, '3 disk'],
-  ['a hung metadata disk', { 2: { metadataStallMs: 4_000 } }, '2 disk'],
-  ['a full disk', { 1: lagging('stalled', 3), 3: { fullLogDir: '/data/b' } }, '3 disk'],
-  ['a full disk that holds up nothing', { 3: { fullLogDir: '/data/b' } }, ''],
+  ['a hung metadata disk', { 2: hungMetadata }, '2 disk'],
+  ['a full follower', { 1: lagging('stalled', 3), 3: fullDisk }, '3 disk'],
+  ['a full leader that causes no lag', { 3: fullDisk }, '3 disk'],
+  ['a full disk beside a slow one', { 1: lagging('behind', 2), 2: slowDisk, 3: fullDisk }, '3 disk'],
+  ['a hung disk beside a full one', { 1: lagging('stalled', 2, 3), 2: hungDisk, 3: fullDisk }, '2 disk'],
+  ['a full disk on every broker', { 1: { ...fullDisk, ...lagging('stalled', 3) }, 2: fullDisk, 3: fullDisk }, ''],
+  ['a full disk on two brokers of three', { 1: lagging('stalled', 2, 3), 2: fullDisk, 3: fullDisk }, ''],
+  ['a full disk among nearly full ones', { 1: { ...nearlyFull, ...lagging('stalled', 3) }, 2: nearlyFull, 3: fullDisk }, ''],
+  ['a slow disk among full ones', { 1: { ...fullDisk, ...lagging('behind', 3) }, 2: fullDisk, 3: slowDisk }, ''],
+  ['a hung metadata disk on every broker', { 1: hungMetadata, 2: hungMetadata, 3: hungMetadata }, ''],
+  ['a nearly full disk', { 3: nearlyFull }, ''],
   ['a slow follower', { 1: lagging('late', 2), 3: lagging('late', 2) }, '2 slow'],
   ['a leader that is cut off', { 3: lagging('stalled', 1, 2) }, '3 link'],
   ['a broken link', { 3: lagging('stalled', 1), 1: lagging('stalled', 3) }, '1 link'],
@@ -150,6 +162,18 @@ test('probation starts when the broker keeps pace, and doubles after a relapse',
     assert.equal(run(cluster, 2), '');
     cluster.alterIsr('orders', [1, 2, 3]);
   }
+});
+
+test('a full broker stays sidelined until it has space, even if the others fill up too', () => {
+  const cluster = newCluster();
+  assert.equal(run(cluster, 40, { 3: fullDisk }), '3 disk');
+  assert.equal(stateOf(cluster), '1:12');
+  assert.equal(run(cluster, 40, { 1: fullDisk, 2: fullDisk, 3: fullDisk }), '3 disk');
+  assert.deepEqual(
+    sickOf(cluster).map(({ detail, obstacle }) => [detail, obstacle]),
+    ['the other brokers are no better', 'the other brokers are no better', null].map((obstacle) => ['/data/b is full', obstacle]),
+  );
+  assert.equal(run(cluster, 31), '');
 });
 
 test('probation ends early if another broker falls sick', () => {

@@ -100,8 +100,10 @@ export const brokerHeartbeatRequest = message(
     fsyncMs: tagged(ownTag + 11, int32),
     /** How long the broker has been unable to store metadata that the quorum has committed. */
     metadataStallMs: tagged(ownTag + 12, int32),
-    /** The path of a log directory that has recently rejected writes for lack of space, or an empty string. */
+    /** The path of a log directory that has rejected writes for lack of space and is still full, or an empty string. */
     fullLogDir: tagged(ownTag + 13, string),
+    /** Whether a log directory would soon be full if it got writes. Never set by 0.6.0. */
+    isLowOnSpace: tagged(ownTag + 14, withDefault(boolean, false)),
   },
 );
 export type BrokerHeartbeatRequest = Body<typeof brokerHeartbeatRequest>;

@@ -2,7 +2,7 @@
  * Tests how soon writes recover from one sick broker, and that a fault common to all brokers moves nothing. Time is virtual.
  */
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { mock, test } from 'node:test';
 import { calmPlan } from '../../src/cluster/draw-plan.ts';
 import type { NodePlan } from '../../src/cluster/plan.ts';
 import { wipeDisks } from '../../src/faults/damage-faults.ts';
@@ -29,6 +29,14 @@ function cutLinks(loaded: LoadedCluster, isOneWay: boolean): void {
     network.block(loaded.victim.host, host);
     if (!isOneWay) network.block(host, loaded.victim.host);
   }
+}
+
+/** Leaves less free space than the reserve, as if another program had filled the disk. Returns a function that frees it. */
+function fillDisk({ disk, services }: SimNode): () => void {
+  const space = mock.method(disk, 'space', () => ({ freeBytes: 200 << 20, totalBytes: 2 ** 40 }));
+  // Use up the bytes that may be appended before the next free-space check.
+  for (const directory of services?.logManager.directories ?? []) assert.throws(() => directory.space.expectRoom(2 ** 30, false));
+  return () => space.mock.mockImplementation(() => ({ freeBytes: 2 ** 39, totalBytes: 2 ** 40 }));
 }
 
 for (const [extraMs, symptom] of diskFaults) {
@@ -120,6 +128,30 @@ test('writes recover within 10 s while an empty replacement copies over a slow l
     },
     { topics: [topic, { ...topic, name: 'history' }] },
   ));
+
+test('a leader with a full disk loses its partitions although it follows none, and is readmitted only once it has space', () =>
+  underLoad(
+    (loaded) => {
+      const { simulation } = loaded;
+      const leader = simulation.cluster.node(loaded.partitions[0]?.leader ?? -1);
+      const freeSpace = fillDisk(leader);
+      loaded.assertRecovery(5_000, 20_000);
+      assert.deepEqual(loaded.sidelined, [leader.id]);
+      freeSpace();
+      simulation.until('the broker is back in the ISR', () => loaded.isHealthy, 10_000);
+    },
+    { topics: [{ ...topic, partitions: 1 }], settings: { 'jackdaw.sideline.probation.ms': '2000' } },
+  ));
+
+test('no broker is sidelined when all disks are full, or when they have space again', () =>
+  underLoad((loaded) => {
+    const { cluster, run } = loaded.simulation;
+    const cures = cluster.nodes.map(fillDisk);
+    run(15_000);
+    for (const freeSpace of cures) freeSpace();
+    assert.deepEqual(loaded.sidelined, []);
+    loaded.assertNothingMoves(15_000);
+  }));
 
 test('nothing moves when all disks are slow, or when they recover', () =>
   underLoad((loaded) => {

@@ -1,31 +1,69 @@
-/** Finds the log directories that reject writes for lack of space (B10), and logs a warning when one becomes full. */
-import type { LogDirectory } from '@jackdaw/log';
+/**
+ * Finds the log directories that are full (B10) or nearly so, and logs a warning when one becomes full.
+ *
+ * A directory becomes full when it rejects a write. It stays full until it has room, because a sidelined broker may get no more
+ * writes to reject.
+ */
+import type { DiskSpace, LogDirectory } from '@jackdaw/log';
+import type { HealthReport } from '@jackdaw/metadata';
 import type { Notices } from '../../runtime/logging/notices.ts';
 
-/** A directory counts as full for this many checks after a rejected write, which outlasts a follower's retry backoff. */
+type Directory = Pick<LogDirectory, 'path' | 'space'>;
+
+interface DirectoryState {
+  readonly rejectedWrites: number;
+  readonly freeBytes: number;
+  /** The number of checks for which the last rejected write still counts. */
+  readonly checksLeft: number;
+  readonly isFull: boolean;
+}
+
+/** Free space does not show a quota, so a rejected write counts for this many checks. They outlast a follower's retry backoff. */
 const fullForChecks = 10;
+/** The room for one large batch. */
+const minRoom = { bytes: 1 << 20, shareOfDisk: 0.01 };
+/** A broker with less room than this would fill up soon after taking over from a full one. */
+const lowRoom = { bytes: 256 << 20, shareOfDisk: 0.05 };
+const unchecked: DirectoryState = { rejectedWrites: 0, freeBytes: Infinity, checksLeft: 0, isFull: false };
 
 export class FullDisks {
   readonly #log: Pick<Notices, 'warn'>;
-  readonly #states = new Map<string, { readonly rejectedWrites: number; readonly checksLeft: number }>();
+  readonly #states = new Map<string, DirectoryState>();
 
   constructor(log: Pick<Notices, 'warn'>) {
     this.#log = log;
   }
 
-  /** Returns the path of a full directory, or an empty string. Call it about once per second. */
-  check(directories: readonly Pick<LogDirectory, 'path' | 'space'>[]): string {
-    let fullPath = '';
-    for (const { path, space } of directories) {
-      const before = this.#states.get(path) ?? { rejectedWrites: 0, checksLeft: 0 };
-      const checksLeft = space.rejectedWrites > before.rejectedWrites ? fullForChecks : Math.max(0, before.checksLeft - 1);
-      this.#states.set(path, { rejectedWrites: space.rejectedWrites, checksLeft });
-      if (checksLeft === 0) continue;
-      fullPath = path;
-      if (before.checksLeft > 0) continue;
+  /** Call it about once per second. While `isSuspect`, no write need be rejected first: an earlier process may have done so. */
+  check(directories: readonly Directory[], isSuspect: boolean): Pick<HealthReport, 'fullLogDir' | 'isLowOnSpace'> {
+    const report = { fullLogDir: '', isLowOnSpace: false };
+    for (const directory of directories) {
+      const { path } = directory;
+      const { rejectedWrites } = directory.space;
+      const { freeBytes, totalBytes } = usableSpaceOf(directory);
+      const bytesOf = ({ bytes, shareOfDisk }: typeof minRoom): number => Math.min(bytes, shareOfDisk * totalBytes);
+      const before = this.#states.get(path) ?? unchecked;
+      const wasFreed = freeBytes > before.freeBytes + bytesOf(minRoom);
+      const hasRejected = rejectedWrites > before.rejectedWrites;
+      const checksLeft = wasFreed ? 0 : hasRejected ? fullForChecks : Math.max(0, before.checksLeft - 1);
+      const isFull = checksLeft > 0 || ((before.isFull || isSuspect) && freeBytes < bytesOf(minRoom));
+      this.#states.set(path, { rejectedWrites, freeBytes, checksLeft, isFull });
+      report.isLowOnSpace ||= freeBytes < bytesOf(lowRoom);
+      if (!isFull) continue;
+      report.fullLogDir = path;
+      if (before.isFull) continue;
       const message = `log directory ${path} is full, or has less than jackdaw.log.min.free.bytes free`;
       this.#log.warn({ directory: path }, `${message}: writes fail until space is freed`);
     }
-    return fullPath;
+    return report;
+  }
+}
+
+function usableSpaceOf({ space }: Directory): DiskSpace {
+  try {
+    return space.usableSpace();
+  } catch {
+    // A directory that cannot be read is about to be marked offline.
+    return { freeBytes: Infinity, totalBytes: Infinity };
   }
 }

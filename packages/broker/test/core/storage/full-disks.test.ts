@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { apis, Cluster, createTopics } from '@jackdaw/client';
 import { until } from '@jackdaw/harness';
-import type { LogDirectory } from '@jackdaw/log';
+import type { DiskSpace, LogDirectory } from '@jackdaw/log';
 import { encodeBatch, ErrorCode } from '@jackdaw/protocol';
 import { FullDisks } from '../../../src/core/storage/full-disks.ts';
 import { systemPlatform } from '../../../src/runtime/platform/system-platform.ts';
@@ -25,17 +25,51 @@ test('B10: a broker logs a warning when a full disk rejects a write', async (con
   assert.match(lines('writes fail until space is freed')[0] ?? '', /log directory .*jackdaw-secured-.* is full/);
 });
 
-test('a directory is full until it has rejected no write for ten checks, and is logged once in that time', () => {
-  let warnings = 0;
-  const disks = new FullDisks({ warn: () => void warnings++ });
-  const space = { rejectedWrites: 0 };
-  const check = (): string => disks.check([{ path: '/data', space } as LogDirectory]);
-  assert.equal(check(), '');
+const mebibyte = 1 << 20;
+
+/** Returns a directory of 1 TiB whose `freeBytes` exclude the reserve, and a function that checks it. */
+function watchedDirectory(freeBytes: number) {
+  const disk = {
+    freeBytes,
+    warnings: 0,
+    rejectedWrites: 0,
+    usableSpace: (): DiskSpace => ({ freeBytes: disk.freeBytes, totalBytes: 2 ** 40 }),
+  };
+  const disks = new FullDisks({ warn: () => void disk.warnings++ });
+  const check = (isSuspect = false) => disks.check([{ path: '/data', space: disk } as unknown as LogDirectory], isSuspect);
+  return { disk, check };
+}
+
+test('a directory over its quota is full until it has rejected no write for ten checks, and is logged once in that time', () => {
+  const { disk, check } = watchedDirectory(2 ** 39);
+  assert.equal(check().fullLogDir, '');
   for (let i = 0; i < 20; i++) {
-    space.rejectedWrites++;
-    assert.equal(check(), '/data');
+    disk.rejectedWrites++;
+    assert.equal(check().fullLogDir, '/data');
   }
-  assert.deepEqual([Array.from({ length: 10 }, check).lastIndexOf('/data'), warnings], [8, 1]);
-  space.rejectedWrites++;
-  assert.deepEqual([check(), warnings], ['/data', 2]);
+  assert.deepEqual([Array.from({ length: 10 }, () => check().fullLogDir).lastIndexOf('/data'), disk.warnings], [8, 1]);
+  disk.rejectedWrites++;
+  assert.deepEqual([check().fullLogDir, disk.warnings], ['/data', 2]);
+});
+
+test('a directory stays full without further writes, until space is freed', () => {
+  const { disk, check } = watchedDirectory(1_000);
+  disk.rejectedWrites++;
+  for (let i = 0; i < 100; i++) assert.equal(check().fullLogDir, '/data');
+  disk.rejectedWrites++;
+  disk.freeBytes = 10 * mebibyte;
+  assert.deepEqual([check().fullLogDir, disk.warnings], ['', 1]);
+});
+
+test('a directory that has rejected no write is full only if the broker is sidelined for its disk', () => {
+  const { check } = watchedDirectory(-mebibyte);
+  assert.deepEqual([check().fullLogDir, check(true).fullLogDir], ['', '/data']);
+  assert.equal(watchedDirectory(10 * mebibyte).check(true).fullLogDir, '');
+});
+
+test('a directory is low on space within 256 MiB of its reserve', () => {
+  assert.deepEqual(
+    [-1, 255, 256].map((mebibytes) => watchedDirectory(mebibytes * mebibyte).check().isLowOnSpace),
+    [true, true, false],
+  );
 });
