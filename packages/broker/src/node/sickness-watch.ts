@@ -137,7 +137,9 @@ export class SicknessWatch implements Sickness {
     const directories = logManager.directories.filter(({ isOffline }) => !isOffline);
     const isDiskSuspect = core.metadata.image.brokers.get(environment.config.nodeId)?.sideline?.reason === 'disk';
     const space = this.#fullDisks.check(directories, isDiskSuspect);
-    const fsyncs = this.#fsyncTimes.closeWindow(directories.map(({ path }) => path));
+    const paths = directories.map(({ path }) => path);
+    const fsyncs = this.#fsyncTimes.closeWindow(paths);
+    if (isDiskSuspect) this.#fsyncTimes.probeIdle(paths);
     this.#report = { ...this.#report, ...space, ...fsyncs, laggingReplicas };
     const hasDiskFindings = space.fullLogDir !== '' || space.isLowOnSpace || fsyncs.fsyncMs >= diskLagMs;
     const hasFindings = laggingReplicas.length > 0 || hasDiskFindings || this.isMetadataStale;

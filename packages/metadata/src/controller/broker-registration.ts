@@ -47,7 +47,7 @@ export function brokerRegistration(
     cleanUpAfterShutdown(image, decision, { brokerId: request.brokerId, isClean });
     decision.events.push({ type: 'broker-registered', brokerId: request.brokerId, brokerEpoch, cleanShutdown: isClean });
     context.heartbeats.remove(request.brokerId);
-    context.sickBrokers.forget(request.brokerId);
+    context.sickBrokers.onRestart(request.brokerId, context.nowMs);
   }
   const { machine, instance } = supportsMachines(image) ? request : unknownMachine;
   decision.push({
@@ -67,9 +67,9 @@ export function brokerRegistration(
     // Keep directories cordoned until the broker reports otherwise, so that it gets no replicas that would have to move again.
     cordonedLogDirs: existing?.cordonedLogDirs?.filter((directory) => request.logDirs.includes(directory)) ?? null,
   });
-  // A restart is the usual repair, so a new process skips its predecessor's probation.
-  const isOnProbation = image.isSidelined(request.brokerId) && existing?.sideline?.reason !== 'operator';
-  if (isOnProbation && !isAmendment) recordVerdict(decision, { brokerId: request.brokerId, sideline: null }, context);
+  // A silent process has been replaced by one that responds. A disk or link may still be sick, so other verdicts stay.
+  const wasSilent = existing?.sideline?.reason === 'silent';
+  if (wasSilent && !isAmendment) recordVerdict(decision, { brokerId: request.brokerId, sideline: null }, context);
   if (existing === null) addToFillList(image, decision, request.brokerId);
   return decision.result({ throttleTimeMs: 0, errorCode: 0, brokerEpoch });
 }

@@ -27,6 +27,10 @@ const reportLifetimeMs = 4_000;
 const lingeringMs = 4_000;
 /** The probation of a broker that was only busy copying, and of one that is needed to replace a sicker broker. */
 const shortProbationMs = 2_000;
+/** A restart is the usual repair, so the new process gets a probation that is just long enough for a fault to be reported. */
+const restartProbationMs = 6_000;
+/** A suspicion this long after a restart is neither about the previous process nor caused by the start. */
+const afterRestartMs = 2 * lingeringMs;
 /** Each relapse doubles the probation up to this limit. A broker that stays well for as long starts afresh. */
 const maxProbationMs = 600_000;
 /** How long a pause of the controller counts as a sign of overload, and the most that this adds to the limit on silence. */
@@ -42,6 +46,8 @@ export class SickBrokers {
   readonly #excusedMs = new Map<NodeId, number>();
   /** When each sidelined broker last began to keep pace. */
   readonly #wellSinceMs = new Map<NodeId, number>();
+  /** When each restarted broker became active. An entry lasts until the broker is readmitted or turns out to be still sick. */
+  readonly #restartedMs = new Map<NodeId, number>();
   readonly #lastProbations = new Map<NodeId, { readonly durationMs: number; readonly endMs: number }>();
   #suspicions = new Map<NodeId, Suspicion>();
   /** The last time at which half of the brokers were quiet together. Silence before then is not held against any of them. */
@@ -72,9 +78,14 @@ export class SickBrokers {
 
   /** Drops a broker's history, because its process is gone. */
   forget(brokerId: NodeId): void {
-    for (const table of [this.#reports, this.#excusedMs, this.#wellSinceMs, this.#lastProbations, this.#suspicions]) {
-      table.delete(brokerId);
-    }
+    const tables = [this.#reports, this.#excusedMs, this.#wellSinceMs, this.#restartedMs, this.#lastProbations, this.#suspicions];
+    for (const table of tables) table.delete(brokerId);
+  }
+
+  /** Drops the history of a broker's previous process, and shortens the probation if the broker is sidelined. */
+  onRestart(brokerId: NodeId, nowMs: number): void {
+    this.forget(brokerId);
+    if (this.#image.isSidelined(brokerId)) this.#restartedMs.set(brokerId, nowMs);
   }
 
   /** Gives a broker a fresh start on an operator's word, and disregards the reports that predate its repair. */
@@ -112,6 +123,11 @@ export class SickBrokers {
       if (!image.isSidelined(id) || !image.isActiveBroker(id) || suspicions.has(id)) this.#wellSinceMs.delete(id);
       else if (!this.#wellSinceMs.has(id)) this.#wellSinceMs.set(id, nowMs);
     }
+    for (const [id, restartedMs] of this.#restartedMs) {
+      const isStillSick = suspicions.has(id) && nowMs - restartedMs >= afterRestartMs;
+      if (isStillSick || !image.isSidelined(id)) this.#restartedMs.delete(id);
+      else if (!image.isActiveBroker(id)) this.#restartedMs.set(id, nowMs);
+    }
   }
 
   /** Returns a verdict that is due, or null. The caller must apply it to the image before asking for another. */
@@ -125,7 +141,7 @@ export class SickBrokers {
       const { reason, detail = '' } = this.#suspicions.get(brokerId) ?? {};
       // Leaders may report a lag before the broker has reported the disk that causes it.
       if (reason === 'disk' && sideline.reason !== reason) return { brokerId, sideline: { ...sideline, reason, detail } };
-      const probationMs = due.length > 0 ? Math.min(shortProbationMs, sideline.probationMs) : sideline.probationMs;
+      const probationMs = Math.min(this.#probationMs(brokerId, sideline), due.length > 0 ? shortProbationMs : Infinity);
       if (settings.isAutomatic && nowMs - (this.#wellSinceMs.get(brokerId) ?? Infinity) < probationMs) continue;
       sometimes('controller: broker readmitted');
       this.#lastProbations.set(brokerId, { durationMs: sideline.probationMs, endMs: nowMs });
@@ -150,9 +166,14 @@ export class SickBrokers {
   }
 
   /** Returns the rest of a sidelined broker's probation, or null if none is running. */
-  probationLeftMs(brokerId: NodeId, { reason, probationMs }: Sideline, nowMs: number): number | null {
+  probationLeftMs(brokerId: NodeId, sideline: Sideline, nowMs: number): number | null {
     const wellSinceMs = this.#wellSinceMs.get(brokerId);
-    return wellSinceMs === undefined || reason === 'operator' ? null : Math.max(0, Math.ceil(wellSinceMs + probationMs - nowMs));
+    if (wellSinceMs === undefined || sideline.reason === 'operator') return null;
+    return Math.max(0, Math.ceil(wellSinceMs + this.#probationMs(brokerId, sideline) - nowMs));
+  }
+
+  #probationMs(brokerId: NodeId, { probationMs }: Sideline): number {
+    return Math.min(probationMs, this.#restartedMs.has(brokerId) ? restartProbationMs : Infinity);
   }
 
   #findSilent(active: readonly NodeId[], { silenceMs: limitMs }: SidelineSettings, nowMs: number): Map<NodeId, Suspicion> {

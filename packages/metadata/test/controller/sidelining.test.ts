@@ -36,6 +36,12 @@ function run(cluster: TestController, seconds: number, reports: Reports = {}): s
     .join();
 }
 
+function restart(cluster: TestController, brokerId: number): void {
+  cluster.controller.onBrokerGone(brokerId);
+  cluster.tick();
+  cluster.startBroker(brokerId, { incarnationId: testUuid('R', cluster.nextIndex) });
+}
+
 function stateOf(cluster: TestController, topic = 'orders'): string {
   const partition = cluster.committed.topicByName(topic)?.partitions.get(0) ?? assert.fail();
   return `${partition.leader}:${partition.isr.toSorted((a, b) => a - b).join('')}`;
@@ -182,18 +188,40 @@ test('probation ends early if another broker falls sick', () => {
   assert.equal(run(cluster, 3, { 1: lagging('behind', 2), 2: slowDisk }), '2 disk');
 });
 
-test("a restart ends a probation, but not an operator's verdict", () => {
+const lastingFaults: [string, Reports, string][] = [
+  ['a slow disk', thirdDiskSlow, '3 disk'],
+  ['a full disk', { 3: fullDisk }, '3 disk'],
+  ['a slow network', { 1: lagging('late', 3) }, '3 slow'],
+];
+for (const [name, reports, verdict] of lastingFaults) {
+  test(`a restart does not hide ${name}, nor shorten the probation once the fault has shown again`, () => {
+    const cluster = newCluster();
+    run(cluster, 2, reports);
+    restart(cluster, 3);
+    assert.equal(run(cluster, 4), verdict);
+    assert.equal(run(cluster, 10, reports), verdict);
+    assert.equal(run(cluster, 29), verdict);
+    assert.equal(run(cluster, 2), '');
+  });
+
+  test(`a restart that cures ${name} shortens the probation to 6 s, despite late reports of the fault`, () => {
+    const cluster = newCluster();
+    run(cluster, 2, reports);
+    restart(cluster, 3);
+    run(cluster, 2, reports);
+    assert.equal(run(cluster, 5.25), verdict);
+    assert.equal(sickOf(cluster)[0]?.readmitInMs, 1_000);
+    assert.equal(run(cluster, 1), '');
+  });
+}
+
+test("a restart ends the verdict on a silent broker, but not an operator's", () => {
   const cluster = newCluster();
-  const restart = (incarnation: number): void => {
-    cluster.controller.onBrokerGone(3);
-    cluster.tick();
-    cluster.startBroker(3, { incarnationId: testUuid('R', incarnation) });
-  };
-  run(cluster, 2, thirdDiskSlow);
-  restart(1);
+  assert.equal(run(cluster, 2, { 3: 'silent' }), '3 silent');
+  restart(cluster, 3);
   assert.equal(run(cluster, 0), '');
   assert.deepEqual([byHand(cluster, 3, true).isChanged, byHand(cluster, 3, true).isChanged], [true, false]);
-  restart(2);
+  restart(cluster, 3);
   cluster.failOver();
   assert.equal(run(cluster, 40), '3 operator');
   assert.deepEqual(decodeSnapshot(encodeSnapshot(cluster.image), { index: 1, term: 1 }).brokers, cluster.image.brokers);

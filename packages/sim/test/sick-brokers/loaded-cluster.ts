@@ -33,6 +33,7 @@ export class LoadedCluster {
   readonly #connections = new Map<number, Promise<Connection>>();
   /** The latency is infinite unless the write has been acknowledged. */
   readonly #writes: { readonly sentMs: number; latencyMs: number }[] = [];
+  #isWriting = true;
 
   constructor(simulation: Simulation) {
     const { cluster, until, run } = simulation;
@@ -42,7 +43,7 @@ export class LoadedCluster {
     this.controller = expectDefined(cluster.controller ?? undefined, 'there is a controller');
     this.victim = cluster.node(this.partitions.find(({ leader }) => leader !== this.controller.id)?.leader ?? -1);
     this.#client = new SimClient({ name: 'writer', world, seed: 5, bootstrap });
-    this.#client.spawn(() => this.#writeForever(), assert.ifError);
+    this.#client.spawn(() => this.#keepWriting(), assert.ifError);
     run(2_000);
   }
 
@@ -113,8 +114,12 @@ export class LoadedCluster {
     return results[0] === true;
   }
 
-  async #writeForever(): Promise<void> {
-    for (;;) {
+  stopWriting(): void {
+    this.#isWriting = false;
+  }
+
+  async #keepWriting(): Promise<void> {
+    while (this.#isWriting) {
       void this.#timedWrite(this.#writes.length % this.partitions.length);
       await this.#client.sleep(writeIntervalMs);
     }

@@ -39,6 +39,18 @@ function fillDisk({ disk, services }: SimNode): () => void {
   return () => space.mock.mockImplementation(() => ({ freeBytes: 2 ** 39, totalBytes: 2 ** 40 }));
 }
 
+function restart(node: SimNode): void {
+  node.kill('killed', 'processOnly');
+  node.start();
+}
+
+function assertStaysSidelined(loaded: LoadedCluster, durationMs: number): void {
+  for (let elapsedMs = 0; elapsedMs < durationMs; elapsedMs += 250) {
+    loaded.simulation.run(250);
+    assert.ok(loaded.controller.services?.image().isSidelined(loaded.victim.id), `readmitted after ${elapsedMs} ms`);
+  }
+}
+
 for (const [extraMs, symptom] of diskFaults) {
   for (const [role, name] of roles) {
     test(`writes recover within 10 s when the fsyncs of ${name} ${symptom}`, () =>
@@ -141,6 +153,38 @@ test('a leader with a full disk loses its partitions although it follows none, a
       simulation.until('the broker is back in the ISR', () => loaded.isHealthy, 10_000);
     },
     { topics: [{ ...topic, partitions: 1 }], settings: { 'jackdaw.sideline.probation.ms': '2000' } },
+  ));
+
+test('a restart does not readmit a broker whose disk is still slow, but is the quick way back after a repair', () =>
+  underLoad((loaded) => {
+    const { victim, simulation } = loaded;
+    loaded.slowSyncs(victim, 300);
+    loaded.assertRecovery(10_000);
+    restart(victim);
+    assertStaysSidelined(loaded, 25_000);
+    simulation.cluster.world.sickDisks.length = 0;
+    restart(victim);
+    simulation.until('the broker is back in every ISR', () => loaded.isHealthy, 10_000);
+  }));
+
+test('a restart does not readmit a broker whose disk is still full, even if nothing is written', () =>
+  underLoad((loaded) => {
+    fillDisk(loaded.victim);
+    loaded.assertRecovery(5_000);
+    loaded.stopWriting();
+    restart(loaded.victim);
+    assertStaysSidelined(loaded, 20_000);
+  }));
+
+test('a broker with a slow disk stays sidelined while nothing is written', () =>
+  underLoad(
+    (loaded) => {
+      loaded.slowSyncs(loaded.victim, 300);
+      loaded.assertRecovery(10_000);
+      loaded.stopWriting();
+      assertStaysSidelined(loaded, 30_000);
+    },
+    { settings: { 'jackdaw.sideline.probation.ms': '2000' } },
   ));
 
 test('no broker is sidelined when all disks are full, or when they have space again', () =>

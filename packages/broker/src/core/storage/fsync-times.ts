@@ -5,14 +5,25 @@ import type { HealthReport } from '@jackdaw/metadata';
 import type { DiskMonitor } from '../../runtime/platform/disk-monitor.ts';
 
 const keptWindows = 5;
+/** Probes are spaced out so that they cannot outvote real fsyncs, which may be slower because they have data to write. */
+const idleWindows = 3;
 
 export class FsyncTimes {
-  readonly #disks: Pick<DiskMonitor, 'takeSyncMs'>;
+  readonly #disks: Pick<DiskMonitor, 'takeSyncMs' | 'fs'>;
   /** Each directory's time in the latest windows. Null for a window without fsyncs. */
   readonly #windows = new Map<string, (number | null)[]>();
 
-  constructor(disks: Pick<DiskMonitor, 'takeSyncMs'>) {
+  constructor(disks: Pick<DiskMonitor, 'takeSyncMs' | 'fs'>) {
     this.#disks = disks;
+  }
+
+  /** Starts an fsync in each directory that has had none lately, because a slow disk that is idle would pass for a fast one. */
+  probeIdle(directories: readonly string[]): void {
+    for (const directory of directories) {
+      const isIdle = (this.#windows.get(directory) ?? []).slice(-idleWindows).every((ms) => ms === null);
+      // The log manager reports a directory that fails.
+      if (isIdle) this.#disks.fs.syncDirectory(directory).catch(() => undefined);
+    }
   }
 
   /** Ends a window, and returns the directory with the highest median. */
