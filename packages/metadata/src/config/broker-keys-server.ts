@@ -71,7 +71,8 @@ jackdaw.replication.transport string lean {lean,grpc-js} ro low
   Implementation of the gRPC stream that replicates partitions. lean uses less CPU than the general-purpose grpc-js. Brokers
   with different values work together.
 leader.imbalance.check.interval.seconds long 300 >=1 ro high
-  How often the controller checks for partitions that are not led by their preferred replica.
+  How often the controller checks for partitions that are not led by their preferred replica. It also checks soon after a
+  sidelined broker is readmitted and, unless this is set, after a broker has restarted or was fenced.
 replica.fetch.backoff.ms int 1000 >=0 ro medium
   Maximum backoff before a follower retries after an error. The backoff starts at 20 ms and doubles with each failure.
 replica.fetch.max.bytes int 1048576 >=0 ro medium

@@ -22,6 +22,7 @@ import { CrashElections } from './crash-elections.ts';
 import { operationByKey } from './dispatch.ts';
 import { removeExpiredTokens } from './delegation-tokens.ts';
 import { controllerConfigView } from './effective-config.ts';
+import { LeaderReturns } from './leader-returns.ts';
 import { maxChangesAtOnce } from './many-partitions.ts';
 import type {
   ControllerContext,
@@ -94,6 +95,7 @@ export class ActiveController {
   #needsElections = false;
   /** The image's index when partitions were last moved off sidelined brokers. */
   #relievedIndex: RaftIndex = -1;
+  readonly #leaderReturns: LeaderReturns;
   #nextBalanceMs: number;
   #nextUncleanElectionMs: number;
   #nextTokenCheckMs: number;
@@ -120,6 +122,7 @@ export class ActiveController {
     }
     const context = this.#context({ nowMs, nextIndex: 0 }, newestVersion);
     this.#inProgress = { elections: electMissingLeaders(this.#image, context), fencing: null, sidelining: null };
+    this.#leaderReturns = new LeaderReturns(this.#image, view);
     this.#nextBalanceMs = nowMs + this.#balanceIntervalMs();
     this.#nextUncleanElectionMs = nowMs + uncleanElectionIntervalMs;
     this.#nextTokenCheckMs = nowMs + this.#tokenCheckIntervalMs();
@@ -245,6 +248,7 @@ export class ActiveController {
 
   /** Runs only the most overdue periodic task, because each scans all partitions. Returns true if another is also due. */
   #runPeriodicTask(nowMs: number, decide: Decide): boolean {
+    if (this.#leaderReturns.poll(nowMs)) this.#nextBalanceMs = nowMs;
     const nextMs = (): number =>
       Math.min(this.#nextUncleanElectionMs, this.#nextBalanceMs, this.#nextTokenCheckMs, this.#balancer.dueMs);
     const dueMs = nextMs();

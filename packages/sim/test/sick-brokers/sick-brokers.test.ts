@@ -113,6 +113,22 @@ for (const isOneWay of [false, true]) {
     }));
 }
 
+test('the leaders return to a paused broker within a minute of its readmission', () =>
+  underLoad(
+    (loaded) => {
+      const { until } = loaded.simulation;
+      loaded.victim.pause(7_000);
+      loaded.assertRecovery(3_000);
+      until('the broker is readmitted', () => loaded.sidelined.length === 0);
+      until(
+        'the preferred replicas lead',
+        () => loaded.partitions.every(({ leader, replicas }) => leader === replicas[0]),
+        60_000,
+      );
+    },
+    { settings: { 'jackdaw.sideline.probation.ms': '2000' } },
+  ));
+
 test('a flapping broker holds up writes only once', () =>
   underLoad((loaded) => {
     const { loop } = loaded.simulation.cluster.world;
