@@ -36,6 +36,12 @@ function run(cluster: TestController, seconds: number, reports: Reports = {}): s
     .join();
 }
 
+function restart(cluster: TestController, brokerId: number): void {
+  cluster.controller.onBrokerGone(brokerId);
+  cluster.tick();
+  cluster.startBroker(brokerId, { incarnationId: testUuid('R', cluster.nextIndex) });
+}
+
 function stateOf(cluster: TestController, topic = 'orders'): string {
   const partition = cluster.committed.topicByName(topic)?.partitions.get(0) ?? assert.fail();
   return `${partition.leader}:${partition.isr.toSorted((a, b) => a - b).join('')}`;
@@ -54,13 +60,25 @@ function byHand(cluster: TestController, brokerId: number, isSidelined: boolean)
 }
 
 const slowDisk = { slowestLogDir: '/data/b', fsyncMs: 300 };
+const hungDisk = { slowestLogDir: '/data/b', fsyncMs: 5_000 };
+const fullDisk = { fullLogDir: '/data/b', isLowOnSpace: true };
+const nearlyFull = { isLowOnSpace: true };
+const hungMetadata = { metadataStallMs: 4_000 };
 const thirdDiskSlow: Reports = { 1: lagging('behind', 3), 3: slowDisk };
 
 const diagnoses: [string, Reports, string][] = [
   ['a slow disk', thirdDiskSlow, '3 disk'],
-  ['a hung metadata disk', { 2: { metadataStallMs: 4_000 } }, '2 disk'],
-  ['a full disk', { 1: lagging('stalled', 3), 3: { fullLogDir: '/data/b' } }, '3 disk'],
-  ['a full disk that holds up nothing', { 3: { fullLogDir: '/data/b' } }, ''],
+  ['a hung metadata disk', { 2: hungMetadata }, '2 disk'],
+  ['a full follower', { 1: lagging('stalled', 3), 3: fullDisk }, '3 disk'],
+  ['a full leader that causes no lag', { 3: fullDisk }, '3 disk'],
+  ['a full disk beside a slow one', { 1: lagging('behind', 2), 2: slowDisk, 3: fullDisk }, '3 disk'],
+  ['a hung disk beside a full one', { 1: lagging('stalled', 2, 3), 2: hungDisk, 3: fullDisk }, '2 disk'],
+  ['a full disk on every broker', { 1: { ...fullDisk, ...lagging('stalled', 3) }, 2: fullDisk, 3: fullDisk }, ''],
+  ['a full disk on two brokers of three', { 1: lagging('stalled', 2, 3), 2: fullDisk, 3: fullDisk }, ''],
+  ['a full disk among nearly full ones', { 1: { ...nearlyFull, ...lagging('stalled', 3) }, 2: nearlyFull, 3: fullDisk }, ''],
+  ['a slow disk among full ones', { 1: { ...fullDisk, ...lagging('behind', 3) }, 2: fullDisk, 3: slowDisk }, ''],
+  ['a hung metadata disk on every broker', { 1: hungMetadata, 2: hungMetadata, 3: hungMetadata }, ''],
+  ['a nearly full disk', { 3: nearlyFull }, ''],
   ['a slow follower', { 1: lagging('late', 2), 3: lagging('late', 2) }, '2 slow'],
   ['a leader that is cut off', { 3: lagging('stalled', 1, 2) }, '3 link'],
   ['a broken link', { 3: lagging('stalled', 1), 1: lagging('stalled', 3) }, '1 link'],
@@ -152,24 +170,58 @@ test('probation starts when the broker keeps pace, and doubles after a relapse',
   }
 });
 
+test('a full broker stays sidelined until it has space, even if the others fill up too', () => {
+  const cluster = newCluster();
+  assert.equal(run(cluster, 40, { 3: fullDisk }), '3 disk');
+  assert.equal(stateOf(cluster), '1:12');
+  assert.equal(run(cluster, 40, { 1: fullDisk, 2: fullDisk, 3: fullDisk }), '3 disk');
+  assert.deepEqual(
+    sickOf(cluster).map(({ detail, obstacle }) => [detail, obstacle]),
+    ['the other brokers are no better', 'the other brokers are no better', null].map((obstacle) => ['/data/b is full', obstacle]),
+  );
+  assert.equal(run(cluster, 31), '');
+});
+
 test('probation ends early if another broker falls sick', () => {
   const cluster = newCluster();
   run(cluster, 2, thirdDiskSlow);
   assert.equal(run(cluster, 3, { 1: lagging('behind', 2), 2: slowDisk }), '2 disk');
 });
 
-test("a restart ends a probation, but not an operator's verdict", () => {
+const lastingFaults: [string, Reports, string][] = [
+  ['a slow disk', thirdDiskSlow, '3 disk'],
+  ['a full disk', { 3: fullDisk }, '3 disk'],
+  ['a slow network', { 1: lagging('late', 3) }, '3 slow'],
+];
+for (const [name, reports, verdict] of lastingFaults) {
+  test(`a restart does not hide ${name}, nor shorten the probation once the fault has shown again`, () => {
+    const cluster = newCluster();
+    run(cluster, 2, reports);
+    restart(cluster, 3);
+    assert.equal(run(cluster, 4), verdict);
+    assert.equal(run(cluster, 10, reports), verdict);
+    assert.equal(run(cluster, 29), verdict);
+    assert.equal(run(cluster, 2), '');
+  });
+
+  test(`a restart that cures ${name} shortens the probation to 6 s, despite late reports of the fault`, () => {
+    const cluster = newCluster();
+    run(cluster, 2, reports);
+    restart(cluster, 3);
+    run(cluster, 2, reports);
+    assert.equal(run(cluster, 5.25), verdict);
+    assert.equal(sickOf(cluster)[0]?.readmitInMs, 1_000);
+    assert.equal(run(cluster, 1), '');
+  });
+}
+
+test("a restart ends the verdict on a silent broker, but not an operator's", () => {
   const cluster = newCluster();
-  const restart = (incarnation: number): void => {
-    cluster.controller.onBrokerGone(3);
-    cluster.tick();
-    cluster.startBroker(3, { incarnationId: testUuid('R', incarnation) });
-  };
-  run(cluster, 2, thirdDiskSlow);
-  restart(1);
+  assert.equal(run(cluster, 2, { 3: 'silent' }), '3 silent');
+  restart(cluster, 3);
   assert.equal(run(cluster, 0), '');
   assert.deepEqual([byHand(cluster, 3, true).isChanged, byHand(cluster, 3, true).isChanged], [true, false]);
-  restart(2);
+  restart(cluster, 3);
   cluster.failOver();
   assert.equal(run(cluster, 40), '3 operator');
   assert.deepEqual(decodeSnapshot(encodeSnapshot(cluster.image), { index: 1, term: 1 }).brokers, cluster.image.brokers);

@@ -100,11 +100,13 @@ export const brokerHeartbeatRequest = message(
     fsyncMs: tagged(ownTag + 11, int32),
     /** How long the broker has been unable to store metadata that the quorum has committed. */
     metadataStallMs: tagged(ownTag + 12, int32),
-    /** The path of a log directory that has recently rejected writes for lack of space, or an empty string. */
+    /** The path of a log directory that has rejected writes for lack of space and is still full, or an empty string. */
     fullLogDir: tagged(ownTag + 13, string),
+    /** Whether a log directory would soon be full if it got writes. Never set by 0.6.0. */
+    isLowOnSpace: tagged(ownTag + 14, withDefault(boolean, false)),
     /** The followed partitions whose records have stayed uncommitted, with the log end offset now and at the previous check. */
     uncommittedTails: tagged(
-      ownTag + 17,
+      ownTag + 15,
       array({ topicId: uuid, partition: int32, leaderEpoch: int32, endOffset: int64, earlierEndOffset: int64 }),
     ),
   },
