@@ -23,6 +23,7 @@ import { controllerConfigView, electionConfigOf, type ElectionConfig } from './e
 import type { ControllerEvent } from './events.ts';
 import type { ControllerContext, OperationResult } from './operation.ts';
 import { buildPartitionChange, type ElectionPolicy, type PartitionChangeInput } from './partition-change.ts';
+import { preferring } from './successor-hints.ts';
 
 /** The desired state of a partition. Omitted fields keep their current values. */
 export type PartitionUpdate = Partial<
@@ -103,7 +104,7 @@ export class Decision {
       // election for a long time (Kafka waits until the next broker is unfenced).
       mayLead: (id: NodeId) => isAlive(id) && this.#isOnline(id, update.directories?.get(id) ?? directoryOf(before, id)),
     };
-    const { crashElections, reachability, successors, nowMs } = this.#context;
+    const { crashElections, reachability, sickBrokers, successors, nowMs } = this.#context;
     const wait = update.election === 'unclean' ? 'never' : config.uncleanElection ? 'limited' : 'unlimited';
     const change = buildPartitionChange({
       election: config.uncleanElection ? 'unclean' : 'online',
@@ -111,7 +112,10 @@ export class Decision {
       ...partition,
       compareLogs: (candidate, isEligible) => crashElections.chooseLeader({ ...partition, candidate, isEligible, wait, nowMs }),
       isReachable: (id) => reachability.isReachable(this.#image, id) && !this.#image.isSidelined(id),
-      bestSuccessors: (candidates) => successors.best(candidates, partitionKey(topic.id, partitionId), before, nowMs),
+      bestSuccessors: (candidates) => {
+        const writable = preferring(candidates, (id) => !sickBrokers.hasBadDisk(id));
+        return successors.best(writable, partitionKey(topic.id, partitionId), before, nowMs);
+      },
       hasLostDirectory: (id) => this.#hasLostDirectory(id, directoryOf(before, id)),
       minIsr: config.minIsr,
       elrEnabled: this.#image.isElrEnabled(),

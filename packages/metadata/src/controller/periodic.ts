@@ -74,7 +74,7 @@ export function balanceLeaders(image: MetadataImage, context: ControllerContext)
     const { leader, replicas, isr, elr } = registration;
     if (leader === noLeader) return [...isr, ...elr].some((id) => image.isActiveBroker(id));
     const [preferred = noLeader] = replicas;
-    return isr.includes(preferred) && image.isActiveBroker(preferred);
+    return isr.includes(preferred) && image.isActiveBroker(preferred) && !context.sickBrokers.hasBadDisk(preferred);
   };
   for (const [topic, partitionId] of partitionsWhere(image, mayChange)) {
     if (decision.records.length >= maxElectionsPerRound) break;

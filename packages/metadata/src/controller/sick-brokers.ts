@@ -65,6 +65,11 @@ export class SickBrokers {
     return this.#suspicions;
   }
 
+  /** Whether the broker's disk is full or sick, even if it is not sidelined for that. */
+  hasBadDisk(brokerId: NodeId): boolean {
+    return this.#suspicions.get(brokerId)?.reason === 'disk';
+  }
+
   record(
     brokerId: NodeId,
     { laggingReplicas, slowestLogDir, fsyncMs, metadataStallMs, fullLogDir, isLowOnSpace }: HealthReport,

@@ -54,6 +54,24 @@ test("a replica on another machine still comes before one on the leader's machin
   assert.equal(successorAfterFencing(cluster, { 2: tail(cluster, 10, 10) }), 1);
 });
 
+test('a full broker that is not sidelined is passed over, and is not given its leaderships back while it is full', () => {
+  const cluster = newCluster();
+  cluster.createTopic('returning', [[1, 2, 3]]);
+  cluster.heartbeat(1, { wantFence: true });
+  cluster.heartbeat(1);
+  cluster.alterIsr('returning', [1, 2, 3]);
+  cluster.alterIsr('orders', [3, 1, 2]);
+  const reports: Record<number, Report> = { 1: { fullLogDir: '/data' }, 2: { isLowOnSpace: true }, 3: { isLowOnSpace: true } };
+  for (let second = 0; second < 30; second++) {
+    cluster.nowMs += 1_000;
+    for (const id of [1, 2, 3]) cluster.heartbeat(id, reports[id]);
+    cluster.tick();
+  }
+  assert.equal(cluster.image.isSidelined(1), false);
+  assert.equal(cluster.image.topicByName('returning')?.partitions.get(0)?.leader, 2);
+  assert.equal(successorAfterFencing(cluster, reports), 2);
+});
+
 test('a preferred election disregards which replica has the most records', () => {
   const cluster = newCluster();
   cluster.handle(ApiKey.AlterPartitionReassignments, {
