@@ -50,7 +50,8 @@ export class ReplicaSafety implements Family {
     const node = this.#seen.get(live);
     if (node === undefined) return;
     const image = live.services.image();
-    if (image !== node.image || image.appliedIndex !== node.applied) this.#onImage(live, node, image);
+    const isStale = image !== node.image || image.appliedIndex !== node.applied || node.replicas.some(isRemoved);
+    if (isStale) this.#refresh(live, node, image);
     const { replicas } = node;
     for (let i = 0; i < replicas.length; i++) this.#check(replicas[i] as SeenReplica);
   }
@@ -65,8 +66,8 @@ export class ReplicaSafety implements Family {
     if (isPageCacheRun(live.cluster)) this.#ghosts.lossy.add(live.node.id);
   }
 
-  /** Refreshes the list of replicas, which changes only with the metadata. */
-  #onImage(live: LiveNode, node: SeenNode, image: MetadataImage): void {
+  /** Refreshes the list of replicas, which changes with the metadata, or when a handover ends and applies a removal. */
+  #refresh(live: LiveNode, node: SeenNode, image: MetadataImage): void {
     node.image = image;
     node.applied = image.appliedIndex;
     const known = new Map(node.replicas.map((seen) => [seen.localReplica, seen]));
@@ -194,6 +195,10 @@ export class ReplicaSafety implements Family {
       fail('HighWatermarkIsDurable', `${who} and commits ${highWatermark}, while node ${id} of its ISR holds ${durable}`);
     }
   }
+}
+
+function isRemoved({ localReplica }: SeenReplica): boolean {
+  return localReplica.isRemoved;
 }
 
 /** Checks that the log's latest leader epoch starts within the log. */
