@@ -82,7 +82,7 @@ class LifecycleFixture {
   readonly sickness: SicknessWatch = new SicknessWatch({
     environment: { config: defaultConfig(), platform: { clock: this.clock, scheduler: this.#scheduler } },
     core: {
-      metadata: { image: { features: new Map([['jackdaw.version', 5]]) }, subscribe: () => undefined },
+      metadata: { image: { features: new Map([['jackdaw.version', 5]]), brokers: new Map() }, subscribe: () => undefined },
       quorum: { status: { lastIndex: 9, commitIndex: 9, appliedIndex: 9, leaderId: 2 }, writingMs: 0 },
     },
     logManager: { directories: [] },
