@@ -87,7 +87,8 @@ export class BrokerSecurity {
     const { configured } = this.#platform.rpc;
     if (configured === undefined) return this.#platform;
     const isReplicationLean = this.#config.view.string('jackdaw.replication.transport') === 'lean';
-    return { ...this.#platform, rpc: configured({ security: this.links, isReplicationLean }) };
+    const dns = { log: this.#log, threadPoolSize: this.#platform.threadPoolSize };
+    return { ...this.#platform, rpc: configured({ security: this.links, isReplicationLean, dns }) };
   }
 
   guardOf(listener: ListenerConfig, users: ConfiguredUsers, image: () => MetadataImage): Promise<ListenerGuard | null> {

@@ -3,7 +3,7 @@
  */
 import type { ChannelOptions } from '@grpc/grpc-js';
 import { largestBatchBytes } from '@jackdaw/metadata';
-import { connectTimeoutOption, firstByteTimeoutOption, type ConnectLimits } from './connect-deadline.ts';
+import type { ConnectLimits } from './connect-deadline.ts';
 
 /** The allowance for message overhead around a batch. */
 const envelopeBytes = 1024 * 1024;
@@ -35,10 +35,6 @@ export const controlChannelOptions: ChannelOptions = {
   // The default backoff grows to two minutes, so a restarted broker would appear dead for that long.
   'grpc.initial_reconnect_backoff_ms': 100,
   'grpc.max_reconnect_backoff_ms': 1_000,
-  [connectTimeoutOption]: connectLimits.connectMs,
-  [firstByteTimeoutOption]: connectLimits.firstByteMs,
-  // A recreated container or pod has a new address. By default, DNS is queried at most every 30 s.
-  'grpc.dns_min_time_between_resolutions_ms': 500,
   // Compose and many companies set http_proxy globally, but inter-broker traffic must not use a proxy.
   'grpc.enable_http_proxy': 0,
 };

@@ -1,49 +1,104 @@
 /**
- * Adds connection timeouts for inter-broker links, which grpc-js lacks.
+ * Opens the TCP connections of inter-broker links with timeouts, which grpc-js lacks, and makes grpc-js use those connections.
  *
- * Without them, a connection attempt during a network outage waits for TCP's retries, which are 1, 2, 4, … 32 seconds apart, so
- * links would stay down for half a minute after the outage. A peer that accepts a connection and sends nothing would be waited
- * for forever. The grpc-js connector is patched only for channels that set the options below.
+ * Without timeouts, a connection attempt during a network outage waits for TCP's retries, which are 1, 2, 4, … 32 seconds apart,
+ * so links would stay down for half a minute after the outage. A peer that accepts a connection and sends nothing would be waited
+ * for forever. The grpc-js connector is patched only for channels that set the option below.
  */
+import { experimental } from '@grpc/grpc-js';
 import { Http2SubchannelConnector } from '@grpc/grpc-js/build/src/transport.js';
 import { connect, type Socket, type TcpNetConnectOpts } from 'node:net';
-import { secureLink, type LinkTarget } from './link-security.ts';
+import { splitAddress } from './link-security.ts';
 
-/** Channel option: the TCP connect timeout in milliseconds. */
-export const connectTimeoutOption = 'jackdaw.connect_timeout_ms';
-/** Channel option: the timeout in milliseconds for the peer's first byte after connecting. */
-export const firstByteTimeoutOption = 'jackdaw.first_word_timeout_ms';
+/** Channel option: the `Connect` function that opens the channel's connections. */
+export const connectOption = 'jackdaw.connect';
+/** The scheme of a channel's target that keeps grpc-js from resolving the host name, which is left to `connectOption`. */
+export const unresolvedScheme = 'jackdaw';
 
-/** Channel option: a `LinkTarget`, set if the connection must use TLS. */
-export const linkTargetOption = 'jackdaw.link_target';
+/** Returns a connected socket, secured if necessary. */
+export type Connect = () => Promise<Socket>;
 
 export interface ConnectLimits {
   readonly connectMs: number;
   readonly firstByteMs: number;
 }
 
-type Options = Readonly<Record<string, unknown>>;
-
 interface Connector {
-  tcpConnect: (this: Connector, address: TcpNetConnectOpts, options: Options) => Promise<Socket>;
+  tcpConnect: (this: Connector, address: TcpNetConnectOpts, options: Readonly<Record<string, unknown>>) => Promise<Socket>;
 }
 
+/** How long one address of a name has to connect before the next is tried too (RFC 8305). */
+const nextAddressDelayMs = 250;
+
 /** Patches grpc-js. Call it once, before the first channel is created. */
-export function installConnectDeadline(): void {
+export function installConnector(): void {
+  experimental.registerResolver(unresolvedScheme, PassThroughResolver);
   const connector = Http2SubchannelConnector.prototype as unknown as Connector;
-  const withoutDeadline = connector.tcpConnect;
+  const original = connector.tcpConnect;
   connector.tcpConnect = function tcpConnect(address, options) {
-    const connectMs = options[connectTimeoutOption];
-    const firstByteMs = options[firstByteTimeoutOption];
-    if (typeof connectMs !== 'number' || typeof firstByteMs !== 'number') return withoutDeadline.call(this, address, options);
-    return connectLink(address, { connectMs, firstByteMs }, options[linkTargetOption] as LinkTarget | undefined);
+    const custom = options[connectOption] as Connect | undefined;
+    return custom === undefined ? original.call(this, address, options) : custom();
   };
 }
 
-/** Connects to another node, with TLS if there is a `target`. */
-export function connectLink(address: TcpNetConnectOpts, limits: ConnectLimits, target?: LinkTarget): Promise<Socket> {
-  const dial = (): Promise<Socket> => connectInTime(address, limits);
-  return target === undefined ? dial() : dial().then((socket) => secureLink(socket, target, dial));
+/** Gives grpc-js a channel's `host:port` as its only address. */
+class PassThroughResolver implements experimental.Resolver {
+  readonly #publish: () => void;
+  #publishing: NodeJS.Immediate | null = null;
+
+  constructor({ path }: experimental.GrpcUri, listener: experimental.ResolverListener) {
+    this.#publish = () => void listener(experimental.statusOrFromValue([{ addresses: [splitAddress(path)] }]), {}, null, '');
+  }
+
+  static getDefaultAuthority({ path }: experimental.GrpcUri): string {
+    return path;
+  }
+
+  updateResolution(): void {
+    this.#publishing ??= setImmediate(this.#publish);
+  }
+
+  /** grpc-js also calls this when a channel becomes idle, and resolves again at its next use. */
+  destroy(): void {
+    clearImmediate(this.#publishing ?? undefined);
+    this.#publishing = null;
+  }
+}
+
+/** Connects to the first of a host's IP addresses that accepts. An attempt that is slow continues beside the later ones. */
+export function connectToAny(ips: readonly string[], options: TcpNetConnectOpts, limits: ConnectLimits): Promise<Socket> {
+  return new Promise((resolve, reject) => {
+    const untried = [...ips];
+    const errors: Error[] = [];
+    let isConnected = false;
+    let timer: NodeJS.Timeout | undefined;
+    const onConnected = (socket: Socket): void => {
+      clearTimeout(timer);
+      if (isConnected) socket.destroy();
+      isConnected = true;
+      resolve(socket);
+    };
+    const onFailed = (error: Error): void => {
+      errors.push(error);
+      tryNext();
+    };
+    const tryNext = (): void => {
+      clearTimeout(timer);
+      if (errors.length === ips.length) return reject(combinedError(errors));
+      const host = untried.shift();
+      if (host === undefined || isConnected) return;
+      connectInTime({ ...options, host }, limits).then(onConnected, onFailed);
+      if (untried.length > 0) timer = setTimeout(tryNext, nextAddressDelayMs);
+    };
+    tryNext();
+  });
+}
+
+/** A peer may be alive at an address that timed out, so the refusals at its other addresses are not reported then. */
+function combinedError(errors: readonly Error[]): Error {
+  return (
+    errors.find(({ message }) => message.includes('timed out')) ?? new Error(errors.map(({ message }) => message).join(', '))
+  );
 }
 
 function connectInTime(address: TcpNetConnectOpts, limits: ConnectLimits): Promise<Socket> {

@@ -19,14 +19,15 @@ import {
 } from '@grpc/grpc-js';
 import type { Buffer } from 'node:buffer';
 import { X509Certificate } from 'node:crypto';
-import type { Socket } from 'node:net';
+import type { OnReadOpts, Socket } from 'node:net';
 import { assert } from '@jackdaw/base';
 import { EncodablePush, type PartitionPush } from './push-codec.ts';
 import { controlChannelOptions, dataChannelOptions, serverOptions } from './channel-options.ts';
-import { installConnectDeadline, linkTargetOption } from './connect-deadline.ts';
+import { connectOption, installConnector, unresolvedScheme, type Connect } from './connect-deadline.ts';
+import type { LeanTarget } from './lean/lean-calls.ts';
 import { LeanFetchServer, openLeanFetch } from './lean/lean-replication.ts';
 import { LinkGate } from './link-gate.ts';
-import { linkTargetOf } from './link-security.ts';
+import { PeerDialer, type Ping } from './peer-dialer.ts';
 import { clientStream, listenToServerStream, serverStream } from './grpc-stream.ts';
 import {
   isConnectionRefused,
@@ -47,7 +48,7 @@ import { listenOnTcp } from './tcp-listener.ts';
 
 // Silence grpc-js. The same problems reach the broker as errors and appear in its own log.
 setLogVerbosity(logVerbosity.NONE);
-installConnectDeadline();
+installConnector();
 
 /** How long shutdown waits for peers to end their streams. */
 const shutdownGraceMs = 200;
@@ -57,25 +58,37 @@ const channelOptions: Readonly<Record<ChannelKind, ChannelOptions>> = {
   data: dataChannelOptions,
 };
 
+/** The timeout of the pings with which the dialer identifies a node. */
+const identifyTimeoutMs = 1_000;
+
+type ChannelConnect = (onread?: OnReadOpts) => Promise<Socket>;
+
 export function createGrpcNetwork(settings: LinkSettings = { security: null, isReplicationLean: true }): RpcNetwork {
+  const { security, isReplicationLean, dns = {} } = settings;
+  const dialer = new PeerDialer(security, dns, ping);
   return {
-    channel: (address, kind) => new GrpcChannel(address, kind, settings),
+    channel: (address, kind) => new GrpcChannel(address, kind, (onread) => dialer.connect(address, onread), isReplicationLean),
     serve: (host, port, handlers) => serve(host, port, handlers, settings),
     configured: createGrpcNetwork,
   };
 }
 
+async function ping(address: string, connect: Connect): ReturnType<Ping> {
+  const channel = new GrpcChannel(address, 'control', connect, false);
+  const response = await channel.call(rpcMethods.controllerPing, { clusterId: '' }, identifyTimeoutMs);
+  channel.close();
+  return response;
+}
+
 class GrpcChannel implements RpcChannel {
-  readonly #address: string;
-  readonly #settings: LinkSettings;
+  /** Null if replication runs on grpc-js. */
+  readonly #leanTarget: LeanTarget | null;
   readonly #client: Client;
 
-  constructor(address: string, kind: ChannelKind, settings: LinkSettings) {
-    this.#address = address;
-    this.#settings = settings;
-    const target = linkTargetOf(address, settings.security);
-    const options = { ...channelOptions[kind], ...(target !== undefined && { [linkTargetOption]: target }) };
-    this.#client = new Client(address, credentials.createInsecure(), options);
+  constructor(address: string, kind: ChannelKind, connect: ChannelConnect, isReplicationLean: boolean) {
+    this.#leanTarget = isReplicationLean ? { address, connect } : null;
+    const options = { ...channelOptions[kind], [connectOption]: connect };
+    this.#client = new Client(`${unresolvedScheme}:${address}`, credentials.createInsecure(), options);
   }
 
   open<Out extends object, In extends object>(
@@ -83,9 +96,8 @@ class GrpcChannel implements RpcChannel {
     headers: RpcHeaders,
     events: RpcStreamEvents<In>,
   ): RpcStream<Out> {
-    const { security, isReplicationLean } = this.#settings;
-    if (isReplicationLean && method.path === rpcMethods.fetch.path)
-      return openLeanFetch(this.#address, security, headers, events as RpcStreamEvents<object>);
+    if (this.#leanTarget !== null && method.path === rpcMethods.fetch.path)
+      return openLeanFetch(this.#leanTarget, headers, events as RpcStreamEvents<object>);
     const metadata = new Metadata({ waitForReady: false });
     for (const [name, value] of Object.entries(headers)) metadata.set(name, value);
     const { path, requestSerialize, responseDeserialize } = method;

@@ -55,11 +55,6 @@ export interface LinkTarget {
   readonly host: string;
 }
 
-/** Returns the target for a connection to `host:port`, or undefined if links are not secured. */
-export function linkTargetOf(address: string, security: LinkSecurity | null): LinkTarget | undefined {
-  return security === null ? undefined : { security, host: splitAddress(address).host };
-}
-
 export function splitAddress(address: string): { host: string; port: number } {
   const colon = address.lastIndexOf(':');
   return { host: address.slice(0, colon).replace(/^\[|\]$/g, ''), port: Number(address.slice(colon + 1)) };

@@ -11,6 +11,7 @@ import type { MethodDefinition } from '@grpc/grpc-js';
 import type { BrokerStats } from '@jackdaw/console';
 import type { RaftFrame } from './raft-codec.ts';
 import type { PartitionPush } from './push-codec.ts';
+import type { DnsOptions } from './host-lookup.ts';
 import type { LinkSecurity } from './link-security.ts';
 import type {
   ClientBytesMessage,
@@ -136,4 +137,5 @@ export interface LinkSettings {
   readonly security: LinkSecurity | null;
   /** Whether replication uses the lean transport instead of grpc-js (`jackdaw.replication.transport`). */
   readonly isReplicationLean: boolean;
+  readonly dns?: DnsOptions;
 }

@@ -3,8 +3,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import { test, type TestContext } from 'node:test';
-import { controlChannelOptions } from '../../../src/runtime/rpc/channel-options.ts';
-import { firstByteTimeoutOption } from '../../../src/runtime/rpc/connect-deadline.ts';
+import { connectLimits } from '../../../src/runtime/rpc/channel-options.ts';
 import { createGrpcNetwork } from '../../../src/runtime/rpc/grpc-network.ts';
 import { noStreamEvents, type RpcEnd } from '../../../src/runtime/rpc/rpc-network.ts';
 import { rpcMethods } from '../../../src/runtime/rpc/services.ts';
@@ -35,7 +34,7 @@ test('a connection to a peer that never responds times out', async (context) => 
   });
   assert.match(end.reason, /sent nothing/);
   assert.equal(end.isRefused, false);
-  assert.ok(performance.now() - began >= Number(controlChannelOptions[firstByteTimeoutOption]) - 100);
+  assert.ok(performance.now() - began >= connectLimits.firstByteMs - 100);
 });
 
 test('inter-broker links ignore the http_proxy variable', async (context) => {

@@ -58,7 +58,7 @@ export function openLeanStream<Out, In>(
   const requestFrame = headersFrame({ ...request, ...contentType, te: 'trailers', ...headers }, 0);
   connect(stream.onread).then(
     (socket) => stream.attach(socket, Buffer.concat([clientPreface, openingFrames, requestFrame])),
-    (error: NodeJS.ErrnoException) => stream.abort(error.message === '' ? `connect ${error.code} ${address}` : error.message),
+    (error: Error) => stream.abort(error.message),
   );
   return stream;
 }

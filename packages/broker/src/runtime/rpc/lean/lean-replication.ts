@@ -4,16 +4,14 @@
  */
 import { Buffer } from 'node:buffer';
 import { X509Certificate } from 'node:crypto';
-import type { OnReadOpts, Socket } from 'node:net';
+import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import { connectLimits } from '../channel-options.ts';
-import { connectLink } from '../connect-deadline.ts';
-import { linkTargetOf, splitAddress, type LinkSecurity } from '../link-security.ts';
 import type { FollowerMessage } from '../messages.ts';
 import { encodePushInPieces, type PartitionPush } from '../push-codec.ts';
 import type { RpcHeaders, RpcStream, RpcStreamEvents, RpcStreamHandler } from '../rpc-network.ts';
 import { rpcMethods } from '../services.ts';
-import { acceptLeanStream, isLeanGreeting, openLeanStream } from './lean-calls.ts';
+import { acceptLeanStream, isLeanGreeting, openLeanStream, type LeanTarget } from './lean-calls.ts';
 import type { LeanCodec } from './lean-stream.ts';
 
 const { fetch } = rpcMethods;
@@ -31,16 +29,11 @@ export const leaderCodec: LeanCodec<PartitionPush[], FollowerMessage> = {
 };
 
 export function openLeanFetch(
-  address: string,
-  security: LinkSecurity | null,
+  target: LeanTarget,
   headers: RpcHeaders,
   events: RpcStreamEvents<PartitionPush[]>,
 ): RpcStream<FollowerMessage> {
-  const options = { ...splitAddress(address), noDelay: true };
-  // Use `onread` only for plaintext. A Node TLS socket that wraps another socket cannot read into a caller's buffer.
-  const connect = (onread: OnReadOpts): Promise<Socket> =>
-    connectLink(security === null ? { ...options, onread } : options, connectLimits, linkTargetOf(address, security));
-  return openLeanStream({ address, connect }, followerCodec, headers, events);
+  return openLeanStream(target, followerCodec, headers, events);
 }
 
 /** Reads the first bytes of each connection, serves the lean followers, and passes all other connections on. */

@@ -1,0 +1,221 @@
+/** Tests inter-broker connections while DNS fails or hangs, and while addresses change. */
+import assert from 'node:assert/strict';
+import { describe, test, type TestContext } from 'node:test';
+import { setTimeout as delay } from 'node:timers/promises';
+import { createServer as createTlsServer } from 'node:tls';
+import { until } from '@jackdaw/harness';
+import { pingNode } from '../../../src/core/quorum/ping-node.ts';
+import { createGrpcNetwork } from '../../../src/runtime/rpc/grpc-network.ts';
+import { HostLookup } from '../../../src/runtime/rpc/host-lookup.ts';
+import type { LinkSecurity } from '../../../src/runtime/rpc/link-security.ts';
+import type { PingResponseMessage } from '../../../src/runtime/rpc/messages.ts';
+import { PeerDialer } from '../../../src/runtime/rpc/peer-dialer.ts';
+import { noStreamEvents, type RpcEnd, type RpcNetwork } from '../../../src/runtime/rpc/rpc-network.ts';
+import { rpcMethods } from '../../../src/runtime/rpc/services.ts';
+import { authority, certificateOf } from '../../core/security/secured-brokers.ts';
+
+type Answer = () => Promise<{ address: string }[]>;
+
+const name = 'broker-2.test';
+const node2: PingResponseMessage = { clusterId: 'ours', nodeId: 2, incarnationId: 'first' };
+const linuxOnly = { skip: process.platform !== 'linux' && 'needs a second loopback address' };
+
+const outages = {
+  fails: () => Promise.reject(new Error('getaddrinfo ENOTFOUND')),
+  hangs: () => new Promise<never>(() => undefined),
+};
+
+function answerOf(...ips: string[]): Answer {
+  return () => Promise.resolve(ips.map((address) => ({ address })));
+}
+
+function fakeDns() {
+  const dns = {
+    answer: answerOf('127.0.0.1'),
+    lookups: 0,
+    lines: [] as string[],
+    threadPoolSize: 6,
+    lookup: () => {
+      dns.lookups++;
+      return dns.answer();
+    },
+    log: {
+      info: (_fields: object, message: string): void => void dns.lines.push(message),
+      warn: (_fields: object, message: string): void => void dns.lines.push(message),
+    },
+  };
+  return dns;
+}
+
+function tlsFor(host: string): LinkSecurity {
+  const { key, certificate } = certificateOf('broker', [host]);
+  const identity = { key, cert: certificate, ca: authority.certificate };
+  const server = { ...identity, requestCert: true, ALPNProtocols: ['h2'] };
+  return {
+    acceptor: { accept: (socket, { onSecure }) => void createTlsServer(server, onSecure).emit('connection', socket) },
+    client: () => identity,
+    areNamesChecked: true,
+    isOptional: false,
+    onRejected: () => undefined,
+  };
+}
+
+async function startNode(context: TestContext, { ip = '127.0.0.1', port = 0, identity = node2, tlsName = '' } = {}) {
+  const security = tlsName === '' ? null : tlsFor(tlsName);
+  const node = { identity, identifyingPings: 0 };
+  const server = await createGrpcNetwork({ security, isReplicationLean: true }).serve(ip, port, {
+    raftLink: () => noStreamEvents,
+    controllerLink: () => noStreamEvents,
+    fetch: () => noStreamEvents,
+    controllerPing: ({ clusterId }) => {
+      if (clusterId === '') node.identifyingPings++;
+      return node.identity;
+    },
+  });
+  context.after(() => server.close());
+  return Object.assign(node, server);
+}
+
+/** Returns a network that has reached a node by its name once. */
+async function acquainted(context: TestContext, tlsName = '') {
+  const dns = fakeDns();
+  const node = await startNode(context, { tlsName });
+  const network = createGrpcNetwork({ security: tlsName === '' ? null : tlsFor(tlsName), isReplicationLean: true, dns });
+  const address = `${name}:${node.port}`;
+  const ping = () => pingNode(network, address, { clusterId: 'ours', timeoutMs: 5_000 });
+  assert.equal(incarnationOf(await ping()), 'first');
+  await until('the node to be identified', () => node.identifyingPings > 0);
+  // The identifying ping is ahead of this one.
+  await ping();
+  return { dns, node, network, address, ping };
+}
+
+function incarnationOf(response: PingResponseMessage | string): string {
+  return typeof response === 'string' ? response : response.incarnationId;
+}
+
+/** Opens a Raft stream on grpc-js and a replication stream on the lean transport. */
+async function openStreams(network: RpcNetwork, address: string): Promise<('open' | RpcEnd)[]> {
+  const channel = network.channel(address, 'data');
+  const outcomes = await Promise.all(
+    (['raftLink', 'fetch'] as const).map(
+      (method) =>
+        new Promise<'open' | RpcEnd>((resolve) => {
+          const onOpen = (): void => {
+            resolve('open');
+            stream.cancel();
+          };
+          const events = { onOpen, onMessage: () => undefined, onEnd: resolve };
+          const stream =
+            method === 'fetch' ? channel.open(rpcMethods.fetch, {}, events) : channel.open(rpcMethods.raftLink, {}, events);
+        }),
+    ),
+  );
+  channel.close();
+  return outcomes;
+}
+
+for (const [outage, answer] of Object.entries(outages)) {
+  describe(`while DNS ${outage}`, () => {
+    for (const tlsName of ['', name]) {
+      test(`pings and streams reach a known node ${tlsName === '' ? 'in plaintext' : 'with TLS'}`, async (context) => {
+        const { dns, network, address, ping } = await acquainted(context, tlsName);
+        dns.answer = answer;
+        assert.equal(incarnationOf(await ping()), 'first');
+        assert.deepEqual(await openStreams(network, address), ['open', 'open']);
+        await until('a warning', () => dns.lines.includes(`DNS lookup of ${name} is failing`));
+      });
+    }
+
+    test('a node that restarted at its address is reached', async (context) => {
+      const { dns, node, ping } = await acquainted(context);
+      dns.answer = answer;
+      node.identity = { ...node2, incarnationId: 'second' };
+      assert.equal(incarnationOf(await ping()), 'second');
+    });
+
+    for (const [what, successor] of [
+      ['refuses connections', null],
+      ['belongs to another node', { identity: { ...node2, nodeId: 3 } }],
+      ['belongs to another cluster', { identity: { ...node2, clusterId: 'theirs' } }],
+      ['has a certificate for another name', { tlsName: 'broker-3.test' }],
+    ] as const) {
+      test(`a remembered address that ${what} is not used, and does not prove that the node is gone`, async (context) => {
+        const { dns, node, network, address, ping } = await acquainted(
+          context,
+          successor !== null && 'tlsName' in successor ? name : '',
+        );
+        dns.answer = answer;
+        await node.close();
+        if (successor !== null) await startNode(context, { port: node.port, ...successor });
+        const [response, ends] = await Promise.all([ping(), openStreams(network, address)]);
+        assert.equal(response, 'failed');
+        for (const end of ends) {
+          assert.ok(end !== 'open' && !end.isRefused);
+          assert.match(end.reason, /DNS lookup of broker-2\.test failed/);
+        }
+      });
+    }
+  });
+}
+
+test('the first connection after a change of address uses the new one', linuxOnly, async (context) => {
+  const { dns, node, ping } = await acquainted(context);
+  await startNode(context, { ip: '127.0.0.2', port: node.port, identity: { ...node2, incarnationId: 'second' } });
+  dns.answer = answerOf('127.0.0.2');
+  assert.equal(incarnationOf(await ping()), 'second');
+});
+
+test('a refusal at an address that DNS returns slowly still proves that the node is gone', async (context) => {
+  const { dns, node, ping } = await acquainted(context);
+  await node.close();
+  dns.answer = () => delay(300).then(answerOf('127.0.0.1'));
+  assert.equal(await ping(), 'refused');
+});
+
+test('a name with several addresses is reached at any of them, and refuses only if none accepts', linuxOnly, async (context) => {
+  const { dns, node, ping } = await acquainted(context);
+  dns.answer = answerOf('127.0.0.2', '127.0.0.1');
+  assert.equal(incarnationOf(await ping()), 'first');
+  await node.close();
+  assert.equal(await ping(), 'refused');
+});
+
+test('a silent old address does not delay a name that resolves again', async (context) => {
+  const { port } = await startNode(context);
+  const dns = fakeDns();
+  let ping = (): Promise<PingResponseMessage> => Promise.resolve(node2);
+  const dialer = new PeerDialer(null, dns, () => ping());
+  (await dialer.connect(`${name}:${port}`)).destroy();
+  dns.answer = outages.fails;
+  ping = () => {
+    dns.answer = answerOf('127.0.0.1');
+    return outages.hangs();
+  };
+  (await dialer.connect(`${name}:${port}`)).destroy();
+  assert.equal(dns.lookups, 3);
+});
+
+test('hanging lookups of a name take at most a third of the thread pool, and leave room for other names', async () => {
+  const dns = fakeDns();
+  const hosts = new HostLookup(dns);
+  dns.answer = outages.hangs;
+  for (const expectedLookups of [1, 2]) {
+    await Promise.allSettled(Array.from({ length: 50 }, () => hosts.resolve(name)));
+    assert.equal(dns.lookups, expectedLookups);
+  }
+  const third = hosts.resolve(name);
+  dns.answer = answerOf('127.0.0.1');
+  assert.deepEqual(await hosts.resolve('broker-3.test'), ['127.0.0.1']);
+  await assert.rejects(third);
+});
+
+test('an outage is logged once with the name, and so is its end', async () => {
+  const dns = fakeDns();
+  const hosts = new HostLookup(dns);
+  for (const answer of [outages.fails, outages.fails, answerOf('127.0.0.1'), answerOf('127.0.0.1')]) {
+    dns.answer = answer;
+    await Promise.allSettled([hosts.resolve(name)]);
+  }
+  assert.deepEqual(dns.lines, [`DNS lookup of ${name} is failing`, `DNS resolves ${name} again`]);
+});
