@@ -198,7 +198,12 @@ To avoid it, Jackdaw keeps listing a stopped broker to librdkafka clients for 60
 (\`jackdaw.fenced.broker.listing.ms\`). Leaders and coordinators still move at once. During that time \`kcat -L\` counts the
 stopped broker, and \`list_consumer_groups\` reports an error for it; \`jackdaw broker list\` and other clients show the
 real state. A silent broker is not listed. For 15 minutes after such a failure, the transaction coordinator instead ends the
-hang by disconnecting a producer that stalls for 3 s after it adds offsets.
+hang by disconnecting a producer that has not ended its transaction 3 s after adding offsets. A producer that was only slow
+reconnects, and its transaction continues.
+
+The .NET client never sees a stopped broker, because an error in a [group listing](#group-listings-in-net) crashes it. Its
+producers are disconnected in the same way for 15 minutes after any broker stops or their coordinator starts, so
+\`SendOffsetsToTransaction\` can take a few seconds then. Give it a timeout of at least 10 s.
 
 **Set \`metadata.recovery.strategy=none\` on transactional producers.** By default, librdkafka drops all known brokers and
 bootstraps again when it believes that all are down, which can expose the same bug. During a rolling restart it can come to
@@ -207,6 +212,18 @@ believe that while only one is.
 The hang is still possible if the broker stays down for longer and the producer sends no offsets in the meantime, so raise
 \`jackdaw.fenced.broker.listing.ms\` before long maintenance. A client that overrides both \`client.software.name\` and
 \`client.software.version\` must keep \`rdkafka\` in one of them, or the broker does not recognize it.
+
+## Group listings in .NET
+
+If a broker does not respond to \`ListConsumerGroupsAsync\`, Confluent.Kafka 2.15 frees the error twice, which kills the process.
+Jackdaw therefore omits a stopped broker at once for the software name \`confluent-kafka-dotnet\`. Do not override that name.
+
+librdkafka sends the listing to the brokers that it has cached, and an admin client refreshes them only every five minutes,
+or when it has lost all connections. So when a broker leaves or returns, the brokers close the connections on which a .NET
+client has listed groups. Its error handler may see \`Local_AllBrokersDown\`, and the client then bootstraps again.
+
+That does not help if a broker falls silent or stops during the call, with \`metadata.recovery.strategy=none\`, or if the client
+has not listed groups since it last connected. **Call \`GetMetadata\` before each listing** to refresh the cache yourself.
 `;
 
 const matrixIntroduction = `# The client matrix

@@ -49,6 +49,7 @@ def dev(*arguments):
     command = [os.environ["NODE"], os.environ["JACKDAW"], "dev", *arguments, "--data-dir", os.environ["DATA_DIR"]]
     done = subprocess.run(command, capture_output=True, text=True, timeout=120)
     assert done.returncode == 0, done.stdout + done.stderr
+    return done.stdout
 
 
 # Config for a topic that is compacted as early as possible. A segment holds two batches.

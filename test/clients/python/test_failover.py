@@ -1,6 +1,9 @@
 """Kills or freezes a leader under load. With both clients, acknowledged records must survive exactly once and in order."""
 import contextlib
 import itertools
+import json
+import os
+import signal
 import threading
 import unittest
 
@@ -160,6 +163,46 @@ class Failover(unittest.TestCase):
         threading.Thread(target=commit, args=(2,), daemon=True).start()
         wait_until("the second commit", lambda: 2 in committed)
 
+    def test_a_dotnet_client_lists_groups_and_sends_offsets_while_the_group_coordinator_is_stopped(self):
+        """An error in a group listing crashes Confluent.Kafka, so it is not told about a stopped broker, but must not hang."""
+        dotnet = {"bootstrap.servers": bootstrap, "client.software.name": "confluent-kafka-dotnet"}
+        group = fresh("group")
+        consumer = RdConsumer({"bootstrap.servers": bootstrap, "group.id": group})
+        self.addCleanup(consumer.close)
+        producer = RdProducer({**dotnet, "transactional.id": fresh("app")})
+        producer.init_transactions(patience_s)
+        topic = self.topic_led_by_each_broker()
+        committed = []
+
+        def commit(offset):
+            producer.begin_transaction()
+            for partition in range(3):
+                producer.produce(topic, b"", partition=partition)
+            producer.send_offsets_to_transaction([RdPartition(topic, 0, offset)], consumer.consumer_group_metadata(), patience_s)
+            producer.commit_transaction(patience_s)
+            committed.append(offset)
+
+        def is_omitted():
+            try:
+                return coordinator not in producer.list_topics(topic, timeout=1).brokers
+            except KafkaException:
+                return False  # The request went to the stopped broker.
+
+        commit(1)
+        coordinator = self.admin.describe_consumer_groups([group])[group].result(patience_s).coordinator.id
+        old_admin = AdminClient(dotnet)
+        old_admin.list_consumer_groups(request_timeout=10).result()
+        self.stop_cleanly(coordinator)
+        try:
+            for admin in (AdminClient(dotnet), old_admin):
+                self.assertEqual(admin.list_consumer_groups(request_timeout=10).result().errors, [])
+            wait_until("the broker to be omitted", is_omitted)
+            threading.Thread(target=commit, args=(2,), daemon=True).start()
+            wait_until("the second commit", lambda: 2 in committed)
+        finally:
+            dev("start", str(coordinator))
+        wait_until("a full ISR again", self.is_isr_full)
+
     def test_a_producer_leaves_a_silent_leader_without_disturbing_its_other_partitions(self):
         topic = self.topic_led_by_each_broker()
         offsets, errors = [[], [], []], []
@@ -198,6 +241,13 @@ class Failover(unittest.TestCase):
         created[topic].result(patience_s)
         wait_until_known(topic, 3)
         return topic
+
+    def stop_cleanly(self, broker):
+        def pid():
+            return json.loads(dev("status", "-o", "json"))["brokers"][broker - 1]["pid"]
+
+        os.kill(pid(), signal.SIGTERM)
+        wait_until("broker %d to exit" % broker, lambda: pid() is None)
 
     @contextlib.contextmanager
     def frozen(self, broker):

@@ -15,13 +15,18 @@ const states = {
 };
 
 function connectionOf(clientSoftware: string) {
-  const connection = { clientSoftware, requestCount: 0, closes: 0, closeGracefully: (): void => void connection.closes++ };
+  const connection = {
+    clientSoftware,
+    closes: 0,
+    closeGracefully: (): void => void connection.closes++,
+    addCloseListener: (): void => undefined,
+  };
   return connection;
 }
 
 function setUp({ failedPings = 0 } = {}) {
   const time = { nowMs: 0 };
-  const callbacks: (() => void)[] = [];
+  const callbacks = new Set<() => void>();
   const client = connectionOf('librdkafka 2.16.0');
   const java = connectionOf('apache-kafka-java 4.4.0');
   let pings = 0;
@@ -30,8 +35,8 @@ function setUp({ failedPings = 0 } = {}) {
     clock: { monotonicMs: () => time.nowMs, wallMs: () => 0 },
     timers: {
       setTimer: (_delayMs, callback) => {
-        callbacks.push(callback);
-        return { cancel: () => undefined };
+        callbacks.add(callback);
+        return { cancel: () => void callbacks.delete(callback) };
       },
     },
     listingMs: () => 60_000,
@@ -42,7 +47,10 @@ function setUp({ failedPings = 0 } = {}) {
     const changedBrokers = new Map([[2, { brokerId: 2, before: states[before], after: states[after] }]]);
     brokers.onMetadata({ changedBrokers } as unknown as MetadataDelta);
   };
-  const fireTimers = (): void => callbacks.splice(0).forEach((callback) => callback());
+  const fireTimers = (): void => {
+    for (const callback of callbacks) callback();
+    callbacks.clear();
+  };
   return { time, brokers, change, client, java, fireTimers };
 }
 
@@ -66,7 +74,7 @@ test('a fenced broker is listed until the grace period ends, even if it register
 test('only clients built on librdkafka see fenced brokers', () => {
   const { brokers, change } = setUp();
   change('live', 'fenced');
-  for (const software of ['confluent-kafka-python 2.16.0-rdkafka-2.16.0', 'confluent-kafka-dotnet 2.6.1', 'node-rdkafka 3.6.1']) {
+  for (const software of ['confluent-kafka-python 2.16.0-rdkafka-2.16.0', 'confluent-kafka-go 2.6.1', 'node-rdkafka 3.6.1']) {
     assert.deepEqual(brokers.listedFor(connectionOf(software)), [2], software);
   }
   for (const software of ['apache-kafka-java 4.4.0', 'jackdaw 0.3.0', 'unknown']) {
@@ -120,20 +128,60 @@ test('no write overtakes a rejected one, even if the silent broker returns', asy
 
 test('a producer that stalls after AddOffsetsToTxn is disconnected only while it may have cached a silent broker', async () => {
   const { time, brokers, client, fireTimers } = await withSilentBroker();
-  const closesAfter = (laterRequests: number): number => {
+  const closesAfter = (isEnded: boolean): number => {
     client.closes = 0;
     brokers.onOffsetsAdded(client);
-    client.requestCount += laterRequests;
+    if (isEnded) brokers.onEndTxn(client);
     fireTimers();
     return client.closes;
   };
-  assert.deepEqual([closesAfter(1), closesAfter(0)], [0, 1]);
+  assert.deepEqual([closesAfter(true), closesAfter(false)], [0, 1]);
   time.nowMs = 3_600_000;
-  assert.equal(closesAfter(0), 0);
+  assert.equal(closesAfter(false), 0);
 });
 
 test('a broker that the controller found silent is omitted without a ping', () => {
   const { brokers, change } = setUp();
   change('live', 'silent');
   assert.deepEqual(brokers.listedFor(librdkafka), []);
+});
+
+test('the .NET client never sees a fenced broker, because an error in a group listing crashes it', () => {
+  for (const before of ['stopping', 'live'] as const) {
+    const { brokers, change } = setUp();
+    change(before, 'fenced');
+    assert.deepEqual(brokers.listedFor(connectionOf('confluent-kafka-dotnet 2.15.0')), []);
+    assert.deepEqual(brokers.listedFor(librdkafka), [2]);
+  }
+});
+
+test('only a .NET producer that stalls after AddOffsetsToTxn is disconnected after a startup or a clean stop', () => {
+  const { time, brokers, change, fireTimers } = setUp();
+  const closesAt = (minute: number): number[] => {
+    time.nowMs = minute * 60_000;
+    const connections = ['confluent-kafka-dotnet 2.15.0', 'librdkafka 2.16.0'].map(connectionOf);
+    for (const connection of connections) brokers.onOffsetsAdded(connection);
+    fireTimers();
+    return connections.map(({ closes }) => closes);
+  };
+  assert.deepEqual(closesAt(15), [1, 0]);
+  assert.deepEqual(closesAt(20), [0, 0]);
+  change('stopping', 'fenced');
+  change('fenced', 'live');
+  assert.deepEqual(closesAt(35), [1, 0]);
+  assert.deepEqual(closesAt(36), [0, 0]);
+});
+
+test('a .NET client that lists groups is disconnected when a broker leaves or returns, so that it refreshes its brokers', () => {
+  const { brokers, change } = setUp();
+  const closesAfter = (...states: Parameters<typeof change>): number[] => {
+    const connections = ['confluent-kafka-dotnet 2.15.0', 'librdkafka 2.16.0'].map(connectionOf);
+    for (const connection of connections) brokers.onListGroups(connection);
+    change(...states);
+    return connections.map(({ closes }) => closes);
+  };
+  assert.deepEqual(closesAfter('live', 'stopping'), [0, 0]);
+  assert.deepEqual(closesAfter('stopping', 'fenced'), [1, 0]);
+  assert.deepEqual(closesAfter('fenced', 'fenced'), [0, 0]);
+  assert.deepEqual(closesAfter('fenced', 'live'), [1, 0]);
 });

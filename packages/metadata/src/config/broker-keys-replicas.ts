@@ -20,7 +20,8 @@ replica.selector.class string null - ro medium
   whose broker.rack matches its client.rack. If unset, consumers fetch from the leader.
 jackdaw.fenced.broker.listing.ms long 60000 >=0 cluster low
   How long Metadata responses to librdkafka clients still list a broker after it has stopped. This avoids a hang in librdkafka's
-  transactional producer when a broker restarts (docs/start/clients.md). Other clients see only live brokers. 0 turns it off.
+  transactional producer when a broker restarts (docs/start/clients.md). Other clients, and the .NET client, see only live
+  brokers. 0 turns it off.
 `;
 
 const sidelining = `

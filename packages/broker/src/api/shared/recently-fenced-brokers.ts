@@ -6,16 +6,19 @@
  * While the broker is listed, the client fails to connect and looks up the new coordinator. A fenced broker is never reported as
  * a leader, a coordinator or the controller.
  *
+ * The .NET client is the exception. Listing groups yields an error for each listed broker that is down, and Confluent.Kafka frees
+ * that error twice, which kills the process. It never sees a fenced broker, and `onOffsetsAdded` ends its hangs instead.
+ *
  * A silent broker needs the opposite. Its connections stay open, so librdkafka waits a minute for its requests unless the broker
  * disappears from the list. The client also has no reason to fetch that list, so each of its connections to this broker gets
  * NOT_LEADER_OR_FOLLOWER once. Merely disconnecting is not enough: that causes a single Metadata request, which may go to the
  * silent broker, whereas after this error librdkafka retries until it has a response.
  */
-import type { Clock, NodeId, Timers } from '@jackdaw/base';
+import type { Clock, NodeId, Timer, Timers } from '@jackdaw/base';
 import type { MetadataDelta } from '@jackdaw/metadata';
 import type { Connection } from '../../core/net/connection.ts';
 
-export type ClientConnection = Pick<Connection, 'clientSoftware' | 'requestCount' | 'closeGracefully'>;
+export type ClientConnection = Pick<Connection, 'clientSoftware' | 'closeGracefully' | 'addCloseListener'>;
 
 export interface RecentlyFencedOptions {
   readonly nodeId: NodeId;
@@ -36,10 +39,11 @@ interface Fencing {
 
 /** Matches the software name or version (KIP-511) of librdkafka and of the clients that wrap it. */
 const librdkafkaPattern = /rdkafka|^confluent-kafka/i;
+const dotnetPattern = /^confluent-kafka-dotnet /i;
 const pingTimeoutMs = 250;
 /** librdkafka sends one Produce request per partition. Those that arrive within this time are rejected together. */
 const produceBurstMs = 20;
-/** A producer that sends its coordinator nothing for this long after AddOffsetsToTxn is presumed to hang. */
+/** A producer that has not ended its transaction this long after AddOffsetsToTxn is presumed to hang. */
 const hangingProducerMs = 3_000;
 /** How long librdkafka keeps an unused coordinator in its cache by default. */
 const coordinatorCacheMs = 15 * 60_000;
@@ -50,10 +54,17 @@ export class RecentlyFencedBrokers {
   /** The librdkafka connections that have not fetched metadata since a broker fell silent. Null while no broker is silent. */
   #staleConnections: WeakSet<ClientConnection> | null = null;
   readonly #closingConnections = new WeakSet<ClientConnection>();
+  /** For each producer that has added offsets to its open transaction, the timer that checks it for a hang. */
+  readonly #hangTimers = new WeakMap<ClientConnection, Timer>();
+  /** The open connections on which a .NET client has listed groups. */
+  readonly #listingConnections = new Set<ClientConnection>();
   #lastSilenceMs = -Infinity;
+  /** Starts at this broker's startup: in a rolling restart, it does not remember the brokers that stopped before it. */
+  #lastFencingMs: number;
 
   constructor(options: RecentlyFencedOptions) {
     this.#options = options;
+    this.#lastFencingMs = options.clock.monotonicMs();
   }
 
   /**
@@ -62,12 +73,14 @@ export class RecentlyFencedBrokers {
    */
   onMetadata({ changedBrokers }: Pick<MetadataDelta, 'changedBrokers'>): void {
     for (const { brokerId, before, after } of changedBrokers.values()) {
+      if ((before?.fenced ?? true) !== (after?.fenced ?? true)) this.#closeListingConnections();
       if (after?.fenced !== true) {
         this.#fencings.delete(brokerId);
         if (![...this.#fencings.values()].some(({ isSilent }) => isSilent)) this.#staleConnections = null;
       } else if (before?.fenced === false) {
         const fencing = { atMs: this.#options.clock.monotonicMs(), isSilent: false };
         this.#fencings.set(brokerId, fencing);
+        this.#lastFencingMs = fencing.atMs;
         if (brokerId === this.#options.nodeId || before.inControlledShutdown) continue;
         // An older verdict says nothing about this fencing: the broker may have been killed during its probation.
         if (before.sideline === null && after.sideline?.reason === 'silent') this.#markSilent(fencing);
@@ -80,6 +93,7 @@ export class RecentlyFencedBrokers {
   listedFor(connection: ClientConnection): NodeId[] {
     if (this.#fencings.size === 0 || !isLibrdkafka(connection)) return [];
     this.#staleConnections?.delete(connection);
+    if (isDotnet(connection)) return [];
     const cutoffMs = this.#options.clock.monotonicMs() - this.#options.listingMs();
     return [...this.#fencings].filter(([, { atMs, isSilent }]) => atMs > cutoffMs && !isSilent).map(([brokerId]) => brokerId);
   }
@@ -103,17 +117,40 @@ export class RecentlyFencedBrokers {
   }
 
   /**
-   * Ends the hang of librdkafka#5511, which omitting a silent broker can cause. The producer hangs right after AddOffsetsToTxn,
+   * Ends the hang of librdkafka#5511, which omitting a broker can cause. The producer hangs right after AddOffsetsToTxn,
    * until the state of any of its connections changes. A producer that was only slow just reconnects.
    */
   onOffsetsAdded(connection: ClientConnection): void {
     if (!isLibrdkafka(connection)) return;
     const { clock, timers } = this.#options;
-    const { requestCount } = connection;
-    timers.setTimer(hangingProducerMs, () => {
-      if (connection.requestCount !== requestCount || clock.monotonicMs() - this.#lastSilenceMs > coordinatorCacheMs) return;
-      connection.closeGracefully('the producer may be waiting for a group coordinator that was silent');
+    const timer = timers.setTimer(hangingProducerMs, () => {
+      const omittedMs = Math.max(this.#lastSilenceMs, isDotnet(connection) ? this.#lastFencingMs : -Infinity);
+      if (clock.monotonicMs() - omittedMs > coordinatorCacheMs) return;
+      connection.closeGracefully('the producer may be waiting for a group coordinator that was fenced');
     });
+    this.#hangTimers.get(connection)?.cancel();
+    this.#hangTimers.set(connection, timer);
+  }
+
+  /** Only EndTxn shows that a producer does not hang. Its other threads still send requests, such as AddPartitionsToTxn. */
+  onEndTxn(connection: ClientConnection): void {
+    this.#hangTimers.get(connection)?.cancel();
+  }
+
+  /**
+   * librdkafka lists groups on the brokers that it has cached, and an admin client refreshes that cache only every five minutes,
+   * or when it has lost all connections. So when the live brokers change, each broker disconnects the .NET clients that
+   * list groups.
+   */
+  onListGroups(connection: ClientConnection): void {
+    if (!isDotnet(connection) || this.#listingConnections.has(connection)) return;
+    this.#listingConnections.add(connection);
+    connection.addCloseListener(() => this.#listingConnections.delete(connection));
+  }
+
+  #closeListingConnections(): void {
+    for (const connection of this.#listingConnections) connection.closeGracefully('the client must refresh its list of brokers');
+    this.#listingConnections.clear();
   }
 
   async #checkSilence(brokerId: NodeId, fencing: Fencing): Promise<void> {
@@ -135,4 +172,8 @@ export class RecentlyFencedBrokers {
 
 function isLibrdkafka({ clientSoftware }: ClientConnection): boolean {
   return librdkafkaPattern.test(clientSoftware);
+}
+
+function isDotnet({ clientSoftware }: ClientConnection): boolean {
+  return dotnetPattern.test(clientSoftware);
 }
