@@ -39,9 +39,11 @@ spare_step "bit flips: log directories" 20 program $sim --profile sweep --seeds 
 spare_step "bit flips: the metadata database" 10 env FLIPS=$(sized 200 40) node scripts/run-tests.mjs database/bit-flips
 
 suite simulator 'whole clusters on virtual time, and known bugs that the simulator must find'
-spare_step "simulator: seeds" 18 program $sim --seeds $(sized 220 70) --first-seed $first_seed --jobs $(sized 2 1)
+spare_step "simulator: seeds" 18 program $sim --seeds $(sized 240 70) --first-seed $first_seed --jobs $(sized 2 1)
 spare_step "simulator: delays and schedules" 4 program $sim --scenario delivery --seeds $(sized 30 5) \
-  --first-seed $((first_seed + 220)) --jobs 2
+  --first-seed $((first_seed + 240)) --jobs 2
+spare_step "simulator: handovers" 4 program $sim --scenario handover --seeds $(sized 100 20) \
+  --first-seed $((first_seed + 240)) --jobs 2
 spare_step "simulator: mirrors" 10 program $sim --profile mirror --seeds $(sized 100 6) --first-seed $first_seed --jobs 2
 spare_step "simulator: tiered storage" 10 program $sim --profile tier --seeds $(sized 60 8) --first-seed $first_seed --jobs 2
 spare_step "simulator: backup" 10 program $sim --profile backup --seeds $(sized 15 1) --first-seed $first_seed --jobs 2

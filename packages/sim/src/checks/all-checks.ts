@@ -14,6 +14,7 @@ import { GhostPartitions } from './ghost-partition.ts';
 import { GroupSafety } from './group-safety.ts';
 import { GroupSessions } from './group-sessions.ts';
 import { controllerTerm } from './controller-term.ts';
+import { HandoverSafety } from './handover-safety.ts';
 import { IsrPace } from './isr-pace.ts';
 import { expectJoins } from './joins.ts';
 import { MetadataSafety } from './metadata-safety.ts';
@@ -58,6 +59,7 @@ export function createWatch(ghosts = new GhostPartitions(), reach: Reach | null 
     raft,
     metadata,
     new ReplicaSafety(ghosts, records),
+    new HandoverSafety(),
     new GroupSafety(ghosts),
     new ProcessSafety(),
     controllerTerm,

@@ -230,7 +230,8 @@ function expectOwnDirectory({ live, ghost, localReplica }: SeenReplica, log: Par
 /** Checks that nothing is appended below min ISR. Applies only to runs in which every producer uses acks=all. */
 function expectMinIsr({ live, ghost, logEnd, partitionEpoch }: SeenReplica, leader: PartitionLeader, log: PartitionLog): void {
   if (log.logEndOffset <= logEnd || !leader.isUnderMinIsr || leader.partitionEpoch !== partitionEpoch) return;
-  if (live.cluster.plan.workload.weakSenders > 0) return;
+  const { weakSenders, steadyWriters } = live.cluster.plan.workload;
+  if (weakSenders > 0 || steadyWriters !== undefined) return;
   fail(
     'MinIsrBeforeAppend',
     `${live.label} leads ${ghost.name} and appends at ${logEnd} with the ISR ${[...leader.committedIsr].join()}`,

@@ -7,7 +7,7 @@ import { Prng } from '@jackdaw/base';
 import { drawFaults } from '../faults/draw-faults.ts';
 import { scenarioOf } from '../scenarios/table.ts';
 import { drawLateCalls, drawTransactions } from '../scenarios/transactions.ts';
-import type { WorkloadPlan } from '../workload/plan.ts';
+import { stillWorkload, type WorkloadPlan } from '../workload/plan.ts';
 import { rightClock, type ClockFault } from '../world/process.ts';
 import type { WorldKnobs } from '../world/world.ts';
 import { drawSettings } from './draw-settings.ts';
@@ -75,31 +75,6 @@ export function calmPlan(seed: number): RunPlan {
   };
 }
 
-const stillWorkload: WorkloadPlan = {
-  idempotentSenders: 1,
-  plainSenders: 0,
-  hastySenders: 0,
-  weakSenders: 0,
-  readers: 1,
-  groupMembers: 0,
-  groupChurnMs: 0,
-  hasStaticMembers: false,
-  roughMembers: 0,
-  hasEndObserver: false,
-  hasCommitter: false,
-  hasAdmin: false,
-  mayElectUnclean: false,
-  hasTenant: false,
-  hasTrimmer: false,
-  hasProber: false,
-  hasRepeater: false,
-  hasSeeker: false,
-  pauseMs: 50,
-  maxBurst: 3,
-  maxRecords: 200,
-  compression: 0,
-  recordBytes: 50,
-};
 const stillNetwork = { meanDelayMs: 0.5, stragglers: 0, stragglerMs: 0 };
 const stillRpc = { loss: 0, duplicates: 0, reordering: 0 };
 const stillDisk = { meanSyncMs: 0.5, meanReadMs: 0.1, stalls: 0, stallMs: 0 };

@@ -77,6 +77,8 @@ const powerFaults: ReadonlySet<FaultKind> = new Set([
   'rot-down',
   'cut-voter',
   'fail-in-stop',
+  'interrupt-handover',
+  'fail-followers',
 ]);
 
 /** Whether this run's configuration and faults permit the loss of acknowledged records. */

@@ -74,6 +74,14 @@ export type FaultKind =
   | 'fail-in-release'
   | 'fail-in-round'
   | 'fail-in-append'
+  | 'move-leader'
+  | 'interrupt-handover'
+  | 'delete-in-handover'
+  | 'sicken-leader'
+  | 'cut-leader-link'
+  | 'isolate-leader'
+  | 'fail-followers'
+  | 'starve-successor'
   | 'duplicate';
 
 /** The role of the node that the fault targets. The actual node is chosen when the fault is injected. */

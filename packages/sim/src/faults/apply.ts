@@ -6,6 +6,16 @@ import type { FaultAction, FaultKind } from './actions.ts';
 import { contextOf, type FaultContext } from './context.ts';
 import { bitRot, damagedDatabase, oldImage, wipe } from './damage-faults.ts';
 import { failingDatabase, failingSync, failingWrite, fullDisk, sickDisk, slowDisk } from './disk-faults.ts';
+import {
+  cutLeaderLink,
+  deleteInHandover,
+  failFollowers,
+  interruptHandover,
+  isolateLeader,
+  moveLeader,
+  sickenLeader,
+  starveSuccessor,
+} from './handover-faults.ts';
 import { decommission, join, jumpClock } from './membership-faults.ts';
 import {
   bridge,
@@ -124,6 +134,14 @@ const faults: Readonly<Record<FaultKind, (context: FaultContext) => void>> = {
   'fail-in-release': failInRelease,
   'fail-in-round': failInRound,
   'fail-in-append': failInAppend,
+  'move-leader': moveLeader,
+  'interrupt-handover': interruptHandover,
+  'delete-in-handover': deleteInHandover,
+  'sicken-leader': sickenLeader,
+  'cut-leader-link': cutLeaderLink,
+  'isolate-leader': isolateLeader,
+  'fail-followers': failFollowers,
+  'starve-successor': starveSuccessor,
   duplicate,
 };
 

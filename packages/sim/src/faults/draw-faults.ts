@@ -111,6 +111,14 @@ const durations: Readonly<Record<FaultKind, readonly [number, number]>> = {
   'clear-elr': [0, 1_000],
   'fenced-restart': [0, 0],
   'late-isr-change': [0, 0],
+  'move-leader': [0, 0],
+  'interrupt-handover': [0, 0],
+  'delete-in-handover': [0, 0],
+  'sicken-leader': [0, 0],
+  'cut-leader-link': [0, 0],
+  'isolate-leader': [0, 0],
+  'fail-followers': [0, 0],
+  'starve-successor': [0, 0],
 };
 
 const targets: readonly FaultTarget[] = ['any', 'any', 'controller', 'leader', 'leader', 'follower', 'coordinator'];

@@ -8,6 +8,7 @@ import * as deletion from './deletion.ts';
 import * as delivery from './delivery.ts';
 import * as disks from './disks.ts';
 import * as groups from './groups.ts';
+import * as handover from './handover.ts';
 import * as membership from './membership.ts';
 import * as quorum from './quorum.ts';
 import * as random from './random.ts';
@@ -96,6 +97,14 @@ const table: readonly (readonly [weight: number, scenario: Scenario])[] = [
   [3, delivery.scheduledRecords],
   [2, delivery.retriedPayments],
   [1, delivery.cutAppends],
+  [3, handover.plannedMoves],
+  [10, handover.interruptedMoves],
+  [1, handover.deletedTopics],
+  [1, handover.sickLeaders],
+  [1, handover.brokenLinks],
+  [2, handover.isolatedLeaders],
+  [1, handover.failedFollowers],
+  [1, handover.deadLeaders],
 ];
 
 export const scenarios: readonly Scenario[] = table.map(([, scenario]) => scenario);

@@ -148,7 +148,7 @@ async function sendOffsetFetch(context: WorkloadContext, query: OffsetsQuery, no
  * Returns the metadata string to commit with an offset. The string lets the client detect an inconsistent response, in which
  * the offset and the metadata come from different commits.
  */
-function metadataOf(offset: number): string {
+export function metadataOf(offset: number): string {
   return `at ${offset}`;
 }
 

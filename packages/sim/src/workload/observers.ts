@@ -69,7 +69,7 @@ function startCommitter(context: WorkloadContext): void {
       const { topic, partition } = about;
       await commitOnce(context, { ...query, offsets: [{ topic, partition, offset }], member });
       if (offset % readEvery === 0) await readGroupOffsets(context, query);
-      await client.sleep(pauseOf(client.prng, meanPauseMs));
+      await client.sleep(pauseOf(client.prng, context.plan.workload.commitPauseMs ?? meanPauseMs));
     }
     await cluster.close();
   });

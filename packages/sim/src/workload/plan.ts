@@ -9,6 +9,7 @@ export interface WorkloadPlan {
   readonly hastySenders: number;
   /** The number of non-idempotent producers with acks 1 or 0, whose records may be lost. */
   readonly weakSenders: number;
+  readonly steadyWriters?: SteadyWritersPlan;
   /** The number of consumers that read all partitions from the beginning. */
   readonly readers: number;
   /** The number of members in the classic consumer group. */
@@ -45,6 +46,8 @@ export interface WorkloadPlan {
   readonly hasRetries?: boolean;
   readonly hasEndObserver: boolean;
   readonly hasCommitter: boolean;
+  /** The mean pause between the committer's commits, in virtual ms. Default: 250. */
+  readonly commitPauseMs?: number;
   /** Whether an admin client creates, expands, alters and deletes its own topics, and requests elections. */
   readonly hasAdmin: boolean;
   /**
@@ -97,6 +100,55 @@ export interface WorkloadPlan {
   /** The probability that a producer compresses its batches, with a random codec. */
   readonly compression: number;
 }
+
+/** The checks that hold only under controlled faults. `write-promises.ts` and `checks/handover-safety.ts` define them. */
+export type WritePromise =
+  | 'NoAcksOneLoss'
+  | 'NoFailedAppend'
+  | 'NoOvertaking'
+  | 'MostRecordsElected'
+  | 'IsolatedLeaderStops'
+  | 'AcksOneDoesNotWait'
+  | 'FailoverDoesNotWait';
+
+/** Producers that write at a fixed rate and never retry (`steady-writers.ts`). Times are in virtual ms. */
+export interface SteadyWritersPlan {
+  readonly acksOneIntervalMs: number;
+  /** Null if no producer uses acks=all. */
+  readonly acksAllIntervalMs: number | null;
+  /** The extra latency of responses, during which more requests are sent. */
+  readonly responseDelayMs: number;
+  /** Whether a producer gets its metadata from the broker that it last wrote to, instead of from the newest image. */
+  readonly trustsLastLeader?: boolean;
+  readonly promises: readonly WritePromise[];
+}
+
+/** A light workload: one producer and one consumer. */
+export const stillWorkload: WorkloadPlan = {
+  idempotentSenders: 1,
+  plainSenders: 0,
+  hastySenders: 0,
+  weakSenders: 0,
+  readers: 1,
+  groupMembers: 0,
+  groupChurnMs: 0,
+  hasStaticMembers: false,
+  roughMembers: 0,
+  hasEndObserver: false,
+  hasCommitter: false,
+  hasAdmin: false,
+  mayElectUnclean: false,
+  hasTenant: false,
+  hasTrimmer: false,
+  hasProber: false,
+  hasRepeater: false,
+  hasSeeker: false,
+  pauseMs: 50,
+  maxBurst: 3,
+  maxRecords: 200,
+  compression: 0,
+  recordBytes: 50,
+};
 
 /**
  * If the admin client creates a topic whose name starts with this prefix, the topic is allowed to lose records in unclean

@@ -27,6 +27,7 @@ import { startSeeker } from './seeker.ts';
 import { startRoughMembers } from './rough-members.ts';
 import { startShareGroup } from './share-group.ts';
 import { startSidelineOperator } from './sideline-operator.ts';
+import { startSteadyWriters } from './steady-writers.ts';
 import { startStreamsGroup } from './streams-group.ts';
 import { senderPrefix, startSenders } from './senders.ts';
 import { startCopiers } from './copier.ts';
@@ -34,6 +35,7 @@ import { closeLogs, startTransactors } from './transactors.ts';
 import { startTenant } from './tenant.ts';
 import { startTrimmer } from './trimmer.ts';
 import { startVoterOperator } from './voter-operator.ts';
+import { WritePromises } from './write-promises.ts';
 
 const pauseMs = 100;
 /** The topic configs that can cause the broker to delete records automatically from the topics in the run's plan. */
@@ -42,11 +44,14 @@ const lossyConfigs: readonly string[] = ['retention.ms', 'retention.bytes', 'cle
 export class SimWorkload {
   readonly #context: WorkloadContext;
   readonly #later: LaterWorkload;
+  readonly #promises: WritePromises | null;
   #isFinalReadBegun = false;
 
   constructor(cluster: SimCluster, recorder: Recorder) {
     this.#context = new WorkloadContext(cluster, recorder);
     this.#later = new LaterWorkload(this.#context);
+    const { steadyWriters } = cluster.plan.workload;
+    this.#promises = steadyWriters === undefined ? null : new WritePromises(steadyWriters);
     const { trace } = cluster.world.loop;
     recorder.onEvent = (event) => {
       trace.text(event.op);
@@ -58,7 +63,7 @@ export class SimWorkload {
 
   /** The checks that depend on the workload's own state. */
   get checks(): readonly Check[] {
-    return this.#later.checks;
+    return this.#promises === null ? this.#later.checks : [...this.#later.checks, this.#promises];
   }
 
   /** Starts the clients. The topics in the run's plan must already exist. */
@@ -69,6 +74,7 @@ export class SimWorkload {
     }
     context.recorder.isLossy = mayLose(context.plan);
     startSenders(context);
+    if (this.#promises !== null) startSteadyWriters(context, this.#promises.writes);
     startReaders(context);
     startGroup(context);
     startRoughMembers(context);
