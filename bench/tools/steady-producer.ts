@@ -12,6 +12,8 @@ export interface SteadyLoad {
   readonly topics: readonly string[];
   readonly recordBytes: number;
   readonly inFlight: number;
+  /** Defaults to all in-sync replicas. */
+  readonly acks?: -1 | 1;
   readonly warmupSeconds: number;
   readonly seconds: number;
 }
@@ -19,15 +21,16 @@ export interface SteadyLoad {
 export interface SteadyResult {
   readonly records: number;
   readonly recordsPerSecond: number;
+  readonly p50Ms: number;
   readonly p99Ms: number;
 }
 
 export async function produceSteadily(load: SteadyLoad): Promise<SteadyResult> {
-  const { topics, inFlight, warmupSeconds, seconds } = load;
+  const { topics, inFlight, acks = -1, warmupSeconds, seconds } = load;
   const cluster = await Cluster.connect({ bootstrapServers: load.bootstrap });
   try {
     await cluster.fetchMetadata(topics);
-    const producer = new Producer(cluster, { acks: -1, lingerMs: 0 });
+    const producer = new Producer(cluster, { acks, lingerMs: 0 });
     const value = Buffer.alloc(load.recordBytes, 'x');
     const latencies: number[] = [];
     const from = performance.now() + warmupSeconds * 1000;
@@ -41,7 +44,12 @@ export async function produceSteadily(load: SteadyLoad): Promise<SteadyResult> {
     };
     await Promise.all(Array.from({ length: inFlight }, sendInTurn));
     if (latencies.length === 0) throw new BenchError(`nothing was acknowledged within ${seconds} s`);
-    return { records: next, recordsPerSecond: latencies.length / seconds, p99Ms: percentile(latencies, 99) };
+    return {
+      records: next,
+      recordsPerSecond: latencies.length / seconds,
+      p50Ms: percentile(latencies, 50),
+      p99Ms: percentile(latencies, 99),
+    };
   } finally {
     await cluster.close();
   }
