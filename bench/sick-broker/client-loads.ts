@@ -18,7 +18,7 @@ import { TestProcess } from '@jackdaw/harness';
 import { driverSources } from '../../test/clients/matrix/cache.ts';
 import type { Command } from '../../test/clients/matrix/client.ts';
 import { installFranzPauses } from '../../test/clients/matrix/clients/go.ts';
-import { installConfluentPauses } from '../../test/clients/matrix/clients/python.ts';
+import { installConfluentDriver } from '../../test/clients/matrix/clients/python.ts';
 import { installJava, javaArguments } from '../../test/peer/java.ts';
 import { longestGapMs } from './pauses.ts';
 import { partitions } from './probe.ts';
@@ -26,7 +26,7 @@ import { partitions } from './probe.ts';
 export const roles = ['produce', 'consume', 'transact'] as const;
 export type Role = (typeof roles)[number];
 
-type DriverCommand = Omit<Command, 'runtime'>;
+export type DriverCommand = Omit<Command, 'runtime'>;
 
 export interface Driver {
   readonly name: string;
@@ -42,23 +42,18 @@ interface Library {
   readonly tuning: readonly string[];
 }
 
+export const librdkafkaVersion = '2.16.2';
 const nodeDriver = fileURLToPath(new URL('../../test/clients/matrix/drivers/pauses.js', import.meta.url));
 
 export const libraries: readonly Library[] = [
   {
     name: 'java',
-    install: () => {
-      installJava();
-      return {
-        file: 'java',
-        args: ['-XX:TieredStopAtLevel=1', ...javaArguments('tool', join(driverSources, 'java/Pauses.java'), [])],
-      };
-    },
+    install: () => installJavaDriver('Pauses.java'),
     tuning: ['request.timeout.ms=5000', 'socket.connection.setup.timeout.ms=2000'],
   },
   {
     name: 'librdkafka',
-    install: () => installConfluentPauses('2.16.2'),
+    install: () => installConfluentDriver(librdkafkaVersion, 'pauses.py'),
     tuning: ['socket.timeout.ms=5000', 'socket.connection.setup.timeout.ms=2000'],
   },
   {
@@ -73,6 +68,11 @@ export const libraries: readonly Library[] = [
   },
   { name: 'jackdaw', install: () => ({ file: process.execPath, args: [nodeDriver, 'jackdaw'] }), tuning: [] },
 ];
+
+export function installJavaDriver(source: string): DriverCommand {
+  installJava();
+  return { file: 'java', args: ['-XX:TieredStopAtLevel=1', ...javaArguments('tool', join(driverSources, 'java', source), [])] };
+}
 
 export interface LoadTarget {
   readonly bootstrap: string;

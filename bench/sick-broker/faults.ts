@@ -108,6 +108,14 @@ export const faults: readonly Fault[] = [
   },
 ];
 
+export async function chooseVictim(cluster: FaultCluster, kind?: Fault['victim']): Promise<Scene> {
+  const controller = await cluster.controllerId();
+  const [first = 0, second = 0, third = controller] = cluster.nodeIds.filter((nodeId) => nodeId !== controller);
+  return kind === 'controller'
+    ? { cluster, victim: controller, others: [first, second] }
+    : { cluster, victim: first, others: [third, second] };
+}
+
 /** Undoes any of the faults, except for the replacement's slow link. */
 export function heal({ cluster, victim }: Scene): void {
   cluster.network.heal();
@@ -115,11 +123,11 @@ export function heal({ cluster, victim }: Scene): void {
   cluster.start(victim);
 }
 
-function onDisk(rule: Rule): Fault['inject'] {
+export function onDisk(rule: Rule): (scene: Scene) => void {
   return ({ cluster, victim }) => misbehave(cluster.layoutOf(victim), [rule]);
 }
 
-function cutLinks({ cluster, victim }: Scene, parties: readonly Party[]): void {
+export function cutLinks({ cluster, victim }: Scene, parties: readonly Party[]): void {
   for (const party of parties) cluster.network.drop(party, victim);
   for (const party of parties) cluster.network.drop(victim, party);
 }

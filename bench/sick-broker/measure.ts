@@ -6,7 +6,7 @@ import { retryUntil, until } from '@jackdaw/harness';
 import type { FaultCluster } from '../../test/faults/cluster.ts';
 import { percentile } from '../../test/faults/recorder.ts';
 import { ClientLoad, roles, type Driver, type Role } from './client-loads.ts';
-import { heal, type Fault, type Scene } from './faults.ts';
+import { chooseVictim, heal, type Fault, type Scene } from './faults.ts';
 import { slowWriteMs, stalledAfterMs, stallsOf, type Interval } from './pauses.ts';
 import { partitions, Probe } from './probe.ts';
 
@@ -34,7 +34,7 @@ const steadyMs = 4_000;
 const setupTimeoutMs = 60_000;
 
 export async function measure(cluster: FaultCluster, fault: Fault, drivers: readonly Driver[]): Promise<Measurement> {
-  const scene = await chooseVictim(cluster, fault);
+  const scene = await chooseVictim(cluster, fault.victim);
   const { victim, others } = scene;
   const [a, b] = others;
   const [source, target] = [fault.name, `${fault.name}-clients`];
@@ -123,14 +123,6 @@ async function findSlowThreshold(probe: Probe): Promise<number> {
 function recentWrites(probe: Probe): Interval[] {
   const nowMs = performance.now();
   return probe.writesBetween(nowMs - steadyMs, nowMs);
-}
-
-async function chooseVictim(cluster: FaultCluster, fault: Fault): Promise<Scene> {
-  const controller = await cluster.controllerId();
-  const [first = 0, second = 0, third = controller] = cluster.nodeIds.filter((nodeId) => nodeId !== controller);
-  return fault.victim === 'controller'
-    ? { cluster, victim: controller, others: [first, second] }
-    : { cluster, victim: first, others: [third, second] };
 }
 
 /** Finds a group id or a transactional id whose coordinator is the victim. */

@@ -4,20 +4,14 @@ import { kafkaVersion } from '../../test/peer/java.ts';
 import type { Fault } from './faults.ts';
 import type { ClientResult, Measurement } from './measure.ts';
 import { slowWriteMs } from './pauses.ts';
-
-export interface Result {
-  readonly side: SideName;
-  readonly fault: Fault;
-  /** Null if the fault could not be measured. */
-  readonly measurement: Measurement | null;
-}
+import type { Result } from './runner.ts';
 
 /** Each row's cells by side. The key is the row's leading cells. */
-type Rows = Map<string, Partial<Record<SideName, string>>>;
+export type Rows = Map<string, Partial<Record<SideName, string>>>;
 
 const sideTitles = { jackdaw: 'Jackdaw', kafka: `Kafka ${kafkaVersion}` };
 
-export function formatTables(results: readonly Result[]): string {
+export function formatTables(results: readonly Result<Fault, Measurement>[]): string {
   const [faultRows, clientRows]: [Rows, Rows] = [new Map(), new Map()];
   const tunings = new Set<string>();
   for (const { side, fault, measurement } of results) {
@@ -87,7 +81,7 @@ function formatPauses({ pauses }: ClientResult, watchedMs: number): string[] {
   });
 }
 
-function formatTable(headings: readonly string[], sides: readonly SideName[], rows: Rows): string {
+export function formatTable(headings: readonly string[], sides: readonly SideName[], rows: Rows): string {
   const head = [...headings, ...sides.map((side) => sideTitles[side])];
   const body = [...rows].map(([key, cells]) => `| ${[key, ...sides.map((side) => cells[side] ?? 'not measured')].join(' | ')} |`);
   return [`| ${head.join(' | ')} |`, `|${'---|'.repeat(head.length)}`, ...body].join('\n');
@@ -101,6 +95,6 @@ function seconds(ms: number): string {
   return `${(ms / 1_000).toFixed(ms < 10_000 ? 1 : 0)} s`;
 }
 
-function count(n: number, noun: string): string {
+export function count(n: number, noun: string): string {
   return `${n} ${noun}${n === 1 ? '' : 's'}`;
 }

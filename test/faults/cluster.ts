@@ -252,7 +252,7 @@ export class FaultCluster {
       this.#expectNoCrash();
       const views = await Promise.all(this.nodeIds.map((nodeId) => this.#viewOf(nodeId, topic)));
       missing = views.find((view) => view.includes('missing')) ?? (new Set(views).size > 1 ? 'the brokers do not agree' : '');
-      if (missing !== '' && this.#side === jackdaw) await this.#skipProbations();
+      if (missing !== '' && this.#side.name === 'jackdaw') await this.#skipProbations();
       return missing === '' ? true : undefined;
     };
     try {

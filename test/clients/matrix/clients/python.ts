@@ -89,8 +89,8 @@ export function installConfluentTelemetry(version: string): Promise<Command> {
   return installPackages({ name: 'confluent-kafka', version, driver: 'telemetry.py' });
 }
 
-export function installConfluentPauses(version: string): Promise<Command> {
-  return installPackages({ name: 'confluent-kafka', version, driver: 'pauses.py' });
+export function installConfluentDriver(version: string, driver: string): Promise<Command> {
+  return installPackages({ name: 'confluent-kafka', version, driver });
 }
 
 interface PackageSpec {
