@@ -158,6 +158,7 @@ step "bench: scheduled records, short" 5 program dist/bench/schedules.js --pendi
 step "bench: the schema registry, short" 3 program dist/bench/registry.js --records 5000 --schemas 500 --registrations 300
 step "bench: idle state, short" 6 program dist/bench/idle-state.js --scale 0.05 --sides jackdaw
 step "bench: a sick broker, short" 3 program dist/bench/sick-broker.js --sides jackdaw --only hung-disk --clients jackdaw
+step "bench: lost writes, short" 6 program dist/bench/lost-writes.js --sides jackdaw --only slow-disk
 step "bench: jobs, short" 3 program dist/bench/jobs.js --jobs 2000 --rounds 1 --idle-seconds 1 --no-peer
 step "bench: tiered storage, short" 6 bash test/storage/run.sh seaweedfs node dist/bench/tier.js --mb 64 --tail-seconds 2
 
@@ -176,6 +177,7 @@ step "bench: the console" 15 program dist/bench/main.js console --sides jackdaw 
 step "bench: sick brokers" 12 program dist/bench/sick-broker.js --sides jackdaw --clients none \
   --only killed,hung-controller,slow-disk,broken-link,flapping,replacement,cut-off-leader
 step "bench: clients of a silent broker" 12 program dist/bench/sick-broker.js --sides jackdaw --only silent,silent-tuned
+step "bench: lost writes" 12 program dist/bench/lost-writes.js --sides jackdaw
 step "bench: the failover chart" 4 program dist/bench/failover-picture.js /dev/null
 step "bench: restart after a crash" 4 program dist/bench/restart.js --partitions 100 --mib 64 --cycles 1
 step "bench: job lookups" 3 program dist/bench/jobs.js --lookup --jobs 20000 --rounds 1
