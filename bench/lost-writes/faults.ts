@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { electLeaders } from '@jackdaw/client';
 import { retryUntil } from '@jackdaw/harness';
 import { hangingSyncs } from '../../test/faults/preload/misbehave.ts';
+import { kafka } from '../../test/faults/sides/kafka.ts';
 import { cutLinks, onDisk, type Scene } from '../sick-broker/faults.ts';
 
 export interface Fault {
@@ -57,7 +58,7 @@ async function restartEachTwice({ cluster }: Scene): Promise<void> {
   for (const nodeId of [...cluster.nodeIds, ...cluster.nodeIds]) {
     await cluster.terminate(nodeId);
     cluster.start(nodeId);
-    await cluster.waitForIsrFull(restartsName);
+    await cluster.waitForIsrFull(restartsName, kafka.startTimeoutMs);
     // The broker may join the ISRs of the other topics a moment later.
     await retryUntil('every partition has its preferred leader', async () => {
       const outcomes = await electLeaders(await cluster.client(), 'preferred', null);
