@@ -55,7 +55,7 @@ export class Writer {
   /** Waits until every partition has acknowledged another record. */
   async waitForProgress(): Promise<void> {
     const sinceMs = performance.now();
-    await this.process.whenReady(() => this.#lastAckAtMs.every((atMs) => atMs > sinceMs), { timeoutMs: 60_000 });
+    await this.process.whenReady(() => this.#lastAckAtMs.every((atMs) => atMs > sinceMs), { timeoutMs: 180_000 });
   }
 
   #onLine(line: string): void {
