@@ -99,7 +99,7 @@ export function cutLeaderLink(context: FaultContext): void {
 }
 
 /**
- * Cuts the leader off from the other nodes in one direction or both, but not from clients. The links return one by one. With the
+ * Cuts the leader off from the other nodes in one direction or both, but not from clients. The links return over a second apart. With the
  * target `any`, all nodes are cut off from each other, so that the leader is not replaced.
  */
 export function isolateLeader(context: FaultContext): void {
@@ -112,10 +112,10 @@ export function isolateLeader(context: FaultContext): void {
   }
   const direction = pick(prng, ['both', 'both', 'out', 'in'] as const);
   cluster.note(leader.host, `is cut off (${direction})`);
-  for (const { host } of cluster.nodes.filter((node) => node !== leader)) {
+  for (const [index, { host }] of prng.shuffled(cluster.nodes.filter((node) => node !== leader)).entries()) {
     const links = { out: [leader.host, host], in: [host, leader.host] } as const;
     const reopen = block(context, direction === 'both' ? [links.out, links.in] : [links[direction]]);
-    book.undoAfter(action.durationMs + pick(prng, [0, 100]), reopen);
+    book.undoAfter(action.durationMs + index * 1_300, reopen);
   }
 }
 

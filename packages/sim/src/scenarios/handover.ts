@@ -66,7 +66,9 @@ export const brokenLinks: Scenario = {
   draw: (prng, plan) => {
     const writers = { promises: ['NoAcksOneLoss'] } as const;
     if (prng.chance(0.6)) {
-      return controlled(prng, plan, { faults: [{ ...fault(prng, 'cut-leader-link', 2_200), target: 'controller' }], writers });
+      // The fault outlasts the verdict and the limit of a handover.
+      const cut = fault(prng, 'cut-leader-link', 7_200);
+      return controlled(prng, plan, { faults: [{ ...cut, target: 'controller' }], writers });
     }
     // The controller blames the leader for a link to a follower only if that follower leads a partition with writes too.
     return controlled(prng, plan, {
@@ -91,11 +93,14 @@ export const isolatedLeaders: Scenario = {
       { target: 'leader', fromMs: 400, toMs: 1_550 },
       { target: 'leader', fromMs: 1_550, toMs: 1_750 },
       { target: 'leader', fromMs: 1_750, toMs: 2_400 },
+      // After 4 s the replication streams have ended, so no follower can notify the leader of its successor.
+      { target: 'leader', fromMs: 4_200, toMs: 4_400 },
       { target: 'any', fromMs: 1_850, toMs: 2_000 },
     ] as const);
     return controlled(prng, plan, {
       faults: [{ ...fault(prng, 'isolate-leader', prng.between(fromMs, toMs)), target }],
-      afterMs: 500,
+      // A connection that has ended takes about a second to come back.
+      afterMs: target === 'leader' && fromMs > 1_500 ? 1_400 : 500,
       writers: {
         acksOneIntervalMs: 20,
         responseDelayMs: 30,
