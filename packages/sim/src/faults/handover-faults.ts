@@ -1,5 +1,5 @@
 /**
- * Faults that move the leadership of the plan's first partition, interrupt its handover, or come between its leader and followers.
+ * Faults that move the leadership of the plan's first partition, interrupt its handover, or keep its replicas apart.
  */
 import { sometimes } from '@jackdaw/base';
 import type { Partition } from '@jackdaw/broker';
@@ -79,8 +79,8 @@ export function sickenLeader(context: FaultContext): void {
 }
 
 /**
- * Breaks the link between the leader and the target, which is the controller or another follower. The replicas are first arranged so
- * that the leader is not the controller, and the target is next in line.
+ * Breaks the link between the leader and the target, which is the controller or another follower. The replicas are first
+ * arranged so that the leader is not the controller, and the target is next in line.
  */
 export function cutLeaderLink(context: FaultContext): void {
   const { cluster, action, prng, book } = context;
@@ -99,8 +99,8 @@ export function cutLeaderLink(context: FaultContext): void {
 }
 
 /**
- * Cuts the leader off from the other nodes in one direction or both, but not from clients. The links return over a second apart. With the
- * target `any`, all nodes are cut off from each other, so that the leader is not replaced.
+ * Cuts the leader off from the other nodes in one direction or both, but not from clients. The links return over a second
+ * apart. With the target `any`, all nodes are cut off from each other, so that the leader is not replaced.
  */
 export function isolateLeader(context: FaultContext): void {
   const { cluster, action, prng, book } = context;
@@ -119,7 +119,7 @@ export function isolateLeader(context: FaultContext): void {
   }
 }
 
-/** Each follower dies, or its fsyncs become slow or hang. At most one loses power, because then it does not refuse connections. */
+/** Each follower dies, or its fsyncs become slow or hang. At most one loses power, after which it refuses no connections. */
 export function failFollowers(context: FaultContext): void {
   const { prng } = context;
   const deathChance = pick(prng, [0, 0.5, 1]);

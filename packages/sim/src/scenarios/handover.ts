@@ -100,7 +100,7 @@ export const isolatedLeaders: Scenario = {
     return controlled(prng, plan, {
       faults: [{ ...fault(prng, 'isolate-leader', prng.between(fromMs, toMs)), target }],
       // A connection that has ended takes about a second to come back.
-      afterMs: target === 'leader' && fromMs > 1_500 ? 1_400 : 500,
+      afterMs: fromMs > 1_500 ? 1_400 : 500,
       writers: {
         acksOneIntervalMs: 20,
         responseDelayMs: 30,
