@@ -2,7 +2,8 @@
  * Determines whether a broker or a whole machine can be stopped without affecting clients, which a rolling restart must wait for.
  *
  * A broker may stop if each of its partitions would keep `min.insync.replicas` in sync. Partitions with no more replicas than
- * that minimum are interrupted by any restart, so they are reported but do not block it.
+ * that minimum are interrupted by any restart, so they are reported but do not block it. The exception is the last healthy one of
+ * several replicas: another would be elected, and the `acks=1` records that it lacks would be truncated.
  *
  * A `sick` broker may be removed from an ISR at any moment, so it does not count as a remaining replica.
  */
@@ -27,8 +28,8 @@ export function restartVerdict(
   mayStop: (id: NodeId) => boolean,
   sick = noBrokers,
 ): RestartVerdict {
-  if (replicaCount <= minIsr) return 'interrupted';
   const healthy = sick.size === 0 ? isr : isr.filter((id) => !sick.has(id));
+  if (replicaCount <= minIsr) return replicaCount > 1 && healthy.length === 1 && healthy.some(mayStop) ? 'atRisk' : 'interrupted';
   if (healthy.length > minIsr) return 'spared';
   return (healthy.length === minIsr ? healthy : isr).some(mayStop) ? 'atRisk' : 'spared';
 }
@@ -41,7 +42,9 @@ export function machineRestartVerdict(
 ): RestartVerdict {
   const remaining = isr.filter((id) => !stopping.has(id) && !sick.has(id)).length;
   if (!isr.some((id) => stopping.has(id)) || remaining >= minIsr) return 'spared';
-  return replicaCount <= minIsr ? 'interrupted' : 'atRisk';
+  const stopped = isr.filter((id) => stopping.has(id) && !sick.has(id)).length;
+  const isLastHealthy = remaining === 0 && stopped > 0 && isr.filter((id) => stopping.has(id)).length < replicaCount;
+  return replicaCount <= minIsr && !isLastHealthy ? 'interrupted' : 'atRisk';
 }
 
 /** Whether a majority remains if `stopping` of the running voters stop. This is never true with one or two voters. */

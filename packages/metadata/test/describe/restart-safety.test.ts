@@ -15,6 +15,16 @@ test('a broker may stop when its partitions keep enough replicas in sync', () =>
   assert.deepEqual(verdicts, ['atRisk', 'atRisk', 'spared'], 'broker 3 is no longer in its ISR');
 });
 
+test('the last healthy replica may not stop, even if any restart interrupts its partition', () => {
+  const pair = { replicaCount: 2, minIsr: 2 };
+  const sick = new Set([2]);
+  const verdicts = [1, 2].map((id) => restartVerdict(partition([1, 2], pair), (other) => other === id, sick));
+  assert.deepEqual(verdicts, ['atRisk', 'interrupted']);
+  assert.equal(restartVerdict(partition([1], pair), anyone), 'atRisk');
+  assert.equal(machineRestartVerdict(partition([1, 2], pair), new Set([1]), sick), 'atRisk');
+  assert.equal(machineRestartVerdict(partition([1, 2], pair), new Set([1, 2])), 'interrupted');
+});
+
 test('partitions with no more replicas than min ISR are reported as interrupted', () => {
   assert.equal(restartVerdict(partition([1], { replicaCount: 1, minIsr: 1 }), anyone), 'interrupted');
   assert.equal(restartVerdict(partition([1, 2, 3], { minIsr: 3 }), anyone), 'interrupted');
