@@ -380,6 +380,7 @@ export class NodeParts {
           ...shared,
           checks,
           firstBatches: new FirstBatches(),
+          tails: replica.tails,
           heldWrites: new HeldWrites({ clock, replicas, lifecycle, handovers: replica.handovers, contact: this.contact }),
           validationPool: this.validationPool,
         },

@@ -131,6 +131,18 @@ export class Decision {
     return after;
   }
 
+  /**
+   * Whether the controller may elect the preferred replica of its own accord. That can wait while the replica has a bad disk, or
+   * is so far behind that the handover could time out.
+   */
+  isPreferredReady(topicId: string, partitionId: number, partition: PartitionRegistration): boolean {
+    const { sickBrokers, successors } = this.#context;
+    const [preferred] = partition.replicas;
+    if (preferred === undefined || partition.leader < 0) return true;
+    const key = partitionKey(topicId, partitionId);
+    return !sickBrokers.hasBadDisk(preferred) && !successors.isBehind(preferred, partition.isr, key, partition);
+  }
+
   #isOnline(brokerId: NodeId, directoryId: string | null): boolean {
     const broker = this.#image.brokers.get(brokerId);
     return broker !== undefined && isDirectoryOnline(broker, directoryId);

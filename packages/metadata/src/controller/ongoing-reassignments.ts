@@ -65,7 +65,7 @@ export class OngoingReassignments {
       }
       this.#moves.delete(key);
       if (topic === undefined || registration === undefined || !move.isOwn || !isLeaderMoved) continue;
-      if (hasPreferredLeader(registration)) continue;
+      if (hasPreferredLeader(registration) || !decision.isPreferredReady(topic.id, move.partitionId, registration)) continue;
       if (decision.changePartition(topic, move.partitionId, { election: 'preferred' }) !== null) {
         sometimes('controller: moved partition is led by its new preferred replica');
       }

@@ -74,10 +74,11 @@ export function balanceLeaders(image: MetadataImage, context: ControllerContext)
     const { leader, replicas, isr, elr } = registration;
     if (leader === noLeader) return [...isr, ...elr].some((id) => image.isActiveBroker(id));
     const [preferred = noLeader] = replicas;
-    return isr.includes(preferred) && image.isActiveBroker(preferred) && !context.sickBrokers.hasBadDisk(preferred);
+    return isr.includes(preferred) && image.isActiveBroker(preferred);
   };
-  for (const [topic, partitionId] of partitionsWhere(image, mayChange)) {
+  for (const [topic, partitionId, partition] of partitionsWhere(image, mayChange)) {
     if (decision.records.length >= maxElectionsPerRound) break;
+    if (!decision.isPreferredReady(topic.id, partitionId, partition)) continue;
     if (decision.changePartition(topic, partitionId, { election: 'preferred' }) !== null) {
       sometimes('controller: leadership moved to the preferred replica');
     }

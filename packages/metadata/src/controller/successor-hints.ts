@@ -50,25 +50,24 @@ export class SuccessorHints {
   }
 
   /** Returns the candidates that are not known to be worse successors than another, in their order. */
-  best(
-    candidates: readonly NodeId[],
-    key: string,
-    { leader, leaderEpoch }: PartitionRegistration,
-    nowMs: number,
-  ): readonly NodeId[] {
-    // A successor that reaches the old leader gets its whole log in the handover, however far behind it is.
+  best(candidates: readonly NodeId[], key: string, partition: PartitionRegistration, nowMs: number): readonly NodeId[] {
+    const { leader } = partition;
+    // A successor that reaches the old leader gets the rest of its log in the handover.
     const connected = preferring(candidates, (id) => !this.#isFarEnd(id, leader, nowMs));
-    const tailOf = (id: NodeId): Tail | undefined => {
-      const tail = this.#reports.get(id)?.tails.get(key);
-      return tail?.leaderEpoch === leaderEpoch ? tail : undefined;
-    };
-    // The reports were made at different times. A replica is behind only if it lacks what another had one report earlier.
-    const isBehind = (id: NodeId): boolean =>
-      connected.some((other) => (tailOf(other)?.earlierEndOffset ?? 0) > (tailOf(id)?.endOffset ?? 0));
+    const isBehind = (id: NodeId): boolean => this.isBehind(id, connected, key, partition);
     const best = preferring(connected, (id) => !isBehind(id));
     if (connected[0] !== candidates[0]) sometimes('controller: far end of a broken link passed over');
     else if (best[0] !== connected[0]) sometimes('controller: replica with fewer records passed over');
     return best;
+  }
+
+  /** The reports were made at different times, so a replica is behind only if it lacks what another had one report earlier. */
+  isBehind(id: NodeId, others: readonly NodeId[], key: string, { leaderEpoch }: PartitionRegistration): boolean {
+    const tailOf = (brokerId: NodeId): Tail | undefined => {
+      const tail = this.#reports.get(brokerId)?.tails.get(key);
+      return tail?.leaderEpoch === leaderEpoch ? tail : undefined;
+    };
+    return others.some((other) => (tailOf(other)?.earlierEndOffset ?? 0) > (tailOf(id)?.endOffset ?? 0));
   }
 
   /** Whether the link between the candidate and the leader is known to be broken. */

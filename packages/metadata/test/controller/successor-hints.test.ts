@@ -72,7 +72,26 @@ test('a full broker that is not sidelined is passed over, and is not given its l
   assert.equal(successorAfterFencing(cluster, reports), 2);
 });
 
-test('a preferred election disregards which replica has the most records', () => {
+test('a leadership does not return to a broker that is behind the leader until it has caught up', () => {
+  const cluster = newCluster();
+  cluster.createTopic('pair', [[1, 2]]);
+  cluster.heartbeat(1, { wantFence: true });
+  cluster.heartbeat(1);
+  cluster.alterIsr('pair', [2, 1]);
+  const { id: topicId } = cluster.image.topicByName('pair') ?? assert.fail();
+  const leaderAfter = (seconds: number, uncommittedTails: BrokerHeartbeatRequest['uncommittedTails']): number | undefined => {
+    for (let second = 0; second < seconds; second++) {
+      cluster.nowMs += 1_000;
+      for (const id of [1, 2, 3]) cluster.heartbeat(id, id === 2 ? { uncommittedTails } : {});
+      cluster.tick();
+    }
+    return cluster.image.partition(topicId, 0)?.leader;
+  };
+  assert.equal(leaderAfter(30, [{ topicId, partition: 0, leaderEpoch: 1, endOffset: 900, earlierEndOffset: 800 }]), 2);
+  assert.equal(leaderAfter(20, []), 1);
+});
+
+test('a requested preferred election disregards which replica has the most records', () => {
   const cluster = newCluster();
   cluster.handle(ApiKey.AlterPartitionReassignments, {
     timeoutMs: 1_000,

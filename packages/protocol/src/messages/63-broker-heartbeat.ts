@@ -104,7 +104,7 @@ export const brokerHeartbeatRequest = message(
     fullLogDir: tagged(ownTag + 13, string),
     /** Whether a log directory would soon be full if it got writes. Never set by 0.6.0. */
     isLowOnSpace: tagged(ownTag + 14, withDefault(boolean, false)),
-    /** The followed partitions whose records have stayed uncommitted, with the log end offset now and at the previous check. */
+    /** The partitions whose records have stayed uncommitted, with the log end offset now and at the previous check. */
     uncommittedTails: tagged(
       ownTag + 15,
       array({ topicId: uuid, partition: int32, leaderEpoch: int32, endOffset: int64, earlierEndOffset: int64 }),

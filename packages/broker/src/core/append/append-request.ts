@@ -3,6 +3,7 @@ import type { TopicConfig, TopicImage } from '@jackdaw/metadata';
 import type { CheckedRecords, Codecs, ProduceRequest, RejectedBatches } from '@jackdaw/protocol';
 import type { BrokerLifecycle } from '../quorum/broker-lifecycle.ts';
 import type { TrafficCounters } from '../replica/traffic-counters.ts';
+import type { UncommittedTails } from '../replica/uncommitted-tails.ts';
 import type { FirstBatch, FirstBatches } from '../transactions/first-batches.ts';
 import type { ProducerAdmission } from '../transactions/producer-admission.ts';
 import type { TransactionalBroker } from '../transactions/transactional-broker.ts';
@@ -24,6 +25,7 @@ export interface AppendingBroker extends TransactionalBroker {
   readonly checks: TopicChecks;
   readonly firstBatches: FirstBatches;
   readonly heldWrites: HeldWrites;
+  readonly tails: Pick<UncommittedTails, 'onReceived'>;
   readonly producerAdmission: ProducerAdmission;
   readonly validationPool: ValidationPool;
 }

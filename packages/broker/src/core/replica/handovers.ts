@@ -3,8 +3,9 @@
  *
  * The controller commits the election as usual, but the replicas defer their new roles. Each follower notifies the old leader on
  * its replication stream, which works even if that leader cannot reach the controller or store metadata. The old leader stops
- * appending for good, waits until the successor has its whole log, and resigns. That ends the followers' fetches, and the replicas
- * take up their new roles. In a planned move the old leader also waits for the high watermark, so that no waiting request fails.
+ * appending for good, waits until the successor has its whole log, and resigns. That ends the followers' fetches, and the
+ * replicas take up their new roles. In a planned move, the old leader also waits for the high watermark, so that no waiting
+ * request fails.
  *
  * To the protocol, a replica that defers a change is one that gets its metadata late, so the commit rule needs no new argument.
  * Each side gives up on its own when the other stops making progress.

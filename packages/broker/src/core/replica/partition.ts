@@ -78,7 +78,7 @@ export class Partition {
   remote: RemoteLog | null = null;
   /** No compaction that starts now may use records from this offset on. The backup lowers it while it uploads the log. */
   compactionLimit: Offset = Infinity;
-  /** The epoch of the newest election that gave the leadership to another replica. This one appends nothing in an earlier epoch. */
+  /** The epoch of the newest election of another replica. This one appends nothing in an earlier epoch. */
   minLeaderEpoch: LeaderEpoch = -1;
   readonly bounds = new PartitionBounds(this);
   readonly reader = new PartitionReader(this);

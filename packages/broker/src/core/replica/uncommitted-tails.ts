@@ -1,6 +1,6 @@
 /**
- * Finds the followed partitions in which this broker has records that have stayed uncommitted for a while. Another in-sync
- * replica may lack them, so heartbeats report them, and the controller prefers this replica if the leader is replaced.
+ * Finds the partitions in which this broker has records that have stayed uncommitted for a while. Another in-sync replica may
+ * lack them, so heartbeats report them, and the controller avoids electing that one.
  */
 import type { Offset, Timer, Timers } from '@jackdaw/base';
 import type { BrokerHeartbeatRequest } from '@jackdaw/protocol';
@@ -11,8 +11,6 @@ type Tail = BrokerHeartbeatRequest['uncommittedTails'][number];
 const checkIntervalMs = 250;
 /** Bounds the size of a heartbeat. */
 const maxTails = 4_000;
-/** With fewer members in the ISR, an election has no choice. */
-const minIsrSize = 3;
 
 export class UncommittedTails {
   readonly #timers: Timers;
@@ -31,7 +29,7 @@ export class UncommittedTails {
     return this.#tails;
   }
 
-  /** Called when the replica has received records from its leader. */
+  /** Called when the replica has received records from its leader, or from a producer that does not wait for followers. */
   onReceived(replica: Partition): void {
     if (!this.#watched.has(replica)) this.#watched.set(replica, 0);
     this.#timer ??= this.#timers.setTimer(checkIntervalMs, () => this.#check());
@@ -44,9 +42,9 @@ export class UncommittedTails {
   #check(): void {
     const tails: Tail[] = [];
     for (const [replica, earlierEndOffset] of this.#watched) {
-      const { topicId, partition, leaderEpoch, highWatermark, follower, desired } = replica;
-      const endOffset = follower === null ? 0 : replica.bounds.logEndOffset;
-      if (endOffset <= highWatermark || desired.state.isr.length < minIsrSize) this.#watched.delete(replica);
+      const { topicId, partition, leaderEpoch, highWatermark, role, desired } = replica;
+      const endOffset = role.kind === 'none' ? 0 : replica.bounds.logEndOffset;
+      if (endOffset <= highWatermark || desired.state.isr.length < 2) this.#watched.delete(replica);
       else {
         this.#watched.set(replica, endOffset);
         if (earlierEndOffset <= highWatermark || tails.length === maxTails) continue;

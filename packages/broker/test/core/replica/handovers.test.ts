@@ -48,7 +48,7 @@ function newReplica(nodeId: number, level = 6) {
       handovers.update({} as never, { state: { leader: 2, leaderEpoch: 1, replicas: [1, 2, 3], isr } } as never),
     notifyFrom: (followerId: number, isPlanned: boolean): void =>
       handovers.onElection(replica as never, followerId, { leaderId: 2, leaderEpoch: 1, isPlanned }),
-    pass: async (durationMs = 10): Promise<void> => {
+    pass: async (durationMs = 50): Promise<void> => {
       for (let elapsedMs = 0; elapsedMs < durationMs; elapsedMs += 10) {
         clock.advance(10);
         for (const callback of timers.splice(0)) callback();

@@ -101,7 +101,7 @@ async function cutOffLeader(): Promise<Leader> {
   return leader;
 }
 
-test('A33: a leader that no peer responds to acknowledges for under 0.25 s, then holds writes, and then rejects them', async () => {
+test('A33: a cut-off leader acknowledges for under 0.25 s, then holds writes, and then rejects them', async () => {
   const leader = new Leader();
   leader.setPeers('silent');
   assert.deepEqual(await leader.writeFor(3_000), { acknowledged: 220, held: 1_500, rejected: 1_280 });
