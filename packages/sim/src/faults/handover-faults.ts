@@ -5,6 +5,7 @@ import { sometimes } from '@jackdaw/base';
 import type { Partition } from '@jackdaw/broker';
 import { alterReassignments, apis, createTopics, deleteTopics, electLeaders, type Cluster } from '@jackdaw/client';
 import type { PartitionRegistration } from '@jackdaw/metadata';
+import { ErrorCode } from '@jackdaw/protocol';
 import { SimClient } from '../node/sim-client.ts';
 import type { SimNode } from '../node/sim-node.ts';
 import { withRetries } from '../workload/context.ts';
@@ -66,7 +67,8 @@ export function deleteInHandover(context: FaultContext): void {
       await deleteTopics(admin, [topic]);
       sometimes('fault: a topic is deleted in a handover');
       await client.sleep(slowForMs / 2);
-      await createTopics(admin, [{ name: topic, partitions: 1, replicationFactor: 1 }]);
+      const [created] = await createTopics(admin, [{ name: topic, partitions: 1, replicationFactor: 1 }]);
+      if (created?.error !== undefined) throw new Error(`${topic} was not created again`);
     });
   });
 }
@@ -181,7 +183,8 @@ function move(context: FaultContext, { topic, leader, followers }: Subject, isSl
     if (how === 'sideline') {
       await admin.callAny(apis.sidelineBroker, { brokerId: leader.id, isSidelined: true });
       await client.sleep(slowForMs / 2);
-      await admin.callAny(apis.sidelineBroker, { brokerId: leader.id, isSidelined: false });
+      const { errorCode } = await admin.callAny(apis.sidelineBroker, { brokerId: leader.id, isSidelined: false });
+      if (errorCode !== ErrorCode.NONE) throw new Error(`broker ${leader.id} was not readmitted`);
       return;
     }
     const moveTopic = async (name: string): Promise<void> => {
