@@ -263,7 +263,8 @@ function isOverdue(handover: Handover, progress: number, elapsedMs: number): boo
 function healthOf(image: MetadataImage, brokerId: NodeId): 'well' | 'sick' | 'silent' {
   const broker = image.brokers.get(brokerId);
   const reason = broker?.sideline?.reason;
-  if (broker === undefined || broker.fenced || reason === 'silent') return 'silent';
+  // A stopping broker is fenced as soon as it may go, but finishes its handovers first.
+  if (broker === undefined || (broker.fenced && !broker.inControlledShutdown) || reason === 'silent') return 'silent';
   return reason === undefined || reason === 'operator' ? 'well' : 'sick';
 }
 

@@ -82,6 +82,16 @@ test('A32: in a planned move, the old leader also waits until its last records a
   assert.deepEqual(old.events, ['new role']);
 });
 
+test('A32: a stopping leader still waits for the commit after the controller has let it go', async () => {
+  const old = newReplica(1);
+  old.elect();
+  old.notifyFrom(2, true);
+  Object.assign(old.brokers.get(1) ?? {}, { fenced: true, inControlledShutdown: true });
+  old.successor.fetchOffset = 10;
+  await old.pass();
+  assert.deepEqual(old.events, []);
+});
+
 test("A32: a planned move does not wait for a sidelined follower's disk", async () => {
   const old = newReplica(1);
   old.brokers.set(3, { fenced: false, sideline: { reason: 'disk' } });
