@@ -82,6 +82,10 @@ function partitionNotAtRest(cluster: SimCluster): string | null {
 function replicaNotAtRest(cluster: SimCluster, key: { topicId: string; partition: number }): string | null {
   let end: number | null = null;
   const state = cluster.image?.topicsById.get(key.topicId)?.partitions.get(key.partition);
+  for (const { id, services } of cluster.nodes) {
+    const leaderEpoch = services?.replicas.getById(key.topicId, key.partition)?.leaderEpoch;
+    if (leaderEpoch !== undefined && leaderEpoch !== state?.leaderEpoch) return `node ${id} is still in epoch ${leaderEpoch}`;
+  }
   for (const id of state?.replicas ?? []) {
     const replica = cluster.node(id).services?.replicas.getById(key.topicId, key.partition);
     const log = replica?.log ?? null;
