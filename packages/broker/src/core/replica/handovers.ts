@@ -61,12 +61,15 @@ const pollMs = 2;
 const maxCountedMs = 100;
 /** A leader that the controller has lost is waited for only if it has sent this follower something within this time. */
 const recentPushMs = 500;
+/** The time that clients get to read a stopping leader's last responses, which the reset of their connections may discard. */
+const lingerMs = 100;
 
 export class Handovers {
   readonly #options: HandoversOptions;
   /** At most one per replica. */
   readonly #pending = new Map<Partition, Handover>();
   #isPolling = false;
+  #lastResignedMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: HandoversOptions) {
     this.#options = options;
@@ -118,7 +121,8 @@ export class Handovers {
     const startMs = clock.monotonicMs();
     const isLeading = (): boolean => [...replicas.partitions()].some(({ leader }) => (leader?.committedIsr.size ?? 0) > 1);
     for (let waitedMs = 0; waitedMs < maxHandoverMs && supportsHandover(image()); waitedMs = clock.monotonicMs() - startMs) {
-      if (this.isIdle && (waitedMs >= handoverStallMs || !isLeading())) return;
+      const hasLingered = clock.monotonicMs() - this.#lastResignedMs >= lingerMs;
+      if (this.isIdle && hasLingered && (waitedMs >= handoverStallMs || !isLeading())) return;
       await sleep(scheduler, 5 * pollMs);
     }
   }
@@ -236,6 +240,7 @@ export class Handovers {
     const { replicas } = this.#options;
     const { replica, deferred } = handover;
     this.#pending.delete(replica);
+    if (handover.election !== null) this.#lastResignedMs = this.#options.clock.monotonicMs();
     const [first, ...later] = replica.isRemoved ? [] : deferred;
     if (first?.state.replicas.includes(this.#options.nodeId) === true) replicas.update(replica, first);
     else if (first !== undefined) replicas.remove(replica.topicId, replica.partition, 'moved');
