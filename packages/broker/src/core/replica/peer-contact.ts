@@ -64,6 +64,8 @@ const connectRoundTrips = 4;
 const maxRoundTripMs = 1_000;
 /** The pings that measure the round trip to a new peer. The first one includes the time to connect. */
 const warmUpPings = 3;
+/** A long round trip delays the hold, so it is measured again this often. The peer may only have been busy. */
+const remeasureMs = 1_000;
 /** A shorter silence cannot have cost this broker its leaderships. */
 const deposingSilenceMs = 1_000;
 
@@ -178,7 +180,8 @@ export class PeerContact {
       peer = { address, channel: null, isPinging: false, lastPingMs: -Infinity, pingCount: 0, roundTripMs: null };
       this.#peers.set(id, peer);
     }
-    const isWanted = this.#pingedMs !== null || peer.pingCount < warmUpPings;
+    const isRemeasured = (peer.roundTripMs ?? 0) > tickMs && nowMs - peer.lastPingMs >= remeasureMs;
+    const isWanted = this.#pingedMs !== null || peer.pingCount < warmUpPings || isRemeasured;
     const isRecent = nowMs - peer.lastPingMs < minPingIntervalMs;
     if (isWanted && !peer.isPinging && !isRecent) void this.#ping(id, peer, nowMs);
     return peer;
