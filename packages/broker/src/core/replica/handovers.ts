@@ -146,7 +146,7 @@ export class Handovers {
     } else if (isElection && this.#notifyLeader(replica, state)) handover ??= this.#begin(replica);
     if (handover === null) return false;
     handover.deferred.push(desired);
-    // There is nobody to hand over to if the partition has lost its leader, or has returned to the old one.
+    // There is no successor if the partition has lost its leader, or has returned to the old one.
     if (state.leader < 0 || state.leader === replica.leaderId) this.#finish(handover);
     return true;
   }

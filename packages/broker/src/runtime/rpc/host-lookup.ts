@@ -21,7 +21,7 @@ export interface DnsOptions {
 type LookupResult = { kind: 'found'; addresses: readonly string[] } | { kind: 'failed'; reason: string };
 
 interface Host {
-  /** The latest answer, even if it came too late for the caller. */
+  /** The latest result, even if it came too late for the caller. */
   addresses: readonly string[];
   /** The callers that wait for the next result of any lookup of this name. */
   readonly waiters: Set<(result: LookupResult) => void>;
@@ -34,7 +34,7 @@ interface Host {
 /** The most names to remember. The oldest is dropped first. */
 export const maxRememberedNames = 4_096;
 const lookupTimeoutMs = 1_500;
-/** A lookup that has run for this long may have lost its query, so a new one may get an answer sooner. */
+/** A lookup that has run for this long may have lost its query, so a new one may get a result sooner. */
 const overdueMs = 500;
 const warningIntervalMs = 60_000;
 

@@ -123,7 +123,7 @@ test('A32: the successor holds writes until the old leader has ended its fetch',
   assert.deepEqual([next.events, next.isHolding()], [['notified', 'new role'], false]);
 });
 
-test('A32: nobody waits for a leader that is being fenced and has gone quiet, even before its fencing is recorded', () => {
+test('A32: no replica waits for a leader that is being fenced and has gone quiet, even before its fencing is recorded', () => {
   for (const follower of [newReplica(2), newReplica(3)]) {
     follower.link.isRecent = false;
     follower.elect([2, 3]);

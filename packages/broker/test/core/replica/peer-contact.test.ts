@@ -107,7 +107,7 @@ test('A33: a cut-off leader acknowledges for under 0.25 s, then holds writes, an
   assert.deepEqual(await leader.writeFor(3_000), { acknowledged: 220, held: 1_500, rejected: 1_280 });
 });
 
-test('A33: an idle leader acknowledges its first write at once, however long it has heard from nobody', async () => {
+test('A33: an idle leader acknowledges its first write at once, however long it has heard from no peer', async () => {
   const leader = new Leader();
   await leader.writeFor(100);
   await leader.pass(500);
@@ -138,7 +138,7 @@ test('A33: acks=1 does not wait for distant peers once their round trip is known
   assert.deepEqual(await leader.writeFor(3_000), { acknowledged: 3_000 });
 });
 
-test('A33: acks=1 does not wait on the only voter, which nobody else can replace', async () => {
+test('A33: acks=1 does not wait on the only voter, which no other node can replace', async () => {
   const leader = new Leader([1]);
   leader.setPeers('silent');
   assert.deepEqual(await leader.writeFor(1_000), { acknowledged: 1_000 });

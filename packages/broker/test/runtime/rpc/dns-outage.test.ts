@@ -14,7 +14,7 @@ import { noStreamEvents, type RpcEnd, type RpcNetwork } from '../../../src/runti
 import { rpcMethods } from '../../../src/runtime/rpc/services.ts';
 import { authority, certificateOf } from '../../core/security/secured-brokers.ts';
 
-type Answer = () => Promise<{ address: string }[]>;
+type Lookup = () => Promise<{ address: string }[]>;
 
 const name = 'broker-2.test';
 const node2: PingResponseMessage = { clusterId: 'ours', nodeId: 2, incarnationId: 'first' };
@@ -25,19 +25,19 @@ const outages = {
   hangs: () => new Promise<never>(() => undefined),
 };
 
-function answerOf(...ips: string[]): Answer {
+function resolvesTo(...ips: string[]): Lookup {
   return () => Promise.resolve(ips.map((address) => ({ address })));
 }
 
 function fakeDns() {
   const dns = {
-    answer: answerOf('127.0.0.1'),
+    result: resolvesTo('127.0.0.1'),
     lookups: 0,
     lines: [] as string[],
     threadPoolSize: 6,
     lookup: () => {
       dns.lookups++;
-      return dns.answer();
+      return dns.result();
     },
     log: {
       info: (_fields: object, message: string): void => void dns.lines.push(message),
@@ -115,12 +115,12 @@ async function openStreams(network: RpcNetwork, address: string): Promise<('open
   return outcomes;
 }
 
-for (const [outage, answer] of Object.entries(outages)) {
+for (const [outage, result] of Object.entries(outages)) {
   describe(`while DNS ${outage}`, () => {
     for (const tlsName of ['', name]) {
       test(`pings and streams reach a known node ${tlsName === '' ? 'in plaintext' : 'with TLS'}`, async (context) => {
         const { dns, network, address, ping } = await acquainted(context, tlsName);
-        dns.answer = answer;
+        dns.result = result;
         assert.equal(incarnationOf(await ping()), 'first');
         assert.deepEqual(await openStreams(network, address), ['open', 'open']);
         await until('a warning', () => dns.lines.includes(`DNS lookup of ${name} is failing`));
@@ -129,7 +129,7 @@ for (const [outage, answer] of Object.entries(outages)) {
 
     test('a node that restarted at its address is reached', async (context) => {
       const { dns, node, ping } = await acquainted(context);
-      dns.answer = answer;
+      dns.result = result;
       node.identity = { ...node2, incarnationId: 'second' };
       assert.equal(incarnationOf(await ping()), 'second');
     });
@@ -145,7 +145,7 @@ for (const [outage, answer] of Object.entries(outages)) {
           context,
           successor !== null && 'tlsName' in successor ? name : '',
         );
-        dns.answer = answer;
+        dns.result = result;
         await node.close();
         if (successor !== null) await startNode(context, { port: node.port, ...successor });
         const [response, ends] = await Promise.all([ping(), openStreams(network, address)]);
@@ -162,20 +162,20 @@ for (const [outage, answer] of Object.entries(outages)) {
 test('the first connection after a change of address uses the new one', linuxOnly, async (context) => {
   const { dns, node, ping } = await acquainted(context);
   await startNode(context, { ip: '127.0.0.2', port: node.port, identity: { ...node2, incarnationId: 'second' } });
-  dns.answer = answerOf('127.0.0.2');
+  dns.result = resolvesTo('127.0.0.2');
   assert.equal(incarnationOf(await ping()), 'second');
 });
 
-test('a refusal at an address that DNS returns slowly still proves that the node is gone', async (context) => {
+test('a refused connection at an address that DNS returns slowly still proves that the node is gone', async (context) => {
   const { dns, node, ping } = await acquainted(context);
   await node.close();
-  dns.answer = () => delay(300).then(answerOf('127.0.0.1'));
+  dns.result = () => delay(300).then(resolvesTo('127.0.0.1'));
   assert.equal(await ping(), 'refused');
 });
 
 test('a name with several addresses is reached at any of them, and refuses only if none accepts', linuxOnly, async (context) => {
   const { dns, node, ping } = await acquainted(context);
-  dns.answer = answerOf('127.0.0.2', '127.0.0.1');
+  dns.result = resolvesTo('127.0.0.2', '127.0.0.1');
   assert.equal(incarnationOf(await ping()), 'first');
   await node.close();
   assert.equal(await ping(), 'refused');
@@ -187,9 +187,9 @@ test('a silent old address does not delay a name that resolves again', async (co
   let ping = (): Promise<PingResponseMessage> => Promise.resolve(node2);
   const dialer = new PeerDialer(null, dns, () => ping());
   (await dialer.connect(`${name}:${port}`)).destroy();
-  dns.answer = outages.fails;
+  dns.result = outages.fails;
   ping = () => {
-    dns.answer = answerOf('127.0.0.1');
+    dns.result = resolvesTo('127.0.0.1');
     return outages.hangs();
   };
   (await dialer.connect(`${name}:${port}`)).destroy();
@@ -199,13 +199,13 @@ test('a silent old address does not delay a name that resolves again', async (co
 test('hanging lookups of a name take at most a third of the thread pool, and leave room for other names', async () => {
   const dns = fakeDns();
   const hosts = new HostLookup(dns);
-  dns.answer = outages.hangs;
+  dns.result = outages.hangs;
   for (const expectedLookups of [1, 2]) {
     await Promise.allSettled(Array.from({ length: 50 }, () => hosts.resolve(name)));
     assert.equal(dns.lookups, expectedLookups);
   }
   const third = hosts.resolve(name);
-  dns.answer = answerOf('127.0.0.1');
+  dns.result = resolvesTo('127.0.0.1');
   assert.deepEqual(await hosts.resolve('broker-3.test'), ['127.0.0.1']);
   await assert.rejects(third);
 });
@@ -213,8 +213,8 @@ test('hanging lookups of a name take at most a third of the thread pool, and lea
 test('an outage is logged once with the name, and so is its end', async () => {
   const dns = fakeDns();
   const hosts = new HostLookup(dns);
-  for (const answer of [outages.fails, outages.fails, answerOf('127.0.0.1'), answerOf('127.0.0.1')]) {
-    dns.answer = answer;
+  for (const result of [outages.fails, outages.fails, resolvesTo('127.0.0.1'), resolvesTo('127.0.0.1')]) {
+    dns.result = result;
     await Promise.allSettled([hosts.resolve(name)]);
   }
   assert.deepEqual(dns.lines, [`DNS lookup of ${name} is failing`, `DNS resolves ${name} again`]);
