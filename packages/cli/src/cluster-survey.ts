@@ -1,68 +1,50 @@
-/**
- * Finds out which brokers can be trusted, for the commands that judge a cluster's health or approve stopping a broker.
- *
- * A broker that is cut off or has a hung disk keeps serving old metadata, in which all is well. So the survey compares each
- * broker's metadata with the quorum's high watermark, and returns a client that reads only from those that have reached it. It
- * also probes the disks itself, because the controller may be unable or not configured to sideline a broker.
- */
-import { setTimeout as sleep } from 'node:timers/promises';
-import { maxOf } from '@jackdaw/base';
+/** Runs the health survey over the Kafka protocol, and returns a client that reads only from brokers with current metadata. */
 import {
   apis,
   BrokerFanOut,
   describeCluster,
   describeQuorum,
   describeSickBrokers,
-  findHungDisk,
+  formatAddress,
   isRetriable,
   KafkaError,
   softwareVersion,
+  surveyHealth,
   TimeoutError,
   UnsupportedError,
   type Cluster,
   type ClusterDescription,
-  type QuorumDescription,
-  type SickBroker,
+  type ControllerResponse,
+  type HealthSurvey,
+  type NodePosition,
+  type SurveySource,
 } from '@jackdaw/client';
-import { jackdawLevels, jackdawVersionFeature } from '@jackdaw/metadata';
+import { jackdawVersionFeature } from '@jackdaw/metadata';
 import { CommandError } from './failure.ts';
 
-export interface ClusterSurvey extends ClusterDescription {
+export interface ClusterSurvey extends ClusterDescription, HealthSurvey {
   /** Reads from the brokers with current metadata, or from any broker if there is none. */
   readonly cluster: Cluster;
   /** False if no controller responds, or no reachable broker has its metadata. */
   readonly isCurrent: boolean;
-  readonly hasController: boolean;
-  /** Null if no controller responds, or if the user may not describe the quorum. */
-  readonly quorum: QuorumDescription | null;
-  readonly sickBrokers: readonly SickBroker[];
-  /** The unfenced brokers that did not respond to this command. */
-  readonly unreachableBrokers: readonly number[];
-  /** The running brokers and voters that do not keep up with the metadata log. */
-  readonly staleNodes: readonly number[];
-  /** The voters that are not brokers and have stopped fetching. Null if `quorum` is null. */
-  readonly offlineControllers: readonly number[] | null;
 }
 
-interface BrokerPosition {
-  /** The index of the last metadata entry that the broker has applied. Null unless the broker is Jackdaw. */
-  readonly appliedIndex: number | null;
-  readonly featureLevel: number;
+export interface SurveyOptions {
+  /** Whether to fetch the brokers' reports, which include a check of their addresses. */
+  readonly wantsReports?: boolean;
 }
 
-/** How long a node may take to reach the high watermark. */
-const catchUpMs = 2_000;
-const pollIntervalMs = 50;
 const probeTimeoutMs = 5_000;
 /** A separate connection, on which no request is waiting for a controller. */
 const lane = 'survey';
-/** A voter that has not fetched for this long is considered down; voters normally fetch several times a second. */
-const silentMs = 5_000;
+/** An address check waits for peers that are down, so it must not hold up the disk probes. */
+const reportLane = 'health report';
 
-export async function surveyCluster(anyBroker: Cluster): Promise<ClusterSurvey> {
-  const survey = await surveyOnce(anyBroker);
+export async function surveyCluster(anyBroker: Cluster, options: SurveyOptions = {}): Promise<ClusterSurvey> {
+  const survey = await surveyOnce(anyBroker, anyBroker, options);
   // The first list of brokers may have been stale, or a broker may have joined meanwhile.
-  return survey.hasMissedBroker ? surveyOnce(anyBroker, survey.cluster) : survey;
+  const hasMissedBroker = survey.hasController && survey.unreachableBrokers.some((id) => !survey.silentNodes.includes(id));
+  return hasMissedBroker ? surveyOnce(anyBroker, survey.cluster, options) : survey;
 }
 
 /** Returns a client that reads current metadata. Throws if there is none, saying that `claim` cannot be confirmed. */
@@ -74,67 +56,46 @@ export async function withCurrentMetadata(anyBroker: Cluster, claim: string): Pr
   });
 }
 
-/** Controller-only nodes have no other liveness signal than this. */
-export function silentVoters({ voters }: Pick<QuorumDescription, 'voters'>): number[] {
-  const newest = maxOf(voters.map(({ lastFetchTimestamp }) => lastFetchTimestamp));
-  return voters.filter(({ lastFetchTimestamp }) => newest - lastFetchTimestamp > silentMs).map(({ replicaId }) => replicaId);
-}
-
 /** Apache Kafka lacks Jackdaw's APIs, and so does a cluster with an older release or feature level. */
 export function isUnsupported(error: unknown): boolean {
   return error instanceof UnsupportedError || (error instanceof KafkaError && error.codeName === 'UNSUPPORTED_VERSION');
 }
 
-async function surveyOnce(anyBroker: Cluster, listedBy = anyBroker): Promise<ClusterSurvey & { hasMissedBroker: boolean }> {
+async function surveyOnce(anyBroker: Cluster, listedBy: Cluster, options: SurveyOptions): Promise<ClusterSurvey> {
   await listedBy.retrying(() => listedBy.fetchMetadata([]), { what: 'list the brokers' });
   const listed = [...anyBroker.brokers.keys()];
-  const fanOut = new BrokerFanOut(anyBroker, (id) => positionOf(anyBroker, id));
-  const positions = await fanOut.ask(listed, () => undefined);
-  const reached = [...positions.keys()];
-  const reachable = limit(anyBroker, reached);
-  const lost = new Set<number>();
-  const [quorumResult, hung] = await Promise.all([
-    askController(describeQuorum(reachable)),
-    Promise.all(reached.map((id) => probeDisks(anyBroker, id, () => lost.add(id)))),
-  ]);
-  const quorum = typeof quorumResult === 'string' ? null : quorumResult;
-  const [staleBrokers, laggingVoters] = await Promise.all([
-    findStaleBrokers(fanOut, positions, quorum),
-    findLaggingVoters(reachable, quorum),
-  ]);
-  const current = reached.filter((id) => !lost.has(id) && !staleBrokers.includes(id) && !laggingVoters.includes(id));
-  // A broker with a hung disk will miss the next change, and may close its port.
-  const reliable = current.filter((id) => !hung.some((sick) => sick?.brokerId === id));
-  const cluster = limit(reachable, reliable.length > 0 ? reliable : current);
-  const described = await describeCluster(cluster);
-  const canSideline = [...positions.values()].some(({ featureLevel }) => featureLevel >= jackdawLevels.since060);
-  const verdicts = quorum !== null && canSideline ? await askController(describeSickBrokers(cluster)) : [];
-  const hasController = quorumResult !== 'silent' && verdicts !== 'silent';
-
-  // Later sources know more about a broker, but an operator's verdict must not hide a hung disk.
-  const sick = new Map<string, SickBroker>();
-  const add = (one: SickBroker): void => void sick.set(`${one.brokerId} ${one.reason}`, one);
-  const obstacle = canSideline ? null : `${jackdawVersionFeature} is below ${jackdawLevels.since060}`;
-  for (const one of hung) if (one !== null) add({ ...one, obstacle });
-  for (const { nodeId, sideline } of described.brokers) if (sideline) add({ brokerId: nodeId, isSidelined: true, ...sideline });
-  if (typeof verdicts !== 'string') verdicts.forEach(add);
-
-  const unfenced = described.brokers.filter(({ isFenced }) => !isFenced).map(({ nodeId }) => nodeId);
-  const isFenced = (id: number): boolean => described.brokers.some((broker) => broker.nodeId === id && broker.isFenced);
-  const isBroker = (id: number): boolean => described.brokers.some(({ nodeId }) => nodeId === id);
+  const survey = await surveyHealth(kafkaSource(anyBroker, options), listed);
+  const { members, quorum, reliableNodes, silentNodes, hasController } = survey;
   return {
-    ...described,
+    ...survey,
+    ...members,
     // DescribeCluster names an arbitrary broker if the active controller is not one.
-    controllerId: quorum?.leaderId ?? described.controllerId,
-    cluster,
-    isCurrent: hasController && current.length > 0,
-    hasController,
-    quorum,
-    sickBrokers: [...sick.values()].sort((a, b) => a.brokerId - b.brokerId),
-    unreachableBrokers: unfenced.filter((id) => !positions.has(id) || lost.has(id)),
-    staleNodes: [...new Set([...staleBrokers, ...laggingVoters])].filter((id) => !isFenced(id)),
-    offlineControllers: quorum && silentVoters(quorum).filter((id) => !isBroker(id)),
-    hasMissedBroker: hasController && unfenced.some((id) => !listed.includes(id)),
+    controllerId: quorum?.leaderId ?? members.controllerId,
+    cluster: limit(anyBroker, reliableNodes.length > 0 ? reliableNodes : listed.filter((id) => !silentNodes.includes(id))),
+    isCurrent: hasController && reliableNodes.length > 0,
+  };
+}
+
+function kafkaSource(cluster: Cluster, { wantsReports = false }: SurveyOptions): SurveySource<ClusterDescription> {
+  const fanOut = new BrokerFanOut(cluster, (id) => positionOf(cluster, id));
+  const diskProbe = { includeClusterAuthorizedOperations: false, wantsDiskProbe: true };
+  return {
+    platform: cluster.options.platform,
+    positions: (nodeIds) => fanOut.ask(nodeIds, () => undefined),
+    probeDisks: (id) =>
+      cluster.callNode(id, apis.describeCluster, diskProbe, { lane, timeoutMs: probeTimeoutMs }).catch(() => null),
+    report: async (id) => {
+      if (!wantsReports) return null;
+      const options = { lane: reportLane, timeoutMs: probeTimeoutMs };
+      const response = await cluster.callNode(id, apis.describeHealth, { wantsAddressCheck: true }, options).catch(() => null);
+      return response?.errorCode === 0 ? response : null;
+    },
+    quorum: (via) => askController(describeQuorum(limit(cluster, via))),
+    members: async (via) => {
+      const described = await describeCluster(limit(cluster, via));
+      return { ...described, brokers: described.brokers.map((broker) => ({ ...broker, clientAddress: formatAddress(broker) })) };
+    },
+    sickBrokers: (via) => askController(describeSickBrokers(limit(cluster, via))),
   };
 }
 
@@ -142,8 +103,7 @@ function limit(cluster: Cluster, [first, ...others]: readonly number[]): Cluster
   return first === undefined ? cluster : cluster.limitedTo([first, ...others]);
 }
 
-/** `unavailable` means that the user may not send the request, or that the cluster does not support it. */
-async function askController<T>(request: Promise<T>): Promise<T | 'silent' | 'unavailable'> {
+async function askController<T>(request: Promise<T>): Promise<ControllerResponse<T>> {
   try {
     return await request;
   } catch (error) {
@@ -155,7 +115,7 @@ async function askController<T>(request: Promise<T>): Promise<T | 'silent' | 'un
 }
 
 /** Jackdaw reports its applied index as the epoch of the finalized features, for which a user needs no ACL. */
-async function positionOf(cluster: Cluster, nodeId: number): Promise<BrokerPosition> {
+async function positionOf(cluster: Cluster, nodeId: number): Promise<NodePosition> {
   const request = { clientSoftwareName: 'jackdaw-client', clientSoftwareVersion: softwareVersion };
   const body = await cluster.callNode(nodeId, apis.apiVersions, request, { lane });
   const isJackdaw = body.supportedFeatures.some(({ name }) => name === jackdawVersionFeature);
@@ -163,52 +123,4 @@ async function positionOf(cluster: Cluster, nodeId: number): Promise<BrokerPosit
     appliedIndex: isJackdaw ? body.finalizedFeaturesEpoch : null,
     featureLevel: body.finalizedFeatures.find(({ name }) => name === jackdawVersionFeature)?.maxVersionLevel ?? 0,
   };
-}
-
-function probeDisks(cluster: Cluster, nodeId: number, onSilent: () => void): Promise<SickBroker | null> {
-  const request = { includeClusterAuthorizedOperations: false, wantsDiskProbe: true };
-  const onError = (): null => {
-    onSilent();
-    return null;
-  };
-  return findHungDisk(
-    nodeId,
-    () => cluster.callNode(nodeId, apis.describeCluster, request, { lane, timeoutMs: probeTimeoutMs }).catch(onError),
-    cluster.options.platform,
-  );
-}
-
-/** Without the quorum's high watermark, the brokers are compared with each other. */
-function findStaleBrokers(
-  fanOut: BrokerFanOut<BrokerPosition>,
-  positions: ReadonlyMap<number, BrokerPosition>,
-  quorum: QuorumDescription | null,
-): Promise<number[]> {
-  const applied = [...positions.values()].map(({ appliedIndex }) => appliedIndex ?? 0);
-  const committed = maxOf([(quorum?.highWatermark ?? 0) - 1, ...applied]);
-  const behindIn = (latest: typeof positions): number[] =>
-    [...positions.keys()].filter((id) => ((latest.get(id) ?? positions.get(id))?.appliedIndex ?? committed) < committed);
-  return waitForCatchUp(behindIn(positions), async () => behindIn(await fanOut.ask(positions.keys(), () => undefined)));
-}
-
-/** A voter with a hung disk may still answer heartbeats, but its log stops growing. */
-async function findLaggingVoters(cluster: Cluster, quorum: QuorumDescription | null): Promise<number[]> {
-  if (quorum === null) return [];
-  const silent = silentVoters(quorum);
-  const behindIn = ({ voters }: QuorumDescription): number[] =>
-    voters
-      .filter(({ replicaId, logEndOffset }) => logEndOffset < quorum.highWatermark && !silent.includes(replicaId))
-      .map(({ replicaId }) => replicaId);
-  return waitForCatchUp(behindIn(quorum), async () => behindIn(await describeQuorum(cluster).catch(() => quorum)));
-}
-
-/** Returns the nodes that are still behind after `catchUpMs`. */
-async function waitForCatchUp(initial: number[], findBehind: () => Promise<number[]>): Promise<number[]> {
-  const deadlineMs = performance.now() + catchUpMs;
-  let behind = initial;
-  while (behind.length > 0 && performance.now() < deadlineMs) {
-    await sleep(pollIntervalMs);
-    behind = await findBehind();
-  }
-  return behind;
 }

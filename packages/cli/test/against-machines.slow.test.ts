@@ -53,7 +53,10 @@ test('replicas that share a machine are reported, block its restart, and are sep
   assert.match(warnings.join(), /^1 partition\(s\) have several replicas on one machine: crowded-0; /);
   const unsafe = await run('cluster restart-safe --machine a');
   assert.equal(unsafe.code, 1);
-  assert.match(unsafe.stdout, /Would fall below min\.insync\.replicas: crowded-0\nToo many replicas on this machine: crowded-0/);
+  assert.match(
+    unsafe.stdout,
+    /Would fall below min\.insync\.replicas, .*: crowded-0\nToo many replicas on this machine: crowded-0/,
+  );
   assert.equal((await run('cluster restart-safe 1')).code, 0);
 
   await run('cluster balance --now');

@@ -3,8 +3,8 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
+import { silentVoters } from '@jackdaw/client';
 import { startCluster } from '@jackdaw/testing';
-import { silentVoters } from '../src/cluster-survey.ts';
 import { jackdaw, type Finished } from './jackdaw-process.ts';
 
 let cluster: Awaited<ReturnType<typeof startCluster>>;
@@ -41,7 +41,7 @@ test('no other broker is safe to stop while one is down, and all are once it rec
   assert.equal(unsafe.code, 1);
   assert.match(
     unsafe.stdout,
-    /^Broker 2 cannot be stopped now without an interruption.\nWould fall below min\.insync\.replicas: orders-0/,
+    /^Broker 2 cannot be stopped now without an interruption.\nWould fall below min\.insync\.replicas, .*: orders-0/,
   );
   assert.match(unsafe.stdout, /The quorum would lose its majority, with 1 of 3 voters down: 3/);
   assert.equal((await run('cluster restart-safe 3')).code, 0, 'it has stopped already');

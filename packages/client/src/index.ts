@@ -112,6 +112,7 @@ export {
   storageFanOut,
   type BrokerStorage,
   describeQuorum,
+  toQuorumDescription,
   electLeaders,
   unregisterBroker,
   unregisterController,
@@ -131,8 +132,21 @@ export {
   type ClientStatistics,
   type ConnectedClient,
 } from './admin/clients.ts';
-export { findHungDisk, hungDiskMs, withHungDisk, type DiskStall } from './admin/hung-disks.ts';
-export { assessHealth, keptPartitionsText, sickBrokerRemedy, sickBrokerText, type HealthFinding } from './admin/health.ts';
+export { findingText, type FindingKind, type HealthFinding } from './health/finding.ts';
+export { withHungDisk, type DiskStall } from './health/hung-disks.ts';
+export { assessHealth, directoriesOf, unknownFacts, type HealthFacts } from './health/rules.ts';
+export { countPartition, noPartitionProblems, type PartitionProblems } from './health/partition-problems.ts';
+export { keptPartitionsText, sickBrokerRemedy, sickBrokerText } from './health/sick-broker-text.ts';
+export {
+  silentVoters,
+  surveyHealth,
+  type ClusterMembers,
+  type ControllerResponse,
+  type HealthSurvey,
+  type NodePosition,
+  type NodeReport,
+  type SurveySource,
+} from './health/survey.ts';
 export { findNearLimits, nearLimitWarning, type BrokerLimit } from './admin/limits.ts';
 export { describePrincipal, fetchGroupAclWarning, type PrincipalDescription } from './admin/principal.ts';
 export { describeSickBrokers, readmitBroker, sidelineBroker, type BrokerFault, type SickBroker } from './admin/sick-brokers.ts';

@@ -1,30 +1,130 @@
-/** Tests the health rules that the CLI and the console share. */
+/** Tests the health rules that all tools share. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { assessHealth, type BrokerHealth, type HealthFacts } from '../src/admin/health.ts';
+import { ErrorCode } from '@jackdaw/protocol';
+import { findingText } from '../src/health/finding.ts';
+import { countPartition, noPartitionProblems } from '../src/health/partition-problems.ts';
+import { assessHealth, unknownFacts, type HealthFacts } from '../src/health/rules.ts';
+import type { NodeReport } from '../src/health/survey.ts';
 
-function findingsOf(facts: Partial<HealthFacts>, broker: Partial<BrokerHealth> = {}): string[] {
-  const brokers = [{ id: 1, isDown: false, failedDirectories: [], disk: { totalBytes: 100, freeBytes: 10 }, ...broker }];
-  const findings = assessHealth({ hasController: true, brokers, offline: 0, underReplicated: 0, underMinIsr: 0, ...facts });
-  return findings.map(({ severity, message }) => `${severity}: ${message}`);
+const directory = { path: '/data', isFailed: false, isFull: false, totalBytes: 100, freeBytes: 10 };
+const slowWrites = { operation: 'write', errorCode: 0, isBrokerFault: false, sinceMs: 0, durationMs: 900, cause: '', topics: [] };
+
+/** Two running brokers. `changes` alters their reports, and null stands for a broker that gives none. */
+function factsOf(facts: Partial<HealthFacts> = {}, changes: (Partial<NodeReport> | null)[] = []): HealthFacts {
+  const reports = [1, 2].flatMap((nodeId) => {
+    const report: NodeReport = {
+      clusterId: 'c',
+      nodeId,
+      appliedIndex: 1,
+      isAuthorized: true,
+      directories: [directory],
+      slowestLogDir: '/data',
+      fsyncMs: 3,
+      loopBusyPercent: 10,
+      laggingReplicas: [],
+      symptoms: [],
+      peers: [],
+      sharedAddresses: [],
+      ...changes[nodeId - 1],
+    };
+    return changes[nodeId - 1] === null ? [] : [[nodeId, report] as const];
+  });
+  return {
+    members: membersOf(),
+    hasController: true,
+    sickBrokers: [],
+    unreachableBrokers: [],
+    staleNodes: [],
+    offlineControllers: [],
+    reports: new Map(reports),
+    partitions: noPartitionProblems,
+    ...facts,
+  };
 }
 
-test('a healthy cluster has no findings, even if a broker has not reported its disks', () => {
-  assert.deepEqual([findingsOf({}), findingsOf({}, { disk: null })], [[], []]);
+function membersOf(second = {}): HealthFacts['members'] {
+  const brokers = [1, 2].map((nodeId) => ({
+    nodeId,
+    isFenced: false,
+    clientAddress: `b${nodeId}:9092`,
+    ...(nodeId === 2 && second),
+  }));
+  return { clusterId: 'c', brokers };
+}
+
+const withPartitions = (counts: object): HealthFacts => factsOf({ partitions: { ...noPartitionProblems, ...counts } });
+const withReports = (...changes: (Partial<NodeReport> | null)[]): HealthFacts => factsOf({}, changes);
+const peer = { nodeId: 2, address: 'b2:9093', responderId: 2, isOtherCluster: false };
+
+test('a healthy cluster has no findings and no unknown facts', () => {
+  const facts = withReports({ peers: [peer] }, { directories: [{ ...directory, totalBytes: -1, freeBytes: -1 }] });
+  assert.deepEqual([assessHealth(facts), unknownFacts(facts)], [[], []]);
 });
 
-test('each problem has one finding with its severity', () => {
-  const cases: [string[], RegExp][] = [
-    [findingsOf({ hasController: false }), /^unavailable: There is no active controller/],
-    [findingsOf({ offline: 2, underMinIsr: 2 }), /^unavailable: 2 partitions have no leader/],
-    [findingsOf({ underMinIsr: 1 }), /^degraded: 1 partition has fewer in-sync replicas/],
-    [findingsOf({ underReplicated: 1 }), /^degraded: 1 partition has out-of-sync replicas/],
-    [findingsOf({ underReplicated: 1 }, { isDown: true }), /^degraded: Broker 1 is offline/],
-    [findingsOf({}, { failedDirectories: ['/data'] }), /^degraded: Log directory \/data on broker 1 has failed/],
-    [findingsOf({}, { disk: { totalBytes: 100, freeBytes: 9 } }), /^warning: Broker 1 has 9 % free disk space/],
+test('each problem has one finding, with its impact and the symptom first', () => {
+  const storageErrors = { ...slowWrites, errorCode: ErrorCode.KAFKA_STORAGE_ERROR, isBrokerFault: true, topics: ['t'] };
+  const cases: [HealthFacts, RegExp][] = [
+    [factsOf({ hasController: false }), /^no_controller unavailable: There is no active controller/],
+    [withPartitions({ offline: 2, underMinIsr: 2 }), /^offline_partitions unavailable: 2 partitions have no leader/],
+    [withPartitions({ underMinIsr: 1 }), /^under_min_isr degraded: 1 partition has fewer in-sync replicas/],
+    [withPartitions({ underReplicated: 1 }), /^under_replicated degraded: 1 partition has out-of-sync replicas/],
+    [factsOf({ members: membersOf({ isFenced: true }), unreachableBrokers: [2] }), /^broker_down degraded: Broker 2 is offline/],
+    [factsOf({ offlineControllers: [9] }), /^voter_down degraded: Controller 9 is down/],
+    [factsOf({ unreachableBrokers: [2] }), /^unreachable degraded: Broker 2 does not respond/],
+    [factsOf({ staleNodes: [2] }), /^stale_metadata degraded: Node 2 has stale metadata/],
+    [withReports({ directories: [{ ...directory, isFailed: true }] }), /^failed_disk degraded: Log directory \/data on broker 1/],
+    [withReports({ directories: [{ ...directory, isFull: true, freeBytes: 0 }] }), /^full_disk unavailable: Broker 1 cannot/],
+    [withReports({ directories: [directory, { ...directory, freeBytes: 9 }] }), /^low_disk warning: Broker 1 has 9 % free/],
+    [withReports({ symptoms: [storageErrors] }), /^failing_requests unavailable: Writes .* KAFKA_STORAGE_ERROR .*\(t\)/],
+    [withReports({ symptoms: [{ ...storageErrors, isBrokerFault: false }] }), /^failing_requests warning:/],
+    [withReports({ symptoms: [slowWrites] }), /^slow_requests warning: Writes .* 900 ms .*; the cause is unknown/],
+    [withReports({ symptoms: [slowWrites] }, { fsyncMs: 400 }), /; fsyncs take 400 ms in \/data on broker 2\./],
+    [withReports({ symptoms: [slowWrites], laggingReplicas: [{ brokerId: 2, lagMs: 800 }] }), /; replication to broker 2 lags/],
+    [withReports({ symptoms: [slowWrites] }, { loopBusyPercent: 95 }), /; the event loop is saturated on broker 2/],
+    [withReports({}, { nodeId: 1 }), /^wrong_address unavailable: Clients cannot reach broker 2, because node 1 .* b2:9092/],
+    [withReports({}, { clusterId: 'other' }), /^wrong_address unavailable: .* node 2 of another cluster/],
+    [factsOf({ members: membersOf({ clientAddress: 'b1:9092' }) }, [null, null]), /^wrong_address .* both advertise b1:9092/],
+    [withReports({ peers: [{ ...peer, responderId: 1 }] }), /^wrong_address degraded: .* b2:9093, because node 1 responds/],
+    [withReports({ peers: [{ ...peer, responderId: -1 }] }), /^suspect_address warning: Broker 1 cannot reach node 2 .* b2:9093/],
+    [withReports({ sharedAddresses: [{ nodeId: 2, listener: 'OUT', address: 'lb:1' }] }), /^suspect_address warning: .* lb:1/],
   ];
-  for (const [findings, expected] of cases) {
-    assert.equal(findings.length, 1, String(expected));
+  for (const [facts, expected] of cases) {
+    const findings = assessHealth(facts).map((finding) => `${finding.kind} ${finding.impact}: ${findingText(finding)}`);
+    assert.equal(findings.length, 1, `${expected}: ${findings.join('\n')}`);
     assert.match(findings[0] ?? '', expected);
   }
+});
+
+test('a report that came from the wrong broker says nothing about the disks of the one that was asked', () => {
+  const full = { directories: [{ ...directory, isFull: true }] };
+  const findings = assessHealth(withReports(full, { ...full, nodeId: 1 }));
+  assert.deepEqual(
+    findings.map(({ kind, nodeId }) => `${kind} ${nodeId}`),
+    ['wrong_address 2', 'full_disk 1'],
+  );
+});
+
+test('an older broker or a missing ACL leaves facts unknown, and the disks of an older broker are still judged', () => {
+  const older = factsOf({ olderDirectories: new Map([[2, [{ ...directory, isFailed: true }]]]) }, [{}, null]);
+  assert.match(unknownFacts(older).join(), /^whether requests fail or are slow on broker 2: that needs Jackdaw 0.7.0/);
+  assert.equal(assessHealth(older)[0]?.kind, 'failed_disk');
+  const denied = factsOf({ offlineControllers: null }, [{ isAuthorized: false }, { isAuthorized: false }]);
+  assert.equal(unknownFacts(denied).filter((fact) => fact.endsWith('needs DESCRIBE on the cluster')).length, 2);
+});
+
+test('a replica that a reassignment is adding neither counts as missing nor hides one that is', () => {
+  const problemsOf = (isr: number[]) => {
+    const counts = { ...noPartitionProblems };
+    countPartition(counts, { leader: 1, isr, replicas: [1, 2, 3], addingReplicas: [3] }, 3);
+    return [counts.underReplicated, counts.underMinIsr];
+  };
+  assert.deepEqual(
+    [problemsOf([1, 2]), problemsOf([1, 3]), problemsOf([1])],
+    [
+      [0, 0],
+      [1, 0],
+      [1, 1],
+    ],
+  );
 });

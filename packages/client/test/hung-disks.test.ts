@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Timers } from '@jackdaw/base';
-import { findHungDisk } from '../src/admin/hung-disks.ts';
+import { findHungDisk } from '../src/health/hung-disks.ts';
 
 function examine(stalledMsAt: (nowMs: number) => number): ReturnType<typeof findHungDisk> {
   let nowMs = 0;

@@ -3,7 +3,7 @@
  */
 import type { Buffer } from 'node:buffer';
 import type { Clock, Limits, Randomness, Scheduler } from '@jackdaw/base';
-import { type AuditEvent, type BrokerSocket, type RecordPart, type SchemaFrame } from '@jackdaw/client';
+import { type AuditEvent, type BrokerSocket, type HealthSurvey, type RecordPart, type SchemaFrame } from '@jackdaw/client';
 import type { Placement, PlacementBroker } from '@jackdaw/client/drain';
 import type { LoginSecrets, PendingLogin } from '@jackdaw/client/openid';
 import type { BrokerState, ClusterState, Exchange, LargeBatches, PartitionState, RequestScope, TopicState } from '@jackdaw/http';
@@ -140,6 +140,14 @@ export interface BalancerState extends Pick<Placement, 'mode' | 'fill' | 'drain'
   readonly brokers: readonly Omit<PlacementBroker, 'disk'>[];
 }
 
+/** The broker's surveys of the cluster. They name no topics. */
+export interface HealthSurveys {
+  /** Starts a survey, unless one is running. It takes some seconds if a node is silent. */
+  survey(): Promise<HealthSurvey>;
+  /** Returns the last survey, or null if none has finished within `maxAgeMs`. */
+  latest(maxAgeMs: number): HealthSurvey | null;
+}
+
 export interface ConsoleHost {
   readonly nodeId: number;
   readonly version: string;
@@ -152,6 +160,7 @@ export interface ConsoleHost {
   clusterId(): string;
   cluster(): ClusterState;
   quorum(): QuorumState;
+  readonly health: HealthSurveys;
   /** Returns the wall-clock time at which the connection to a broker was lost, or null while it is connected. */
   silentSince(brokerId: number): number | null;
   topicSettings(name: string): TopicSettings;

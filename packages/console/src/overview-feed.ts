@@ -1,13 +1,13 @@
 /**
- * Pushes the cluster overview to all open pages. It is computed once for all of them after a metadata change or a statistics
- * poll, and sent only if it has changed. Nothing runs while no page is open.
+ * Pushes the cluster overview to all open pages. It is computed once for all of them after a metadata change, a statistics
+ * poll or a health survey, and sent only if it has changed. Nothing runs while no page is open.
  */
 import type { Timer } from '@jackdaw/base';
 import type { ClusterStats } from './stats/cluster-stats.ts';
 import type { PartitionCounts } from './stats/partition-counts.ts';
 import type { ConsoleHost } from './host.ts';
 import type { ChangeFeed } from './change-feed.ts';
-import { overviewOf } from './routes/health.ts';
+import { hasSurvey, overviewOf, refreshSurvey } from './routes/health.ts';
 import { settledHistory } from './stats/settled-history.ts';
 
 export interface OverviewFeedOptions {
@@ -30,6 +30,7 @@ export class OverviewFeed {
   #timer: Timer | null = null;
   #overview = '';
   #lastStepAt = 0;
+  #isSurveying = false;
 
   constructor(options: OverviewFeedOptions) {
     this.#options = options;
@@ -72,8 +73,10 @@ export class OverviewFeed {
   }
 
   #publishOverview(): void {
-    const { counts } = this.#options;
+    const { host, counts } = this.#options;
     if (this.#pages.size === 0) return;
+    if (!this.#isSurveying) void this.#refreshSurvey();
+    if (!hasSurvey(host)) return;
     if (!counts.isKnown) {
       void counts.whenKnown().then(() => this.#publishOverview());
       return;
@@ -82,6 +85,18 @@ export class OverviewFeed {
     if (now === this.#overview) return;
     this.#overview = now;
     for (const page of this.#pages) page('overview', now);
+  }
+
+  async #refreshSurvey(): Promise<void> {
+    const { host } = this.#options;
+    this.#isSurveying = true;
+    try {
+      if (await refreshSurvey(host)) this.#publishOverview();
+    } catch (error) {
+      host.onError(error);
+    } finally {
+      this.#isSurveying = false;
+    }
   }
 
   #publishHistory(): void {

@@ -9,6 +9,16 @@ import type { ClusterChange, ConsoleHost } from '../src/host.ts';
 import { ChangeFeed } from '../src/change-feed.ts';
 import { OverviewFeed } from '../src/overview-feed.ts';
 
+const survey = {
+  members: { clusterId: '', brokers: [] },
+  hasController: true,
+  sickBrokers: [],
+  unreachableBrokers: [],
+  staleNodes: [],
+  offlineControllers: [],
+  reports: new Map(),
+};
+
 class Fixture {
   readonly changes = new ChangeFeed();
   readonly partitions = new Map<number, PartitionState>();
@@ -32,6 +42,7 @@ class Fixture {
       },
       areMovesPaused: () => false,
       draining: () => [],
+      health: { latest: () => survey },
     } as unknown as ConsoleHost;
     const stats = {
       brokers: new Map(),

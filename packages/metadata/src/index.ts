@@ -183,7 +183,7 @@ export { auditTrailKey } from './config/audit-keys.ts';
 export { configKeyFor } from './controller/alter-config-rules.ts';
 export { restoreIncompleteKey } from './config/restore-keys.ts';
 export { sidelineSettings, type SidelineSettings } from './config/sideline-settings.ts';
-export { noFaults, type HealthReport } from './controller/diagnosis.ts';
+export { hungDiskMs, noFaults, type HealthReport } from './controller/diagnosis.ts';
 export type { Sideline, SidelineReason } from './image-parts.ts';
 export { canSpare } from './sideline.ts';
 export { incrementalChanges, replacingChanges } from './controller/alter-configs.ts';

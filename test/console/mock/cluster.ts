@@ -176,6 +176,7 @@ export class MockCluster {
     const point = this.historyPoint(Date.now());
     return {
       verdict: gone.length === 0 ? 'healthy' : 'degraded',
+      unknown: [],
       reasons: gone.map(
         (id) =>
           `Broker ${id} is offline: ${underReplicated} partitions are under-replicated. Restart it, or reassign its replicas.`,

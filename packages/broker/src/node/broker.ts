@@ -5,6 +5,7 @@
  * clients. Shutdown (F12): transfer leaderships → stop serving → checkpoint the logs and mark them clean → stop the quorum.
  */
 import { installNodeRsCrc32c, missingDependencies } from '@jackdaw/codecs';
+import { apis, encodeBody, ErrorCode } from '@jackdaw/protocol';
 import type { BrokerConfig } from '../runtime/config/broker-config.ts';
 import { recurringWarnings } from '../runtime/config/recurring-warnings.ts';
 import type { HealthReport } from '../web/observability/admin-server.ts';
@@ -20,9 +21,8 @@ import { memoryWarningOf } from '../runtime/platform/broker-limits.ts';
 import { NodeParts } from './parts.ts';
 import type { PortsOptions } from './ports.ts';
 import type { PingRequestMessage } from '../runtime/rpc/messages.ts';
-import { peerSurvey } from './peer-survey.ts';
 import { settledNode } from './settled-node.ts';
-import { settledReport } from './settled-report.ts';
+import { settledReport, withoutTopics } from './health/settled-report.ts';
 import { ShutdownWatch } from './shutdown-watch.ts';
 import type { Broker, StartOptions } from './started-broker.ts';
 import { openStorage } from './storage.ts';
@@ -281,17 +281,16 @@ function portsOptions(parts: NodeParts, foreignQuorum: ForeignQuorumCheck): Port
     }
     return missingMetadata === null ? report : { ...report, isOk: false, reasons: [missingMetadata, ...report.reasons] };
   };
-  const surveyPeers = peerSurvey(parts);
   const isSettled = async (): Promise<HealthReport> => {
     const ready = isReady();
-    if (!ready.isOk) return ready;
-    const findings = await surveyPeers();
+    if (!ready.isOk) return withoutTopics(ready);
+    const survey = await parts.monitor.survey();
     return settledReport({
-      ...findings,
+      survey,
+      unreachedVoterIds: core.unreachedVoters.named.map(({ peer }) => peer),
       nodeId: config.nodeId,
       ready: isReady(),
       image: core.metadata.image,
-      hasController: core.quorum.softState.leaderId !== null,
       voterIds: core.members.voterIds,
       replacedVoterIds: core.replacedVoterIds,
       minIsrOf: (topicName) => services.topicConfigs.of(topicName).minInsyncReplicas,
@@ -299,12 +298,15 @@ function portsOptions(parts: NodeParts, foreignQuorum: ForeignQuorumCheck): Port
     });
   };
   const settling = new ReadinessDelay(platform.clock, config.view.number('jackdaw.ready.settled.timeout.ms'));
+  const encodedReport = (): Uint8Array =>
+    encodeBody(apis.describeHealth.response, 0, { ...parts.monitor.report(), throttleTimeMs: 0, errorCode: ErrorCode.NONE });
   const rpcHandlers = {
     raftLink: core.transport.handleLink,
     controllerLink: core.controllerService.handleLink,
     controllerPing: (request: PingRequestMessage) => ({
       ...core.controllerService.handlePing(request),
       ...(request.wantsDiskProbe === true && request.clusterId === services.clusterId() && environment.diskProbe.probe()),
+      ...(request.wantsHealthReport === true && request.clusterId === services.clusterId() && { healthReport: encodedReport() }),
     }),
     fetch: replica.replication.handleFetch,
     peerLink: peerService.handleLink,

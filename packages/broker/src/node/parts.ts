@@ -44,6 +44,8 @@ import { FirstBatches } from '../core/transactions/first-batches.ts';
 import { metricSources } from './metrics/metric-sources.ts';
 import type { NodeEnvironment } from './environment.ts';
 import { createFeatures } from './features.ts';
+import { HealthMonitor } from './health/health-monitor.ts';
+import { RequestOutcomes } from './health/request-outcomes.ts';
 import { Membership } from './membership.ts';
 import { MetadataPublisher } from './metadata-publisher.ts';
 import type { NodeCore } from './node-core.ts';
@@ -77,6 +79,8 @@ export class NodeParts {
   readonly replica: ReplicaCore;
   readonly contact: PeerContact;
   readonly sickness: SicknessWatch;
+  readonly outcomes: RequestOutcomes;
+  readonly monitor: HealthMonitor;
   readonly membership: Membership;
   readonly validationPool: ValidationPool;
   readonly services: BrokerServices;
@@ -106,6 +110,8 @@ export class NodeParts {
     this.peers = this.#newPeerClient();
     this.contact = this.#newPeerContact();
     this.replica = this.#newReplicaCore();
+    this.outcomes = this.#newOutcomes();
+    this.monitor = new HealthMonitor(this);
     this.sickness = new SicknessWatch({
       environment,
       core: this.core,
@@ -113,6 +119,7 @@ export class NodeParts {
       lagMonitor: this.replica.replicas.lagMonitor,
       listeners: this.ports.listeners,
       lifecycle: () => this.membership.lifecycle,
+      onWindow: (loopDelayMs) => this.outcomes.closeWindow(loopDelayMs),
     });
     this.membership = this.#newMembership();
     this.validationPool = newValidationPool(environment);
@@ -125,7 +132,7 @@ export class NodeParts {
     this.dispatcher = new Dispatcher(
       this.services,
       handlers.map(audited),
-      requestObserver(environment.log, environment.requests, this.metrics),
+      requestObserver(environment.log, environment.requests, this.metrics, this.outcomes),
     );
     this.console = this.#newConsole();
     this.web = environment.config.api === null ? null : this.#newWeb();
@@ -177,6 +184,18 @@ export class NodeParts {
     events.on('committed', (ms) => metrics.raftCommitDuration.observe(ms / 1_000));
     events.on('partitionFailover', (ms) => metrics.failoverDuration.partition.observe(ms / 1_000));
     events.on('controllerFailover', (ms) => metrics.failoverDuration.controller.observe(ms / 1_000));
+  }
+
+  #newOutcomes(): RequestOutcomes {
+    const { config, platform, log } = this.environment;
+    return new RequestOutcomes({
+      nodeId: config.nodeId,
+      clock: platform.clock,
+      log,
+      image: () => this.core.metadata.image,
+      slowMs: () => config.view.number('jackdaw.health.slow.request.ms'),
+      waiting: () => this.dispatcher.waitingContexts,
+    });
   }
 
   #newControllerClient(): ControllerClient {
@@ -305,11 +324,13 @@ export class NodeParts {
     const controllerAs = (actor: AuditActor): AuditedController => auditedController(this.services, actor);
     const topicCreation = new TopicCreation(
       services,
-      (topic, reason) =>
+      (topic, reason) => {
+        this.outcomes.onInternalTopicRejected(topic, reason);
         log.warnRateLimited(
           { topic },
           `failed to create the internal topic ${topic}, which groups or transactions need: ${reason}`,
-        ),
+        );
+      },
       controllerAs,
     );
     const appendQueues = new AppendQueues(platform);
@@ -352,6 +373,7 @@ export class NodeParts {
       codecs: nodeCodecs,
       loopLoad: () => platform.loop?.load() ?? null,
       diskProbe: this.environment.diskProbe,
+      health: () => this.monitor,
     };
     const checks = new TopicChecks((topicName, topicConfig, origin) =>
       this.features.appendChecks(topicName, topicConfig, origin),
@@ -460,6 +482,7 @@ export class NodeParts {
         disks: this.environment.disks,
         services,
         features: this.features,
+        monitor: this.monitor,
         core,
         replica,
         health,
@@ -482,6 +505,7 @@ export class NodeParts {
       platform,
       listeners: ports.listeners,
       handler: dispatcher,
+      health: this.monitor,
       requests,
       log,
       isClientAsked: security.adminTls?.requiresClientCertificate === true,

@@ -22,6 +22,8 @@ export interface SicknessWatchOptions {
   readonly lagMonitor: LagMonitor;
   readonly listeners: ClientListeners;
   readonly lifecycle: () => BrokerLifecycle;
+  /** Called about once per second, with the mean time by which the event loop delayed this watch's timer. */
+  readonly onWindow: (loopDelayMs: number) => void;
 }
 
 const tickMs = 250;
@@ -47,6 +49,8 @@ export class SicknessWatch implements Sickness {
   #leaderlessTicks = 0;
   #ticks = 0;
   #lastLoad = { loopBusyMs: 0, loopIdleMs: 0 };
+  #loopBusyShare = 0;
+  #windowStartMs = 0;
   #handedOverMs = Number.NEGATIVE_INFINITY;
   #isSuspended = false;
   /** Whether the controller sidelines brokers by itself. */
@@ -64,6 +68,19 @@ export class SicknessWatch implements Sickness {
   get report(): Partial<HealthReport> {
     if (!supportsSidelining(this.#options.core.metadata.image)) return {};
     return { ...this.#report, metadataStallMs: Math.min(Math.round(this.#stalledMs), 2 ** 31 - 1) };
+  }
+
+  /** The evidence of the last window, at any feature level. */
+  get latest(): HealthReport {
+    return this.#report;
+  }
+
+  get loopBusyShare(): number {
+    return this.#loopBusyShare;
+  }
+
+  spaceOf(path: string): ReturnType<FullDisks['spaceOf']> {
+    return this.#fullDisks.spaceOf(path);
   }
 
   get isMetadataStale(): boolean {
@@ -95,6 +112,7 @@ export class SicknessWatch implements Sickness {
         environment.log.warn({ brokerId, reason: sideline.reason }, `broker ${brokerId} sidelined: ${sideline.detail}`);
       }
     });
+    this.#windowStartMs = this.#nowMs();
     this.#timer = setRepeating(scheduler, tickMs, () => during('sickness check', () => this.#tick()));
   }
 
@@ -131,7 +149,8 @@ export class SicknessWatch implements Sickness {
     const { environment, core, logManager, lagMonitor, lifecycle } = this.#options;
     const load = environment.platform.loop?.load() ?? this.#lastLoad;
     const busyMs = load.loopBusyMs - this.#lastLoad.loopBusyMs;
-    const isOverloaded = busyMs > overloadedShare * (busyMs + load.loopIdleMs - this.#lastLoad.loopIdleMs);
+    this.#loopBusyShare = busyMs / Math.max(1, busyMs + load.loopIdleMs - this.#lastLoad.loopIdleMs);
+    const isOverloaded = this.#loopBusyShare > overloadedShare;
     this.#lastLoad = load;
     const laggingReplicas = lagMonitor.closeWindow({ nowMs: this.#nowMs(), lagMs, diskLagMs, isOverloaded });
     const directories = logManager.directories.filter(({ isOffline }) => !isOffline);
@@ -145,6 +164,8 @@ export class SicknessWatch implements Sickness {
     const hasFindings = laggingReplicas.length > 0 || hasDiskFindings || this.isMetadataStale;
     if (hasFindings || this.#hadFindings) lifecycle().reportNow();
     this.#hadFindings = hasFindings;
+    this.#options.onWindow((Math.max(0, this.#nowMs() - this.#windowStartMs - lagWindowMs) * tickMs) / lagWindowMs);
+    this.#windowStartMs = this.#nowMs();
   }
 
   #maybeHandOver({ isAutomatic }: SidelineSettings): void {

@@ -2,7 +2,7 @@
  * `jackdaw doctor`: repeats the steps that a client takes to connect, and reports which step fails and how to fix it.
  *
  * The most common problem is an advertised address that works only on the broker's own host, so the command resolves and
- * connects to every advertised address. It also reports brokers that are sick, or limited by their one core.
+ * connects to every advertised address. It also shows the findings of `cluster health`, and brokers that their one core limits.
  */
 import { lookup } from 'node:dns/promises';
 import { errorMessageOf, pushAll } from '@jackdaw/base';
@@ -15,16 +15,16 @@ import {
   isRetriable,
   parseBootstrap,
   resolveOptions,
-  sickBrokerRemedy,
-  sickBrokerText,
   type Address,
   type BrokerMetadata,
+  type FindingKind,
+  type HealthFinding,
 } from '@jackdaw/client';
 import { missingDependencies } from '@jackdaw/codecs';
 import { unreadyBrokers } from '../broker-health.ts';
-import { surveyCluster } from '../cluster-survey.ts';
 import { defineCommand, type Context } from '../command.ts';
 import { exitCodes } from '../failure.ts';
+import { assessCluster } from '../health-facts.ts';
 import { saturatedBrokers } from '../loop-saturation.ts';
 import { connectionSettings } from '../settings.ts';
 import type { Tone } from '../output/style.ts';
@@ -175,7 +175,7 @@ async function checkBrokers(context: Context, findings: Finding[]): Promise<void
         text: 'no active controller',
         remedy: 'a majority of the controllers must be up: see `jackdaw quorum status`',
       });
-    const surveying = checkSickBrokers(cluster);
+    const surveying = checkHealth(cluster);
     const reached: number[] = [];
     for (const broker of metadata.brokers) {
       await checkBroker(context, broker, findings);
@@ -202,29 +202,21 @@ async function checkBrokers(context: Context, findings: Finding[]): Promise<void
   }
 }
 
-async function checkSickBrokers(cluster: Cluster): Promise<Finding[]> {
+/** The findings that fail this command although clients are still served. A stopped broker, for example, does not. */
+const failingKinds: ReadonlySet<FindingKind> = new Set(['sick_broker', 'stale_metadata', 'wrong_address', 'under_min_isr']);
+
+async function checkHealth(cluster: Cluster): Promise<Finding[]> {
   try {
-    const { sickBrokers, staleNodes, offlineControllers, hasController } = await surveyCluster(cluster);
-    const stale = staleNodes.filter((id) => !sickBrokers.some(({ brokerId }) => brokerId === id));
-    const noController: Finding = {
-      verdict: 'warn',
-      step: 'health',
-      text: 'no controller responds, so the metadata may be stale',
-    };
+    const { findings, unknown, survey } = await assessCluster(cluster);
+    const isChosen = ({ kind, nodeId }: HealthFinding): boolean =>
+      kind === 'sick_broker' && survey.sickBrokers.every(({ brokerId, reason }) => brokerId !== nodeId || reason === 'operator');
+    const isBad = (one: HealthFinding): boolean => one.impact === 'unavailable' || (failingKinds.has(one.kind) && !isChosen(one));
     return [
-      ...(hasController ? [] : [noController]),
-      ...sickBrokers.map((sick): Finding => {
-        const verdict = sick.reason === 'operator' ? 'warn' : 'bad';
-        return { verdict, step: 'health', text: sickBrokerText(sick), remedy: sickBrokerRemedy(sick) };
-      }),
-      ...stale.map((id): Finding => {
-        const remedy = 'check its disk, and its link to the controller';
-        return { verdict: 'bad', step: 'health', text: `node ${id} has stale metadata`, remedy };
-      }),
-      ...(offlineControllers ?? []).map((id): Finding => {
-        const remedy = 'start it, or check its link to the active controller';
-        return { verdict: 'warn', step: 'health', text: `controller ${id} is down`, remedy };
-      }),
+      ...findings
+        // The checks of the advertised addresses, and of the metadata, have reported these.
+        .filter(({ kind }) => kind !== 'unreachable' && kind !== 'offline_partitions')
+        .map((one): Finding => ({ verdict: isBad(one) ? 'bad' : 'warn', step: 'health', text: one.problem, remedy: one.remedy })),
+      ...unknown.map((fact): Finding => ({ verdict: 'warn', step: 'health', text: `it is unknown ${fact}` })),
     ];
   } catch (error) {
     return [{ verdict: 'warn', step: 'health', text: `not checked: ${errorMessageOf(error)}` }];

@@ -83,7 +83,7 @@ test('without automatic sidelining, only the broker whose disk hangs may be stop
   const viaSick = `-b 127.0.0.1:${broker(sick).port}`;
   assert.match(
     await output(`cluster restart-safe ${controllerId} ${viaSick}`, 1),
-    /min.insync.replicas: .*orders-0.*voters sick/s,
+    /min.insync.replicas.*: .*orders-0.*voters sick/s,
   );
   await output(`cluster restart-safe ${sick} ${viaSick}`);
   await output(`dev restore-disk ${sick}`);

@@ -1,7 +1,7 @@
 /**
  * Admin functions for the cluster itself: brokers, the metadata quorum, log directories and leader elections.
  */
-import { apis } from '@jackdaw/protocol';
+import { apis, type DescribeQuorumResponse } from '@jackdaw/protocol';
 import type { Cluster } from '../cluster.ts';
 import type { VersionRange } from '../connection.ts';
 import { expectSuccess, UnsupportedError, type KafkaError } from '../errors.ts';
@@ -99,19 +99,20 @@ export interface QuorumDescription {
 
 export async function describeQuorum(cluster: Cluster): Promise<QuorumDescription> {
   const draft = { topics: [{ topicName: '__cluster_metadata', partitions: [{ partitionIndex: 0 }] }] };
-  return cluster.retrying(
-    async () => {
-      const body = await cluster.callAny(apis.describeQuorum, draft);
-      expectSuccess(body.errorCode, body.errorMessage);
-      const partition = body.topics[0]?.partitions[0];
-      if (partition === undefined) throw new UnsupportedError('DescribeQuorum: the response has no partition');
-      expectSuccess(partition.errorCode, partition.errorMessage);
-      const { leaderId, leaderEpoch, highWatermark } = partition;
-      const voters = partition.currentVoters.map(toReplica);
-      return { leaderId, leaderEpoch, highWatermark, voters, observers: partition.observers.map(toReplica), nodes: body.nodes };
-    },
-    { what: 'describe the quorum' },
-  );
+  return cluster.retrying(async () => toQuorumDescription(await cluster.callAny(apis.describeQuorum, draft)), {
+    what: 'describe the quorum',
+  });
+}
+
+/** Throws if the response has an error. */
+export function toQuorumDescription(body: DescribeQuorumResponse): QuorumDescription {
+  expectSuccess(body.errorCode, body.errorMessage);
+  const partition = body.topics[0]?.partitions[0];
+  if (partition === undefined) throw new UnsupportedError('DescribeQuorum: the response has no partition');
+  expectSuccess(partition.errorCode, partition.errorMessage);
+  const { leaderId, leaderEpoch, highWatermark } = partition;
+  const voters = partition.currentVoters.map(toReplica);
+  return { leaderId, leaderEpoch, highWatermark, voters, observers: partition.observers.map(toReplica), nodes: body.nodes };
 }
 
 function toReplica(state: {

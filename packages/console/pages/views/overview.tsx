@@ -68,6 +68,11 @@ function VerdictPanel({ data }: { data: OverviewData }) {
             ))}
           </ul>
         )}
+        {data.unknown.map((fact) => (
+          <p key={fact} class="quiet">
+            Unknown: {fact}.
+          </p>
+        ))}
       </div>
       <p class="controller">
         {data.controllerId === null ? 'No controller' : `Controller: broker ${data.controllerId}`}

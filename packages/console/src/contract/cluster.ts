@@ -7,6 +7,8 @@ export interface Overview {
   readonly verdict: Verdict;
   /** The reasons for the verdict, most severe first, each with a remedy. Empty when healthy. */
   readonly reasons: readonly string[];
+  /** A clause for each fact that could not be learned, and so is missing from the verdict. */
+  readonly unknown: readonly string[];
   readonly controllerId: number | null;
   readonly term: number;
   readonly voters: readonly number[];

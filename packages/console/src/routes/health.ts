@@ -1,8 +1,11 @@
 /**
  * Computes the cluster overview and its health verdict, with reasons and remedies.
  */
-import { assessHealth, quorumRisk } from '@jackdaw/client';
-import type { BrokerRow, Overview, Verdict } from '../contract.ts';
+import { expectDefined } from '@jackdaw/base';
+import { assessHealth, findingText, quorumRisk, unknownFacts } from '@jackdaw/client';
+import type { HealthFacts, NodeReport, SickBroker } from '@jackdaw/client';
+import type { BrokerRow, Overview } from '../contract.ts';
+import type { ConsoleHost } from '../host.ts';
 import { noRates } from '../stats/cluster-stats.ts';
 import type { Counts } from '../stats/partition-counts.ts';
 import { brokerRows, type OverviewSources } from './broker-rows.ts';
@@ -22,7 +25,7 @@ export function overviewOf(parts: OverviewSources): Overview {
   }
   const isBalancePaused = host.areMovesPaused();
   return {
-    ...healthOf({ counts, brokers, hasController: leaderId !== null }),
+    ...healthOf(host, brokers, counts),
     controllerId: leaderId,
     term,
     voters,
@@ -38,29 +41,58 @@ export function overviewOf(parts: OverviewSources): Overview {
   };
 }
 
-interface Situation {
-  readonly counts: Counts;
-  readonly brokers: readonly BrokerRow[];
-  readonly hasController: boolean;
+/** How long a survey is used before the next one starts, and before it is discarded. */
+const surveyIntervalMs = 2_000;
+const maxSurveyAgeMs = 15_000;
+
+/** Surveys the cluster unless that was just done. Resolves to false if there was no need. */
+export async function refreshSurvey({ health }: ConsoleHost): Promise<boolean> {
+  // A survey during a failover finds no controller, and that alarming verdict should not outlast the failover.
+  if (health.latest(surveyIntervalMs)?.hasController === true) return false;
+  await health.survey();
+  return true;
+}
+
+/** Whether `overviewOf` has a survey to judge by. */
+export function hasSurvey({ health }: ConsoleHost): boolean {
+  return health.latest(maxSurveyAgeMs) !== null;
 }
 
 /**
  * Computes the health verdict and its reasons. Even a mere warning makes the verdict `degraded`, which is safe because the
  * verdict is only displayed and triggers no automatic action.
  */
-function healthOf({ counts, brokers, hasController }: Situation): { verdict: Verdict; reasons: string[] } {
-  const findings = assessHealth({
-    ...counts,
-    hasController,
-    sickBrokers: brokers.flatMap(({ id, fault }) => (fault === undefined ? [] : [{ brokerId: id, ...fault }])),
-    brokers: brokers.map(({ id, state, failedDirectories, disk }) => ({
-      id,
-      isDown: state === 'offline',
-      failedDirectories,
-      disk: disk && { totalBytes: disk.total, freeBytes: disk.free },
-    })),
-  });
-  const isUnavailable = findings.some(({ severity }) => severity === 'unavailable');
+function healthOf(
+  host: ConsoleHost,
+  brokers: readonly BrokerRow[],
+  partitions: Counts,
+): Pick<Overview, 'verdict' | 'reasons' | 'unknown'> {
+  const survey = expectDefined(host.health.latest(Infinity), 'the cluster is surveyed before its overview is computed');
+  // The survey is some seconds old, so take what the local metadata shows from there.
+  const faults = brokers.flatMap(({ id, fault }) => (fault === undefined ? [] : [{ brokerId: id, ...fault }]));
+  const isSame = (a: SickBroker, b: SickBroker): boolean => a.brokerId === b.brokerId && a.reason === b.reason;
+  const sickBrokers = [
+    ...faults.map((fault) => survey.sickBrokers.find((sick) => isSame(sick, fault) && sick.isSidelined) ?? fault),
+    ...survey.sickBrokers.filter((sick) => !sick.isSidelined && !faults.some((fault) => isSame(sick, fault))),
+  ];
+  const facts: HealthFacts = {
+    ...survey,
+    members: { ...survey.members, brokers: brokers.map(({ id, state }) => ({ nodeId: id, isFenced: state === 'offline' })) },
+    hasController: survey.hasController && host.quorum().leaderId !== null,
+    sickBrokers,
+    partitions,
+    olderDirectories: new Map(brokers.map((broker) => [broker.id, directoriesIn(broker)])),
+  };
+  const findings = assessHealth(facts);
+  const isUnavailable = findings.some(({ impact }) => impact === 'unavailable');
   const verdict = isUnavailable ? 'unavailable' : findings.length > 0 ? 'degraded' : 'healthy';
-  return { verdict, reasons: findings.map(({ message }) => message) };
+  return { verdict, reasons: findings.map(findingText), unknown: unknownFacts({ ...facts, members: survey.members }) };
+}
+
+/** Brokers before 0.7.0 report their disks only in their statistics, as one total. */
+function directoriesIn({ failedDirectories, disk }: BrokerRow): NodeReport['directories'] {
+  return [
+    ...failedDirectories.map((path) => ({ path, isFailed: true, isFull: false, totalBytes: -1, freeBytes: -1 })),
+    { path: '', isFailed: false, isFull: false, totalBytes: disk?.total ?? -1, freeBytes: disk?.free ?? -1 },
+  ];
 }

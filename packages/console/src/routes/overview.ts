@@ -8,7 +8,7 @@ import { historyStepMs } from '../stats/history.ts';
 import type { Route } from '../http/call.ts';
 import { canSeeEvent } from '../permissions.ts';
 import { brokerRows } from './broker-rows.ts';
-import { overviewOf } from './health.ts';
+import { overviewOf, refreshSurvey } from './health.ts';
 
 export const overviewRoutes: readonly Route[] = [
   {
@@ -16,7 +16,7 @@ export const overviewRoutes: readonly Route[] = [
     path: '/overview',
     handle: async (call) => {
       call.rights.expectOnCluster('DESCRIBE');
-      await Promise.all([call.stats.whenKnown(), call.counts.whenKnown()]);
+      await Promise.all([call.stats.whenKnown(), call.counts.whenKnown(), refreshSurvey(call.host)]);
       return overviewOf(call);
     },
   },

@@ -3,6 +3,7 @@
  * and then updated incrementally.
  */
 import { Slices } from '@jackdaw/base';
+import { countPartition } from '@jackdaw/client';
 import type { PartitionState, TopicState } from '@jackdaw/http';
 import type { ClusterChange, ConsoleHost } from '../host.ts';
 
@@ -139,22 +140,16 @@ function emptyCounts(): Counted {
 }
 
 /** Adds a partition to the counts, or subtracts it if `sign` is -1. */
-function count(
-  { all, brokers }: Counted,
-  { leader, isr, replicas, addingReplicas, removingReplicas }: PartitionState,
-  { minIsr, sign }: { minIsr: number; sign: 1 | -1 },
-): void {
+function count({ all, brokers }: Counted, partition: PartitionState, { minIsr, sign }: { minIsr: number; sign: 1 | -1 }): void {
+  const { leader, replicas, addingReplicas, removingReplicas } = partition;
   const countsOf = (id: number): { leaders: number; replicas: number } => {
     const known = brokers.get(id) ?? { leaders: 0, replicas: 0 };
     brokers.set(id, known);
     return known;
   };
-  const settled = replicas.length - addingReplicas.length;
   all.partitions += sign;
-  if (leader < 0) all.offline += sign;
-  else countsOf(leader).leaders += sign;
+  if (leader >= 0) countsOf(leader).leaders += sign;
   for (const id of replicas) countsOf(id).replicas += sign;
-  if (isr.length < settled) all.underReplicated += sign;
-  if (isr.length < Math.min(minIsr, settled)) all.underMinIsr += sign;
+  countPartition(all, partition, minIsr, sign);
   if (addingReplicas.length > 0 || removingReplicas.length > 0) all.moving += sign;
 }

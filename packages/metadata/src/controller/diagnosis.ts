@@ -2,7 +2,7 @@
  * Finds the broker that holds up writes, from the lagging replicas and the state of the disks that heartbeats report.
  *
  * All evidence is relative. A disk is at fault only if most others are much better, and any other lag only if one broker or
- * machine is common to all reports. So nobody is blamed when the whole cluster is slow or full.
+ * machine is common to all reports. So no broker is blamed when the whole cluster is slow or full.
  */
 
 import { maxOf, type NodeId } from '@jackdaw/base';
@@ -42,7 +42,8 @@ type Lag = HealthReport['laggingReplicas'][number] & { readonly leaderId: NodeId
 export const maxMetadataStallMs = 3_000;
 /** How many times slower than its peers a disk must be. */
 const slowDiskFactor = 5;
-const hungFsyncMs = 2_000;
+/** A disk that completes no operation for this long counts as hung. */
+export const hungDiskMs = 2_000;
 
 export function diagnose(image: MetadataImage, evidence: Evidence): Map<NodeId, Diagnosis> {
   const { reports, diskLagMs } = evidence;
@@ -96,7 +97,7 @@ function isFull({ fullLogDir }: HealthReport): boolean {
 }
 
 function isHung({ fsyncMs, metadataStallMs }: HealthReport): boolean {
-  return fsyncMs >= hungFsyncMs || metadataStallMs >= maxMetadataStallMs;
+  return fsyncMs >= hungDiskMs || metadataStallMs >= maxMetadataStallMs;
 }
 
 function diskWaitMs({ fsyncMs, metadataStallMs }: HealthReport): number {
@@ -104,7 +105,7 @@ function diskWaitMs({ fsyncMs, metadataStallMs }: HealthReport): number {
 }
 
 function describeSlowDisk({ slowestLogDir, fsyncMs, metadataStallMs }: HealthReport, limitMs: number): string | null {
-  if (fsyncMs >= limitMs) return `fsyncs in ${slowestLogDir} ${fsyncMs >= hungFsyncMs ? 'hang' : `take ${fsyncMs} ms`}`;
+  if (fsyncMs >= limitMs) return `fsyncs in ${slowestLogDir} ${fsyncMs >= hungDiskMs ? 'hang' : `take ${fsyncMs} ms`}`;
   return metadataStallMs >= maxMetadataStallMs ? 'writes to its metadata log directory hang' : null;
 }
 

@@ -91,6 +91,7 @@ export * from './own-overdue-queues.ts';
 export * from './own-limits.ts';
 export * from './own-first-users.ts';
 export * from './own-group-lag.ts';
+export * from './own-health.ts';
 export * from './own-imported-users.ts';
 export * from './own-mirror-source.ts';
 export * from './own-mirrors.ts';

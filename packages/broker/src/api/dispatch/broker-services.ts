@@ -2,6 +2,7 @@
  * The broker's components, as request handlers see them. They are assembled in node/parts.ts.
  */
 import type { Clock, EventLoop, Limits, NodeId, Timers } from '@jackdaw/base';
+import type { NodeReport } from '@jackdaw/client';
 import type { Fs, LogManager } from '@jackdaw/log';
 import type { MetadataImage } from '@jackdaw/metadata';
 import type { Codecs } from '@jackdaw/protocol';
@@ -60,6 +61,12 @@ export interface ReassignmentThrottle {
   readonly share: number | null;
 }
 
+export interface HealthReporter {
+  /** Names only the topics that `mayName` accepts. */
+  report(mayName: (topic: string) => boolean): NodeReport;
+  checkAddresses(): Promise<Pick<NodeReport, 'peers' | 'sharedAddresses'>>;
+}
+
 /**
  * The broker's optional features with their specific types, for the handlers of those features' APIs. The rest of the broker uses
  * them only through the `BrokerFeature` interface.
@@ -99,6 +106,7 @@ export interface BrokerServices extends EventLoop {
   /** Returns null in the simulator. */
   readonly loopLoad: () => LoopLoad | null;
   readonly diskProbe: DiskProbe;
+  readonly health: () => HealthReporter;
   /** Returns the latest committed metadata image. Call it again after every await. */
   readonly image: () => MetadataImage;
   readonly metadataCursor: () => MetadataCursor;

@@ -71,6 +71,8 @@ export interface CompletedRequest {
   /** The error code if the whole request failed. It is 0 if only parts of it failed. */
   readonly errorCode: ErrorCode;
   readonly context: RequestContext;
+  readonly request: unknown;
+  readonly response: HandlerResponse<unknown>;
 }
 
 export interface RequestObserver {
@@ -120,6 +122,11 @@ export class Dispatcher implements ConnectionHandler {
   /** The number of requests that have been decoded and have no response yet. */
   get openRequests(): number {
     return this.#open;
+  }
+
+  /** The requests that are waiting to complete, in arrival order. */
+  get waitingContexts(): Iterable<RequestContext> {
+    return this.#waiting;
   }
 
   /** The requests that are waiting to complete, grouped by API. */
@@ -285,7 +292,18 @@ export class Dispatcher implements ConnectionHandler {
         const localMs = (returnedMs ?? nowMs) - context.receivedMs;
         const remoteMs = returnedMs === null ? 0 : nowMs - returnedMs;
         const throttleMs = throttleTimeOf(throttled);
-        this.#observer.onResponse({ apiKey, version: context.version, localMs, remoteMs, throttleMs, errorCode, context });
+        const { version } = context;
+        this.#observer.onResponse({
+          apiKey,
+          version,
+          localMs,
+          remoteMs,
+          throttleMs,
+          errorCode,
+          context,
+          request: body,
+          response: throttled,
+        });
         if (returnedMs !== null) settleWork(apiName(apiKey));
       };
       const sending = this.#sendResponse(handler, throttled, context, slot);

@@ -1,7 +1,7 @@
 /**
  * Tracks how long fsyncs have recently taken in each log directory. The controller uses this to tell a slow disk from a bad link.
  */
-import type { HealthReport } from '@jackdaw/metadata';
+import { hungDiskMs, type HealthReport } from '@jackdaw/metadata';
 import type { DiskMonitor } from '../../runtime/platform/disk-monitor.ts';
 
 const keptWindows = 5;
@@ -17,7 +17,7 @@ export class FsyncTimes {
     this.#disks = disks;
   }
 
-  /** Starts an fsync in each directory that has had none lately, because a slow disk that is idle would pass for a fast one. */
+  /** Starts an fsync in each directory that has had none recently, because a slow disk that is idle would pass for a fast one. */
   probeIdle(directories: readonly string[]): void {
     for (const directory of directories) {
       const isIdle = (this.#windows.get(directory) ?? []).slice(-idleWindows).every((ms) => ms === null);
@@ -35,7 +35,7 @@ export class FsyncTimes {
       this.#windows.set(directory, windows);
       const times = windows.filter((ms) => ms !== null).sort((a, b) => a - b);
       // An fsync that spans several windows needs no further confirmation.
-      const fsyncMs = Math.round(latestMs !== null && latestMs >= 2_000 ? latestMs : (times[times.length >> 1] ?? 0));
+      const fsyncMs = Math.round(latestMs !== null && latestMs >= hungDiskMs ? latestMs : (times[times.length >> 1] ?? 0));
       if (fsyncMs > slowest.fsyncMs) slowest = { slowestLogDir: directory, fsyncMs: Math.min(fsyncMs, 2 ** 31 - 1) };
     }
     return slowest;

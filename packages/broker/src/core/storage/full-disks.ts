@@ -10,9 +10,8 @@ import type { Notices } from '../../runtime/logging/notices.ts';
 
 type Directory = Pick<LogDirectory, 'path' | 'space'>;
 
-interface DirectoryState {
+interface DirectoryState extends DiskSpace {
   readonly rejectedWrites: number;
-  readonly freeBytes: number;
   /** The number of checks for which the last rejected write still counts. */
   readonly checksLeft: number;
   readonly isFull: boolean;
@@ -24,7 +23,7 @@ const fullForChecks = 10;
 const minRoom = { bytes: 1 << 20, shareOfDisk: 0.01 };
 /** A broker with less room than this would fill up soon after taking over from a full one. */
 const lowRoom = { bytes: 256 << 20, shareOfDisk: 0.05 };
-const unchecked: DirectoryState = { rejectedWrites: 0, freeBytes: Infinity, checksLeft: 0, isFull: false };
+const unchecked: DirectoryState = { rejectedWrites: 0, freeBytes: Infinity, totalBytes: Infinity, checksLeft: 0, isFull: false };
 
 export class FullDisks {
   readonly #log: Pick<Notices, 'warn'>;
@@ -32,6 +31,12 @@ export class FullDisks {
 
   constructor(log: Pick<Notices, 'warn'>) {
     this.#log = log;
+  }
+
+  /** Returns the result of the last check, or null if the directory's size is unknown. */
+  spaceOf(path: string): (DiskSpace & { readonly isFull: boolean }) | null {
+    const { freeBytes, totalBytes, isFull } = this.#states.get(path) ?? unchecked;
+    return totalBytes === Infinity ? null : { freeBytes: Math.max(0, freeBytes), totalBytes, isFull };
   }
 
   /** Call it about once per second. While `isSuspect`, no write need be rejected first: an earlier process may have done so. */
@@ -47,7 +52,7 @@ export class FullDisks {
       const hasRejected = rejectedWrites > before.rejectedWrites;
       const checksLeft = wasFreed ? 0 : hasRejected ? fullForChecks : Math.max(0, before.checksLeft - 1);
       const isFull = checksLeft > 0 || ((before.isFull || isSuspect) && freeBytes < bytesOf(minRoom));
-      this.#states.set(path, { rejectedWrites, freeBytes, checksLeft, isFull });
+      this.#states.set(path, { rejectedWrites, freeBytes, totalBytes, checksLeft, isFull });
       report.isLowOnSpace ||= freeBytes < bytesOf(lowRoom);
       if (!isFull) continue;
       report.fullLogDir = path;

@@ -109,6 +109,7 @@ export const apisWithoutRule: Readonly<Record<string, readonly (keyof typeof Api
     'DescribeBackup',
     'DescribeClients',
     'DescribeLimits',
+    'DescribeHealth',
     'DescribeDeduplication',
     'DescribeSickBrokers',
     'DescribeShareRecords',

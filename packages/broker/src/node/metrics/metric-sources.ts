@@ -7,25 +7,22 @@
  * decrease while the broker runs.
  */
 import type { Limits } from '@jackdaw/base';
-import type { BrokerServices } from '../../api/dispatch/broker-services.ts';
 import type { FeatureHost } from '../../features/host/feature-host.ts';
 import { gauge, type Family } from '../../runtime/metrics/family.ts';
 import type { DiskMonitor } from '../../runtime/platform/disk-monitor.ts';
 import type { Health } from '../../web/observability/health.ts';
 import type { MetricSources } from '../../web/observability/metrics.ts';
-import type { NodeCore } from '../node-core.ts';
 import type { ReplicaCore } from '../replica-core.ts';
 import { groupFamilies, transactionFamilies } from './coordinator-families.ts';
 import { diskFamilies } from './disk-families.ts';
+import { healthFamily, prepareHealthFamily, type HealthParts } from './health-families.ts';
 import { networkFamilies, type NetworkParts } from './network-families.ts';
 import { partitionFamilies } from './partition-families.ts';
 import { controllerFamilies, raftFamilies } from './quorum-families.ts';
 import { replicaFamilies, topicFamilies } from './replica-families.ts';
 
-export interface MetricParts extends NetworkParts {
-  readonly services: BrokerServices;
+export interface MetricParts extends NetworkParts, HealthParts {
   readonly features: FeatureHost;
-  readonly core: NodeCore;
   readonly replica: ReplicaCore;
   readonly health: Health;
   readonly disks: DiskMonitor;
@@ -35,10 +32,12 @@ export function metricSources(parts: MetricParts): MetricSources {
   const { services, features, core, replica } = parts;
   return {
     denials: () => services.access.denials,
+    prepare: () => prepareHealthFamily(parts),
     *collect() {
       yield { bounded: yield* replicaFamilies(services, replica) };
       yield { bounded: diskFamilies(parts.disks, services.logManager.failed) };
       yield { bounded: yield* controllerFamilies(core) };
+      yield { bounded: [yield* healthFamily(parts)] };
       yield { bounded: raftFamilies(core) };
       yield { bounded: groupFamilies(services, replica.coordinators) };
       yield { bounded: transactionFamilies(services, replica.coordinators) };

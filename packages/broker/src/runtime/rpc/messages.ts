@@ -26,6 +26,7 @@ export interface ControllerResponseMessage {
 
 export interface PingRequestMessage {
   wantsDiskProbe?: boolean;
+  wantsHealthReport?: boolean;
   clusterId: string;
 }
 
@@ -43,6 +44,8 @@ export interface PingResponseMessage {
   quorum?: QuorumView | null;
   stalledDirectory?: string;
   stalledMs?: number;
+  /** The body of a DescribeHealth v0 response. Absent or empty before release 0.7.0. */
+  healthReport?: Uint8Array;
 }
 
 /** One node's view of the quorum. */

@@ -5,7 +5,7 @@
  * While no page is open, the only cost is sampling the counters every few seconds for the 15-minute charts.
  */
 import { limitTable, setRepeating, type Timer } from '@jackdaw/base';
-import { Console, HistoryRing, historyStepMs } from '@jackdaw/console';
+import { Console, HistoryRing, historyStepMs, type HealthSurveys } from '@jackdaw/console';
 import { LargeBatches } from '@jackdaw/http';
 import { addressText } from '../../runtime/config/endpoints.ts';
 import { rpcAddressOf } from '../../core/quorum/rpc-address.ts';
@@ -38,6 +38,7 @@ export interface ConsoleCoreOptions {
   readonly platform: Platform;
   readonly listeners: ClientListeners;
   readonly handler: ConnectionHandler;
+  readonly health: HealthSurveys;
   readonly requests: RecentRequests;
   /** Whether the admin port requests client certificates. */
   readonly isClientAsked: boolean;
@@ -182,6 +183,7 @@ export class ConsoleCore {
       largeBatches: this.largeBatches,
       logins,
       headerLogins,
+      health: this.#options.health,
       identityProvider: signOn === null ? null : consoleProvider(signOn, logins, connections, log),
       peerSessions: this.#sessions,
       onError,

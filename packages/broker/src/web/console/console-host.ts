@@ -49,7 +49,7 @@ export interface ShownNode {
   readonly silentPeers: ReadonlyMap<NodeId, number>;
 }
 
-export interface ConsoleHostParts extends Pick<ConsoleHost, 'identityProvider' | 'peerSessions'> {
+export interface ConsoleHostParts extends Pick<ConsoleHost, 'identityProvider' | 'peerSessions' | 'health'> {
   readonly services: ConsoleBroker;
   readonly core: ShownNode;
   readonly platform: Platform;
@@ -84,6 +84,7 @@ export function consoleHostOf({ services, core, platform, ...parts }: ConsoleHos
       const { leaderId, term } = core.quorum.softState;
       return { leaderId, term, voters: core.members.voterIds };
     },
+    health: parts.health,
     silentSince: (brokerId) => core.silentPeers.get(brokerId) ?? null,
     topicSettings: (name) => {
       const { minInsyncReplicas, retentionMs, retentionBytes, isCompacting, isDeleting } = topicConfigs.of(name);

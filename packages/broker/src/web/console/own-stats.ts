@@ -15,7 +15,8 @@ import type {
   SharePartitionStats,
   TopicStats,
 } from '@jackdaw/console';
-import { hungDiskMs, softwareVersion } from '@jackdaw/client';
+import { softwareVersion } from '@jackdaw/client';
+import { hungDiskMs } from '@jackdaw/metadata';
 import type { Fs } from '@jackdaw/log';
 import { jackdawLevel, jackdawLevels } from '@jackdaw/metadata';
 import { isError } from '@jackdaw/protocol';

@@ -31,6 +31,8 @@ export interface MetricGroup {
 }
 
 export interface MetricSources {
+  /** Fetches what the next page needs from other nodes. */
+  prepare?(): Promise<void>;
   /** Yields the broker's families for one page. At a `pause`, other work may run. */
   collect(): Iterable<MetricGroup | 'pause'>;
   /** The number of authorization denials. */
@@ -110,6 +112,7 @@ export class BrokerMetrics {
   }
 
   async #newPage(): Promise<PagePiece> {
+    await this.#options.sources.prepare?.();
     const processFamilies = (await this.#process?.families()) ?? [];
     const processText = (await this.#process?.text()) ?? '';
     const families = [...processFamilies, ...this.#ownFamilies(), ...requestFamilies([...this.requests.apis()])];

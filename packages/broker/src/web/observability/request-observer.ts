@@ -1,5 +1,5 @@
 /**
- * Feeds completed and failed requests into the metrics and the log.
+ * Feeds completed and failed requests into the metrics, the log and the health report.
  */
 import { apiDefinitions, ApiKey } from '@jackdaw/protocol';
 import type { RequestObserver } from '../../api/dispatch/dispatcher.ts';
@@ -7,11 +7,17 @@ import type { BrokerMetrics } from './metrics.ts';
 import type { BrokerLog } from './broker-log.ts';
 import type { RecentRequests } from './recent-requests.ts';
 
-export function requestObserver(log: BrokerLog, recent: RecentRequests, metrics: BrokerMetrics | null): RequestObserver {
+export function requestObserver(
+  log: BrokerLog,
+  recent: RecentRequests,
+  metrics: BrokerMetrics | null,
+  outcomes: Pick<RequestObserver, 'onResponse'>,
+): RequestObserver {
   return {
     onResponse: (request) => {
       const { apiKey, version, localMs, remoteMs, throttleMs, errorCode } = request;
       log.onResponse(request);
+      outcomes.onResponse(request);
       recent.completed++;
       if (apiKey === ApiKey.Produce) recent.produce.observe(localMs + remoteMs);
       else if (apiKey === ApiKey.Fetch) recent.fetch.observe(localMs);

@@ -1,58 +1,59 @@
 /**
  * `jackdaw cluster health`: reports whether the cluster is healthy, with details.
  *
- * A cluster is healthy if every broker is up, reachable and current, none is sick or sidelined or has a failed disk, there is a
- * controller, every voter is up, and every partition has a leader, a full ISR and at least min.insync.replicas in sync.
- *
- * Replicas still being added by a reassignment are ignored. A quorum that cannot lose a voter is healthy, but causes a warning,
- * and so do replicas or voters that needlessly share a machine, a nearly full disk, and a limit that is nearly reached.
+ * A cluster is healthy if the shared health rules find nothing worse than a warning. This command adds warnings of its own: a
+ * quorum that cannot lose a voter, replicas or voters that needlessly share a machine, and a limit that is nearly reached.
  * With `--exit-code`, an unhealthy cluster makes the command fail.
  *
  * Stuck schedules and the problems of mirrors and backups are reported but do not make the cluster unhealthy, so that no client's
  * record, other cluster or object store can stop a rolling restart.
  */
 import {
-  assessHealth,
   describeBackup,
   describeMirrors,
+  directoriesOf,
+  findingText,
   findNearLimits,
   hasHiddenTopics,
   listOverdueQueues,
   listStuckSchedules,
-  listTopics,
   nearLimitWarning,
   overdueQueueWarning,
-  partitionKey,
   problemOf,
   quorumRisk,
   sickBrokerRemedy,
   sickBrokerText,
-  storageFanOut,
   type BrokerLimit,
   type BrokerStorage,
   type Cluster,
+  type FindingKind,
+  type HealthFinding,
+  type PartitionProblems,
   type SickBroker,
   type StuckSchedule,
 } from '@jackdaw/client';
 import { balanceKeys } from '@jackdaw/client/drain';
 import { discoveryKeys, reliesOnZooKeeper, zooKeeperWarning } from '@jackdaw/metadata';
-import { diskOf, isFullyCordoned, parseIds } from '../../balance/balance-state.ts';
+import { isFullyCordoned, parseIds } from '../../balance/balance-state.ts';
 import { settingsOfBrokers } from '../../broker-settings.ts';
-import { isUnsupported, surveyCluster } from '../../cluster-survey.ts';
+import { isUnsupported } from '../../cluster-survey.ts';
 import { defineCommand } from '../../command.ts';
+import { assessCluster } from '../../health-facts.ts';
 import { hiddenTopicsWarning } from '../../hidden-topics.ts';
 import { exitCodes } from '../../failure.ts';
 import { duration, flag } from '../../input/options.ts';
 import { partitionsSharingMachines, sharedMachineWarnings, votersSharingMachines, type VotersOnMachine } from '../../machines.ts';
-import { addingReplicasOf, missingReplicas, replicationFactor } from '../../moves/adding-replicas.ts';
-import { readMovingTopics } from '../../moves/moving-topics.ts';
 import { sheetLines, type Sheet } from '../../output/output.ts';
+import type { Tone } from '../../output/style.ts';
 import { renderFacts } from '../../output/table.ts';
 import { watch } from '../../output/watch.ts';
-import { minIsrByTopic } from '../topic/list.ts';
 
 interface Health {
   readonly healthy: boolean;
+  /** The results of the rules that all tools share, the most severe first. */
+  readonly findings: readonly HealthFinding[];
+  /** A clause for each fact that could not be learned. */
+  readonly unknown: readonly string[];
   readonly clusterId: string;
   readonly controllerId: number;
   readonly brokers: readonly number[];
@@ -130,38 +131,20 @@ export const command = defineCommand({
 });
 
 async function readHealth(anyBroker: Cluster): Promise<Health> {
-  const described = await surveyCluster(anyBroker);
+  const { survey: described, facts, findings, unknown, partitions, hasHiddenConfigs, storage } = await assessCluster(anyBroker);
   const { cluster, quorum, sickBrokers, unreachableBrokers, staleNodes, offlineControllers } = described;
   // Trust this controller id only if the quorum responds. Without a quorum nothing updates the metadata, so it still lists the
   // last controller, and every broker as up.
   const controllerId = described.hasController ? described.controllerId : -1;
-  const { topics, ongoing } =
-    controllerId < 0 ? { topics: await listTopics(cluster), ongoing: [] } : await readMovingTopics(cluster);
-  const minima = await minIsrByTopic(
-    cluster,
-    topics.map((topic) => topic.name),
-  );
-  const arriving = addingReplicasOf(ongoing);
-  const removing = new Map(ongoing.map((one) => [partitionKey(one.topic, one.partition), one.removing]));
-  const partitions = topics.flatMap((topic) =>
-    topic.partitions.map((one) => ({
-      ...one,
-      name: `${topic.name}-${one.partition}`,
-      // Brokers cap min.insync.replicas at the replication factor.
-      minIsr: Math.min(minima.get(topic.name) ?? 1, replicationFactor(topic, arriving)),
-      missing: missingReplicas(topic.name, one, arriving),
-      targetReplicas: one.replicas.filter((id) => removing.get(partitionKey(topic.name, one.partition))?.includes(id) !== true),
-    })),
-  );
-  const leaderless = partitions.filter((one) => one.leaderId < 0).map((one) => one.name);
-  const underReplicated = partitions.filter(({ missing }) => missing.length > 0).map((one) => one.name);
-  const underMinIsr = partitions.filter((one) => one.isr.length < one.minIsr).map((one) => one.name);
+  const namesOf = (problem: keyof PartitionProblems): string[] =>
+    partitions.filter(({ problems }) => problems[problem] > 0).map(({ name }) => name);
   const fencedBrokers = described.brokers.filter((broker) => broker.isFenced).map((broker) => broker.nodeId);
   const brokers = described.brokers.filter((broker) => !broker.isFenced).map((broker) => broker.nodeId);
-  const leaderlessReplicas = new Set(partitions.flatMap((one) => (one.leaderId < 0 ? one.replicas : [])));
+  const leaderlessReplicas = new Set(partitions.flatMap(({ problems, replicas }) => (problems.offline > 0 ? replicas : [])));
   const brokersToStart = [...leaderlessReplicas].filter((id) => !brokers.includes(id)).sort((a, b) => a - b);
-  const storage = await readStorage(cluster, brokers);
-  const failedDisks = failedDisksIn(storage);
+  const failedDisks = [...directoriesOf(facts)].flatMap(([id, directories]) =>
+    directories.filter(({ isFailed }) => isFailed).map(({ path }) => `${id}:${path}`),
+  );
   const settings = await readSettings(cluster);
   const voters = quorum?.voters.map(({ replicaId }) => replicaId) ?? [];
   const replicasSharingMachine = partitionsSharingMachines(
@@ -172,26 +155,15 @@ async function readHealth(anyBroker: Cluster): Promise<Health> {
   const votersSharingMachine = quorum === null ? [] : votersSharingMachines(quorum, described.brokers);
   const risk = quorumRisk(voters, new Set([...voters, ...described.brokers.map(({ nodeId }) => nodeId)]).size);
   const nearLimits = await findNearLimits(cluster, brokers).catch(() => null);
-  const findings = assessHealth({
-    hasController: controllerId >= 0,
-    brokers: described.brokers.map(({ nodeId: id, isFenced }) => {
-      const directories = storage.get(id)?.directories ?? [];
-      return { id, isDown: isFenced, failedDirectories: failedPaths(directories), disk: diskOf(directories) };
-    }),
-    sickBrokers,
-    offline: leaderless.length,
-    underReplicated: underReplicated.length,
-    underMinIsr: underMinIsr.length,
-  });
-  const isComplete = [...unreachableBrokers, ...staleNodes, ...(offlineControllers ?? [])].length === 0;
   const [stuckSchedules, overdueQueues] = await Promise.all([
     findStuckSchedules(cluster),
     listOverdueQueues(cluster).catch(() => []),
   ]);
   const hasSkippedBroker = brokers.some((id) => !cluster.brokers.has(id));
-  const risks = findings.filter(({ severity }) => severity === 'warning');
   return {
-    healthy: findings.length === risks.length && described.isCurrent && isComplete,
+    healthy: described.isCurrent && findings.every(({ impact }) => impact === 'warning'),
+    findings,
+    unknown,
     clusterId: described.clusterId,
     controllerId,
     brokers,
@@ -201,11 +173,11 @@ async function readHealth(anyBroker: Cluster): Promise<Health> {
     staleNodes,
     offlineControllers,
     failedDisks,
-    leaderless,
+    leaderless: namesOf('offline'),
     brokersToStart,
-    underReplicated,
-    underMinIsr,
-    hasHiddenTopics: minima.size < topics.length || (await hasHiddenTopics(cluster)),
+    underReplicated: namesOf('underReplicated'),
+    underMinIsr: namesOf('underMinIsr'),
+    hasHiddenTopics: hasHiddenConfigs || (await hasHiddenTopics(cluster)),
     stuckSchedules: hasSkippedBroker && stuckSchedules?.length === 0 ? null : stuckSchedules,
     mirrorProblems: await findMirrorProblems(cluster),
     backupProblems: await findBackupProblems(cluster),
@@ -221,7 +193,7 @@ async function readHealth(anyBroker: Cluster): Promise<Health> {
       ...sharedMachineWarnings(replicasSharingMachine, votersSharingMachine),
       ...(nearLimits ?? []).map(nearLimitWarning),
       ...overdueQueues.map(overdueQueueWarning),
-      ...risks.map(({ message }) => message),
+      ...findings.filter(({ kind }) => kind === 'low_disk').map(findingText),
     ],
   };
 }
@@ -299,21 +271,6 @@ function findPermissiveSettings(byBroker: SettingsByBroker): PermissiveSetting[]
   });
 }
 
-/** Reads the log directories. Skips unresponsive brokers, and returns none if the request fails. */
-function readStorage(cluster: Cluster, brokers: readonly number[]): Promise<StorageByBroker> {
-  return storageFanOut(cluster)
-    .ask(brokers, () => undefined)
-    .catch(() => new Map());
-}
-
-function failedDisksIn(byBroker: StorageByBroker): string[] {
-  return [...byBroker].flatMap(([id, { directories }]) => failedPaths(directories).map((path) => `${id}:${path}`));
-}
-
-function failedPaths(directories: BrokerStorage['directories']): string[] {
-  return directories.filter(({ error }) => error !== undefined).map(({ path }) => path);
-}
-
 /** The maximum number of partitions named in text output. JSON output lists all of them. */
 const shownPartitions = 10;
 
@@ -331,7 +288,23 @@ function problemFacts(
   return lines.map((line) => [name, line, 'bad']);
 }
 
+/** The labels of the findings that head the report. The other kinds have their own rows. */
+const findingLabels: ReadonlyMap<FindingKind, string> = new Map([
+  ['failing_requests', 'Failing'],
+  ['slow_requests', 'Slow'],
+  ['wrong_address', 'Wrong address'],
+  ['suspect_address', 'Address'],
+  ['full_disk', 'Full disk'],
+]);
+
+function verdictOf({ healthy, findings }: Health): readonly [text: string, tone: Tone] {
+  if (!healthy) return ['no', 'bad'];
+  if (findings.some(({ kind }) => kind === 'failing_requests')) return ['yes, but some requests fail', 'warn'];
+  return findings.some(({ kind }) => kind === 'slow_requests') ? ['yes, but slow', 'warn'] : ['yes', 'good'];
+}
+
 function toSheet(health: Health): Sheet {
+  const headlines = health.findings.filter(({ kind }) => findingLabels.has(kind));
   const list = (names: readonly (string | number)[]): string => {
     const more = names.length > shownPartitions ? ` and ${names.length - shownPartitions} more` : '';
     return names.length === 0 ? 'none' : `${names.length}: ${names.slice(0, shownPartitions).join(', ')}${more}`;
@@ -342,7 +315,11 @@ function toSheet(health: Health): Sheet {
     lines: (paint) => [
       ...renderFacts(
         [
-          ['Healthy', health.healthy ? 'yes' : 'no', health.healthy ? 'good' : 'bad'],
+          ['Healthy', ...verdictOf(health)],
+          ...headlines.map(
+            ({ kind, problem, impact }) =>
+              [findingLabels.get(kind) ?? kind, problem, impact === 'warning' ? 'warn' : 'bad'] as const,
+          ),
           [
             'Controller',
             health.controllerId < 0 ? 'none' : String(health.controllerId),
@@ -374,10 +351,12 @@ function toSheet(health: Health): Sheet {
           ...problemFacts('Mirror problem', health.mirrorProblems?.map(({ mirror, message }) => `${mirror}: ${message}`) ?? null),
           ...problemFacts('Backup problem', health.backupProblems),
           ...problemFacts('Limit', health.nearLimits === null ? null : []),
+          ...health.unknown.map((fact) => ['Unknown', fact, 'warn'] as const),
           ...health.warnings.map((warning) => ['At risk', warning, 'warn'] as const),
         ],
         paint,
       ),
+      ...[...new Set(headlines.map(({ remedy }) => remedy))].map((remedy) => `${paint('warn', 'hint:')} ${remedy}`),
       ...(health.controllerId < 0
         ? [`${paint('warn', 'hint:')} no controller responds, so the other facts may be outdated; start the voters`]
         : []),

@@ -12,6 +12,7 @@ import {
   hasHiddenTopics,
   sickBrokerRemedy,
   sickBrokerText,
+  silentVoters,
   type Cluster,
   type DescribedBroker,
   type QuorumDescription,
@@ -26,7 +27,7 @@ import {
   type SyncedPartition,
 } from '@jackdaw/metadata';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { silentVoters, surveyCluster, type ClusterSurvey } from '../../cluster-survey.ts';
+import { surveyCluster, type ClusterSurvey } from '../../cluster-survey.ts';
 import { defineCommand } from '../../command.ts';
 import { hiddenTopicsError } from '../../hidden-topics.ts';
 import { CommandError, exitCodes, UsageError } from '../../failure.ts';
@@ -248,7 +249,9 @@ function linesOf(verdict: Verdict): string[] {
   const remedy = 'restart its brokers one at a time, or see `jackdaw cluster health`';
   return [
     `${subjectOf(verdict)} ${safe ? 'can' : 'cannot'} be stopped now${safe ? '' : ' without an interruption'}.`,
-    ...(atRisk.length === 0 ? [] : [`Would fall below min.insync.replicas: ${someNames(atRisk)}`]),
+    ...(atRisk.length === 0
+      ? []
+      : [`Would fall below min.insync.replicas, or lose the last healthy replica: ${someNames(atRisk)}`]),
     ...(concentrated.length === 0 ? [] : [`Too many replicas on this machine: ${someNames(concentrated)}; ${remedy}`]),
     ...(quorum === null ? [] : [quorumLine(quorum)]),
     ...(verdict.faults ?? []).map((fault) => `Note: ${fault}`),

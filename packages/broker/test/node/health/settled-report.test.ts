@@ -2,14 +2,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { MetadataImage, Sideline } from '@jackdaw/metadata';
-import { settledReport } from '../../src/node/settled-report.ts';
+import { settledReport } from '../../../src/node/health/settled-report.ts';
 
 const ready = { isOk: true, reasons: [] };
 
 /** Builds the report for topic `t`. Partitions have three replicas unless specified. */
 function report(
   partitions: { isr: number[]; replicas?: number[]; addingReplicas?: number[] }[],
-  more = {},
+  { survey = {}, ...more }: Record<string, unknown> = {},
   sideline: Sideline | null = null,
 ) {
   const of = partitions.map((one, id) => [id, { replicas: [1, 2, 3], addingReplicas: [], ...one }] as const);
@@ -20,23 +20,33 @@ function report(
     image,
     nodeId: 1,
     minIsrOf: () => 2,
-    hasController: true,
     voterIds: [1, 2, 3],
     replacedVoterIds: [],
-    isCurrent: true,
-    faults: new Map(),
-    unreached: [],
+    survey: {
+      members: { clusterId: 'c', brokers: [] },
+      reliableNodes: [1],
+      hasController: true,
+      quorum: null,
+      sickBrokers: sideline === null ? [] : [{ brokerId: 1, isSidelined: true, ...sideline }],
+      silentNodes: [],
+      unreachableBrokers: [],
+      staleNodes: [],
+      offlineControllers: [],
+      reports: new Map(),
+      ...(survey as object),
+    },
+    unreachedVoterIds: [],
     unreachedBy: [],
     ...more,
   });
 }
 
-test('many partitions are reported as a count with the first few names', () => {
+test('many partitions are reported as a count, without the names of their topics', () => {
   const { isOk, reasons } = report(Array.from({ length: 1_000 }, () => ({ isr: [2, 3] })));
   assert.equal(isOk, false);
   assert.deepEqual(reasons, [
-    '1000 partition(s) not in sync on this broker yet: t-0, t-1, t-2, t-3, t-4 and 995 more',
-    '1000 partition(s) would fall below min.insync.replicas if another broker stopped: t-0, t-1, t-2, t-3, t-4 and 995 more',
+    '1000 partition(s) not in sync on this broker yet',
+    '1000 partition(s) would fall below min.insync.replicas, or lose their last healthy replica, if another broker stopped',
   ]);
 });
 
@@ -46,11 +56,18 @@ test('replicas being added are ignored, and single-replica partitions cause only
     { replicas: [2], isr: [2] },
   ]);
   assert.equal(isOk, true);
-  assert.deepEqual(warnings, ['1 partition(s) interrupted whenever a broker that hosts them restarts: t-1']);
+  assert.deepEqual(warnings, ['1 partition(s) interrupted whenever a broker that hosts them restarts']);
+});
+
+test("the features' warnings are only counted, because they may name topics", () => {
+  for (const isOk of [true, false]) {
+    const { warnings } = report([], { ready: { isOk, reasons: [], warnings: ['queue secret is overdue'] } });
+    assert.deepEqual(warnings, ['this broker has 1 warning(s), which /health/ready lists']);
+  }
 });
 
 test('an unreachable voter leaves the quorum with no voter to spare', () => {
-  assert.deepEqual(report([], { unreached: [3] }).reasons, [
+  assert.deepEqual(report([], { unreachedVoterIds: [3] }).reasons, [
     'the quorum cannot lose another voter while 1 of 3 voters is down: 3',
   ]);
   assert.equal(report([], { voterIds: [1] }).isOk, true, 'a single voter is never spared, and not waited for');
@@ -69,24 +86,28 @@ test('a voter with a replaced disk does not count, whether or not the leader has
 });
 
 test('a node that knows no controller is not settled, whatever its metadata says', () => {
-  assert.deepEqual(report([{ isr: [1, 2, 3] }], { hasController: false }).reasons, ['no controller is known']);
+  assert.deepEqual(report([{ isr: [1, 2, 3] }], { survey: { hasController: false } }).reasons, [
+    "no controller has confirmed that this broker's metadata is current",
+  ]);
 });
 
 test('a broker is not settled on metadata that may be stale', () => {
   assert.equal(report([{ isr: [1, 2, 3] }]).isOk, true);
-  assert.match(report([{ isr: [1, 2, 3] }], { isCurrent: false }).reasons.join(), /not confirmed .* metadata is current/);
+  const { isOk, reasons } = report([], { survey: { staleNodes: [1] }, voterIds: [2] });
+  assert.equal(isOk, false);
+  assert.match(reasons.join(), /^node 1 has stale metadata/);
 });
 
 test('a sick node is neither a spare replica nor a spare voter', () => {
-  assert.deepEqual(report([{ isr: [1, 2, 3] }], { faults: new Map([[3, 'node 3 does not respond']]) }).reasons, [
-    'node 3 does not respond',
-    '1 partition(s) would fall below min.insync.replicas if another broker stopped: t-0',
+  assert.deepEqual(report([{ isr: [1, 2, 3] }], { survey: { staleNodes: [3] } }).reasons, [
+    'node 3 has stale metadata; check its disk, and its link to the controller',
+    '1 partition(s) would fall below min.insync.replicas, or lose their last healthy replica, if another broker stopped',
     'the quorum cannot lose another voter while 1 of 3 voters is sick: 3',
   ]);
 });
 
 test('a broker that an operator sidelined holds up a rolling restart only if a partition needs it', () => {
   const sideline = { reason: 'operator', detail: 'an operator requested it', sinceMs: 0, probationMs: 0 } as const;
-  assert.match(report([{ isr: [2, 3] }], {}, sideline).reasons.join(), /jackdaw broker readmit 1,1 partition\(s\) would fall/);
+  assert.match(report([{ isr: [2, 3] }], {}, sideline).reasons.join(), /jackdaw broker readmit 1`,1 partition\(s\) would fall/);
   assert.equal(report([{ isr: [2, 3, 4], replicas: [1, 2, 3, 4] }], {}, sideline).isOk, true);
 });

@@ -1,7 +1,8 @@
 /** Tells a hung disk from a busy one, from a broker's reports of how long its disks have made no progress. */
 import type { Clock, Timers } from '@jackdaw/base';
+import { hungDiskMs } from '@jackdaw/metadata';
 import { sleepUnlessAborted } from '../sleep.ts';
-import type { SickBroker } from './sick-brokers.ts';
+import type { SickBroker } from '../admin/sick-brokers.ts';
 
 export interface DiskStall {
   /** Empty if nothing is pending, or if the user may not see the path. */
@@ -9,8 +10,6 @@ export interface DiskStall {
   readonly stalledMs: number;
 }
 
-/** A disk that completes no operation for this long counts as hung. */
-export const hungDiskMs = 2_000;
 const firstPollDelayMs = 20;
 const maxPollDelayMs = 250;
 

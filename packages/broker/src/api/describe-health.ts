@@ -1,0 +1,40 @@
+/**
+ * DescribeHealth v0, which is Jackdaw-specific: this broker's health report. Any client may ask which broker it has reached. The
+ * rest needs DESCRIBE on the cluster, and a topic is named only to a user who may describe it.
+ */
+import { apis, clusterResourceName, ErrorCode, type DescribeHealthResponse } from '@jackdaw/protocol';
+import { to } from '../core/security/access-guard.ts';
+import { defineHandler } from './dispatch/handler.ts';
+import { describeCluster } from './shared/authorized-operations.ts';
+
+const describeTopic = to('DESCRIBE', 'TOPIC');
+
+const empty: DescribeHealthResponse = {
+  throttleTimeMs: 0,
+  errorCode: ErrorCode.NONE,
+  clusterId: '',
+  nodeId: -1,
+  appliedIndex: -1,
+  isAuthorized: false,
+  directories: [],
+  slowestLogDir: '',
+  fsyncMs: 0,
+  loopBusyPercent: 0,
+  laggingReplicas: [],
+  symptoms: [],
+  peers: [],
+  sharedAddresses: [],
+};
+
+export const describeHealthHandler = defineHandler({
+  api: apis.describeHealth,
+  access: ({ checkedByHandler }) => checkedByHandler(describeCluster, describeTopic),
+  handle: async (broker, { wantsAddressCheck }, { access }) => {
+    if (!access.wouldAllow(describeCluster, clusterResourceName)) {
+      return { ...empty, clusterId: broker.clusterId(), nodeId: broker.nodeId };
+    }
+    const addresses = wantsAddressCheck ? await broker.health().checkAddresses() : {};
+    return { ...empty, ...broker.health().report((topic) => access.wouldAllow(describeTopic, topic)), ...addresses };
+  },
+  errorResponse: (_request, { errorCode }) => ({ ...empty, errorCode }),
+});

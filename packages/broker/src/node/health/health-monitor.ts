@@ -1,0 +1,110 @@
+/**
+ * This node's source of health facts: its own report, and a survey of the cluster. A survey runs only when /health/settled, the
+ * console or a scrape needs one.
+ */
+import { surveyHealth, type HealthSurvey, type NodeReport } from '@jackdaw/client';
+import type { LogManager } from '@jackdaw/log';
+import type { SicknessWatch } from '../sickness-watch.ts';
+import { checkAddresses, type AddressCheck } from './address-check.ts';
+import { peerSource, runningNodes, type PeerSourceParts } from './peer-source.ts';
+import type { RequestOutcomes } from './request-outcomes.ts';
+
+export interface HealthMonitorParts extends PeerSourceParts {
+  readonly logManager: LogManager;
+  readonly sickness: SicknessWatch;
+  readonly outcomes: RequestOutcomes;
+}
+
+export class HealthMonitor {
+  readonly #parts: HealthMonitorParts;
+  #running: Promise<HealthSurvey> | null = null;
+  #latest: { readonly survey: HealthSurvey; readonly atMs: number } | null = null;
+  #addressCheck: Promise<AddressCheck> | null = null;
+
+  constructor(parts: HealthMonitorParts) {
+    this.#parts = parts;
+  }
+
+  /** Names only the topics that `mayName` accepts. */
+  report(mayName: (topic: string) => boolean = () => false): NodeReport {
+    const { environment, core, services, sickness, outcomes } = this.#parts;
+    const { slowestLogDir, fsyncMs, laggingReplicas } = sickness.latest;
+    return {
+      clusterId: services.clusterId(),
+      nodeId: environment.config.nodeId,
+      appliedIndex: core.metadata.image.appliedIndex,
+      isAuthorized: true,
+      directories: this.#directories(),
+      slowestLogDir,
+      fsyncMs,
+      loopBusyPercent: Math.round(100 * sickness.loopBusyShare),
+      laggingReplicas: laggingReplicas.map(({ brokerId, lagMs }) => ({ brokerId, lagMs })),
+      symptoms: outcomes.symptoms.map((symptom) => ({ ...symptom, topics: symptom.topics.filter(mayName) })),
+      peers: [],
+      sharedAddresses: [],
+    };
+  }
+
+  /** Concurrent calls share one check. */
+  checkAddresses(): Promise<AddressCheck> {
+    return (this.#addressCheck ??= checkAddresses(this.#parts).finally(() => (this.#addressCheck = null)));
+  }
+
+  /** Concurrent calls share one survey. */
+  survey(): Promise<HealthSurvey> {
+    return (this.#running ??= this.#survey().finally(() => (this.#running = null)));
+  }
+
+  /** Returns the last survey, or null if none has finished within `maxAgeMs`. */
+  latest(maxAgeMs: number): HealthSurvey | null {
+    const latest = this.#latest;
+    return latest !== null && this.#nowMs() - latest.atMs <= maxAgeMs ? latest.survey : null;
+  }
+
+  /** Returns a survey of this node alone, which needs no requests. */
+  surveyLocally(): HealthSurvey {
+    const { core, services, environment } = this.#parts;
+    const { nodeId } = environment.config;
+    return {
+      members: { clusterId: services.clusterId(), brokers: [] },
+      reliableNodes: [],
+      hasController: core.quorum.softState.leaderId !== null,
+      quorum: null,
+      sickBrokers: [],
+      silentNodes: [],
+      unreachableBrokers: [],
+      staleNodes: [],
+      offlineControllers: null,
+      reports: new Map([[nodeId, this.report()]]),
+    };
+  }
+
+  async #survey(): Promise<HealthSurvey> {
+    const source = peerSource(this.#parts, () => this.report());
+    try {
+      const survey = await surveyHealth(source, [
+        ...new Set([this.#parts.environment.config.nodeId, ...runningNodes(this.#parts.core)]),
+      ]);
+      this.#latest = { survey, atMs: this.#nowMs() };
+      return survey;
+    } finally {
+      source.close();
+    }
+  }
+
+  #directories(): NodeReport['directories'] {
+    const { logManager, sickness } = this.#parts;
+    const failed = new Set(logManager.failed.map(({ path }) => path));
+    const unknown = { isFull: false, totalBytes: -1, freeBytes: -1 };
+    const paths = new Set([...logManager.directories.map(({ path }) => path), ...failed]);
+    return [...paths].map((path) => ({
+      path,
+      isFailed: failed.has(path),
+      ...((!failed.has(path) && sickness.spaceOf(path)) || unknown),
+    }));
+  }
+
+  #nowMs(): number {
+    return this.#parts.environment.platform.clock.monotonicMs();
+  }
+}

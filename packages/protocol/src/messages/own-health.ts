@@ -1,0 +1,64 @@
+/** DescribeHealth, which is Jackdaw-specific: one node's identity, the state of its disks, and what its clients experience. */
+import { api } from '../api.ts';
+import type { Body } from '../schema.ts';
+import { array, boolean, int16, int32, int64, message, string } from '../schema.ts';
+
+const key = 20_051;
+
+export const describeHealthRequest = message(
+  { name: 'DescribeHealthRequest', key, versions: [0, 0], flexibleFrom: 0 },
+  {
+    /** Asks the broker to connect to the other nodes' replication addresses, and to fill in `peers` and `sharedAddresses`. */
+    wantsAddressCheck: boolean,
+  },
+);
+
+export const describeHealthResponse = message(
+  { name: 'DescribeHealthResponse', key, versions: [0, 0], flexibleFrom: 0 },
+  {
+    throttleTimeMs: int32,
+    errorCode: int16,
+    clusterId: string,
+    nodeId: int32,
+    /** The index of the last metadata entry that the node has applied. */
+    appliedIndex: int64,
+    /** False if the user may not describe the cluster. All later fields are then empty. */
+    isAuthorized: boolean,
+    /** The sizes are −1 if they are unknown. */
+    directories: array({ path: string, isFailed: boolean, isFull: boolean, totalBytes: int64, freeBytes: int64 }),
+    /** The log directory with the slowest fsyncs in the last seconds, and their median time. */
+    slowestLogDir: string,
+    fsyncMs: int32,
+    loopBusyPercent: int16,
+    /** The brokers that store this leader's writes later than the other replicas do. */
+    laggingReplicas: array({ brokerId: int32, lagMs: int32 }),
+    /** The kinds of request that have been failing or slow for a sustained time. */
+    symptoms: array({
+      /** `write`, `read`, `commit` or `coordinator`. A newer release may add more. */
+      operation: string,
+      /** The latest error, or NONE if the requests succeed but are slow. */
+      errorCode: int16,
+      /** True if no client could have brought about the error. */
+      isBrokerFault: boolean,
+      sinceMs: int64,
+      /** The typical duration of the slow requests. */
+      durationMs: int32,
+      /** A clause with the cause, if the broker knows it. It names no user's topic. */
+      cause: string,
+      /** A few of the affected topics, of those that the user may describe. */
+      topics: array(string),
+    }),
+    peers: array({
+      nodeId: int32,
+      address: string,
+      /** The node that responded at that address, or −1 if none did. */
+      responderId: int32,
+      isOtherCluster: boolean,
+    }),
+    /** The client addresses that a running broker with a higher id advertises too. */
+    sharedAddresses: array({ nodeId: int32, listener: string, address: string }),
+  },
+);
+export type DescribeHealthResponse = Body<typeof describeHealthResponse>;
+
+export const describeHealthApi = api({ name: 'DescribeHealth', key }, [describeHealthRequest, describeHealthResponse]);
