@@ -18,6 +18,7 @@ export interface ProgramOptions {
   readonly slack: number;
   readonly expectsLoss: boolean;
   readonly keepsFiles: boolean;
+  readonly watchesHealth: boolean;
   /** The file to which the measurements are written as JSON. */
   readonly json: string | undefined;
   readonly row: RowOptions;
@@ -36,6 +37,7 @@ export const usage = `npm run faults -- [options]
   --partitions 6       of the topic that the load is on
   --slack 1            the limits are multiplied by it
   --expect loss        a run without a broken promise is the failure
+  --health             holds each fault until cluster health reports it, for at most 25 s, and prints the findings
   --json FILE          the figures
   --keep               the brokers' files and the history, of runs that pass as well`;
 
@@ -56,6 +58,7 @@ export function readOptions(args: readonly string[]): ProgramOptions {
       slack: { type: 'string', default: '1' },
       expect: { type: 'string', default: 'no loss' },
       json: { type: 'string' },
+      health: { type: 'boolean', default: false },
       keep: { type: 'boolean', default: false },
     },
   });
@@ -71,6 +74,7 @@ export function readOptions(args: readonly string[]): ProgramOptions {
     expectsLoss: values.expect === 'loss',
     json: values.json,
     keepsFiles: values.keep,
+    watchesHealth: values.health,
     row: {
       side: sideOf(values.side),
       brokers: numberOf('brokers', values.brokers, { least: 3, most: 5 }),

@@ -8,6 +8,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Prng } from '@jackdaw/base';
 import { runFaults, steadyLoad, waitForIsrFull, type FaultRun, type Judgement } from './fault-run.ts';
+import { HealthWatch } from './health-watch.ts';
 import { percentile } from './recorder.ts';
 import type { FaultRow, Metrics, Limit, PreparedRow, RowOptions, ActiveFaultHandle } from './row.ts';
 import type { Side } from './sides/side.ts';
@@ -24,6 +25,8 @@ export interface RunRowOptions {
   readonly expectsLoss: boolean;
   /** Keeps the brokers' files even if the run passes. */
   readonly keepsFiles: boolean;
+  /** Holds each fault until `cluster health` reports it, and requires the findings to clear after the cure. */
+  readonly watchesHealth?: boolean;
   readonly print: (line: string) => void;
 }
 
@@ -73,7 +76,8 @@ async function runPrepared(row: FaultRow, prepared: PreparedRow, options: RunRow
     { seed, cluster, partitions: options.partitions, keepsFiles: options.keepsFiles },
     async (run) => {
       for (; cycles < options.cycles; cycles++) {
-        const { text, figures: measured } = await oneCycle(run, prepared, prng);
+        const health = options.watchesHealth === true ? new HealthWatch(run.cluster) : null;
+        const { text, figures: measured } = await oneCycle(run, prepared, prng, health).finally(() => health?.stop());
         for (const [name, value] of Object.entries(measured)) figures.set(name, [...(figures.get(name) ?? []), value]);
         const numbers = Object.entries(measured).map(([name, value]) => formatFigure(name, value));
         const progress = `${row.name} ${cycles + 1}/${options.cycles}`;
@@ -90,10 +94,11 @@ async function runPrepared(row: FaultRow, prepared: PreparedRow, options: RunRow
   return { row, verdict, problems: failures, cycles, figures, counts: judgement.counts, broken: judgement.broken };
 }
 
-export async function oneCycle(
+async function oneCycle(
   run: FaultRun,
   row: PreparedRow,
   prng: Prng,
+  health: HealthWatch | null,
 ): Promise<{ readonly text: string; readonly figures: Metrics }> {
   const { recorder, workload } = run;
   const [holdLow, holdHigh] = row.holdMs ?? [0, 0];
@@ -102,6 +107,7 @@ export async function oneCycle(
   const struck = await row.inject(run, prng);
   const seen = await watched(run, row, struck);
   if (row.whileActive === undefined) await sleep(prng.between(holdLow, holdHigh));
+  await health?.whenNoticed();
   await struck.heal();
   const healedMs = performance.now();
   const recoveryMs = row.recoveryMs ?? defaultRecoveryMs;
@@ -111,10 +117,19 @@ export async function oneCycle(
   const fullMs = performance.now() - healedMs;
   await steadyLoad(run, recoveryMs);
   const gap = meter.stop();
+  const noticed = await health?.finish(healedMs);
   const afterwards = await row.afterwards?.(run, struck);
-  const figures = { gapMs: gap?.ms ?? Number.NaN, fullMs, failed: recorder.failed - failedBefore, ...seen, ...afterwards };
+  const figures = {
+    gapMs: gap?.ms ?? Number.NaN,
+    fullMs,
+    failed: recorder.failed - failedBefore,
+    ...seen,
+    ...noticed,
+    ...afterwards,
+  };
   const where = gap === undefined ? '' : `; longest gap in ${gap.key} until ${gap.endedAt.toISOString().slice(11, -1)}`;
-  return { text: `${struck.text}${where}`, figures };
+  const findings = health === null ? '' : `; health: ${[...health.kinds].join(' ') || 'no finding'}`;
+  return { text: `${struck.text}${where}${findings}`, figures };
 }
 
 /**
