@@ -51,6 +51,7 @@ export interface FeatureDependencies extends Pick<
 > {
   readonly environment: NodeEnvironment;
   readonly coordinators: Coordinators;
+  readonly expectedBrokers: () => number;
   /** Returns a controller client whose changes are recorded in the audit trail. */
   readonly controllerAs: (actor: AuditActor) => AuditedController;
   /** The queue that lets only one large batch be decompressed at a time. */
@@ -102,7 +103,8 @@ export function createFeatures(dependencies: FeatureDependencies): BrokerFeature
   };
 }
 
-function createAudit({ environment, image, peers, topicCreation, controllerAs }: FeatureDependencies): AuditService {
+function createAudit(dependencies: FeatureDependencies): AuditService {
+  const { environment, image, expectedBrokers, peers, topicCreation, controllerAs } = dependencies;
   const { config, platform, audit, log } = environment;
   return new AuditService({
     isTopicEnabled: config.view.boolean('jackdaw.audit.topic.enable'),
@@ -110,6 +112,7 @@ function createAudit({ environment, image, peers, topicCreation, controllerAs }:
     topic: new AuditTopic({
       config,
       image,
+      expectedBrokers,
       peers,
       controller: () => controllerAs({ principal: `Broker:${config.nodeId}` }),
       createTopic: (topic) => topicCreation.createAs(topic),
@@ -315,6 +318,7 @@ function createRegistry(dependencies: FeatureDependencies): RegistryService {
     access,
     audit: environment.audit,
     groups: coordinators.groups,
+    expectedBrokers: dependencies.expectedBrokers,
     createTopic: (topic) => topicCreation.createAs(topic),
     onError: (error) => log.error(error, 'a request to the schema registry failed'),
   });

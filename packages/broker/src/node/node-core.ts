@@ -13,6 +13,7 @@ import { ControllerDriver } from '../core/quorum/controller-driver.ts';
 import { describeDivergence } from '../core/quorum/divergence.ts';
 import { ControllerService } from '../core/quorum/controller-service.ts';
 import { describeQuorum } from '../core/quorum/describe-quorum.ts';
+import { ExpectedBrokers } from '../core/quorum/expected-brokers.ts';
 import { MetadataState } from '../core/quorum/metadata-state.ts';
 import {
   describeWaitForMetadata,
@@ -103,6 +104,7 @@ export class NodeCore {
   readonly silentPeers = new Map<NodeId, number>();
   readonly metadata = new MetadataState();
   readonly members: QuorumMembers;
+  readonly expectedBrokers: ExpectedBrokers;
   readonly quorum: QuorumDriver;
   readonly transport: RaftTransport;
   readonly unreachedVoters: UnreachedVoters;
@@ -120,6 +122,12 @@ export class NodeCore {
     this.#logVerification = logVerification;
     this.#options = options;
     this.members = this.#createMembers();
+    this.expectedBrokers = new ExpectedBrokers({
+      config: options.config,
+      image: () => this.metadata.image,
+      members: this.members,
+      ping: (address) => this.#ping(address),
+    });
     const prng = new Prng(options.seed);
     this.controllerDriver = this.#createControllerDriver(prng, minProducerId);
     this.quorum = this.#createQuorum(store, prng);
@@ -259,6 +267,7 @@ export class NodeCore {
       }),
       introduction: () => ({
         isController: config.roles.controller,
+        isControllerOnly: !config.roles.broker,
         directoryId: this.quorum.status.directoryId,
         logDirectoryIds: [...this.#options.logDirectoryIds],
         quorum: this.#quorumView(),
@@ -325,6 +334,7 @@ export class NodeCore {
         this.members.onReached(peer, address);
         this.unreachedVoters.onReached(peer);
         this.quorum.onPeerReached(peer);
+        if (config.roles.broker) void this.expectedBrokers.learnRoleOf(peer);
       },
       onNotReached: (voter) => {
         const list = this.members.areInLog ? 'the quorum' : 'controller.quorum.voters';

@@ -303,8 +303,10 @@ export class NodeParts {
     const security = this.#newSecurity(services);
     const producerIds = new ProducerIds(services);
     const controllerAs = (actor: AuditActor): AuditedController => auditedController(this.services, actor);
+    const expectedBrokers = (): number => core.expectedBrokers.count();
     const topicCreation = new TopicCreation(
       services,
+      expectedBrokers,
       (topic, reason) =>
         log.warnRateLimited(
           { topic },
@@ -317,6 +319,7 @@ export class NodeParts {
       environment,
       coordinators,
       image,
+      expectedBrokers,
       controllerAs,
       whenApplied: (index) => core.metadata.whenApplied(index),
       replicas,

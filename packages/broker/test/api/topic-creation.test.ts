@@ -25,7 +25,7 @@ function brokerWith(settings: Record<string, number | boolean>, code: number | n
   };
   const services = {
     image: () => world.image,
-    config: { view, voters: [] },
+    config: { view },
     clock: { monotonicMs: () => 0 },
     scheduler: { defer: setImmediate },
     recentlyFenced: { listedFor: () => [] },
@@ -44,7 +44,13 @@ function brokerWith(settings: Record<string, number | boolean>, code: number | n
       },
     },
   } as unknown as BrokerServices;
-  const broker = { ...services, topicCreation: new TopicCreation(() => services) };
+  const broker = {
+    ...services,
+    topicCreation: new TopicCreation(
+      () => services,
+      () => 1,
+    ),
+  };
   return { broker, world };
 }
 
@@ -107,6 +113,7 @@ test('a failure to create an internal topic is reported with its reason', async 
   const rejected: string[][] = [];
   const creation = new TopicCreation(
     () => broker,
+    () => 1,
     (...why) => rejected.push(why),
   );
   await creation.create(['__consumer_offsets', 'orders']);

@@ -62,6 +62,7 @@ export interface CreationOptions {
 
 export class TopicCreation {
   readonly #broker: () => TopicCreator;
+  readonly #expectedBrokers: () => number;
   readonly #onRejected: (internalTopic: string, reason: string) => void;
   readonly #controllerAs: (actor: AuditActor) => Pick<ControllerClient, 'call'>;
   readonly #pending = new Map<string, Promise<void>>();
@@ -72,11 +73,13 @@ export class TopicCreation {
   /** `onRejected` reports why an internal topic could not be created. Clients only see COORDINATOR_NOT_AVAILABLE. */
   constructor(
     broker: () => TopicCreator,
+    expectedBrokers: () => number,
     onRejected: (internalTopic: string, reason: string) => void = () => undefined,
     controllerAs: (actor: AuditActor) => Pick<ControllerClient, 'call'> = () => broker().controller,
   ) {
     this.#controllerAs = controllerAs;
     this.#broker = broker;
+    this.#expectedBrokers = expectedBrokers;
     this.#onRejected = onRejected;
   }
 
@@ -98,7 +101,7 @@ export class TopicCreation {
       if (name === auditTopic && this.#broker().config.view.boolean('jackdaw.audit.topic.enable')) continue;
       const coordinator = coordinatorTopicNamed(name);
       if (coordinator === undefined) userTopics.push(name);
-      else this.#start([newInternalTopic(this.#broker(), coordinator)], {}, 0);
+      else this.#start([newInternalTopic(this.#broker(), coordinator, this.#expectedBrokers())], {}, 0);
     }
     this.#startUserTopics(userTopics, options);
     const creations = new Set(names.flatMap((name) => this.#pending.get(name) ?? []));
@@ -212,13 +215,13 @@ function hasLeaders(image: MetadataImage, name: string): boolean {
   return true;
 }
 
-function newInternalTopic(broker: TopicCreator, coordinator: CoordinatorTopic): NewTopic {
-  const { view, voters } = broker.config;
+function newInternalTopic(broker: TopicCreator, coordinator: CoordinatorTopic, expectedBrokers: number): NewTopic {
+  const { view } = broker.config;
   const { name, settings, compressionType, cleanup } = coordinator;
   const overrides = broker.image().overridesOf(configResourceTypes.broker, '');
   const configuredFactor = Number(overrides.get(settings.replicationFactor) ?? view.number(settings.replicationFactor));
   // Cap the replication factor at the cluster size, or a small cluster could never create the topic.
-  const replicationFactor = Math.min(configuredFactor, Math.max(voters.length, broker.image().brokers.size));
+  const replicationFactor = Math.min(configuredFactor, expectedBrokers);
   return {
     name,
     numPartitions: view.number(settings.numPartitions),

@@ -54,7 +54,10 @@ export interface ControllerServiceOptions {
   /** Handles voter changes. Used only while this node is the leader. */
   readonly voterRequests: VoterRequests;
   /** Returns this node's identity and its view of the quorum, for ping responses. */
-  readonly introduction: () => Pick<PingResponseMessage, 'isController' | 'directoryId' | 'logDirectoryIds'> & {
+  readonly introduction: () => Pick<
+    PingResponseMessage,
+    'isController' | 'isControllerOnly' | 'directoryId' | 'logDirectoryIds'
+  > & {
     quorum: QuorumView | null;
   };
   /** The brokers that hold a lease: registered and not fenced. */

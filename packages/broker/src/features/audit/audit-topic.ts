@@ -10,6 +10,7 @@ import type { AuditedController } from './audited-call.ts';
 export interface AuditTopicOptions {
   readonly config: BrokerConfig;
   readonly image: () => MetadataImage;
+  readonly expectedBrokers: () => number;
   readonly peers: Pick<PeerClient, 'call'>;
   readonly controller: () => AuditedController;
   /** Resolves to null, or to the reason for a failure. */
@@ -56,18 +57,17 @@ export class AuditTopic {
   }
 
   async create(): Promise<void> {
-    const { image, config, createTopic } = this.#options;
+    const { image, config, expectedBrokers, createTopic } = this.#options;
     if (!supportsTopicConfig(image(), auditTrailKey)) {
       throw new Error('older brokers would not protect it; upgrade all of them, then run jackdaw cluster features upgrade');
     }
     if (image().topicByName(auditTopic) !== null) {
       throw new Error('a client has created an ordinary topic with that name; copy its records if you need them, and delete it');
     }
-    const brokers = Math.max(config.voters.length, image().brokers.size);
     const failure = await createTopic({
       name: auditTopic,
       numPartitions: 1,
-      replicationFactor: Math.min(config.view.number('offsets.topic.replication.factor'), brokers),
+      replicationFactor: Math.min(config.view.number('offsets.topic.replication.factor'), expectedBrokers()),
       assignments: [],
       configs: Object.entries({ ...fixedConfigs, 'retention.ms': this.#retentionMs }).map(([name, value]) => ({ name, value })),
     });

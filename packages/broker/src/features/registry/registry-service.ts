@@ -24,11 +24,13 @@ import { registryFamilies } from './registry-metrics.ts';
 import { checkSchemas } from './schema-check.ts';
 import { SchemaTopic, type SchemaTopicOptions } from './schema-topic.ts';
 import { callerOf, type RegistryUser } from './subject-permissions.ts';
+import type { BrokerConfig } from '../../runtime/config/broker-config.ts';
 import type { AuditTrail } from '../../core/security/audit-trail.ts';
 import { fromForwarded, principalText } from '../../core/security/principal.ts';
 
 export interface RegistryServiceOptions extends EventLoop, SchemaTopicOptions {
   readonly nodeId: NodeId;
+  readonly config: BrokerConfig;
   readonly clock: EventLoop['clock'];
   readonly timers: Timers;
   readonly image: () => MetadataImage;

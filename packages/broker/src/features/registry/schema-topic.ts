@@ -12,7 +12,6 @@ import {
   type ReadSchemaLogResponseDraft,
 } from '@jackdaw/protocol';
 import type { PartitionFollower, PartitionLeader } from '@jackdaw/replication';
-import type { BrokerConfig } from '../../runtime/config/broker-config.ts';
 import type { Partition } from '../../core/replica/partition.ts';
 import type { ReplicaManager } from '../../core/replica/replica-manager.ts';
 import { readOnlyText, type TopicConfigs } from '../../core/replica/topic-configs.ts';
@@ -24,10 +23,10 @@ type NewTopic = CreateTopicsRequestDraft['topics'][number];
 
 export interface SchemaTopicOptions {
   readonly nodeId: NodeId;
-  readonly config: BrokerConfig;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly image: () => MetadataImage;
+  readonly expectedBrokers: () => number;
   readonly replicas: ReplicaManager;
   readonly topicConfigs: TopicConfigs;
   /** Resolves with null once the topic exists and has a leader, or with the reason for the failure. */
@@ -83,9 +82,8 @@ export class SchemaTopic {
 
   /** Creates the topic with up to three replicas. Resolves with the reason if that fails. */
   create(): Promise<string | null> {
-    const { config, image, createTopic } = this.#options;
-    const brokers = Math.max(config.voters.length, image().brokers.size);
-    const replicationFactor = Math.min(targetReplicationFactor, brokers);
+    const { expectedBrokers, createTopic } = this.#options;
+    const replicationFactor = Math.min(targetReplicationFactor, expectedBrokers());
     return createTopic({
       name: schemasTopic,
       numPartitions: 1,

@@ -36,6 +36,8 @@ export interface PingResponseMessage {
   /** Absent in responses from release 0.1.0. */
   features?: { name: string; minSupportedVersion: number; maxSupportedVersion: number }[];
   isController?: boolean;
+  /** Absent in responses from releases before 0.7.0. */
+  isControllerOnly?: boolean;
   /** The id of the directory that stores the node's vote. */
   directoryId?: string;
   /** The directory ids in the meta.properties files. Kafka's tools identify a controller by one of them. */
