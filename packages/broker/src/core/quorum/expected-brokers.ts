@@ -54,6 +54,6 @@ export class ExpectedBrokers {
   #explicitFactor(): number {
     const { view } = this.#options.config;
     const keys = ['default.replication.factor', 'offsets.topic.replication.factor'] as const;
-    return Math.max(1, ...keys.filter((key) => view.isSet(key)).map((key) => view.number(key)));
+    return keys.reduce((factor, key) => (view.isSet(key) ? Math.max(factor, view.number(key)) : factor), 1);
   }
 }
