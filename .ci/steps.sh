@@ -99,6 +99,7 @@ turn 6/8 step "responses compared with Kafka's, with ACLs" 12 program dist/test/
 turn 2/4 step "scripts compared with Kafka's" 30 program dist/test/peer/scripts/main.js
 turn 3/4 step "migration from a running Kafka" 8 program dist/test/peer/mirror/main.js
 turn 4/4 step "migration of Streams and Connect from a secured Kafka" 12 program dist/test/peer/mirror/secured.js
+turn 2/4 step "the way back to Kafka" 6 program dist/test/peer/mirror/way-back.js
 turn 1/4 step "tiered storage compared with Kafka's" 8 program dist/test/peer/tier.js
 turn 3/4 step "queues on a running Kafka" 6 program dist/test/peer/queue.js
 step "message definitions and assignors compared with Kafka's" 4 node scripts/run-tests.mjs kafka-definitions peer/assignors

@@ -7,7 +7,7 @@ import { nodeCodecs } from '@jackdaw/broker';
 import { Cluster, commitOffsets, Consumer, createTopics, fetchOffsets, KafkaError, Producer } from '@jackdaw/client';
 import { untilWith } from '@jackdaw/harness';
 import { startCluster } from '@jackdaw/testing';
-import { blocksOf, pages } from '../../../docs/manual.ts';
+import { wayBackProperties } from '../../../docs/mirror-maker.ts';
 import { bootstrap, prefix, tryFeatures } from './driver-support.ts';
 import { Worker } from './worker.ts';
 
@@ -17,19 +17,19 @@ const target = await startCluster({ brokers: 3 });
 const source = await Cluster.connect({ bootstrapServers: bootstrap.join(','), clientId: 'matrix', codecs: nodeCodecs });
 const topic = `${prefix}-mirrored`;
 const mirror = new Worker('org.apache.kafka.connect.mirror.MirrorMaker', {
-  ...propertiesOfTheManual(),
-  'kafka.bootstrap.servers': bootstrap.join(','),
-  'jackdaw.bootstrap.servers': target.bootstrapServers,
+  ...wayBackProperties(),
+  'jackdaw.bootstrap.servers': bootstrap.join(','),
+  'kafka.bootstrap.servers': target.bootstrapServers,
   // Mirror only this driver's topics and groups, because other tests share the cluster.
-  'kafka->jackdaw.topics': `${prefix}.*`,
-  'kafka->jackdaw.groups': `${prefix}.*`,
+  'jackdaw->kafka.topics': `${prefix}.*`,
+  'jackdaw->kafka.groups': `${prefix}.*`,
   // Shorten the sync intervals, which default to minutes.
-  'kafka->jackdaw.offset.lag.max': '0',
+  'jackdaw->kafka.offset.lag.max': '0',
   'sync.group.offsets.interval.seconds': '1',
   'emit.checkpoints.interval.seconds': '1',
   'refresh.topics.interval.seconds': '2',
   'refresh.groups.interval.seconds': '2',
-  'jackdaw.offset.flush.interval.ms': '500',
+  'kafka.offset.flush.interval.ms': '500',
 });
 
 await tryFeatures({
@@ -56,11 +56,6 @@ await tryFeatures({
 });
 await mirror.kill();
 process.exit(0);
-
-function propertiesOfTheManual(): Record<string, string> {
-  const text = pages.flatMap(blocksOf).find((block) => block.text.startsWith('# mirror.properties'))?.text ?? '';
-  return Object.fromEntries([...text.matchAll(/^([^#\s]+) = (.*)$/gm)].map(([, name = '', value = '']) => [name, value]));
-}
 
 async function produce(values: readonly string[]): Promise<void> {
   const producer = new Producer(source);
