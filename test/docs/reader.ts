@@ -125,7 +125,10 @@ function files(port: number): readonly (readonly [string, string])[] {
     ['server.properties', configuration(1)],
     ['broker-1.properties', configuration(1)],
     ['broker-2.properties', configuration(2)],
-    ['broker-4.properties', joining.replace('host-4:9092', `localhost:${port + 13}`)],
+    [
+      'broker-4.properties',
+      joining.replace('host-4:9092', `localhost:${port + 13}`).replace('host-4:9192', `localhost:${port + 14}`),
+    ],
     ['admin.txt', 'a password of a test\n'],
     ['alice.txt', 'a password of a test\n'],
     ['order.avsc', '{"type":"record","name":"Order","fields":[{"name":"id","type":"string"}]}\n'],

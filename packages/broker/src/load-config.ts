@@ -26,6 +26,7 @@ import { withStandardNames } from './runtime/config/image-variables.ts';
 import { networkConfig } from './runtime/config/network-config.ts';
 import { applyStoreAliases, storeSettingsOf } from './runtime/config/store-config.ts';
 import { applyZooKeeperSettings } from './runtime/config/zookeeper-settings.ts';
+import { withCertifiedHost } from './core/security/certified-host.ts';
 import { checkSecurity } from './core/security/security-checks.ts';
 
 export interface LoadOptions extends GivenOptions {
@@ -71,8 +72,11 @@ export function loadConfig(options: LoadOptions): LoadedConfig {
   if (cordon !== null) diagnostics.error(cordonedKey, cordon);
   const store = storeSettingsOf(view, options.env, diagnostics);
   const backup = roles.broker ? backupSettingsOf(view, store, diagnostics) : null;
-  const network = networkConfig({ view, nodeId, roles, hostname, diagnostics });
-  if (network !== null && options.skipsSecurityChecks !== true) checkSecurity(view, network, diagnostics);
+  let network = networkConfig({ view, nodeId, roles, hostname, diagnostics });
+  if (network !== null && options.skipsSecurityChecks !== true) {
+    network = withCertifiedHost(view, nodeId, network);
+    checkSecurity(view, network, diagnostics);
+  }
   if (network === null || diagnostics.errors.length > 0) return failed(diagnostics.errors);
   warnAboutRiskySettings(view, network, diagnostics);
   const metadataLogDir = resolve(view.string('metadata.log.dir') ?? logDirs[0] ?? '.');

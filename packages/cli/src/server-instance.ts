@@ -32,8 +32,9 @@ export function unitSettings(config: BrokerConfig, instance: number): Map<string
   // them would only make it easier to lose the majority.
   settings.set('controller.quorum.auto.join.enable', 'false');
   // Advertise the same hosts as the first broker. Other machines know this machine by the host in its voter address, which may
-  // differ from its host name.
-  const advertised = [...config.listeners, config.controllerListener].flatMap(({ name, advertised: address }) =>
+  // differ from its host name. If the cluster may choose a fallback host for the first broker, it does so for the others too.
+  const listeners = config.fallbackHosts.length > 0 ? config.listeners : [...config.listeners, config.controllerListener];
+  const advertised = listeners.flatMap(({ name, advertised: address }) =>
     address === null ? [] : [addressOf(name, address.host, shifted(address.port, shift))],
   );
   settings.set('advertised.listeners', advertised.join(','));

@@ -5,6 +5,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { loadConfig } from '@jackdaw/broker';
 import { parsePropertiesFile } from '@jackdaw/client/security';
 import { jackdaw } from './jackdaw-process.ts';
 
@@ -40,4 +41,19 @@ test('a certificate is issued as PEM and properties files, and renewed in place 
     [],
   );
   assert.match((await issue('bob', '--renew')).stderr, /cannot renew .*bob\.pem: file not found/);
+});
+
+test('a generated broker that is no voter replicates at a host that its certificate names', async (context) => {
+  const directory = mkdtempSync(join(tmpdir(), 'jackdaw-issue-'));
+  context.after(() => rmSync(directory, { recursive: true }));
+  const hosts = ['--host', 'kafka1.example', '--host', 'kafka2.example'];
+  assert.equal((await jackdaw(['security', 'init', ...hosts, '--dir', directory])).code, 0);
+  const replicationHostOf = (hostname: string, ...sets: string[]): string | undefined => {
+    const loaded = loadConfig({ env: {}, file: join(directory, 'broker-2.properties'), hostname, sets });
+    assert.ok(loaded.ok, loaded.ok ? '' : loaded.errors.join('\n'));
+    return loaded.config.controllerListener.advertised?.host;
+  };
+  assert.equal(replicationHostOf('image-4711'), 'kafka2.example');
+  assert.equal(replicationHostOf('kafka2.example', 'advertised.listeners=SASL_SSL://public.example:9092'), 'kafka2.example');
+  assert.equal(replicationHostOf('image-4711', 'ssl.endpoint.identification.algorithm='), 'image-4711');
 });

@@ -112,3 +112,13 @@ test("a unit's additional brokers advertise the hosts of the first, and do not b
     [true, false],
   );
 });
+
+test("a joining unit's additional brokers have the fallback hosts of the first", () => {
+  const config = unitConfigOf(
+    2,
+    'listeners=PLAINTEXT://:9092,CONTROLLER://:9192',
+    'advertised.listeners=PLAINTEXT://kafka4.example:9092',
+    'controller.quorum.bootstrap.servers=kafka1.example:9192',
+  );
+  assert.deepEqual([config.fallbackHosts, config.controllerListener.advertised?.port], [['kafka4.example'], 9202]);
+});

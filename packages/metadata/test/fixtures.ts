@@ -33,6 +33,7 @@ export function registrationBody(brokerId: number, fields: Partial<BrokerRegistr
     logDirs: [testUuid('D', brokerId)],
     previousBrokerEpoch: -1,
     wholeSinceIncarnationIds: [],
+    fallbackHosts: [],
     ...fields,
   };
 }

@@ -28,6 +28,7 @@ import {
 import { QuorumDriver } from '../core/quorum/quorum-driver.ts';
 import { QuorumMembers } from '../core/quorum/quorum-members.ts';
 import { loadProducerIdFloor } from '../core/quorum/producer-id-floor.ts';
+import { withReachableHost } from '../core/quorum/reachable-host.ts';
 import { RaftStore } from '../core/quorum/raft-store.ts';
 import { latestStoredVoters } from '../core/quorum/stored-image.ts';
 import { RaftTransport } from '../core/quorum/raft-transport.ts';
@@ -84,7 +85,7 @@ export interface ControllerCounts {
   uncleanLeaderElections: number;
 }
 
-/** The timeout for a new voter to identify itself. */
+/** The timeout for a node to identify itself. */
 const introductionTimeoutMs = 2_000;
 
 interface OpenedDatabase {
@@ -112,7 +113,7 @@ export class NodeCore {
   readonly controllerService: ControllerService;
   readonly #options: NodeCoreOptions;
   readonly #logVerification: LogVerification;
-  /** The address at which other nodes reach this one. Null until the port is bound. */
+  /** The advertised address from the configuration. Null until the port is bound. */
   #endpoint: VoterEndpoint | null = null;
   /** When the last known quorum leader was lost. Null while there is a leader, and before the first one. */
   #leaderLostMs: number | null = null;
@@ -155,9 +156,12 @@ export class NodeCore {
     });
   }
 
-  /** The address at which other nodes reach this one. Null before {@link onBound}. */
+  /** The address at which other nodes reach this one, whose host the controller may have chosen. Null before {@link onBound}. */
   get endpoint(): VoterEndpoint | null {
-    return this.#endpoint;
+    const { nodeId, controllerListener, fallbackHosts } = this.#options.config;
+    const registered = this.metadata.image.brokers.get(nodeId)?.endPoints.find(({ name }) => name === controllerListener.name);
+    const host = fallbackHosts.find((one) => one === registered?.host);
+    return this.#endpoint === null || host === undefined ? this.#endpoint : { ...this.#endpoint, host };
   }
 
   onBound(port: number): void {
@@ -290,6 +294,13 @@ export class NodeCore {
         const { incarnationId: ofProcess, brokerEpoch, logDirs } = registered;
         return { address, incarnationId: ofProcess, brokerEpoch, logDirs };
       },
+      withReachableHost: (request) =>
+        withReachableHost(request, {
+          image: this.metadata.image,
+          listenerName: config.controllerListener.name,
+          machine: config.machine,
+          ping: (address) => this.#ping(address),
+        }),
       onError: (error, apiKey) => log.error(error, 'controller request failed', { apiKey }),
     });
   }
@@ -324,7 +335,7 @@ export class NodeCore {
       rpc: platform.rpc,
       timers: platform.scheduler,
       nodeId: config.nodeId,
-      ownAddress: () => (this.#endpoint === null ? '' : addressText(this.#endpoint)),
+      ownAddress: () => (this.endpoint === null ? '' : addressText(this.endpoint)),
       incarnationId: () => (jackdawLevel(this.metadata.image) >= jackdawLevels.guarded ? incarnationId : null),
       clusterId: () => clusterId,
       registeredAt: (id) => rpcAddressOf(this.metadata.image, id, config.controllerListener.name) ?? null,

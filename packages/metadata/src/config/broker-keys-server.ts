@@ -8,7 +8,9 @@ import { readKeyTable, type CustomRule } from './key-table.ts';
 
 const identity = `
 advertised.listeners list null - ro high
-  Addresses that clients should connect to, as NAME://host:port. Defaults to listeners. 0.0.0.0 is not allowed.
+  Addresses that clients should connect to, as NAME://host:port. Defaults to listeners. 0.0.0.0 is not allowed. Brokers
+  replicate from the controller listener's entry. It defaults to the voter address, the bound host or the machine's host name.
+  If the controller does not reach the broker at that host name, it tries the hosts of the other entries.
 broker.id int -1 >=-1 ro high
   Kafka's older name for node.id. If both are set, they must be equal.
 broker.rack string null - ro medium

@@ -290,5 +290,6 @@ function registration(cluster: TestController): Record<string, unknown> {
     isMigratingZkBroker: false,
     logDirs: broker?.logDirs ?? [],
     wholeSinceIncarnationIds: [],
+    fallbackHosts: [],
   };
 }

@@ -3,7 +3,7 @@
  *
  * Not served on the Kafka port: brokers send it to the controller over gRPC, in this encoding. v2 adds log directories
  * (KIP-858), and v3 the previous broker epoch, which reveals an unclean shutdown (KIP-966). Jackdaw adds tagged fields
- * (`ownTag`) for the broker's machine, and for earlier registrations whose response, and so whose epoch, was lost.
+ * (`ownTag`) for the broker's machine and hosts, and for earlier registrations whose response, and so whose epoch, was lost.
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';
@@ -50,6 +50,8 @@ export const brokerRegistrationRequest = message(
     /** The controller ignores the machine and the instance number below `jackdaw.version` 3. */
     machine: tagged(ownTag + 1, since(4, nullable(string), null)),
     instance: tagged(ownTag + 2, since(4, int32, 1)),
+    /** Hosts to try if the broker's controller listener is not reached at its own. Releases before 0.7.0 ignore them. */
+    fallbackHosts: tagged(ownTag + 3, since(4, array(string))),
   },
 );
 export type BrokerRegistrationRequest = Body<typeof brokerRegistrationRequest>;

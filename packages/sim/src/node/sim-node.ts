@@ -235,9 +235,9 @@ export class SimNode {
       'node.id': String(this.id),
       ...(settings['replica.selector.class'] === undefined ? {} : { 'broker.rack': rackOf(this.id) }),
       'log.dirs': logDirectories(settings).join(','),
-      listeners: `${forClients}CONTROLLER://${this.host}:${rpcPort}`,
+      listeners: settings['listeners'] ?? `${forClients}CONTROLLER://${this.host}:${rpcPort}`,
     }).map(([key, value]) => `${key}=${value}`);
-    const loaded = loadConfig({ env: {}, sets, hostname: this.host });
+    const loaded = loadConfig({ env: {}, sets, hostname: settings['jackdaw.machine'] ?? this.host });
     if (!loaded.ok) throw new Error(loaded.errors.join('\n'));
     return loaded.config;
   }

@@ -44,7 +44,7 @@ export interface SimRpcOptions {
 export function createSimRpc(options: SimRpcOptions): RpcNetwork {
   return {
     channel: (address) => new SimChannel(options, address),
-    serve: (host, port, handlers) => serve(options, `${host}:${port}`, handlers),
+    serve: (host, port, handlers) => serve(options, `${host || options.process.host}:${port}`, handlers),
   };
 }
 

@@ -67,6 +67,7 @@ export interface ControllerServiceOptions {
   /** Returns the ids of all voters and observers. */
   readonly followerIds: () => readonly NodeId[];
   readonly registeredProcess: (brokerId: NodeId) => RegisteredProcess | undefined;
+  readonly withReachableHost: (request: BrokerRegistrationRequest) => Promise<BrokerRegistrationRequest>;
   readonly onError: (error: unknown, apiKey: number) => void;
 }
 
@@ -152,8 +153,11 @@ export class ControllerService {
     if (schemas === undefined)
       throw new ControllerError(ErrorCode.UNSUPPORTED_VERSION, `API key ${apiKey} is not supported by the controller`);
     const sent = decodeBody(schemas.request, apiVersion, payload) as object;
-    const body = apiKey === allocateNodeIdKey ? { takenIds: this.#options.followerIds() } : sent;
-    if (apiKey === ApiKey.BrokerRegistration) await this.#beforeRegistration(body as BrokerRegistrationRequest);
+    let body = apiKey === allocateNodeIdKey ? { takenIds: this.#options.followerIds() } : sent;
+    if (apiKey === ApiKey.BrokerRegistration) {
+      body = await this.#options.withReachableHost(sent as BrokerRegistrationRequest);
+      await this.#beforeRegistration(sent as BrokerRegistrationRequest);
+    }
     if (apiKey === ApiKey.UpdateFeatures) {
       const rejection = await this.#checkControllerFeatures(body as UpdateFeaturesRequest);
       if (rejection !== null) return encodeBody(schemas.response, apiVersion, rejection);

@@ -29,6 +29,7 @@ export function registrationOf(config: BrokerConfig, info: RegistrationInfo): Br
         ? []
         : [{ name, host: advertised.host, port: advertised.port, securityProtocol: protocolIds[protocol] }],
     ),
+    fallbackHosts: [...config.fallbackHosts],
     features: [
       ...supportedFeatures,
       ...(hasTier(config) ? [tierCapability] : []),

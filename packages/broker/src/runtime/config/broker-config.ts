@@ -26,6 +26,7 @@ export interface BrokerConfig {
   readonly listeners: readonly ListenerConfig[];
   /** The gRPC listener; every node has one. */
   readonly controllerListener: ListenerConfig;
+  readonly fallbackHosts: NetworkConfig['fallbackHosts'];
   readonly interBrokerListenerName: string | null;
   readonly linkProtection: LinkProtection;
   /**

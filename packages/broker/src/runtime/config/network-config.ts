@@ -39,6 +39,8 @@ export type LinkProtection = 'none' | 'login' | 'certificates';
 export interface NetworkConfig {
   readonly listeners: readonly ListenerConfig[];
   readonly controllerListener: ListenerConfig;
+  /** Other hosts for the controller listener to be registered at. Empty unless its advertised host defaults to the host name. */
+  readonly fallbackHosts: readonly string[];
   /** The listener that Kafka clients inside the cluster use. Null if this node has no Kafka listener. */
   readonly interBrokerListenerName: string | null;
   /** Empty if this node must discover the voters from other nodes. */
@@ -100,9 +102,12 @@ export function networkConfig(input: NetworkInput): NetworkConfig | null {
   checkVoters(input, voters);
   const interBrokerListenerName = interBrokerName(input, listeners);
   if (diagnostics.errors.length > errorsBefore) return null;
+  const isHostGiven =
+    voter !== undefined || advertised.some(({ name }) => name === controllerName) || !isWildcardHost(controller.host);
   return {
     listeners,
     controllerListener,
+    fallbackHosts: isHostGiven ? [] : fallbackHostsOf(input, listeners, [...voters, ...bootstrap]),
     interBrokerListenerName,
     voters: finalVoters,
     linkProtection: linkProtectionOf(input, controllerListener.protocol, protocolOf),
@@ -326,6 +331,13 @@ function controllerListenerOf(input: NetworkInput, { controller, advertised, vot
     return { ...controller, advertised: { host: advertisedEntry.host, port: advertisedEntry.port } };
   const host = isWildcardHost(controller.host) ? input.hostname : controller.host;
   return { ...controller, advertised: { host, port: controller.port } };
+}
+
+/** Returns the hosts that clients are given. A loopback host qualifies only if the whole quorum is on loopback. */
+function fallbackHostsOf(input: NetworkInput, listeners: readonly ListenerConfig[], quorum: readonly Address[]): string[] {
+  const isQuorumLocal = quorum.length > 0 && quorum.every(({ host }) => isLoopbackHost(host));
+  const hosts = new Set(listeners.flatMap(({ advertised }) => advertised?.host ?? []));
+  return [...hosts].filter((host) => host !== input.hostname && (isQuorumLocal || !isLoopbackHost(host)));
 }
 
 const votersKey = 'controller.quorum.voters';
