@@ -93,6 +93,7 @@ export function heartbeatBody(brokerId: number, brokerEpoch: number): object {
     logPositions: [],
     unreachedBrokers: [],
     uncommittedTails: [],
+    laggingReplicas: [],
     offlineLogDirs: [],
     cordonedLogDirs: null,
     machine: null,
