@@ -13,6 +13,7 @@ import { ControllerDriver } from '../core/quorum/controller-driver.ts';
 import { describeDivergence } from '../core/quorum/divergence.ts';
 import { ControllerService } from '../core/quorum/controller-service.ts';
 import { describeQuorum } from '../core/quorum/describe-quorum.ts';
+import { ExpectedBrokers } from '../core/quorum/expected-brokers.ts';
 import { MetadataState } from '../core/quorum/metadata-state.ts';
 import {
   describeWaitForMetadata,
@@ -27,6 +28,7 @@ import {
 import { QuorumDriver } from '../core/quorum/quorum-driver.ts';
 import { QuorumMembers } from '../core/quorum/quorum-members.ts';
 import { loadProducerIdFloor } from '../core/quorum/producer-id-floor.ts';
+import { withReachableHost } from '../core/quorum/reachable-host.ts';
 import { RaftStore } from '../core/quorum/raft-store.ts';
 import { latestStoredVoters } from '../core/quorum/stored-image.ts';
 import { RaftTransport } from '../core/quorum/raft-transport.ts';
@@ -83,7 +85,7 @@ export interface ControllerCounts {
   uncleanLeaderElections: number;
 }
 
-/** The timeout for a new voter to identify itself. */
+/** The timeout for a node to identify itself. */
 const introductionTimeoutMs = 2_000;
 
 interface OpenedDatabase {
@@ -103,6 +105,7 @@ export class NodeCore {
   readonly silentPeers = new Map<NodeId, number>();
   readonly metadata = new MetadataState();
   readonly members: QuorumMembers;
+  readonly expectedBrokers: ExpectedBrokers;
   readonly quorum: QuorumDriver;
   readonly transport: RaftTransport;
   readonly unreachedVoters: UnreachedVoters;
@@ -110,7 +113,7 @@ export class NodeCore {
   readonly controllerService: ControllerService;
   readonly #options: NodeCoreOptions;
   readonly #logVerification: LogVerification;
-  /** The address at which other nodes reach this one. Null until the port is bound. */
+  /** The advertised address from the configuration. Null until the port is bound. */
   #endpoint: VoterEndpoint | null = null;
   /** When the last known quorum leader was lost. Null while there is a leader, and before the first one. */
   #leaderLostMs: number | null = null;
@@ -120,6 +123,12 @@ export class NodeCore {
     this.#logVerification = logVerification;
     this.#options = options;
     this.members = this.#createMembers();
+    this.expectedBrokers = new ExpectedBrokers({
+      config: options.config,
+      image: () => this.metadata.image,
+      members: this.members,
+      ping: (address) => this.#ping(address),
+    });
     const prng = new Prng(options.seed);
     this.controllerDriver = this.#createControllerDriver(prng, minProducerId);
     this.quorum = this.#createQuorum(store, prng);
@@ -147,9 +156,12 @@ export class NodeCore {
     });
   }
 
-  /** The address at which other nodes reach this one. Null before {@link onBound}. */
+  /** The address at which other nodes reach this one, whose host the controller may have chosen. Null before {@link onBound}. */
   get endpoint(): VoterEndpoint | null {
-    return this.#endpoint;
+    const { nodeId, controllerListener, fallbackHosts } = this.#options.config;
+    const registered = this.metadata.image.brokers.get(nodeId)?.endPoints.find(({ name }) => name === controllerListener.name);
+    const host = fallbackHosts.find((one) => one === registered?.host);
+    return this.#endpoint === null || host === undefined ? this.#endpoint : { ...this.#endpoint, host };
   }
 
   onBound(port: number): void {
@@ -259,6 +271,7 @@ export class NodeCore {
       }),
       introduction: () => ({
         isController: config.roles.controller,
+        isControllerOnly: !config.roles.broker,
         directoryId: this.quorum.status.directoryId,
         logDirectoryIds: [...this.#options.logDirectoryIds],
         quorum: this.#quorumView(),
@@ -281,6 +294,13 @@ export class NodeCore {
         const { incarnationId: ofProcess, brokerEpoch, logDirs } = registered;
         return { address, incarnationId: ofProcess, brokerEpoch, logDirs };
       },
+      withReachableHost: (request) =>
+        withReachableHost(request, {
+          image: this.metadata.image,
+          listenerName: config.controllerListener.name,
+          machine: config.machine,
+          ping: (address) => this.#ping(address),
+        }),
       onError: (error, apiKey) => log.error(error, 'controller request failed', { apiKey }),
     });
   }
@@ -315,7 +335,7 @@ export class NodeCore {
       rpc: platform.rpc,
       timers: platform.scheduler,
       nodeId: config.nodeId,
-      ownAddress: () => (this.#endpoint === null ? '' : addressText(this.#endpoint)),
+      ownAddress: () => (this.endpoint === null ? '' : addressText(this.endpoint)),
       incarnationId: () => (jackdawLevel(this.metadata.image) >= jackdawLevels.guarded ? incarnationId : null),
       clusterId: () => clusterId,
       registeredAt: (id) => rpcAddressOf(this.metadata.image, id, config.controllerListener.name) ?? null,
@@ -325,6 +345,7 @@ export class NodeCore {
         this.members.onReached(peer, address);
         this.unreachedVoters.onReached(peer);
         this.quorum.onPeerReached(peer);
+        if (config.roles.broker) void this.expectedBrokers.learnRoleOf(peer);
       },
       onNotReached: (voter) => {
         const list = this.members.areInLog ? 'the quorum' : 'controller.quorum.voters';

@@ -322,8 +322,10 @@ export class NodeParts {
     const security = this.#newSecurity(services);
     const producerIds = new ProducerIds(services);
     const controllerAs = (actor: AuditActor): AuditedController => auditedController(this.services, actor);
+    const expectedBrokers = (): number => core.expectedBrokers.count();
     const topicCreation = new TopicCreation(
       services,
+      expectedBrokers,
       (topic, reason) => {
         this.outcomes.onInternalTopicRejected(topic, reason);
         log.warnRateLimited(
@@ -338,6 +340,7 @@ export class NodeParts {
       environment,
       coordinators,
       image,
+      expectedBrokers,
       controllerAs,
       whenApplied: (index) => core.metadata.whenApplied(index),
       replicas,

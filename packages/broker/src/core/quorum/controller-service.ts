@@ -54,7 +54,10 @@ export interface ControllerServiceOptions {
   /** Handles voter changes. Used only while this node is the leader. */
   readonly voterRequests: VoterRequests;
   /** Returns this node's identity and its view of the quorum, for ping responses. */
-  readonly introduction: () => Pick<PingResponseMessage, 'isController' | 'directoryId' | 'logDirectoryIds'> & {
+  readonly introduction: () => Pick<
+    PingResponseMessage,
+    'isController' | 'isControllerOnly' | 'directoryId' | 'logDirectoryIds'
+  > & {
     quorum: QuorumView | null;
   };
   /** The brokers that hold a lease: registered and not fenced. */
@@ -64,6 +67,7 @@ export interface ControllerServiceOptions {
   /** Returns the ids of all voters and observers. */
   readonly followerIds: () => readonly NodeId[];
   readonly registeredProcess: (brokerId: NodeId) => RegisteredProcess | undefined;
+  readonly withReachableHost: (request: BrokerRegistrationRequest) => Promise<BrokerRegistrationRequest>;
   readonly onError: (error: unknown, apiKey: number) => void;
 }
 
@@ -149,8 +153,11 @@ export class ControllerService {
     if (schemas === undefined)
       throw new ControllerError(ErrorCode.UNSUPPORTED_VERSION, `API key ${apiKey} is not supported by the controller`);
     const sent = decodeBody(schemas.request, apiVersion, payload) as object;
-    const body = apiKey === allocateNodeIdKey ? { takenIds: this.#options.followerIds() } : sent;
-    if (apiKey === ApiKey.BrokerRegistration) await this.#beforeRegistration(body as BrokerRegistrationRequest);
+    let body = apiKey === allocateNodeIdKey ? { takenIds: this.#options.followerIds() } : sent;
+    if (apiKey === ApiKey.BrokerRegistration) {
+      body = await this.#options.withReachableHost(sent as BrokerRegistrationRequest);
+      await this.#beforeRegistration(sent as BrokerRegistrationRequest);
+    }
     if (apiKey === ApiKey.UpdateFeatures) {
       const rejection = await this.#checkControllerFeatures(body as UpdateFeaturesRequest);
       if (rejection !== null) return encodeBody(schemas.response, apiVersion, rejection);
