@@ -92,10 +92,12 @@ test('a removed voter does not count, although the config still lists it', () =>
 
 const dedicated = ['controller', 'controller', 'controller', 'broker', 'broker', 'broker'] as const;
 
-test('one broker with three dedicated controllers gets internal topics with one replica', () =>
+test('one broker with three dedicated controllers gets internal topics with one replica, once no other has followed it', () =>
   simulate(
     (simulation) => {
       untilServing(simulation, [4]);
+      assert.deepEqual(createCoordinatorTopics(simulation, 4), [undefined, undefined, undefined]);
+      simulation.run(30_000);
       assert.deepEqual(createCoordinatorTopics(simulation, 4), [1, 1, 1]);
     },
     planOf(dedicated, [5, 6]),

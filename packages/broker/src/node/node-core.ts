@@ -125,6 +125,7 @@ export class NodeCore {
     this.members = this.#createMembers();
     this.expectedBrokers = new ExpectedBrokers({
       config: options.config,
+      clock: options.platform.clock,
       image: () => this.metadata.image,
       members: this.members,
       ping: (address) => this.#ping(address),

@@ -4,7 +4,7 @@
  * The registered brokers alone are too few while a new cluster starts, so the configured voters count as well. A voter is left
  * out if it has been removed, or has said that it is only a controller. Such a node never registers, so it is pinged to find out.
  */
-import type { NodeId } from '@jackdaw/base';
+import { maxOf, type Clock, type NodeId } from '@jackdaw/base';
 import type { MetadataImage } from '@jackdaw/metadata';
 import type { BrokerConfig } from '../../runtime/config/broker-config.ts';
 import type { PingResult } from './ping-node.ts';
@@ -12,18 +12,24 @@ import type { QuorumMembers } from './quorum-members.ts';
 
 export interface ExpectedBrokersOptions {
   readonly config: Pick<BrokerConfig, 'view' | 'voters'>;
+  readonly clock: Clock;
   readonly image: () => MetadataImage;
   readonly members: Pick<QuorumMembers, 'voterIds' | 'addresses'>;
   readonly ping: (address: string) => Promise<PingResult>;
 }
 
+/** The time within which the brokers of a new cluster usually start. */
+const startingTogetherMs = 30_000;
+
 export class ExpectedBrokers {
   readonly #options: ExpectedBrokersOptions;
   readonly #controllerOnlyIds = new Set<NodeId>();
   readonly #pingedIds = new Set<NodeId>();
+  readonly #startedMs: number;
 
   constructor(options: ExpectedBrokersOptions) {
     this.#options = options;
+    this.#startedMs = options.clock.monotonicMs();
   }
 
   /** Also pings the voters that have not registered, so that the caller's next attempt gets a better estimate. */
@@ -33,8 +39,7 @@ export class ExpectedBrokers {
     const voters = config.voters.map(({ id }) => id).filter((id) => members.voterIds.includes(id));
     const brokerVoters = voters.filter((id) => brokers.has(id) || !this.#controllerOnlyIds.has(id));
     for (const id of brokerVoters) void this.learnRoleOf(id);
-    // If no voter is a broker, only a replication factor that the operator has set tells that more brokers are coming.
-    const awaited = brokerVoters.length > 0 ? brokerVoters.length : Math.min(voters.length, this.#explicitFactor());
+    const awaited = brokerVoters.length > 0 ? brokerVoters.length : Math.min(voters.length, this.#brokersBesideControllers());
     return Math.max(brokers.size, awaited);
   }
 
@@ -51,9 +56,12 @@ export class ExpectedBrokers {
     else this.#controllerOnlyIds.delete(id);
   }
 
-  #explicitFactor(): number {
-    const { view } = this.#options.config;
+  /** If no voter is a broker, only a replication factor that the operator has set tells how many brokers are coming. */
+  #brokersBesideControllers(): number {
+    const { config, clock } = this.#options;
     const keys = ['default.replication.factor', 'offsets.topic.replication.factor'] as const;
-    return keys.reduce((factor, key) => (view.isSet(key) ? Math.max(factor, view.number(key)) : factor), 1);
+    const factors = keys.filter((key) => config.view.isSet(key)).map((key) => config.view.number(key));
+    if (factors.length > 0) return maxOf(factors);
+    return clock.monotonicMs() - this.#startedMs < startingTogetherMs ? Infinity : 1;
   }
 }
