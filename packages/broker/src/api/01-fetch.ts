@@ -19,6 +19,7 @@ import { withinMemory, type ReadGrant } from '../core/fetch/within-memory.ts';
 import type { Connection } from '../core/net/connection.ts';
 import { mayMissRecords } from '../core/replica/isolated-leader.ts';
 import type { PartitionListener } from '../core/replica/partition.ts';
+import { isFailedFetch } from '../core/replica/traffic-counters.ts';
 import { to } from '../core/security/access-guard.ts';
 import { closeConnection, defineHandler, type HandlerResponse, type RequestContext } from './dispatch/handler.ts';
 import { endpointsOf, leaderHint, topicNameOf } from '../core/replica/topic-lookup.ts';
@@ -365,7 +366,7 @@ function recordMetrics(broker: BrokerServices, requested: FetchPartition, read: 
   const traffic = broker.traffic.of(topicName);
   traffic.fetchRequests++;
   traffic.bytesOut += read.sizeBytes;
-  if (read.errorCode !== ErrorCode.NONE) traffic.failedFetchRequests++;
+  if (isFailedFetch(read)) traffic.failedFetchRequests++;
 }
 
 function errorsFor(request: FetchRequest, errorCode: ErrorCode, version: number): FetchResponseDraft['responses'] {

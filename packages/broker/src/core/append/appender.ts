@@ -10,11 +10,12 @@
 import { buggify } from '@jackdaw/base';
 import { ErrorCode, isError, type ProduceRequest } from '@jackdaw/protocol';
 import { findLeaderPartition, findTopic } from '../replica/topic-lookup.ts';
+import { isFailedProduce } from '../replica/traffic-counters.ts';
 import { sleep } from '../../runtime/time/sleep.ts';
 import { appendBatch } from './append-batch.ts';
 import type { AppendOrigin, CheckResult } from './append-check.ts';
 import type { AppendingBroker, AppendRequest, PartitionBatch } from './append-request.ts';
-import { hasError, PartitionResult, type TopicResult } from './append-result.ts';
+import { PartitionResult, type TopicResult } from './append-result.ts';
 import { AppendWork, LargeBatchError, SlowCompressionError, type AppendQueues } from './append-work.ts';
 import { checkOversizedBatch, OversizedBatchError } from './oversized-batch.ts';
 import { isWorthOffloading, prevalidate } from './prevalidation.ts';
@@ -158,7 +159,9 @@ async function appendDeferred(request: AppendRequest, batch: PartitionBatch, def
 
 /** Finishes a request after its batches were appended or queued for verification. Returns null if it is complete already. */
 function complete(request: AppendRequest, topics: readonly TopicResult[]): Promise<void> | null {
-  for (const topic of topics) if (hasError(topic)) request.broker.traffic.of(topic.name).failedProduceRequests++;
+  for (const { name, partitions } of topics) {
+    if (partitions.some(isFailedProduce)) request.broker.traffic.of(name).failedProduceRequests++;
+  }
   if (request.firstBatches.length === 0) return awaitReplication(request);
   return appendFirstBatches(request).then(() => awaitReplication(request) ?? undefined);
 }

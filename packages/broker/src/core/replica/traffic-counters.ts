@@ -4,6 +4,8 @@
  *
  * Topics beyond a limit are counted under one name, so that clients cannot exhaust memory with topic names.
  */
+import { ErrorCode } from '@jackdaw/protocol';
+
 export interface TopicTraffic {
   readonly topic: string;
   messagesIn: number;
@@ -22,6 +24,35 @@ export interface TopicTraffic {
 
 const maxTopics = 10_000;
 const otherTopics = '(other)';
+
+/**
+ * Kafka's `ReplicaManager` does not count these errors as failed requests, because leader changes and clients cause them on a
+ * healthy broker. It leaves out KAFKA_STORAGE_ERROR too, which counts here so that a full disk shows in the counters.
+ */
+const expectedProduceErrors: ReadonlySet<ErrorCode> = new Set([
+  ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+  ErrorCode.NOT_LEADER_OR_FOLLOWER,
+  ErrorCode.MESSAGE_TOO_LARGE,
+  ErrorCode.RECORD_LIST_TOO_LARGE,
+  ErrorCode.CORRUPT_MESSAGE,
+]);
+const expectedFetchErrors: ReadonlySet<ErrorCode> = new Set([
+  ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+  ErrorCode.NOT_LEADER_OR_FOLLOWER,
+  ErrorCode.UNKNOWN_LEADER_EPOCH,
+  ErrorCode.FENCED_LEADER_EPOCH,
+  ErrorCode.REPLICA_NOT_AVAILABLE,
+  ErrorCode.INCONSISTENT_TOPIC_ID,
+  ErrorCode.OFFSET_OUT_OF_RANGE,
+]);
+
+export function isFailedProduce({ errorCode }: { readonly errorCode: ErrorCode }): boolean {
+  return errorCode !== ErrorCode.NONE && !expectedProduceErrors.has(errorCode);
+}
+
+export function isFailedFetch({ errorCode }: { readonly errorCode: ErrorCode }): boolean {
+  return errorCode !== ErrorCode.NONE && !expectedFetchErrors.has(errorCode);
+}
 
 export class TrafficCounters {
   readonly #topics = new Map<string, TopicTraffic>();

@@ -1,7 +1,7 @@
 /**
  * Collects the broker's metric families for one scrape. Each family is declared once, with its name, help, labels and reader: in
- * this folder, or in a feature's `metrics` hook. Families that Kafka also has are named as by the JMX exporter, so that the
- * popular dashboards work.
+ * this folder, or in a feature's `metrics` hook. Families that Kafka also has are named as by the JMX exporter, so that
+ * queries for Kafka need few changes.
  *
  * Components keep plain numbers and know nothing about Prometheus, so nothing here runs on the request path. Counters never
  * decrease while the broker runs.

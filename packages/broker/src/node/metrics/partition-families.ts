@@ -6,6 +6,8 @@
 import type { BrokerServices } from '../../api/dispatch/broker-services.ts';
 import { groupPositions } from '../../core/groups/group-positions.ts';
 import type { Partition } from '../../core/replica/partition.ts';
+import type { MeasuredGroup } from '../../features/lag/measure-groups.ts';
+import type { PartitionLag } from '../../features/lag/partition-lag.ts';
 import { gauge, type Sample } from '../../runtime/metrics/family.ts';
 import { groupLabel } from '../../runtime/metrics/group-label.ts';
 import type { MetricGroup } from '../../web/observability/metrics.ts';
@@ -184,39 +186,51 @@ interface GroupOffset {
   readonly partition: number;
   /** Null if the group consumes the topic but has no committed offset for this partition. */
   readonly committedOffset: number | null;
-  /** Null if this broker does not know the partition's end offset. Without a committed offset, all records count as lag. */
+  /** Null if unknown. Without a committed offset, all records count as lag. */
   readonly lagRecords: number | null;
 }
 
 /**
- * Yields committed offsets, with the lag if this broker has a replica. A follower's high watermark may slightly trail the
- * leader's.
+ * Yields committed offsets with their lag. If this broker has a replica, the lag is current, although a follower's high watermark
+ * may slightly trail the leader's. Otherwise it is that of the last sample, for which the coordinator asked the leader.
  */
-function* groupOffsets({ groups, replicas, image }: BrokerServices): Generator<GroupOffset | 'pause'> {
+function* groupOffsets({ groups, replicas, image, features }: BrokerServices): Generator<GroupOffset | 'pause'> {
   let examined = 0;
   for (const positions of groupPositions(groups.shards(), image())) {
     const { id: group } = positions;
+    const sampledLagOf = sampledLags(features.lag.groups.get(group)?.measured);
     yield 'pause';
     for (const { topic, offsets, isWhole } of positions.topics()) {
       for (const [partition, { committed }] of offsets) {
         if (committed === null) continue;
         const end = replicas.get(topic, partition)?.bounds.visibleEndOffset ?? undefined;
-        const lagRecords = end === undefined ? null : Math.max(0, end - committed.offset);
+        const lagRecords = end === undefined ? sampledLagOf(topic, partition) : Math.max(0, end - committed.offset);
         yield { group, topic, partition, committedOffset: committed.offset, lagRecords };
       }
       for (const partition of isWhole ? (image().topicByName(topic)?.partitions.keys() ?? []) : []) {
         if (++examined > maxExaminedPartitions) break;
         if (examined % partitionsInStep === 0) yield 'pause';
-        const isCommitted = (offsets.get(partition)?.committed ?? null) !== null;
-        const unread = isCommitted ? 0 : recordCountOf(replicas.get(topic, partition));
+        if ((offsets.get(partition)?.committed ?? null) !== null) continue;
+        const unread = recordCountOf(replicas.get(topic, partition)) ?? sampledLagOf(topic, partition) ?? 0;
         if (unread > 0) yield { group, topic, partition, committedOffset: null, lagRecords: unread };
       }
     }
   }
 }
 
-function recordCountOf(replica: Partition | undefined): number {
+/** Returns a lookup of the group's sampled lag. Its index is built on first use, because many groups need none. */
+function sampledLags(group: MeasuredGroup | undefined): (topic: string, partition: number) => number | null {
+  let index: Map<string, PartitionLag> | undefined;
+  return (topic, partition) => {
+    if (group === undefined) return null;
+    index ??= new Map(group.partitions.map((one) => [`${one.topic}-${one.partition}`, one]));
+    const lagRecords = index.get(`${topic}-${partition}`)?.lag(group).lagRecords ?? Number.NaN;
+    return Number.isNaN(lagRecords) ? null : lagRecords;
+  };
+}
+
+function recordCountOf(replica: Partition | undefined): number | null {
   return replica === undefined || replica.bounds.reportedLogStartOffset < 0
-    ? 0
+    ? null
     : (replica.bounds.visibleEndOffset ?? 0) - replica.bounds.logStartOffset;
 }

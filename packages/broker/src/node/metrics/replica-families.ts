@@ -129,8 +129,8 @@ export function* topicFamilies({ traffic }: BrokerServices): Generator<'pause', 
     ...perTopic('bytesrejected', 'Bytes in rejected batches', 'bytesRejected'),
     ...perTopic('totalproducerequests', 'Produce requests, counted once per topic', 'produceRequests'),
     ...perTopic('totalfetchrequests', 'Consumer fetch requests, counted once per topic', 'fetchRequests'),
-    ...perTopic('failedproducerequests', 'Produce requests with an error', 'failedProduceRequests'),
-    ...perTopic('failedfetchrequests', 'Fetch requests with an error', 'failedFetchRequests'),
+    ...perTopic('failedproducerequests', 'Produce requests with an unexpected error', 'failedProduceRequests'),
+    ...perTopic('failedfetchrequests', 'Fetch requests with an unexpected error', 'failedFetchRequests'),
   ];
 }
 

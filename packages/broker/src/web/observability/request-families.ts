@@ -1,6 +1,7 @@
 /**
  * Metric families for requests: counts and latency quantiles by API, named as by the JMX exporter.
  */
+import { errorName } from '@jackdaw/protocol';
 import type { DurationCounts } from './duration-counts.ts';
 import type { Family, Sample } from '../../runtime/metrics/family.ts';
 import type { ApiMetrics } from './request-metrics.ts';
@@ -27,10 +28,12 @@ export function requestFamilies(apis: readonly ApiMetrics[]): Family[] {
     },
     {
       name: `${prefix}errors_total`,
-      help: 'Responses by API and request-level error code, 0 for none',
+      help: 'Responses by API and request-level error, as a code and as a name',
       type: 'counter',
       samples: () =>
-        apis.flatMap(({ api, errors }) => [...errors].map(([error, value]) => ({ labels: { request: api, error }, value }))),
+        apis.flatMap(({ api, errors }) =>
+          [...errors].map(([error, value]) => ({ labels: { request: api, error, error_name: errorName(error) }, value })),
+        ),
     },
     ...timings.flatMap(([name, help, read]): Family[] => [
       {

@@ -8,18 +8,22 @@ import { shareMetrics } from '../../../src/features/share/share-metrics.ts';
 import { metricSources, type MetricParts } from '../../../src/node/metrics/metric-sources.ts';
 import type { MetricSources } from '../../../src/web/observability/metrics.ts';
 
-interface BrokerState {
+export interface BrokerState {
   readonly traffic?: TrafficCounters;
   readonly replicas?: readonly Partition[];
   readonly perPartition?: 'auto' | 'on' | 'off';
   readonly isStarted?: boolean;
+  /** The lag of the only group in the first partition of `orders`, as last sampled. */
+  readonly sampledLag?: number;
   readonly access?: { readonly denials: number };
 }
 
 export function sourcesOf(state: BrokerState = {}): MetricSources {
   const { replicas = [replicaOf(0, true), replicaOf(1, false)], perPartition = 'auto', isStarted = true } = state;
   const clock = new ManualClock();
+  const partitions = [{ topic: 'orders', partition: 0, lag: () => ({ lagRecords: state.sampledLag ?? Number.NaN }) }];
   const services = {
+    features: { lag: { groups: new Map([['g"1', { measured: { partitions } }]]) } },
     clock,
     groups,
     transactions: { shards: () => [{ counts: () => ({ idsByStatus: new Map([['Ongoing', 3]]), appendRetries: 1 }) }] },

@@ -14,7 +14,7 @@ import { RequestMetrics } from '../../../src/web/observability/request-metrics.t
 import { bytesOf } from '../../../src/web/observability/page-stream.ts';
 import { familyParts } from '../../../src/web/observability/text-format.ts';
 import { systemPlatform } from '../../../src/runtime/platform/system-platform.ts';
-import { replicaOf, sourcesOf, trafficOf } from './measured-broker.ts';
+import { replicaOf, sourcesOf, trafficOf, type BrokerState } from './measured-broker.ts';
 
 const sources = sourcesOf();
 
@@ -95,6 +95,14 @@ test('cluster-wide and leader-only series are exposed by only one broker', async
   assert.ok(!page.includes('kafka_cluster_partition_replicascount{topic="orders",partition="1"}'));
 });
 
+test("a coordinator without a replica of the partition reports the group's sampled lag, if it is known", async () => {
+  const lagOf = async (state: BrokerState): Promise<string | undefined> =>
+    /^kafka_consumergroup_lag\{.*\} (.+)$/m.exec(await pageOf({ sources: sourcesOf(state) }))?.[1];
+  assert.equal(await lagOf({ sampledLag: 70 }), '5');
+  assert.equal(await lagOf({ sampledLag: 70, replicas: [] }), '70');
+  assert.equal(await lagOf({ replicas: [] }), undefined);
+});
+
 test('every line of the page is a comment or a sample, and no family comes twice', async () => {
   const page = await pageOf({ includeProcess: true }, (metrics) => metrics.fsyncDuration.observe(0.002));
   const families: string[] = [];
@@ -144,7 +152,11 @@ test('requests are counted by version and error, with their quantiles in millise
     requests.observe({ api: 'Produce', version: 9, errorCode: 6, localSeconds: 0, remoteSeconds: 4, throttleSeconds: 0 });
   });
   assert.match(page, /kafka_network_requestmetrics_requests_total\{request="Produce",version="12"\} 99\n/);
-  assert.match(page, /kafka_network_requestmetrics_errors_total\{request="Produce",error="6"\} 1\n/);
+  assert.match(page, /kafka_network_requestmetrics_errors_total\{request="Produce",error="0",error_name="NONE"\} 99\n/);
+  assert.match(
+    page,
+    /kafka_network_requestmetrics_errors_total\{request="Produce",error="6",error_name="NOT_LEADER_OR_FOLLOWER"\} 1\n/,
+  );
   assert.match(page, /kafka_network_requestmetrics_totaltimems\{request="Produce",quantile="0\.5"\} 0\.7/);
   assert.match(page, /kafka_network_requestmetrics_totaltimems\{request="Produce",quantile="0\.999"\} [234]\d{3}/);
   assert.match(page, /kafka_network_requestmetrics_localtimems\{request="Produce",quantile="0\.5"\} 0\.1/);
