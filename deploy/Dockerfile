@@ -81,7 +81,8 @@ RUN groupadd --gid 1000 node \
   && ln -s /app/packages/cli/bin/jackdaw.js /usr/local/bin/jackdaw \
   && chmod 755 /usr/local/lib/jackdaw/* \
   && /usr/local/lib/jackdaw/kafka-paths.sh
-USER node
+# The user node, by its id, because Kubernetes cannot verify runAsNonRoot for a name.
+USER 1000
 VOLUME /var/lib/jackdaw
 # The Kafka port and the admin port (metrics and health checks).
 EXPOSE 9092 9644

@@ -55,6 +55,10 @@ step "docker-compose up -d --build"
 compose up -d --build
 wait_until 90 "all three brokers are healthy" all_healthy
 
+step "the image names its user by id, as runAsNonRoot requires"
+[[ $(docker inspect -f '{{.Config.User}}' "$(container 1)") == 1000 ]]
+[[ $(compose exec -T broker-1 id -un) == node ]]
+
 step "create a topic from inside a broker's container"
 compose exec -T broker-1 jackdaw topic create "$topic" --partitions 3 --replication-factor 3
 wait_until 60 "all replicas are in sync" isr_is_full "$topic"
