@@ -178,7 +178,7 @@ data:
   installed.sh: |
     installed_replicas=3
     installed_voters=3
-    installed_pods=pods-a29e6a807643
+    installed_pods=pods-0f338871182a
     installed_links=none
     installed_storage='size=21474836480 storageClass= accessModes=ReadWriteOnce'
 
