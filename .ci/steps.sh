@@ -89,6 +89,7 @@ turn 3/4 step "client telemetry in the console" 10 program dist/test/clients/tel
 turn 3/4 step "Kafka Streams in a streams group" 10 program dist/test/clients/streams/main.js
 turn 2/4 step "added partitions with Java, librdkafka and kafkajs" 5 program dist/test/clients/added-partitions/main.js
 turn 5/8 step "recipes: Debezium, Iceberg, rsyslog and Prometheus" 20 program dist/test/recipes/main.js
+turn 3/4 step "alerts in a running Prometheus" 10 program dist/test/alerts/live.js
 turn 6/8 step "client matrix: a slice" 25 program dist/test/clients/matrix/main.js --slice --minutes $(sized 25 5)
 turn 4/4 step "client matrix with TLS and SASL: a slice" 15 program dist/test/clients/matrix/main.js --secure --slice --quick \
   --minutes $(sized 15 3)
@@ -132,7 +133,7 @@ step "upgrade with TLS and a rollback" 10 bash test/upgrade/run.sh b96b048f --tl
 step "commands and routes of 0.6.0" 15 bash test/compatibility/run.sh b96b048f
 
 suite packaging 'npm packages, the Debian package, the container image and the Helm chart' \
-  '*package.json' package-lock.json bin scripts deploy docker-compose.yml .github test/{install,containers} \
+  '*package.json' package-lock.json bin scripts deploy docker-compose.yml .github test/{install,containers,alerts} \
   packages/{cli/bin,cli/src/scripts,testing/entry}
 step "installation" 10 bash test/install/run.sh 20 24
 step "installation of the test cluster" 8 bash test/install/testing.sh 20 24
@@ -141,6 +142,7 @@ step "GitHub Actions workflows" 5 workflows
 step "a release from a clean checkout" 30 with_docker with_helm bash test/install/release.sh
 step "Debian package" 10 bash test/install/debian.sh
 step "Kubernetes: the chart" 5 with_helm bash test/kubernetes/chart.sh
+step "alerts: every rule in promtool" 10 with_helm program dist/test/alerts/rules.js
 step "containers" 12 with_docker bash deploy/smoke-test.sh
 step "the image in place of Kafka's" 25 with_docker program dist/test/containers/main.js
 

@@ -9,6 +9,12 @@ const rowHeight = 7;
 
 /** Selects the broker-wide series rather than the per-topic ones. */
 const whole = 'topic=""';
+/** A legend for one broker. Only the brokers of a unit, which share an instance, have the second label. */
+const broker = '{{instance}} {{broker}}';
+/** The labels that identify a cluster, as in the alert rules. The dashboard shows one cluster at a time. */
+const clusterLabels = ['job', 'namespace', 'cluster'];
+/** @param {string[]} labels */
+const matchersOf = (labels) => labels.map((label) => `${label}="$${label}"`).join(',');
 /** The request types whose latency is shown. Fetch is excluded, because its time is mostly spent waiting for records. */
 const requests = 'request=~"Produce|Metadata|OffsetCommit"';
 
@@ -22,10 +28,20 @@ const rows = [
       ['sum(kafka_server_replicamanager_underreplicatedpartitions{$own})', 'under-replicated'],
       ['sum(kafka_server_replicamanager_underminisrpartitioncount{$own})', 'below min.insync.replicas'],
     ],
-    ['Active controllers', 'short', ['sum(kafka_controller_kafkacontroller_activecontrollercount{$own})', 'controllers']],
-    ['Brokers', 'short', ['sum(up{$own})', 'up'], ['max(kafka_controller_kafkacontroller_fencedbrokercount{$own})', 'fenced']],
+    [
+      'Active controllers',
+      'short',
+      ['sum(kafka_controller_kafkacontroller_activecontrollercount{$own}) or vector(0)', 'controllers'],
+    ],
+    [
+      'Brokers',
+      'short',
+      ['count(kafka_server_brokerstate{$own}) or vector(0)', 'up'],
+      ['max(kafka_controller_kafkacontroller_fencedbrokercount{$own})', 'fenced'],
+    ],
   ],
   [
+    ['Health findings', 'short', ['max by (kind, broker_id) (jackdaw_health_finding{$own})', '{{kind}} {{broker_id}}']],
     [
       'Bytes of clients',
       'Bps',
@@ -44,23 +60,23 @@ const rows = [
     ],
   ],
   [
+    ['Lag of consumer groups', 'short', ['topk(10, max by (group) (jackdaw_group_lag_records{$own}))', '{{group}}']],
     [
-      'Lag of consumer groups',
-      'short',
-      ['topk(10, sum by (consumergroup) (kafka_consumergroup_lag{$own}))', '{{consumergroup}}'],
+      'Size of topics, on the brokers with metrics.per.partition',
+      'bytes',
+      ['topk(10, sum by (topic) (kafka_log_log_size{$own}))', '{{topic}}'],
     ],
-    ['Size of topics on all brokers', 'bytes', ['topk(10, sum by (topic) (kafka_log_log_size{$own}))', '{{topic}}']],
-    ['Leaders', 'short', ['kafka_server_replicamanager_leadercount{$own}', '{{instance}}']],
+    ['Leaders', 'short', ['kafka_server_replicamanager_leadercount{$own}', broker]],
   ],
   [
-    ['CPU', 'percentunit', ['rate(process_cpu_seconds_total{$own}[$__rate_interval])', '{{instance}}']],
-    ['Memory', 'bytes', ['process_resident_memory_bytes{$own}', '{{instance}}']],
+    ['CPU', 'percentunit', ['rate(process_cpu_seconds_total{$own}[$__rate_interval])', broker]],
+    ['Memory', 'bytes', ['process_resident_memory_bytes{$own}', broker]],
     [
       'Time in which a broker answered nobody',
       'percentunit',
-      ['sum by (instance) (rate(jackdaw_eventloop_stall_seconds_total{$own}[$__rate_interval]))', '{{instance}}'],
+      ['sum by (instance, broker) (rate(jackdaw_eventloop_stall_seconds_total{$own}[$__rate_interval]))', broker],
     ],
-    ['Connections', 'short', ['sum by (instance) (kafka_server_socket_server_metrics_connection_count{$own})', '{{instance}}']],
+    ['Connections', 'short', ['sum by (instance, broker) (kafka_server_socket_server_metrics_connection_count{$own})', broker]],
   ],
 ];
 
@@ -77,22 +93,20 @@ const panels = rows.flatMap((row, y) =>
     targets: curves.map(([expr = '', legendFormat], n) => ({
       refId: String.fromCodePoint(65 + n),
       datasource,
-      expr: expr.replaceAll('$own', 'job=~"$job"'),
+      expr: expr.replaceAll('$own', () => matchersOf(clusterLabels)),
       legendFormat,
     })),
   })),
 );
 const variables = [
   { name: 'datasource', type: 'datasource', query: 'prometheus' },
-  {
-    name: 'job',
+  ...clusterLabels.map((name, i) => ({
+    name,
     type: 'query',
     datasource,
     refresh: 2,
-    includeAll: true,
-    multi: true,
-    query: 'label_values(kafka_server_brokerstate, job)',
-  },
+    query: `label_values(jackdaw_memory_limit_bytes{${matchersOf(clusterLabels.slice(0, i))}}, ${name})`,
+  })),
 ];
 const board = {
   uid: 'jackdaw',

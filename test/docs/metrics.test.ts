@@ -134,7 +134,7 @@ test('the documented metrics and labels are exactly those that brokers expose', 
   assert.deepEqual([...described].map(signatureOf).toSorted(), signatures.toSorted());
 });
 
-test('alerts and queries use only metrics that exist', () => {
+test('the queries use only metrics that exist', () => {
   const queried = [...page.matchAll(/\b((?:kafka|jackdaw)_[a-z_]+)\b/g)].map(([, name = '']) => name.replace(/_bucket$/, ''));
   assert.deepEqual(
     [...new Set(queried)].filter((name) => !described.has(name) && !name.endsWith('_')),

@@ -1,10 +1,9 @@
 /** Tests what `helm template` makes of values as people write them. It needs helm, so chart.sh runs it instead of `npm test`. */
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { test } from 'node:test';
-import { parse, parseAllDocuments } from 'yaml';
-import { chart, root, run } from './release.ts';
+import { parseAllDocuments } from 'yaml';
+import { plainRules, rulesOf, selectorsOf, type RuleFile } from '../alerts/shipped-rules.ts';
+import { chart, run } from './release.ts';
 
 type Labels = Readonly<Record<string, string>>;
 
@@ -21,11 +20,6 @@ interface Manifest {
   readonly metadata: { readonly name: string; readonly labels: Labels };
   readonly data?: Labels;
   readonly spec?: unknown;
-}
-
-interface Rule {
-  readonly alert: string;
-  readonly expr: string;
 }
 
 const sasl = 'listeners: { client: { protocol: SASL_SSL } }\ntls: { secretName: tls }\nauth: { existingSecret: logins }\n';
@@ -159,25 +153,50 @@ test("a network policy that names the clients admits the chart's jobs, and cover
   }
 });
 
-test("the PrometheusRule has the manual's alerts, restricted to the job of the release's ServiceMonitor", async () => {
-  const manifests = await render('metrics: { prometheusRule: { enabled: true } }');
-  const rulesOf = (file: unknown): Rule[] => (file as { groups: { rules: Rule[] }[] }).groups.flatMap(({ rules }) => rules);
-  const page = readFileSync(join(root, 'docs/reference/metrics.md'), 'utf8');
-  const [, documented = ''] = /# jackdaw-alerts.yml\n(.*?)```/s.exec(page) ?? [];
-  assert.equal(
-    readFileSync(join(chart, 'files/alerts.yml'), 'utf8'),
-    documented,
-    'copy the alerts from docs/reference/metrics.md',
-  );
+const pods = { podSelector: { matchLabels: { a: 'b' } } };
+const office = { ipBlock: { cidr: '192.0.2.0/24' } };
+/** Undefined peers admit everyone. */
+const externalPeers: readonly (readonly [type: string, policy: object, peers: readonly object[] | undefined])[] = [
+  ['LoadBalancer', {}, undefined],
+  ['LoadBalancer', { clients: [pods] }, undefined],
+  ['LoadBalancer', { clients: [pods, office] }, [pods, office]],
+  ['LoadBalancer', { clients: [pods], externalClients: [office] }, [pods, office]],
+  ['LoadBalancer', { externalClients: [office] }, [office]],
+  ['ClusterIP', {}, undefined],
+  ['ClusterIP', { clients: [pods] }, [pods]],
+];
 
+for (const [type, policy, peers] of externalPeers) {
+  test(`the external port of a ${type} service with the network policy ${JSON.stringify(policy)}`, async () => {
+    const values = { external: { enabled: true, type, domain: 'example.com' }, networkPolicy: { enabled: true, ...policy } };
+    const { ingress } = find(await render(JSON.stringify(values)), 'NetworkPolicy').spec as {
+      ingress: { ports?: { port: string }[]; from?: object[] }[];
+    };
+    const external = ingress.filter(({ ports }) => ports?.some(({ port }) => port === 'external'));
+    assert.deepEqual(
+      external.map(({ ports, from }) => [ports?.length, from]),
+      [[1, peers]],
+    );
+  });
+}
+
+test("the PrometheusRule has the plain alerts, restricted to the job of the release's ServiceMonitor", async () => {
+  const manifests = await render('metrics: { prometheusRule: { enabled: true, repositoryUrl: "https://git.example/main/" } }');
   // Prometheus Operator names the job after the service that it scrapes.
   const service = manifests.find(({ metadata }) => metadata.labels['app.kubernetes.io/component'] === 'brokers');
-  const rules = rulesOf(find(manifests, 'PrometheusRule').spec);
-  assert.equal(rules.length, rulesOf(parse(documented)).length + 1);
+  const rules = rulesOf(find(manifests, 'PrometheusRule').spec as RuleFile);
+  assert.deepEqual(
+    rules.slice(0, -1).map(({ alert, labels, annotations }) => [alert, labels['severity'], annotations.runbook_url]),
+    plainRules.map(({ alert, labels, annotations }) => [
+      alert,
+      labels['severity'],
+      `https://git.example/main/${annotations.runbook_url}`,
+    ]),
+  );
   for (const { alert, expr } of rules) {
-    const selectors = [...expr.matchAll(/\b(?:up\b|(?:kafka|jackdaw)_\w+)(\{.*?\})?/g)].map(([, labels]) => labels ?? '');
-    assert.notEqual(selectors.length, 0, alert);
-    for (const labels of selectors) assert.ok(labels.startsWith(`{namespace="events",job="${service?.metadata.name}"`), expr);
+    assert.notEqual(selectorsOf(expr).length, 0, alert);
+    for (const selector of selectorsOf(expr))
+      assert.ok(selector.includes(`{namespace="events",job="${service?.metadata.name}"`), expr);
   }
 });
 

@@ -1,7 +1,8 @@
 /** Prometheus scrapes every broker, finds every metric that the shipped rules use, and alerts when a broker is killed. */
 import assert from 'node:assert/strict';
-import { readFileSync, symlinkSync } from 'node:fs';
+import { symlinkSync } from 'node:fs';
 import { join } from 'node:path';
+import { isAbsentWhenHealthy, plainRules, selectorsOf } from '../alerts/shipped-rules.ts';
 import { root } from '../docs/manual.ts';
 import { unpackDebian } from './programs.ts';
 import type { Section } from './section.ts';
@@ -18,11 +19,6 @@ interface Alert {
   readonly labels: { readonly alertname: string };
   readonly annotations: { readonly summary: string };
 }
-
-const shippedRules = readFileSync(`${root}deploy/helm/jackdaw/files/alerts.yml`, 'utf8');
-const ruleNames = [...shippedRules.matchAll(/- alert: (\w+)/g)].map(([, name]) => name);
-/** Matches a metric with its label matchers. Unlike the functions and labels, our metrics have at least two underscores. */
-const selectorPattern = /\b(?:up|[a-z]+(?:_[a-z]+){2,})\b(?:\{[^}]*\})?/g;
 
 export async function followPrometheus(section: Section, workspace: Workspace): Promise<string> {
   const { brokers } = workspace;
@@ -49,11 +45,11 @@ export async function followPrometheus(section: Section, workspace: Workspace): 
     const loaded = (await get<{ groups: { rules: Rule[] }[] }>('rules')).groups.flatMap((group) => group.rules);
     assert.deepEqual(
       loaded.map(({ name, health }) => `${name} ${health}`),
-      ruleNames.map((name) => `${name} ok`),
+      plainRules.map(({ alert }) => `${alert} ok`),
     );
     return loaded;
   });
-  const selectors = rules.flatMap(({ query }) => query.match(selectorPattern) ?? assert.fail(`no metric found in ${query}`));
+  const selectors = rules.flatMap(({ query }) => selectorsOf(query)).filter((selector) => !isAbsentWhenHealthy(selector));
   for (const selector of selectors) await until(`a series for ${selector}`, async () => (await countSeries(selector)) > 0);
 
   const listAlerts = section.command('/api/v1/alerts');
@@ -77,7 +73,7 @@ export async function followPrometheus(section: Section, workspace: Workspace): 
   // The cluster has survived, so no rule that needs immediate action may fire.
   assert.doesNotMatch(
     after.join('\n'),
-    /^(PartitionsWithoutLeader|PartitionsRefuseWrites|NoSingleController|RecordsLost) firing/m,
+    /^(ClusterDown|PartitionsWithoutLeader|PartitionsRefuseWrites|NoSingleController|RecordsLost) firing/m,
   );
   return `${rules.length} rules found their ${selectors.length} metrics, and BrokerDown fired`;
 }

@@ -130,10 +130,12 @@ metrics:
     enabled: false
     interval: 30s
     labels: {}
-  # The alerts of docs/reference/metrics.md, for the series that the ServiceMonitor collects.
+  # The alerts of docs/operate/alerts.md. Without the ServiceMonitor, that page says which labels your own scraping must set.
   prometheusRule:
     enabled: false
     labels: {}
+    # Where your team browses Jackdaw's repository, such as https://git.example/jackdaw/blob/main. It prefixes each runbook_url.
+    repositoryUrl: ''
   # A Grafana dashboard in a ConfigMap, which Grafana's sidecar finds by these labels.
   dashboards:
     enabled: false
@@ -143,6 +145,9 @@ networkPolicy:
   enabled: false
   # Peers that may reach the client, admin and registry ports; include Prometheus. Defaults to all pods.
   clients: []
+  # Further peers, usually ipBlocks, that may reach the external port. If this is empty, that port is open to all, unless `clients`
+  # has an ipBlock or external.type is ClusterIP: then `clients` restricts it too.
+  externalClients: []
 
 audit:
   # Also writes audit events to a protected topic, which `jackdaw audit` and the console search.

@@ -183,3 +183,15 @@ securityContext:
 {{- define "jackdaw.certificates" -}}
 {{ regexFindAll "BEGINCERTIFICATE-+[^-]+" (nospace .) -1 | uniq | sortAlpha | join " " }}
 {{- end -}}
+
+{{- /*
+The peers that the network policy admits to the external port, or nothing for all. Pod and namespace selectors cannot match a client
+outside Kubernetes, so `clients` restricts the port only if it has an ipBlock, or if the port is reached through a proxy's pod.
+*/}}
+{{- define "jackdaw.externalPeers" -}}
+{{- $clients := .Values.networkPolicy.clients | default list }}
+{{- $external := .Values.networkPolicy.externalClients | default list }}
+{{- $isRestricted := or $external (and $clients (eq .Values.external.type "ClusterIP")) }}
+{{- range $clients }}{{ if .ipBlock }}{{ $isRestricted = true }}{{ end }}{{ end }}
+{{- if $isRestricted }}{{ concat $clients $external | toYaml }}{{ end }}
+{{- end }}

@@ -25,18 +25,29 @@ spec:
 {{- $scope := printf "namespace=%q,job=%q" .Release.Namespace (include "jackdaw.headless" .) }}
 {{- $rules := (first (.Files.Get "files/alerts.yml" | fromYaml).groups).rules }}
 {{- range $rules }}
-{{- $expr := regexReplaceAll "\\b((?:kafka|jackdaw)_[a-z_]+)" .expr (printf "${1}{%s}" $scope) }}
-{{- $_ := set . "expr" ($expr | replace "}{" "," | replace "job=\"jackdaw\"" $scope) }}
+{{- $expr := regexReplaceAll "\\b((?:kafka|jackdaw|process)_[a-z_]+|ALERTS)" .expr (printf "${1}{%s}" $scope) }}
+{{- $_ := set . "expr" ($expr | replace "}{" "," | replace "job=~\"jackdaw.*\"" $scope) }}
 {{- end }}
-{{- /* A pod that cannot be scheduled is not a target, so BrokerDown does not cover it. */}}
+{{- /*
+A pod that cannot be scheduled is not a target, so BrokerDown does not cover it. Without the chart's ServiceMonitor, having no
+target at all may only mean that the brokers are scraped under other labels.
+*/}}
+{{- $targets := printf (ternary "(count(up{%s}) or vector(0))" "count(up{%s})" (not (empty $metrics.serviceMonitor.enabled))) $scope }}
 {{- $rules = append $rules (dict
   "alert" "BrokersMissing"
-  "expr" (printf "(count(up{%s}) or vector(0)) < %d" $scope (int .Values.replicaCount))
+  "expr" (printf "%s < %d" $targets (int .Values.replicaCount))
   "for" "5m"
-  "annotations" (dict "summary" (printf "Only {{ $value }} of %d brokers have a running pod" (int .Values.replicaCount)))
+  "labels" (dict "severity" "warning")
+  "annotations" (dict
+    "summary" (printf "Only {{ $value }} of %d brokers have a running pod" (int .Values.replicaCount))
+    "runbook_url" "docs/operate/kubernetes.md#node-failure"
+  )
 ) }}
-{{- range $i, $rule := $rules }}
-{{- $_ := set $rule "labels" (dict "severity" (ternary "critical" "warning" (lt $i 4)) "namespace" $.Release.Namespace "job" (include "jackdaw.headless" $)) }}
+{{- range $rules }}
+{{- $_ := merge .labels (dict "namespace" $.Release.Namespace "job" (include "jackdaw.headless" $)) }}
+{{- if $metrics.prometheusRule.repositoryUrl }}
+{{- $_ := set .annotations "runbook_url" (printf "%s/%s" (trimSuffix "/" $metrics.prometheusRule.repositoryUrl) .annotations.runbook_url) }}
+{{- end }}
 {{- end }}
 ---
 apiVersion: monitoring.coreos.com/v1

@@ -23,9 +23,6 @@ spec:
         {{- if include "jackdaw.registryPort" . }}
         - port: registry
         {{- end }}
-        {{- if .Values.external.enabled }}
-        - port: external
-        {{- end }}
       {{- with .Values.networkPolicy.clients }}
       from:
         - podSelector:
@@ -34,4 +31,12 @@ spec:
               app.kubernetes.io/component: job
         {{- toYaml . | nindent 8 }}
       {{- end }}
+    {{- if .Values.external.enabled }}
+    - ports:
+        - port: external
+      {{- with include "jackdaw.externalPeers" . }}
+      from:
+        {{- . | nindent 8 }}
+      {{- end }}
+    {{- end }}
 {{- end }}
