@@ -16,8 +16,8 @@ import { dashboard, isAbsentWhenHealthy, plainRules, selectorsOf, type Labels } 
 const program = await findProgram('prometheus');
 const until = untilWith({ timeoutMs: 150_000, intervalMs: 500, shouldRetryErrors: true });
 const lagRecords = 100_001;
-/** Leaves out the alerts on the lagging groups, and on the free space of the machine that runs this test. */
-const unrelated = 'alertname!~"Consumers.*|DiskNearlyFull"';
+/** Leaves out the alerts on the lagging groups, and on the free space and the speed of the machine that runs this test. */
+const unrelated = 'alertname!~"Consumers.*|DiskNearlyFull",reason!~"disk|slow"';
 const groups = Array.from({ length: 16 }, (_, i) => `app-${i}`);
 
 const directory = makeDirectory('alerts');

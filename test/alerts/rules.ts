@@ -175,10 +175,14 @@ function restartedTargets(cluster: Labels, hasNewAddresses: boolean): Target[] {
     return {
       [activeControllers]: Number(nodeId === controller),
       ...(restarting !== undefined && { [underReplicated]: 5, ...finding('broker_down', 'degraded', String(restarting)) }),
+      ...(nodeId === controller &&
+        minute === stopOf(2) + 1 && {
+          'jackdaw_sidelined_since_timestamp_seconds{broker_id="2",reason="catching-up",detail=""}': minute * 60,
+        }),
       ...(sinceStop >= 1 && {
         ...Object.fromEntries(counters.map((series) => [series, 0])),
         [startTime]: minute * 60 - (sinceStop - 1) * 60,
-        [failedWrites]: sinceStop === 1 ? 0 : 3,
+        [failedWrites]: 6 * Math.min(sinceStop - 1, 1.5),
         [stallSeconds]: sinceStop === 1 ? 0 : 40,
       }),
     };

@@ -160,9 +160,10 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} keeps rejecting writes'
           runbook_url: docs/operate/troubleshooting.md#producers-get-errors
+      # A restarted broker may be sidelined while it catches up. If that takes long, PartitionsUnderReplicated fires.
       - alert: BrokerSidelined
         expr: |-
-          last_over_time(jackdaw_sidelined_since_timestamp_seconds[3m]) > 0
+          last_over_time(jackdaw_sidelined_since_timestamp_seconds{reason!="catching-up"}[3m]) > 0
           unless on (job, namespace, cluster, broker_id) jackdaw_sidelined_since_timestamp_seconds == 0
         labels: { severity: warning }
         annotations:
