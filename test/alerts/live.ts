@@ -6,8 +6,9 @@ import assert from 'node:assert/strict';
 import { renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { commitOffsets, createTopics, Producer } from '@jackdaw/client';
+import { apis, commitOffsets, createTopics, Producer } from '@jackdaw/client';
 import { makeDirectory, TestProcess, untilWith } from '@jackdaw/harness';
+import { ErrorCode } from '@jackdaw/protocol';
 import { freePorts, startCluster } from '@jackdaw/testing';
 import { FaultCluster } from '../faults/cluster.ts';
 import { findProgram } from './programs.ts';
@@ -82,7 +83,19 @@ test('every panel of the dashboard has data, and shows one cluster', async () =>
   assert.deepEqual(new Set(values.get('Lag of consumer groups')), new Set([lagRecords]));
 });
 
-test('a rolling restart under load counts no failed request, and raises no alert', async () => {
+test('a fetch from a broker that is not the leader does not count as failed', async () => {
+  const { topicId } = await client.topic('orders');
+  const topics = [{ topic: 'orders', topicId, partitions: [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 1_000 }] }];
+  const { responses } = await client.callNode(4, apis.fetch, { maxWaitMs: 0, minBytes: 1, maxBytes: 1_000, topics });
+  assert.equal(responses[0]?.partitions[0]?.errorCode, ErrorCode.NOT_LEADER_OR_FOLLOWER);
+  const countOf = async (kind: string): Promise<string | undefined> =>
+    (await query(`kafka_server_brokertopicmetrics_${kind}fetchrequests_total{topic="orders",instance="${instanceOf(4)}"}`))[0]
+      ?.value[1];
+  await until('the fetch is counted', async () => (await countOf('total')) === '1');
+  assert.equal(await countOf('failed'), '0');
+});
+
+test('a rolling restart under load counts no failed write, and raises no alert', async () => {
   await brokers.createAssignedTopic('load', [
     [1, 2, 3],
     [2, 3, 4],
