@@ -141,10 +141,20 @@ export function handleAppendReply(core: RaftCore, reply: AppendReply): void {
   else {
     const { rejectedIndex, hintIndex, hintTerm } = reply.rejection;
     // Skip all entries whose terms the follower cannot have (paper, end of §5.3).
-    const fallbackIndex = core.log.lastIndexAtOrBelowTerm(hintIndex, hintTerm);
+    const matchingIndex = core.log.lastIndexAtOrBelowTerm(hintIndex, hintTerm);
+    const fallbackIndex = isStranger(core, reply.from) ? Math.min(matchingIndex, core.log.firstIndex() - 1) : matchingIndex;
     if (fallbackIndex < rejectedIndex - 1) sometimes('raft: several entries skipped back at once');
     if (progress.onRejected(rejectedIndex, fallbackIndex)) maybeSendAppend(core, { id: reply.from, progress, mayBeEmpty: true });
   }
+}
+
+/**
+ * Whether this quorum has never met the voter. Its log may then be from an earlier cluster, with equal terms but other entries.
+ * It is sent the log from the start, so that it can compare them (divergence.ts).
+ */
+function isStranger({ log }: RaftCore, id: NodeId): boolean {
+  const { identities } = log.votersAt(log.commitIndex);
+  return identities.size > 0 && !identities.has(id) && log.votersInForce().ids.includes(id);
 }
 
 function onAppendAccepted(core: RaftCore, progress: Progress, reply: AppendReply): void {

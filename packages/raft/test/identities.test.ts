@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Entry, Identities, RaftMessage } from '../src/index.ts';
 import { VoterHistory } from '../src/voter-history.ts';
-import { ackOf, logOf, NodeUnderTest, only, preVoteOf, voteOf } from './harness.ts';
+import { ackOf, appendOf, entryOf, logOf, NodeUnderTest, only, preVoteOf, voteOf } from './harness.ts';
 
 const known: Identities = new Map([
   [1, 'd1'],
@@ -158,4 +158,19 @@ test('E9: a returning voter with an empty log neither campaigns nor votes for an
 
 test('E9: a returning voter campaigns once it has a log', () => {
   assert.notDeepEqual(only(new NodeUnderTest({ isReturning: true, entries: logOf([1]) }).tick(25), 'preVote'), []);
+});
+
+test('E9: a voter leaves the quorum if the leader continues its log with another directory than the recorded one', () => {
+  const others = new Map([...known, [2, 'x2'], [3, 'x3']]);
+  const voter = settledNode();
+  voter.step(appendOf({ term: 2, prev: { term: 1, index: 3 }, entries: [entryOf(2, 4), identitiesAt(5, others, 2)] }));
+  assert.deepEqual([voter.node.divergence, voter.node.status().lastIndex], [{ leaderId: 2, commitIndex: 3 }, 3]);
+});
+
+test('E9: a voter follows a leader that an earlier leader has readmitted', () => {
+  const readmitted = new Map([...known, [2, 'x2']]);
+  const entries = [identitiesAt(4, readmitted), entryOf(2, 5), identitiesAt(6, new Map([...readmitted, [3, 'x3']]), 2)];
+  const voter = settledNode();
+  voter.step(appendOf({ term: 2, prev: { term: 1, index: 3 }, entries }));
+  assert.deepEqual([voter.node.divergence, voter.node.status().lastIndex], [null, 6]);
 });

@@ -21,6 +21,7 @@ import {
   expectNoEarlierMetadata,
   expectNotJoiner,
   hasRejoined,
+  lostMajorityProblem,
   markJoiner,
   quorumDirectory,
 } from '../core/quorum/missing-metadata.ts';
@@ -319,7 +320,11 @@ export class NodeCore {
       incarnationId: () => (jackdawLevel(this.metadata.image) >= jackdawLevels.guarded ? incarnationId : null),
       clusterId: () => clusterId,
       registeredAt: (id) => rpcAddressOf(this.metadata.image, id, config.controllerListener.name) ?? null,
-      onMessage: (message) => this.quorum.step(message),
+      onMessage: (message) => {
+        this.quorum.step(message);
+        if (message.kind === 'preVoteReply' && this.quorum.status.noLeaderReason === 'majorityWiped')
+          log.warnRateLimited({}, lostMajorityProblem);
+      },
       onReached: (peer, address) => {
         this.silentPeers.delete(peer);
         this.members.onReached(peer, address);

@@ -7,12 +7,17 @@
  *
  * A node without metadata that also has `controller.quorum.voters` asks its bootstrap servers once, and joins the quorum if one
  * responds. Its list of voters may be out of date, and would let it form a second cluster with other replaced nodes.
+ *
+ * Without bootstrap servers, a node that knows no cluster id asks the other voters for theirs. It would otherwise derive one from
+ * the list. If the cluster has another, the voters that kept their data would reject its links, and could not tell it through
+ * Raft that it was wiped (E9).
  */
 import { Backoff, sometimes, type Clock, type NodeId, type Timers } from '@jackdaw/base';
 import { readMetaProperties, type Fs, type MetaProperties } from '@jackdaw/log';
 import { ConfigView } from '@jackdaw/metadata';
 import { ErrorCode, errorName, type AllocateNodeIdResponse } from '@jackdaw/protocol';
 import type { BrokerConfig } from '../../runtime/config/broker-config.ts';
+import { addressText } from '../../runtime/config/endpoints.ts';
 import type { QuorumView } from '../../runtime/rpc/messages.ts';
 import type { RpcNetwork } from '../../runtime/rpc/rpc-network.ts';
 import { sleep } from '../../runtime/time/sleep.ts';
@@ -21,6 +26,7 @@ import { controllerApis } from './controller-apis.ts';
 import { ControllerClient } from './controller-client.ts';
 import { readInitialVoters } from './initial-voters.ts';
 import { hasQuorumDirectory } from './missing-metadata.ts';
+import { clusterIdOf } from './voters.ts';
 
 export interface JoinOptions {
   readonly fs: Fs;
@@ -41,6 +47,8 @@ export interface SettledNode {
 }
 
 const pingTimeoutMs = 2_000;
+/** Short, because a voter that does not respond delays the first start of a new cluster by this long. */
+const voterPingTimeoutMs = 1_000;
 const initialBackoffMs = 100;
 const maxBackoffMs = 1_000;
 const idTimeoutMs = 3_000;
@@ -65,11 +73,25 @@ export async function settleNode(config: BrokerConfig, options: JoinOptions): Pr
 }
 
 async function joinIfRunning(config: BrokerConfig, options: JoinOptions): Promise<SettledNode> {
-  if (config.bootstrapServers.length === 0 || hasQuorumDirectory(options.fs, config)) return { config, view: null };
+  if (hasQuorumDirectory(options.fs, config)) return { config, view: null };
   const clusterId = config.clusterId ?? firstMeta(config, options.fs)?.clusterId ?? null;
+  if (config.bootstrapServers.length === 0) return clusterId === null ? await askVoters(config, options) : { config, view: null };
   const { quorum } = await queryAll({ ...config, clusterId }, options);
   if (quorum === null || (clusterId !== null && clusterId !== quorum.clusterId)) return { config, view: null };
   return { config: { ...config, clusterId: quorum.clusterId, mustJoin: true }, view: quorum.view };
+}
+
+/** Joins the cluster of another voter that counts this node as a voter, if its id is not the derived one. */
+async function askVoters(config: BrokerConfig, options: JoinOptions): Promise<SettledNode> {
+  const { nodeId, voters } = config;
+  const others = voters.filter(({ id }) => id !== nodeId);
+  const results = await Promise.all(others.map((voter) => queryQuorum(addressText(voter), options, voterPingTimeoutMs)));
+  options.signal?.throwIfAborted();
+  const found = results
+    .filter((result) => result.view !== null)
+    .find(({ view }) => view.voters.some((one) => one.nodeId === nodeId));
+  if (found === undefined || found.clusterId === clusterIdOf(voters)) return { config, view: null };
+  return { config: { ...config, clusterId: found.clusterId, mustJoin: true }, view: found.view };
 }
 
 /** Completes the configuration with the node id and the initial voters in the node's directories. */
@@ -179,9 +201,13 @@ async function queryAll(
 }
 
 /** Pings one bootstrap server. Returns the quorum, or the reason why none was found. */
-async function queryQuorum(address: string, { network }: JoinOptions): Promise<FoundQuorum | NoQuorum> {
+async function queryQuorum(
+  address: string,
+  { network }: JoinOptions,
+  timeoutMs: number = pingTimeoutMs,
+): Promise<FoundQuorum | NoQuorum> {
   const none = (reason: string): NoQuorum => ({ address, view: null, reason });
-  const result = await pingNode(network(), address, { clusterId: '', timeoutMs: pingTimeoutMs });
+  const result = await pingNode(network(), address, { clusterId: '', timeoutMs });
   if (result === 'refused') return none('connection refused');
   if (result === 'failed')
     return none('no broker responded; the address must be that of a controller listener, by default port 9192');

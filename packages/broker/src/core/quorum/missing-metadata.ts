@@ -113,7 +113,8 @@ export function expectNoEarlierMetadata(fs: Fs, config: BrokerConfig): void {
   if (evidence.length === 0) return;
   throw new MissingMetadataError(
     `there is no metadata in ${quorumDirectory(config)}, but ${evidence.join(', and ')}`,
-    'mount the disk that holds the metadata, correct log.dirs or metadata.log.dir, or restore a backup. To start a new cluster ' +
+    'mount the disk that holds the metadata, or correct log.dirs or metadata.log.dir. If that disk is lost, recover the ' +
+      'quorum from another broker (docs/operate/disaster-recovery.md), or else restore a backup. To start a new cluster ' +
       `without the old topics, move everything out of ${config.logDirs.join(' and ')}`,
   );
 }
@@ -123,7 +124,8 @@ export function describeWaitForMetadata(config: BrokerConfig): string {
   return (
     `this node has partitions but no metadata in ${quorumDirectory(config)}: it waits to copy the metadata from the quorum's ` +
     'leader, and will not form a new cluster. If no leader appears, mount the disk that holds the metadata, or correct ' +
-    'log.dirs or metadata.log.dir. To start a new cluster without the old topics, empty the log directories of every node'
+    'log.dirs or metadata.log.dir. If that disk is lost, run `jackdaw server recover-quorum` on a node that still has the ' +
+    'metadata. Only to start a new cluster without the old topics, empty the log directories of every node'
   );
 }
 
@@ -136,14 +138,20 @@ export function describeWaitToRejoin({ metadataLogDir }: BrokerConfig): string {
 
 /** Explains why no leader is elected although the voters run: the operator has replaced their disks, and skipped the recovery. */
 export const lostMajorityProblem =
-  'at least half of the voters have lost their metadata, so no leader can be elected. Bring back their disks, or see ' +
-  '"Recover a lost quorum" in the manual';
+  'at least half of the voters have lost their metadata, so no leader can be elected. Bring back their disks, or keep ' +
+  'this node\'s, and run `jackdaw server recover-quorum` as in "Recover a lost quorum" in the manual';
 
 function isOnlyVoter({ voters, nodeId, mustJoin = false }: BrokerConfig): boolean {
   return !mustJoin && voters.length === 1 && voters[0]?.id === nodeId;
 }
 
 export function describeWaitToJoin({ bootstrapServers }: BrokerConfig): string {
+  if (bootstrapServers.length === 0) {
+    return (
+      'another voter has the metadata of an existing cluster, so this node waits to copy it from a quorum leader. If at least ' +
+      'half of the voters have lost their data, run `jackdaw server recover-quorum` on one that has not'
+    );
+  }
   return (
     `this node was started with --join or bootstrap servers, and waits for a quorum leader at ${bootstrapServers.join(', ')}. ` +
     'If it was the only voter and has lost its data, see "Recover a lost quorum" in the manual'

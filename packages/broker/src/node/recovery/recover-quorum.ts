@@ -117,7 +117,11 @@ function peerObstacle({ config, store, voterIds }: StoppedNode, peers: readonly 
   const leaderId = current.find((peer) => peer.leaderId !== null)?.leaderId ?? null;
   if (leaderId !== null || 2 * liveVoters.length > voterIds.length) {
     const evidence = leaderId === null ? `voters ${liveVoters.join(', ')} are a majority` : `node ${leaderId} is its leader`;
-    return new RecoveryError('QUORUM_AVAILABLE', `the quorum is not lost: ${evidence}`, 'start this node instead');
+    return new RecoveryError(
+      'QUORUM_AVAILABLE',
+      `the quorum is not lost: ${evidence}`,
+      'start this node instead. If it then reports that it has left the quorum, stop all nodes and run this command again',
+    );
   }
   if (peers.length === 0) return null;
   return new RecoveryError(

@@ -61,7 +61,7 @@ function consequencesOf({ metadataOffset, partitionsElsewhere, hasStaticVoters }
   return [
     'What may be lost:',
     `- Metadata changes after offset ${metadataOffset}: topics, partitions, configs, users and ACLs. Recover on the node`,
-    '  with the highest metadata epoch, and then the highest offset.',
+    '  with the highest metadata epoch, and then the highest offset, but never on one that lost its data directory.',
     '- Records that only the lost brokers have, including committed offsets and transaction state.',
     listed.length === 0
       ? '  As far as this metadata shows, this node is in sync for every partition.'
