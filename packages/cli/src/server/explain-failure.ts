@@ -97,14 +97,23 @@ const storageFailures: ReadonlyMap<string, { code: string; hint: string }> = new
         "If all three are right and the directory is this node's, meta.properties is corrupt: delete only that file",
     },
   ],
-  ['noSpace', { code: 'NO_SPACE', hint: 'free some space on that disk, or choose another with log.dirs' }],
+  [
+    'noSpace',
+    {
+      code: 'NO_SPACE',
+      hint: "free some space on that disk without deleting partitions' files, or move the data and change log.dirs",
+    },
+  ],
   [
     'held',
     { code: 'STORAGE', hint: 'close the program that has the file open, grant this user write access, or change log.dirs' },
   ],
   ['noDescriptors', { code: 'STORAGE', hint: descriptorsHint }],
-  ['io', { code: 'STORAGE', hint: 'make sure that the disk is healthy and writable, or change log.dirs' }],
-  ['notFound', { code: 'STORAGE', hint: 'make sure that the disk is healthy and writable, or change log.dirs' }],
+  ['io', { code: 'STORAGE', hint: 'make sure that the disk is healthy and writable, or move the data and change log.dirs' }],
+  [
+    'notFound',
+    { code: 'STORAGE', hint: 'make sure that the disk is healthy and writable, or move the data and change log.dirs' },
+  ],
 ]);
 
 /** The error code and hint for an unreadable `meta.properties`. The code is the one that earlier releases report for it. */
@@ -116,7 +125,9 @@ const damagedIdentity = {
 /** The error code and hint for a corrupt `raft` directory, whose contents can be recovered from the other voters. */
 const damagedQuorum = {
   code: 'DAMAGED',
-  hint: 'if the other voters are a healthy majority, remove the whole raft directory; the node will restore it from them',
+  hint:
+    'if the other voters are a healthy majority, remove the whole raft directory; the node will restore it from them. ' +
+    'Otherwise keep it, and see "Recover a lost quorum" in the manual',
 };
 
 /**

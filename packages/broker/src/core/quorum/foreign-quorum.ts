@@ -116,7 +116,8 @@ export class ForeignQuorumCheck {
     if (twin !== undefined) {
       return new ForeignQuorumError(
         `this node and node ${twin.nodeId} at ${twin.address} were each started alone, so they are separate clusters with one id`,
-        `to form one cluster, start the nodes on new volumes. The topics in ${directories} will then no longer be served`,
+        'to form one cluster, keep the node whose topics you need, and start the others empty with --join. If you need none, ' +
+          `start the nodes on new volumes. The topics in ${directories} will then no longer be served`,
       );
     }
     const foreign = others.find((other) => other.clusterId !== clusterId);

@@ -139,7 +139,7 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
     } else if (event.type === 'election-delayed') {
       const warning =
         `partitions have no leader, because broker ${event.brokerIds.join(', ')} is still opening or syncing its logs. ` +
-        `If its disk hangs, stop that broker or force an unclean election`;
+        `If its disk hangs, stop that broker. An unclean election would lose the records that only it has`;
       this.warnRateLimited(fields, warning, 'controller');
     } else if (event.type === 'broker-fenced' || event.type === 'log-dirs-offline')
       this.#loggers.of('controller').warn(fields, line);
@@ -153,7 +153,8 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
       .of('replicas')
       .warn(
         idsOf(partition),
-        'the log is corrupt and the partition has no leader: start the other replicas, or force an unclean election',
+        'the log is corrupt and the partition has no leader: start the other replicas. Force an unclean election only if ' +
+          'their disks are lost',
       );
   }
 

@@ -45,7 +45,7 @@ async function electUncleanly(context: Context, selected: readonly TopicPartitio
   await confirm(context, {
     warning:
       `An unclean election of ${names.join(', ')}${others} on ${describeTarget(context, cluster)} ` +
-      'permanently loses the records that the new leaders lack',
+      'permanently loses the records that the new leaders lack. Starting the brokers that are down would keep them',
     answer: 'yes',
     withoutTerminal: 'refuse',
   });
