@@ -3,6 +3,7 @@
  */
 export type { CompactionResult } from './compaction/compaction.ts';
 export type { CompactionRun } from './manager/compaction-run.ts';
+export { trimFirstSegment } from './manager/segment-trim.ts';
 export { bytesPerKey } from './compaction/offset-map.ts';
 export { readOffsetCheckpoint, type OffsetCheckpoint } from './files/checkpoint-file.ts';
 export { replaceFile } from './files/checkpoint-file.ts';

@@ -113,6 +113,10 @@ export class NodeParts {
       lagMonitor: this.replica.replicas.lagMonitor,
       listeners: this.ports.listeners,
       lifecycle: () => this.membership.lifecycle,
+      onDiskFull: (path) => {
+        this.features.onDiskFull();
+        this.maintenance.onDiskFull(path);
+      },
     });
     this.membership = this.#newMembership();
     this.validationPool = newValidationPool(environment);

@@ -22,6 +22,8 @@ export interface SicknessWatchOptions {
   readonly lagMonitor: LagMonitor;
   readonly listeners: ClientListeners;
   readonly lifecycle: () => BrokerLifecycle;
+  /** Called about once per second for each full log directory. */
+  readonly onDiskFull: (path: string) => void;
 }
 
 const tickMs = 250;
@@ -58,7 +60,7 @@ export class SicknessWatch implements Sickness {
     this.#options = options;
     this.#pauses = new PauseWatch(options.environment.platform.clock, tickMs);
     this.#fsyncTimes = new FsyncTimes(options.environment.disks);
-    this.#fullDisks = new FullDisks(options.environment.log);
+    this.#fullDisks = new FullDisks(options.environment.log, options.onDiskFull);
   }
 
   get report(): Partial<HealthReport> {

@@ -25,6 +25,8 @@ export interface CompactionRange {
   readonly dirtyRatio: number;
   /** True if some records have been left uncompacted for longer than `max.compaction.lag.ms`. */
   readonly isOverdue: boolean;
+  /** If set, keys are ignored, and only the first segment's records below this offset are removed (segment-trim.ts). */
+  readonly dropBelow?: Offset;
 }
 
 /** Returns null if there is nothing to compact. `stableOffset` is the first offset that could still be truncated or aborted. */

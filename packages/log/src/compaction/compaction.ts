@@ -145,7 +145,8 @@ class Compaction {
 
   get isOver(): boolean {
     const { segments, config } = this.#log;
-    return segments.truncations !== this.#truncations || !config.isCompact || !this.#options.shouldContinue();
+    const isAllowed = config.isCompact || this.#range.dropBelow !== undefined;
+    return segments.truncations !== this.#truncations || !isAllowed || !this.#options.shouldContinue();
   }
 
   get #inflateLimits(): { maxDecompressedBytes: number } {
@@ -153,7 +154,11 @@ class Compaction {
   }
 
   async run(): Promise<CompactionResult> {
-    const { end } = this.#range;
+    const { end, dropBelow } = this.#range;
+    if (dropBelow !== undefined) {
+      const { first } = this.#log.segments;
+      return { kind: 'compacted', bytesBefore: first.sizeBytes, bytesAfter: await this.#rewrite([first]) };
+    }
     const start = this.#mappedEnd;
     const isComplete = await this.#read(start, end, (batch) => {
       return isControlBatch(batch, 0) || this.#transactions.isAborted(batch) || this.#collectKeys(batch);
@@ -273,11 +278,17 @@ class Compaction {
   #compacted(batch: Uint8Array, file: CompactedFile): Uint8Array | null {
     const isAborted = this.#transactions.isAborted(batch);
     if (isControlBatch(batch, 0)) return this.#compactedMarker(batch, file);
-    const kept = isAborted ? null : filterRecords(batch, this.#filterFor(batch));
+    const kept = this.#keptRecords(batch, isAborted);
     const isRemembered = this.#log.producers.isRetained(batchProducerId(batch, 0), batchLastOffset(batch, 0));
     const result = kept ?? (isRemembered ? withoutRecords(batch) : null);
     if (result !== null) this.#transactions.onKept(result);
     return result;
+  }
+
+  #keptRecords(batch: Uint8Array, isAborted: boolean): Uint8Array | null {
+    const { dropBelow } = this.#range;
+    if (dropBelow !== undefined) return batchLastOffset(batch, 0) < dropBelow ? null : batch;
+    return isAborted ? null : filterRecords(batch, this.#filterFor(batch));
   }
 
   /**
@@ -288,7 +299,8 @@ class Compaction {
     // Always keep the control batch that resets all producer state at the end of a mirrored log. A replica that rebuilds its
     // producer state from the log needs it.
     if (batchProducerId(batch, 0) === everyProducerId) return batch;
-    if (this.#transactions.onMarker(batch)) {
+    // A trim keeps every marker, because the producer snapshot at the segment's start may have the transaction open.
+    if (this.#transactions.onMarker(batch) || this.#range.dropBelow !== undefined) {
       const aborted = this.#transactions.abortedBy(batch);
       if (aborted !== undefined) file.aborted.append(aborted);
       return batch;

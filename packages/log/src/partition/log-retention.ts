@@ -6,10 +6,11 @@
 
 import { sometimes } from '@jackdaw/base';
 import type { Clock, Offset } from '@jackdaw/base';
+import { StorageError } from '../disk/fs.ts';
 import { writeLeaderEpochs } from '../epochs/leader-epoch-file.ts';
 import { confirmTimestamp, segmentAge } from '../segment/segment-age.ts';
 import type { Segment } from '../segment/segment.ts';
-import { maxSegmentsPerRemoval, type SegmentList } from '../segment/segment-list.ts';
+import { maxSegmentsPerRemoval } from '../segment/segment-list.ts';
 import type { LockstepCopy } from './lockstep-copy.ts';
 import { rollAt, type RollingLog } from './rolling.ts';
 
@@ -104,15 +105,13 @@ function firstUnconfirmed({ segments, config }: RetainedLog, { nowMs }: Retentio
 
 /** Applies `retention.ms`, `retention.bytes` and the log start offset. */
 function deleteOldSegments(log: RetainedLog, limits: RetentionLimits): Retained {
-  const { nowMs, cleanupLimit, expiryLimit } = limits;
+  const { nowMs, expiryLimit } = limits;
   const { segments, config } = log;
   const { retentionBytes, retentionMs } = config;
-  // Records that consumers cannot see yet do not count toward `retention.bytes`. Otherwise a large hidden backlog would cause
-  // every record to be deleted as soon as it becomes visible.
-  const countedEnd = config.hidesRecords === true ? cleanupLimit : Infinity;
-  const rules = [(_segment: Segment, next: Segment | undefined) => next !== undefined && next.baseOffset <= segments.startOffset];
-  if (config.isTiered === true) rules.push(() => segments.endOffset <= segments.startOffset);
-  if (config.isDelete && retentionBytes >= 0) rules.push(isExcess(segments, retentionBytes, countedEnd));
+  // The active segment stays while the log start offset may be that of an earlier topic.
+  const activeEnd = segments.hasUnconfirmedStart ? Infinity : segments.endOffset;
+  const rules = [(_segment: Segment, next: Segment | undefined) => (next?.baseOffset ?? activeEnd) <= segments.startOffset];
+  if (config.isDelete && retentionBytes >= 0) rules.push(isExcess(log, limits));
   if (config.isDelete && retentionMs >= 0) {
     rules.push(
       (segment, next) =>
@@ -128,11 +127,19 @@ function deleteOldSegments(log: RetainedLog, limits: RetentionLimits): Retained 
   return { deletedSegments, awaitedStart: null };
 }
 
-function isExcess(segments: SegmentList, retentionBytes: number, countedEnd: Offset): (segment: Segment) => boolean {
+/** Returns the number of bytes by which the log exceeds `retention.bytes`. */
+export function excessBytesOf({ segments, config }: RetainedLog, { cleanupLimit }: RetentionLimits): number {
+  // Records that consumers cannot see yet do not count toward `retention.bytes`. Otherwise a large hidden backlog would cause
+  // every record to be deleted as soon as it becomes visible.
+  const countedEnd = config.hidesRecords === true ? cleanupLimit : Infinity;
+  return segments.all.reduce((sum, one) => sum + (one.baseOffset < countedEnd ? one.sizeBytes : 0), -config.retentionBytes);
+}
+
+function isExcess(log: RetainedLog, limits: RetentionLimits): (segment: Segment) => boolean {
   let excessBytes: number | null = null;
   return (segment) => {
     // Computed on first use, after the earlier rules have deleted their segments.
-    excessBytes ??= segments.all.reduce((sum, one) => sum + (one.baseOffset < countedEnd ? one.sizeBytes : 0), -retentionBytes);
+    excessBytes ??= excessBytesOf(log, limits);
     if (excessBytes < segment.sizeBytes) return false;
     excessBytes -= segment.sizeBytes;
     return true;
@@ -158,7 +165,15 @@ function deleteWhile(
   }
   if (count === 0) return { deletedSegments: 0, awaitedStart: null };
   // A log always needs a segment, so roll before deleting the active one.
-  if (count === segments.count) rollAt(log, segments.endOffset, limits.nowMs);
+  if (count === segments.count) {
+    try {
+      rollAt(log, segments.endOffset, limits.nowMs);
+    } catch (error) {
+      // Deleting the older segments makes room for the roll.
+      if (!(error instanceof StorageError) || error.kind !== 'noSpace' || count === 1) throw error;
+      count--;
+    }
+  }
   // The new first segment needs a producer snapshot, or the state of earlier producers would be lost (C1).
   while (count > 0 && !producers.hasSnapshotAt(segments.at(count)?.baseOffset ?? segments.endOffset)) count--;
   if (count === 0) return { deletedSegments: 0, awaitedStart: null };

@@ -7,6 +7,7 @@
  * from them (B1). The stream reconnects automatically while any partition is followed.
  */
 import { assert, rethrowIfAssertion, sometimes } from '@jackdaw/base';
+import { StorageError, type PartitionLog } from '@jackdaw/log';
 import { ErrorCode } from '@jackdaw/protocol';
 import type { Clock, NodeId, Scheduler, Timer } from '@jackdaw/base';
 import type { PartitionFollower, Truncation } from '@jackdaw/replication';
@@ -338,19 +339,30 @@ export class LeaderLink {
     const log = fetch.partition.log;
     if (log === null) return;
     const durableBefore = log.durableOffset;
-    for (const batches of push.batches) this.#options.append(fetch.partition, batches);
-    const highWatermarkBefore = fetch.follower.highWatermark;
-    fetch.follower.onAppended(push.highWatermark);
-    fetch.partition.onLeaderEnd(push.logEndOffset);
-    fetch.partition.visibility.onLeaderPush(push.delivery);
-    const start = Math.min(push.logStartOffset, fetch.follower.highWatermark);
-    // The new log start offset is reported once it is on disk. DeleteRecords on the leader waits for that.
-    if (start > log.durableStartOffset) log.advanceLogStartOffset(start, fetch.follower.highWatermark);
+    try {
+      for (const batches of push.batches) this.#options.append(fetch.partition, batches);
+    } catch (error) {
+      // Retention deletes only committed records, so a follower with a full disk needs the leader's offsets to free it (B10).
+      if (error instanceof StorageError && error.kind === 'noSpace') this.#adoptOffsets(fetch, log, push);
+      throw error;
+    }
+    this.#adoptOffsets(fetch, log, push);
     fetch.retryMs = firstRetryMs;
     if (log.durableOffset !== durableBefore) this.onDurable(fetch.partition);
-    // Consumers may be waiting on this follower too (KIP-392).
-    if (fetch.follower.highWatermark !== highWatermarkBefore) fetch.partition.notifyHighWatermark();
     if (push.batches.length > 0) this.#maybePause(fetch, sizeOf(push.batches));
+  }
+
+  /** Adopts the leader's high watermark and log start offset, as far as this replica's log reaches. */
+  #adoptOffsets({ follower, partition }: Fetch, log: PartitionLog, push: PartitionPush): void {
+    const highWatermarkBefore = follower.highWatermark;
+    follower.onAppended(push.highWatermark);
+    partition.onLeaderEnd(push.logEndOffset);
+    partition.visibility.onLeaderPush(push.delivery);
+    const start = Math.min(push.logStartOffset, follower.highWatermark);
+    // The new log start offset is reported once it is on disk. DeleteRecords on the leader waits for that.
+    if (start > log.durableStartOffset) log.advanceLogStartOffset(start, follower.highWatermark);
+    // Consumers may be waiting on this follower too (KIP-392).
+    if (follower.highWatermark !== highWatermarkBefore) partition.notifyHighWatermark();
   }
 
   /** Applies the follower throttle. The leader pushes as fast as it can, so slowing down means closing the fetch for a while. */

@@ -28,10 +28,13 @@ const unchecked: DirectoryState = { rejectedWrites: 0, freeBytes: Infinity, chec
 
 export class FullDisks {
   readonly #log: Pick<Notices, 'warn'>;
+  readonly #onFull: (path: string) => void;
   readonly #states = new Map<string, DirectoryState>();
 
-  constructor(log: Pick<Notices, 'warn'>) {
+  /** Each check calls `onFull` for the directories that are full, or that have no room for the next write. */
+  constructor(log: Pick<Notices, 'warn'>, onFull: (path: string) => void) {
     this.#log = log;
+    this.#onFull = onFull;
   }
 
   /** Call it about once per second. While `isSuspect`, no write need be rejected first: an earlier process may have done so. */
@@ -49,6 +52,7 @@ export class FullDisks {
       const isFull = checksLeft > 0 || ((before.isFull || isSuspect) && freeBytes < bytesOf(minRoom));
       this.#states.set(path, { rejectedWrites, freeBytes, checksLeft, isFull });
       report.isLowOnSpace ||= freeBytes < bytesOf(lowRoom);
+      if (isFull || freeBytes < bytesOf(minRoom)) this.#onFull(path);
       if (!isFull) continue;
       report.fullLogDir = path;
       if (before.isFull) continue;

@@ -1,6 +1,9 @@
 /**
  * The broker's periodic jobs, such as ISR checks, retention and checkpoints. Each has its own timer, and never overlaps with
  * its previous run. A job that waits for a disk is scheduled for each log directory, so that a hung disk delays no other.
+ *
+ * Only a full disk makes retention run early and skip `file.delete.delay.ms` (B10). On any other disk, the interval gives an
+ * operator time to correct a mistyped retention.
  */
 import { during, rethrowIfAssertion, settleWork, type Timer, type Timers } from '@jackdaw/base';
 import type { LogDirectory, PartitionLog } from '@jackdaw/log';
@@ -9,6 +12,7 @@ import type { MaintainedBroker } from './maintained-broker.ts';
 import { failIsolatedProducers } from '../replica/isolated-leader.ts';
 import type { IsrUpdater } from '../replica/isr-updater.ts';
 import { cleanLogs, type CleanerEvents } from './log-cleaner.ts';
+import { trimSegments } from './segment-trims.ts';
 
 export interface MaintenanceOptions {
   readonly timers: Timers;
@@ -44,6 +48,10 @@ export class Maintenance {
   readonly #options: MaintenanceOptions;
   readonly #pending = new Map<Job, Timer>();
   readonly #running = new Map<Job, Promise<void>>();
+  /** The retention job of each log directory, by its path. */
+  readonly #retentionJobs = new Map<string, Job>();
+  /** The log directories that were reported full since their last retention run began. */
+  readonly #fullPaths = new Set<string>();
   #isClosed = false;
 
   constructor(options: MaintenanceOptions) {
@@ -52,6 +60,15 @@ export class Maintenance {
 
   start(): void {
     for (const job of this.#jobs()) this.#schedule(job);
+  }
+
+  /** Applies retention in a full log directory now, and removes its deleted files. Call it for as long as the disk is full. */
+  onDiskFull(path: string): void {
+    const job = this.#retentionJobs.get(path);
+    if (job === undefined || this.#running.has(job)) return;
+    this.#fullPaths.add(path);
+    this.#pending.get(job)?.cancel();
+    this.#schedule(job, 0);
   }
 
   /** Stops the timers, and waits for running jobs to finish. */
@@ -76,6 +93,24 @@ export class Maintenance {
     const onStartRaised = (log: PartitionLog): void => broker.replicas.ofLog(log)?.notifyLogStart();
     const inEachDirectory = ({ run, ...job }: DirectoryJob): Job[] =>
       broker.logManager.directories.map((directory) => ({ ...job, run: () => run(directory) }));
+    const retentionIn = (directory: LogDirectory): Job => {
+      const job: Job = {
+        name: 'retention',
+        intervalMs: () => view.number('log.retention.check.interval.ms'),
+        run: async () => {
+          const { logManager, clock } = broker;
+          const isFull = this.#fullPaths.delete(directory.path);
+          // Remove deleted files first too, because retention needs a little space for a new segment's producer snapshot.
+          if (isFull) await logManager.removeDueFiles(Infinity, [directory]);
+          await logManager.runRetention(clock.wallMs(), cleanupLimitOf, [directory], expiryLimitOf, onStartRaised);
+          if (!isFull) return;
+          await logManager.removeDueFiles(Infinity, [directory]);
+          await trimSegments(broker, directory, { expiryLimitOf, shouldContinue: () => !this.#isClosed });
+        },
+      };
+      this.#retentionJobs.set(directory.path, job);
+      return job;
+    };
     return [
       {
         name: 'ISR check',
@@ -88,12 +123,7 @@ export class Maintenance {
           return failIsolatedProducers(broker);
         },
       },
-      ...inEachDirectory({
-        name: 'retention',
-        intervalMs: () => view.number('log.retention.check.interval.ms'),
-        run: (directory) =>
-          broker.logManager.runRetention(broker.clock.wallMs(), cleanupLimitOf, [directory], expiryLimitOf, onStartRaised),
-      }),
+      ...broker.logManager.directories.map(retentionIn),
       ...inEachDirectory({
         name: 'removal of deleted files',
         intervalMs: () => Math.min(view.number('log.segment.delete.delay.ms') / 10, maxRemovalIntervalMs),
@@ -128,9 +158,9 @@ export class Maintenance {
     ];
   }
 
-  #schedule(job: Job): void {
+  #schedule(job: Job, intervalMs: number = job.intervalMs()): void {
     if (this.#isClosed) return;
-    const delayMs = Math.min(Math.max(job.intervalMs(), minIntervalMs), maxIntervalMs);
+    const delayMs = Math.min(Math.max(intervalMs, minIntervalMs), maxIntervalMs);
     const timer = this.#options.timers.setTimer(delayMs, () => {
       const run = Promise.resolve()
         .then(() => during(job.name, () => job.run()))

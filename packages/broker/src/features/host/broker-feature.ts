@@ -36,6 +36,8 @@ export interface BrokerFeature {
   checkNewPartitions?(topicName: string): string | null;
   /** Called for each committed metadata change, after roles, configs and leader tasks have been updated. */
   onMetadata?(delta: MetadataDelta): void;
+  /** Called about once per second while a log directory is full. A feature with a retention of its own applies it now. */
+  onDiskFull?(): void;
   /** Returns the problems that /health/ready lists. They do not make the broker unready. */
   warnings?(): readonly string[];
   /** Called once for each scrape of /metrics. */

@@ -53,6 +53,10 @@ export class FeatureHost {
     for (const feature of this.#features) feature.onMetadata?.(delta);
   }
 
+  onDiskFull(): void {
+    if (!this.#isClosed) for (const feature of this.#features) feature.onDiskFull?.();
+  }
+
   warnings(): string[] {
     return this.#features.flatMap((feature) => feature.warnings?.() ?? []);
   }

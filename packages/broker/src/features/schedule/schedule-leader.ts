@@ -197,6 +197,11 @@ export class ScheduleLeader implements LeaderTask {
     return new SchedulePartition({ ...limits, onUnscheduled, hasDeadLetterTopic, queue: () => this.#queue });
   }
 
+  applyRetentionNow(): void {
+    this.#nextUpkeepMs = 0;
+    this.#wakeUp();
+  }
+
   #wakeUp(): void {
     this.#isWoken = true;
     this.#wake?.();

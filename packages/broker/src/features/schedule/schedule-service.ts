@@ -52,6 +52,10 @@ export class ScheduleService implements BrokerFeature {
     return this.leaderTasks.get(deletion.replica)?.limitDeletion(deletion) ?? null;
   }
 
+  onDiskFull(): void {
+    for (const [, task] of this.leaderTasks.entries()) task.applyRetentionNow();
+  }
+
   metrics(): FeatureMetrics {
     const partitions: SchedulePartitionStats[] = [];
     for (const { topicName: topic, ...stats } of this.stats()) {

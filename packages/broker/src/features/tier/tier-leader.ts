@@ -23,6 +23,7 @@ import {
   withPiece,
   withStart,
   type LocalLog,
+  type LocalSegment,
   type Manifest,
   type Piece,
   type TierSettings,
@@ -201,6 +202,13 @@ export class TierLeader implements LeaderTask, RemoteLog {
     this.#run('delete objects', () => this.#deleteObjects(manifest));
   }
 
+  /** The part of `maintain` that frees the brokers' disks without deleting any record from the topic. */
+  applyLocalRetention(): void {
+    if (this.manifest === null || this.#aborter.signal.aborted) return;
+    this.#trimLocalLog();
+    this.#run('upload', () => this.#upload());
+  }
+
   onHighWatermark(): void {
     // Finish deleting local records. A new leader may have been unable to do so earlier, because its high watermark was too low.
     if (this.#leadership.replica.bounds.localLogStartOffset < (this.manifest?.startOffset ?? 0)) this.#trimLocalLog();
@@ -349,9 +357,16 @@ export class TierLeader implements LeaderTask, RemoteLog {
 
   #localLog(): LocalLog {
     const { bounds, reader } = this.#leadership.replica;
+    const { highWatermark } = bounds;
+    // The active segment expires up to the high watermark, because full followers cannot store the rest until that part is gone.
+    const committedPart = (segment: LocalSegment): LocalSegment =>
+      segment.baseOffset < highWatermark && highWatermark < segment.endOffset
+        ? { ...segment, endOffset: highWatermark }
+        : segment;
+    const segments = reader.localSegments;
     return {
       startOffset: bounds.localLogStartOffset,
-      segments: reader.localSegments,
+      segments: [...segments.slice(0, -1), ...segments.slice(-1).map(committedPart)],
       cleanupLimit: bounds.cleanupLimit,
       stableEndOffset: Math.min(bounds.cleanupLimit, bounds.firstUnstableOffset),
       nowMs: this.#resources.broker.retentionNowMs(),

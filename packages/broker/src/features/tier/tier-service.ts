@@ -29,6 +29,8 @@ export class TierService implements BrokerFeature {
   #timer: Timer | null = null;
   #isInRound = false;
   #maintainAtMs = 0;
+  /** Whether the retention config of a topic or a broker has changed since the last round. */
+  #hasNewRetention = false;
   #isClosed = false;
 
   /** The service closes the store. */
@@ -49,9 +51,15 @@ export class TierService implements BrokerFeature {
   onMetadata(delta: MetadataDelta): void {
     const { store, counters } = this.#resources;
     for (const { name } of delta.deletedTopics.values()) counters.byTopic.delete(name);
+    for (const { names } of delta.changedConfigs.values())
+      this.#hasNewRetention ||= [...names].some((name) => name.includes('retention.'));
     if (!delta.tiersChanged) return;
     store.onMetadata();
     this.#schedule(0);
+  }
+
+  onDiskFull(): void {
+    this.#maintainAtMs = 0;
   }
 
   warnings(): string[] {
@@ -118,19 +126,25 @@ export class TierService implements BrokerFeature {
     const { clock } = this.#broker;
     const { store } = this.#resources;
     const isDue = clock.monotonicMs() >= this.#maintainAtMs;
-    const needsCheck = isDue || !store.isVerified || store.problem !== null;
+    const isLocalDue = isDue || this.#hasNewRetention;
+    const needsCheck = isLocalDue || !store.isVerified || store.problem !== null;
     if (needsCheck && !(await store.check())) return;
     const slices = new Slices('tiered storage', this.#broker);
     for (const client of this.#resources.takeRetries()) {
       if (slices.isOver) await new Promise<void>(slices.next);
       client.retry();
     }
-    if (!isDue || this.#isClosed) return;
-    this.#maintainAtMs = clock.monotonicMs() + intervalMs;
-    this.#purger.maybeStart();
+    if (!isLocalDue || this.#isClosed) return;
+    this.#hasNewRetention = false;
+    if (isDue) {
+      this.#maintainAtMs = clock.monotonicMs() + intervalMs;
+      this.#purger.maybeStart();
+    }
     for (const [, task] of [...this.leaderTasks.entries()]) {
       if (slices.isOver) await new Promise<void>(slices.next);
-      task.maintain();
+      // A lower local retention loses no records, so it applies at once. A follower with a full disk depends on that.
+      if (isDue) task.maintain();
+      else task.applyLocalRetention();
     }
   }
 }
