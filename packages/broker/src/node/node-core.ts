@@ -23,6 +23,7 @@ import {
   hasRejoined,
   lostMajorityProblem,
   markJoiner,
+  otherClusterProblem,
   quorumDirectory,
 } from '../core/quorum/missing-metadata.ts';
 import { QuorumDriver } from '../core/quorum/quorum-driver.ts';
@@ -348,7 +349,12 @@ export class NodeCore {
         this.quorum.onQuorumGone();
         this.#options.onQuorumGone();
       },
-      onRejected: (peer, reason) => log.warnRateLimited({ peer, reason }, `rejected the quorum link from node ${peer}`),
+      onRejected: (peer, reason) => {
+        log.warnRateLimited({ peer, reason }, `rejected the quorum link from node ${peer}`);
+        const { leaderId, commitIndex } = this.quorum.status;
+        const isSurvivor = leaderId === null && commitIndex > 0 && this.members.voterIds.includes(peer);
+        if (isSurvivor && reason.startsWith('cluster id')) log.warnRateLimited({ peer }, otherClusterProblem);
+      },
       onIdTaken: (address) => this.#options.onIdTaken(address),
     });
   }

@@ -10,6 +10,7 @@ import { SweepCluster } from '../../src/sweep/sweep-cluster.ts';
 import { DatabaseDisk } from '../../src/world/sim-database.ts';
 
 const segment = `/data/old-0/${'0'.repeat(20)}.log`;
+const formattedId = 'c3Vydml2b3JzLWNsdXN0ZQ';
 const advice = 'jackdaw server recover-quorum';
 
 function start(sweep: SweepCluster, ids: readonly number[]): void {
@@ -90,7 +91,7 @@ function expectRecovery(sweep: SweepCluster, rejoiningIds: readonly number[]): v
   for (const { disk } of sweep.cluster.nodes) assert.deepEqual(Uint8Array.from(disk.contentOf(segment) ?? []), record);
 }
 
-for (const [kind, clusterId] of Object.entries({ derived: null, formatted: 'c3Vydml2b3JzLWNsdXN0ZQ' })) {
+for (const [kind, clusterId] of Object.entries({ derived: null, formatted: formattedId })) {
   test(`E9: two wiped voters form no cluster while the survivor runs, with a ${kind} cluster id`, () =>
     withWipedVoters(1, clusterId, (sweep) => {
       sweep.cluster.node(3).start();
@@ -102,6 +103,17 @@ for (const [kind, clusterId] of Object.entries({ derived: null, formatted: 'c3Vy
       expectRecovery(sweep, []);
     }));
 }
+
+test('E9: the survivor names the recovery if the empty cluster has another id', () =>
+  withWipedVoters(1, formattedId, (sweep) => {
+    start(sweep, [1, 2]);
+    sweep.cluster.node(3).start();
+    sweep.run(10_000);
+    assert.deepEqual(
+      [1, 2, 3].map((id) => hasAdvised(sweep, id)),
+      [false, false, true],
+    );
+  }));
 
 for (const [history, isRestarted] of Object.entries({ 'in its first term': false, 'that has been restarted': true })) {
   test(`E9: the survivor stays out of an empty cluster ${history}, and its advice saves the records`, async () => {

@@ -141,6 +141,11 @@ export const lostMajorityProblem =
   'at least half of the voters have lost their metadata, so no leader can be elected. Bring back their disks, or keep ' +
   'this node\'s, and run `jackdaw server recover-quorum` as in "Recover a lost quorum" in the manual';
 
+/** Explains why a node that has metadata finds no leader, if the replaced voters have derived another cluster id. */
+export const otherClusterProblem =
+  'a voter belongs to another cluster, and this node has no leader. If at least half of the voters have lost their data, keep ' +
+  'this node\'s, and run `jackdaw server recover-quorum` as in "Recover a lost quorum" in the manual';
+
 function isOnlyVoter({ voters, nodeId, mustJoin = false }: BrokerConfig): boolean {
   return !mustJoin && voters.length === 1 && voters[0]?.id === nodeId;
 }
