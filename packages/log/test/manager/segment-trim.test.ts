@@ -128,3 +128,20 @@ test('a power cut at any step of a trim keeps the remaining records, the produce
     await expectIntact(logOf(reopened, 'bulk'), keptBytes);
   }
 });
+
+test('B10: retention deletes the closed segments first if the disk has no room to roll the active one', async () => {
+  const fs = new MemoryFs();
+  const { manager, log } = await filledLog(fs, { retentionBytes: 0 });
+  log.roll(startMs);
+  append(log, batchOfSize(batchBytes));
+  await log.flush();
+  await manager.checkpointRecoveryPoints();
+  fs.capacityBytes = fs.usedBytes;
+  const startOffsets = [];
+  for (let round = 0; round < 2; round++) {
+    await manager.runRetention(startMs, () => log.logEndOffset);
+    await manager.removeDueFiles(Infinity);
+    startOffsets.push(log.logStartOffset);
+  }
+  assert.deepEqual(startOffsets, [21, 22]);
+});
