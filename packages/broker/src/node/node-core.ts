@@ -22,7 +22,9 @@ import {
   expectNoEarlierMetadata,
   expectNotJoiner,
   hasRejoined,
+  lostMajorityProblem,
   markJoiner,
+  otherClusterProblem,
   quorumDirectory,
 } from '../core/quorum/missing-metadata.ts';
 import { QuorumDriver } from '../core/quorum/quorum-driver.ts';
@@ -340,7 +342,11 @@ export class NodeCore {
       incarnationId: () => (jackdawLevel(this.metadata.image) >= jackdawLevels.guarded ? incarnationId : null),
       clusterId: () => clusterId,
       registeredAt: (id) => rpcAddressOf(this.metadata.image, id, config.controllerListener.name) ?? null,
-      onMessage: (message) => this.quorum.step(message),
+      onMessage: (message) => {
+        this.quorum.step(message);
+        if (message.kind === 'preVoteReply' && this.quorum.status.noLeaderReason === 'majorityWiped')
+          log.warnRateLimited({}, lostMajorityProblem);
+      },
       onReached: (peer, address) => {
         this.silentPeers.delete(peer);
         this.members.onReached(peer, address);
@@ -365,7 +371,12 @@ export class NodeCore {
         this.quorum.onQuorumGone();
         this.#options.onQuorumGone();
       },
-      onRejected: (peer, reason) => log.warnRateLimited({ peer, reason }, `rejected the quorum link from node ${peer}`),
+      onRejected: (peer, reason) => {
+        log.warnRateLimited({ peer, reason }, `rejected the quorum link from node ${peer}`);
+        const { leaderId, commitIndex } = this.quorum.status;
+        const isSurvivor = leaderId === null && commitIndex > 0 && this.members.voterIds.includes(peer);
+        if (isSurvivor && reason.startsWith('cluster id')) log.warnRateLimited({ peer }, otherClusterProblem);
+      },
       onIdTaken: (address) => this.#options.onIdTaken(address),
     });
   }

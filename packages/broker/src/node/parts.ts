@@ -120,6 +120,10 @@ export class NodeParts {
       listeners: this.ports.listeners,
       lifecycle: () => this.membership.lifecycle,
       onWindow: (loopDelayMs) => this.outcomes.closeWindow(loopDelayMs),
+      onDiskFull: (path) => {
+        this.features.onDiskFull();
+        this.maintenance.onDiskFull(path);
+      },
     });
     this.membership = this.#newMembership();
     this.validationPool = newValidationPool(environment);

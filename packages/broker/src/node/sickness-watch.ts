@@ -24,6 +24,8 @@ export interface SicknessWatchOptions {
   readonly lifecycle: () => BrokerLifecycle;
   /** Called about once per second, with the mean time by which the event loop delayed this watch's timer. */
   readonly onWindow: (loopDelayMs: number) => void;
+  /** Called about once per second for each full log directory. */
+  readonly onDiskFull: (path: string) => void;
 }
 
 const tickMs = 250;
@@ -62,7 +64,7 @@ export class SicknessWatch implements Sickness {
     this.#options = options;
     this.#pauses = new PauseWatch(options.environment.platform.clock, tickMs);
     this.#fsyncTimes = new FsyncTimes(options.environment.disks);
-    this.#fullDisks = new FullDisks(options.environment.log);
+    this.#fullDisks = new FullDisks(options.environment.log, options.onDiskFull);
   }
 
   get report(): Partial<HealthReport> {
