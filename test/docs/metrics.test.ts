@@ -8,7 +8,15 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { pathToFileURL } from 'node:url';
-import { alterConfigs, alterShareOffsets, apis, commitOffsets, mirroredPartitions, TransactionalProducer } from '@jackdaw/client';
+import {
+  alterConfigs,
+  alterShareOffsets,
+  apis,
+  commitOffsets,
+  mirroredPartitions,
+  sidelineBroker,
+  TransactionalProducer,
+} from '@jackdaw/client';
 import { zeroUuid } from '@jackdaw/protocol';
 import { startCluster, type TestCluster } from '@jackdaw/testing';
 import { metricsData, producerMetrics } from '../telemetry/payloads.ts';
@@ -51,6 +59,8 @@ before(async () => {
   await fetchAsShareMember();
   // Send a request, so that the API port exposes its request metrics.
   await (await fetch(`http://127.0.0.1:${cluster.broker(1).broker?.registryPort}/subjects`)).text();
+  // A sidelined broker causes a health finding.
+  await sidelineBroker(await cluster.client(), 3);
   const waiting = waitForRecords();
   const scrape = async (): Promise<boolean> => {
     for (const { broker } of cluster.brokers) {

@@ -37,6 +37,9 @@ export interface HealthFinding {
   readonly remedy: string;
 }
 
+export const failedDiskRemedy =
+  'repair or remount the disk, then restart the broker; replace it only if its partitions have in-sync replicas elsewhere';
+
 /** Returns the problem and its remedy as two sentences. */
 export function findingText({ problem, remedy }: HealthFinding): string {
   return [problem, remedy].map((clause) => `${clause.charAt(0).toUpperCase()}${clause.slice(1)}.`).join(' ');

@@ -1,6 +1,6 @@
 /** Judges the health of a cluster from a survey. The CLI, the console, /health/settled and the metrics share these rules. */
 import { addressFindings } from './address-rules.ts';
-import { brokersNamed, partitionsHave, type HealthFinding, type HealthImpact } from './finding.ts';
+import { brokersNamed, failedDiskRemedy, partitionsHave, type HealthFinding, type HealthImpact } from './finding.ts';
 import type { PartitionProblems } from './partition-problems.ts';
 import { sickBrokerRemedy, sickBrokerText } from './sick-broker-text.ts';
 import type { HealthSurvey, NodeReport } from './survey.ts';
@@ -107,7 +107,7 @@ function diskFindings(nodeId: number, directory: NodeReport['directories'][numbe
   const remedy = 'reduce the retention of large topics, reassign replicas, or enlarge the disk';
   if (isFailed) {
     const problem = `log directory ${path} on broker ${nodeId} has failed`;
-    return [{ kind: 'failed_disk', impact: 'degraded', nodeId, problem, remedy: 'replace the disk, then restart the broker' }];
+    return [{ kind: 'failed_disk', impact: 'degraded', nodeId, problem, remedy: failedDiskRemedy }];
   }
   if (isFull) {
     const problem = `broker ${nodeId} cannot store writes, because ${path} is full`;

@@ -1,6 +1,6 @@
 /** Turns the failing and slow requests that brokers report into findings, each with its likely cause and a remedy. */
 import { ErrorCode, errorName } from '@jackdaw/protocol';
-import { brokersNamed, utcTime, type HealthFinding } from './finding.ts';
+import { brokersNamed, failedDiskRemedy, utcTime, type HealthFinding } from './finding.ts';
 import type { NodeReport } from './survey.ts';
 
 type Symptom = NodeReport['symptoms'][number];
@@ -55,7 +55,7 @@ function explain(symptom: Symptom, report: NodeReport, reports: readonly NodeRep
   }
   const broken = report.directories.find(({ isFull, isFailed }) => isFull || isFailed);
   if (broken?.isFull === true) return { cause: `${broken.path} is full`, remedy: 'free space on that disk' };
-  if (broken !== undefined) return { cause: `${broken.path} has failed`, remedy: 'replace the disk, then restart the broker' };
+  if (broken !== undefined) return { cause: `${broken.path} has failed`, remedy: failedDiskRemedy };
   if (errorCode === ErrorCode.COORDINATOR_NOT_AVAILABLE) {
     const remedy = 'start or repair the brokers that host its replicas';
     return { cause: "a partition of the coordinator's topic may have no leader, or too few in-sync replicas", remedy };

@@ -288,13 +288,14 @@ function problemFacts(
   return lines.map((line) => [name, line, 'bad']);
 }
 
-/** The labels of the findings that head the report. The other kinds have their own rows. */
+/** The labels of the findings that head the report. The other kinds appear in its fixed rows. */
 const findingLabels: ReadonlyMap<FindingKind, string> = new Map([
   ['failing_requests', 'Failing'],
   ['slow_requests', 'Slow'],
   ['wrong_address', 'Wrong address'],
   ['suspect_address', 'Address'],
   ['full_disk', 'Full disk'],
+  ['failed_disk', 'Failed disk'],
 ]);
 
 function verdictOf({ healthy, findings }: Health): readonly [text: string, tone: Tone] {
