@@ -13,7 +13,6 @@ export class HealthWatch {
   /** The kinds of finding, in the order in which they first appeared. */
   readonly kinds = new Set<string>();
   readonly #startMs = performance.now();
-  readonly #running: Promise<void>;
   #firstFindingMs: number | null = null;
   /** The start of the first check in the current run of checks without findings. */
   #cleanSinceMs: number | null = null;
@@ -21,7 +20,7 @@ export class HealthWatch {
   #isStopped = false;
 
   constructor(cluster: FaultCluster) {
-    this.#running = this.#run(cluster);
+    void this.#run(cluster);
   }
 
   /** Resolves at the first finding, or when the fault has had time to cause one. */
@@ -41,9 +40,8 @@ export class HealthWatch {
     return { noticedMs: this.#firstFindingMs - this.#startMs, clearedMs: Math.max(0, clearedMs - healedMs) };
   }
 
-  stop(): Promise<void> {
+  stop(): void {
     this.#isStopped = true;
-    return this.#running;
   }
 
   async #run(cluster: FaultCluster): Promise<void> {

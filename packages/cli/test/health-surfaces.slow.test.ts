@@ -1,4 +1,4 @@
-/** Injects each fault of one table into real brokers, and checks that the CLI, the console, /health/settled and the metric agree. */
+/** Injects faults into real brokers, and checks that the CLI, the console, /health/settled and the metric agree. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -59,7 +59,11 @@ async function succeed(line: string): Promise<void> {
 
 async function write(partition: number): Promise<void> {
   const producer = new Producer(cluster);
-  await producer.send({ topic: secretTopic, partition, value: 'x' }).finally(() => producer.close());
+  try {
+    await producer.send({ topic: secretTopic, partition, value: 'x' });
+  } finally {
+    await producer.close();
+  }
 }
 
 async function readSurfaces() {

@@ -197,6 +197,7 @@ export class NodeParts {
       clock: platform.clock,
       log,
       image: () => this.core.metadata.image,
+      limits: this.environment.limits,
       slowMs: () => config.view.number('jackdaw.health.slow.request.ms'),
       waiting: () => this.dispatcher.waitingContexts,
     });

@@ -17,7 +17,7 @@ export interface JudgedPartition {
 
 export const noPartitionProblems: PartitionProblems = { offline: 0, underReplicated: 0, underMinIsr: 0 };
 
-/** Adds a partition to the counts, or subtracts it if `sign` is −1. As on the brokers, `minIsr` is capped at the replica count. */
+/** Adds a partition to the counts, or subtracts it if `sign` is −1. `minIsr` is capped at the replica count. */
 export function countPartition(
   counts: Record<keyof PartitionProblems, number>,
   { leader, isr, replicas, addingReplicas }: JudgedPartition,

@@ -6,8 +6,9 @@ import { partitionsHave, utcTime } from './finding.ts';
 export function sickBrokerText(sick: SickBroker): string {
   const { brokerId, isSidelined, reason, detail, sinceMs, obstacle = null } = sick;
   const kept = keptPartitionsText(sick);
+  const since = utcTime(sinceMs);
   return [
-    `broker ${brokerId} has been ${isSidelined ? 'sidelined' : 'sick'} since ${utcTime(sinceMs)}: ${detail || `the reason is "${reason}"`}`,
+    `broker ${brokerId} has been ${isSidelined ? 'sidelined' : 'sick'} since ${since}: ${detail || `the reason is "${reason}"`}`,
     ...(obstacle === null ? [] : [`it is not sidelined because ${obstacle}`]),
     ...(kept === null ? [] : [kept]),
   ].join('; ');

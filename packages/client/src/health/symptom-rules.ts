@@ -17,7 +17,7 @@ const operationNames: ReadonlyMap<string, string> = new Map([
   ['coordinator', 'coordinator requests'],
 ]);
 
-/** A disk or a replica explains a slow request if it accounts for this share of its duration. Requests queue behind each other. */
+/** Requests queue behind each other, so a disk or a replica explains a delay if it accounts for this share of it. */
 const explainingShare = 0.2;
 const saturatedPercent = 80;
 

@@ -2,7 +2,7 @@
  * Holds `acks=1` writes while no other node responds, because the others may be electing a new leader (A33).
  *
  * The clock starts with the first write that no follower has responded to, so an idle leader never waits. Followers respond only
- * after their fsync, so the leader soon pings them and the voters too. Every release responds to pings, and without touching a disk.
+ * after their fsync, so the leader soon pings them and the voters too. Every release responds to pings without touching a disk.
  * Any response ends the wait. After a silence that was long enough for an election, the leader first learns what it has missed.
  */
 import { sometimes, type Clock, type NodeId, type RaftIndex, type Timer, type Timers } from '@jackdaw/base';

@@ -42,6 +42,8 @@ export interface WatchedRequest {
 }
 
 interface Result {
+  /** Present in the groups of an OffsetFetch response. */
+  readonly groupId?: string;
   readonly errorCode?: ErrorCode;
   readonly errorMessage?: string | null;
 }
@@ -137,7 +139,7 @@ function classify(result: Result, context: FailureContext, target: TopicPartitio
   const failure = { errorCode, isBrokerFault: false, cause: '', topic: target?.topic.name ?? null };
   if (errorCode === ErrorCode.KAFKA_STORAGE_ERROR) return { ...failure, isBrokerFault: true };
   if (errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER || errorCode === ErrorCode.NOT_COORDINATOR) {
-    const cause = misdirection(errorCode === ErrorCode.NOT_COORDINATOR ? coordinatorPartition(context) : target, context);
+    const cause = misdirection(errorCode === ErrorCode.NOT_COORDINATOR ? coordinatorPartition(result, context) : target, context);
     return cause === null ? null : { ...failure, isBrokerFault: true, cause };
   }
   if (context.apiKey === ApiKey.FindCoordinator && errorCode === ErrorCode.COORDINATOR_NOT_AVAILABLE) {
@@ -163,9 +165,11 @@ function misdirection(target: TopicPartition | null, { image, nodeId, listenerNa
   return `brokers ${nodeId} and ${leaderId} advertise the same address on listener ${listenerName}`;
 }
 
-function coordinatorPartition({ image, apiKey, request }: FailureContext): TopicPartition | null {
+function coordinatorPartition(result: Result, { image, apiKey, request }: FailureContext): TopicPartition | null {
+  // These go to a partition's leader, which is no coordinator.
+  if (apiKey === ApiKey.Produce || apiKey === ApiKey.ShareFetch || apiKey === ApiKey.ShareAcknowledge) return null;
   const isTransaction = apiKey === ApiKey.EndTxn || apiKey === ApiKey.InitProducerId;
-  const key = (isTransaction ? request.transactionalId : request.groupId) ?? null;
+  const key = (isTransaction ? request.transactionalId : (result.groupId ?? request.groupId)) ?? null;
   const topic = image.topicByName((isTransaction ? coordinatorTopics.transaction : coordinatorTopics.group).name);
   return key === null || topic === null ? null : { topic, partition: partitionFor(key, topic.partitions.size) };
 }

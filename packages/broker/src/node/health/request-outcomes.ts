@@ -3,7 +3,7 @@
  *
  * Slowness is judged by connection. A fast client completes many more requests than a slow one, and would outvote it.
  */
-import type { Clock, NodeId } from '@jackdaw/base';
+import type { Clock, Limits, NodeId } from '@jackdaw/base';
 import type { NodeReport } from '@jackdaw/client';
 import type { MetadataImage } from '@jackdaw/metadata';
 import { ErrorCode, errorName } from '@jackdaw/protocol';
@@ -21,6 +21,7 @@ export interface RequestOutcomesOptions {
   readonly image: () => MetadataImage;
   /** `jackdaw.health.slow.request.ms` */
   readonly slowMs: () => number;
+  readonly limits: Pick<Limits, 'usage'>;
   /** The requests that have no response yet. */
   readonly waiting: () => Iterable<RequestContext>;
 }
@@ -30,6 +31,12 @@ type Symptom = NodeReport['symptoms'][number];
 /** A window is slow if this share of its connections mostly had slow requests. */
 const slowConnectionShare = 0.25;
 const maxNamedTopics = 3;
+/** The memory limits that make a broker reject new clients with a retriable error, whose usual cause is another. */
+const limitKeysByError: ReadonlyMap<number, string> = new Map([
+  [ErrorCode.NOT_ENOUGH_REPLICAS, 'jackdaw.producer.state.max.bytes'],
+  [ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, 'jackdaw.coordinator.max.bytes'],
+]);
+const fullShare = 0.9;
 
 export class RequestOutcomes {
   readonly #options: RequestOutcomesOptions;
@@ -89,7 +96,14 @@ export class RequestOutcomes {
     this.#loopDelayMs = loopDelayMs;
     const before = this.#symptoms;
     this.#symptoms = Object.entries(this.#trackers).flatMap(([operation, tracker]) =>
-      tracker.closeWindow(nowMs).map((one) => ({ ...one, operation, sinceMs: Math.round(clock.wallMs() - nowMs + one.sinceMs) })),
+      tracker
+        .closeWindow(nowMs)
+        .map((one) => ({
+          ...one,
+          operation,
+          cause: one.cause || this.#fullLimit(one.errorCode),
+          sinceMs: Math.round(clock.wallMs() - nowMs + one.sinceMs),
+        })),
     );
     if (before.length > 0 || this.#symptoms.length > 0) this.#logChanges(before);
   }
@@ -99,6 +113,14 @@ export class RequestOutcomes {
     const { listenerName } = connection;
     const creationErrors = this.#creationErrors;
     return findFailure(response, { nodeId, image: image(), listenerName, apiKey: header.apiKey, request, creationErrors });
+  }
+
+  /** Returns a clause about the full limit that explains the error, or ''. */
+  #fullLimit(errorCode: number): string {
+    const limitKey = limitKeysByError.get(errorCode);
+    if (limitKey === undefined) return '';
+    const isFull = this.#options.limits.usage().some(({ key, used, limit }) => key === limitKey && used >= fullShare * limit);
+    return isFull ? `new clients are rejected, because ${limitKey} is reached` : '';
   }
 
   #logChanges(before: readonly Symptom[]): void {

@@ -88,6 +88,7 @@ class LifecycleFixture {
     logManager: { directories: [] },
     lagMonitor: new LagMonitor(),
     lifecycle: () => this.lifecycle,
+    onWindow: () => undefined,
   } as never);
   readonly lifecycle: BrokerLifecycle = new BrokerLifecycle({
     nodeId: 4,

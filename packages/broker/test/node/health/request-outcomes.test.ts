@@ -29,13 +29,18 @@ class Fixture {
   constructor() {
     const topic = { name: 't', partitions: new Map([1, 2, 3].map((leader) => [leader - 1, { leader }])) };
     const brokers = new Map([1, 2, 3].map((id) => [id, { endPoints: [{ name: 'OUT', host: 'h', port: id === 3 ? 1 : id }] }]));
-    const image = { topicsById: new Map(), topicByName: (name: string) => (name === 't' ? topic : null), brokers };
+    const image = {
+      topicsById: new Map(),
+      topicByName: (name: string) => (name === 't' || name === '__consumer_offsets' ? topic : null),
+      brokers,
+    };
     const log = (_fields: object, message: string): void => void this.logged.push(message);
     this.outcomes = new RequestOutcomes({
       nodeId: 1,
       clock: this.clock,
       log: { warn: log, info: log },
       image: () => image as unknown as MetadataImage,
+      limits: { usage: () => [{ name: 'producerState', key: 'jackdaw.producer.state.max.bytes', used: 99, limit: 100 }] },
       slowMs: () => 150,
       waiting: () => this.waiting,
     });
@@ -89,6 +94,12 @@ const lookup = (keyType: number): Outcome => ({
   request: { keyType },
   response: { coordinators: [{ errorCode: ErrorCode.COORDINATOR_NOT_AVAILABLE, errorMessage: 'COORDINATOR_NOT_AVAILABLE' }] },
 });
+/** Group `a` belongs to broker 2. Group `c` belongs to broker 1, as does the request's unused, empty id. */
+const offsetFetch = (groupId: string): Outcome => ({
+  apiKey: ApiKey.OffsetFetch,
+  request: { groupId: '' },
+  response: { groups: [{ groupId, errorCode: ErrorCode.NOT_COORDINATOR }] },
+});
 const fastClients = (count: number): Outcome[] => Array.from({ length: 50 * count }, (_, i) => ({ client: 1 + (i % count) }));
 
 test('only what fails or is slow on the side of the broker is a symptom', () => {
@@ -114,6 +125,13 @@ test('only what fails or is slow on the side of the broker is a symptom', () => 
     ],
     ['timeouts', [write(ErrorCode.REQUEST_TIMED_OUT, 0, 5_000)], ['write REQUEST_TIMED_OUT t', 'write slow']],
     ['a bug that one client triggers', [read(ErrorCode.UNKNOWN_SERVER_ERROR)], ['read UNKNOWN_SERVER_ERROR t']],
+    [
+      'a full limit',
+      [write(ErrorCode.NOT_ENOUGH_REPLICAS)],
+      ['write NOT_ENOUGH_REPLICAS t new clients are rejected, because jackdaw.producer.state.max.bytes is reached'],
+    ],
+    ["another broker's group", [offsetFetch('a')], []],
+    ['a coordinator that rejects its group', [offsetFetch('c')], ['coordinator NOT_COORDINATOR fault']],
     ['no group coordinator', [lookup(0)], ['coordinator COORDINATOR_NOT_AVAILABLE fault']],
     ['no transaction coordinator', [lookup(1)], ['coordinator COORDINATOR_NOT_AVAILABLE']],
   ];

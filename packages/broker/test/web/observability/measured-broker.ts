@@ -34,6 +34,7 @@ export function sourcesOf(state: BrokerState = {}): MetricSources {
     access: state.access ?? { denials: 0 },
     logManager: { failed: [{ path: '/data/2' }], damagedFiles: 1, damagedLogs: 1 },
     replicas: { partitions: () => replicas, get: (_topic: string, partition: number) => replicas[partition], corruptBatches: 1 },
+    timers: { setTimer: () => ({ cancel: () => undefined }) },
     topicConfigs: { of: () => ({ minInsyncReplicas: 2 }) },
     traffic:
       state.traffic ??
@@ -48,6 +49,7 @@ export function sourcesOf(state: BrokerState = {}): MetricSources {
     core,
     replica,
     features,
+    monitor: { survey: () => Promise.resolve(survey), latest: () => survey, surveyLocally: () => survey },
     disks: { directories: [] },
     health: { started: () => ({ isOk: isStarted }) },
     dispatcher: () => ({ openRequests: 1, waitingRequests: [{ request: 'JoinGroup', count: 2, ageMs: 1_500 }] }),
@@ -56,6 +58,16 @@ export function sourcesOf(state: BrokerState = {}): MetricSources {
     web: () => null,
   } as unknown as MetricParts);
 }
+
+const survey = {
+  members: { clusterId: 'c', brokers: [] },
+  hasController: true,
+  sickBrokers: [],
+  unreachableBrokers: [],
+  staleNodes: [],
+  offlineControllers: [],
+  reports: new Map(),
+};
 
 export function trafficOf(topics: Record<string, Partial<TopicTraffic>>): TrafficCounters {
   const traffic = new TrafficCounters();
