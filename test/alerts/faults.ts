@@ -90,6 +90,7 @@ const findings: readonly FindingRow[] = [
   ['DiskFull', 'full_disk', 'unavailable', '3', 0, 'Broker 3 rejects writes because a disk is full'],
   ['DiskFailed', 'failed_disk', 'degraded', '3', 0, 'Broker 3: a disk has failed'],
   ['VoterDown', 'voter_down', 'degraded', '9', 1, 'Controller 9 is down'],
+  ['ClockWrong', 'wrong_clock', 'warning', '2', 1, 'The clock of node 2 differs from the others'],
   ['BrokerFenced', 'broker_down', 'degraded', '4', 5, 'Broker 4 is not in contact with the controller'],
 ];
 

@@ -1,4 +1,5 @@
 /** Adds the state of the partitions to a survey, and applies the health rules. `cluster health` and `doctor` show the result. */
+import { errorMessageOf } from '@jackdaw/base';
 import {
   assessHealth,
   countPartition,
@@ -39,10 +40,37 @@ export interface AssessedPartition {
   readonly problems: PartitionProblems;
 }
 
-export async function assessCluster(anyBroker: Cluster): Promise<AssessedCluster> {
+export interface AssessOptions {
+  /** Judges the nodes alone if the partitions cannot be read, instead of throwing. */
+  readonly toleratesUnreadPartitions?: boolean;
+}
+
+type Partitions = Pick<AssessedCluster, 'partitions' | 'hasHiddenConfigs'> & { readonly totals: PartitionProblems };
+
+export async function assessCluster(anyBroker: Cluster, options: AssessOptions = {}): Promise<AssessedCluster> {
   const survey = await surveyCluster(anyBroker, { wantsReports: true });
   const { cluster } = survey;
-  const { topics, ongoing } = survey.hasController
+  const unread: string[] = [];
+  const { totals, ...read } = await readPartitions(survey).catch((error: unknown): Partitions => {
+    if (options.toleratesUnreadPartitions !== true) throw error;
+    unread.push(`whether the partitions are in sync: ${errorMessageOf(error)}`);
+    return { partitions: [], totals: noPartitionProblems, hasHiddenConfigs: false };
+  });
+  const running = survey.brokers.filter(({ isFenced }) => !isFenced).map(({ nodeId }) => nodeId);
+  const storage = await storageFanOut(cluster)
+    .ask(running, () => undefined)
+    .catch(() => new Map<number, BrokerStorage>());
+  const facts: HealthFacts = {
+    ...survey,
+    hasController: survey.hasController && survey.controllerId >= 0,
+    partitions: totals,
+    olderDirectories: new Map([...storage].map(([id, one]) => [id, directoriesIn(one)])),
+  };
+  return { ...read, survey, facts, findings: assessHealth(facts), unknown: [...unknownFacts(facts), ...unread], storage };
+}
+
+async function readPartitions({ cluster, hasController }: ClusterSurvey): Promise<Partitions> {
+  const { topics, ongoing } = hasController
     ? await readMovingTopics(cluster)
     : { topics: await listTopics(cluster), ongoing: [] };
   const minima = await minIsrByTopic(
@@ -62,18 +90,7 @@ export async function assessCluster(anyBroker: Cluster): Promise<AssessedCluster
       return { name: `${topic.name}-${partition}`, replicas, targetReplicas, problems };
     }),
   );
-  const running = survey.brokers.filter(({ isFenced }) => !isFenced).map(({ nodeId }) => nodeId);
-  const storage = await storageFanOut(cluster)
-    .ask(running, () => undefined)
-    .catch(() => new Map<number, BrokerStorage>());
-  const facts: HealthFacts = {
-    ...survey,
-    hasController: survey.hasController && survey.controllerId >= 0,
-    partitions: totals,
-    olderDirectories: new Map([...storage].map(([id, one]) => [id, directoriesIn(one)])),
-  };
-  const hasHiddenConfigs = minima.size < topics.length;
-  return { survey, facts, findings: assessHealth(facts), unknown: unknownFacts(facts), partitions, hasHiddenConfigs, storage };
+  return { partitions, totals, hasHiddenConfigs: minima.size < topics.length };
 }
 
 function directoriesIn({ directories }: BrokerStorage): NodeReport['directories'] {

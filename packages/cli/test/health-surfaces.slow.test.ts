@@ -1,10 +1,12 @@
 /** Injects faults into real brokers, and checks that the CLI, the console, /health/settled and the metric agree. */
 import assert from 'node:assert/strict';
+import { connect, type Socket } from 'node:net';
 import { after, before, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { apis, Cluster, Producer, type HealthFinding } from '@jackdaw/client';
 import { brokerCommand, makeDirectory, retryUntil, TestProcess } from '@jackdaw/harness';
 import { freePorts } from '@jackdaw/testing';
+import { minIsrByTopic } from '../src/commands/topic/list.ts';
 import { jackdaw } from './jackdaw-process.ts';
 
 interface Fault {
@@ -30,6 +32,7 @@ const directories = nodeIds.map(() => makeDirectory('surfaces'));
 const processes = new Map<number, TestProcess>();
 const waiting = { timeoutMs: 120_000 };
 const secretTopic = 'payroll';
+const leaked: Socket[] = [];
 let cluster: Cluster;
 
 function start(id: number, ...more: string[]): void {
@@ -64,6 +67,10 @@ async function write(partition: number): Promise<void> {
   } finally {
     await producer.close();
   }
+}
+
+function leakConnection(): Socket {
+  return connect(Number(address(3, 'client').split(':')[1]), '127.0.0.1').on('error', () => undefined);
 }
 
 async function readSurfaces() {
@@ -111,6 +118,7 @@ before(async () => {
 });
 
 after(async () => {
+  for (const socket of leaked) socket.destroy();
   await cluster.close();
   await Promise.all(nodeIds.map((id) => stop(id)));
 });
@@ -173,6 +181,17 @@ const faults: Fault[] = [
     cure: () => restart(3),
   },
   {
+    name: 'a leak of connections',
+    kind: 'failing_requests',
+    text: /broker 3 rejects new connections: max.connections=5 reached/i,
+    isHealthy: true,
+    isSettled: true,
+    doctorCode: 1,
+    request: () => Promise.resolve(leaked.push(leakConnection())),
+    inject: () => restart(3, 'max.connections=5'),
+    cure: () => restart(3),
+  },
+  {
     name: 'a lost quorum',
     kind: 'no_controller',
     text: /no (active )?controller/,
@@ -183,6 +202,11 @@ const faults: Fault[] = [
     cure: () => Promise.all([restart(2), restart(4)]),
   },
 ];
+
+test('a topic that is deleted during a check does not fail it', async () => {
+  const minima = await minIsrByTopic(cluster, [secretTopic, 'deleted']);
+  assert.deepEqual([minima.get(secretTopic), minima.size], [2, 2]);
+});
 
 for (const { name, kind, text, request, inject, cure, ...expected } of faults) {
   test(`every tool reports ${name}, and recovers with the cluster`, { timeout: 400_000 }, async (context) => {

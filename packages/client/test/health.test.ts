@@ -18,6 +18,8 @@ function factsOf(facts: Partial<HealthFacts> = {}, changes: (Partial<NodeReport>
       nodeId,
       appliedIndex: 1,
       isAuthorized: true,
+      wallClockMs: 10_000_000 + 5_000 * nodeId,
+      connectionLimit: '',
       directories: [directory],
       slowestLogDir: '/data',
       fsyncMs: 3,
@@ -55,7 +57,7 @@ function membersOf(second = {}): HealthFacts['members'] {
 
 const withPartitions = (counts: object): HealthFacts => factsOf({ partitions: { ...noPartitionProblems, ...counts } });
 const withReports = (...changes: (Partial<NodeReport> | null)[]): HealthFacts => factsOf({}, changes);
-const peer = { nodeId: 2, address: 'b2:9093', responderId: 2, isOtherCluster: false };
+const peer = { nodeId: 2, address: 'b2:9093', responderId: 2, isOtherCluster: false, connectionLimit: '' };
 
 test('a healthy cluster has no findings and no unknown facts', () => {
   const facts = withReports({ peers: [peer] }, { directories: [{ ...directory, totalBytes: -1, freeBytes: -1 }] });
@@ -70,6 +72,14 @@ test('each problem has one finding, with its impact and the symptom first', () =
     [withPartitions({ underMinIsr: 1 }), /^under_min_isr degraded: 1 partition has fewer in-sync replicas/],
     [withPartitions({ underReplicated: 1 }), /^under_replicated degraded: 1 partition has out-of-sync replicas/],
     [factsOf({ members: membersOf({ isFenced: true }), unreachableBrokers: [2] }), /^broker_down degraded: Broker 2 is offline/],
+    [withReports({ wallClockMs: 9_000_000 }), /^wrong_clock warning: The clock of node 1 is 17 min behind node 2's/],
+    [withReports({ wallClockMs: 1_000_000 }), /^wrong_clock unavailable: Writes may fail with INVALID_TIMESTAMP, because/],
+    [withReports({ directories: [{ ...directory, isFull: true }] }), /^full_disk unavailable: .* Check its inodes/],
+    [withReports({ connectionLimit: 'the limit' }), /^failing_requests warning: Broker 1 rejects new connections: the limit/],
+    [
+      factsOf({ unreachableBrokers: [2] }, [{ peers: [{ ...peer, connectionLimit: 'the limit' }] }, null]),
+      /^failing_requests warning: Broker 2 rejects new connections/,
+    ],
     [factsOf({ offlineControllers: [9] }), /^voter_down degraded: Controller 9 is down/],
     [factsOf({ unreachableBrokers: [2] }), /^unreachable degraded: Broker 2 does not respond/],
     [factsOf({ staleNodes: [2] }), /^stale_metadata degraded: Node 2 has stale metadata/],

@@ -126,6 +126,13 @@ groups:
         annotations:
           summary: 'Controller {{ $labels.broker_id }} is down'
           runbook_url: docs/operate/operations.md#when-something-fails
+      - alert: ClockWrong
+        expr: max by (job, namespace, cluster, kind, broker_id) (jackdaw_health_finding{kind="wrong_clock"})
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The clock of node {{ $labels.broker_id }} differs from the others'
+          runbook_url: docs/operate/health.md#findings
       - alert: PartitionsUnderReplicated
         expr: sum by (job, namespace, cluster) (kafka_server_replicamanager_underreplicatedpartitions) > 0
         for: 5m

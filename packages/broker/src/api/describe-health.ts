@@ -16,6 +16,8 @@ const empty: DescribeHealthResponse = {
   nodeId: -1,
   appliedIndex: -1,
   isAuthorized: false,
+  wallClockMs: -1,
+  connectionLimit: '',
   directories: [],
   slowestLogDir: '',
   fsyncMs: 0,

@@ -315,6 +315,7 @@ function portsOptions(parts: NodeParts, foreignQuorum: ForeignQuorumCheck): Port
   const peers = security.peers(() => core.metadata.image, core.members);
   return {
     rpcHandlers: withCheckedPeers(environment.fence.incoming(rpcHandlers), peers),
+    onClientRejected: (reason) => parts.outcomes.onConnectionRejected(reason),
     onRpcBound: (port) => core.onBound(port),
     clients: {
       memory: services.responseMemory,

@@ -11,6 +11,7 @@ import type { RpcHandlers, RpcServer } from '../runtime/rpc/rpc-network.ts';
 import type { NodeEnvironment } from './environment.ts';
 
 export interface PortsOptions {
+  readonly onClientRejected: (reason: string) => void;
   readonly rpcHandlers: RpcHandlers;
   readonly onRpcBound: (port: number) => void;
   readonly clients: Omit<ClientListenersOptions, 'view' | 'platform' | 'limits' | 'onRejected'>;
@@ -46,7 +47,7 @@ export class Ports {
   /**
    * Binds all ports. Rejects if one is in use or the node stops meanwhile; the close methods then release those already bound.
    */
-  async open({ rpcHandlers, onRpcBound, clients, admin }: PortsOptions): Promise<void> {
+  async open({ rpcHandlers, onRpcBound, onClientRejected, clients, admin }: PortsOptions): Promise<void> {
     const { config, platform, limits, log } = this.#environment;
     const { controllerListener, listeners, view } = config;
     const rpc = await platform.rpc.serve(controllerListener.host, controllerListener.port, rpcHandlers);
@@ -62,7 +63,10 @@ export class Ports {
       view,
       platform,
       limits,
-      onRejected: (remoteAddress, reason) => log.warnRateLimited({ client: remoteAddress, reason }, 'connection rejected'),
+      onRejected: (remoteAddress, reason) => {
+        onClientRejected(reason);
+        log.warnRateLimited({ client: remoteAddress, reason }, 'connection rejected');
+      },
     });
     if (admin !== null) await this.#openAdmin(admin);
   }

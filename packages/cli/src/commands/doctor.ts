@@ -155,7 +155,7 @@ function remedyFor(text: string, address: Address): string {
   if (text.includes('within') || text.includes('no answer'))
     return 'check the address and any firewall, that the port is published, and whether the listener requires TLS';
   if (isHungUp(text))
-    return 'the broker may still be starting (check its log), or it may require TLS or SASL (set security.protocol)';
+    return 'the broker may still be starting (check its log), may be at max.connections, or may require TLS or SASL (set security.protocol)';
   return 'see the broker’s log';
 }
 
@@ -207,7 +207,7 @@ const failingKinds: ReadonlySet<FindingKind> = new Set(['sick_broker', 'stale_me
 
 async function checkHealth(cluster: Cluster): Promise<Finding[]> {
   try {
-    const { findings, unknown, survey } = await assessCluster(cluster);
+    const { findings, unknown, survey } = await assessCluster(cluster, { toleratesUnreadPartitions: true });
     const isChosen = ({ kind, nodeId }: HealthFinding): boolean =>
       kind === 'sick_broker' && survey.sickBrokers.every(({ brokerId, reason }) => brokerId !== nodeId || reason === 'operator');
     const isBad = (one: HealthFinding): boolean => one.impact === 'unavailable' || (failingKinds.has(one.kind) && !isChosen(one));

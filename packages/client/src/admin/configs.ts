@@ -1,7 +1,7 @@
 /**
  * Admin functions to describe and incrementally alter the configs of topics, brokers and groups.
  */
-import { apis } from '@jackdaw/protocol';
+import { apis, ErrorCode } from '@jackdaw/protocol';
 import type { Cluster } from '../cluster.ts';
 import { expectSuccess } from '../errors.ts';
 import { expectNoRetriable, outcomeOf, type Outcome } from './outcome.ts';
@@ -68,12 +68,25 @@ const sources: readonly ConfigSource[] = [
   'group',
 ];
 
+export interface DescribeConfigsOptions {
+  readonly keys?: readonly string[];
+  readonly withSynonyms?: boolean;
+  readonly withDocumentation?: boolean;
+  /** Whether a topic that stays unknown gets an error in its result. Otherwise it is awaited, and the whole call times out. */
+  readonly mayBeDeleted?: boolean;
+}
+
+/** How long a broker may take to learn of a topic that another has listed. */
+const newTopicMs = 1_000;
+
 /** Returns one result per resource, in order. A request for a broker's config goes to that broker. */
 export async function describeConfigs(
   cluster: Cluster,
   resources: readonly ConfigResource[],
-  options: { readonly keys?: readonly string[]; readonly withSynonyms?: boolean; readonly withDocumentation?: boolean } = {},
+  options: DescribeConfigsOptions = {},
 ): Promise<DescribedConfigs[]> {
+  const { clock } = cluster.options.platform;
+  const deletedFromMs = options.mayBeDeleted === true ? clock.monotonicMs() + newTopicMs : Infinity;
   const results = new Map<ConfigResource, DescribedConfigs>();
   for (const [nodeId, group] of byNode(resources)) {
     const draft = {
@@ -88,7 +101,9 @@ export async function describeConfigs(
     const body = await cluster.retrying(
       async () => {
         const response = await callNodeOrAny(cluster, nodeId, apis.describeConfigs, draft);
-        expectNoRetriable(response.results);
+        const isDeleted = (errorCode: number): boolean =>
+          errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION && clock.monotonicMs() >= deletedFromMs;
+        expectNoRetriable(response.results.filter(({ errorCode }) => !isDeleted(errorCode)));
         return response;
       },
       { what: 'describe configs' },

@@ -1,5 +1,6 @@
 /** Judges the health of a cluster from a survey. The CLI, the console, /health/settled and the metrics share these rules. */
 import { addressFindings } from './address-rules.ts';
+import { clockFindings } from './clock-rules.ts';
 import { brokersNamed, failedDiskRemedy, partitionsHave, type HealthFinding, type HealthImpact } from './finding.ts';
 import type { PartitionProblems } from './partition-problems.ts';
 import { sickBrokerRemedy, sickBrokerText } from './sick-broker-text.ts';
@@ -13,6 +14,8 @@ export interface HealthFacts extends Omit<HealthSurvey, 'reliableNodes' | 'quoru
 }
 
 const lowDiskFraction = 0.1;
+/** A disk that rejects writes with this much room has run out of something else than bytes. */
+const roomyFraction = 0.05;
 const impacts: readonly HealthImpact[] = ['unavailable', 'degraded', 'warning'];
 
 /** Returns the findings, the most severe first, and symptoms before causes. There are none for a healthy cluster. */
@@ -20,6 +23,8 @@ export function assessHealth(facts: HealthFacts): HealthFinding[] {
   const reports = ownReports(facts);
   const findings = [
     ...symptomFindings(reports),
+    ...[...connectionLimits(facts)].map(([nodeId, limit]) => connectionFinding(nodeId, limit)),
+    ...clockFindings(reports),
     ...addressFindings(facts),
     ...partitionFindings(facts),
     ...nodeFindings(facts),
@@ -51,6 +56,26 @@ export function directoriesOf(facts: HealthFacts): ReadonlyMap<number, NodeRepor
 /** Leaves out the reports that came from another node than the one that was asked. */
 function ownReports({ reports, members }: HealthFacts): NodeReport[] {
   return [...reports].flatMap(([id, report]) => (report.nodeId === id && report.clusterId === members.clusterId ? [report] : []));
+}
+
+/** Returns the brokers that reject connections, as they report themselves or through a peer. */
+function connectionLimits(facts: HealthFacts): Map<number, string> {
+  const reports = ownReports(facts);
+  const relayed = reports.flatMap(({ peers }) => peers.filter(({ nodeId, responderId }) => responderId === nodeId));
+  const limited = [...relayed, ...reports].filter(({ connectionLimit }) => connectionLimit !== '');
+  return new Map(limited.map(({ nodeId, connectionLimit }) => [nodeId, connectionLimit]));
+}
+
+/** One tenant's leak can use up the connections, so this is only a warning. */
+function connectionFinding(nodeId: number, limit: string): HealthFinding {
+  const remedy = 'find the client that has the connections with `jackdaw client list`, and set max.connections.per.ip';
+  return {
+    kind: 'failing_requests',
+    impact: 'warning',
+    nodeId,
+    problem: `broker ${nodeId} rejects new connections: ${limit}`,
+    remedy,
+  };
 }
 
 function downBrokers({ members }: HealthFacts): number[] {
@@ -94,7 +119,7 @@ function* nodeFindings(facts: HealthFacts): Generator<HealthFinding> {
   for (const id of offlineControllers ?? []) {
     yield degraded('voter_down', id, `controller ${id} is down`, 'start it, or check its link to the active controller');
   }
-  for (const id of unreachableBrokers.filter((one) => !down.includes(one))) {
+  for (const id of unreachableBrokers.filter((one) => !down.includes(one) && !connectionLimits(facts).has(one))) {
     yield degraded('unreachable', id, `broker ${id} does not respond`, 'check its machine, its network and its address');
   }
   for (const id of staleNodes.filter((one) => !sickBrokers.some(({ brokerId }) => brokerId === one))) {
@@ -108,6 +133,10 @@ function diskFindings(nodeId: number, directory: NodeReport['directories'][numbe
   if (isFailed) {
     const problem = `log directory ${path} on broker ${nodeId} has failed`;
     return [{ kind: 'failed_disk', impact: 'degraded', nodeId, problem, remedy: failedDiskRemedy }];
+  }
+  if (isFull && freeBytes > totalBytes * roomyFraction) {
+    const problem = `broker ${nodeId} cannot store writes in ${path}, although its disk has free space`;
+    return [{ kind: 'full_disk', impact: 'unavailable', nodeId, problem, remedy: 'check its inodes (df -i) and its quota' }];
   }
   if (isFull) {
     const problem = `broker ${nodeId} cannot store writes, because ${path} is full`;

@@ -56,6 +56,10 @@ function explain(symptom: Symptom, report: NodeReport, reports: readonly NodeRep
   const broken = report.directories.find(({ isFull, isFailed }) => isFull || isFailed);
   if (broken?.isFull === true) return { cause: `${broken.path} is full`, remedy: 'free space on that disk' };
   if (broken !== undefined) return { cause: `${broken.path} has failed`, remedy: failedDiskRemedy };
+  if (errorCode === ErrorCode.KAFKA_STORAGE_ERROR) {
+    const remedy = `if you have just freed space, wait 30 s; otherwise ${readLog}`;
+    return { cause: 'no disk is full or offline now, so one was, or data is damaged', remedy };
+  }
   if (errorCode === ErrorCode.COORDINATOR_NOT_AVAILABLE) {
     const remedy = 'start or repair the brokers that host its replicas';
     return { cause: "a partition of the coordinator's topic may have no leader, or too few in-sync replicas", remedy };

@@ -24,6 +24,9 @@ export const describeHealthResponse = message(
     appliedIndex: int64,
     /** False if the user may not describe the cluster. All later fields are then empty. */
     isAuthorized: boolean,
+    wallClockMs: int64,
+    /** A clause with the limit that has made the broker reject a connection in the last seconds, or empty. */
+    connectionLimit: string,
     /** The sizes are −1 if they are unknown. */
     directories: array({ path: string, isFailed: boolean, isFull: boolean, totalBytes: int64, freeBytes: int64 }),
     /** The log directory with the slowest fsyncs in the last seconds, and their median time. */
@@ -54,6 +57,8 @@ export const describeHealthResponse = message(
       /** The node that responded at that address, or −1 if none did. */
       responderId: int32,
       isOtherCluster: boolean,
+      /** The responder's `connectionLimit`. The client cannot ask a broker that rejects its connection. */
+      connectionLimit: string,
     }),
     /** The client addresses that a running broker with a higher id advertises too. */
     sharedAddresses: array({ nodeId: int32, listener: string, address: string }),

@@ -8,7 +8,7 @@ import type { RpcFailure, RpcNetwork } from '../../runtime/rpc/rpc-network.ts';
 import { rpcMethods } from '../../runtime/rpc/services.ts';
 
 export interface PingOptions {
-  readonly wantsDiskProbe?: boolean;
+  readonly wantsHealthReport?: boolean;
   /** The caller's cluster id, or '' if it has none yet. The incarnation id is returned only to callers that send one. */
   readonly clusterId: string;
   readonly timeoutMs: number;

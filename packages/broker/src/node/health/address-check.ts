@@ -3,7 +3,7 @@ import type { NodeReport } from '@jackdaw/client';
 import { pingNode } from '../../core/quorum/ping-node.ts';
 import { rpcAddressOf } from '../../core/quorum/rpc-address.ts';
 import { addressText, isLoopbackHost } from '../../runtime/config/endpoints.ts';
-import { runningNodes, type PeerSourceParts } from './peer-source.ts';
+import { reportIn, runningNodes, type PeerSourceParts } from './peer-source.ts';
 
 export type AddressCheck = Pick<NodeReport, 'peers' | 'sharedAddresses'>;
 
@@ -22,9 +22,15 @@ export async function checkAddresses(parts: PeerSourceParts): Promise<AddressChe
     return nodeId === config.nodeId ? [] : [...new Set(addresses)].flatMap((address) => (address ? [{ nodeId, address }] : []));
   });
   const peers = targets.map(async (target) => {
-    const response = await pingNode(platform.rpc, target.address, { clusterId, timeoutMs });
-    if (typeof response === 'string') return { ...target, responderId: -1, isOtherCluster: false };
-    return { ...target, responderId: response.nodeId, isOtherCluster: ![clusterId, ''].includes(response.clusterId) };
+    const response = await pingNode(platform.rpc, target.address, { clusterId, timeoutMs, wantsHealthReport: true });
+    if (typeof response === 'string') return { ...target, responderId: -1, isOtherCluster: false, connectionLimit: '' };
+    const isOtherCluster = ![clusterId, ''].includes(response.clusterId);
+    return {
+      ...target,
+      responderId: response.nodeId,
+      isOtherCluster,
+      connectionLimit: reportIn(response)?.connectionLimit ?? '',
+    };
   });
   return { peers: await Promise.all(peers), sharedAddresses: sharedAddresses(parts) };
 }

@@ -34,6 +34,8 @@ export class HealthMonitor {
       nodeId: environment.config.nodeId,
       appliedIndex: core.metadata.image.appliedIndex,
       isAuthorized: true,
+      wallClockMs: Math.round(environment.platform.clock.wallMs()),
+      connectionLimit: outcomes.connectionLimit,
       directories: this.#directories(),
       slowestLogDir,
       fsyncMs,

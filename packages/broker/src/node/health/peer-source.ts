@@ -48,8 +48,7 @@ export function peerSource(parts: PeerSourceParts, ownReport: () => NodeReport):
     else {
       const response = await ping(id, { wantsHealthReport: true });
       if (response === null) return false;
-      const { healthReport: bytes } = response;
-      reports.set(id, bytes === undefined || bytes.length === 0 ? null : decodeBody(apis.describeHealth.response, 0, bytes));
+      reports.set(id, reportIn(response));
     }
     return true;
   };
@@ -86,6 +85,11 @@ export function peerSource(parts: PeerSourceParts, ownReport: () => NodeReport):
       for (const channel of channels.values()) channel.close();
     },
   };
+}
+
+/** Returns null for a node before 0.7.0. */
+export function reportIn({ healthReport: bytes }: PingResponseMessage): NodeReport | null {
+  return bytes === undefined || bytes.length === 0 ? null : decodeBody(apis.describeHealth.response, 0, bytes);
 }
 
 function membersOf(image: MetadataImage, clusterId: string): ClusterMembers {

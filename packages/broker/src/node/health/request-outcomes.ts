@@ -37,6 +37,8 @@ const limitKeysByError: ReadonlyMap<number, string> = new Map([
   [ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, 'jackdaw.coordinator.max.bytes'],
 ]);
 const fullShare = 0.9;
+/** Longer than the reconnect backoff of the common clients. */
+const recentRejectionMs = 15_000;
 
 export class RequestOutcomes {
   readonly #options: RequestOutcomesOptions;
@@ -51,6 +53,7 @@ export class RequestOutcomes {
   /** How long a request waits in its socket before the event loop reads it, as estimated in the last window. */
   #loopDelayMs = 0;
   #symptoms: readonly Symptom[] = [];
+  #rejection = { reason: '', atMs: Number.NEGATIVE_INFINITY };
 
   constructor(options: RequestOutcomesOptions) {
     this.#options = options;
@@ -59,6 +62,16 @@ export class RequestOutcomes {
 
   get symptoms(): readonly Symptom[] {
     return this.#symptoms;
+  }
+
+  /** The limit that has just made this broker reject a connection, or ''. */
+  get connectionLimit(): string {
+    return this.#options.clock.monotonicMs() - this.#rejection.atMs < recentRejectionMs ? this.#rejection.reason : '';
+  }
+
+  /** A limit for one address affects only the client that has reached it, so it is ignored. */
+  onConnectionRejected(reason: string): void {
+    if (reason.includes('max.connections=')) this.#rejection = { reason, atMs: this.#options.clock.monotonicMs() };
   }
 
   onInternalTopicRejected(topic: string, reason: string): void {
@@ -96,14 +109,12 @@ export class RequestOutcomes {
     this.#loopDelayMs = loopDelayMs;
     const before = this.#symptoms;
     this.#symptoms = Object.entries(this.#trackers).flatMap(([operation, tracker]) =>
-      tracker
-        .closeWindow(nowMs)
-        .map((one) => ({
-          ...one,
-          operation,
-          cause: one.cause || this.#fullLimit(one.errorCode),
-          sinceMs: Math.round(clock.wallMs() - nowMs + one.sinceMs),
-        })),
+      tracker.closeWindow(nowMs).map((one) => ({
+        ...one,
+        operation,
+        cause: one.cause || this.#fullLimit(one.errorCode),
+        sinceMs: Math.round(clock.wallMs() - nowMs + one.sinceMs),
+      })),
     );
     if (before.length > 0 || this.#symptoms.length > 0) this.#logChanges(before);
   }
