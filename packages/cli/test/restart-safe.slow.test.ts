@@ -35,7 +35,7 @@ test('no other broker is safe to stop while one is down, and all are once it rec
   await cluster.broker(3).kill();
   await cluster.waitFor('the loss to be seen', async () => (await settled(1)).status === 503);
   const { reasons } = await settled(1);
-  assert.match(reasons.join('\n'), /partition\(s\) would fall below min.insync.replicas if another broker stopped: orders-0, /);
+  assert.match(reasons.join('\n'), /3 partition\(s\) would fall below min.insync.replicas, .* if another broker stopped$/m);
   assert.match(reasons.join('\n'), /the quorum cannot lose another voter while 1 of 3 voters is down: 3/);
   const unsafe = await run('cluster restart-safe 2');
   assert.equal(unsafe.code, 1);
@@ -59,10 +59,10 @@ test('partitions that any restart interrupts are listed but do not fail the chec
   const { code, stdout } = await run('cluster restart-safe');
   assert.equal(code, 0);
   assert.match(stdout, /^Any one broker can be stopped now.\nUnavailable during any restart of their broker: scratch-0\n$/);
-  await cluster.waitFor('the warning', async () => (await settled(1)).warnings.length > 0);
+  await cluster.waitFor('the warning', async () => (await settled(1)).warnings.join().includes('interrupted'));
   const { status, warnings } = await settled(1);
   assert.equal(status, 200);
-  assert.match(warnings.join('\n'), /1 partition\(s\) interrupted whenever a broker that hosts them restarts: scratch-0/);
+  assert.match(warnings.join('\n'), /1 partition\(s\) interrupted whenever a broker that hosts them restarts$/m);
 });
 
 test('cluster ping fails only if the bootstrap server itself does not respond', { timeout: 60_000 }, async () => {
