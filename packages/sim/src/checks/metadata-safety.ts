@@ -212,12 +212,13 @@ export class MetadataSafety implements Family {
   #onElected(ghost: GhostPartition, after: PartitionRegistration, { delta, live: { cluster } }: Step): void {
     const { registration: before, name } = ghost;
     if (before.isr.includes(after.leader) || before.elr.includes(after.leader)) return;
-    if (joinsAsReassignmentEnds(before, after, after.leader)) return;
-    if (replacesShorterLog(ghost, after, [...before.isr, ...before.elr]) && after.leaderRecoveryState !== leaderRecovering)
-      return;
+    // Cancelling a reassignment ends it too, and may elect an original replica uncleanly.
+    const isMarkedClean = after.leaderRecoveryState !== leaderRecovering;
+    if (isMarkedClean && joinsAsReassignmentEnds(before, after, after.leader)) return;
+    if (isMarkedClean && replacesShorterLog(ghost, after, [...before.isr, ...before.elr])) return;
     const lists = `ISR ${before.isr.join()} nor ELR ${before.elr.join()}`;
     const detail = `${name}: node ${after.leader} was elected out of neither ${lists}`;
-    if (after.leaderRecoveryState !== leaderRecovering) fail('CleanElection', `${detail}, and it is not marked as unclean`);
+    if (isMarkedClean) fail('CleanElection', `${detail}, and it is not marked as unclean`);
     // The last known leader may be elected if every replica shut down uncleanly. It must still have all committed records.
     const isBestKnown =
       isLastKnownLeader(before, after.leader, delta) ||

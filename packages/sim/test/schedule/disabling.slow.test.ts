@@ -54,6 +54,8 @@ test('a record that arrives between the count and the config change is rejected'
     const { sweep } = cluster;
     const outcome = sweep.withClient('race', async (client, process) => {
       const producer = new Producer(client);
+      // Get a producer id now, because a broker that is cut off from the controller may have none to give.
+      await producer.send({ topic: 'orders', value: 'first' });
       await client.topic('later');
       const request = { resources: [{ resourceType: 2, resourceName: 'later', configs: [] }], validateOnly: false };
       whenFenced(cluster, () => {});
