@@ -155,7 +155,7 @@ function remedyFor(text: string, address: Address): string {
   if (text.includes('within') || text.includes('no answer'))
     return 'check the address and any firewall, that the port is published, and whether the listener requires TLS';
   if (isHungUp(text))
-    return 'the broker may still be starting (check its log), may be at max.connections, or may require TLS or SASL (set security.protocol)';
+    return 'the broker may be starting or at max.connections (check its log), or may require TLS or SASL (set security.protocol)';
   return 'see the broker’s log';
 }
 
