@@ -29,6 +29,7 @@ export const command = defineCommand({
           name: String(plan.nodeId),
           lines: (paint) => [...renderFacts(factsOf(plan), paint), '', ...consequencesOf(plan)],
         });
+        out.note('never recover on a node that lost its data directory, even if its epoch is the highest');
         if (obstacle !== null) out.warn(`the recovery would be rejected: ${obstacle.message}; ${obstacle.remedy}`);
         if (args['dry-run']) return false;
         const warning = `node ${plan.nodeId} will become the only voter of cluster ${plan.clusterId}, which cannot be undone`;
@@ -61,7 +62,7 @@ function consequencesOf({ metadataOffset, partitionsElsewhere, hasStaticVoters }
   return [
     'What may be lost:',
     `- Metadata changes after offset ${metadataOffset}: topics, partitions, configs, users and ACLs. Recover on the node`,
-    '  with the highest metadata epoch, and then the highest offset, but never on one that lost its data directory.',
+    '  with the highest metadata epoch, and then the highest offset.',
     '- Records that only the lost brokers have, including committed offsets and transaction state.',
     listed.length === 0
       ? '  As far as this metadata shows, this node is in sync for every partition.'
