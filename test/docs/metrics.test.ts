@@ -28,6 +28,7 @@ const described = new Map(
   [...page.matchAll(/^\| `([a-z_]+)` \|([^|]*)\|/gm)].map(([, name = '', labels = '']) => [name, labels.match(/\w+/g) ?? []]),
 );
 
+const finding = 'jackdaw_health_finding';
 const storePath = mkdtempSync(join(tmpdir(), 'jackdaw-metrics-'));
 let cluster: TestCluster;
 let source: TestCluster;
@@ -59,8 +60,6 @@ before(async () => {
   await fetchAsShareMember();
   // Send a request, so that the API port exposes its request metrics.
   await (await fetch(`http://127.0.0.1:${cluster.broker(1).broker?.registryPort}/subjects`)).text();
-  // A sidelined broker causes a health finding.
-  await sidelineBroker(await cluster.client(), 3);
   const waiting = waitForRecords();
   const scrape = async (): Promise<boolean> => {
     for (const { broker } of cluster.brokers) {
@@ -68,12 +67,15 @@ before(async () => {
       for (const line of (await response.text()).split('\n')) addMetricLine(line);
     }
     const hasUploaded = served.get('kafka_server_brokertopicmetrics_remotecopybytes_total')?.has('topic') === true;
-    return hasUploaded && [...described.keys()].every((name) => served.has(name));
+    return hasUploaded && [...described.keys()].every((name) => name === finding || served.has(name));
   };
   // Some metrics appear only once a coordinator has loaded. If one never appears, the first test names it.
   await cluster.waitFor('every documented metric', scrape, 15_000).catch(() => undefined);
   await cluster.produce('orders', ['two']);
   await waiting;
+  // A sidelined broker causes a health finding. Do this last, because moving its leaderships removes other metrics.
+  await sidelineBroker(await cluster.client(), 3);
+  await cluster.waitFor('a health finding', () => scrape().then(() => served.has(finding)));
 });
 
 after(async () => {
