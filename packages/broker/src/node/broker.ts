@@ -315,7 +315,7 @@ function portsOptions(parts: NodeParts, foreignQuorum: ForeignQuorumCheck): Port
   const peers = security.peers(() => core.metadata.image, core.members);
   return {
     rpcHandlers: withCheckedPeers(environment.fence.incoming(rpcHandlers), peers),
-    onClientRejected: (reason) => parts.outcomes.onConnectionRejected(reason),
+    onConnectionsFull: (reason) => parts.outcomes.onConnectionsFull(reason),
     onRpcBound: (port) => core.onBound(port),
     clients: {
       memory: services.responseMemory,

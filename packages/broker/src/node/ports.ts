@@ -11,7 +11,7 @@ import type { RpcHandlers, RpcServer } from '../runtime/rpc/rpc-network.ts';
 import type { NodeEnvironment } from './environment.ts';
 
 export interface PortsOptions {
-  readonly onClientRejected: (reason: string) => void;
+  readonly onConnectionsFull: (reason: string) => void;
   readonly rpcHandlers: RpcHandlers;
   readonly onRpcBound: (port: number) => void;
   readonly clients: Omit<ClientListenersOptions, 'view' | 'platform' | 'limits' | 'onRejected'>;
@@ -47,7 +47,7 @@ export class Ports {
   /**
    * Binds all ports. Rejects if one is in use or the node stops meanwhile; the close methods then release those already bound.
    */
-  async open({ rpcHandlers, onRpcBound, onClientRejected, clients, admin }: PortsOptions): Promise<void> {
+  async open({ rpcHandlers, onRpcBound, onConnectionsFull, clients, admin }: PortsOptions): Promise<void> {
     const { config, platform, limits, log } = this.#environment;
     const { controllerListener, listeners, view } = config;
     const rpc = await platform.rpc.serve(controllerListener.host, controllerListener.port, rpcHandlers);
@@ -63,8 +63,8 @@ export class Ports {
       view,
       platform,
       limits,
-      onRejected: (remoteAddress, reason) => {
-        onClientRejected(reason);
+      onRejected: (remoteAddress, reason, isFull) => {
+        if (isFull === true) onConnectionsFull(reason);
         log.warnRateLimited({ client: remoteAddress, reason }, 'connection rejected');
       },
     });

@@ -51,7 +51,7 @@ export async function trimFirstSegment(log: PartitionLog, options: TrimOptions):
   return await log.upkeep.compact(range, { ...options, maxKeys: 0, throttle: () => Promise.resolve() });
 }
 
-/** Returns the first offset that `retention.ms` keeps, or 0 if that cannot be told from the first segment's timestamps. */
+/** Returns the first offset that `retention.ms` keeps, or 0 if the first segment's timestamps do not determine it. */
 async function firstUnexpired(log: PartitionLog, endOffset: Offset, { nowMs, expiryLimit }: RetentionLimits): Promise<Offset> {
   const { isDelete, retentionMs } = log.config;
   if (!isDelete || retentionMs < 0) return 0;

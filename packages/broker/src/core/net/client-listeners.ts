@@ -34,7 +34,7 @@ export interface ClientListenersOptions {
   readonly platform: Platform;
   readonly memory: ResponseMemory;
   readonly handler: ListenerOptions['handler'];
-  readonly onRejected: (remoteAddress: string, reason: string) => void;
+  readonly onRejected: (remoteAddress: string, reason: string, isFull?: boolean) => void;
   /** Returns the connections per second that an address may open, or null for no limit. */
   readonly connectionRateOf: (address: string) => number | null;
   readonly guardOf: (config: ListenerConfig) => Promise<ListenerGuard | null>;

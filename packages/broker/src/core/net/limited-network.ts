@@ -40,7 +40,8 @@ interface LimitedNetworkOptions {
   readonly quotas: ConnectionQuotas;
   readonly clock: Clock;
   readonly timers: Timers;
-  readonly onRejected: (remoteAddress: string, reason: string) => void;
+  /** `isFull` is true if the listener or the broker has reached `max.connections`, which affects every client. */
+  readonly onRejected: (remoteAddress: string, reason: string, isFull?: boolean) => void;
 }
 
 /** The maximum number of addresses whose rate is tracked. The least recently seen is evicted first. */
@@ -106,10 +107,11 @@ class ConnectionLimiter {
     const { serve, held } = listener;
     if (socket.remoteAddress === undefined) return serve(socket);
     const address = clientHost(socket.remoteAddress).text;
-    const reason = this.#rejectionReason(address, listener);
+    const fullReason = this.#fullReason(listener);
+    const reason = fullReason ?? this.#addressReason(address);
     if (reason !== null) {
       socket.destroy();
-      return onRejected(address, reason);
+      return onRejected(address, reason, fullReason !== null);
     }
     this.#count(socket, address, listener);
     const nowMs = clock.monotonicMs();
@@ -127,12 +129,15 @@ class ConnectionLimiter {
     else this.#after(waitMs, socket, held, () => serve(socket));
   }
 
-  #rejectionReason(address: string, { open, own }: ListenerState): string | null {
+  #fullReason({ open, own }: ListenerState): string | null {
     const { quotas } = this.#options;
     if (open >= own.maxConnections()) return `the listener's max.connections=${own.maxConnections()} reached`;
     const { used, capacity } = quotas.connections;
-    if ((own.isExempt === true ? open : used) >= capacity) return `max.connections=${capacity} reached`;
-    const limit = quotas.maxConnectionsOf(address);
+    return (own.isExempt === true ? open : used) >= capacity ? `max.connections=${capacity} reached` : null;
+  }
+
+  #addressReason(address: string): string | null {
+    const limit = this.#options.quotas.maxConnectionsOf(address);
     return this.#perAddress.usedBy(address) >= limit ? `max.connections.per.ip=${limit} reached` : null;
   }
 

@@ -69,9 +69,9 @@ export class RequestOutcomes {
     return this.#options.clock.monotonicMs() - this.#rejection.atMs < recentRejectionMs ? this.#rejection.reason : '';
   }
 
-  /** A limit for one address affects only the client that has reached it, so it is ignored. */
-  onConnectionRejected(reason: string): void {
-    if (reason.includes('max.connections=')) this.#rejection = { reason, atMs: this.#options.clock.monotonicMs() };
+  /** Called when `max.connections` rejects a client. A limit for one address affects only that client, so it is not reported. */
+  onConnectionsFull(reason: string): void {
+    this.#rejection = { reason, atMs: this.#options.clock.monotonicMs() };
   }
 
   onInternalTopicRejected(topic: string, reason: string): void {

@@ -48,7 +48,7 @@ async function networkWith(
           return { cancel: () => void timers.delete(timer) };
         },
       },
-      onRejected: (address, reason) => refusals.push(`${address}: ${reason}`),
+      onRejected: (address, reason, isFull) => refusals.push(`${address}: ${reason}${isFull === true ? ' (full)' : ''}`),
       quotas: {
         connections: new Ledger(1_000),
         maxConnectionsOf: () => 1_000,
@@ -87,7 +87,7 @@ test('limits apply across all listeners, and closing a connection frees a slot',
   assert.ok(connect('10.0.0.1', 1).isDestroyed);
   connect('10.0.0.2');
   assert.ok(connect('10.0.0.3').isDestroyed);
-  assert.deepEqual(refusals, ['10.0.0.1: max.connections.per.ip=2 reached', '10.0.0.3: max.connections=3 reached']);
+  assert.deepEqual(refusals, ['10.0.0.1: max.connections.per.ip=2 reached', '10.0.0.3: max.connections=3 reached (full)']);
   first.destroy();
   assert.equal(connect('10.0.0.3').isDestroyed, false);
   assert.equal(served.length, 4);
@@ -129,7 +129,7 @@ test('a per-listener connection limit does not affect other listeners', async ()
   connect('10.0.0.2', 2);
   assert.ok(connect('10.0.0.3', 2).isDestroyed);
   assert.equal(connect('10.0.0.3', 0).isDestroyed, false);
-  assert.deepEqual(refusals, ["10.0.0.3: the listener's max.connections=2 reached"]);
+  assert.deepEqual(refusals, ["10.0.0.3: the listener's max.connections=2 reached (full)"]);
   first.destroy();
   assert.equal(connect('10.0.0.3', 2).isDestroyed, false);
 });
@@ -149,7 +149,7 @@ test('the inter-broker listener is counted separately from the other listeners',
   const own = { maxConnections: () => 1_000, perSecond: () => 1_000, isExempt: true };
   const { connect, refusals, served } = await networkWith({ connections: new Ledger(30), perSecond: () => 1 }, own);
   for (let i = 0; i < 31; i++) connect('10.0.0.1', 0);
-  assert.deepEqual(refusals, ['10.0.0.1: max.connections=30 reached']);
+  assert.deepEqual(refusals, ['10.0.0.1: max.connections=30 reached (full)']);
   const taken = served.length;
   for (let i = 0; i < 30; i++) connect('10.0.0.2', 2);
   assert.equal(served.length, taken + 30, 'at once');
