@@ -56,6 +56,8 @@ function auditResets(handle: Handle): Handle {
       request,
       isRoutine: !isAdminTool(context.clientId),
     };
-    return auditCall(broker, call, () => handle(broker, request, context));
+    // Auditing can defer the commit to a later event-loop turn, and a pipelined commit must not overtake it.
+    context.connection.mute();
+    return auditCall(broker, call, () => handle(broker, request, context)).finally(() => context.connection.unmute());
   };
 }

@@ -148,12 +148,13 @@ export class Dispatcher implements ConnectionHandler {
   }
 
   /**
-   * Produce and small UpdateShareLocks requests are pipelined. They take effect before their first await, so the next one need
-   * not wait for replication.
+   * Produce requests, and small OffsetCommit and UpdateShareLocks requests, are pipelined. They take their place in the order of
+   * writes before their first await, so the next one need not wait for replication.
    */
   mayOverlap(frame: Buffer): boolean {
     const apiKey = frame.readInt16BE(0);
-    return apiKey === ApiKey.Produce || (apiKey === ApiKey.UpdateShareLocks && frame.length < longRequestBytes);
+    if (apiKey === ApiKey.OffsetCommit || apiKey === ApiKey.UpdateShareLocks) return frame.length < longRequestBytes;
+    return apiKey === ApiKey.Produce;
   }
 
   onRequest(connection: Connection, frame: Buffer, slot: ResponseSlot): void {
@@ -248,7 +249,7 @@ export class Dispatcher implements ConnectionHandler {
     const admission = this.#broker.admission.admit(connection, cost);
     const releasing = releasingSlot(slot, admission);
     if (admission.whenAdmitted === null) return releasing;
-    // Later Produce requests must not overtake this one.
+    // Later pipelined requests must not overtake this one.
     connection.mute();
     void admission.whenAdmitted.then((isAdmitted) => {
       if (isAdmitted) this.#receive(connection, { frame, slot: releasing, isAdmitted });
