@@ -12,11 +12,11 @@ import { buggify, Slices, sometimes } from '@jackdaw/base';
 import { apis, bodySize, ErrorCode, type FetchRequest, type FetchResponseDraft } from '@jackdaw/protocol';
 import type { BrokerServices } from './dispatch/broker-services.ts';
 import { seeDelayed } from '../core/fetch/delayed-records.ts';
-import { partitionKey, type FetchPartition, type FetchPlan } from '../core/fetch/fetch-sessions.ts';
+import type { FetchPartition, TrackedPartition } from '../core/fetch/fetch-partitions.ts';
+import type { FetchPlan } from '../core/fetch/fetch-sessions.ts';
 import { firstBatchLimitOf } from '../core/fetch/first-batch-limit.ts';
 import { failed, readPartition, type PartitionRead } from '../core/fetch/read-partition.ts';
 import { withinMemory, type ReadGrant } from '../core/fetch/within-memory.ts';
-import type { Connection } from '../core/net/connection.ts';
 import { mayMissRecords } from '../core/replica/isolated-leader.ts';
 import type { PartitionListener } from '../core/replica/partition.ts';
 import { isFailedFetch } from '../core/replica/traffic-counters.ts';
@@ -38,7 +38,7 @@ const noDivergence = { epoch: -1, endOffset: -1 };
 type PartitionResponse = FetchResponseDraft['responses'][number]['partitions'][number];
 
 interface Read {
-  readonly requested: FetchPartition;
+  readonly requested: TrackedPartition;
   readonly read: PartitionRead;
 }
 
@@ -90,9 +90,7 @@ async function fetchUntilEnough(broker: BrokerServices, fetch: Fetch): Promise<F
   for (;;) {
     const outcome = await tryFetch(broker, fetch, startMs, Math.max(0, maxWaitMs));
     if ('responses' in outcome) return outcome;
-    const { withDelayed } = fetch.request;
-    const leftMs = outcome.deadline - broker.clock.monotonicMs();
-    await waitForChange(broker, { watches: outcome.watches, leftMs, withDelayed, connection: fetch.context.connection });
+    await waitForChange(broker, fetch, outcome.watches, outcome.deadline - broker.clock.monotonicMs());
   }
 }
 
@@ -110,7 +108,8 @@ async function tryFetch(
   // If all requested records are still being downloaded from the object store, wait for them, even if `minBytes` or `maxWaitMs`
   // is 0.
   const isDownloading = awaitsDownload(reads);
-  if (isEnough(reads, isDownloading ? Math.max(1, minBytes) : minBytes) || fetch.context.connection.isClosed) {
+  const isPointless = fetch.plan.partitions.size === 0 || fetch.context.connection.isClosed;
+  if (isPointless || isEnough(reads, isDownloading ? Math.max(1, minBytes) : minBytes)) {
     return toResponse(broker, fetch, reads);
   }
   const deadline =
@@ -159,24 +158,27 @@ function redirectIfLeaderIsolated(broker: BrokerServices, one: Read): Read {
 }
 
 function readWithinMemory(broker: BrokerServices, fetch: Fetch): Promise<Read[]> {
-  const { partitions } = fetch.plan;
+  const { isolationLevel, withDelayed } = fetch.request;
+  // ACLs, topic deletions and configs all arrive through the metadata.
+  const conditions = `${broker.image().appliedIndex}/${isolationLevel}/${withDelayed}/${broker.lifecycle.isOutOfTouch}`;
+  const partitions = fetch.plan.partitions.toRead(broker.clock.monotonicMs(), conditions);
   let partitionMaxBytes = 0;
   for (const { maxBytes } of partitions) partitionMaxBytes += Math.max(0, maxBytes);
   const requestedBytes = Math.min(maxResponseBytes(broker, fetch), partitionMaxBytes);
   const { connection } = fetch.context;
   const planned = { connection, requestedBytes, partitions, expectedBatchBytes };
-  return withinMemory(broker, planned, (grant, batchBytes) => readAll(broker, fetch, grant, batchBytes));
+  return withinMemory(broker, planned, (grant, batchBytes) => readAll(broker, fetch, partitions, { grant, batchBytes }));
 }
 
 /**
  * Reads the fetch's partitions within the memory grant. If the first batch is larger than both the grant and `batchBytes`,
- * returns that batch's size instead, so that the caller can retry with enough memory.
+ * returns that batch's size instead, so that the caller can retry with enough memory. The result leaves out idle partitions.
  */
 async function readAll(
   broker: BrokerServices,
   { plan, request, context }: Fetch,
-  grant: ReadGrant,
-  batchBytes: number,
+  partitions: readonly TrackedPartition[],
+  { grant, batchBytes }: { readonly grant: ReadGrant; readonly batchBytes: number },
 ): Promise<Read[] | number> {
   const isCommittedOnly = request.isolationLevel === readCommitted;
   const mayRead = readableTopics(broker, context);
@@ -189,8 +191,8 @@ async function readAll(
   let leftBytes = grant.bytes;
   let hasData = false;
   const reads: Read[] = [];
-  const slices = slicesFor(broker, context, plan.partitions);
-  for (const requested of plan.partitions) {
+  const slices = slicesFor(broker, context, partitions);
+  for (const requested of partitions) {
     if (slices?.isOver === true) await new Promise<void>(slices.next);
     const result = mayRead(requested)
       ? readPartition(broker, requested, {
@@ -205,6 +207,14 @@ async function readAll(
       : failed(ErrorCode.TOPIC_AUTHORIZATION_FAILED);
     const read = result instanceof Promise ? await result : result;
     if (read.unreadBatchBytes !== undefined && read.unreadBatchBytes <= clientLimitBytes) return read.unreadBatchBytes;
+    const isCaughtUp = requested.fetchOffset >= (isCommittedOnly ? read.lastStableOffset : read.highWatermark);
+    // An isolated leader needs all reads, because it redirects their consumers when the fetch times out.
+    const mayIdle = isCaughtUp && !isNew(plan, requested, read) && !broker.lifecycle.isOutOfTouch;
+    if (mayIdle && read.replica !== null && plan.partitions.trySetIdle(requested, read.replica)) {
+      recordMetrics(broker, plan, requested, read);
+      continue;
+    }
+    plan.partitions.activate(requested);
     leftBytes -= read.sizeBytes;
     if (read.sizeBytes > 0) hasData = true;
     if (hasData && grant.isOverdue()) leftBytes = 0;
@@ -242,21 +252,18 @@ function isEnough(reads: readonly Read[], minBytes: number): boolean {
     if (read.preferredReadReplica >= 0) return true;
     bytes += read.sizeBytes;
   }
-  return bytes >= minBytes || reads.length === 0;
-}
-
-interface FetchWait {
-  readonly watches: readonly Watch[];
-  readonly leftMs: number;
-  readonly withDelayed: boolean;
-  readonly connection: Connection;
+  return bytes >= minBytes;
 }
 
 /** Resolves when a partition has new data or changes role, a download ends, the wait times out, or the client disconnects. */
-function waitForChange(broker: BrokerServices, { watches, leftMs, withDelayed, connection }: FetchWait): Promise<void> {
+function waitForChange(broker: BrokerServices, fetch: Fetch, watches: readonly Watch[], leftMs: number): Promise<void> {
+  const { partitions } = fetch.plan;
+  const { connection } = fetch.context;
+  const { withDelayed } = fetch.request;
   return new Promise((resolve) => {
     const finish = (): void => {
       timer.cancel();
+      if (partitions.onActivated === finish) partitions.onActivated = null;
       connection.removeCloseListener(finish);
       for (const { replica } of watches) replica?.unlisten(listener);
       resolve();
@@ -268,8 +275,10 @@ function waitForChange(broker: BrokerServices, { watches, leftMs, withDelayed, c
       void download?.whenReady?.then(finish);
     }
     connection.addCloseListener(finish);
+    partitions.onActivated = finish;
     // Check the high watermarks once more, because the listeners miss a change between the read and their registration.
     if (
+      partitions.hasActivated ||
       watches.some(
         ({ replica, highWatermark }) => replica !== null && replica.bounds.highWatermarkFor(withDelayed) !== highWatermark,
       )
@@ -317,20 +326,18 @@ async function toResponse(broker: BrokerServices, fetch: Fetch, reads: readonly 
   updateSession(plan, included);
   for (const { requested, read } of reads) {
     if (slices?.isOver === true) await new Promise<void>(slices.next);
-    recordMetrics(broker, requested, read);
+    recordMetrics(broker, plan, requested, read);
   }
   return response;
 }
 
 /** Records in the fetch session what was sent to the client. */
 function updateSession(plan: FetchPlan, included: readonly Read[]): void {
-  const withData: string[] = [];
   for (const { requested, read } of included) {
     requested.sentHighWatermark = read.highWatermark;
     requested.sentLogStartOffset = read.logStartOffset;
-    if (read.sizeBytes > 0) withData.push(partitionKey(requested, requested.partition));
+    if (read.sizeBytes > 0) plan.partitions.moveToEnd(requested);
   }
-  plan.moveToEnd(withData);
 }
 
 /** An empty response for a consumer that has exceeded its quota. It repeats the fetch after the throttle time. */
@@ -360,11 +367,11 @@ function partitionResponse(partitionIndex: number, read: PartitionRead, version:
   };
 }
 
-function recordMetrics(broker: BrokerServices, requested: FetchPartition, read: PartitionRead): void {
+function recordMetrics(broker: BrokerServices, plan: FetchPlan, requested: TrackedPartition, read: PartitionRead): void {
   const topicName = read.replica?.topicName ?? broker.image().topicsById.get(requested.topicId)?.name ?? requested.topic;
   if (broker.image().topicByName(topicName) === null) return;
   const traffic = broker.traffic.of(topicName);
-  traffic.fetchRequests++;
+  traffic.fetchRequests += plan.partitions.takeFetchCount(requested);
   traffic.bytesOut += read.sizeBytes;
   if (isFailedFetch(read)) traffic.failedFetchRequests++;
 }

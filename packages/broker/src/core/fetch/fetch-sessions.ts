@@ -4,25 +4,11 @@
  *
  * Both the number of sessions (`max.incremental.fetch.session.cache.slots`) and their total partition count are bounded. When
  * the cache is full, it evicts the least recently used session if that has been idle long enough, or a session of a user above
- * their fair share. Otherwise the new consumer fetches without a session, which always works. Partitions that returned data
- * move to the end of the order, so that none starves the others.
+ * their fair share. Otherwise the new consumer fetches without a session, which always works.
  */
 import { FairBudget, Ledger, type Clock, type Lease, type Randomness } from '@jackdaw/base';
 import { ErrorCode, longNameBytes, type FetchRequest } from '@jackdaw/protocol';
-
-/** One partition of a session, including the offsets that were last sent to the consumer. */
-export interface FetchPartition {
-  readonly topic: string;
-  readonly topicId: string;
-  readonly partition: number;
-  currentLeaderEpoch: number;
-  fetchOffset: number;
-  lastFetchedEpoch: number;
-  maxBytes: number;
-  /** −1 until the first response is sent. */
-  sentHighWatermark: number;
-  sentLogStartOffset: number;
-}
+import { FetchPartitions } from './fetch-partitions.ts';
 
 interface Session {
   readonly id: number;
@@ -30,7 +16,7 @@ interface Session {
   readonly usesTopicIds: boolean;
   /** Epoch of the next request; wraps from 2^31 − 1 to 1. */
   nextEpoch: number;
-  partitions: Map<string, FetchPartition>;
+  readonly partitions: FetchPartitions;
   lastUsedMs: number;
   readonly slot: Lease;
   /** Tracks the total weight of the session's partitions (see {@link weightOf}). */
@@ -41,9 +27,7 @@ export interface FetchPlan {
   /** 0 if there is no session, in which case the response lists every partition. */
   readonly sessionId: number;
   readonly isIncremental: boolean;
-  readonly partitions: readonly FetchPartition[];
-  /** Moves the partitions that returned data to the end of the session's order. */
-  readonly moveToEnd: (keys: readonly string[]) => void;
+  readonly partitions: FetchPartitions;
 }
 
 export type FetchPlanResult = FetchPlan | { readonly error: ErrorCode };
@@ -57,7 +41,7 @@ const evictionMs = 120_000;
 
 /**
  * All fetch sessions together may hold this many partitions per session cache slot, but at least `minSessionPartitions`. Each
- * partition takes about 200 bytes.
+ * partition takes about 300 bytes.
  */
 const partitionsPerSlot = 250;
 export const minSessionPartitions = 250_000;
@@ -106,42 +90,26 @@ export class FetchSessions {
     if (session.nextEpoch !== sessionEpoch) return { error: ErrorCode.INVALID_FETCH_SESSION_EPOCH };
     if (session.usesTopicIds !== usesTopicIds) return { error: ErrorCode.FETCH_SESSION_TOPIC_ID_ERROR };
     this.#touch(session);
-    const growth = updatePartitions(session, request);
+    const growth = updatePartitions(session.partitions, request) - forgetPartitions(session, request);
     if (growth < 0) session.size.shrink(-growth);
     const isTooLarge = growth > 0 && !session.size.tryGrow(growth);
     if (session.partitions.size === 0 || isTooLarge) this.#remove(session);
     // The client falls back to a full fetch and continues without a session.
     if (isTooLarge) return { error: ErrorCode.FETCH_SESSION_ID_NOT_FOUND };
-    return {
-      sessionId: session.partitions.size === 0 ? noSession : session.id,
-      isIncremental: true,
-      partitions: [...session.partitions.values()],
-      moveToEnd: (keys) => moveToEnd(session, keys),
-    };
+    const { id, partitions } = session;
+    return { sessionId: partitions.size === 0 ? noSession : id, isIncremental: true, partitions };
   }
 
   #planFull(request: FetchRequest, usesTopicIds: boolean, owner: string): FetchPlan {
-    const partitions = new Map<string, FetchPartition>();
-    for (const topic of request.topics) {
-      for (const partition of topic.partitions) {
-        partitions.set(partitionKey(topic, partition.partition), partitionOf(topic, partition));
-      }
-    }
-    const session =
-      request.sessionEpoch === initialEpoch && partitions.size > 0 ? this.#create(partitions, usesTopicIds, owner) : null;
-    return {
-      sessionId: session?.id ?? noSession,
-      isIncremental: false,
-      partitions: [...partitions.values()],
-      moveToEnd: (keys) => {
-        if (session !== null) moveToEnd(session, keys);
-      },
-    };
+    const partitions = new FetchPartitions();
+    const weight = updatePartitions(partitions, request);
+    const isWanted = request.sessionEpoch === initialEpoch && partitions.size > 0;
+    const session = isWanted ? this.#create({ partitions, usesTopicIds, owner }, weight) : null;
+    return { sessionId: session?.id ?? noSession, isIncremental: false, partitions };
   }
 
-  #create(partitions: Map<string, FetchPartition>, usesTopicIds: boolean, owner: string): Session | null {
-    let weight = 0;
-    for (const partition of partitions.values()) weight += weightOf(partition);
+  #create(fields: Pick<Session, 'partitions' | 'usesTopicIds' | 'owner'>, weight: number): Session | null {
+    const { partitions, usesTopicIds, owner } = fields;
     if (weight > this.#partitions.capacity) return null;
     const isFull = (): boolean => weight > this.#partitions.ledger.free || this.#slots.used >= this.#slots.capacity;
     while (isFull()) if (!this.#evictOne()) break;
@@ -168,6 +136,7 @@ export class FetchSessions {
 
   #remove(session: Session | undefined): void {
     if (session === undefined || !this.#sessions.delete(session.id)) return;
+    session.partitions.close();
     session.slot.release();
     session.size.release();
   }
@@ -190,7 +159,7 @@ export class FetchSessions {
 }
 
 /** Key of a partition within a session. */
-export function partitionKey(topic: { topic: string; topicId: string }, partition: number): string {
+function partitionKey(topic: { topic: string; topicId: string }, partition: number): string {
   return `${topic.topicId}/${topic.topic}/${partition}`;
 }
 
@@ -199,54 +168,35 @@ function weightOf({ topic }: { readonly topic: string }): number {
   return 1 + Math.floor(topic.length / longNameBytes);
 }
 
-/** Applies the request's added, updated and forgotten partitions. Returns the change in the session's weight. */
-function updatePartitions(session: Session, request: FetchRequest): number {
+/** Applies the request's added and updated partitions. Returns the weight of those that it added. */
+function updatePartitions(partitions: FetchPartitions, request: FetchRequest): number {
   let growth = 0;
   for (const topic of request.topics) {
     for (const partition of topic.partitions) {
       const key = partitionKey(topic, partition.partition);
-      const known = session.partitions.get(key);
+      let known = partitions.get(key);
       if (known === undefined) {
-        session.partitions.set(key, partitionOf(topic, partition));
+        known = partitions.add(key, topic, partition.partition);
         growth += weightOf(topic);
-      } else {
-        known.currentLeaderEpoch = partition.currentLeaderEpoch;
-        known.fetchOffset = partition.fetchOffset;
-        known.lastFetchedEpoch = partition.lastFetchedEpoch;
-        known.maxBytes = partition.partitionMaxBytes;
       }
+      known.currentLeaderEpoch = partition.currentLeaderEpoch;
+      known.fetchOffset = partition.fetchOffset;
+      known.lastFetchedEpoch = partition.lastFetchedEpoch;
+      known.maxBytes = partition.partitionMaxBytes;
+      partitions.activate(known);
     }
   }
-  for (const topic of request.forgottenTopicsData) {
-    for (const partition of topic.partitions) {
-      if (session.partitions.delete(partitionKey(topic, partition))) growth -= weightOf(topic);
-    }
-  }
+  partitions.beginFetch();
   return growth;
 }
 
-function partitionOf(
-  topic: { topic: string; topicId: string },
-  partition: FetchRequest['topics'][number]['partitions'][number],
-): FetchPartition {
-  return {
-    topic: topic.topic,
-    topicId: topic.topicId,
-    partition: partition.partition,
-    currentLeaderEpoch: partition.currentLeaderEpoch,
-    fetchOffset: partition.fetchOffset,
-    lastFetchedEpoch: partition.lastFetchedEpoch,
-    maxBytes: partition.partitionMaxBytes,
-    sentHighWatermark: -1,
-    sentLogStartOffset: -1,
-  };
-}
-
-function moveToEnd(session: Session, keys: readonly string[]): void {
-  for (const key of keys) {
-    const partition = session.partitions.get(key);
-    if (partition === undefined) continue;
-    session.partitions.delete(key);
-    session.partitions.set(key, partition);
+/** Removes the request's forgotten partitions, and returns their weight. */
+function forgetPartitions(session: Session, request: FetchRequest): number {
+  let weight = 0;
+  for (const topic of request.forgottenTopicsData) {
+    for (const partition of topic.partitions) {
+      if (session.partitions.delete(partitionKey(topic, partition))) weight += weightOf(topic);
+    }
   }
+  return weight;
 }

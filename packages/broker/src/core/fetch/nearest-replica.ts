@@ -11,7 +11,7 @@ import { replicaInRack, type PartitionFollower, type PartitionLeader, type Reada
 import { endpointOf, type LeaderPartition } from '../replica/topic-lookup.ts';
 import type { ReadingBroker } from './reading-broker.ts';
 import type { Partition } from '../replica/partition.ts';
-import type { FetchPartition } from './fetch-sessions.ts';
+import type { FetchPartition } from './fetch-partitions.ts';
 
 /** The values of `replica.selector.class` that enable rack-aware selection, including Kafka's class name. */
 const rackAwareSelectors: ReadonlySet<string | null> = new Set([

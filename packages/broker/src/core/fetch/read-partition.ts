@@ -19,7 +19,7 @@ import { findTopic } from '../replica/topic-lookup.ts';
 import { mayBeBehindConsumer } from '../replica/isolated-leader.ts';
 import type { Partition } from '../replica/partition.ts';
 import { authorizeDelayedRead, type DelayedReader } from './delayed-records.ts';
-import type { FetchPartition } from './fetch-sessions.ts';
+import type { FetchPartition } from './fetch-partitions.ts';
 import { followedPartition, nearestReplica, type ConsumerLocation, type ReadablePartition } from './nearest-replica.ts';
 
 export interface PartitionRead {

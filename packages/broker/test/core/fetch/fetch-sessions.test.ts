@@ -62,7 +62,7 @@ test('F11: total session partitions are bounded, and a consumer beyond the limit
   const first = planned(sessions.plan(requestOf({ count: minSessionPartitions - 1 }), false, 'alice'));
   assert.ok(first.sessionId > 0);
   const second = planned(sessions.plan(requestOf({ count: 2 }), false, 'alice'));
-  assert.deepEqual([second.sessionId, second.partitions.length], [0, 2]);
+  assert.deepEqual([second.sessionId, second.partitions.size], [0, 2]);
   const third = planned(sessions.plan(requestOf({ count: 1 }), false, 'alice'));
   assert.ok(third.sessionId > 0);
   assert.equal(sessions.partitionCount, minSessionPartitions);

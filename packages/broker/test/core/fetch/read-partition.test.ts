@@ -6,7 +6,7 @@ import type { PartitionLog, ReadOptions } from '@jackdaw/log';
 import { ErrorCode, zeroUuid } from '@jackdaw/protocol';
 import type { PartitionFollower, PartitionLeader } from '@jackdaw/replication';
 import type { BrokerServices } from '../../../src/api/dispatch/broker-services.ts';
-import type { FetchPartition } from '../../../src/core/fetch/fetch-sessions.ts';
+import type { FetchPartition } from '../../../src/core/fetch/fetch-partitions.ts';
 import { ReadAhead } from '../../../src/core/replica/read-ahead.ts';
 import { readPartition } from '../../../src/core/fetch/read-partition.ts';
 import { ResponseMemory } from '../../../src/core/net/response-memory.ts';

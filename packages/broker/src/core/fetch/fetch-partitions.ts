@@ -1,0 +1,153 @@
+/**
+ * The partitions of a fetch or a fetch session, and which of them the next read must visit.
+ *
+ * A session may have thousands of partitions, of which only a few receive records. A partition becomes idle when its consumer has
+ * read everything and knows its offsets. Reads then skip it until its replica reports a change or the consumer updates it. Some
+ * changes have no event, such as a failed disk or a follower catching up, so all partitions are also read once a second.
+ */
+import type { Partition, PartitionListener } from '../replica/partition.ts';
+
+/** One partition of a fetch, including the offsets that were last sent to the consumer. */
+export interface FetchPartition {
+  readonly topic: string;
+  readonly topicId: string;
+  readonly partition: number;
+  currentLeaderEpoch: number;
+  fetchOffset: number;
+  lastFetchedEpoch: number;
+  maxBytes: number;
+  /** −1 until the first response is sent. */
+  sentHighWatermark: number;
+  sentLogStartOffset: number;
+}
+
+export interface TrackedPartition extends FetchPartition {
+  /** Partitions are read in ascending order of this number. */
+  order: number;
+  /** The replica whose events end the idle state, or null if the partition is active. */
+  idleReplica: Partition | null;
+  /** The number of the last fetch that the metrics include for this partition. */
+  countedFetch: number;
+}
+
+const fullReadIntervalMs = 1_000;
+
+export class FetchPartitions {
+  /** Called when an idle partition becomes active. A waiting fetch sets it. */
+  onActivated: (() => void) | null = null;
+  readonly #all = new Map<string, TrackedPartition>();
+  readonly #active = new Set<TrackedPartition>();
+  readonly #idle = new Map<Partition, TrackedPartition>();
+  readonly #onChange = (replica: Partition): void => {
+    const partition = this.#idle.get(replica);
+    if (partition !== undefined) this.activate(partition);
+  };
+  readonly #listener: PartitionListener = {
+    onHighWatermark: this.#onChange,
+    onLogStart: this.#onChange,
+    onRoleChanged: this.#onChange,
+  };
+  #lastOrder = 0;
+  #fetchCount = 0;
+  #lastFullRead = { atMs: -Infinity, conditions: '' };
+  #hasActivated = false;
+  #isClosed = false;
+
+  get size(): number {
+    return this.#all.size;
+  }
+
+  /** Whether an idle partition has become active since the last call of `toRead`. */
+  get hasActivated(): boolean {
+    return this.#hasActivated;
+  }
+
+  get(key: string): TrackedPartition | undefined {
+    return this.#all.get(key);
+  }
+
+  /** Adds a partition at the end of the order. The caller sets its fetch position. */
+  add(key: string, { topic, topicId }: Pick<FetchPartition, 'topic' | 'topicId'>, index: number): TrackedPartition {
+    const partition: TrackedPartition = {
+      topic,
+      topicId,
+      partition: index,
+      currentLeaderEpoch: -1,
+      fetchOffset: -1,
+      lastFetchedEpoch: -1,
+      maxBytes: 0,
+      sentHighWatermark: -1,
+      sentLogStartOffset: -1,
+      order: ++this.#lastOrder,
+      idleReplica: null,
+      countedFetch: this.#fetchCount,
+    };
+    this.#all.set(key, partition);
+    this.#active.add(partition);
+    return partition;
+  }
+
+  delete(key: string): boolean {
+    const partition = this.#all.get(key);
+    if (partition === undefined) return false;
+    this.activate(partition);
+    this.#active.delete(partition);
+    return this.#all.delete(key);
+  }
+
+  /** Starts the next fetch, after its request has been applied. */
+  beginFetch(): void {
+    this.#fetchCount++;
+  }
+
+  /**
+   * Returns the partitions to read, in order. `conditions` stands for whatever else the result of a read depends on, such as the
+   * metadata. All partitions are read when it changes.
+   */
+  toRead(nowMs: number, conditions: string): TrackedPartition[] {
+    const last = this.#lastFullRead;
+    const isFull = conditions !== last.conditions || nowMs - last.atMs >= fullReadIntervalMs;
+    if (isFull) this.#lastFullRead = { atMs: nowMs, conditions };
+    this.#hasActivated = false;
+    return Array.from(isFull ? this.#all.values() : this.#active).toSorted((a, b) => a.order - b.order);
+  }
+
+  /** Skips the partition until the replica changes. Call it in the same event-loop turn as the read that found nothing new. */
+  trySetIdle(partition: TrackedPartition, replica: Partition): boolean {
+    if (partition.idleReplica === replica) return true;
+    if (this.#isClosed || this.#idle.has(replica) || !this.#active.delete(partition)) return false;
+    partition.idleReplica = replica;
+    this.#idle.set(replica, partition);
+    replica.listen(this.#listener);
+    return true;
+  }
+
+  activate(partition: TrackedPartition): void {
+    const replica = partition.idleReplica;
+    if (replica === null) return;
+    partition.idleReplica = null;
+    this.#idle.delete(replica);
+    replica.unlisten(this.#listener);
+    this.#active.add(partition);
+    this.#hasActivated = true;
+    this.onActivated?.();
+  }
+
+  /** Moves a partition that returned records to the end of the order, so that it does not starve the others. */
+  moveToEnd(partition: TrackedPartition): void {
+    partition.order = ++this.#lastOrder;
+  }
+
+  /** Returns how many fetches have included the partition since the last call, also while it was idle. */
+  takeFetchCount(partition: TrackedPartition): number {
+    const count = this.#fetchCount - partition.countedFetch;
+    partition.countedFetch = this.#fetchCount;
+    return count;
+  }
+
+  /** Stops listening to the replicas. A fetch that is still waiting reads all partitions from now on. */
+  close(): void {
+    this.#isClosed = true;
+    for (const partition of this.#idle.values()) this.activate(partition);
+  }
+}
