@@ -148,7 +148,16 @@ def times(topic):
 
 def topic_admin(topic):
     create(topic, 2)
-    admin.alter_configs([ConfigResource(ConfigResourceType.TOPIC, topic, {"retention.ms": "3600000"})])
+
+    def alter():
+        # The client first describes the topic on any broker, and fails if that one has not seen its creation yet.
+        try:
+            admin.alter_configs([ConfigResource(ConfigResourceType.TOPIC, topic, {"retention.ms": "3600000"})])
+        except ValueError:
+            return False
+        return True
+
+    until("the client knows the topic's configs", alter)
     resource = ConfigResource(ConfigResourceType.TOPIC, topic)
     until("the changed configuration", lambda: "3600000" in str(admin.describe_configs([resource])))
     admin.create_partitions({topic: NewPartitions(5)})
