@@ -17,6 +17,7 @@ export class HealthWatch {
   /** The start of the first check in the current run of checks without findings. */
   #cleanSinceMs: number | null = null;
   #lastCheckMs = 0;
+  #lastKinds: readonly string[] = [];
   #isStopped = false;
 
   constructor(cluster: FaultCluster) {
@@ -35,7 +36,7 @@ export class HealthWatch {
     const deadlineMs = Math.max(healedMs + clearTimeoutMs, calledMs + 5_000);
     while (cleanSinceMs() === null && performance.now() < deadlineMs) await sleep(100);
     const clearedMs = cleanSinceMs();
-    if (clearedMs === null) throw new Error(`a finding remains a minute after the cure, of: ${[...this.kinds].join(', ')}`);
+    if (clearedMs === null) throw new Error(`findings remain a minute after the cure: ${this.#lastKinds.join(', ')}`);
     if (this.#firstFindingMs === null) return {};
     return { noticedMs: this.#firstFindingMs - this.#startMs, clearedMs: Math.max(0, clearedMs - healedMs) };
   }
@@ -52,6 +53,7 @@ export class HealthWatch {
       if (kinds.length > 0) this.#firstFindingMs ??= performance.now();
       this.#cleanSinceMs = kinds.length > 0 ? null : (this.#cleanSinceMs ?? startMs);
       this.#lastCheckMs = startMs;
+      this.#lastKinds = kinds;
       await sleep(1_000);
     }
   }
