@@ -23,7 +23,9 @@ const timers: Readonly<Record<string, ClusterOptions>> = {
 };
 
 async function start(t: TestContext, options: ClusterOptions) {
-  const cluster = await startCluster(options);
+  // All clusters share this process, and creating 50 partitions in each would delay the first job by many seconds.
+  const config = { 'share.coordinator.state.topic.num.partitions': 1, ...options.config };
+  const cluster = await startCluster({ ...options, config });
   const { login } = cluster;
   const security = login && {
     tls: { ca: login.ca },
