@@ -65,6 +65,11 @@ test('every group that is behind raises an alert, whichever broker coordinates i
 });
 
 test('every panel of the dashboard has data, and shows one cluster', async () => {
+  // A scrape can time out on a busy machine, and that broker's series are then absent until the next one.
+  await until('the dashboard is complete', checkDashboard);
+});
+
+async function checkDashboard(): Promise<true> {
   const values = new Map<string, number[]>();
   for (const { title, targets } of dashboard.panels) {
     for (const target of targets) {
@@ -81,7 +86,8 @@ test('every panel of the dashboard has data, and shows one cluster', async () =>
   assert.deepEqual(values.get('Active controllers'), [1]);
   assert.deepEqual(values.get('Brokers'), [4, 0]);
   assert.deepEqual(new Set(values.get('Lag of consumer groups')), new Set([lagRecords]));
-});
+  return true;
+}
 
 test('a fetch from a broker that is not the leader does not count as failed', async () => {
   const { topicId } = await client.topic('orders');
