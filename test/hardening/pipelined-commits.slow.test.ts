@@ -86,8 +86,8 @@ test('pipelined commits share fsyncs and keep their order, also if one waits or 
     let connection = await RawConnection.open(port);
     await committedOffset(connection, 'audited');
 
-    // The audit trail takes several event-loop turns for a connection's first commit, if that is long.
-    const audited = await commitAll(connection, 'audited', [{ offset: 1, repeats: 8_000 }, { offset: 2 }]);
+    // The audit trail takes several event-loop turns for this first commit, which is just short enough to be pipelined.
+    const audited = await commitAll(connection, 'audited', [{ offset: 1, repeats: 7_000 }, { offset: 2 }]);
     assert.deepEqual([audited, await committedOffset(connection, 'audited')], [['NONE', 'NONE'], 2]);
 
     await commitAll(connection, 'mixed', [{ offset: 1 }]);
