@@ -88,6 +88,10 @@ test('each problem has one finding, with its impact and the symptom first', () =
     [withReports({ directories: [directory, { ...directory, freeBytes: 9 }] }), /^low_disk warning: Broker 1 has 9 % free/],
     [withReports({ symptoms: [storageErrors] }), /^failing_requests unavailable: Writes .* KAFKA_STORAGE_ERROR .*\(t\)/],
     [withReports({ symptoms: [{ ...storageErrors, isBrokerFault: false }] }), /^failing_requests warning:/],
+    [
+      withReports({ symptoms: [{ ...slowWrites, operation: 'compaction', cause: 'its backlog has grown', topics: ['t'] }] }),
+      /^compaction_behind warning: Compaction on broker 1 has been falling behind since .* \(t\); its backlog has grown\. Raise/,
+    ],
     [withReports({ symptoms: [slowWrites] }), /^slow_requests warning: Writes .* 900 ms .*; the cause is unknown/],
     [withReports({ symptoms: [slowWrites] }, { fsyncMs: 400 }), /; fsyncs take 400 ms in \/data on broker 2\./],
     [withReports({ symptoms: [slowWrites], laggingReplicas: [{ brokerId: 2, lagMs: 800 }] }), /; replication to broker 2 lags/],

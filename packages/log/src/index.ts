@@ -1,7 +1,7 @@
 /**
  * The partition log on disk, in Kafka's directory and file formats.
  */
-export type { CompactionResult } from './compaction/compaction.ts';
+export type { CompactionResult, CompactionSlicer } from './compaction/compaction.ts';
 export type { CompactionRun } from './manager/compaction-run.ts';
 export { trimFirstSegment } from './manager/segment-trim.ts';
 export { bytesPerKey } from './compaction/offset-map.ts';

@@ -491,6 +491,7 @@ export class NodeParts {
         services,
         features: this.features,
         monitor: this.monitor,
+        cleaner: () => this.maintenance.cleaner,
         core,
         replica,
         health,
@@ -542,7 +543,7 @@ export class NodeParts {
       isrUpdater: this.replica.isrUpdater,
       limitExpiry: (replica) => this.features.limitExpiry(replica),
       cleanerEvents: log,
-      waitForMemory: async () => await platform.batchMemory?.whenAvailable(),
+      platform,
       onError: (what, error) => log.error(error, `${what} failed`),
     });
   }

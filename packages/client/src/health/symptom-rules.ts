@@ -1,4 +1,4 @@
-/** Turns the failing and slow requests that brokers report into findings, each with its likely cause and a remedy. */
+/** Turns the symptoms that brokers report, such as failing or slow requests, into findings with a likely cause and a remedy. */
 import { ErrorCode, errorName } from '@jackdaw/protocol';
 import { brokersNamed, failedDiskRemedy, utcTime, type HealthFinding } from './finding.ts';
 import type { NodeReport } from './survey.ts';
@@ -20,17 +20,24 @@ const operationNames: ReadonlyMap<string, string> = new Map([
 /** Requests queue behind each other, so a disk or a replica explains a delay if it accounts for this share of it. */
 const explainingShare = 0.2;
 const saturatedPercent = 80;
+const compactionRemedy =
+  'raise log.cleaner.io.max.bytes.per.second if it is set, or spread the compacted partitions over more brokers';
 
 export function symptomFindings(reports: readonly NodeReport[]): HealthFinding[] {
   return reports.flatMap((report) =>
     report.symptoms.map((symptom): HealthFinding => {
       const { errorCode, isBrokerFault, sinceMs, durationMs, topics } = symptom;
       const { nodeId } = report;
+      const affected = topics.length === 0 ? '' : ` (${topics.join(', ')})`;
+      if (symptom.operation === 'compaction') {
+        const outcome = `has been falling behind since ${utcTime(sinceMs)}`;
+        const problem = `compaction on broker ${nodeId} ${outcome}${affected}; ${symptom.cause}`;
+        return { kind: 'compaction_behind', impact: 'warning', nodeId, problem, remedy: compactionRemedy };
+      }
       const isSlow = errorCode === ErrorCode.NONE;
       const { cause, remedy } = explain(symptom, report, reports);
       const operation = operationNames.get(symptom.operation) ?? `${symptom.operation} requests`;
       const outcome = isSlow ? `taken about ${durationMs} ms` : `failed with ${errorName(errorCode)}`;
-      const affected = topics.length === 0 ? '' : ` (${topics.join(', ')})`;
       return {
         kind: isSlow ? 'slow_requests' : 'failing_requests',
         impact: isBrokerFault ? 'unavailable' : 'warning',

@@ -28,6 +28,8 @@ export interface RewrittenLog {
 
 /** Batches are buffered up to this size and then written together. */
 const writeBytes = 256 << 10;
+/** The file is synced in steps of this size, because the fsyncs that producers wait for would queue behind a larger one. */
+export const syncStepBytes = 8 << 20;
 
 export class CompactedFile {
   readonly baseOffset: Offset;
@@ -42,6 +44,7 @@ export class CompactedFile {
   #droppedEpoch: LeaderEpoch | null = null;
   #buffered: Uint8Array[] = [];
   #bufferedBytes = 0;
+  #syncedBytes = 0;
 
   /** Throws StorageError. */
   constructor(log: RewrittenLog, baseOffset: Offset) {
@@ -84,11 +87,19 @@ export class CompactedFile {
     this.#droppedEpoch = leaderEpoch;
   }
 
+  /** Syncs the file if it has grown by `syncStepBytes`. Call this regularly while adding batches. Rejects with StorageError. */
+  async syncIfDue(): Promise<void> {
+    if (this.#file === null || this.sizeBytes - this.#syncedBytes < syncStepBytes) return;
+    this.flush();
+    this.#syncedBytes = this.sizeBytes;
+    await this.#fs.dataSync(this.#file);
+  }
+
   /** Covers all remaining offsets below `endOffset` and fsyncs the file. Does not sync the directory entry. */
   async finish(endOffset: Offset): Promise<void> {
     // If the log already had a gap after this segment, `endOffset` may be beyond the offsets that one segment can hold.
     this.#coverTo(Math.min(endOffset, this.baseOffset + maxRelativeOffset + 1));
-    this.#flush();
+    this.flush();
     this.indexes.complete();
     if (this.#file !== null) await this.#fs.dataSync(this.#file);
     this.#close();
@@ -121,10 +132,11 @@ export class CompactedFile {
     this.#nextOffset = batchLastOffset(batch, 0) + 1;
     this.#buffered.push(batch);
     this.#bufferedBytes += batch.length;
-    if (this.#bufferedBytes >= writeBytes) this.#flush();
+    if (this.#bufferedBytes >= writeBytes) this.flush();
   }
 
-  #flush(): void {
+  /** Writes the buffered batches, after which the caller may reuse their memory. Throws StorageError. */
+  flush(): void {
     if (this.#file === null || this.#bufferedBytes === 0) return;
     this.#log.expectRoom(this.#bufferedBytes, true);
     writeFully(this.#fs, this.#file, this.#buffered, this.sizeBytes - this.#bufferedBytes);

@@ -11,7 +11,7 @@ import { maxRelativeOffset } from '../segment/offset-index.ts';
 import type { Segment } from '../segment/segment.ts';
 import { maxSegmentsPerRemoval, type SegmentList } from '../segment/segment-list.ts';
 
-interface SegmentedLog {
+export interface SegmentedLog {
   readonly config: LogConfig;
   readonly segments: SegmentList;
 }
@@ -29,8 +29,26 @@ export interface CompactionRange {
   readonly dropBelow?: Offset;
 }
 
+/** A range with the sizes of its parts. */
+export interface DirtySection extends CompactionRange {
+  readonly cleanBytes: number;
+  readonly dirtyBytes: number;
+  /** The time by which the oldest dirty segment exceeds `max.compaction.lag.ms`, or 0. */
+  readonly overdueMs: number;
+}
+
 /** Returns null if there is nothing to compact. `stableOffset` is the first offset that could still be truncated or aborted. */
-export function compactionRange({ segments, config }: SegmentedLog, nowMs: number, stableOffset: Offset): CompactionRange | null {
+export function compactionRange(log: SegmentedLog, nowMs: number, stableOffset: Offset): CompactionRange | null {
+  const unsynced = log.segments.all.find((segment) => segment.hasUnsavedIndexes || segment.hasUnsyncedTruncation);
+  return dirtySection(log, nowMs, Math.min(stableOffset, unsynced?.baseOffset ?? Infinity));
+}
+
+export function isCompactionDue(config: LogConfig, { dirtyRatio, isOverdue }: CompactionRange): boolean {
+  return isOverdue || dirtyRatio > config.minCleanableDirtyRatio;
+}
+
+/** Measures the sealed segments below `limit` that `min.compaction.lag.ms` does not protect. Returns null if none is dirty. */
+export function dirtySection({ segments, config }: SegmentedLog, nowMs: number, limit: Offset): DirtySection | null {
   if (!config.isCompact) return null;
   const { compactedOffset } = segments;
   const first = segments.first.baseOffset;
@@ -39,18 +57,20 @@ export function compactionRange({ segments, config }: SegmentedLog, nowMs: numbe
   let end = first;
   let cleanBytes = 0;
   let dirtyBytes = 0;
-  let isOverdue = false;
+  let overdueMs = 0;
   for (const [index, segment] of segments.all.entries()) {
     const next = segments.at(index + 1);
-    if (next === undefined || next.baseOffset > stableOffset || segment.hasUnsavedIndexes || segment.hasUnsyncedTruncation) break;
+    if (next === undefined || next.baseOffset > limit) break;
     const isDirty = segment.baseOffset >= firstDirty;
     if (isDirty && isTooNew(segment, config, nowMs)) break;
     end = next.baseOffset;
     if (isDirty) dirtyBytes += segment.sizeBytes;
     else cleanBytes += segment.sizeBytes;
-    isOverdue ||= isDirty && nowMs - segment.createdMs > config.maxCompactionLagMs;
+    if (isDirty) overdueMs = Math.max(overdueMs, nowMs - segment.createdMs - config.maxCompactionLagMs);
   }
-  return dirtyBytes === 0 ? null : { firstDirty, end, dirtyRatio: dirtyBytes / (cleanBytes + dirtyBytes), isOverdue };
+  if (dirtyBytes === 0) return null;
+  const dirtyRatio = dirtyBytes / (cleanBytes + dirtyBytes);
+  return { firstDirty, end, dirtyRatio, isOverdue: overdueMs > 0, cleanBytes, dirtyBytes, overdueMs };
 }
 
 function isTooNew(segment: Segment, { minCompactionLagMs }: LogConfig, nowMs: number): boolean {

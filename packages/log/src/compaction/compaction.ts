@@ -3,12 +3,13 @@
  *
  * The first pass maps each key in the dirty section to its latest offset. The second pass rewrites the log up to the end of
  * that section, one group of segments at a time, and swaps in each new file once it is durable. Reads and appends continue
- * meanwhile. A truncation or a segment deletion aborts the compaction, and a later round starts it again.
+ * meanwhile. A truncation aborts the compaction, and a later round starts it again. If retention deletes segments, the compaction
+ * continues with the remaining ones.
  *
  * Offsets are preserved and stay contiguous (`CompactedFile`). Each producer's latest batches keep at least their headers, so
  * that producer state rebuilt from the log still detects duplicates (C1). For transactions, see `CompactedTransactions`.
  */
-import { sometimes, type Clock, type Offset } from '@jackdaw/base';
+import { buggify, expectDefined, sometimes, type Clock, type Offset, type Randomness } from '@jackdaw/base';
 import {
   batchBaseOffset,
   batchBaseSequence,
@@ -39,7 +40,8 @@ import { everyProducerId } from '../producers/producer-entry.ts';
 import { CompactedFile, type RewrittenLog } from './compacted-file.ts';
 import { CompactedTransactions } from './compacted-transactions.ts';
 import { groupSegments, type CompactionRange } from './compaction-range.ts';
-import { abortedTransactions, readSegments, type ReadableLog } from '../reading/log-read.ts';
+import { abortedTransactions, maxDiskReadBytes, readSegments, type ReadableLog, type ReadResult } from '../reading/log-read.ts';
+import { ReusedBuffer } from '../reading/read-buffers.ts';
 import { OffsetMap } from './offset-map.ts';
 import { SegmentSwap, type SwappedLog } from './segment-swap.ts';
 import type { Segment } from '../segment/segment.ts';
@@ -48,35 +50,46 @@ export interface CompactableLog extends RewrittenLog, SwappedLog, Pick<ReadableL
   readonly clock: Clock;
 }
 
+/** Divides the processing of a read into time slices, so that requests are served in between. */
+export interface CompactionSlicer {
+  /** Starts a slice, and returns its length in milliseconds. A slice processes at least one batch. */
+  beginSlice(): number;
+  /** Resolves in a later turn of the event loop. */
+  nextTurn(): Promise<void>;
+}
+
 export interface CompactionOptions {
   readonly codecs: Codecs;
   /** The time used for tombstone expiry. It comes from a clock that ignores forward jumps. */
   readonly nowMs: number;
   /** The capacity of the offset map. If the log has more keys, the remainder is compacted in a later round. */
   readonly maxKeys: number;
+  /** Seeds the offset map's hash. Only a trim (`dropBelow`), which has no map, may omit it. */
+  readonly random?: Randomness;
+  /** Without it, each read is processed in one slice. */
+  readonly slicer?: CompactionSlicer;
   /**
-   * Throttles the compaction. It is awaited after each read, whose processing blocked the event loop for `busyMs`. It must
-   * resolve promptly once `isWanted` returns false.
+   * Throttles the compaction. It is awaited after each slice, which processed `bytes` and blocked the event loop for `busyMs`. It
+   * must resolve promptly once `isWanted` returns false.
    */
   readonly throttle: (bytes: number, isWanted: () => boolean, busyMs: number) => Promise<void>;
-  /** Resolves when memory for batches is available. It is awaited after each read that decompressed to several megabytes. */
+  /** Resolves when memory for batches is available. It is awaited after each slice that decompressed several megabytes. */
   readonly waitForMemory?: (() => Promise<void>) | undefined;
   /** Polled during the compaction. Returning false cancels it. */
   readonly shouldContinue: () => boolean;
 }
 
 export type CompactionResult =
-  | { readonly kind: 'compacted'; readonly bytesBefore: number; readonly bytesAfter: number }
-  /** The compaction was cancelled, or the log was truncated, closed or had segments deleted. */
+  | { readonly kind: 'compacted'; readonly bytesBefore: number; readonly bytesAfter: number; readonly mappedKeys: number }
+  /** The compaction was cancelled, or the log was truncated or closed. */
   | { readonly kind: 'interrupted' }
   /** A batch is corrupt. The compaction stopped without removing it. */
   | { readonly kind: 'corrupt'; readonly baseOffset: Offset }
   /** A batch has a valid CRC, but its records cannot be decoded or exceed the decompression limit. The compaction stopped. */
   | { readonly kind: 'unreadable'; readonly baseOffset: Offset };
 
-/** The size of one read, small enough to process in a single event-loop turn. */
-const readBytes = 128 << 10;
-const maxDecompressedBytesPerRead = 4 << 20;
+const minReadBytes = 1 << 20;
+const maxDecompressedBytesPerSlice = 4 << 20;
 /**
  * A lower bound on the decompression limit per batch, even if the topic's limit is smaller. That limit may have been higher when
  * the batch was appended.
@@ -117,12 +130,16 @@ class Compaction {
   readonly #log: CompactableLog;
   readonly #range: CompactionRange;
   readonly #options: CompactionOptions;
-  readonly #newest: OffsetMap;
+  /** Null for a trim. */
+  readonly #newest: OffsetMap | null = null;
   /** The offset map contains the keys of all dirty records below this offset. */
   #mappedEnd: Offset;
-  readonly #transactions = new CompactedTransactions();
-  #truncations: number;
-  /** The number of bytes decompressed since the last read. */
+  #transactions = new CompactedTransactions();
+  /** The expected value of `#changes`. */
+  #knownChanges: number;
+  #readBytes = minReadBytes;
+  readonly #buffers = new ReusedBuffer(maxDiskReadBytes);
+  /** The number of bytes decompressed in the current slice. */
   #decompressedBytes = 0;
   readonly #codecs: CompactionOptions['codecs'] = {
     compress: (codec, bytes, level) => this.#options.codecs.compress(codec, bytes, level),
@@ -139,14 +156,25 @@ class Compaction {
     this.#range = range;
     this.#options = options;
     this.#mappedEnd = segments.hasUnconfirmedCompaction ? segments.first.baseOffset : range.firstDirty;
-    this.#newest = new OffsetMap(Math.min(options.maxKeys, range.end - this.#mappedEnd));
-    this.#truncations = segments.truncations;
+    this.#knownChanges = this.#changes;
+    if (range.dropBelow !== undefined) return;
+    const random = expectDefined(options.random, 'a compaction by key has a source of randomness');
+    this.#newest = new OffsetMap(Math.min(options.maxKeys, range.end - this.#mappedEnd), range, random);
+  }
+
+  /** Counts the changes to the log that invalidate the offset map or the segment groups. */
+  get #changes(): number {
+    const { truncations, retentionDeletions } = this.#log.segments;
+    return truncations - retentionDeletions;
+  }
+
+  get #offsetMap(): OffsetMap {
+    return expectDefined(this.#newest, 'a trim looks up no keys');
   }
 
   get isOver(): boolean {
-    const { segments, config } = this.#log;
-    const isAllowed = config.isCompact || this.#range.dropBelow !== undefined;
-    return segments.truncations !== this.#truncations || !isAllowed || !this.#options.shouldContinue();
+    const isAllowed = this.#log.config.isCompact || this.#range.dropBelow !== undefined;
+    return this.#changes !== this.#knownChanges || !isAllowed || !this.#options.shouldContinue();
   }
 
   get #inflateLimits(): { maxDecompressedBytes: number } {
@@ -157,7 +185,9 @@ class Compaction {
     const { end, dropBelow } = this.#range;
     if (dropBelow !== undefined) {
       const { first } = this.#log.segments;
-      return { kind: 'compacted', bytesBefore: first.sizeBytes, bytesAfter: await this.#rewrite([first]) };
+      const bytesBefore = first.sizeBytes;
+      const bytesAfter = await this.#rewrite([first]);
+      return bytesAfter === null ? interrupted : { kind: 'compacted', bytesBefore, bytesAfter, mappedKeys: 0 };
     }
     const start = this.#mappedEnd;
     const isComplete = await this.#read(start, end, (batch) => {
@@ -168,53 +198,99 @@ class Compaction {
     if (this.#mappedEnd === start) return interrupted;
     let bytesBefore = 0;
     let bytesAfter = 0;
-    for (const group of groupSegments(this.#log, this.#mappedEnd)) {
-      for (const { sizeBytes } of group) bytesBefore += sizeBytes;
-      bytesAfter += await this.#rewrite(group);
+    let groups = groupSegments(this.#log, this.#mappedEnd);
+    for (let group = groups.shift(); group !== undefined; group = groups.shift()) {
+      const groupBytes = group.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+      const sizeBytes = await this.#rewrite(group);
+      if (sizeBytes === null) {
+        // Retention has also deleted all earlier groups, so the rewrite restarts at the log's new first segment.
+        groups = groupSegments(this.#log, this.#mappedEnd);
+        this.#transactions = new CompactedTransactions();
+      } else {
+        bytesBefore += groupBytes;
+        bytesAfter += sizeBytes;
+      }
     }
     this.#log.segments.compactedOffset = this.#mappedEnd;
     this.#log.segments.hasUnconfirmedCompaction = false;
     sometimes('log: compacted');
-    return { kind: 'compacted', bytesBefore, bytesAfter };
+    return { kind: 'compacted', bytesBefore, bytesAfter, mappedKeys: this.#offsetMap.size };
   }
 
-  /** Visits the batches in the range until `visit` returns false. Returns true if every batch was visited. */
-  async #read(from: Offset, end: Offset, visit: (batch: Uint8Array) => boolean): Promise<boolean> {
+  /**
+   * Visits the batches in the range until `visit` returns false, and skips those that retention deletes meanwhile. Returns true
+   * if it reached the end. `file` is the output of `visit`.
+   */
+  async #read(from: Offset, end: Offset, visit: (batch: Uint8Array) => boolean, file?: CompactedFile): Promise<boolean> {
     for (let offset = from; offset < end;) {
-      if (this.isOver) throw new CompactionAborted(interrupted);
-      const limits = { fetchOffset: offset, maxOffset: end, maxBytes: readBytes, minOneBatch: true };
-      const result = await readSegments(this.#log, limits);
-      if (this.isOver) throw new CompactionAborted(interrupted);
+      const result = await this.#log.segments.consistently(() => this.#readAt(offset, end));
+      this.#abortIfOver();
       if (result.kind === 'corrupt') throw new CompactionAborted(result);
       if (result.kind !== 'data' || result.sizeBytes === 0) return true;
       this.#transactions.setAborted(abortedTransactions(this.#log, { fetchOffset: offset, upperBoundOffset: result.nextOffset }));
       offset = result.nextOffset;
-      this.#decompressedBytes = 0;
-      let visitedBytes = 0;
-      const startMs = this.#log.clock.monotonicMs();
-      for (const batch of batchesOf(result.chunks)) {
-        // Stop once this read has decompressed too much. The next read starts at this batch, after yielding to the event loop.
-        if (this.#decompressedBytes >= maxDecompressedBytesPerRead) {
-          offset = batchBaseOffset(batch, 0);
-          break;
-        }
-        if (!this.#abortIfUnreadable(batch, () => visit(batch))) return false;
-        visitedBytes += batch.length;
-      }
-      const busyMs = this.#log.clock.monotonicMs() - startMs;
-      if (this.#decompressedBytes >= maxDecompressedBytesPerRead) await this.#options.waitForMemory?.();
-      await this.#options.throttle(visitedBytes, () => !this.isOver, busyMs);
+      if (!(await this.#visitInSlices(result.chunks, visit))) return false;
+      // The file may still refer to this read's batches, which the next read overwrites.
+      file?.flush();
+      await file?.syncIfDue();
     }
     return true;
   }
 
+  #readAt(offset: Offset, end: Offset): Promise<ReadResult> {
+    this.#abortIfOver();
+    const fetchOffset = Math.max(offset, this.#log.segments.first.baseOffset);
+    return readSegments(this.#log, {
+      fetchOffset,
+      maxOffset: end,
+      maxBytes: this.#readBytes,
+      minOneBatch: true,
+      buffers: this.#buffers,
+    });
+  }
+
+  /** Visits the batches of one read. Returns false as soon as `visit` does. */
+  async #visitInSlices(chunks: readonly Uint8Array[], visit: (batch: Uint8Array) => boolean): Promise<boolean> {
+    const { clock } = this.#log;
+    const { slicer, throttle, waitForMemory } = this.#options;
+    const batches = batchesOf(chunks);
+    let next = batches.next();
+    for (let isFirstSlice = true; ; isFirstSlice = false) {
+      const sliceMs = slicer?.beginSlice() ?? Infinity;
+      const startMs = clock.monotonicMs();
+      let busyMs = 0;
+      let visitedBytes = 0;
+      this.#decompressedBytes = 0;
+      while (next.done !== true && busyMs < sliceMs && this.#decompressedBytes < maxDecompressedBytesPerSlice) {
+        const batch = next.value;
+        if (!this.#abortIfUnreadable(batch, visit)) return false;
+        visitedBytes += batch.length;
+        next = batches.next();
+        busyMs = clock.monotonicMs() - startMs;
+        if (buggify('log: compaction slice ends early')) break;
+      }
+      // A read takes a turn of the event loop, however long that is. So read more if the slice had time for it.
+      if (!isFirstSlice) this.#readBytes = Math.max(this.#readBytes / 2, minReadBytes);
+      else if (2 * busyMs < sliceMs) this.#readBytes = Math.min(2 * this.#readBytes, maxDiskReadBytes);
+      if (this.#decompressedBytes >= maxDecompressedBytesPerSlice) await waitForMemory?.();
+      await throttle(visitedBytes, () => !this.isOver, busyMs);
+      if (next.done === true) return true;
+      await slicer?.nextTurn();
+      this.#abortIfOver();
+    }
+  }
+
+  #abortIfOver(): void {
+    if (this.isOver) throw new CompactionAborted(interrupted);
+  }
+
   /**
-   * Runs `work` and aborts the compaction if the records cannot be decoded. The CRC is valid, so all replicas have the same
+   * Runs `visit` and aborts the compaction if the records cannot be decoded. The CRC is valid, so all replicas have the same
    * bytes and repairing from another replica would not help.
    */
-  #abortIfUnreadable<T>(batch: Uint8Array, work: () => T): T {
+  #abortIfUnreadable(batch: Uint8Array, visit: (batch: Uint8Array) => boolean): boolean {
     try {
-      return work();
+      return visit(batch);
     } catch (error) {
       const isUnreadable = error instanceof CorruptCompressedError || error instanceof CorruptRecordError;
       // Running out of memory does not mean that the batch is bad, so treat it as an interruption. A later round tries again.
@@ -236,11 +312,11 @@ class Compaction {
     const baseOffset = batchBaseOffset(batch, 0);
     const isClean = batchLastOffset(batch, 0) < this.#range.firstDirty;
     const cursor = new RecordCursor(uncompressedRecords(batch, this.#codecs, this.#inflateLimits));
+    const offsetMap = this.#offsetMap;
     for (let left = batchRecordsCount(batch, 0); left > 0; left--) {
       cursor.advance();
       if (isClean && cursor.valueLength >= 0) continue;
-      const key = cursor.key();
-      if (key !== null && !this.#newest.put(key, baseOffset + cursor.offsetDelta)) return false;
+      if (cursor.keyLength >= 0 && !offsetMap.put(cursor, baseOffset + cursor.offsetDelta)) return false;
     }
     this.#mappedEnd = batchLastOffset(batch, 0) + 1;
     return true;
@@ -248,25 +324,33 @@ class Compaction {
 
   // Rewriting segments --------------------------------------------------------------------------------------------
 
-  /** Replaces `group` with one compacted segment and returns that segment's size. */
-  async #rewrite(group: readonly Segment[]): Promise<number> {
+  /** Replaces `group` with one compacted segment and returns its size. Returns null if retention deletes part of the group. */
+  async #rewrite(group: readonly Segment[]): Promise<number | null> {
     const { segments, status } = this.#log;
     const first = group[0] as Segment;
+    this.#abortIfOver();
+    if (first.isDeleted) return null;
     const end = segments.at(segments.indexFor(first.baseOffset) + group.length)?.baseOffset ?? this.#range.end;
     const file = new CompactedFile(this.#log, first.baseOffset);
+    const copy = (batch: Uint8Array): boolean => {
+      if (first.isDeleted) return false;
+      const kept = this.#compacted(batch, file);
+      if (kept === null) file.drop(batch);
+      else file.add(kept);
+      return true;
+    };
     try {
-      await this.#read(first.baseOffset, end, (batch) => {
-        const kept = this.#compacted(batch, file);
-        if (kept === null) file.drop(batch);
-        else file.add(kept);
-        return true;
-      });
-      await file.finish(end);
-      if (this.isOver) throw new CompactionAborted(interrupted);
+      await this.#read(first.baseOffset, end, copy, file);
+      if (!first.isDeleted) await file.finish(end);
+      this.#abortIfOver();
+      if (first.isDeleted) {
+        file.discard();
+        return null;
+      }
       await new SegmentSwap(this.#log, group, file).finish();
-      // The swap itself counts as one deletion. Any other means that the log was changed during its syncs.
-      this.#truncations++;
-      if (segments.truncations !== this.#truncations || status.isOver) throw new CompactionAborted(interrupted);
+      // The swap itself counts as one change. Any other means that the log was changed during its syncs.
+      this.#knownChanges++;
+      if (this.#changes !== this.#knownChanges || status.isOver) throw new CompactionAborted(interrupted);
     } catch (error) {
       file.discard();
       throw error;
@@ -288,7 +372,8 @@ class Compaction {
   #keptRecords(batch: Uint8Array, isAborted: boolean): Uint8Array | null {
     const { dropBelow } = this.#range;
     if (dropBelow !== undefined) return batchLastOffset(batch, 0) < dropBelow ? null : batch;
-    return isAborted ? null : filterRecords(batch, this.#filterFor(batch));
+    if (isAborted || this.#offsetMap.areAllSuperseded(batchBaseOffset(batch, 0), batchLastOffset(batch, 0))) return null;
+    return filterRecords(batch, this.#filterFor(batch));
   }
 
   /**
@@ -321,9 +406,8 @@ class Compaction {
       retains: (record) => {
         const offset = baseOffset + record.offsetDelta;
         if (offset >= this.#mappedEnd) return true;
-        const key = record.key();
         // A record without a key predates the topic's compact policy. Drop it, because no later record can supersede it.
-        if (key === null || this.#newest.get(key) > offset) return false;
+        if (record.keyLength < 0 || this.#offsetMap.isSuperseded(record, offset)) return false;
         return record.valueLength >= 0 || !areTombstonesExpired;
       },
     };

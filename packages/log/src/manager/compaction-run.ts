@@ -5,17 +5,18 @@
  * Even a small log can take minutes, if its batches are highly compressed. A long round is therefore suspended regularly for a
  * quick pass, which compacts the other logs that need little time and memory.
  */
-import { Slices, type EventLoop, type Offset } from '@jackdaw/base';
+import { Slices, type EventLoop, type Offset, type Randomness } from '@jackdaw/base';
 import type { CompactionOptions, CompactionResult } from '../compaction/compaction.ts';
-import type { CompactionRange } from '../compaction/compaction-range.ts';
+import { isCompactionDue } from '../compaction/compaction-range.ts';
 import { StorageError } from '../disk/fs.ts';
 import type { PartitionLog } from '../partition/partition-log.ts';
 
 export interface CompactionRun extends Omit<CompactionOptions, 'nowMs'> {
+  readonly random: Randomness;
   readonly cleanupLimitOf: (log: PartitionLog) => Offset;
   /** Returns false for logs whose size is bounded by another mechanism. */
   readonly mayCompact: (log: PartitionLog) => boolean;
-  readonly onResult: (log: PartitionLog, result: CompactionResult) => void;
+  readonly onResult: (log: PartitionLog, result: CompactionResult, durationMs: number) => void;
 }
 
 export interface CompactionRound extends CompactionRun {
@@ -39,9 +40,9 @@ export async function runCompactions(round: CompactionRound): Promise<boolean> {
   let hasCompacted = false;
   const run: CompactionRound = {
     ...round,
-    onResult: (log, result) => {
+    onResult: (log, result, durationMs) => {
       hasCompacted ||= result.kind === 'compacted';
-      round.onResult(log, result);
+      round.onResult(log, result, durationMs);
     },
   };
   const slowLogs = new Set<PartitionLog>();
@@ -89,7 +90,7 @@ async function dueLogs(run: CompactionRound): Promise<PartitionLog[]> {
   for (const log of run.logs()) {
     if (slices.isOver) await new Promise<void>(slices.next);
     const range = log.config.isCompact && run.mayCompact(log) ? log.upkeep.compactionRange(nowMs, run.cleanupLimitOf(log)) : null;
-    if (range !== null && isDue(log, range)) due.push({ log, dirtyRatio: range.dirtyRatio });
+    if (range !== null && isCompactionDue(log.config, range)) due.push({ log, dirtyRatio: range.dirtyRatio });
   }
   return due.sort((a, b) => b.dirtyRatio - a.dirtyRatio).map(({ log }) => log);
 }
@@ -104,17 +105,14 @@ async function compactRange(log: PartitionLog, run: CompactionRound): Promise<Co
   // Recompute the range, because the log may have changed while others were compacted.
   const range = run.shouldContinue() ? log.upkeep.compactionRange(nowMs, run.cleanupLimitOf(log)) : null;
   if (range === null) return null;
+  const startMs = run.loop.clock.monotonicMs();
   try {
     const result = await log.upkeep.compact(range, { ...run, nowMs });
-    run.onResult(log, result);
+    run.onResult(log, result, run.loop.clock.monotonicMs() - startMs);
     return result;
   } catch (error) {
     // Ignore storage errors. After a full disk, the next round tries again, and a failed disk has already gone offline.
     if (!(error instanceof StorageError)) throw error;
     return null;
   }
-}
-
-function isDue(log: PartitionLog, { dirtyRatio, isOverdue }: CompactionRange): boolean {
-  return isOverdue || dirtyRatio > log.config.minCleanableDirtyRatio;
 }

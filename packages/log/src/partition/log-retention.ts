@@ -193,6 +193,7 @@ function deleteWhile(
   const removed = segments.removeFirst(count);
   segments.markFirst();
   segments.deleteFiles(removed, log.clock.wallMs() + log.config.fileDeleteDelayMs);
+  segments.retentionDeletions++;
   producers.snapshots.delete((offset) => offset < newStart);
   return { deletedSegments: count, awaitedStart: null };
 }

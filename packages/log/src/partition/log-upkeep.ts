@@ -2,7 +2,8 @@
  * Background and startup maintenance of a log: retention, compaction, repair, and deferred file writes and deletions.
  */
 import type { LeaderEpoch, Offset } from '@jackdaw/base';
-import { compactionRange, type CompactionRange } from '../compaction/compaction-range.ts';
+import { compactionBacklog, type CompactionBacklog, type CompactionProgress } from '../compaction/compaction-backlog.ts';
+import { compactionRange, dirtySection, type CompactionRange } from '../compaction/compaction-range.ts';
 import { compactLog, type CompactionOptions, type CompactionResult } from '../compaction/compaction.ts';
 import { writeLeaderEpochs } from '../epochs/leader-epoch-file.ts';
 import { findGap, removeGapMarkers, type Gap } from '../files/gap-markers.ts';
@@ -17,6 +18,7 @@ import { repairSegment, type RepairResult } from './segment-repair.ts';
 export class LogUpkeep {
   readonly #log: MaintainedLog;
   #compacting: Promise<unknown> | null = null;
+  #progress: CompactionProgress | null = null;
   #repairing: Promise<unknown> | null = null;
 
   constructor(log: MaintainedLog) {
@@ -62,13 +64,26 @@ export class LogUpkeep {
     return compactionRange(this.#log.current, nowMs, Math.min(stableOffset, durable.syncedOffset));
   }
 
+  /** Returns null if the log has nothing to compact, or is closed or being moved. */
+  compactionBacklog(nowMs: number, cleanupLimit: Offset): CompactionBacklog | null {
+    const { current } = this.#log;
+    if (current.status.isOver || current.status.isClosing || current.isMoving) return null;
+    return compactionBacklog(current, nowMs, this.#log.lastStableOffset(cleanupLimit), this.#progress);
+  }
+
   /** Compacts `range`, unless a compaction or repair is in progress. Rejects with StorageError. */
   async compact(range: CompactionRange, options: CompactionOptions): Promise<CompactionResult> {
     if (this.#repairing !== null || this.#compacting !== null) return { kind: 'interrupted' };
     const { current } = this.#log;
     const { status } = current;
     const shouldContinue = (): boolean => !status.isOver && !status.isClosing && !current.isMoving && options.shouldContinue();
-    const compaction = compactLog(current, range, { ...options, shouldContinue });
+    const section = range.dropBelow === undefined ? dirtySection(current, options.nowMs, range.end) : null;
+    this.#progress = section && { section, readBytes: 0 };
+    const throttle: CompactionOptions['throttle'] = (bytes, isWanted, busyMs) => {
+      if (this.#progress !== null) this.#progress.readBytes += bytes;
+      return options.throttle(bytes, isWanted, busyMs);
+    };
+    const compaction = compactLog(current, range, { ...options, shouldContinue, throttle });
     this.#compacting = compaction.catch(() => undefined);
     try {
       return await compaction;
@@ -76,6 +91,7 @@ export class LogUpkeep {
       throw status.expectStorageError(error);
     } finally {
       this.#compacting = null;
+      this.#progress = null;
       // Schedule a sync to save the new indexes. Until they are saved, the next compaction cannot include these segments.
       if (!status.isClosed) current.flusher.markDirty(this.#log);
     }

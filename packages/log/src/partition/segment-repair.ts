@@ -124,6 +124,7 @@ async function copyIntactBatches(log: OpenLog, segment: Segment, file: Compacted
       const epoch = epochs.epochForOffset(nextOffset - 1);
       if (epoch !== null) new DataView(bytes.buffer, bytes.byteOffset).setInt32(leaderEpochPosition, epoch);
       add(bytes);
+      await file.syncIfDue();
     }
   } finally {
     segment.release();

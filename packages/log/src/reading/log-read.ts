@@ -14,7 +14,7 @@ import { abortedListFor, type AbortedOffsets } from './aborted-list.ts';
 import { batchBuffer, maxOrdinaryBatchBytes } from './batch-buffer.ts';
 import { findBatch, hasKnownEpoch, headerBytes, isIntact, viewOf, type SegmentView, type WalkedLog } from './header-walk.ts';
 import type { AbortedTransaction } from '../segment/transaction-index-file.ts';
-import { trimmed, type ReadBuffers } from './read-buffers.ts';
+import { trimmed, type BufferSource, type ReadBuffers } from './read-buffers.ts';
 import type { ReadEnds } from './read-ends.ts';
 import type { TailCache } from './tail-cache.ts';
 import type { Segment } from '../segment/segment.ts';
@@ -43,6 +43,8 @@ export interface ReadOptions {
   /** A buffer pool for disk reads. The caller returns the buffer after sending the data. By default each read allocates. */
   buffers?: ReadBuffers;
 }
+
+type SegmentReadOptions = Omit<ReadOptions, 'buffers'> & { buffers?: BufferSource };
 
 export type ReadResult =
   | {
@@ -211,7 +213,7 @@ function fromFirstRecord(result: ReadData): ReadData | null {
  * Reads the segments from the fetch offset, ignoring the log start offset. A concurrent truncation or deletion can cause a
  * stale result or an error, so the caller must check `truncations`.
  */
-export async function readSegments(log: ReadableLog, options: ReadOptions): Promise<ReadResult> {
+export async function readSegments(log: ReadableLog, options: SegmentReadOptions): Promise<ReadResult> {
   const { segments } = log;
   for (let index = segments.indexFor(options.fetchOffset); ; index++) {
     const segment = segments.at(index);
@@ -226,7 +228,7 @@ export async function readSegments(log: ReadableLog, options: ReadOptions): Prom
 }
 
 /** Returns null if the segment has no batch at or after the fetch offset. */
-async function readSegment(log: ReadableLog, segment: Segment, options: ReadOptions): Promise<ReadResult | null> {
+async function readSegment(log: ReadableLog, segment: Segment, options: SegmentReadOptions): Promise<ReadResult | null> {
   const view = viewOf(log, segment);
   const { truncations } = log.segments;
   const { fs } = segment.context;
@@ -267,7 +269,7 @@ async function readSegment(log: ReadableLog, segment: Segment, options: ReadOpti
   }
 }
 
-function takeBuffer(sizeBytes: number, { buffers }: ReadOptions): Uint8Array {
+function takeBuffer(sizeBytes: number, { buffers }: SegmentReadOptions): Uint8Array {
   return buffers?.take(sizeBytes) ?? Buffer.allocUnsafeSlow(sizeBytes);
 }
 
@@ -275,7 +277,11 @@ function takeBuffer(sizeBytes: number, { buffers }: ReadOptions): Uint8Array {
  * Returns the valid batches at the start of `bytes`, within the read's limits. Stops at an offset gap, which the next read
  * validates.
  */
-function checkedBatches(view: SegmentView, found: { bytes: Uint8Array; baseOffset: Offset }, options: ReadOptions): ReadResult {
+function checkedBatches(
+  view: SegmentView,
+  found: { bytes: Uint8Array; baseOffset: Offset },
+  options: SegmentReadOptions,
+): ReadResult {
   const { bytes } = found;
   let end = 0;
   let nextOffset = found.baseOffset;

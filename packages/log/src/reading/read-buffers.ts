@@ -9,7 +9,12 @@
 /** Matches the consumer's default `max.partition.fetch.bytes`. */
 const bufferBytes = 1 << 20;
 
-export class ReadBuffers {
+export interface BufferSource {
+  /** Returns a buffer with uninitialized content. */
+  take(sizeBytes: number): Buffer;
+}
+
+export class ReadBuffers implements BufferSource {
   readonly #maxFree: number;
   readonly #free: ArrayBuffer[] = [];
   /** The buffers currently on loan. Only these can be returned, and only once. */
@@ -20,7 +25,6 @@ export class ReadBuffers {
     this.#maxFree = maxFree;
   }
 
-  /** Returns a buffer with uninitialized content. */
   take(sizeBytes: number): Buffer {
     if (isSmallPart(sizeBytes, bufferBytes) || sizeBytes > bufferBytes) return Buffer.allocUnsafeSlow(sizeBytes);
     const memory = this.#free.pop() ?? Buffer.allocUnsafeSlow(bufferBytes).buffer;
@@ -36,6 +40,23 @@ export class ReadBuffers {
   /** Releases the idle buffers. */
   clear(): void {
     this.#free.length = 0;
+  }
+}
+
+/** One buffer for a reader that has finished with each read before it begins the next. */
+export class ReusedBuffer implements BufferSource {
+  readonly #maxBytes: number;
+  #buffer = Buffer.alloc(0);
+
+  /** A read above `maxBytes` gets its own buffer. */
+  constructor(maxBytes: number) {
+    this.#maxBytes = maxBytes;
+  }
+
+  take(sizeBytes: number): Buffer {
+    if (sizeBytes > this.#maxBytes) return Buffer.allocUnsafeSlow(sizeBytes);
+    if (sizeBytes > this.#buffer.length) this.#buffer = Buffer.allocUnsafeSlow(sizeBytes);
+    return this.#buffer.subarray(0, sizeBytes);
   }
 }
 

@@ -56,6 +56,8 @@ export class SegmentList {
   corruptOffset: Offset | null = null;
   /** Counts truncations and segment deletions. If it changes during a read, the result may be stale. */
   truncations = 0;
+  /** How many of `truncations` were deletions by retention, which leave all remaining segments unchanged. */
+  retentionDeletions = 0;
   /** While this is set, nothing but the swap may change or remove a sealed segment. */
   swap: PendingSwap | null = null;
   /** Sorted by base offset. */

@@ -77,7 +77,14 @@ for (const maxKeys of [100, 2, 1]) {
       await log.syncOnce();
       const nowMs = startMs + round * 2 * config.deleteRetentionMs;
       const range = log.upkeep.compactionRange(nowMs, log.logEndOffset) ?? assert.fail();
-      const options = { codecs, nowMs, maxKeys, throttle: () => Promise.resolve(), shouldContinue: () => true };
+      const options = {
+        codecs,
+        nowMs,
+        maxKeys,
+        random: new Prng(1),
+        throttle: () => Promise.resolve(),
+        shouldContinue: () => true,
+      };
       assert.equal((await log.upkeep.compact(range, options)).kind, 'compacted');
     }
     assert.deepEqual(await keysOf(log), ['kept', ...added]);

@@ -1,4 +1,5 @@
 /** Tests the compaction of transactional data: aborted records, committed records and marker expiry. */
+import { Prng } from '@jackdaw/base';
 import { batchBaseOffset, eachBatch, encodeBatch, encodeEndTxnMarker, isControlBatch, RecordCursor } from '@jackdaw/protocol';
 import { batchRecordsCount, encodeMirrorEnd, uncompressedRecords, type Codecs } from '@jackdaw/protocol';
 import assert from 'node:assert/strict';
@@ -47,7 +48,14 @@ async function compact({ log }: TestLog, nowMs = startMs): Promise<void> {
   const range = log.upkeep.compactionRange(nowMs, log.logEndOffset);
   assert.ok(range);
   const throttle = (): Promise<void> => Promise.resolve();
-  const result = await log.upkeep.compact(range, { codecs, nowMs, maxKeys: 1_000, throttle, shouldContinue: () => true });
+  const result = await log.upkeep.compact(range, {
+    codecs,
+    nowMs,
+    maxKeys: 1_000,
+    random: new Prng(1),
+    throttle,
+    shouldContinue: () => true,
+  });
   assert.equal(result.kind, 'compacted');
   await log.flush();
 }

@@ -18,10 +18,12 @@ import {
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { gunzipSync, gzipSync } from 'node:zlib';
-import type { CompactionOptions, CompactionResult } from '../../src/compaction/compaction.ts';
-import type { Fs } from '../../src/disk/fs.ts';
+import { syncStepBytes } from '../../src/compaction/compacted-file.ts';
+import type { CompactionOptions, CompactionResult, CompactionSlicer } from '../../src/compaction/compaction.ts';
+import { readSmallFile, StorageError, type FileHandle, type Fs } from '../../src/disk/fs.ts';
 import { MemoryFs } from '../../src/disk/memory-fs.ts';
 import type { PartitionLog } from '../../src/partition/partition-log.ts';
+import { maxDiskReadBytes } from '../../src/reading/log-read.ts';
 import { nextTurn } from '../directory-support.ts';
 import { append, flipByte, openTestLog, readAll, startMs, type TestLog, type TestLogOptions } from '../support.ts';
 
@@ -80,6 +82,7 @@ interface CompactOptions {
   readonly maxKeys?: number;
   readonly pace?: CompactionOptions['throttle'];
   readonly codecs?: Codecs;
+  readonly slicer?: CompactionSlicer;
 }
 
 async function compact({ log, flusher }: TestLog, options: CompactOptions = {}): Promise<CompactionResult | null> {
@@ -88,9 +91,11 @@ async function compact({ log, flusher }: TestLog, options: CompactOptions = {}):
   const range = log.upkeep.compactionRange(nowMs, highWatermark);
   if (range === null) return null;
   const result = await log.upkeep.compact(range, {
+    ...(options.slicer && { slicer: options.slicer }),
     codecs: options.codecs ?? codecs,
     nowMs,
     maxKeys,
+    random: new Prng(1),
     throttle: pace,
     shouldContinue: () => true,
   });
@@ -317,6 +322,7 @@ test('B15: closing a log does not wait for a throttled compaction', async () => 
     codecs,
     nowMs: startMs,
     maxKeys: 1_000,
+    random: new Prng(1),
     throttle: pace,
     shouldContinue: () => true,
   });
@@ -483,4 +489,157 @@ test('B3: no corrupt batch header makes compaction throw', async () => {
     flipByte(fs, `${opened.log.directory}/00000000000000000000.log`, position);
     assert.match((await compact(opened))?.kind ?? '', /^(corrupt|compacted)$/, `byte ${position}`);
   }
+});
+
+test('a batch keeps its bytes if all its records are retained, and is dropped unread if none is', async (context) => {
+  const opened = await openTestLog(new MemoryFs(), cold);
+  const batchOfKeys = (...keys: string[]): Uint8Array =>
+    pairs(
+      keys.map((key) => [key, 'v']),
+      { codec: codecGzip },
+    );
+  append(opened.log, batchOfKeys('a', 'b'));
+  append(opened.log, batchOfKeys('b', 'a', 'c'));
+  await seal(opened);
+  const before = await readAll(opened.log, 2);
+  const [decompress, compress] = [context.mock.method(codecs, 'decompress'), context.mock.method(codecs, 'compress')];
+  await compact(opened);
+  assert.deepEqual(await readAll(opened.log, 2), before);
+  assert.deepEqual([decompress.mock.callCount(), compress.mock.callCount()], [3, 0]);
+  assert.equal((await recordsOf(opened.log)).length, 3);
+});
+
+/** Opens a log with one sealed segment of 200 records of 100 KB, each with its own key and value. */
+async function openLargeLog(fs: MemoryFs): Promise<TestLog> {
+  const opened = await openTestLog(fs, { ...cold, settings: { ...settings, segmentBytes: 1 << 30 } });
+  for (let i = 0; i < 200; i++) append(opened.log, pairs([[`k${i}`, `${i} `.repeat(100_000).slice(0, 100_000)]]));
+  await seal(opened);
+  return opened;
+}
+
+test('a compaction reads at least 1 MiB at a time, and copies batches before it reuses their buffer', async () => {
+  const opened = await openLargeLog(new MemoryFs());
+  const before = await readAll(opened.log);
+  const reads: number[] = [];
+  await compact(opened, { pace: (bytes) => Promise.resolve(void reads.push(bytes)) });
+  assert.ok(reads.length <= 40 && reads.every((bytes) => bytes <= 4 << 20), String(reads));
+  assert.ok(before.equals(await readAll(opened.log)));
+});
+
+test('a compacted file is synced in steps', async (context) => {
+  const fs = new MemoryFs();
+  const opened = await openLargeLog(fs);
+  const path = `${opened.log.directory}/00000000000000000000.log.cleaned`;
+  const sizes = [0];
+  const dataSync = fs.dataSync.bind(fs);
+  context.mock.method(fs, 'dataSync', (handle: FileHandle) => {
+    const sizeBytes = readSmallFile(fs, path)?.length;
+    if (sizeBytes !== undefined) sizes.push(sizeBytes);
+    return dataSync(handle);
+  });
+  await compact(opened);
+  const steps = sizes.slice(1).map((size, index) => size - (sizes[index] ?? 0));
+  assert.equal(sizes.at(-1), opened.log.current.segments.first.sizeBytes);
+  assert.ok(steps.length > 1 && steps.every((bytes) => bytes <= syncStepBytes + maxDiskReadBytes), String(steps));
+});
+
+test('a compaction yields to the event loop whenever its slice is used up', async () => {
+  const opened = await openTestLog(new MemoryFs(), cold);
+  for (let i = 0; i < 6; i++) append(opened.log, pairs([[`k${i}`, 'v']], { codec: codecGzip }));
+  await seal(opened);
+  const events: string[] = [];
+  const decompress: Codecs['decompress'] = (...args) => {
+    opened.clock.advance(1);
+    events.push('batch');
+    return codecs.decompress(...args);
+  };
+  const slicer = { beginSlice: () => 3, nextTurn: () => Promise.resolve(void events.push('yield')) };
+  await compact(opened, { codecs: { ...codecs, decompress }, slicer });
+  const pass = 'batch batch batch yield batch batch batch';
+  assert.equal(events.join(' '), `${pass} ${pass}`);
+});
+
+/** Opens a log in which each segment holds a committed and an aborted transaction, and some other records. */
+async function openMixedLog(): Promise<TestLog> {
+  const opened = await openTestLog(new MemoryFs(), { ...cold, settings: { ...settings, segmentBytes: 1_500 } });
+  for (let round = 0; round < 12; round++) {
+    for (const isCommit of [true, false]) {
+      const producer = { producerId: 2 * round + Number(isCommit), producerEpoch: 0 };
+      const value = isCommit ? `v${round}` : 'aborted';
+      append(opened.log, pairs([[`t${round % 7}`, value]], { ...producer, baseSequence: 0, isTransactional: true }));
+      const marker = encodeEndTxnMarker({ ...producer, isCommit, coordinatorEpoch: 0, timestamp: startMs });
+      opened.log.appendAsLeader(marker, { leaderEpoch: 0, nowMs: startMs, origin: 'coordinator' });
+      for (const key of [`k${round % 5}`, `only${round}`]) append(opened.log, pairs([[key, `v${round}`]]));
+    }
+    await seal(opened);
+  }
+  return opened;
+}
+
+test('B15: a compaction finishes although retention deletes segments at any of its steps', async () => {
+  const reference = await openMixedLog();
+  let steps = 0;
+  await compact(reference, { pace: () => Promise.resolve(void steps++) });
+  const compacted = await recordsOf(reference.log);
+  assert.equal(steps, 24);
+  for (let step = 0; step < steps; step++) {
+    for (const stride of [1, 3, 12]) {
+      const opened = await openMixedLog();
+      const { log } = opened;
+      let calls = 0;
+      const pace = async (): Promise<void> => {
+        if (calls++ < step || (calls - step) % 4 !== 1) return;
+        const { segments } = log.current;
+        log.advanceLogStartOffset(segments.at(stride)?.baseOffset ?? log.logEndOffset, log.logEndOffset);
+        await log.upkeep.retain(startMs, log.logEndOffset);
+      };
+      const label = `${stride} segments from step ${step}`;
+      assert.equal((await compact(opened, { pace }))?.kind, 'compacted', label);
+      assert.ok(log.logStartOffset > 0, label);
+      const expected = compacted.filter(({ offset }) => offset >= log.logStartOffset);
+      assert.deepEqual(await recordsOf(log), expected, label);
+      assert.ok(!log.current.segments.context.fs.list(log.directory).some((name) => /cleaned|swap/.test(name)), label);
+    }
+  }
+});
+
+test('B15: a compaction finishes although retention deletes the segment that it is reading', async (context) => {
+  const opened = await openMixedLog();
+  const { log } = opened;
+  const { fs } = log.current.segments.context;
+  const read = fs.read.bind(fs);
+  context.mock.method(fs, 'read', read).mock.mockImplementationOnce(async () => {
+    log.advanceLogStartOffset(16, 16);
+    await log.upkeep.retain(startMs, 16);
+    throw new StorageError('notFound', log.directory, 'the file was deleted');
+  });
+  assert.equal((await compact(opened))?.kind, 'compacted');
+  assert.deepEqual([log.current.segments.first.baseOffset, opened.failures], [16, []]);
+});
+
+test('the backlog falls steadily during a compaction, and is gone after it', async () => {
+  const opened = await openMixedLog();
+  const { log } = opened;
+  const pendingBytes = (): number => log.upkeep.compactionBacklog(startMs, log.logEndOffset)?.pendingBytes ?? 0;
+  const samples = [pendingBytes()];
+  assert.deepEqual(samples, [log.current.segments.sizeBytes]);
+  await compact(opened, { pace: () => Promise.resolve(void samples.push(pendingBytes())) });
+  assert.ok(samples.length > 20 && samples.slice(1).every((bytes, index) => bytes < (samples[index] ?? 0)), String(samples));
+  assert.equal(pendingBytes(), 0);
+});
+
+test('a log has no backlog while it is below its dirty ratio or within min.compaction.lag.ms, unless it is overdue', async () => {
+  const lags = { minCompactionLagMs: 1_000, maxCompactionLagMs: 5_000 };
+  const opened = await openTestLog(new MemoryFs(), { ...cold, settings: { ...settings, ...lags } });
+  const backlogAt = (ms: number) => opened.log.upkeep.compactionBacklog(startMs + ms, opened.log.logEndOffset);
+  for (let i = 0; i < 5; i++) append(opened.log, pairs([[`k${i}`, 'v']]));
+  await seal(opened);
+  assert.deepEqual([backlogAt(999), backlogAt(1_000)?.dirtyRatio], [null, 1]);
+  await compact(opened, { nowMs: startMs + 1_000 });
+  const batch = pairs([['k0', 'v']]);
+  append(opened.log, batch);
+  await seal(opened);
+  const dirty = { dirtyRatio: 1 / 6, dirtyBytes: batch.length };
+  assert.deepEqual(backlogAt(5_000), { ...dirty, overdueMs: 0, pendingBytes: 0 });
+  assert.deepEqual(backlogAt(7_000), { ...dirty, overdueMs: 2_000, pendingBytes: batch.length });
 });

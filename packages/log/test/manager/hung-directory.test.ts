@@ -1,4 +1,5 @@
 /** Tests that a log directory whose fsyncs hang blocks neither the event loop nor the other directories. */
+import { Prng } from '@jackdaw/base';
 import { encodeBatch } from '@jackdaw/protocol';
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -49,6 +50,7 @@ async function compactAll(manager: LogManager): Promise<string[]> {
   await manager.runCompaction({
     codecs: { compress: (_codec, bytes) => bytes, decompress: (_codec, bytes) => bytes },
     maxKeys: 10,
+    random: new Prng(1),
     throttle: () => Promise.resolve(),
     shouldContinue: () => true,
     cleanupLimitOf: endOf,

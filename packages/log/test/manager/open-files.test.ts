@@ -1,4 +1,5 @@
 /** Tests renames and deletions of open files under Windows rules, and case-insensitive file systems. */
+import { Prng } from '@jackdaw/base';
 import { encodeBatch, uuidOf } from '@jackdaw/protocol';
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -117,6 +118,7 @@ async function compactAgain({ log, flusher, failures }: TestLog): Promise<void> 
     codecs,
     nowMs: startMs,
     maxKeys: 100,
+    random: new Prng(1),
     throttle: pace,
     shouldContinue: () => true,
   });

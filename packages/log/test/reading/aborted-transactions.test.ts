@@ -89,7 +89,14 @@ test('B15, C9: compaction removes exactly the aborted records when their index i
   await log.flush();
   const range = log.upkeep.compactionRange(startMs, log.logEndOffset) ?? assert.fail('nothing to compact');
   const codecs: Codecs = { compress: (_codec, bytes) => bytes, decompress: (_codec, bytes) => bytes };
-  const options = { codecs, nowMs: startMs, maxKeys: 10_000, throttle: () => Promise.resolve(), shouldContinue: () => true };
+  const options = {
+    codecs,
+    nowMs: startMs,
+    maxKeys: 10_000,
+    random: new Prng(1),
+    throttle: () => Promise.resolve(),
+    shouldContinue: () => true,
+  };
   assert.equal((await log.upkeep.compact(range, options)).kind, 'compacted');
   assert.deepEqual([await count('KEEP'), await count('DROP')], [committed, 0]);
 });

@@ -32,7 +32,7 @@ cordoned.log.dirs list '' - broker medium
   Log directories that receive no new replicas, for example before a disk or broker is decommissioned. * means all of this
   broker's directories. Existing replicas are unaffected.
 log.cleaner.backoff.ms long 15000 >=0 cluster medium
-  How often the log cleaner checks for logs that need compaction.
+  How long the log cleaner sleeps when no log needs compaction. After a compaction, it sleeps for at most a second.
 log.cleaner.dedupe.buffer.size long 134217728 - cluster medium
   Maximum memory for the key map of one compaction, at 32 bytes per key. A log with more dirty keys is compacted in several
   passes.

@@ -35,9 +35,9 @@ export const describeHealthResponse = message(
     loopBusyPercent: int16,
     /** The brokers that store this leader's writes later than the other replicas do. */
     laggingReplicas: array({ brokerId: int32, lagMs: int32 }),
-    /** The kinds of request that have been failing or slow for a sustained time. */
+    /** The kinds of request that have been failing or slow for a sustained time, and a log cleaner that is falling behind. */
     symptoms: array({
-      /** `write`, `read`, `commit` or `coordinator`. A newer release may add more. */
+      /** `write`, `read`, `commit`, `coordinator` or `compaction`. A newer release may add more. */
       operation: string,
       /** The latest error, or NONE if the requests succeed but are slow. */
       errorCode: int16,

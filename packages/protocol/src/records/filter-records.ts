@@ -22,7 +22,7 @@ import {
 import { attributesPosition, baseTimestampPosition, deleteHorizonFlag, recordsCountPosition } from './layout.ts';
 import { replaceRecords } from './recompress.ts';
 import { invalidRecord } from './record-errors.ts';
-import { readVarint, readVarlong, sizeOfVarint, sizeOfVarlong, writeVarint, writeVarlong } from './varint.ts';
+import { readVarint, readVarlong, sizeOfVarlong, writeVarint, writeVarlong } from './varint.ts';
 
 /** The largest delete horizon for which timestamp deltas remain exact in a double. It is about 142,000 years away. */
 const latestHorizonMs = 2 ** 52;
@@ -38,11 +38,8 @@ export interface RecordFilter {
   readonly limits: DecodeLimits;
 }
 
-/** A record's byte range, including its length field. */
-interface Range {
-  readonly start: number;
-  readonly end: number;
-}
+/** A new timestamp delta can add 9 bytes to a record, and its length field can grow by one. */
+const maxShiftGrowthBytes = 10;
 
 /**
  * Returns the filtered batch: the same object if nothing changes, or null if no record is retained. Throws the errors of
@@ -53,28 +50,30 @@ export function filterRecords(batch: Uint8Array, filter: RecordFilter): Uint8Arr
   const count = batchRecordsCount(batch, 0);
   if (count < 0) invalidRecord(`a batch has an invalid record count ${count}`);
   const cursor = new RecordCursor(records);
-  const retained: Range[] = [];
+  // The start and end positions of each run of adjacent retained records.
+  const runs: number[] = [];
+  let retainedCount = 0;
+  let retainedBytes = 0;
   let hasTombstone = filter.isExpirable === true;
   for (let index = 0; index < count; index++) {
     cursor.advance();
     if (!filter.retains(cursor)) continue;
-    retained.push({ start: cursor.recordStart, end: cursor.recordEnd });
+    if (retainedCount > 0 && runs[runs.length - 1] === cursor.recordStart) runs[runs.length - 1] = cursor.recordEnd;
+    else runs.push(cursor.recordStart, cursor.recordEnd);
+    retainedCount++;
+    retainedBytes += cursor.recordEnd - cursor.recordStart;
     hasTombstone ||= cursor.valueLength < 0;
   }
-  if (retained.length === 0) return null;
+  if (retainedCount === 0) return null;
   const needsHorizon = hasTombstone && !hasDeleteHorizon(batch, 0) && canShift(batch);
-  if (retained.length === count && !needsHorizon) return batch;
-  const parts = retained.map(({ start, end }) => records.subarray(start, end));
-  if (!needsHorizon) return withRecords(batch, parts, filter.codecs);
+  if (retainedCount === count && !needsHorizon) return batch;
+  const retained = joined(records, runs, retainedBytes);
+  if (!needsHorizon) return withRecords(batch, retained, retainedCount, filter.codecs);
   // With LogAppendTime, timestamp deltas are ignored and need no adjustment.
   const isTimeOfLog = batchTimestampType(batch, 0) === 'LogAppendTime';
   const horizonMs = Math.min(filter.deleteHorizonMs, latestHorizonMs);
   const shiftMs = isTimeOfLog ? 0 : batchBaseTimestamp(batch, 0) - horizonMs;
-  const result = withRecords(
-    batch,
-    parts.map((record) => shifted(record, shiftMs)),
-    filter.codecs,
-  );
+  const result = withRecords(batch, shifted(retained, retainedCount, shiftMs), retainedCount, filter.codecs);
   writeInt16(result, attributesPosition, batchAttributes(result, 0) | deleteHorizonFlag);
   writeInt64(result, baseTimestampPosition, horizonMs);
   patchCrc(result, 0);
@@ -88,40 +87,46 @@ function canShift(batch: Uint8Array): boolean {
   return Math.abs(batchBaseTimestamp(batch, 0)) <= latestHorizonMs && batchMaxTimestamp(batch, 0) <= latestHorizonMs;
 }
 
-function withRecords(batch: Uint8Array, parts: readonly Uint8Array[], codecs: Codecs): Uint8Array {
+function withRecords(batch: Uint8Array, records: Uint8Array, count: number, codecs: Codecs): Uint8Array {
   // The codec is valid, because the batch has already been decompressed.
   const codec = batchCodec(batch, 0) as CodecId;
-  const records = joined(parts);
   const result = replaceRecords(batch, { records: codec === codecNone ? records : codecs.compress(codec, records), codec });
-  writeInt32(result, recordsCountPosition, parts.length);
+  writeInt32(result, recordsCountPosition, count);
   patchCrc(result, 0);
   return result;
 }
 
-/** Returns a copy of the record with `shiftMs` added to its timestamp delta. */
-function shifted(record: Uint8Array, shiftMs: number): Uint8Array {
-  const reader = { bytes: record, position: 0, end: record.length };
-  readVarint(reader);
-  const attributes = record[reader.position++] as number;
-  const timestampDelta = readVarlong(reader) + shiftMs;
-  const rest = record.subarray(reader.position);
-  const size = 1 + sizeOfVarlong(timestampDelta) + rest.length;
-  const result = new Uint8Array(sizeOfVarint(size) + size);
-  let position = writeVarint(result, 0, size);
-  result[position++] = attributes;
-  position = writeVarlong(result, position, timestampDelta);
-  result.set(rest, position);
-  return result;
+/** Returns a copy of the records with `shiftMs` added to each timestamp delta. */
+function shifted(records: Uint8Array, count: number, shiftMs: number): Uint8Array {
+  const result = new Uint8Array(records.length + count * maxShiftGrowthBytes);
+  const cursor = new RecordCursor(records);
+  const reader = { bytes: records, position: 0, end: records.length };
+  let position = 0;
+  while (!cursor.isAtEnd()) {
+    cursor.advance();
+    // Skip the length, the attributes and the old delta, which a producer may have encoded with more bytes than it needs.
+    reader.position = cursor.recordStart;
+    readVarint(reader);
+    reader.position++;
+    readVarlong(reader);
+    const timestampDelta = cursor.timestampDelta + shiftMs;
+    const restBytes = cursor.recordEnd - reader.position;
+    position = writeVarint(result, position, 1 + sizeOfVarlong(timestampDelta) + restBytes);
+    result[position++] = cursor.attributes;
+    position = writeVarlong(result, position, timestampDelta);
+    result.set(records.subarray(reader.position, cursor.recordEnd), position);
+    position += restBytes;
+  }
+  return result.subarray(0, position);
 }
 
-function joined(parts: readonly Uint8Array[]): Uint8Array {
-  let length = 0;
-  for (const part of parts) length += part.length;
-  const result = new Uint8Array(length);
-  let position = 0;
-  for (const part of parts) {
-    result.set(part, position);
-    position += part.length;
+function joined(records: Uint8Array, runs: readonly number[], sizeBytes: number): Uint8Array {
+  if (runs.length === 2) return records.subarray(runs[0], runs[1]);
+  const result = new Uint8Array(sizeBytes);
+  for (let index = 0, position = 0; index < runs.length; index += 2) {
+    const run = records.subarray(runs[index], runs[index + 1]);
+    result.set(run, position);
+    position += run.length;
   }
   return result;
 }

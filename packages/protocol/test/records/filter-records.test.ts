@@ -38,3 +38,19 @@ test('arbitrary timestamps are preserved for any delete horizon', () => {
     { numRuns: 500 },
   );
 });
+
+test('any subset of the records is retained unchanged, with or without a new delete horizon', () => {
+  const record = fc.record({ isRetained: fc.boolean(), value: fc.option(fc.uint8Array({ maxLength: 70 })) });
+  fc.assert(
+    fc.property(fc.array(record, { minLength: 1, maxLength: 12 }), (sent) => {
+      const list = sent.map(({ value }, index) => ({ key: Buffer.from(`k${index}`), value, timestamp: dayMs + index }));
+      const batch = records.encodeBatch({ records: list });
+      const retains = ({ offsetDelta }: { offsetDelta: number }): boolean => sent[offsetDelta]?.isRetained === true;
+      const kept = records.filterRecords(batch, { retains, deleteHorizonMs: noLimit, codecs: gzipCodecs, limits });
+      const expected = records.decodeRecords(batch, gzipCodecs, limits).filter(({ offset }) => retains({ offsetDelta: offset }));
+      assert.ok(kept === null || records.isValidCrc(kept, 0));
+      assert.deepEqual(kept === null ? [] : records.decodeRecords(kept, gzipCodecs, limits), expected);
+    }),
+    { numRuns: 500 },
+  );
+});

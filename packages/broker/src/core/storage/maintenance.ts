@@ -11,7 +11,7 @@ import type { Partition } from '../replica/partition.ts';
 import type { MaintainedBroker } from './maintained-broker.ts';
 import { failIsolatedProducers } from '../replica/isolated-leader.ts';
 import type { IsrUpdater } from '../replica/isr-updater.ts';
-import { cleanLogs, type CleanerEvents } from './log-cleaner.ts';
+import { LogCleaner, type CleanerEvents, type LogCleanerOptions } from './log-cleaner.ts';
 import { trimSegments } from './segment-trims.ts';
 
 export interface MaintenanceOptions {
@@ -20,7 +20,7 @@ export interface MaintenanceOptions {
   readonly isrUpdater: IsrUpdater;
   /** Returns the offset from which a feature keeps records past `retention.ms`, or Infinity. */
   readonly limitExpiry: (replica: Partition) => number;
-  readonly waitForMemory?: () => Promise<void>;
+  readonly platform: LogCleanerOptions['platform'];
   readonly cleanerEvents: CleanerEvents;
   readonly onError: (what: string, error: unknown) => void;
 }
@@ -43,8 +43,10 @@ const maxIntervalMs = 2 ** 31 - 1;
 const maxRemovalIntervalMs = 5_000;
 /** How often flush.ms is checked if `log.flush.scheduler.interval.ms` is not set. Kafka never checks it in that case. */
 const defaultFlushIntervalMs = 1_000;
+const backlogIntervalMs = 10_000;
 
 export class Maintenance {
+  readonly cleaner: LogCleaner;
   readonly #options: MaintenanceOptions;
   readonly #pending = new Map<Job, Timer>();
   readonly #running = new Map<Job, Promise<void>>();
@@ -55,7 +57,9 @@ export class Maintenance {
   #isClosed = false;
 
   constructor(options: MaintenanceOptions) {
+    const { broker, platform, cleanerEvents: events } = options;
     this.#options = options;
+    this.cleaner = new LogCleaner({ broker, platform, events, shouldContinue: () => !this.#isClosed });
   }
 
   start(): void {
@@ -79,12 +83,10 @@ export class Maintenance {
   }
 
   #jobs(): Job[] {
-    const { broker, isrUpdater, cleanerEvents: events, waitForMemory, limitExpiry } = this.#options;
+    const { broker, isrUpdater, limitExpiry } = this.#options;
     const { view } = broker.config;
     const highWatermarkOf = (log: PartitionLog): number => highWatermark(broker, log);
     const cleanupLimitOf = (log: PartitionLog): number => broker.replicas.ofLog(log)?.bounds.cleanupLimit ?? 0;
-    const compactionLimitOf = (log: PartitionLog): number =>
-      Math.min(cleanupLimitOf(log), broker.replicas.ofLog(log)?.compactionLimit ?? 0);
     const expiryLimitOf = (log: PartitionLog): number => {
       const replica = broker.replicas.ofLog(log);
       return replica === undefined ? 0 : limitExpiry(replica);
@@ -129,12 +131,8 @@ export class Maintenance {
         intervalMs: () => Math.min(view.number('log.segment.delete.delay.ms') / 10, maxRemovalIntervalMs),
         run: (directory) => broker.logManager.removeDueFiles(broker.clock.wallMs(), [directory]),
       }),
-      {
-        name: 'compaction',
-        intervalMs: () => view.number('log.cleaner.backoff.ms'),
-        run: () =>
-          cleanLogs(broker, { cleanupLimitOf: compactionLimitOf, events, waitForMemory, shouldContinue: () => !this.#isClosed }),
-      },
+      { name: 'compaction', intervalMs: () => this.cleaner.backoffMs, run: () => this.cleaner.runRound() },
+      { name: 'compaction backlog', intervalMs: () => backlogIntervalMs, run: () => this.cleaner.measureBacklog() },
       ...inEachDirectory({
         name: 'high watermark checkpoint',
         intervalMs: () => view.number('replica.high.watermark.checkpoint.interval.ms'),

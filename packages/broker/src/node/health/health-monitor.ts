@@ -4,8 +4,10 @@
  */
 import { surveyHealth, type HealthSurvey, type NodeReport } from '@jackdaw/client';
 import type { LogManager } from '@jackdaw/log';
+import type { Maintenance } from '../../core/storage/maintenance.ts';
 import type { SicknessWatch } from '../sickness-watch.ts';
 import { checkAddresses, type AddressCheck } from './address-check.ts';
+import { cleanerSymptoms } from './cleaner-symptom.ts';
 import { peerSource, runningNodes, type PeerSourceParts } from './peer-source.ts';
 import type { RequestOutcomes } from './request-outcomes.ts';
 
@@ -13,6 +15,7 @@ export interface HealthMonitorParts extends PeerSourceParts {
   readonly logManager: LogManager;
   readonly sickness: SicknessWatch;
   readonly outcomes: RequestOutcomes;
+  readonly maintenance: Pick<Maintenance, 'cleaner'>;
 }
 
 export class HealthMonitor {
@@ -27,7 +30,7 @@ export class HealthMonitor {
 
   /** Names only the topics that `mayName` accepts. */
   report(mayName: (topic: string) => boolean = () => false): NodeReport {
-    const { environment, core, services, sickness, outcomes } = this.#parts;
+    const { environment, core, services, sickness, outcomes, maintenance } = this.#parts;
     const { slowestLogDir, fsyncMs, laggingReplicas } = sickness.latest;
     return {
       clusterId: services.clusterId(),
@@ -41,7 +44,10 @@ export class HealthMonitor {
       fsyncMs,
       loopBusyPercent: Math.round(100 * sickness.loopBusyShare),
       laggingReplicas: laggingReplicas.map(({ brokerId, lagMs }) => ({ brokerId, lagMs })),
-      symptoms: outcomes.symptoms.map((symptom) => ({ ...symptom, topics: symptom.topics.filter(mayName) })),
+      symptoms: [
+        ...outcomes.symptoms.map((symptom) => ({ ...symptom, topics: symptom.topics.filter(mayName) })),
+        ...cleanerSymptoms(maintenance.cleaner, environment.platform.clock, mayName),
+      ],
       peers: [],
       sharedAddresses: [],
     };

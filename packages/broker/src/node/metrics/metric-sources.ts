@@ -7,12 +7,14 @@
  * decrease while the broker runs.
  */
 import type { Limits } from '@jackdaw/base';
+import type { LogCleaner } from '../../core/storage/log-cleaner.ts';
 import type { FeatureHost } from '../../features/host/feature-host.ts';
 import { gauge, type Family } from '../../runtime/metrics/family.ts';
 import type { DiskMonitor } from '../../runtime/platform/disk-monitor.ts';
 import type { Health } from '../../web/observability/health.ts';
 import type { MetricSources } from '../../web/observability/metrics.ts';
 import type { ReplicaCore } from '../replica-core.ts';
+import { cleanerFamilies } from './cleaner-families.ts';
 import { groupFamilies, transactionFamilies } from './coordinator-families.ts';
 import { diskFamilies } from './disk-families.ts';
 import { healthFamily, prepareHealthFamily, type HealthParts } from './health-families.ts';
@@ -26,6 +28,7 @@ export interface MetricParts extends NetworkParts, HealthParts {
   readonly replica: ReplicaCore;
   readonly health: Health;
   readonly disks: DiskMonitor;
+  readonly cleaner: () => LogCleaner;
 }
 
 export function metricSources(parts: MetricParts): MetricSources {
@@ -36,6 +39,7 @@ export function metricSources(parts: MetricParts): MetricSources {
     *collect() {
       yield { bounded: yield* replicaFamilies(services, replica) };
       yield { bounded: diskFamilies(parts.disks, services.logManager.failed) };
+      yield { bounded: cleanerFamilies(parts.cleaner(), services.logManager) };
       yield { bounded: yield* controllerFamilies(core) };
       yield { bounded: [yield* healthFamily(parts)] };
       yield { bounded: raftFamilies(core) };

@@ -27,6 +27,14 @@ export interface LoopLoad {
   readonly cores: number;
 }
 
+/** Cumulative times of the event loop, from an arbitrary origin. */
+export interface LoopUsage {
+  /** The time that the loop was not waiting for events. */
+  readonly busyMs: number;
+  /** The thread's CPU time, accurate to a few milliseconds. */
+  readonly cpuMs: number;
+}
+
 /** A wake-up costs about 0.1 ms of CPU time, so this interval uses a quarter of a percent of a core. */
 const intervalMs = 40;
 /** The interval while resting, when the timer serves only to detect that the process was suspended. */
@@ -64,6 +72,11 @@ export class LoopWatch {
   load(): LoopLoad {
     const { active, idle } = performance.eventLoopUtilization();
     return { loopBusyMs: Math.round(active), loopIdleMs: Math.round(idle), cores: availableParallelism() };
+  }
+
+  usage(): LoopUsage {
+    this.#thread ??= threadTimesReader();
+    return { busyMs: busyMsAt(performance.now()), cpuMs: this.#thread(false).cpuMs };
   }
 
   /** Records the duration of a synchronous disk call. */

@@ -292,6 +292,7 @@ function problemFacts(
 const findingLabels: ReadonlyMap<FindingKind, string> = new Map([
   ['failing_requests', 'Failing'],
   ['slow_requests', 'Slow'],
+  ['compaction_behind', 'Compaction'],
   ['wrong_address', 'Wrong address'],
   ['suspect_address', 'Address'],
   ['full_disk', 'Full disk'],
