@@ -30,6 +30,7 @@ let table: Int32Array | undefined;
 /** Reports `source[start, end)`, at most 64 KiB, as sequences to `sink`. The `Match` object is reused between calls. */
 export function findMatches(source: Uint8Array, range: { start: number; end: number }, sink: MatchSink): void {
   const { start, end } = range;
+  const view = new DataView(source.buffer, source.byteOffset, source.length);
   const match: Match = { offset: 0, length: 0 };
   const hashBits = Math.min(maxHashBits, Math.max(minHashBits, 32 - Math.clz32(end - start)));
   const hashShift = 32 - hashBits;
@@ -40,17 +41,17 @@ export function findMatches(source: Uint8Array, range: { start: number; end: num
   let position = start;
   let misses = 0;
   for (const last = end - lastMatchDistance; position < last;) {
-    const sequence = word(source, position);
+    const sequence = view.getInt32(position, true);
     const slot = Math.imul(sequence, 0x9e3779b1) >>> hashShift;
     const candidate = start + (table[slot] as number) - 1;
     table[slot] = position - start + 1;
-    if (candidate < start || word(source, candidate) !== sequence) {
+    if (candidate < start || view.getInt32(candidate, true) !== sequence) {
       position += 1 + (misses++ >> skipShift);
       continue;
     }
     misses = 0;
     match.offset = position - candidate;
-    match.length = matchLength(source, position, { candidate, end: end - lastLiteralBytes });
+    match.length = matchLength(view, position, candidate, end - lastLiteralBytes);
     sink.onSequence(anchor, position, match);
     position += match.length;
     anchor = position;
@@ -60,17 +61,13 @@ export function findMatches(source: Uint8Array, range: { start: number; end: num
   sink.onSequence(anchor, end, match);
 }
 
-function matchLength(source: Uint8Array, position: number, { candidate, end }: { candidate: number; end: number }): number {
+function matchLength(view: DataView, position: number, candidate: number, end: number): number {
   let length = minMatchBytes;
-  while (position + length < end && source[candidate + length] === source[position + length]) length++;
+  for (; position + length + 4 <= end; length += 4) {
+    const difference = view.getInt32(candidate + length) ^ view.getInt32(position + length);
+    // The words are big-endian, so each equal byte at their start is eight leading zeros.
+    if (difference !== 0) return length + (Math.clz32(difference) >>> 3);
+  }
+  while (position + length < end && view.getUint8(candidate + length) === view.getUint8(position + length)) length++;
   return length;
-}
-
-function word(bytes: Uint8Array, position: number): number {
-  return (
-    (bytes[position] as number) |
-    ((bytes[position + 1] as number) << 8) |
-    ((bytes[position + 2] as number) << 16) |
-    ((bytes[position + 3] as number) << 24)
-  );
 }
