@@ -86,7 +86,7 @@ test('pipelined commits share fsyncs and keep their order, also if one waits or 
     let connection = await RawConnection.open(port);
     await committedOffset(connection, 'audited');
 
-    // The audit trail takes several event-loop turns for this first commit, which is just short enough to be pipelined.
+    // The audit trail can take several event-loop turns for this first commit, which is just short enough to be pipelined.
     const audited = await commitAll(connection, 'audited', [{ offset: 1, repeats: 7_000 }, { offset: 2 }]);
     assert.deepEqual([audited, await committedOffset(connection, 'audited')], [['NONE', 'NONE'], 2]);
 
