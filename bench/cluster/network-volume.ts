@@ -13,6 +13,11 @@ export interface NetworkVolume {
   readonly syncsPerSecond: number;
 }
 
+export const volumes = {
+  small: { syncMs: 4, syncsPerSecond: 250 },
+  fast: { syncMs: 2, syncsPerSecond: 1_500 },
+} satisfies Record<string, NetworkVolume>;
+
 export function onVolume(command: LaunchCommand, volume: NetworkVolume | undefined, nodeDirectory: string): LaunchCommand {
   if (volume === undefined) return command;
   const environment = {

@@ -8,17 +8,13 @@ import { fileURLToPath } from 'node:url';
 import { Producer } from '@jackdaw/client';
 import { whyNoLibraries } from '../../test/faults/preload/compile.ts';
 import type { BenchCluster } from '../cluster/bench-cluster.ts';
-import type { NetworkVolume } from '../cluster/network-volume.ts';
+import { volumes } from '../cluster/network-volume.ts';
 import { BenchError } from '../run/bench-error.ts';
 import { shippedSides, type MetricSpec, type Workload, type WorkloadContext } from '../run/workload.ts';
 import { runTool } from '../tools/java-tool.ts';
 import { freshTopic } from './topics.ts';
 
 const source = fileURLToPath(new URL('../../../bench/tools/KeyedLoad.java', import.meta.url));
-const volumes = {
-  small: { syncMs: 4, syncsPerSecond: 250 },
-  fast: { syncMs: 2, syncsPerSecond: 1_500 },
-} satisfies Record<string, NetworkVolume>;
 const configs = { 'min.insync.replicas': '2' };
 const nodes = 3;
 const warmupSeconds = 20;

@@ -31,6 +31,7 @@ import { idle } from './p22-idle.ts';
 import { compressedJson } from './p23-compressed.ts';
 import { cheapClient } from './p24-cheap-client.ts';
 import { networkVolumes } from './p25-network-volumes.ts';
+import { shapes } from './p26-shapes.ts';
 import { severalBrokers } from './several-brokers.ts';
 
 export const works: readonly Workload[] = [
@@ -55,6 +56,7 @@ export const works: readonly Workload[] = [
   manyPartitionsOnOneBroker,
   smallAppends,
   ...networkVolumes,
+  ...shapes,
   largeGroup,
   shareGroup,
   manyTopics,
@@ -95,6 +97,7 @@ export const rowIds: readonly RowId[] = [
   'P23',
   'P24',
   'P25',
+  'P26',
   'load',
   'cores',
   'console',

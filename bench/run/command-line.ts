@@ -23,7 +23,7 @@ export const usage = `Jackdaw beside Apache Kafka, on this machine, by the same 
   npm run bench -- --list                the rows
   npm run bench -- report                writes results.md and the pictures anew from bench/results
 
-ROW…             P1 to P25, load (latency against load), cores (one and two brokers), console, micro, or the name of a
+ROW…             P1 to P26, load (latency against load), cores (one and two brokers), console, micro, or the name of a
                  work as --list has it; default: all
 --peer kafka     measures Apache Kafka too (needs Java and Maven, fetches its jars once)
 --peer kafka-fsync  the same with log.flush.interval.messages=1: as durable as Jackdaw

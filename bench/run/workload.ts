@@ -32,6 +32,7 @@ export type RowId =
   | 'P23'
   | 'P24'
   | 'P25'
+  | 'P26'
   | 'load'
   | 'cores'
   | 'console';
