@@ -37,6 +37,8 @@ test('the metrics describe the last round', async (context) => {
   const change = { key: 'min.compaction.lag.ms', value: '0', operation: 'set' } as const;
   await alterConfigs(await cluster.client(), { type: 'topic', name: 'state' }, [change]);
   await cluster.waitFor('the compaction', () => Promise.resolve(cleaner.lastRound.bytesBefore > 0));
+  // The page from before the compaction is cached for a second.
+  await cluster.waitFor('a new page', async () => (await metric('recopy_percent')) > 0);
   assert.deepEqual([await metric('recopy_percent'), await metric('max_buffer_utilization_percent')], [25, 25]);
   assert.ok((await metric('max_clean_time_secs')) > 0);
   assert.deepEqual([await metric('max_dirty_percent'), await metric('uncleanable_partitions_count')], [0, 0]);

@@ -2,6 +2,7 @@
 import { Limits, ManualClock } from '@jackdaw/base';
 import type { Partition } from '../../../src/core/replica/partition.ts';
 import { TrafficCounters, type TopicTraffic } from '../../../src/core/replica/traffic-counters.ts';
+import { LogCleaner, type LogCleanerOptions } from '../../../src/core/storage/log-cleaner.ts';
 import { mirrorFamilies } from '../../../src/features/mirror/mirror-metrics.ts';
 import { scheduleFamilies } from '../../../src/features/schedule/schedule-metrics.ts';
 import { shareMetrics } from '../../../src/features/share/share-metrics.ts';
@@ -32,7 +33,7 @@ export function sourcesOf(state: BrokerState = {}): MetricSources {
     lifecycle: { phase: 'running' },
     limits: new Limits({ clock }),
     access: state.access ?? { denials: 0 },
-    logManager: { failed: [{ path: '/data/2' }], damagedFiles: 1, damagedLogs: 1 },
+    logManager: { directories: [], failed: [{ path: '/data/2' }], damagedFiles: 1, damagedLogs: 1 },
     replicas: { partitions: () => replicas, get: (_topic: string, partition: number) => replicas[partition], corruptBatches: 1 },
     timers: { setTimer: () => ({ cancel: () => undefined }) },
     topicConfigs: { of: () => ({ minInsyncReplicas: 2 }) },
@@ -51,6 +52,7 @@ export function sourcesOf(state: BrokerState = {}): MetricSources {
     features,
     monitor: { survey: () => Promise.resolve(survey), latest: () => survey, surveyLocally: () => survey },
     disks: { directories: [] },
+    cleaner: () => new LogCleaner({ broker: services } as unknown as LogCleanerOptions),
     health: { started: () => ({ isOk: isStarted }) },
     dispatcher: () => ({ openRequests: 1, waitingRequests: [{ request: 'JoinGroup', count: 2, ageMs: 1_500 }] }),
     listeners: () => [{ name: 'PLAINTEXT', listener }],
