@@ -115,7 +115,7 @@ function runCells(record: BenchRecord): string[] {
     `${machine.cpu}, ${machine.cores} cores, ${machine.memoryGib} GiB, Node.js ${machine.node}`,
     sides.find(({ isPeer }) => isPeer)?.title ?? '',
     `\`${record.command}\``,
-    warmUpsOf(record).join('; ') || 'new clusters',
+    warmUpsOf(record).join('; ') || (record.figures.some(({ row }) => row === 'P26') ? 'a minute of mixed load' : 'new clusters'),
     caveatsOf(record).join('; '),
   ];
 }

@@ -31,6 +31,7 @@ import { idle } from './p22-idle.ts';
 import { compressedJson } from './p23-compressed.ts';
 import { cheapClient } from './p24-cheap-client.ts';
 import { networkVolumes } from './p25-network-volumes.ts';
+import { cleanup } from './p26-cleanup.ts';
 import { shapes } from './p26-shapes.ts';
 import { severalBrokers } from './several-brokers.ts';
 
@@ -57,6 +58,7 @@ export const works: readonly Workload[] = [
   smallAppends,
   ...networkVolumes,
   ...shapes,
+  ...cleanup,
   largeGroup,
   shareGroup,
   manyTopics,

@@ -57,7 +57,14 @@ export async function runRounds(options: RunOptions): Promise<BenchRecord> {
     warmUps: {},
   };
   if (tally.rounds === 0) tally.otherBusyCores.push(await busyCores(loadSampleMs));
-  await runWarm(options, tally);
+  const onWarmClusters = works.filter(({ isOnWarmCluster }) => isOnWarmCluster === true);
+  for (const kind of new Set(onWarmClusters.map(({ warmCluster }) => warmCluster))) {
+    await runWarm(
+      options,
+      tally,
+      onWarmClusters.filter(({ warmCluster }) => warmCluster === kind),
+    );
+  }
   const onOwnClusters = works.filter(({ isOnWarmCluster }) => isOnWarmCluster !== true);
   for (let round = 1; round <= tally.rounds && onOwnClusters.length > 0; round++) {
     for (const side of inTurnOrder(sides, round)) {
@@ -83,10 +90,8 @@ export async function runRounds(options: RunOptions): Promise<BenchRecord> {
   return recordOf(options, tally);
 }
 
-async function runWarm(options: RunOptions, tally: Tally): Promise<void> {
+async function runWarm(options: RunOptions, tally: Tally, works: readonly Workload[]): Promise<void> {
   const { sides, scale, profileDirectory, progress, warmUp: plan } = options;
-  const works = options.works.filter(({ isOnWarmCluster }) => isOnWarmCluster === true);
-  if (works.length === 0 || tally.rounds === 0) return;
   await runWarmRounds({
     sides,
     works,

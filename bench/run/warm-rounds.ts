@@ -10,7 +10,7 @@ import type { WarmUp } from '../report/bench-record.ts';
 import { messageOf } from './bench-error.ts';
 import type { Progress } from './progress.ts';
 import { contextOf, settingsFor, type TurnSettings } from './turn.ts';
-import { warmUp, type WarmUpPlan } from './warm-up.ts';
+import { fullWarmUp, warmUp, type WarmUpPlan } from './warm-up.ts';
 import { inTurnOrder, isMeasuredOn, type Workload } from './workload.ts';
 
 export interface WarmRoundsOptions extends TurnSettings {
@@ -35,7 +35,7 @@ export async function runWarmRounds(options: WarmRoundsOptions): Promise<void> {
   const { sides, works, rounds, progress } = options;
   const clusters = new WarmClusters(options);
   try {
-    for (const side of sides) await clusters.of(side);
+    for (const side of sides) if (works.some((work) => isMeasuredOn(work, side))) await clusters.of(side);
     for (let round = 1; round <= rounds; round++) {
       await options.beforeRound();
       for (const work of works) {
@@ -101,14 +101,19 @@ class WarmClusters {
     const { progress, works, profileDirectory, onWarm } = this.#options;
     const hasReaders = works.some((work) => isMeasuredOn(work, side) && work.rows.some((row) => row === 'P5' || row === 'P20'));
     const plan = hasReaders ? this.#options.plan : { ...this.#options.plan, maxReads: 0 };
-    progress.head(`${side.title}: three nodes`);
+    const custom = works[0]?.warmCluster;
+    const shape = custom?.shape ?? { nodes: 3 };
+    progress.head(`${side.title}: starting and warming up`);
     const cluster = await BenchCluster.start(side, {
-      nodes: 3,
-      settings: promptDeletion,
+      ...shape,
+      settings: [...promptDeletion, ...(shape.settings ?? [])],
       isProfiled: profileDirectory !== undefined,
+      // A custom cluster's rows do not report event-loop delay, and the probe's timer would inflate a light load's CPU time.
+      hasProbe: custom === undefined || profileDirectory !== undefined,
     });
     this.#running.set(side.id, cluster);
-    onWarm(side.id, await warmUp(cluster, plan, (text) => progress.detail(text)));
+    if (custom === undefined) onWarm(side.id, await warmUp(cluster, plan, (text) => progress.detail(text)));
+    else await custom.warmUp(cluster, this.#options.plan !== fullWarmUp);
     await flushed();
     return cluster;
   }

@@ -56,6 +56,12 @@ export interface MetricSpec {
   readonly goal?: Goal;
 }
 
+export interface WarmCluster {
+  readonly shape: ClusterShape;
+  /** `isShort` is true if the run does not need a comparison with a warmed-up JVM. */
+  warmUp(cluster: BenchCluster, isShort: boolean): Promise<void>;
+}
+
 export interface Workload {
   readonly name: string;
   /** A one-line description of the workload. */
@@ -66,6 +72,8 @@ export interface Workload {
   readonly figures: readonly MetricSpec[];
   /** Whether the workload runs on the shared warm cluster. By default it starts dedicated clusters. */
   readonly isOnWarmCluster?: boolean;
+  /** Replaces the usual warm cluster of three brokers. Workloads with the same object share a cluster. */
+  readonly warmCluster?: WarmCluster;
   /** Multiplies the run's scale for this workload. Defaults to 1. */
   readonly scale?: number;
   /** Returns the reason why this machine cannot run the workload, if there is one. */
@@ -77,7 +85,7 @@ export interface WorkloadContext {
   readonly side: Side;
   /** Scales the amount of work (records, cycles), but not its shape (partitions, connections). */
   readonly scale: number;
-  /** Returns the warmed-up three-node cluster that steady-state workloads share. */
+  /** Returns the warmed-up cluster that steady-state workloads share. */
   shared(): Promise<BenchCluster>;
   /** Starts a dedicated cluster, which is closed when the workload ends. No other cluster runs at the same time. */
   own(shape: ClusterShape): Promise<BenchCluster>;

@@ -2,7 +2,7 @@
 //
 //   ShapedLoad BOOTSTRAP TOPIC,TOPIC,... KEY=VALUE...
 //
-// rows/p26-shapes.ts describes the keys. Prints "measuring" after the warm-up, "measured" once all records are acknowledged, and
+// shaped-load.ts describes the keys. Prints "measuring" after the warm-up, "measured" once all records are acknowledged, and
 // then one line of JSON. A record's latency starts when it is due, so it includes any time for which the producer was blocked.
 import java.nio.ByteBuffer;
 import java.time.Duration;

@@ -11,6 +11,7 @@ export interface ToolRun {
   /** A class in Kafka's tools package, or the path of a Java source file to compile and run. */
   readonly className: string;
   readonly args: readonly string[];
+  readonly jvmFlags?: readonly string[];
   readonly timeoutMs: number;
   readonly onLine?: (line: string) => void;
 }
@@ -19,10 +20,10 @@ const toolsPackage = 'org.apache.kafka.tools';
 const keptErrorCharacters = 800;
 
 /** Runs the tool and returns its standard output. Rejects if the tool fails or times out. */
-export function runTool({ className, args, timeoutMs, onLine }: ToolRun): Promise<string> {
+export function runTool({ className, args, jvmFlags = [], timeoutMs, onLine }: ToolRun): Promise<string> {
   const javaArgs = javaArguments('tool', className.endsWith('.java') ? className : `${toolsPackage}.${className}`, args);
   return new Promise((resolve, reject) => {
-    const child = adopt(spawn('java', javaArgs, { stdio: ['ignore', 'pipe', 'pipe'] }));
+    const child = adopt(spawn('java', [...jvmFlags, ...javaArgs], { stdio: ['ignore', 'pipe', 'pipe'] }));
     let isLate = false;
     const timer = setTimeout(() => {
       isLate = true;
