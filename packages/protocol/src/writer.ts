@@ -10,8 +10,11 @@ import { ProtocolError } from './protocol-error.ts';
 import { maxStringBytes } from './reader.ts';
 import { uuidBytes, uuidToBytes } from './uuid.ts';
 
-/** Byte fields of at least this size are not copied. For smaller ones, a copy is cheaper than an extra chunk. */
-export const referenceBytes = 16_384;
+/**
+ * Byte fields of at least this size are not copied. For smaller ones, a copy is cheaper than an extra chunk. It is well below
+ * the Java producer's default `batch.size`, whose full batches are slightly smaller than 16 KiB.
+ */
+export const referenceBytes = 8_192;
 /**
  * The default slab size. Chunks from `takeChunks` keep their slab alive, so it should not be much larger than a typical
  * message.

@@ -6,6 +6,7 @@
  * stays allocated. Each such buffer is counted once, for the connection that has referred to it the longest.
  */
 import { isSmallPart } from '@jackdaw/log';
+import { referenceBytes } from '@jackdaw/protocol';
 import type { PoolClient } from './backpressure-pool.ts';
 
 interface Memory {
@@ -17,12 +18,6 @@ interface Memory {
 interface Holder {
   readonly client: PoolClient;
 }
-
-/**
- * Buffers up to this size are not tracked. The encoder copies fields that small, so a response never refers to such a buffer of
- * records.
- */
-const maxUntrackedBytes = 16 * 1024;
 
 export class RetainedBuffers {
   readonly #memory: Memory;
@@ -65,7 +60,8 @@ export class RetainedBuffers {
 function usedBytesByBuffer(chunks: readonly Uint8Array[]): Map<ArrayBufferLike, number> {
   const used = new Map<ArrayBufferLike, number>();
   for (const { buffer, length } of chunks) {
-    if (buffer.byteLength > maxUntrackedBytes) used.set(buffer, (used.get(buffer) ?? 0) + length);
+    // The encoder copies smaller fields, so a smaller buffer holds no records.
+    if (buffer.byteLength > referenceBytes) used.set(buffer, (used.get(buffer) ?? 0) + length);
   }
   return used;
 }
