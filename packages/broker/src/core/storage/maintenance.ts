@@ -128,7 +128,7 @@ export class Maintenance {
       ...broker.logManager.directories.map(retentionIn),
       ...inEachDirectory({
         name: 'removal of deleted files',
-        intervalMs: () => Math.min(view.number('log.segment.delete.delay.ms') / 10, maxRemovalIntervalMs),
+        intervalMs: () => Math.min(view.number('log.segment.delete.delay.ms') / 2, maxRemovalIntervalMs),
         run: (directory) => broker.logManager.removeDueFiles(broker.clock.wallMs(), [directory]),
       }),
       { name: 'compaction', intervalMs: () => this.cleaner.backoffMs, run: () => this.cleaner.runRound() },
