@@ -61,7 +61,8 @@ export function dirtySection({ segments, config }: SegmentedLog, nowMs: number, 
   for (const [index, segment] of segments.all.entries()) {
     const next = segments.at(index + 1);
     if (next === undefined || next.baseOffset > limit) break;
-    const isDirty = segment.baseOffset >= firstDirty;
+    // A compaction whose offset map was full ends within a segment.
+    const isDirty = next.baseOffset > firstDirty;
     if (isDirty && isTooNew(segment, config, nowMs)) break;
     end = next.baseOffset;
     if (isDirty) dirtyBytes += segment.sizeBytes;

@@ -89,6 +89,8 @@ export type CompactionResult =
   | { readonly kind: 'unreadable'; readonly baseOffset: Offset };
 
 const minReadBytes = 1 << 20;
+/** For a single batch, the offset map may exceed `maxKeys` up to the capacity of the default `log.cleaner.dedupe.buffer.size`. */
+const maxBatchKeys = 4 << 20;
 const maxDecompressedBytesPerSlice = 4 << 20;
 /**
  * A lower bound on the decompression limit per batch, even if the topic's limit is smaller. That limit may have been higher when
@@ -131,7 +133,7 @@ class Compaction {
   readonly #range: CompactionRange;
   readonly #options: CompactionOptions;
   /** Null for a trim. */
-  readonly #newest: OffsetMap | null = null;
+  #newest: OffsetMap | null = null;
   /** The offset map contains the keys of all dirty records below this offset. */
   #mappedEnd: Offset;
   #transactions = new CompactedTransactions();
@@ -157,9 +159,6 @@ class Compaction {
     this.#options = options;
     this.#mappedEnd = segments.hasUnconfirmedCompaction ? segments.first.baseOffset : range.firstDirty;
     this.#knownChanges = this.#changes;
-    if (range.dropBelow !== undefined) return;
-    const random = expectDefined(options.random, 'a compaction by key has a source of randomness');
-    this.#newest = new OffsetMap(Math.min(options.maxKeys, range.end - this.#mappedEnd), range, random);
   }
 
   /** Counts the changes to the log that invalidate the offset map or the segment groups. */
@@ -182,19 +181,16 @@ class Compaction {
   }
 
   async run(): Promise<CompactionResult> {
-    const { end, dropBelow } = this.#range;
-    if (dropBelow !== undefined) {
+    if (this.#range.dropBelow !== undefined) {
       const { first } = this.#log.segments;
       const bytesBefore = first.sizeBytes;
       const bytesAfter = await this.#rewrite([first]);
       return bytesAfter === null ? interrupted : { kind: 'compacted', bytesBefore, bytesAfter, mappedKeys: 0 };
     }
     const start = this.#mappedEnd;
-    const isComplete = await this.#read(start, end, (batch) => {
-      return isControlBatch(batch, 0) || this.#transactions.isAborted(batch) || this.#collectKeys(batch);
-    });
-    if (isComplete) this.#mappedEnd = end;
-    else sometimes('log: more keys than a compaction can hold');
+    const blockingRecords = await this.#buildOffsetMap(this.#options.maxKeys);
+    // The map ends between batches, so a batch with more keys than it holds would block the log's compaction for good.
+    if (this.#mappedEnd === start && blockingRecords > 0) await this.#buildOffsetMap(Math.min(blockingRecords, maxBatchKeys));
     if (this.#mappedEnd === start) return interrupted;
     let bytesBefore = 0;
     let bytesAfter = 0;
@@ -301,6 +297,21 @@ class Compaction {
   }
 
   // Building the offset map ---------------------------------------------------------------------------------------
+
+  /** Returns the record count of the batch that did not fit, or 0 if the map covers the whole range. */
+  async #buildOffsetMap(maxKeys: number): Promise<number> {
+    const { end } = this.#range;
+    const random = expectDefined(this.#options.random, 'a compaction by key has a source of randomness');
+    this.#newest = new OffsetMap(Math.min(maxKeys, end - this.#mappedEnd), this.#range, random);
+    let records = 0;
+    const isComplete = await this.#read(this.#mappedEnd, end, (batch) => {
+      records = batchRecordsCount(batch, 0);
+      return isControlBatch(batch, 0) || this.#transactions.isAborted(batch) || this.#collectKeys(batch);
+    });
+    if (isComplete) this.#mappedEnd = end;
+    else sometimes('log: more keys than a compaction can hold');
+    return isComplete ? 0 : records;
+  }
 
   /**
    * Adds a batch's keys to the offset map. Returns false if the map is full.

@@ -215,6 +215,24 @@ test('B15: a log with more keys than the offset map holds is compacted in severa
   assert.equal((await recordsOf(opened.log)).length, 30);
 });
 
+for (const [where, recordsPerBatch] of [
+  ['segment', 1],
+  ['batch', 60],
+] as const) {
+  test(`B15: compaction completes if a single ${where} has more keys than the offset map holds`, async () => {
+    const opened = await openTestLog(new MemoryFs(), { ...cold, settings: { ...settings, segmentBytes: 1 << 20 } });
+    const records = Array.from({ length: 120 }, (_, i): [string, string] => [`k${i % 30}`, `v${i}`]);
+    while (records.length > 0) append(opened.log, pairs(records.splice(0, recordsPerBatch)));
+    await seal(opened);
+    for (let round = 0; round < 20; round++) await compact(opened, { maxKeys: 12 });
+    assert.equal(await compact(opened), null);
+    assert.deepEqual(
+      (await recordsOf(opened.log)).map(({ value }) => value),
+      Array.from({ length: 30 }, (_, i) => `v${90 + i}`),
+    );
+  });
+}
+
 test('B15: records without a key are removed, and an open transaction blocks compaction', async () => {
   const opened = await openTestLog(new MemoryFs(), cold);
   const { log } = opened;
