@@ -35,6 +35,8 @@ export class CleanerPacer implements CompactionSlicer {
   /** The time that the cleaner has earned and not used yet. */
   #creditMs = 0;
   #owedPauseMs = 0;
+  /** The bytes that the throttle has not paused for yet. They are kept as bytes, so that a new rate applies at once. */
+  #owedBytes = 0;
 
   constructor(broker: PacedBroker, backlog: Backlog, readUsage: () => LoopUsage) {
     this.#broker = broker;
@@ -64,8 +66,13 @@ export class CleanerPacer implements CompactionSlicer {
     this.#usage = usage;
     this.#creditMs = Math.max(0, this.#creditMs - busyMs);
     this.#owedPauseMs += Math.max(0, workMs - maxUnpausedMs) / this.#weight;
-    this.#owedPauseMs += (bytes * 1_000) / config.view.number('log.cleaner.io.max.bytes.per.second');
-    while (this.#owedPauseMs >= minPauseMs && shouldContinue()) {
+    this.#owedBytes += bytes;
+    while (shouldContinue()) {
+      const bytesPerMs = config.view.number('log.cleaner.io.max.bytes.per.second') / 1_000;
+      const paidBytes = bytesPerMs < 0 ? this.#owedBytes : Math.min(this.#owedBytes, bytesPerMs * maxPauseMs);
+      this.#owedBytes -= paidBytes;
+      this.#owedPauseMs += this.#owedBytes > 0 ? maxPauseMs : bytesPerMs > 0 ? paidBytes / bytesPerMs : 0;
+      if (this.#owedPauseMs < minPauseMs) return;
       const pauseMs = Math.min(this.#owedPauseMs, maxPauseMs);
       this.#owedPauseMs -= pauseMs;
       await sleep(timers, pauseMs);

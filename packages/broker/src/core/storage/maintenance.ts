@@ -31,6 +31,12 @@ interface Job {
   readonly run: () => Promise<void> | void;
 }
 
+interface ScheduledRun {
+  readonly timer: Timer;
+  /** The job's interval when this run was scheduled. */
+  readonly intervalMs: number;
+}
+
 interface DirectoryJob extends Omit<Job, 'run'> {
   readonly run: (directory: LogDirectory) => Promise<void>;
 }
@@ -48,7 +54,7 @@ const backlogIntervalMs = 10_000;
 export class Maintenance {
   readonly cleaner: LogCleaner;
   readonly #options: MaintenanceOptions;
-  readonly #pending = new Map<Job, Timer>();
+  readonly #pending = new Map<Job, ScheduledRun>();
   readonly #running = new Map<Job, Promise<void>>();
   /** The retention job of each log directory, by its path. */
   readonly #retentionJobs = new Map<string, Job>();
@@ -71,14 +77,13 @@ export class Maintenance {
     const job = this.#retentionJobs.get(path);
     if (job === undefined || this.#running.has(job)) return;
     this.#fullPaths.add(path);
-    this.#pending.get(job)?.cancel();
     this.#schedule(job, 0);
   }
 
   /** Stops the timers, and waits for running jobs to finish. */
   async close(): Promise<void> {
     this.#isClosed = true;
-    for (const timer of this.#pending.values()) timer.cancel();
+    for (const { timer } of this.#pending.values()) timer.cancel();
     await Promise.allSettled(this.#running.values());
   }
 
@@ -120,6 +125,7 @@ export class Maintenance {
         // the lag time plus one round trip (A16).
         intervalMs: () => Math.max(50, Math.min(1_000, view.number('replica.lag.time.max.ms') / 4)),
         run: () => {
+          this.#applyShortenedIntervals();
           isrUpdater.tick();
           broker.replicas.retryPendingOpens();
           return failIsolatedProducers(broker);
@@ -156,9 +162,17 @@ export class Maintenance {
     ];
   }
 
-  #schedule(job: Job, intervalMs: number = job.intervalMs()): void {
+  /** Otherwise, an operator who corrects an interval of a day would wait that day for the next run. */
+  #applyShortenedIntervals(): void {
+    for (const [job, { intervalMs }] of this.#pending) {
+      if (!this.#running.has(job) && job.intervalMs() < intervalMs) this.#schedule(job, 0);
+    }
+  }
+
+  #schedule(job: Job, waitMs: number = job.intervalMs()): void {
     if (this.#isClosed) return;
-    const delayMs = Math.min(Math.max(intervalMs, minIntervalMs), maxIntervalMs);
+    this.#pending.get(job)?.timer.cancel();
+    const delayMs = Math.min(Math.max(waitMs, minIntervalMs), maxIntervalMs);
     const timer = this.#options.timers.setTimer(delayMs, () => {
       const run = Promise.resolve()
         .then(() => during(job.name, () => job.run()))
@@ -173,7 +187,7 @@ export class Maintenance {
         });
       this.#running.set(job, run);
     });
-    this.#pending.set(job, timer);
+    this.#pending.set(job, { timer, intervalMs: job.intervalMs() });
   }
 }
 

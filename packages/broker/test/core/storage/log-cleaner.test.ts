@@ -44,6 +44,26 @@ test('the metrics describe the last round', async (context) => {
   assert.deepEqual([await metric('max_dirty_percent'), await metric('uncleanable_partitions_count')], [0, 0]);
 });
 
+for (const [key, mistake, remedy] of [
+  ['log.cleaner.backoff.ms', '86400000', '20'],
+  ['log.cleaner.io.max.bytes.per.second', '0', '1000000000'],
+] as const) {
+  test(`compaction resumes as soon as ${key}=${mistake} is corrected`, async (context) => {
+    const { cluster, cleaner, fillSegments } = await start(context);
+    const client = await cluster.client();
+    const set = (value: string) => alterConfigs(client, { type: 'broker', name: '' }, [{ key, value, operation: 'set' }]);
+    assert.equal((await set(mistake)).error, undefined);
+    const isStopped = () => Promise.resolve(cleaner.msSinceLastRun > 500);
+    if (key === 'log.cleaner.backoff.ms') await cluster.waitFor('the long backoff', isStopped);
+    await cluster.createTopic('state', { partitions: 1, configs });
+    await fillSegments('state', 3);
+    await cluster.waitFor('the cleaner to stop', isStopped);
+    assert.equal(cleaner.lastRound.bytesBefore, 0);
+    await set(remedy);
+    await cluster.waitFor('the compaction', () => Promise.resolve(cleaner.lastRound.bytesBefore > 0));
+  });
+}
+
 test('an unreadable log counts as uncleanable, and not as backlog', async (context) => {
   const { cluster, fillSegments, metric } = await start(context);
   await cluster.createTopic('state', { partitions: 1, configs });
