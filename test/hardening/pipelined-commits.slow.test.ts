@@ -40,7 +40,7 @@ async function commitAll(connection: RawConnection, groupId: string, commits: re
     const partition = { partitionIndex: 0, committedOffset: offset, committedMetadata: metadata };
     const topics = [{ name: 'events', partitions: Array.from({ length: repeats }, () => partition) }];
     const header = { apiKey: ApiKey.OffsetCommit, apiVersion: version, correlationId, clientId: 'consumer' };
-    const body = { groupId, memberId: generation < 0 ? '' : 'stranger', generationIdOrMemberEpoch: generation, topics };
+    const body = { groupId, memberId: generation < 0 ? '' : 'unknown-member', generationIdOrMemberEpoch: generation, topics };
     return encodeRequestFrame({ schema: offsetCommitRequest, header, body });
   });
   connection.send(Buffer.concat(frames));
@@ -79,6 +79,9 @@ test('pipelined commits share fsyncs and keep their order, also if one waits or 
   const env = underMisbehaviour(buildMisbehaviour(base), layout, { file: '', args: [], env: { UV_USE_IO_URING: '0' } }).env;
   const settings = ['offsets.topic.num.partitions=1', `admin.port=${adminPort}`];
   const options = { port, controllerPort, dataDir, settings, env: env as Record<string, string> };
+  const metrics = async (): Promise<string> => (await fetch(`http://127.0.0.1:${adminPort}/metrics`)).text();
+  const hasWaitingCommits = async (count: number): Promise<boolean> =>
+    (await metrics()).includes(`jackdaw_waiting_requests{request="OffsetCommit"} ${count}\n`);
   let broker = new BrokerProcess(options);
   try {
     await broker.whenServing();
@@ -105,13 +108,24 @@ test('pipelined commits share fsyncs and keep their order, also if one waits or 
       { offset: 61 },
       ...failing,
     ]);
-    await until('all plain commits wait at once', async () => {
-      const metrics = await (await fetch(`http://127.0.0.1:${adminPort}/metrics`)).text();
-      return /^jackdaw_waiting_requests\{request="OffsetCommit"\} 40$/m.test(metrics);
-    });
+    await until('all plain commits wait at once', () => hasWaitingCommits(40));
     const errors = ['OFFSET_METADATA_TOO_LARGE', 'UNKNOWN_MEMBER_ID'];
     assert.deepEqual(await mixed, [...plain.map(() => 'NONE'), ...errors, 'NONE', 'NONE', ...errors]);
     assert.equal(await committedOffset(connection, 'mixed'), 61);
+
+    // The first commit is audited, so the others are still queued when the client disconnects.
+    const abandoned = commitAll(connection, 'reconnected', plain).catch(() => []);
+    // A round trip on another connection gives the broker time to read them.
+    await metrics();
+    connection.close();
+    await abandoned;
+    connection = await RawConnection.open(port);
+    await committedOffset(connection, 'mixed');
+    assert.deepEqual(await commitAll(connection, 'reconnected', [{ offset: 7 }]), ['NONE']);
+    await until(
+      'all commits have ended',
+      async () => !/^jackdaw_waiting_requests\{request="OffsetCommit"\} [1-9]/m.test(await metrics()),
+    );
 
     misbehave(layout, []);
     await broker.kill();
@@ -119,6 +133,7 @@ test('pipelined commits share fsyncs and keep their order, also if one waits or 
     await broker.whenServing();
     connection = await RawConnection.open(port);
     assert.deepEqual([await committedOffset(connection, 'audited'), await committedOffset(connection, 'mixed')], [2, 61]);
+    assert.equal(await committedOffset(connection, 'reconnected'), 7);
     connection.close();
   } finally {
     await broker.kill();

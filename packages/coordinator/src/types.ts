@@ -163,6 +163,8 @@ export interface RequestContext extends Now {
   /** The address in Kafka's format, with a leading slash, such as '/127.0.0.1'. */
   readonly clientHost: string;
   readonly apiVersion: number;
+  /** The wall-clock time at which the client disconnected, if that was before the broker started this request. */
+  readonly abandonedAtMs?: number | undefined;
   /** Whether the client is authorized to describe a topic. If omitted, all topics are allowed. */
   readonly mayRead?: (topic: string) => boolean;
   /**

@@ -26,7 +26,10 @@ export const offsetCommitHandler = defineHandler({
   handle: (broker, request, context) => {
     const error = checkGroupGrowth(broker, context, { kind: 'commit', request });
     if (error !== null) return offsetCommitError(request, error.errorCode);
-    return commit(broker, request, coordinatorContext(broker, context));
+    return commit(broker, request, {
+      ...coordinatorContext(broker, context),
+      abandonedAtMs: context.connection.disconnectedAtMs,
+    });
   },
   errorResponse: (request, { errorCode }) => offsetCommitError(request, errorCode),
 });

@@ -46,7 +46,7 @@ export function offsetCommit(state: ShardState, call: CommitCall, shardError: Er
     reply(response);
     return;
   }
-  const writes = writesOf(state, accepted, request);
+  const writes = writesOf(state, accepted, call);
   if (writes.length === 0) {
     reply(response);
     return;
@@ -113,9 +113,15 @@ interface OffsetWrite {
   readonly value: CommittedOffset;
 }
 
-/** Returns one write per partition. If the request repeats a partition, its last valid offset applies. */
-function writesOf(state: ShardState, accepted: readonly Accepted[], request: OffsetCommitRequest): OffsetWrite[] {
+/**
+ * Returns one write per partition. If the request repeats a partition, its last valid offset applies.
+ *
+ * A commit that was still queued when its client disconnected counts as made at that time. It does not replace an offset that has
+ * been committed since, for example on the client's new connection.
+ */
+function writesOf(state: ShardState, accepted: readonly Accepted[], { request, context }: CommitCall): OffsetWrite[] {
   const { groupId } = request;
+  const { abandonedAtMs } = context;
   const writes = new Map<string, OffsetWrite>();
   const expireTimestampMs = request.retentionTimeMs === -1 ? -1 : state.wallMs + request.retentionTimeMs;
   const initialCountOf = initialPartitionCounts(state);
@@ -124,6 +130,7 @@ function writesOf(state: ShardState, accepted: readonly Accepted[], request: Off
     const metadata = partition.committedMetadata ?? '';
     const key: OffsetKey = { groupId, topic, partition: partition.partitionIndex };
     const name = `${topic}-${key.partition}`;
+    if (abandonedAtMs !== undefined && (state.offsets.entry(key)?.latest?.commitTimestampMs ?? 0) > abandonedAtMs) continue;
     if (metadata.length > state.config.offsetMetadataMaxBytes) {
       result.errorCode = ErrorCode.OFFSET_METADATA_TOO_LARGE;
     } else if (!writes.has(name) && state.offsets.entry(key) === null && room-- <= 0) {
@@ -132,7 +139,7 @@ function writesOf(state: ShardState, accepted: readonly Accepted[], request: Off
     } else {
       const { committedOffset: offset, committedLeaderEpoch: leaderEpoch, commitTimestamp } = partition;
       // Only version 1 can carry a commit timestamp.
-      const commitTimestampMs = commitTimestamp === -1 ? state.wallMs : commitTimestamp;
+      const commitTimestampMs = commitTimestamp === -1 ? (abandonedAtMs ?? state.wallMs) : commitTimestamp;
       const initialPartitionCount = initialCountOf(key, topicId);
       const value = { offset, leaderEpoch, metadata, commitTimestampMs, expireTimestampMs, topicId, initialPartitionCount };
       writes.set(name, { key, value });

@@ -127,6 +127,8 @@ export class Connection {
   requestCount = 0;
   /** Whether the broker closed the connection to free memory. */
   isEvicted = false;
+  /** The wall-clock time at which the client closed the connection. */
+  disconnectedAtMs: number | undefined;
   /** Set once the client is authenticated. */
   principal: Principal;
   /** The SASL state machine, or null on listeners without SASL. */
@@ -300,6 +302,7 @@ export class Connection {
   #onDisconnected(reason: string): void {
     if (this.#isClosed) return;
     this.#socket.destroy();
+    this.disconnectedAtMs = this.#clock.wallMs();
     this.#onEnd(reason);
     this.#finishWaiting();
   }

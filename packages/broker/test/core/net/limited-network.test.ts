@@ -35,7 +35,7 @@ async function networkWith(
   clock.advance(100_000);
   const timers = new Set<{ readonly dueMs: number; readonly callback: () => void }>();
   const listeners: ListenOptions[] = [];
-  const refusals: string[] = [];
+  const rejections: string[] = [];
   const served: unknown[] = [];
   const network = limitedNetwork(
     { listen: (listener) => Promise.resolve({ port: listeners.push(listener), close: () => Promise.resolve() }) },
@@ -48,7 +48,7 @@ async function networkWith(
           return { cancel: () => void timers.delete(timer) };
         },
       },
-      onRejected: (address, reason, isFull) => refusals.push(`${address}: ${reason}${isFull === true ? ' (full)' : ''}`),
+      onRejected: (address, reason, isFull) => rejections.push(`${address}: ${reason}${isFull === true ? ' (full)' : ''}`),
       quotas: {
         connections: new Ledger(1_000),
         maxConnectionsOf: () => 1_000,
@@ -73,11 +73,11 @@ async function networkWith(
     clock.advance(ms);
     for (const timer of [...timers]) if (timer.dueMs <= clock.monotonicMs() && timers.delete(timer)) timer.callback();
   };
-  return { connect, pass, refusals, served, servers, timers };
+  return { connect, pass, rejections, served, servers, timers };
 }
 
 test('limits apply across all listeners, and closing a connection frees a slot', async () => {
-  const { connect, refusals, served } = await networkWith({
+  const { connect, rejections, served } = await networkWith({
     connections: new Ledger(3),
     maxConnectionsOf: (ip) => (ip === '10.0.0.1' ? 2 : 1),
   });
@@ -87,18 +87,18 @@ test('limits apply across all listeners, and closing a connection frees a slot',
   assert.ok(connect('10.0.0.1', 1).isDestroyed);
   connect('10.0.0.2');
   assert.ok(connect('10.0.0.3').isDestroyed);
-  assert.deepEqual(refusals, ['10.0.0.1: max.connections.per.ip=2 reached', '10.0.0.3: max.connections=3 reached (full)']);
+  assert.deepEqual(rejections, ['10.0.0.1: max.connections.per.ip=2 reached', '10.0.0.3: max.connections=3 reached (full)']);
   first.destroy();
   assert.equal(connect('10.0.0.3').isDestroyed, false);
   assert.equal(served.length, 4);
 });
 
 test('connections above the per-IP rate are closed after a delay, without affecting other IPs', async () => {
-  const { connect, pass, refusals, served } = await networkWith({ perSecondOf: (ip) => (ip === '10.0.0.1' ? 2 : null) });
+  const { connect, pass, rejections, served } = await networkWith({ perSecondOf: (ip) => (ip === '10.0.0.1' ? 2 : null) });
   const sockets = Array.from({ length: 30 }, () => connect());
   const taken = served.length;
   assert.ok(taken >= 20 && taken <= 22, `2 a second for 11 windows: ${taken}`);
-  assert.equal(refusals[0], '10.0.0.1: connection_creation_rate=2 exceeded');
+  assert.equal(rejections[0], '10.0.0.1: connection_creation_rate=2 exceeded');
   assert.equal(sockets.at(-1)?.isDestroyed, false, 'not at once: it would come back at once');
   connect('10.0.0.2');
   assert.equal(served.length, taken + 1);
@@ -124,12 +124,12 @@ test('connections above the broker-wide rate wait, unless they or their listener
 });
 
 test('a per-listener connection limit does not affect other listeners', async () => {
-  const { connect, refusals } = await networkWith({}, { maxConnections: () => 2, perSecond: () => 1_000 });
+  const { connect, rejections } = await networkWith({}, { maxConnections: () => 2, perSecond: () => 1_000 });
   const first = connect('10.0.0.1', 2);
   connect('10.0.0.2', 2);
   assert.ok(connect('10.0.0.3', 2).isDestroyed);
   assert.equal(connect('10.0.0.3', 0).isDestroyed, false);
-  assert.deepEqual(refusals, ["10.0.0.3: the listener's max.connections=2 reached (full)"]);
+  assert.deepEqual(rejections, ["10.0.0.3: the listener's max.connections=2 reached (full)"]);
   first.destroy();
   assert.equal(connect('10.0.0.3', 2).isDestroyed, false);
 });
@@ -147,9 +147,9 @@ test('a per-listener connection rate does not delay other listeners', async () =
 
 test('the inter-broker listener is counted separately from the other listeners', async () => {
   const own = { maxConnections: () => 1_000, perSecond: () => 1_000, isExempt: true };
-  const { connect, refusals, served } = await networkWith({ connections: new Ledger(30), perSecond: () => 1 }, own);
+  const { connect, rejections, served } = await networkWith({ connections: new Ledger(30), perSecond: () => 1 }, own);
   for (let i = 0; i < 31; i++) connect('10.0.0.1', 0);
-  assert.deepEqual(refusals, ['10.0.0.1: max.connections=30 reached (full)']);
+  assert.deepEqual(rejections, ['10.0.0.1: max.connections=30 reached (full)']);
   const taken = served.length;
   for (let i = 0; i < 30; i++) connect('10.0.0.2', 2);
   assert.equal(served.length, taken + 30, 'at once');
