@@ -177,7 +177,7 @@ step "bench: starts and failovers" 12 program dist/bench/main.js P8 P9 P10 --sid
 step "bench: growth and several brokers" 12 program dist/bench/main.js P13 cores --sides jackdaw --rounds 1 --scale 0.05
 step "bench: reassignments" 15 program dist/bench/main.js P14 --sides jackdaw --rounds 1 --scale 0.01
 step "bench: network volumes" 12 program dist/bench/main.js P25 --sides jackdaw --rounds 1 --scale 0.05
-step "bench: shapes" 12 program dist/bench/main.js P26 --sides jackdaw --rounds 1 --scale 0.05
+step "bench: shapes" 12 program dist/bench/main.js P26 --sides jackdaw --rounds 1 --scale 0.05 --cold
 step "bench: 10,000 topics" 15 program dist/bench/main.js P21 --sides jackdaw --rounds 1
 step "bench: the console" 15 program dist/bench/main.js console --sides jackdaw --rounds 1
 step "bench: sick brokers" 12 program dist/bench/sick-broker.js --sides jackdaw --clients none \

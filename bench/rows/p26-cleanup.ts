@@ -10,7 +10,7 @@ import { shippedSides, type WarmCluster, type Workload } from '../run/workload.t
 import { PrebuiltProducers, recordsPerFullBatch } from '../tools/prebuilt-producers.ts';
 import { startLoad } from '../tools/shaped-load.ts';
 import { plainShape } from './p26-shapes.ts';
-import { shapedWorkload, shapeFigure, warmUpWithClients } from './shaped-workload.ts';
+import { lightScale, shapedWorkload, shapeFigure, shortJoinDelay, warmUpWithClients } from './shaped-workload.ts';
 import { freshTopic } from './topics.ts';
 
 const segmentBytes = 2 * 2 ** 20;
@@ -49,7 +49,7 @@ function compact(cluster: BenchCluster, topic: string): Promise<number> {
 }
 
 const promptBroker: WarmCluster = {
-  shape: { nodes: 1, settings: ['log.cleaner.backoff.ms=50', 'log.retention.check.interval.ms=1000'] },
+  shape: { nodes: 1, settings: [shortJoinDelay, 'log.cleaner.backoff.ms=50', 'log.retention.check.interval.ms=1000'] },
   async warmUp(cluster, isShort) {
     await warmUpWithClients(cluster, isShort);
     if (!isShort) await compact(cluster, await fillKeyedTopic(cluster, 200));
@@ -66,6 +66,7 @@ const compaction: Workload = {
   figures: [shapeFigure('compaction', { ...time, ratio: 0.7 })],
   isOnWarmCluster: true,
   warmCluster: promptBroker,
+  scale: lightScale,
   async run(context) {
     const cluster = await context.shared();
     const topic = await fillKeyedTopic(cluster, 200);
@@ -95,7 +96,9 @@ const retention = shapedWorkload({
     const partitions = 8;
     const topic = await freshTopic(cluster, { name: 'p26', partitions, configs });
     const load = { topic, recordBytes: 1_024, recordsPerBatch: recordsPerFullBatch(1_024) };
-    await PrebuiltProducers.run(await cluster.admin(), load, (producers) => producers.send(context.scaled(2_000_000)));
+    await PrebuiltProducers.run(await cluster.admin(), load, (producers) =>
+      producers.send(context.scaled(2_000_000 / lightScale)),
+    );
     return async () => {
       await shrink(cluster, topic, { key: 'retention.bytes', value: '1', maxBytes: partitions * 2 * segmentBytes });
       return {};

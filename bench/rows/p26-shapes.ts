@@ -6,9 +6,9 @@ import { whyNoLibraries } from '../../test/faults/preload/compile.ts';
 import { volumes } from '../cluster/network-volume.ts';
 import type { WarmCluster, Workload } from '../run/workload.ts';
 import type { Shape } from '../tools/shaped-load.ts';
-import { shapedWorkload, warmUpWithClients } from './shaped-workload.ts';
+import { shapedWorkload, shortJoinDelay, warmUpWithClients } from './shaped-workload.ts';
 
-const oneBroker: WarmCluster = { shape: { nodes: 1 }, warmUp: warmUpWithClients };
+const oneBroker: WarmCluster = { shape: { nodes: 1, settings: [shortJoinDelay] }, warmUp: warmUpWithClients };
 
 const largeBatches = { 'batch.size': '131072' };
 const quietReader = { partitions: 5, groups: 2, rate: 200, recordBytes: 200, producerConfigs: { 'linger.ms': '0' } };
@@ -45,9 +45,9 @@ const onOneBroker: readonly (readonly [name: string, title: string, shape: Shape
       recordBytes: 200,
       keys: 100_000,
       groups: 0,
-      // The cleaner looks for work every 15 s, so the measurement covers three of its cycles.
-      warmupSeconds: 15,
-      seconds: 45,
+      // The cleaner looks for work every 15 s, so the measurement covers two of its cycles.
+      warmupSeconds: 12,
+      seconds: 30,
       topicConfigs: { 'cleanup.policy': 'compact', 'segment.bytes': '4194304' },
       producerConfigs: { ...largeBatches, 'linger.ms': '50', 'compression.type': 'lz4' },
     },
@@ -62,7 +62,7 @@ const asyncCommits = shapedWorkload({
   name: 'async-commits',
   title: 'a consumer that commits asynchronously after every poll, on three brokers with small volumes',
   shape: { rate: 300, commit: 'async', seconds: 15, producerConfigs: { 'linger.ms': '1' } },
-  warmCluster: { shape: { nodes: 3, volume: volumes.small }, warmUp: warmUpWithClients },
+  warmCluster: { shape: { nodes: 3, volume: volumes.small, settings: [shortJoinDelay] }, warmUp: warmUpWithClients },
 });
 
 export const shapes: readonly Workload[] = [

@@ -4,6 +4,11 @@ import { shippedSides, type MetricSpec, type WarmCluster, type Workload, type Wo
 import { defaultShape, startLoad, type Figures, type Shape } from '../tools/shaped-load.ts';
 import { newTopic, uniqueName } from './topics.ts';
 
+/** The shapes write little, so little memory needs to be touched before them. */
+export const lightScale = 0.125;
+/** Saves a few seconds before each measurement. */
+export const shortJoinDelay = 'group.initial.rebalance.delay.ms=500';
+
 export interface ShapedWorkload {
   readonly name: string;
   readonly title: string;
@@ -63,15 +68,16 @@ export function shapedWorkload({ name, title, shape, warmCluster, prepare, extra
     figures: [...extraFigures, ...figuresOf(name, shape)],
     isOnWarmCluster: true,
     warmCluster,
+    scale: lightScale,
     async run(context) {
       const cluster = await context.shared();
       const disturb = await prepare?.(context, cluster);
       const { seconds, warmupSeconds, backlogSeconds } = { ...defaultShape, ...shape };
       const load = startLoad(cluster, await createTopicsOf(cluster, shape), {
         ...shape,
-        seconds: context.scaled(seconds, 4),
-        warmupSeconds: context.scaled(warmupSeconds, 1),
-        backlogSeconds: context.scaled(backlogSeconds, Math.min(1, backlogSeconds)),
+        seconds: context.scaled(seconds / lightScale, 4),
+        warmupSeconds: context.scaled(warmupSeconds / lightScale, 1),
+        backlogSeconds: context.scaled(backlogSeconds / lightScale, Math.min(1, backlogSeconds)),
       });
       await load.began;
       const disturbance = disturb?.();

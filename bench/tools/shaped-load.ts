@@ -27,7 +27,7 @@ export const defaultShape = {
   transactionMs: 0,
   /** If positive, the first group starts from the beginning of the topic this long after the warm-up. */
   backlogSeconds: 0,
-  warmupSeconds: 6,
+  warmupSeconds: 4,
   seconds: 10,
   topicConfigs: {} as Readonly<Record<string, string>>,
   producerConfigs: {} as Readonly<Record<string, string>>,
