@@ -146,15 +146,17 @@ headers, idempotence, transactions, consumer groups, offset lookups and the admi
 
 const wrappers = `Clients that wrap librdkafka, such as Confluent.Kafka for .NET and php-rdkafka, should behave like the
 confluent-kafka release that has the same version of librdkafka. From 1.0 on, Confluent.Kafka has the same minor version as
-its librdkafka. PHP, C and C++ programs use the system's.
+its librdkafka. PHP, C and C++ programs use the librdkafka that is installed on the system.
 `;
 
 const settings = `## Settings to change
 
 - With kafka-python 1.4 and 2.0, set \`retries=5\`. These versions do not retry by default, so a leader change would fail
   their writes.
-- With kafkajs, write to only one partition in each \`send\`. When it retries a call that spans brokers, it skips a partition that
-  has moved to a broker that already responded, and reports success although those records were never sent.
+- With kafkajs, write to only one partition in each \`send\`. Otherwise it can lose records when a leader changes: if a
+  \`send\` goes to several brokers and has to be retried, kafkajs skips the brokers that have already responded, even if the
+  failed partition has since moved to one of them. It then reports success, although that partition's records were never
+  written.
 - With sarama, set \`Config.Version\` to \`V0_11_0_0\` or later.
 - With librdkafka, set \`metadata.recovery.strategy=none\` on transactional producers, for the reason
   [below](#transactions-with-librdkafka).
@@ -174,19 +176,21 @@ shorten [the pauses](../../bench/sick-broker.md):
 
 Keep these timeouts above your slowest healthy request, and enable idempotence, because a request that times out is sent again.
 
-The other brokers prompt librdkafka to refresh its metadata: each returns \`NOT_LEADER_OR_FOLLOWER\` once, and then closes a
-producer's connection. This neither duplicates nor reorders records, but can fail some if \`retries=0\`. A client that sends those
-brokers no Produce or Fetch request, such as one blocked in \`flush()\`, waits 60 s without the settings above.
+Jackdaw also helps librdkafka to notice the failure. Each of the remaining brokers returns \`NOT_LEADER_OR_FOLLOWER\` to the
+client once, which makes it refresh its metadata, and then closes the connection if the client is a producer. This neither
+duplicates nor reorders records, but some can fail if you set \`retries=0\`. It works only if the client sends a Produce or
+Fetch request to one of those brokers. A client that does not, such as a producer that is blocked in \`flush()\`, waits 60 s
+without the settings above.
 
 ## Idempotence with librdkafka
 
-After \`OUT_OF_ORDER_SEQUENCE_NUMBER\` or a message timeout, librdkafka bumps its producer epoch and resends all
-unacknowledged records. No broker can recognize those that it already has, so they are duplicated
-([librdkafka#4953](https://github.com/confluentinc/librdkafka/issues/4953)).
+librdkafka can write duplicates even with idempotence enabled. After \`OUT_OF_ORDER_SEQUENCE_NUMBER\` or a message timeout,
+it bumps its producer epoch and resends all unacknowledged records. With the new epoch, no broker can recognize those that
+it already has ([librdkafka#4953](https://github.com/confluentinc/librdkafka/issues/4953)).
 
-Jackdaw avoids the usual trigger: if it rejects a batch with a retriable error, the batches behind it get that error
-too. It remembers this for 256 partitions per connection. To rule out the other triggers, use transactions, or set
-\`max.in.flight=1\` and \`message.timeout.ms=0\`.
+The usual trigger is a batch that fails with a retriable error while more batches are in flight, because the next one then appears
+to be out of order. Jackdaw prevents this by giving those batches the same retriable error, for up to 256 partitions per
+connection. To rule out the other triggers too, use transactions, or set \`max.in.flight=1\` and \`message.timeout.ms=0\`.
 
 ## Transactions with librdkafka
 
@@ -194,36 +198,45 @@ librdkafka has a bug that can make \`send_offsets_to_transaction\` hang forever 
 disappears from the cluster metadata ([librdkafka#5511](https://github.com/confluentinc/librdkafka/issues/5511)). It
 affects Apache Kafka too. No data is lost, but the application must be restarted.
 
-To avoid it, Jackdaw keeps listing a stopped broker to librdkafka clients for 60 seconds
-(\`jackdaw.fenced.broker.listing.ms\`). Leaders and coordinators still move at once. During that time \`kcat -L\` counts the
-stopped broker, and \`list_consumer_groups\` reports an error for it; \`jackdaw broker list\` and other clients show the
-real state. A silent broker is not listed. For 15 minutes after such a failure, the transaction coordinator instead ends the
-hang by disconnecting a producer that has not ended its transaction 3 s after adding offsets. A producer that was only slow
-reconnects, and its transaction continues.
-
-The .NET client never sees a stopped broker, because an error in a [group listing](#group-listings-in-net) crashes it. Its
-producers are disconnected in the same way for 15 minutes after any broker stops or their coordinator starts, so
-\`SendOffsetsToTransaction\` can take a few seconds then. Give it a timeout of at least 10 s.
-
 **Set \`metadata.recovery.strategy=none\` on transactional producers.** By default, librdkafka drops all known brokers and
-bootstraps again when it believes that all are down, which can expose the same bug. During a rolling restart it can come to
-believe that while only one is.
+bootstraps again when it believes that all are down, which can trigger the bug. During a rolling restart, it can come to believe
+that although only one broker is down.
 
-The hang is still possible if the broker stays down for longer and the producer sends no offsets in the meantime, so raise
-\`jackdaw.fenced.broker.listing.ms\` before long maintenance. A client that overrides both \`client.software.name\` and
-\`client.software.version\` must keep \`rdkafka\` in one of them, or the broker does not recognize it.
+Jackdaw works around the bug in the other common cases:
+
+- **When a broker stops,** it stays in the metadata that librdkafka clients receive for another 60 seconds
+  (\`jackdaw.fenced.broker.listing.ms\`), which gives them time to find the new coordinator. Leaders and coordinators still
+  move at once. During that time, \`kcat -L\` counts the stopped broker, and \`list_consumer_groups\` reports an error for it.
+  \`jackdaw broker list\` and other clients show the real state.
+- **When a broker [goes silent](#when-a-machine-goes-silent),** it is removed from the metadata at once, so a producer can hang.
+  For the next 15 minutes, the transaction coordinator therefore disconnects any librdkafka producer that has not ended its
+  transaction 3 s after adding offsets, which ends the hang. A producer that was only slow reconnects, and its transaction
+  continues.
+- **The .NET client** is never shown a stopped broker, because that would crash its [group listings](#group-listings-in-net).
+  Instead, its producers are disconnected in the same way, for 15 minutes after any broker stops or their coordinator starts.
+  \`SendOffsetsToTransaction\` can take a few seconds during that time, so give it a timeout of at least 10 s.
+
+A producer can still hang if a broker stays down for more than those 60 seconds, and the producer sends no offsets during them. So
+raise \`jackdaw.fenced.broker.listing.ms\` before long maintenance.
+
+The brokers recognize librdkafka by the text \`rdkafka\` in \`client.software.name\` or \`client.software.version\`. If you
+override both, keep that text in one of them.
 
 ## Group listings in .NET
 
 If a broker does not respond to \`ListConsumerGroupsAsync\`, Confluent.Kafka 2.15 frees the error twice, which kills the process.
-Jackdaw therefore omits a stopped broker at once for the software name \`confluent-kafka-dotnet\`. Do not override that name.
+**Call \`GetMetadata\` before each listing**, so that the client does not send the request to a broker that has stopped. Otherwise
+it uses its cached list of brokers, which an admin client refreshes only every five minutes, or when it has lost all connections.
 
-librdkafka sends the listing to the brokers that it has cached, and an admin client refreshes them only every five minutes,
-or when it has lost all connections. So when a broker leaves or returns, the brokers close the connections on which a .NET
-client has listed groups. Its error handler may see \`Local_AllBrokersDown\`, and the client then bootstraps again.
+Jackdaw reduces the risk in two ways:
 
-That does not help if a broker falls silent or stops during the call, with \`metadata.recovery.strategy=none\`, or if the client
-has not listed groups since it last connected. **Call \`GetMetadata\` before each listing** to refresh the cache yourself.
+- It removes a stopped broker at once from the metadata that it sends to .NET clients. It recognizes them by the software name
+  \`confluent-kafka-dotnet\`, so do not override that name.
+- When a broker leaves or returns, the brokers close the connections on which a .NET client has listed groups. The client then
+  bootstraps again, which refreshes its cache. Its error handler may see \`Local_AllBrokersDown\`.
+
+These measures do not help if a broker goes silent, if it stops during the call, if the client has
+\`metadata.recovery.strategy=none\`, or if the client has not listed groups since it last connected.
 `;
 
 const matrixIntroduction = `# The client matrix
