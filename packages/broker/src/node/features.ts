@@ -10,7 +10,7 @@ import { BackupService } from '../features/backup/backup-service.ts';
 import { DedupService } from '../features/dedup/dedup-service.ts';
 import { hasTier } from '../runtime/config/broker-config.ts';
 import type { BrokerFeature } from '../features/host/broker-feature.ts';
-import { maxShareSessions, shareGroupConfigOf } from '../core/groups/share-groups.ts';
+import { maxShareSessions, shareGroupConfigOf, shareGroupConfigs } from '../core/groups/share-groups.ts';
 import { uninitializedSharePartitions } from '../core/groups/share-group-partitions.ts';
 import { LagService } from '../features/lag/lag-service.ts';
 import { MirrorService } from '../features/mirror/mirror-service.ts';
@@ -266,7 +266,7 @@ function createShares(dependencies: FeatureDependencies, copier: RecordCopier): 
     replicas,
     image,
     persister: coordinators.shareStateClient,
-    configOf: (groupId) => shareGroupConfigOf(groupId, image(), config.view),
+    configOf: shareGroupConfigs(image, config.view),
     maxSessions: () => maxShareSessions(config.view),
     searches: { run: (client, search) => dependencies.timestampSearches().run(client, search) },
     sessionMemory: limits.ledgerOf('shareSessionMemory'),

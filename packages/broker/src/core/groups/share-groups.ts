@@ -47,7 +47,28 @@ export interface ShareGroupRecordsConfig {
   readonly copiesDeadLetters: boolean;
 }
 
-/** Returns the group's current delivery settings. They are dynamic, so do not cache the result. */
+/**
+ * Returns a function that gives a group's current delivery settings. Every fetch and acknowledgement needs them several times, so
+ * they are parsed only after the metadata has changed.
+ */
+export function shareGroupConfigs(image: () => MetadataImage, view: ConfigView): (groupId: string) => ShareGroupRecordsConfig {
+  const byOverrides = new Map<object, ShareGroupRecordsConfig>();
+  let parsedAt = { appliedIndex: -1, layers: view.layers };
+  return (groupId) => {
+    const { appliedIndex } = image();
+    if (parsedAt.appliedIndex !== appliedIndex || parsedAt.layers !== view.layers) {
+      parsedAt = { appliedIndex, layers: view.layers };
+      byOverrides.clear();
+    }
+    // Groups without overrides share one entry, so clients cannot grow the cache by naming groups.
+    const overrides = image().overridesOf(configResourceTypes.group, groupId);
+    let config = byOverrides.get(overrides);
+    if (config === undefined) byOverrides.set(overrides, (config = shareGroupConfigOf(groupId, image(), view)));
+    return config;
+  };
+}
+
+/** Returns the group's current delivery settings. They are dynamic, so do not keep the result. */
 export function shareGroupConfigOf(groupId: string, image: MetadataImage, view: ConfigView): ShareGroupRecordsConfig {
   const overrides = image.overridesOf(configResourceTypes.group, groupId);
   const text = (name: string): string => groupOverride(name, overrides) ?? groupConfigKeys.get(name)?.defaultValue ?? '';
