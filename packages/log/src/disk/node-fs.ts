@@ -146,7 +146,7 @@ export class NodeFs implements Fs {
 
   unlink(path: string): void {
     if (isWindows) attemptOnName(path, () => removeFile(path));
-    else attempt(path, () => nodeFs.rmSync(path, { force: true }));
+    else attempt(path, () => removeFile(path));
   }
 
   remove(path: string): Promise<void> {
@@ -155,8 +155,7 @@ export class NodeFs implements Fs {
         if (error === null || error.code === 'ENOENT') resolve();
         else reject(isWindows ? heldOr(path, error) : toStorageError(path, error));
       };
-      if (isWindows) nodeFs.unlink(path, onRemoved);
-      else nodeFs.rm(path, { force: true }, onRemoved);
+      nodeFs.unlink(path, onRemoved);
     });
   }
 

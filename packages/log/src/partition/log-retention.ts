@@ -10,7 +10,6 @@ import { StorageError } from '../disk/fs.ts';
 import { writeLeaderEpochs } from '../epochs/leader-epoch-file.ts';
 import { confirmTimestamp, segmentAge } from '../segment/segment-age.ts';
 import type { Segment } from '../segment/segment.ts';
-import { maxSegmentsPerRemoval } from '../segment/segment-list.ts';
 import type { LockstepCopy } from './lockstep-copy.ts';
 import { rollAt, type RollingLog } from './rolling.ts';
 
@@ -28,6 +27,9 @@ export interface RetentionLimits {
   /** `retention.ms` deletes no record from this offset on. */
   readonly expiryLimit: Offset;
 }
+
+/** Deleting a segment blocks the event loop for about half a millisecond, and a write takes several turns of the loop. */
+const segmentsPerStep = 8;
 
 interface Retained {
   readonly deletedSegments: number;
@@ -48,7 +50,7 @@ export async function retainLog(log: RetainedLog, limits: RetentionLimits, isOve
   for (;;) {
     const count = await retainOnce(log, limits, isOver);
     deletedSegments += count;
-    if (count < maxSegmentsPerRemoval || isOver()) return deletedSegments;
+    if (count < segmentsPerStep || isOver()) return deletedSegments;
     // Sync between groups of deletions, which also lets the event loop serve other requests.
     await fs.syncDirectory(directory.path);
     if (isOver()) return deletedSegments;
@@ -122,7 +124,7 @@ function deleteOldSegments(log: RetainedLog, limits: RetentionLimits): Retained 
   for (const isDeletable of rules) {
     const retained = deleteWhile(log, limits, isDeletable);
     deletedSegments += retained.deletedSegments;
-    if (retained.awaitedStart !== null || deletedSegments >= maxSegmentsPerRemoval) return { ...retained, deletedSegments };
+    if (retained.awaitedStart !== null || deletedSegments >= segmentsPerStep) return { ...retained, deletedSegments };
   }
   return { deletedSegments, awaitedStart: null };
 }
@@ -158,7 +160,7 @@ function deleteWhile(
     const next = segments.at(count + 1);
     // Limit the segments deleted in one step, but stop only at a segment that has a producer snapshot, because the new first
     // segment needs one.
-    if (segment !== undefined && count >= maxSegmentsPerRemoval && producers.hasSnapshotAt(segment.baseOffset)) break;
+    if (segment !== undefined && count >= segmentsPerStep && producers.hasSnapshotAt(segment.baseOffset)) break;
     if (segment === undefined || limits.cleanupLimit < (next?.baseOffset ?? segments.endOffset)) break;
     if (next === undefined && segment.sizeBytes === 0) break;
     if (!isDeletable(segment, next)) break;

@@ -9,7 +9,7 @@ import { segmentSuffixes } from '../files/file-names.ts';
 import { FirstSegmentMarker } from '../files/first-segment-marker.ts';
 import type { Segment, SegmentContext } from './segment.ts';
 
-/** Retention and compaction remove at most this many segments in one step, because the files are renamed synchronously. */
+/** Compaction removes at most this many segments in one step, because the files are renamed synchronously. */
 export const maxSegmentsPerRemoval = 200;
 
 export interface SegmentTime {
