@@ -107,3 +107,16 @@ test('each table of results is followed by the release that it measured, and the
     assert.ok(readme.includes(release), `the README does not name ${release}`);
   }
 });
+
+test("the performance page's application workloads match the results", () => {
+  const [, ...rows] = tablesOf('docs/reference/performance.md').find(([heading]) => heading?.[0] === 'workload') ?? [];
+  assert.ok(rows.length > 0);
+  for (const [label = '', ...shown] of rows) {
+    const measured = ['ack p99', "brokers' CPU"].flatMap((figure) => {
+      const metric = `${/^`(.+?)`/.exec(label)?.[1]}: ${figure}`;
+      const result = results.find((cells) => cells[header.indexOf('metric')] === metric);
+      return ['Jackdaw', 'Kafka'].map((column) => result?.[header.indexOf(column)]);
+    });
+    for (const [index, value] of measured.entries()) expectClose(label, shown[index], value);
+  }
+});
