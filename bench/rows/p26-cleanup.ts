@@ -1,6 +1,6 @@
 /**
- * P26: how fast one broker compacts a log, and how compaction and retention affect a steady load. Each workload fills a topic, and
- * then changes its configuration so that the cleanup starts at a known time.
+ * P26: how fast one broker compacts a log, and how compaction and retention affect a steady load. Each workload fills a topic,
+ * and then changes its configuration so that the cleanup starts at a known time.
  */
 import { alterConfigs, describeLogDirs } from '@jackdaw/client';
 import { until } from '@jackdaw/harness';

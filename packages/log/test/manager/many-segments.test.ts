@@ -36,7 +36,7 @@ test('unsynced segments do not stay open, during appends or recovery', async () 
   const files = countOpenFiles(fs);
   const { log } = await openTestLog(fs, { settings: rollsAlways, openSegments: new OpenSegments(limits), tailBytes: 0 });
   for (let i = 0; i < 50; i++) append(log, batchOf([`${i}`]));
-  assert.equal(log.segmentCount, 242);
+  assert.equal(log.segmentCount, 50);
   await log.flush();
   const written = await readAll(log);
   await log.abandon();
