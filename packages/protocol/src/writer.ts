@@ -11,8 +11,8 @@ import { maxStringBytes } from './reader.ts';
 import { uuidBytes, uuidToBytes } from './uuid.ts';
 
 /**
- * Byte fields of at least this size are not copied. For smaller ones, a copy is cheaper than an extra chunk. It is well below
- * the Java producer's default `batch.size`, whose full batches are slightly smaller than 16 KiB.
+ * Byte fields of at least this size are not copied. For smaller ones, a copy is cheaper than an extra chunk. This size is
+ * below the Java producer's default `batch.size`, whose full batches are slightly smaller than 16 KiB.
  */
 export const referenceBytes = 8_192;
 /**

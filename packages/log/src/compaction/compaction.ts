@@ -189,7 +189,7 @@ class Compaction {
     }
     const start = this.#mappedEnd;
     const blockingRecords = await this.#buildOffsetMap(this.#options.maxKeys);
-    // The map ends between batches, so a batch with more keys than it holds would block the log's compaction for good.
+    // Compaction advances by whole batches. If not even the first one fits into the offset map, retry with a larger map.
     if (this.#mappedEnd === start && blockingRecords > 0) await this.#buildOffsetMap(Math.min(blockingRecords, maxBatchKeys));
     if (this.#mappedEnd === start) return interrupted;
     let bytesBefore = 0;

@@ -162,7 +162,7 @@ export class Maintenance {
     ];
   }
 
-  /** Otherwise, an operator who corrects an interval of a day would wait that day for the next run. */
+  /** Runs a job now if its configured interval has been lowered, instead of waiting for the old interval to end. */
   #applyShortenedIntervals(): void {
     for (const [job, { intervalMs }] of this.#pending) {
       if (!this.#running.has(job) && job.intervalMs() < intervalMs) this.#schedule(job, 0);
