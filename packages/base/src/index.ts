@@ -24,7 +24,7 @@ export { formatAmount, type Limit, type LimitUnit } from './limits/limit.ts';
 export { Limits, type LimitsOptions, type LimitUsage } from './limits/limits.ts';
 export { adjustableNames, limitSections, limitTable, type AdjustableName, type PoolName } from './limits/table.ts';
 export { LruMap } from './lru-map.ts';
-export { editDistance, misspellings, nearestName, typoFinder } from './nearest-name.ts';
+export { editDistance, lettersOf, misspellings, nearestName, nearestWithin, typoFinder } from './nearest-name.ts';
 export { NumberMap, NumberSet, smallNumberBound } from './number-map.ts';
 export { Prng, type Randomness } from './prng.ts';
 export { buggify, setProbes, sometimes, type Probes } from './probes.ts';

@@ -1,13 +1,22 @@
 /** A binary heap. An item's order must not change while it is in the heap. */
 
 export class MinHeap<Item extends object> {
-  readonly #items: Item[];
+  #items: Item[];
   readonly #compare: (a: Item, b: Item) => number;
 
   constructor(items: readonly Item[], compare: (a: Item, b: Item) => number) {
     // A sorted array is a valid heap.
     this.#items = items.toSorted(compare);
     this.#compare = compare;
+  }
+
+  get size(): number {
+    return this.#items.length;
+  }
+
+  /** Removes the items that fail the test. */
+  retain(test: (item: Item) => boolean): void {
+    this.#items = this.#items.filter(test).sort(this.#compare);
   }
 
   peek(): Item | undefined {

@@ -7,7 +7,7 @@ const maxComparedLength = 64;
 /** The most unknown names in one request that are checked for typos. The limit bounds the work that a client can cause. */
 const maxComparedNames = 32;
 
-/** Returns the closest candidate by Levenshtein distance, or null if none is close enough. */
+/** Returns the closest candidate, or null if none is close enough. */
 export function nearestName(name: string, candidates: Iterable<string>): string | null {
   // Allow up to a third of the characters to differ. Beyond that, suggestions are misleading.
   return nearestWithin(name, candidates, Math.floor(name.length / 3));
@@ -57,18 +57,22 @@ function transpositionsOf(text: string): string[] {
   );
 }
 
-function lettersOf(name: string): string {
+/** The name in lower case, without separators. */
+export function lettersOf(name: string): string {
   return name.toLowerCase().replaceAll(/[._-]/g, '');
 }
 
-function nearestWithin(name: string, candidates: Iterable<string>, maxDistance: number): string | null {
+/** Returns the closest candidate within `maxDistance` edits, ignoring case. A single swap of two letters counts as one edit. */
+export function nearestWithin(name: string, candidates: Iterable<string>, maxDistance: number): string | null {
   if (name.length > maxComparedLength) return null;
   const lowerName = name.toLowerCase();
+  const swapped = transpositionsOf(lowerName);
   let best: string | null = null;
   let bestDistance = maxDistance + 1;
   for (const candidate of candidates) {
     if (Math.abs(candidate.length - lowerName.length) >= bestDistance || candidate.length > maxComparedLength) continue;
-    const distance = editDistance(lowerName, candidate.toLowerCase(), bestDistance);
+    const lower = candidate.toLowerCase();
+    const distance = Math.min(editDistance(lowerName, lower, bestDistance), swapped.includes(lower) ? 1 : Infinity);
     if (distance < bestDistance) {
       best = candidate;
       bestDistance = distance;

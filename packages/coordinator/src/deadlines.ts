@@ -5,7 +5,7 @@
  * minus all broker stalls (a long event-loop turn, a paused process). A stall thus postpones every deadline, because no
  * heartbeats could be received during it (D7).
  */
-import { assert, sometimes } from '@jackdaw/base';
+import { assert, MinHeap, sometimes } from '@jackdaw/base';
 import { maxTickIntervalMs, stallThresholdMs } from './limits.ts';
 
 /** A timer that can be armed, rescheduled and canceled. `Deadlines.runDue` disarms it and then runs `callback`. */
@@ -46,7 +46,7 @@ interface HeapNode {
 const sweepThreshold = 1_024;
 
 export class Deadlines {
-  #heap: HeapNode[] = [];
+  readonly #heap = new MinHeap<HeapNode>([], (a, b) => a.atMs - b.atMs);
   #armed = 0;
   #stalledMs = 0;
   #lastSeenMs: number | null = null;
@@ -74,14 +74,14 @@ export class Deadlines {
   /** The monotonic time by which `runDue` must next be called, to fire a timer or to keep stall detection working. */
   nextMonotonicMs(): number {
     const aliveMs = (this.#lastSeenMs ?? 0) + maxTickIntervalMs;
-    const first = this.#heap[0];
+    const first = this.#heap.peek();
     return first === undefined ? aliveMs : Math.min(aliveMs, first.atMs + this.#stalledMs);
   }
 
   /** Fires all due timers in time order, including any that callbacks arm for the current time. */
   runDue(): void {
-    for (let first = this.#heap[0]; first !== undefined && first.atMs <= this.nowMs; first = this.#heap[0]) {
-      this.#popFirst();
+    for (let first = this.#heap.peek(); first !== undefined && first.atMs <= this.nowMs; first = this.#heap.peek()) {
+      this.#heap.pop();
       const deadline = first.deadline;
       if (deadline === null) continue;
       assert(deadline.node === first, 'a timer has one live heap node');
@@ -109,47 +109,14 @@ export class Deadlines {
     deadline.atMs = Number.POSITIVE_INFINITY;
     this.#armed--;
     detachNode(deadline);
-    if (this.#heap.length > sweepThreshold && this.#heap.length > 2 * this.#armed) this.#sweep();
-  }
-
-  /** Rebuilds the heap without stale nodes. A sorted array is a valid heap. */
-  #sweep(): void {
-    const live = this.#heap.filter((node) => node.deadline !== null);
-    this.#heap = live.sort((a, b) => a.atMs - b.atMs);
+    if (this.#heap.size > Math.max(sweepThreshold, 2 * this.#armed)) this.#heap.retain((node) => node.deadline !== null);
   }
 
   #push(deadline: Deadline): void {
     const node: HeapNode = { atMs: deadline.atMs, deadline };
     detachNode(deadline);
     deadline.node = node;
-    const heap = this.#heap;
-    let index = heap.length;
-    heap.push(node);
-    while (index > 0) {
-      const parent = (index - 1) >> 1;
-      const above = heap[parent] as HeapNode;
-      if (above.atMs <= node.atMs) break;
-      heap[index] = above;
-      index = parent;
-    }
-    heap[index] = node;
-  }
-
-  #popFirst(): void {
-    const heap = this.#heap;
-    const last = heap.pop() as HeapNode;
-    if (heap.length === 0) return;
-    let index = 0;
-    for (;;) {
-      let child = 2 * index + 1;
-      if (child >= heap.length) break;
-      if (child + 1 < heap.length && (heap[child + 1] as HeapNode).atMs < (heap[child] as HeapNode).atMs) child++;
-      const below = heap[child] as HeapNode;
-      if (below.atMs >= last.atMs) break;
-      heap[index] = below;
-      index = child;
-    }
-    heap[index] = last;
+    this.#heap.push(node);
   }
 }
 

@@ -11,7 +11,7 @@ import { readerOptions } from '../../src/input/reader-options.ts';
 import { lineParser, parseHeader, type LineFormat } from '../../src/input/record-reader.ts';
 import { securityOptions } from '../../src/input/security.ts';
 import { parseOffsetRange } from '../../src/input/start-offset.ts';
-import { editDistance, nearestName } from '../../src/input/suggest.ts';
+import { nearestName } from '../../src/input/suggest.ts';
 import { formatWriter, jsonWriter, kafkaWriter } from '../../src/output/record-format.ts';
 import { readPlanFile } from '../../src/offset-plan.ts';
 
@@ -138,5 +138,5 @@ test('a close name is suggested, but a distant one is not', () => {
   assert.equal(nearestName('partitons', names), 'partitions');
   assert.equal(nearestName('replicaton-factor', names), 'replication-factor');
   assert.equal(nearestName('zzz', names), undefined);
-  assert.equal(editDistance('ab', 'ba'), 1);
+  assert.equal(nearestName('lsit', ['alter', 'list']), 'list');
 });
