@@ -5,7 +5,7 @@
  * ("settled"), after which that file can be reused. `journal-pacing.ts` sets the file size and the pace. After an unclean
  * shutdown, startup replays the journal into the logs (`restore-logs.ts`). A clean shutdown syncs all logs and removes it.
  */
-import { buggify, sometimes, type BytePosition, type Clock, type Offset } from '@jackdaw/base';
+import { assert, buggify, sometimes, type BytePosition, type Clock, type Offset } from '@jackdaw/base';
 import { join } from 'node:path';
 import { journalFiles } from '../files/file-names.ts';
 import { isTransientError, StorageError, writeFully, type FileHandle, type Fs } from '../disk/fs.ts';
@@ -312,6 +312,7 @@ export class SyncJournal<Log extends Journaled> {
   /** Writes a frame without syncing it. Returns the file, or null if there is no room or the write fails. */
   #write(tails: readonly EntryToWrite[]): JournalFile<Log> | null {
     const { fs, secret, expectRoom } = this.#options;
+    assert(this.#busy === null, 'a frame is written only after the previous one is durable');
     if (this.#pause > 0 && --this.#pause > 0) return null;
     const entries = [...[...this.#pendingUpdates].flatMap(entriesOf), ...tails];
     let sizeBytes = frameMarginBytes;
@@ -354,6 +355,7 @@ export class SyncJournal<Log extends Journaled> {
     // A synced frame must have released the other file, which happens only after all its logs have settled. Without that control
     // entry, recovery would mistake a torn overwrite for corruption.
     if (!this.#isOtherReleased) return;
+    assert(next.pending.size === 0, 'a journal file is reused only after all its logs have settled', next.pending.size);
     this.#isOtherReleased = false;
     sometimes('log: journal goes on in its other file');
     next.generation = former.generation + 1;
@@ -370,6 +372,7 @@ export class SyncJournal<Log extends Journaled> {
   }
 
   #whileBusy<T>(work: Promise<T>): Promise<T> {
+    assert(this.#busy === null, 'the journal runs one sync at a time');
     const busy = work.then((result) => {
       this.#busy = null;
       this.#syncingUpdates.clear();
