@@ -34,6 +34,8 @@ test('D20: an added partition counts as lag, and is read from its log start offs
   assert.equal(await startOffset(), 0);
   await deleteRecords(client, [{ ...added, beforeOffset: 2 }]);
   assert.equal(await startOffset(), 2);
+  const listed = await fetchOffsets(client, 'billing');
+  assert.equal(listed.find(({ partition }) => partition === 1)?.offset, 2);
   await alterConfigs(client, { type: 'broker', name: '' }, [
     { operation: 'set', key: 'jackdaw.group.added.partitions.from.start', value: 'false' },
   ]);

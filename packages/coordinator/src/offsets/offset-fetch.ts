@@ -121,8 +121,7 @@ function someTopics(state: ShardState, group: OffsetFetchRequestGroup, apiVersio
     const offsets = stored?.get(name);
     const partitions = partitionIndexes.map((index) => {
       const committed = offsets?.get(index)?.committed ?? null;
-      if (committed === null && hasImpliedOffset(name, index))
-        return { ...partitionResult(index, impliedOffset), isImplied: true };
+      if (committed === null && hasImpliedOffset(name, index)) return partitionResult(index, impliedOffset);
       const isPresent = committed !== null && !isPlaceholder(committed) && !isOfAnotherTopic(committed, topicId);
       return isPresent ? partitionResult(index, committed) : noOffset(index, missing);
     });
@@ -131,7 +130,7 @@ function someTopics(state: ShardState, group: OffsetFetchRequestGroup, apiVersio
   return [...known, ...unknown];
 }
 
-/** Whether a requested partition got offset 0 because it was added to its topic, and not because the group committed it. */
+/** Whether a partition got offset 0 because it was added to its topic, and not because the group committed it. */
 export function isImpliedOffset(result: OffsetFetchResponsePartition): boolean {
   return 'isImplied' in result;
 }
@@ -143,7 +142,14 @@ function isOfAnotherTopic(committed: CommittedOffset, topicId: string): boolean 
 
 function partitionResult(partitionIndex: number, committed: VisibleOffset): OffsetFetchResponsePartition {
   const { offset, leaderEpoch, metadata } = committed;
-  return { partitionIndex, committedOffset: offset, committedLeaderEpoch: leaderEpoch, metadata, errorCode: ErrorCode.NONE };
+  const result = {
+    partitionIndex,
+    committedOffset: offset,
+    committedLeaderEpoch: leaderEpoch,
+    metadata,
+    errorCode: ErrorCode.NONE,
+  };
+  return committed === impliedOffset ? Object.assign(result, { isImplied: true }) : result;
 }
 
 /**
