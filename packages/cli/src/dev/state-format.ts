@@ -33,6 +33,8 @@ export interface DevState {
   readonly isSecure?: boolean;
   /** True once brokers have been added or removed. The voters can then no longer be derived from the broker list. */
   readonly hasChanged?: boolean;
+  /** The process id of the `dev up` that started the cluster. `dev down` removes it, which ends that command too. */
+  readonly upPid?: number | undefined;
   /** The directory in which the file was written. Absent in files from 0.1.0. */
   readonly home?: Home;
   /**

@@ -1,22 +1,23 @@
 /**
- * Tests `dev up` when its terminal is closed, and its startup timeout on a busy machine.
+ * Tests `dev up` when its terminal is closed or `dev down` is run, and its startup timeout on a busy machine.
  */
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { test } from 'node:test';
+import { test, type TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { freePorts } from '@jackdaw/testing';
 import { ProgressTimeout } from '../../src/dev/readiness.ts';
 import { readState } from '../../src/dev/state.ts';
 
-test('closing the terminal shuts the brokers down gracefully', async (context) => {
+const bin = fileURLToPath(new URL('../../../bin/jackdaw.js', import.meta.url));
+
+async function startInForeground(context: TestContext) {
   const directory = mkdtempSync(join(tmpdir(), 'jackdaw-hangup-'));
   const [port, grpcPort, adminPort] = (await freePorts(3)).map(String) as [string, string, string];
-  const bin = fileURLToPath(new URL('../../../bin/jackdaw.js', import.meta.url));
   const ports = ['--port', port, '--grpc-port', grpcPort, '--admin-port', adminPort];
   const child = spawn(process.execPath, [bin, 'dev', 'up', '-n', '1', '--data-dir', directory, ...ports]);
   context.after(() => {
@@ -27,6 +28,18 @@ test('closing the terminal shuts the brokers down gracefully', async (context) =
   });
   let output = '';
   while (!output.includes('Ctrl-C stops the cluster')) output += String((await once(child.stdout, 'data')) as [Buffer]);
+  return { child, directory };
+}
+
+test('dev down ends a dev up that runs in another terminal', async (context) => {
+  const { child, directory } = await startInForeground(context);
+  const exited = once(child, 'exit');
+  assert.equal(spawnSync(process.execPath, [bin, 'dev', 'down', '--data-dir', directory]).status, 0);
+  assert.deepEqual(await exited, [0, null]);
+});
+
+test('closing the terminal shuts the brokers down gracefully', async (context) => {
+  const { child, directory } = await startInForeground(context);
   // A closing terminal causes two SIGHUPs, from the kernel and from the shell.
   child.kill('SIGHUP');
   child.kill('SIGHUP');

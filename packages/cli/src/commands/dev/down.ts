@@ -10,7 +10,7 @@ import { clusterDirectory } from '../../dev/find-cluster.ts';
 import { stateOf } from '../../dev/process-identity.ts';
 import { removeSecurity } from '../../dev/security.ts';
 import type { DevBroker, DevState } from '../../dev/state-format.ts';
-import { devDirectory, expectState, originalOf, readState, updateBroker } from '../../dev/state.ts';
+import { changeState, devDirectory, expectState, originalOf, readState, updateBroker } from '../../dev/state.ts';
 import { CommandError } from '../../failure.ts';
 import { confirm } from '../../input/confirm.ts';
 import { flag, text } from '../../input/options.ts';
@@ -37,6 +37,7 @@ export const command = defineCommand({
       });
     });
     for (const broker of live) updateBroker(directory, broker.id, { process: null });
+    if (original === undefined) changeState(directory, (latest) => ({ ...latest, upPid: undefined }));
     if (args.clean) {
       // Delete only what `dev up` created, in case the directory contains other files.
       for (const broker of state.brokers) {

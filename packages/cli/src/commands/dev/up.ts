@@ -1,6 +1,6 @@
 /**
- * `jackdaw dev up`: starts the brokers, waits until they serve clients, and runs until Ctrl-C. With --detach, exits and leaves
- * them running.
+ * `jackdaw dev up`: starts the brokers, waits until they serve clients, and runs until Ctrl-C or `dev down`. With --detach,
+ * exits and leaves them running.
  */
 import { randomBytes } from 'node:crypto';
 import { mkdirSync } from 'node:fs';
@@ -93,7 +93,8 @@ export const command = defineCommand({
       }
       for (const line of banner(context, directory, running)) context.out.line(line);
       await watchUntilStopped(context, directory);
-      await stopAll(context, directory);
+      if (context.signal.aborted) await stopAll(context, directory);
+      else context.out.note('the cluster was stopped from another terminal');
     } catch (error) {
       await stopAll(context, directory);
       throw error;
@@ -224,7 +225,7 @@ async function surroundings(context: Context): Promise<SpawnOptions> {
 }
 
 function startAll(directory: string, state: DevState, around: SpawnOptions): DevState {
-  writeState(directory, state);
+  writeState(directory, { ...state, upPid: process.pid });
   let running = state;
   for (const broker of state.brokers)
     running = updateBroker(directory, broker.id, { process: spawnBroker(state, broker, around) });
@@ -233,11 +234,13 @@ function startAll(directory: string, state: DevState, around: SpawnOptions): Dev
 
 const checkIntervalMs = 500;
 
-/** Reports broker state changes, such as a crash, a kill from another terminal or a restart, until Ctrl-C. */
+/** Reports broker state changes, such as a crash, a kill from another terminal or a restart, until Ctrl-C or `dev down`. */
 async function watchUntilStopped(context: Context, directory: string): Promise<void> {
   const known = new Map<number, string>();
   while (!context.signal.aborted) {
-    for (const broker of readState(directory)?.brokers ?? []) {
+    const cluster = readState(directory);
+    if (cluster?.upPid !== process.pid) return;
+    for (const broker of cluster.brokers) {
       const state = stateOf(broker.process);
       const before = known.get(broker.id) ?? 'running';
       known.set(broker.id, state);
