@@ -103,6 +103,14 @@ test('produced records can be consumed, and deleting a non-empty topic requires 
   assert.match(rejected.stderr, /about 4 record\(s\).*\nhint: add --yes/);
 });
 
+test('produce warns once about carriage returns and once about empty lines, and sends them unchanged', { skip }, async () => {
+  const topic = await makeTopic('line-ends', 1);
+  assert.doesNotMatch((await run(['produce', topic], 'a\r\nb\r\n')).stderr, /warning/);
+  const { stderr } = await run(['produce', topic], 'c\rd\ne\rf\n\n\n');
+  assert.match(stderr, /^warning: line 1 has a carriage return.*\nwarning: line 3 is empty.*\nproduced 4 record/);
+  assert.equal((await run(['consume', topic, '--from-beginning', '--exit'])).stdout, 'a\nb\nc\rd\ne\rf\n\n\n');
+});
+
 test('missing topics, partitions and offsets are reported without waiting', { skip }, async () => {
   const topic = await makeTopic('there', 2);
   const missing = `${topic}-nope`;

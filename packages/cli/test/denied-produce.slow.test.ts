@@ -18,3 +18,16 @@ test('a denied produce names the topic and the operation, and its hint grants th
     assert.deepEqual(await cluster.values(topic), ['x']);
   }
 });
+
+test('a scheduled record with a denied target names the target, not the schedule topic', async (t) => {
+  const { admin, anna } = await startClusterWithUser(t, ['cards']);
+  assert.equal((await admin('topic create later -c jackdaw.schedule.enable=true')).code, 0);
+  assert.equal((await admin('acl allow anna write --topic later')).code, 0);
+  const produce = 'produce later --value x -H deliver-to=cards -H deliver-after=1h';
+
+  const { code, stderr } = await anna(produce);
+  assert.equal(code, 1);
+  assert.match(stderr, /target topic cards\nhint: .* acl allow USER write --topic cards$/m);
+  assert.equal((await admin('acl allow anna write --topic cards')).code, 0);
+  assert.equal((await anna(produce)).code, 0);
+});

@@ -155,6 +155,18 @@ interface InputRecord {
   readonly line: number | null;
 }
 
+/** Lines that are probably not meant as they are read. Each kind is reported once, and the records are sent unchanged. */
+const lineWarnings = [
+  {
+    applies: (line: Buffer): boolean => line.includes('\r'),
+    text: "has a carriage return, which does not end a record; if it should, pipe the input through tr '\\r' '\\n'",
+  },
+  {
+    applies: (line: Buffer): boolean => line.length === 0,
+    text: "is empty, and every such line becomes a record; to skip them, pipe the input through grep '[^[:space:]]'",
+  },
+];
+
 async function* records(context: Context, source: Source): AsyncGenerator<InputRecord, void> {
   const encode: Encode = source.encode ?? ((record) => record);
   if (source.value !== undefined) {
@@ -169,11 +181,14 @@ async function* records(context: Context, source: Source): AsyncGenerator<InputR
   const hasParts = [source.keySeparator, source.format, source.headers, source.encode ?? undefined].some(
     (part) => part !== undefined,
   );
+  const warnings = new Set(source.format === 'json' || (source.file === undefined && context.stdin.isTTY) ? [] : lineWarnings);
   let number = 0;
   for await (const line of eachLine(input, context.signal)) {
     number++;
     // Skip empty lines, which often end a file, when lines must be parsed for a key, headers or JSON.
     if (source.format === 'json' ? skipJsonSpace(line, 0) === line.length : line.length === 0 && hasParts) continue;
+    for (const warning of warnings)
+      if (warning.applies(line) && warnings.delete(warning)) context.out.warn(`line ${number} ${warning.text}`);
     const record = atLine(number, () => {
       const { headers, key, value, ...position } = parse(line);
       return { ...position, ...encode({ headers: [...source.fixedHeaders, ...headers], key: source.fixedKey ?? key, value }) };
@@ -283,12 +298,17 @@ function explainSize(error: Error, line: number | null): Error {
   return new CommandError(code, `line ${line}: ${message}`, { ...(hint !== undefined && { hint }), exitCode, cause: error });
 }
 
-/** A producer that may write to no topic is denied its producer id, with an error that only mentions the cluster. */
+/**
+ * Names the topic that needs an ACL. A producer that may write to no topic is denied its producer id, with an error that only
+ * mentions the cluster. A scheduled record also needs access to the topic that it will be delivered to.
+ */
 function explainDenial(error: Error, topic: string): Error {
-  const { code } = describeFailure(error);
+  const { code, message } = describeFailure(error);
   if (code !== 'CLUSTER_AUTHORIZATION_FAILED' && code !== 'TOPIC_AUTHORIZATION_FAILED') return error;
-  const hint = `an administrator can allow it with: acl allow USER write --topic ${topic}`;
-  return new CommandError(code, `not authorized to write to topic "${topic}"`, { hint, cause: error });
+  const target = message.endsWith('dead-letter topic') ? 'DEAD_LETTER_TOPIC' : /target topic (\S+)$/.exec(message)?.[1];
+  const hint = `an administrator can allow it with: acl allow USER write --topic ${target ?? topic}`;
+  const text = target === undefined ? `not authorized to write to topic "${topic}"` : message;
+  return new CommandError(code, text, { hint, cause: error });
 }
 
 /** Builds the error for an aborted transaction. Nothing was committed, so the whole input can be sent again. */
