@@ -45,13 +45,17 @@ export function hasImageDirectory(env: Env): boolean {
   return isInImage(env) && env['JACKDAW_LOG_DIRS'] === imageDirectory;
 }
 
+export function hasNetworkSettings(settings: Settings): boolean {
+  return networkKeys.some((key) => settings.values.has(key));
+}
+
 export function applyImageSettings(settings: Settings, env: Env, files: ContainerFiles = systemFiles): void {
   if (!isInImage(env)) return;
   if (hasImageDirectory(env) && settings.origins.get('log.dirs')?.source !== 'flag') chooseDirectory(settings, files);
-  if (networkKeys.some((key) => settings.values.has(key))) return;
+  if (hasNetworkSettings(settings)) return;
   // `docker run -p 9092:9092` cannot reach a listener on the container's loopback address.
   put(settings, 'listeners', 'PLAINTEXT://:9092,CONTROLLER://localhost:9192');
-  put(settings, 'advertised.listeners', 'PLAINTEXT://localhost:9092');
+  put(settings, 'advertised.listeners', `PLAINTEXT://localhost:${settings.take('advertised.port') ?? 9092}`);
 }
 
 /**

@@ -3,7 +3,7 @@
  * often no id, which a list of voters must be enough to supply.
  */
 import { isWildcardHost, parseEndpoints, parseVoters, type Endpoint } from './endpoints.ts';
-import { isInImage } from './image-settings.ts';
+import { hasNetworkSettings, isInImage } from './image-settings.ts';
 import type { Settings } from './settings.ts';
 
 type Env = Readonly<Record<string, string | undefined>>;
@@ -16,10 +16,10 @@ export function applyZooKeeperSettings(settings: Settings, env: Env, hostname: s
   if (isInImage(env) && hasZooKeeper) dropSampleQuorum(settings);
   // Bitnami's images kept Kafka's default listener, and the variable that permits it, in their first releases with KRaft.
   const allowsDefaultListener = hasZooKeeper || /^(yes|true|1)$/i.test(env['ALLOW_PLAINTEXT_LISTENER'] ?? '');
-  if (isInImage(env) && allowsDefaultListener) addDefaultListener(settings);
-  if (!hasZooKeeper) return;
+  const hasOnlyOldAddress = settings.values.has('advertised.host.name') && !hasNetworkSettings(settings);
+  if (isInImage(env) && (allowsDefaultListener || hasOnlyOldAddress)) addDefaultListener(settings);
   if (isInImage(env)) addAdvertisedListener(settings);
-  addIdAndRoles(settings, hostname);
+  if (hasZooKeeper) addIdAndRoles(settings, hostname);
 }
 
 /** Files for Strimzi's image pass `zookeeper.connect` as an override of the sample config, which is now written for KRaft. */
@@ -42,7 +42,8 @@ function addDefaultListener(settings: Settings): void {
 }
 
 function addAdvertisedListener(settings: Settings): void {
-  const [bound, ...others] = endpointsOf(settings, 'listeners').filter(({ name }) => name !== 'CONTROLLER');
+  const controllers = ['CONTROLLER', ...listOf(settings, 'controller.listener.names')];
+  const [bound, ...others] = endpointsOf(settings, 'listeners').filter(({ name }) => !controllers.includes(name));
   if (settings.values.has('advertised.listeners') || bound?.name !== 'PLAINTEXT' || others.length > 0) return;
   const [host, port] = [settings.take('advertised.host.name'), settings.take('advertised.port')];
   if (host === undefined && port === undefined) return;

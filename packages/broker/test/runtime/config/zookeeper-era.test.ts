@@ -8,6 +8,7 @@ import { givenSettings } from '../../../src/runtime/config/given-settings.ts';
 type Env = Record<string, string>;
 
 const voters = { KAFKA_CONTROLLER_QUORUM_VOTERS: '1@a:9192,2@b:9192,3@c:9192' };
+const noZooKeeper = { KAFKA_ZOOKEEPER_CONNECT: '' };
 const plaintext = { KAFKA_ADVERTISED_LISTENERS: 'PLAINTEXT://b:9092' };
 const sasl = {
   KAFKA_ADVERTISED_LISTENERS: 'PLAINTEXT://b:9092,SASL_PLAINTEXT://b:9093',
@@ -31,6 +32,10 @@ const listeners: readonly (readonly [Env, string])[] = [
   [{ KAFKA_ADVERTISED_HOST_NAME: 'kafka', ...plaintext }, ':9092 as b:9092'],
   [{ KAFKA_ZOOKEEPER_CONNECT: '', ALLOW_PLAINTEXT_LISTENER: 'yes' }, ':9092 as container:9092'],
   [{ KAFKA_ZOOKEEPER_CONNECT: '', ZOOKEEPER_CONNECT: 'zookeeper', ADVERTISED_HOST_NAME: 'kafka' }, ':9092 as kafka:9092'],
+  [{ ...noZooKeeper, KAFKA_ADVERTISED_HOST_NAME: 'kafka' }, ':9092 as kafka:9092'],
+  [{ ...noZooKeeper, KAFKA_ADVERTISED_PORT: '29092' }, ':9092 as localhost:29092'],
+  [{ ...noZooKeeper, KAFKA_ADVERTISED_HOST_NAME: 'kafka', KAFKA_LISTENERS: 'PLAINTEXT://:9095' }, ':9095 as kafka:9095'],
+  [{ ...noZooKeeper, KAFKA_ADVERTISED_HOST_NAME: 'kafka', ...plaintext }, ':9092 as b:9092'],
   [{ JACKDAW_IMAGE: '' }, 'localhost:9092 as localhost:9092'],
 ];
 
