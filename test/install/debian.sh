@@ -7,7 +7,8 @@ cd "$(dirname "$0")/../.."
 skip() { echo "SKIPPED: $1" && exit 77; }
 [[ $(id -u) == 0 ]] || skip 'creating a Debian chroot requires root'
 command -v dpkg-deb >/dev/null || skip 'dpkg-deb is not installed'
-command -v debootstrap >/dev/null || apt-get install -y -qq debootstrap >/dev/null 2>&1 || skip 'cannot install debootstrap'
+command -v debootstrap >/dev/null || { apt-get update -qq && apt-get install -y -qq debootstrap; } >/dev/null 2>&1 ||
+  skip 'cannot install debootstrap'
 
 work=$(mktemp -d)
 broker=

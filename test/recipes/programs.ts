@@ -8,7 +8,9 @@ import { install } from '../clients/matrix/run-program.ts';
 /** Unpacks the system's Debian packages into a directory, and returns it. The versions are those of the distribution. */
 export function unpackDebian(packages: readonly [string, ...string[]]): Promise<string> {
   return cached(`debian/${cacheKey(packages)}`, async (directory) => {
-    await install(packages[0], ['apt-get', 'download', ...packages], directory);
+    const download = (): Promise<unknown> => install(packages[0], ['apt-get', 'download', ...packages], directory);
+    // A new machine has no package lists, or lists that name versions which the mirror has since dropped.
+    await download().catch(() => install(packages[0], ['apt-get', 'update', '-qq']).then(download));
     for (const file of readdirSync(directory)) {
       await install(file, ['dpkg-deb', '--extract', file, '.'], directory);
       rmSync(join(directory, file));

@@ -1,6 +1,6 @@
 /**
- * The Python clients in the matrix. Each version runs on a contemporary Python, from PATH or pyenv, and has a separate package
- * directory.
+ * The Python clients in the matrix. Each version runs on a contemporary Python, from PATH, pyenv or conda-forge, and has a
+ * separate package directory.
  */
 import { spawnSync } from 'node:child_process';
 import { existsSync, readdirSync } from 'node:fs';
@@ -102,7 +102,7 @@ interface PackageSpec {
 
 async function installPackages({ name, version, driver, extras = [] }: PackageSpec): Promise<Command> {
   const pythonVersions = pythonsOf.get(`${name} ${version}`) ?? newPythons;
-  const { python, series } = findPython(pythonVersions);
+  const { python, series } = await findPython(pythonVersions);
   const what = `${name} ${version}`;
   const packages = await cached(`python/${name}-${version}-on-${series}`, (directory) =>
     install(what, [python, '-m', 'pip', 'install', '--quiet', '--target', directory, `${name}==${version}`, ...extras]),
@@ -111,12 +111,19 @@ async function installPackages({ name, version, driver, extras = [] }: PackageSp
   return { file: python, args: ['-W', 'ignore', join(driverSources, driver)], env, runtime: `Python ${series}` };
 }
 
-function findPython(pythonVersions: readonly string[]): { python: string; series: string } {
+async function findPython(pythonVersions: readonly string[]): Promise<{ python: string; series: string }> {
   for (const series of pythonVersions) {
     const python = [`python${series}`, ...fromPyenv(series)].find(isRunning);
     if (python !== undefined) return { python, series };
   }
-  throw new MissingProgramError(`no Python ${pythonVersions.join(' or ')}`, 'have one in PATH, or install one with pyenv');
+  const [series] = pythonVersions;
+  if (series === undefined || spawnSync('micromamba', ['--version']).status !== 0)
+    throw new MissingProgramError(`no Python ${pythonVersions.join(' or ')}`, 'have one in PATH, or install micromamba');
+  const directory = await cached(`python/python-${series}`, (into) => {
+    const packages = ['-c', 'conda-forge', `python=${series}`, 'pip'];
+    return install(`Python ${series}`, ['micromamba', 'create', '-y', '-q', '-p', join(into, 'prefix'), ...packages]);
+  });
+  return { python: join(directory, 'prefix/bin/python'), series };
 }
 
 /** Checks the exit code, because a pyenv shim exists even if its Python version is not selected. */
