@@ -6,7 +6,15 @@ import { isBuiltin } from 'node:module';
 import { posix } from 'node:path';
 import type { Import, ParsedFile } from './syntax.ts';
 import { root, type TextFile, type Violation } from './source-tree.ts';
-import { packageEdges, programs, purePackages, subpathExports, testOnlyEdges, thirdPartyEdges } from './tables.ts';
+import {
+  clientEntryPoints,
+  packageEdges,
+  programs,
+  purePackages,
+  subpathExports,
+  testOnlyEdges,
+  thirdPartyEdges,
+} from './tables.ts';
 
 const scope = '@jackdaw/';
 
@@ -39,6 +47,10 @@ function edgeFault(file: ParsedFile, specifier: string): string | null {
   }
   if (name !== specifier && !subpathExports.has(specifier)) return `${specifier}: only what a package exports at its top`;
   const sibling = name.slice(scope.length);
+  const entryPoints = [...clientEntryPoints].find(([folder]) => file.path.startsWith(folder))?.[1];
+  if (sibling === 'client' && entryPoints !== undefined && !entryPoints.includes(specifier)) {
+    return `${specifier}: this folder may import only ${entryPoints.join(' and ')}; move the definition to a lower package`;
+  }
   const allowed = [...(packageEdges.get(file.package) ?? []), ...(isTest ? (testOnlyEdges.get(file.package) ?? []) : [])];
   return allowed.includes(sibling) ? null : `${file.package} → ${sibling}: not an edge of the architecture`;
 }

@@ -60,6 +60,19 @@ test('forbidden imports between packages are detected', () => {
   assert.equal(graph.forbiddenEdges(importing('../../base/src/a.ts', 'packages/raft/src/a.ts')).length, 1);
 });
 
+test("the broker's runtime and core may import only some entry points of the client", () => {
+  const isAllowed = (folder: string, name: string): boolean =>
+    graph.forbiddenEdges(file(`import type { A } from '${name}';`, `packages/broker/src/${folder}/a.ts`)).length === 0;
+  for (const folder of ['runtime/platform', 'core/security']) {
+    assert.equal(isAllowed(folder, '@jackdaw/client'), false);
+    assert.equal(isAllowed(folder, '@jackdaw/client/drain'), false);
+    assert.equal(isAllowed(folder, '@jackdaw/client/security'), true);
+  }
+  assert.equal(isAllowed('runtime/platform', '@jackdaw/client/platform'), true);
+  assert.equal(isAllowed('core/net', '@jackdaw/client/platform'), false);
+  assert.equal(isAllowed('features/mirror', '@jackdaw/client'), true);
+});
+
 test('source files that only tests import are reported as dead', () => {
   const tree = [
     file("import './b.ts';", 'packages/raft/src/index.ts'),

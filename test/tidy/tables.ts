@@ -196,9 +196,19 @@ export const subpathExports: ReadonlyMap<string, string> = new Map([
   ['@jackdaw/client/drain', 'only the planner of drains needs the metadata package'],
   ['@jackdaw/client/expression', 'the CEL library is slow to load, and only searches with an expression need it'],
   ['@jackdaw/client/openid', 'only single sign-on needs the OpenID Connect library'],
+  ['@jackdaw/client/platform', 'the broker connects to other clusters with the same sockets, whose types need node:tls'],
   ['@jackdaw/client/security', 'the broker needs JAAS, SCRAM and config providers, and not the client'],
   ['@jackdaw/log/system-files', 'commands for development clusters and tests need these few functions without the whole log'],
   ['@jackdaw/queue/writer', 'the gateway adds jobs with code that must stay out of the public index'],
+]);
+
+/**
+ * The broker's lower folders, and the only entry points of `client` that each may import. A definition that they share with
+ * clients belongs in `protocol`, `metadata` or `base`.
+ */
+export const clientEntryPoints: ReadonlyMap<string, readonly string[]> = new Map([
+  ['packages/broker/src/runtime/', ['@jackdaw/client/security', '@jackdaw/client/platform']],
+  ['packages/broker/src/core/', ['@jackdaw/client/security', '@jackdaw/client/openid']],
 ]);
 
 /** For each package, the sibling packages that only its tests may import. */

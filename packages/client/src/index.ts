@@ -5,7 +5,23 @@
  * Start with `Cluster.connect`. The admin functions, `Producer`, `Consumer`, `GroupConsumer` and `ShareConsumer` all take a
  * cluster.
  */
-export { apis } from '@jackdaw/protocol';
+export {
+  apis,
+  auditOutcomes,
+  jobHeaders,
+  jobPolicyOf,
+  maxJobAttempts,
+  maxJobTimeoutMs,
+  queueNames,
+  redriveLogOf,
+  releaseSettingsOf,
+  type AuditChange,
+  type AuditEvent,
+  type AuditOutcome,
+  type DiskStall,
+  type JobPolicy,
+  type QueueNames,
+} from '@jackdaw/protocol';
 export { BatchReader, type RecordContents } from './batch-reader.ts';
 export { Cluster, type CoordinatorKind, type NodeCallOptions, type RetryOptions } from './cluster.ts';
 export { Connection, type CallOptions, type VersionRange } from './connection.ts';
@@ -155,7 +171,7 @@ export {
   type UsageCoverage,
 } from './admin/topic-usage.ts';
 export { findingText, type FindingKind, type HealthFinding } from './health/finding.ts';
-export { withHungDisk, type DiskStall } from './health/hung-disks.ts';
+export { withHungDisk } from './health/hung-disks.ts';
 export { assessHealth, directoriesOf, unknownFacts, type HealthFacts } from './health/rules.ts';
 export { countPartition, noPartitionProblems, type PartitionProblems } from './health/partition-problems.ts';
 export { keptPartitionsText, sickBrokerRemedy, sickBrokerText } from './health/sick-broker-text.ts';
@@ -320,7 +336,6 @@ export {
 } from './admin/transactions.ts';
 export { Producer } from './producer.ts';
 export { withSender } from './record-sender.ts';
-export { queueNames, type QueueNames } from './queue-names.ts';
 export { createQueue, describeQueueSupport, type InspectedQueue, type QueueResource } from './queues/create-queue.ts';
 export { parseQueueOptions, toCount, toDurationMs, toFlag } from './queues/parse-options.ts';
 export { CancellationResults } from './queues/cancellation-results.ts';
@@ -364,7 +379,7 @@ export { maxAssignmentElements, readAssignment } from './group-protocol.ts';
 export { GroupConsumer } from './group-consumer.ts';
 export { ShareConsumer, type AcknowledgementFailure } from './share-consumer.ts';
 export { findTopic } from './admin/find-topic.ts';
-export { redriveLogConfigs, redriveLogOf } from './redrive/redrive-log-topic.ts';
+export { redriveLogConfigs } from './redrive/redrive-log-topic.ts';
 export { DeadLetterTopic, type DeadLetterRange } from './redrive/dead-letter-topic.ts';
 export { listDeadLetters, type ListedDeadLetter } from './redrive/list-dead-letters.ts';
 export {
@@ -398,7 +413,6 @@ export {
   type LockUpdate,
   type PartitionLockUpdates,
 } from './share-locks.ts';
-export { jobHeaders, jobPolicyOf, maxJobAttempts, maxJobTimeoutMs, releaseSettingsOf, type JobPolicy } from './job-policy.ts';
 export { ShareFetchLoop, type ShareLeader } from './share-fetch-loop.ts';
 export { ShareMembership } from './share-membership.ts';
 export {
@@ -409,13 +423,6 @@ export {
   type ShareFetchResult,
   type SharedRecord,
 } from './share-session.ts';
-export {
-  auditOutcomes,
-  searchAuditTrail,
-  type AuditChange,
-  type AuditEvent,
-  type AuditOutcome,
-  type AuditQuery,
-} from './admin/audit.ts';
+export { searchAuditTrail, type AuditQuery } from './admin/audit.ts';
 export { ResponseDiscardedError, type CallGate } from './call-gate.ts';
 export { describeBackup, type BackupStatus } from './admin/backup.ts';

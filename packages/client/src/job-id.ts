@@ -1,5 +1,5 @@
 /** Derives the id that workers see, which is the same for every attempt and redrive of a job. */
-import { jobHeaders } from './job-policy.ts';
+import { jobHeaders } from '@jackdaw/protocol';
 import type { ConsumedRecord } from './records.ts';
 
 /** The broker adds this header to each occurrence of a repeating record. It has the planned time in Unix milliseconds. */

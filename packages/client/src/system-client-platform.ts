@@ -1,5 +1,6 @@
 /**
- * The client's real platform: Node.js timers and clocks, `Math.random`, and TCP and TLS sockets.
+ * The client's real platform: Node.js timers and clocks, `Math.random`, and TCP and TLS sockets. This file is also the entry
+ * point `@jackdaw/client/platform`.
  *
  * It contains no logic, so the simulator tests the same client code that runs in production. Its timers keep the process alive
  * while a call is pending.
@@ -10,6 +11,8 @@ import { connect as connectTls } from 'node:tls';
 import type { Timer } from '@jackdaw/base';
 import type { Address, ClientPlatform, ConnectOptions } from './platform.ts';
 import { realTime } from './real-time.ts';
+
+export type { ClientPlatform };
 
 export const systemClientPlatform: ClientPlatform = {
   clock: { monotonicMs: realTime.monotonicMs, wallMs: realTime.wallMs },

@@ -66,3 +66,5 @@ export {
   type QueueKind,
   type QueueNames,
 } from './queues.ts';
+export { jobHeaders, jobPolicyOf, maxJobAttempts, maxJobTimeoutMs, releaseSettingsOf, type JobPolicy } from './job-policy.ts';
+export { auditOutcomes, type AuditChange, type AuditEvent, type AuditOutcome } from './audit-event.ts';

@@ -1,49 +1,12 @@
-/** The format of audit events, and a search of the audit topic from its newest event backward. */
+/** Searches the audit topic from its newest event backward. */
 import { utf8Decode } from '@jackdaw/base';
-import { auditTopic, ErrorCode } from '@jackdaw/protocol';
+import { auditTopic, ErrorCode, type AuditEvent } from '@jackdaw/protocol';
 import type { Cluster } from '../cluster.ts';
 import { KafkaError } from '../errors.ts';
 import { PageReader, type PageReaderOptions, type PageRecord } from '../redrive/page-reader.ts';
 import { concernsResource } from './audit-resources.ts';
 import { findTopic } from './find-topic.ts';
 import { listOffsets } from './offsets.ts';
-
-/** `denied`: not authenticated or not authorized. `unknown`: the change may have been applied, as after a timeout. */
-export type AuditOutcome = 'success' | 'denied' | 'failed' | 'unknown';
-
-/** A null value means "not set". `old` is absent if the broker does not know it, or if `new` only describes the request. */
-export interface AuditChange {
-  readonly name: string;
-  readonly old?: string | null | undefined;
-  readonly new: string | null;
-}
-
-export interface AuditEvent {
-  /** In ISO 8601 format. */
-  readonly time: string;
-  readonly nodeId: number;
-  /** Identifies the broker's process, which numbers its events from 1 without gaps. */
-  readonly incarnationId: string;
-  readonly sequence: number;
-  /** For a denied login, this is the name that the client claimed, or null. */
-  readonly principal: string | null;
-  /** The `sub` claim of the user's access token, or null if there is none. Absent in events from before 0.7.0. */
-  readonly tokenSubject?: string | null;
-  /** The user's groups, such as `Group:sales`, whose permissions allowed the request. Absent in events from before 0.7.0. */
-  readonly grantingGroups?: readonly string[];
-  readonly address: string | null;
-  /** A listener's name, or a component such as `console`. */
-  readonly via: string | null;
-  readonly clientId: string | null;
-  readonly action: string;
-  readonly resourceType: string;
-  readonly resource: string;
-  readonly changes: readonly AuditChange[];
-  readonly outcome: AuditOutcome;
-  readonly error: string | null;
-  /** The number of occurrences that this event stands for. */
-  readonly count: number;
-}
 
 export interface AuditQuery {
   /** A principal, a user's name, a token's subject as `sub:VALUE`, or a granting group as `Group:NAME`. */
@@ -73,8 +36,6 @@ export interface AuditSearchOptions extends Pick<PageReaderOptions, 'beforePage'
   readonly maxScannedEvents?: number;
   readonly maxResultBytes?: number;
 }
-
-export const auditOutcomes: readonly AuditOutcome[] = ['success', 'denied', 'failed', 'unknown'];
 
 const partition = { topic: auditTopic, partition: 0 };
 const windowRecords = 500;

@@ -2,9 +2,9 @@
  * Plans and applies a reset of a group's offsets. The target is resolved to an offset in each partition, and clamped to the
  * log's range.
  */
+import { queueNames } from '@jackdaw/protocol';
 import type { Cluster } from '../cluster.ts';
 import { maxAssignmentElements } from '../group-protocol.ts';
-import { queueNames } from '../queue-names.ts';
 import { findQueues } from '../queues/find-queues.ts';
 import { partitionKey, type TopicPartition } from '../records.ts';
 import type { GroupMember } from './group-description.ts';

@@ -1,14 +1,9 @@
 /** Tells a hung disk from a busy one, from a broker's reports of how long its disks have made no progress. */
 import type { Clock, Timers } from '@jackdaw/base';
 import { hungDiskMs } from '@jackdaw/metadata';
+import type { DiskStall } from '@jackdaw/protocol';
 import { sleepUnlessAborted } from '../sleep.ts';
 import type { SickBroker } from '../admin/sick-brokers.ts';
-
-export interface DiskStall {
-  /** Empty if nothing is pending, or if the user may not see the path. */
-  readonly stalledDirectory: string;
-  readonly stalledMs: number;
-}
 
 const firstPollDelayMs = 20;
 const maxPollDelayMs = 250;

@@ -8,11 +8,11 @@
  */
 import { maxOf, type Clock, type Timers } from '@jackdaw/base';
 import { jackdawLevels, jackdawVersionFeature } from '@jackdaw/metadata';
-import type { DescribeHealthResponse } from '@jackdaw/protocol';
+import type { DescribeHealthResponse, DiskStall } from '@jackdaw/protocol';
 import type { DescribedBroker, QuorumDescription } from '../admin/cluster-info.ts';
 import type { SickBroker } from '../admin/sick-brokers.ts';
 import { sleepUnlessAborted } from '../sleep.ts';
-import { findHungDisk, type DiskStall } from './hung-disks.ts';
+import { findHungDisk } from './hung-disks.ts';
 
 /** What a node says about itself. */
 export type NodeReport = Omit<DescribeHealthResponse, 'throttleTimeMs' | 'errorCode'>;

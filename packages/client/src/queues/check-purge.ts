@@ -1,10 +1,9 @@
 /** Stops a purge or a deletion before its first step if one of the queue's topics is protected. */
-import { apis, ErrorCode, purgeScopes, shareRecordActions } from '@jackdaw/protocol';
+import { apis, ErrorCode, purgeScopes, queueNames, shareRecordActions } from '@jackdaw/protocol';
 import { describeConfigs } from '../admin/configs.ts';
 import type { Cluster } from '../cluster.ts';
 import { expectSuccess, KafkaError } from '../errors.ts';
 import type { TopicMetadata } from '../metadata.ts';
-import { queueNames } from '../queue-names.ts';
 
 const protectedKey = 'jackdaw.protected';
 

@@ -3,7 +3,7 @@
  * is never altered, so running it again after a failure completes the queue.
  */
 import { errorMessageOf, expectDefined, formatAmount } from '@jackdaw/base';
-import { dedupWindowKey, ErrorCode } from '@jackdaw/protocol';
+import { dedupWindowKey, ErrorCode, queueNames } from '@jackdaw/protocol';
 import { alterConfigs, describeConfigs, type ConfigEntry, type ConfigResource } from '../admin/configs.ts';
 import { describeFeatures } from '../admin/features.ts';
 import { findTopic } from '../admin/find-topic.ts';
@@ -13,7 +13,6 @@ import { describeShareGroup } from '../admin/share-groups.ts';
 import { createTopics } from '../admin/topics.ts';
 import type { Cluster } from '../cluster.ts';
 import { KafkaError } from '../errors.ts';
-import { queueNames } from '../queue-names.ts';
 import { jobControlLevel, jobFeatureLevel } from '../share-locks.ts';
 import { sleepUnlessAborted } from '../sleep.ts';
 import { describeOptionConflict } from './option-conflicts.ts';

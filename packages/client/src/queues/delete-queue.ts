@@ -1,5 +1,5 @@
 /** Deletes a queue's topics and its group. The group's configs go last, so that a second call can finish after a failure. */
-import { ErrorCode } from '@jackdaw/protocol';
+import { ErrorCode, queueNames, redriveLogOf } from '@jackdaw/protocol';
 import { alterConfigs, describeConfigs } from '../admin/configs.ts';
 import { findTopic } from '../admin/find-topic.ts';
 import { deleteGroups } from '../admin/groups.ts';
@@ -8,8 +8,6 @@ import { describeShareGroup } from '../admin/share-groups.ts';
 import { deleteTopics } from '../admin/topics.ts';
 import type { Cluster } from '../cluster.ts';
 import { KafkaError, UnsupportedError } from '../errors.ts';
-import { queueNames } from '../queue-names.ts';
-import { redriveLogOf } from '../redrive/redrive-log-topic.ts';
 import { checkPurge, expectUnprotected } from './check-purge.ts';
 import { findQueues } from './find-queues.ts';
 import { QueueError, unknownQueue } from './queue-error.ts';

@@ -3,13 +3,12 @@
  * user's ACLs apply. The brokers keep no index of job ids, so a lookup scans the queue's topics.
  */
 import { grouped, pushAll } from '@jackdaw/base';
-import { apis, ErrorCode } from '@jackdaw/protocol';
+import { apis, ErrorCode, queueNames, type QueueNames } from '@jackdaw/protocol';
 import { findTopic } from '../admin/find-topic.ts';
 import { listOffsets } from '../admin/offsets.ts';
 import type { Cluster } from '../cluster.ts';
 import { expectSuccess, KafkaError, UnsupportedError } from '../errors.ts';
 import { maxDecompressedBytes } from '../fetched-batches.ts';
-import { queueNames, type QueueNames } from '../queue-names.ts';
 import { DeadLetterTopic } from '../redrive/dead-letter-topic.ts';
 import { allTopicIdsOf } from '../redrive/former-topics.ts';
 import { clampRanges, mergeRanges } from '../redrive/offset-ranges.ts';

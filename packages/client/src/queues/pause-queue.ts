@@ -1,8 +1,8 @@
 /** Pauses and resumes a queue, through a config of its share group. */
+import { queueNames } from '@jackdaw/protocol';
 import { alterConfigs } from '../admin/configs.ts';
 import { findTopic } from '../admin/find-topic.ts';
 import type { Cluster } from '../cluster.ts';
-import { queueNames } from '../queue-names.ts';
 import { supportsJobFeatures } from '../share-locks.ts';
 import { needsJobFeatures, unknownQueue } from './queue-error.ts';
 import { pausedKey } from './queue-plan.ts';

@@ -2,9 +2,8 @@
  * Works out the topics and the group config of a queue from the user's options, and compares them with what exists.
  */
 import { formatAmount } from '@jackdaw/base';
-import { deadLetterTopicKey, dedupUntilFinishedKey, dedupWindowKey } from '@jackdaw/protocol';
-import { queueNames } from '../queue-names.ts';
-import { redriveLogConfigs, redriveLogOf } from '../redrive/redrive-log-topic.ts';
+import { deadLetterTopicKey, dedupUntilFinishedKey, dedupWindowKey, queueNames, redriveLogOf } from '@jackdaw/protocol';
+import { redriveLogConfigs } from '../redrive/redrive-log-topic.ts';
 import { needsJobControl, needsJobFeatures, QueueError } from './queue-error.ts';
 
 /** The options of a new queue. Undefined means that the user did not set the option. A retention of -1 is unlimited. */

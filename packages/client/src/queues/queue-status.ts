@@ -1,7 +1,7 @@
 /**
  * Collects a queue's counts and its state. Each has its own source, so one that cannot be read leaves the others intact.
  */
-import { ErrorCode } from '@jackdaw/protocol';
+import { ErrorCode, queueNames, redriveLogOf } from '@jackdaw/protocol';
 import { describeConfigs } from '../admin/configs.ts';
 import { countSchedules, type ScheduleCounts } from '../admin/count-schedules.ts';
 import { findTopic } from '../admin/find-topic.ts';
@@ -13,10 +13,8 @@ import type { Cluster } from '../cluster.ts';
 import { ConnectionError, KafkaError, TimeoutError, UnsupportedError } from '../errors.ts';
 import { maxDecompressedBytes } from '../fetched-batches.ts';
 import type { TopicMetadata } from '../metadata.ts';
-import { queueNames } from '../queue-names.ts';
 import { DeadLetterTopic } from '../redrive/dead-letter-topic.ts';
 import type { PageReaderOptions } from '../redrive/page-reader.ts';
-import { redriveLogOf } from '../redrive/redrive-log-topic.ts';
 import type { QueueSupport } from './create-queue.ts';
 import { findQueues } from './find-queues.ts';
 import { unknownQueue } from './queue-error.ts';

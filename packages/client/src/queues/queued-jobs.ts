@@ -5,6 +5,7 @@ import {
   crc32c,
   dedupIdHeader,
   ErrorCode,
+  queueNames,
   shareRecordActions,
   shareRecordOutcomes,
   shareRecordStates,
@@ -14,7 +15,6 @@ import { listOffsets } from '../admin/offsets.ts';
 import type { Cluster } from '../cluster.ts';
 import { expectSuccess, KafkaError } from '../errors.ts';
 import type { TopicMetadata } from '../metadata.ts';
-import { queueNames } from '../queue-names.ts';
 import { rangeAt, type OffsetRange } from '../redrive/offset-ranges.ts';
 import type { PageRecord, RecordFilter } from '../redrive/page-reader.ts';
 import { filterOf, offsetsToSearch, partitionsToSearch, readRanges, toJob } from './job-store.ts';

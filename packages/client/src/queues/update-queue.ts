@@ -1,10 +1,9 @@
 /** Changes the settings of a queue. The brokers validate all changes before the first is applied. */
 import { errorMessageOf } from '@jackdaw/base';
-import { deadLetterTopicKey, dedupWindowKey } from '@jackdaw/protocol';
+import { deadLetterTopicKey, dedupWindowKey, queueNames } from '@jackdaw/protocol';
 import { alterConfigs } from '../admin/configs.ts';
 import { findTopic } from '../admin/find-topic.ts';
 import type { Cluster } from '../cluster.ts';
-import { queueNames } from '../queue-names.ts';
 import { checkBackoff, expectDone, inspectQueue, isConfig, type QueueResource } from './create-queue.ts';
 import { findQueues } from './find-queues.ts';
 import { QueueError, unknownQueue } from './queue-error.ts';

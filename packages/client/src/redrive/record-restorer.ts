@@ -5,12 +5,11 @@
  * A share group's record returns to its partition. A retry topic's goes to `jackdaw.retry.to` and a schedule topic's to
  * `deliver-to`, both without a further delay.
  */
-import { apis } from '@jackdaw/protocol';
+import { apis, queueNames } from '@jackdaw/protocol';
 import { describeConfigs } from '../admin/configs.ts';
 import { findTopic } from '../admin/find-topic.ts';
 import { expectSuccess, KafkaError } from '../errors.ts';
 import type { TopicMetadata } from '../metadata.ts';
-import { queueNames } from '../queue-names.ts';
 import { partitionKey, type ProducerRecord } from '../records.ts';
 import { supportsJobControl } from '../share-locks.ts';
 import { headersToRedrive, headerText, isTopicName, redrivenIdHeaders, type DeadLetter } from './dead-letter.ts';

@@ -7,7 +7,7 @@
  * undo each other's entries. A topic that a mirror has promoted also has the entries of the topic that it was copied from.
  */
 import { utf8Decode } from '@jackdaw/base';
-import { ErrorCode } from '@jackdaw/protocol';
+import { ErrorCode, redriveLogOf } from '@jackdaw/protocol';
 import { findTopic } from '../admin/find-topic.ts';
 import { listOffsets } from '../admin/offsets.ts';
 import { createTopics } from '../admin/topics.ts';
@@ -18,7 +18,7 @@ import type { ProducerRecord } from '../records.ts';
 import { formerTopicsOf, type FormerTopic } from './former-topics.ts';
 import { clampRanges, countOffsets, mergeRanges, rangeAt, subtractRanges, type OffsetRange } from './offset-ranges.ts';
 import type { PageReader } from './page-reader.ts';
-import { redriveLogConfigs, redriveLogOf } from './redrive-log-topic.ts';
+import { redriveLogConfigs } from './redrive-log-topic.ts';
 
 /**
  * The most offset ranges in one partition's entry of the redrive log. It keeps the entry well below the default maximum record

@@ -80,3 +80,10 @@ export type DescribeClusterResponse = Body<typeof describeClusterResponse>;
 export type DescribeClusterResponseDraft = Draft<typeof describeClusterResponse>;
 
 export const describeClusterApi = api({ name: 'DescribeCluster', key: 60 }, [describeClusterRequest, describeClusterResponse]);
+
+/** The log directory whose pending operations have made no progress for the longest time. */
+export interface DiskStall {
+  /** Empty if nothing is pending, or if the user may not see the path. */
+  readonly stalledDirectory: string;
+  readonly stalledMs: number;
+}

@@ -1,5 +1,5 @@
 /** What a component reports to the audit trail, which adds the time and the sequence number. */
-import type { AuditChange, AuditOutcome } from '@jackdaw/client';
+import type { AuditChange, AuditOutcome } from '@jackdaw/protocol';
 import { applicationOf } from './link-application.ts';
 import { principalText, type Principal } from './principal.ts';
 

@@ -3,7 +3,7 @@
  * All methods are synchronous, so a request never waits for that topic.
  */
 import type { Clock, Timers } from '@jackdaw/base';
-import type { AuditChange, AuditEvent } from '@jackdaw/client';
+import type { AuditChange, AuditEvent } from '@jackdaw/protocol';
 import { clientText, maxLoggedLength, type Logger } from '../../runtime/logging/logger.ts';
 import { AuditAggregator, type DistinctLimits } from './audit-aggregator.ts';
 import type { AuditActor, AuditEntry } from './audit-entry.ts';

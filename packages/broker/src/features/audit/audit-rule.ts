@@ -1,8 +1,7 @@
 /** An audit rule describes what the requests of one API change, and finds each item's result in the response. */
 import type { EventLoop } from '@jackdaw/base';
-import type { AuditChange } from '@jackdaw/client';
 import type { MetadataImage, MetadataRecord } from '@jackdaw/metadata';
-import type { Api } from '@jackdaw/protocol';
+import type { Api, AuditChange } from '@jackdaw/protocol';
 import type { GroupService } from '../../core/groups/group-service.ts';
 import type { ControllerClient } from '../../core/quorum/controller-client.ts';
 import type { MetadataCursor } from '../../core/quorum/metadata-state.ts';

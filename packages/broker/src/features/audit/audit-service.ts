@@ -5,9 +5,8 @@
  * While the topic is unavailable, events wait in a bounded queue. Those that do not fit are counted, and remain in the log.
  */
 import { errorMessageOf, rethrowIfAssertion, utf8Encode, type Clock, type Timers } from '@jackdaw/base';
-import { redriveLogOf } from '@jackdaw/client';
 import type { TopicConfig } from '@jackdaw/metadata';
-import { auditTopic, ErrorCode } from '@jackdaw/protocol';
+import { auditTopic, ErrorCode, redriveLogOf } from '@jackdaw/protocol';
 import {
   accepted,
   rejected,

@@ -5,8 +5,7 @@
  * the authorizer cannot, because it does not see outcomes or every resource that a super user changes.
  */
 import { Slices } from '@jackdaw/base';
-import type { AuditChange, AuditOutcome } from '@jackdaw/client';
-import { apiDefinitions, ErrorCode, errorName } from '@jackdaw/protocol';
+import { apiDefinitions, ErrorCode, errorName, type AuditChange, type AuditOutcome } from '@jackdaw/protocol';
 import type { ControllerClient } from '../../core/quorum/controller-client.ts';
 import { ControllerError } from '../../core/quorum/controller-driver.ts';
 import type { MetadataCursor } from '../../core/quorum/metadata-state.ts';

@@ -1,5 +1,4 @@
 /** Audit rules for config changes. */
-import type { AuditChange } from '@jackdaw/client';
 import {
   brokerKeyNamed,
   configKeyFor,
@@ -8,7 +7,7 @@ import {
   replacingChanges,
   type MetadataRecord,
 } from '@jackdaw/metadata';
-import { apis, type AlterConfigsResponseDraft } from '@jackdaw/protocol';
+import { apis, type AlterConfigsResponseDraft, type AuditChange } from '@jackdaw/protocol';
 import { auditRule, change, hidden, item, type AuditItem, type ItemResult } from './audit-rule.ts';
 
 interface Resource {

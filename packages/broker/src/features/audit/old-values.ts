@@ -2,7 +2,7 @@
  * Corrects the old values that a rule read before its request was forwarded. This broker's metadata may have lagged, or another
  * request may have reached the controller first.
  */
-import type { AuditChange } from '@jackdaw/client';
+import type { AuditChange } from '@jackdaw/protocol';
 import type { MetadataCursor } from '../../core/quorum/metadata-state.ts';
 import type { AuditItem, AuditRule } from './audit-rule.ts';
 

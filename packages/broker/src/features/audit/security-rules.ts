@@ -1,8 +1,15 @@
 /** Audit rules for ACLs, users, quotas and delegation tokens. Salts, keys and HMACs are never copied. */
 import { timingSafeEqual } from 'node:crypto';
-import type { AuditChange } from '@jackdaw/client';
 import { quotaEntityKey, scramMechanisms, type AclBinding, type MetadataImage } from '@jackdaw/metadata';
-import { AclOperation, AclPattern, AclPermission, apis, ErrorCode, userImportOutcomes } from '@jackdaw/protocol';
+import {
+  AclOperation,
+  AclPattern,
+  AclPermission,
+  apis,
+  ErrorCode,
+  userImportOutcomes,
+  type AuditChange,
+} from '@jackdaw/protocol';
 import { nameIn, resourceTypeName } from '../../core/security/audit-log.ts';
 import { auditRule, change, detail, hidden, item, type AuditItem, type AuditRule } from './audit-rule.ts';
 

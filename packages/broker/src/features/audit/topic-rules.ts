@@ -1,7 +1,6 @@
 /** Audit rules for changes to topics, their partitions and their records. */
-import type { AuditChange } from '@jackdaw/client';
 import { configResourceTypes } from '@jackdaw/metadata';
-import { apis, clusterResourceName, mirrorActions, scheduledRecordActions, zeroUuid } from '@jackdaw/protocol';
+import { apis, clusterResourceName, mirrorActions, scheduledRecordActions, zeroUuid, type AuditChange } from '@jackdaw/protocol';
 import { nameIn } from '../../core/security/audit-log.ts';
 import { auditRule, change, detail, item, partitionName, partitionResults, type AuditItem } from './audit-rule.ts';
 import { configChange } from './config-rules.ts';

@@ -1,8 +1,8 @@
 /**
  * Resolves the target of due records. The checks that were made when they were produced are repeated at delivery time.
  */
-import { queueNames } from '@jackdaw/client';
 import { configResourceTypes, isAuditTopic, isInternalTopic, supportsJobControl } from '@jackdaw/metadata';
+import { queueNames } from '@jackdaw/protocol';
 import { toDeadLetters, type RouteName, type ScheduledQueue } from '@jackdaw/schedule';
 import { resolveDeadLetterPartition } from '../delivery/dead-letter-target.ts';
 import type { ScheduleLeaderOptions, SchedulingBroker } from './scheduling-broker.ts';

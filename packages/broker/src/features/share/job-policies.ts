@@ -3,8 +3,7 @@
  * the leader reads them only after a crash, a lock timeout or a release by one of Kafka's share consumers.
  */
 import type { Offset } from '@jackdaw/base';
-import { jobPolicyOf, releaseSettingsOf } from '@jackdaw/client';
-import { isError, readHeaders, RecordCursor } from '@jackdaw/protocol';
+import { isError, jobPolicyOf, readHeaders, RecordCursor, releaseSettingsOf } from '@jackdaw/protocol';
 import { acknowledgeType, indexFrom, logBatches } from '@jackdaw/share';
 import type { Acknowledgement, OffsetRange, RecordStatuses } from '@jackdaw/share';
 import { readBothTiers } from '../../core/fetch/both-tiers.ts';

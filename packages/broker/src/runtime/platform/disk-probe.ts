@@ -1,6 +1,6 @@
 /** Finds a stalled disk for health checks. An idle disk shows no symptom, so a check first gives it an fsync to do. */
 import type { Clock } from '@jackdaw/base';
-import type { DiskStall } from '@jackdaw/client';
+import type { DiskStall } from '@jackdaw/protocol';
 import type { DiskMonitor } from './disk-monitor.ts';
 
 /** Limits the fsyncs that clients can cause, because a health check needs no authorization. */

@@ -6,7 +6,7 @@
  * sockets, grpc-js and LevelDB.
  */
 import type { Clock, Randomness, Scheduler } from '@jackdaw/base';
-import type { ClientPlatform } from '@jackdaw/client';
+import type { ClientPlatform } from '@jackdaw/client/platform';
 import type { ValidationWorker, ValidationWorkerListener } from '@jackdaw/codecs';
 import type { DamagedFile, Fs, Processes } from '@jackdaw/log';
 import type { DecompressionCost } from '@jackdaw/protocol';

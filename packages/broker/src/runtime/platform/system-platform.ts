@@ -6,7 +6,7 @@ import type { Socket } from 'node:net';
 import { availableParallelism } from 'node:os';
 import { getHeapStatistics } from 'node:v8';
 import type { Randomness } from '@jackdaw/base';
-import { systemClientPlatform } from '@jackdaw/client';
+import { systemClientPlatform } from '@jackdaw/client/platform';
 import { decompressGzipAsync } from '@jackdaw/codecs';
 import { SendProgress } from '@jackdaw/http';
 import { NodeFs, systemProcesses } from '@jackdaw/log';

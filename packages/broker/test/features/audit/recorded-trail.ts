@@ -1,5 +1,5 @@
 /** An audit trail on manual timers, with the lines that it logs. */
-import type { AuditEvent } from '@jackdaw/client';
+import type { AuditEvent } from '@jackdaw/protocol';
 import { AuditTrail } from '../../../src/core/security/audit-trail.ts';
 import { createLogger } from '../../../src/runtime/logging/logger.ts';
 import { Loggers } from '../../../src/runtime/logging/loggers.ts';

@@ -1,6 +1,5 @@
 /** A job's own attempts, backoff and timeout, which travel in its headers. */
 import { exponentialBackoffMs } from '@jackdaw/base';
-import type { LockUpdate } from './share-locks.ts';
 
 /** The headers of a job that workers interpret. The values of all but `id` are decimal numbers. */
 export const jobHeaders = {
@@ -23,6 +22,12 @@ export interface JobPolicy {
   readonly backoffMs: number | undefined;
   readonly maxBackoffMs: number | undefined;
   readonly timeoutMs: number | undefined;
+}
+
+/** Replaces the group's backoff and delivery count limit for one release. */
+interface ReleaseSettings {
+  readonly releaseDelayMs?: number | undefined;
+  readonly deliveryCountLimit?: number | undefined;
 }
 
 interface Header {
@@ -52,7 +57,7 @@ export function jobPolicyOf(headers: readonly Header[]): JobPolicy {
 }
 
 /** Returns the settings with which to release a job after this attempt has failed. */
-export function releaseSettingsOf(policy: JobPolicy, attempt: number): Pick<LockUpdate, 'releaseDelayMs' | 'deliveryCountLimit'> {
+export function releaseSettingsOf(policy: JobPolicy, attempt: number): ReleaseSettings {
   const { attempts, backoffMs, maxBackoffMs = Number.MAX_SAFE_INTEGER } = policy;
   const releaseDelayMs = backoffMs && exponentialBackoffMs(backoffMs, Math.max(backoffMs, maxBackoffMs), attempt - 1);
   return { releaseDelayMs, deliveryCountLimit: attempts };
