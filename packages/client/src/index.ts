@@ -171,7 +171,8 @@ export {
   type UsageCoverage,
 } from './admin/topic-usage.ts';
 export { findingText, type FindingKind, type HealthFinding } from './health/finding.ts';
-export { withHungDisk } from './health/hung-disks.ts';
+export { hungDiskMs } from '@jackdaw/metadata';
+export { findHungDisk, withHungDisk } from './health/hung-disks.ts';
 export { assessHealth, directoriesOf, unknownFacts, type HealthFacts } from './health/rules.ts';
 export { countPartition, noPartitionProblems, type PartitionProblems } from './health/partition-problems.ts';
 export { keptPartitionsText, sickBrokerRemedy, sickBrokerText } from './health/sick-broker-text.ts';
