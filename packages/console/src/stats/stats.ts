@@ -19,7 +19,7 @@ export interface BrokerStats {
   readonly recordsIn: number;
   /** The total size of all logs, including follower replicas. */
   readonly bytes: number;
-  /** The p99 latency, or −1 if there were too few samples. */
+  /** The p99 latency, or −1 if there were no requests. */
   readonly produceMs: number;
   readonly fetchMs: number;
   readonly topics: readonly TopicStats[];
@@ -152,7 +152,7 @@ export interface HistoryStats {
   readonly bytesOut: number;
   readonly recordsIn: number;
   readonly requests: number;
-  /** The p99 latency, or −1 if there were too few samples. */
+  /** The p99 latency, or −1 if there were no requests. */
   readonly produceMs: number;
   readonly fetchMs: number;
 }

@@ -1,6 +1,6 @@
 /**
- * Tracks the p99 latency of the last few seconds, precisely enough to detect a 10 % change. It is used to slow down
- * reassignments. `LatencyHistogram`, in contrast, counts since startup in coarse buckets for dashboards.
+ * Tracks the p99 latency of the last few seconds, precisely enough to detect a 10 % change. It paces reassignments, and the
+ * console shows it. `LatencyHistogram`, in contrast, counts since startup in coarse buckets for dashboards.
  */
 import type { Clock } from '@jackdaw/base';
 import type { MeasuredLatency } from '@jackdaw/replication';
@@ -11,8 +11,8 @@ const bucketRatio = Math.log(1.05);
 const bucketCount = 288;
 /** Two windows alternate, so that a result covers the last 5 to 10 s. */
 const windowMs = 5_000;
-/** With fewer samples, the p99 is just noise. */
-const minSamples = 200;
+/** With fewer samples, the p99 is too noisy to pace reassignments by. */
+const minPacingSamples = 200;
 /** The half-width of the confidence interval, in standard deviations of the number of slower requests. */
 const deviations = 3;
 
@@ -38,8 +38,13 @@ export class RecentLatency {
     return this.p99()?.ms ?? null;
   }
 
+  /** Returns the p99 of however many requests there were, or null if there were none. Below 100, that is the slowest one. */
+  observedP99Ms(): number | null {
+    return this.p99(1)?.ms ?? null;
+  }
+
   /** Returns the p99 with its confidence interval, or null with too few samples. */
-  p99(): MeasuredLatency | null {
+  p99(minSamples = minPacingSamples): MeasuredLatency | null {
     this.#turn();
     const countOf = (bucket: number): number => (this.#last[bucket] ?? 0) + (this.#current[bucket] ?? 0);
     let total = 0;

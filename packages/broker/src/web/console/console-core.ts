@@ -205,8 +205,8 @@ export class ConsoleCore {
     const { services, requests, platform } = this.#options;
     this.#history.add(platform.clock.wallMs(), {
       ...countersOf(services, requests),
-      produceMs: requests.produce.p99Ms() ?? -1,
-      fetchMs: requests.fetch.p99Ms() ?? -1,
+      produceMs: requests.produce.observedP99Ms() ?? -1,
+      fetchMs: requests.fetch.observedP99Ms() ?? -1,
       topics: topicCounters(services),
     });
   }

@@ -40,3 +40,17 @@ test('p99 lies within its confidence interval for any input', () => {
 test('p99 is null when there are too few samples', () => {
   assert.equal(measured([5, 6, 7]), null);
 });
+
+test('the observed p99 is known at any request rate, and is null once the requests stop', () => {
+  for (const perSecond of [1, 13, 40]) {
+    let nowMs = 0;
+    const latency = new RecentLatency({ monotonicMs: () => nowMs, wallMs: () => nowMs });
+    for (; nowMs < 30_000; nowMs += 1_000 / perSecond) {
+      latency.observe(8);
+      const ms = latency.observedP99Ms() ?? 0;
+      assert.ok(ms >= 8 && ms < 8 * tolerance, `${ms} ms after ${nowMs} ms at ${perSecond} requests/s`);
+    }
+    nowMs += 15_000;
+    assert.equal(latency.observedP99Ms(), null);
+  }
+});
