@@ -123,7 +123,7 @@ test('a sidelined broker is one incident that names its disk, and a relapse is a
   ]);
 });
 
-test('a broker failure is one incident, from the last contact until its last replica is in sync', () => {
+test('a broker failure is one incident, from the lost connection until its last replica is in sync', () => {
   const cluster = new Cluster(9);
   cluster.silent.set(2, cluster.now);
   cluster.now += 40;
@@ -160,6 +160,47 @@ test('a broker’s failure precedes its effects when the fencing record arrives 
     '1 +40 ISR shrank for 9 partitions',
     '1 +5283 broker 2 is back',
   ]);
+});
+
+test('a killed broker that leads nothing is timed from the lost connection, although its ISRs shrink first', () => {
+  const cluster = new Cluster(1);
+  cluster.silent.set(2, cluster.now);
+  cluster.now += 40;
+  cluster.alter(without(2));
+  cluster.now += 5;
+  cluster.fence(2, true);
+  assert.deepEqual(cluster.lines, ['1 +40 ISR shrank for 1 partition', '1 +45 broker 2 is offline']);
+});
+
+test('a killed controller is timed from the lost connection, although its successor is known first', () => {
+  const cluster = new Cluster(1);
+  cluster.silent.set(1, cluster.now);
+  cluster.now += 200;
+  cluster.timeline.onQuorum({ leaderId: 3 });
+  assert.deepEqual(cluster.lines, ['1 +200 broker 3 is now the controller']);
+});
+
+test('a broker that is killed soon after it caught up starts a new incident', () => {
+  const cluster = new Cluster(1);
+  cluster.alter(without(2));
+  cluster.now += 30_000;
+  cluster.alter((before) => ({ ...before, isr: [1, 2, 3] }));
+  cluster.now += 2_000;
+  cluster.silent.set(2, cluster.now);
+  cluster.now += 40;
+  cluster.alter(without(2));
+  cluster.fence(2, true);
+  assert.deepEqual(cluster.lines.slice(2), ['2 +40 ISR shrank for 1 partition', '2 +40 broker 2 is offline']);
+});
+
+test('a hung controller is one incident, although its connection breaks only after the election', () => {
+  const cluster = new Cluster(1);
+  cluster.timeline.onQuorum({ leaderId: 3 });
+  cluster.now += 3_000;
+  cluster.silent.set(1, cluster.now);
+  cluster.now += 1_000;
+  cluster.fence(1, true);
+  assert.deepEqual(cluster.lines, ['1 +0 broker 3 is now the controller', '1 +4000 broker 1 is offline']);
 });
 
 test('a reachable broker that loses its leaderships is not reported offline', () => {

@@ -354,6 +354,8 @@ export class NodeCore {
         this.quorum.onPeerReached(peer);
         if (config.roles.broker) void this.expectedBrokers.learnRoleOf(peer);
       },
+      // Only voters are dialed, so this is the only sign that an observer is back.
+      onAccepted: (peer) => void this.silentPeers.delete(peer),
       onNotReached: (voter) => {
         const list = this.members.areInLog ? 'the quorum' : 'controller.quorum.voters';
         if (this.members.voterIds.includes(voter.peer)) this.unreachedVoters.onNotReached({ ...voter, list });

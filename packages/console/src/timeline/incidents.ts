@@ -43,5 +43,9 @@ export class Incidents {
 
 function continuesIncident({ last, hasReturned }: Incident, event: ClusterEvent): boolean {
   if ((event.kind === 'broker-fenced' || event.kind === 'broker-sidelined') && hasReturned) return false;
+  // A connection that broke after the broker had recovered is a new failure. The election of a new controller is no recovery,
+  // because the old one may still lead partitions.
+  const hasRecovered = hasReturned || (!last.isBroken && last.kind !== 'controller-elected');
+  if (hasRecovered && (event.firstSignAt ?? 0) > last.lastAt) return false;
   return event.at - last.lastAt <= (last.isBroken ? unresolvedTimeoutMs : resolvedTimeoutMs);
 }

@@ -30,6 +30,16 @@ const coalesceWindowMs = 500;
 const maxDetectionDelayMs = 30_000;
 /** The tolerance for matching controller events, which brokers observe at different times. */
 const quorumToleranceMs = 10_000;
+/** The events that a broker's failure causes. Any of them can arrive first, and so begin the incident. */
+const failureKinds: ReadonlySet<ClusterEvent['kind']> = new Set([
+  'broker-fenced',
+  'broker-sidelined',
+  'controller-lost',
+  'controller-elected',
+  'leaders-moved',
+  'isr-shrunk',
+  'partitions-offline',
+]);
 
 type EventParams = Pick<ClusterEvent, 'kind'> & {
   readonly text: string | ((count: number) => string);
@@ -223,8 +233,7 @@ export class Timeline {
     const earlier = this.#recorded[last];
     const total = (earlier?.happening.count ?? 0) + (count ?? 0);
     const sentence = typeof text === 'string' ? text : text(total);
-    const isSign = kind === 'broker-fenced' || kind === 'broker-sidelined' || kind === 'controller-lost';
-    const firstSignAt = isSign ? this.#firstSignOf(brokerId) : null;
+    const firstSignAt = failureKinds.has(kind) ? this.#firstSignOf(brokerOf(cause)) : null;
     const happening: ClusterEvent =
       earlier === undefined
         ? { ...common, at, firstSignAt, count: count ?? null, text: sentence }
@@ -243,18 +252,18 @@ export class Timeline {
 
   #isBroken(cause: string): boolean {
     if (cause === movesCause) return this.#partitionHealth.moving > 0;
-    const id = Number(cause.slice(causeOf('').length));
     if (cause === '') return false;
+    const id = brokerOf(cause);
     if (this.#brokers.get(id)?.sideline) return true;
     return this.#brokers.get(id)?.fenced !== false || this.#lostControllerId === id || this.#partitionHealth.isMissingSome(id);
   }
 
   /**
-   * Returns when contact with the broker was lost. The incident starts then, because the controller detects a failure only
+   * Returns when the connection to the broker broke. The incident starts then, because the controller detects a failure only
    * after a delay.
    */
-  #firstSignOf(brokerId: number | null): number | null {
-    const since = brokerId === null ? null : this.#options.silentSince(brokerId);
+  #firstSignOf(brokerId: number): number | null {
+    const since = this.#options.silentSince(brokerId);
     return since !== null && this.#options.wallMs() - since < maxDetectionDelayMs ? since : null;
   }
 }
@@ -263,6 +272,10 @@ const movesCause = 'moves';
 
 function causeOf(brokerId: number | string): string {
   return `broker ${brokerId}`;
+}
+
+function brokerOf(cause: string): number {
+  return Number(cause.slice(causeOf('').length));
 }
 
 function canCoalesce(

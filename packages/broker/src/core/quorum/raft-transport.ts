@@ -41,6 +41,8 @@ export interface RaftTransportOptions {
   readonly onMessage: (message: RaftMessage) => void;
   /** Called when the stream to a voter has opened. */
   readonly onReached: (peer: NodeId, address: string) => void;
+  /** Called when a peer has opened a stream to this node. */
+  readonly onAccepted: (peer: NodeId) => void;
   /** Called when a stream to or from a peer breaks. */
   readonly onBroken: (peer: NodeId, reason: string) => void;
   /** Called when all of a voter's addresses refuse connections. `connected` lists the processes still connected under its id. */
@@ -84,6 +86,7 @@ export class RaftTransport {
       return noStreamEvents;
     }
     const added = this.#streams.add(peer, stream, address);
+    this.#options.onAccepted(peer);
     // The peer is evidently running, so reconnect to it now instead of after the backoff.
     this.#links.get(peer)?.connectSoon();
     return {

@@ -1,4 +1,4 @@
-/** Tests the streams of two processes that claim to be the same voter. */
+/** Tests incoming streams, especially those of two processes that claim to be the same voter. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { RaftTransport } from '../../../src/core/quorum/raft-transport.ts';
@@ -7,6 +7,7 @@ import type { RpcNetwork } from '../../../src/runtime/rpc/rpc-network.ts';
 /** Creates node 1's transport, and a function that connects processes of node 2 with the same directory id. */
 function transportWith(answering: ReadonlyMap<string, string>) {
   const events: string[] = [];
+  const accepted: number[] = [];
   const response = { clusterId: 'c', nodeId: 2, directoryId: 'd' };
   const rpc = {
     channel: (address: string) => ({
@@ -28,6 +29,7 @@ function transportWith(answering: ReadonlyMap<string, string>) {
     registeredAt: () => 'two:1',
     onMessage: ignore,
     onReached: ignore,
+    onAccepted: (peer) => accepted.push(peer),
     onBroken: ignore,
     onUnreachable: ignore,
     onNotReached: ignore,
@@ -41,8 +43,14 @@ function transportWith(answering: ReadonlyMap<string, string>) {
     reported.onMessage({ from: 2, to: 1, directoryId: 'd', incarnationId });
     await new Promise((resolve) => setImmediate(resolve));
   };
-  return { connect, events };
+  return { connect, events, accepted };
 }
+
+test('a peer that opens a stream is reported, although this node never dials it', async () => {
+  const { connect, accepted } = transportWith(new Map([['two:1', 'first']]));
+  await connect('two:1', 'first');
+  assert.deepEqual(accepted, [2]);
+});
 
 test('E9: a voter with a copied directory is rejected, and the log names the holder of its id', async () => {
   const { connect, events } = transportWith(
